@@ -20,6 +20,9 @@ add_project_arguments(cpp.get_supported_arguments([
   # The rooms have no type information, which UBSan's vptr check would look for in their objects.
   '-fno-sanitize=vptr',
 ]), language: 'cpp')
+# A group names its files by absolute paths. Without them in the objects, the compiler cache serves
+# every clone and every build directory.
+add_project_arguments('-ffile-prefix-map=' + meson.project_build_root() + '/=', language: 'cpp')
 
 # A build for checking is compiled often and run shortly. Reports need line tables and nothing else
 # of -g; and only the packet path is optimised, because the simulations run it for long. With full

@@ -29,14 +29,6 @@ namespace {
 
 constexpr unsigned nobody = 65534;
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr bool is_sanitized = true;
-#elif defined(__has_feature)
-constexpr bool is_sanitized = __has_feature(address_sanitizer) || __has_feature(thread_sanitizer);
-#else
-constexpr bool is_sanitized = false;
-#endif
-
 std::string failure(const char* what, int error) {
   return std::string("cannot ") + what + ": " + std::strerror(error);
 }

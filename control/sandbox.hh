@@ -4,6 +4,16 @@
 
 namespace wirebird::control {
 
+/// A sanitizer needs system calls that the program itself does not.
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+inline constexpr bool is_sanitized = true;
+#elif defined(__has_feature)
+inline constexpr bool is_sanitized =
+    __has_feature(address_sanitizer) || __has_feature(thread_sanitizer);
+#else
+inline constexpr bool is_sanitized = false;
+#endif
+
 /// Drops every right for good: root becomes the user and group 65534, capabilities go, and
 /// no_new_privs is set. requires: this process has one thread.
 /// returns: one sentence on what failed, or an empty text.

@@ -57,21 +57,23 @@ TEST_F(sandbox, abort_ends_the_process) {
   EXPECT_EXIT(judge([]() -> bool { std::abort(); }), testing::KilledBySignal(SIGABRT), "");
 }
 
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
-TEST_F(sandbox, fork_and_executable_memory_are_refused) {
+TEST_F(sandbox, only_a_sanitizer_gets_executable_memory_and_fork) {
   EXPECT_EXIT(judge([] {
                 void* const made = mmap(nullptr, 4096, PROT_READ | PROT_WRITE | PROT_EXEC,
                                         MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+                if (is_sanitized) return made != MAP_FAILED;
                 return made == MAP_FAILED && errno == EPERM && is_refused(fork());
               }),
               testing::ExitedWithCode(0), "");
 }
 
-TEST_F(sandbox, open_fails_without_a_log_line) {
-  EXPECT_EXIT(judge([] { return open("/etc/passwd", O_RDONLY) == -1 && errno == EACCES; }),
+TEST_F(sandbox, only_a_sanitizer_opens_files_and_an_attempt_is_not_logged) {
+  EXPECT_EXIT(judge([] {
+                const int file = open("/etc/passwd", O_RDONLY);
+                return is_sanitized ? file >= 0 : file == -1 && errno == EACCES;
+              }),
               testing::ExitedWithCode(0), "^$");
 }
-#endif
 
 }  // namespace
 }  // namespace wirebird::control

@@ -6,6 +6,13 @@ jobs=$(nproc)
 # One object for all build directories that compile a file in the same way, in every clone.
 CCACHE_BASEDIR=$(dirname "$PWD")
 export CCACHE_BASEDIR CCACHE_NOHASHDIR=1
+# ccache would take a blank in the path for the end of the command.
+[[ $PWD == *' '* ]] || export CCACHE_PREFIX=$PWD/tools/lib/precompile
+
+# The compiler and the options of all builds with sanitizers.
+clang='ccache clang++-16'
+checking=(-Dbuildtype=debug -Doptimization=1 -Db_lundef=false)
+sanitised=("${checking[@]}" -Db_sanitize=address,undefined)
 
 # step NAME COMMAND...: runs the command quietly; its output is shown when it fails.
 step() {
