@@ -3,7 +3,9 @@
 #include "control/sandbox.hh"
 #include "control/shortage.hh"
 
+#include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <ctime>
 #include <future>
 #include <memory>
@@ -152,6 +154,12 @@ void service::enter_sandbox() {
 
 void service::send_heartbeat() {
   link_.send(plane::encode(plane::heartbeat{}));
+  if (finder_) {
+    std::uint64_t oldest_ns = UINT64_MAX;
+    for (std::size_t i = 0; i < memory_->workers(); ++i)
+      oldest_ns = std::min(oldest_ns, memory_->worker(i).heartbeat_ns);
+    finder_->on_heartbeat(oldest_ns);
+  }
   heartbeat_.expires_after(heartbeat_interval);
   heartbeat_.async_wait([this](boost::system::error_code error) {
     if (!error) send_heartbeat();

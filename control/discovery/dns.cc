@@ -122,7 +122,7 @@ void dns::wait() {
   }
 }
 
-void dns::add_addresses(const std::string& host, std::uint16_t port, answer& to) {
+int dns::add_addresses(const std::string& host, std::uint16_t port, answer& to) {
   ares_addrinfo_hints hints{};
   hints.ai_family = AF_UNSPEC;
   hints.ai_socktype = SOCK_STREAM;
@@ -130,7 +130,7 @@ void dns::add_addresses(const std::string& host, std::uint16_t port, answer& to)
   address_answer found;
   ares_getaddrinfo(channel_, host.c_str(), nullptr, &hints, take_addresses, &found);
   wait();
-  require_found(found.status, host);
+  if (found.status != ARES_SUCCESS) return found.status;
   const std::unique_ptr<ares_addrinfo, decltype(&ares_freeaddrinfo)> list(found.list,
                                                                           &ares_freeaddrinfo);
   for (const ares_addrinfo_node* one = list->nodes; one != nullptr; one = one->ai_next) {
@@ -144,13 +144,14 @@ void dns::add_addresses(const std::string& host, std::uint16_t port, answer& to)
     to.servers.insert({text.data(), port});
     to.ttl = std::min(to.ttl, std::chrono::seconds(one->ai_ttl));
   }
+  return ARES_SUCCESS;
 }
 
 dns::answer dns::look_up(const std::string& name) {
   answer made{{}, ttl_max};
   if (!name.starts_with('_')) {
     const host_port asked = host_port::parse(name);
-    add_addresses(asked.host, asked.port, made);
+    require_found(add_addresses(asked.host, asked.port, made), asked.host);
     return made;
   }
   srv_answer found;
@@ -158,7 +159,11 @@ dns::answer dns::look_up(const std::string& name) {
   wait();
   require_found(found.status, name);
   made.ttl = found.ttl;
-  for (const host_port& each : found.targets) add_addresses(each.host, each.port, made);
+  for (const host_port& each : found.targets) {
+    // A record may outlive the name of its target. That must not hide the other targets.
+    const int status = add_addresses(each.host, each.port, made);
+    if (status != ARES_ENOTFOUND && status != ARES_ENODATA) require_found(status, each.host);
+  }
   return made;
 }
 

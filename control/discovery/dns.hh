@@ -34,7 +34,8 @@ class dns {
  private:
   /// Waits until no query is open.
   void wait();
-  void add_addresses(const std::string& host, std::uint16_t port, answer&);
+  /// returns: the status of c-ares.
+  [[nodiscard]] int add_addresses(const std::string& host, std::uint16_t port, answer&);
 
   ares_channeldata* channel_ = nullptr;
 };

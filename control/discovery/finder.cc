@@ -18,7 +18,12 @@ finder::finder(boost::asio::io_context& loop, const discovery_settings& settings
 }
 
 void finder::announce() {
+  is_announced_ = true;
   static_cast<void>(send(socket_.native_handle(), &announce_order, 1, MSG_NOSIGNAL | MSG_DONTWAIT));
+}
+
+void finder::on_heartbeat(std::uint64_t oldest_ns) {
+  if (std::exchange(heartbeat_ns_, oldest_ns) != oldest_ns && is_announced_) announce();
 }
 
 void finder::withdraw() {

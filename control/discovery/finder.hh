@@ -2,6 +2,7 @@
 
 #include "control/discovery/types.hh"
 
+#include <cstdint>
 #include <functional>
 #include <set>
 #include <string_view>
@@ -26,8 +27,11 @@ class finder {
   /// Starts the child. requires: this process has one thread and is not in its sandbox yet.
   finder(boost::asio::io_context&, const discovery_settings&, callbacks);
 
-  /// The server takes connections: registries may name it. Further calls do nothing.
+  /// The server takes connections: registries may name it.
   void announce();
+  /// To be called several times in a time to live, with the oldest heartbeat of all workers. An
+  /// announcement is renewed only while that advances, so registries forget a server that hangs.
+  void on_heartbeat(std::uint64_t oldest_ns);
   /// Registries forget this server now: it is in lame duck mode. The child does the same by itself
   /// when wirebird ends.
   void withdraw();
@@ -41,6 +45,8 @@ class finder {
   discovery_settings settings_;
   boost::asio::posix::stream_descriptor socket_;
   callbacks callbacks_;
+  bool is_announced_ = false;
+  std::uint64_t heartbeat_ns_ = 0;
 };
 
 }  // namespace wirebird::control

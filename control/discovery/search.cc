@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <exception>
 #include <functional>
 #include <map>
@@ -105,12 +106,19 @@ class announcement {
  public:
   explicit announcement(std::unique_ptr<registry> in) : in_(std::move(in)) {}
 
+  /// Each renewal waits for a sign of life that is newer than the pause before it.
   void keep(findings& into, seconds ttl) {
+    bool is_first = true;
     repeat(into, in_->name() + ": this server", [&]() -> milliseconds {
+      if (!std::exchange(is_first, false)) signs_of_life_.wait(signs_of_life_.load());
       const std::lock_guard lock(mutex_);
       if (!is_withdrawn_) in_->announce();
-      return milliseconds(ttl) / 3;
+      return milliseconds(ttl) / 4;
     });
+  }
+  void on_sign_of_life() {
+    ++signs_of_life_;
+    signs_of_life_.notify_one();
   }
   void withdraw() {
     const std::lock_guard lock(mutex_);
@@ -126,6 +134,7 @@ class announcement {
   std::mutex mutex_;
   std::unique_ptr<registry> in_;
   bool is_withdrawn_ = false;
+  std::atomic<int> signs_of_life_ = 0;
 };
 
 /// Withdraws from all registries at once: one that is down must not hold up the others.
@@ -158,6 +167,8 @@ void search(int socket, const discovery_settings& settings) {
     if (order == announce_order && !std::exchange(is_announced, true))
       for (const auto& each : announcements)
         std::thread([&one = *each, &settings] { one.keep(found, settings.ttl); }).detach();
+    if (order == announce_order)
+      for (const auto& each : announcements) each->on_sign_of_life();
     if (has_server_ended || order == withdraw_order) withdraw_all(announcements);
     if (has_server_ended) _exit(0);
     if (has_order || waited[0].revents == 0) continue;

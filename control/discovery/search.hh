@@ -9,7 +9,7 @@ namespace wirebird::control {
 /// Packets from there are orders of one letter. Ends when wirebird or control has ended.
 [[noreturn]] void search(int socket, const discovery_settings&);
 
-inline constexpr char announce_order = 'A';
+inline constexpr char announce_order = 'A';  ///< repeated as long as the server is healthy
 inline constexpr char withdraw_order = 'W';
 /// First letters of packets to control.
 inline constexpr char found_packet = 'F';

@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import urllib.error
 import urllib.request
 
@@ -28,13 +29,14 @@ class Tool:
         if program is None:
             raise server.Failure(f'{name} is missing: tools/setup installs it')
         self.child = subprocess.Popen([program, *arguments], stdout=subprocess.DEVNULL,
-                                      stderr=subprocess.DEVNULL)
+                                      stderr=subprocess.DEVNULL, start_new_session=True)
 
     def __enter__(self):
         return self
 
     def __exit__(self, *_):
-        self.child.kill()
+        if self.child.returncode is None:
+            os.killpg(self.child.pid, signal.SIGKILL)  # with its workers
         self.child.wait()
 
 
@@ -48,9 +50,9 @@ class Names(Tool):
         super().__init__(
             'dnsmasq', '--keep-in-foreground', '--conf-file=/dev/null', f'--port={self.port}',
             '--listen-address=127.0.0.1', '--bind-interfaces', '--no-resolv', '--no-hosts',
-            f'--addn-hosts={self.hosts}', '--local-ttl=1', '--pid-file=',
+            f'--addn-hosts={self.hosts}', '--local-ttl=1', '--pid-file=', '--local=/test/',
             *(f'--srv-host=_nats._tcp.test,server{number}.test,{ROUTE_PORT}'
-              for number in (1, 2)))
+              for number in (1, 2, 9)))  # the last target has no address
 
     def write(self, addresses):
         lines = [f'{address} tasks.nats.test server{number}.test\n'
@@ -91,7 +93,16 @@ class Etcd(Tool):
 class Consul(Tool):
     """With a token, `secret`, for all that it does."""
 
-    def __init__(self, program):
+    programs = sorted(pathlib.Path(os.environ.get('WIREBIRD_PEERS', '')).glob('consul-*'))
+
+    @classmethod
+    def is_missing(cls):
+        if not cls.programs:
+            print('        no Consul: tools/setup peers fetches it')
+        return not cls.programs
+
+    def __init__(self):
+        program = str(self.programs[-1])
         self.port = server.free_port()
         ports = (f'-{name}-port={server.free_port()}'
                  for name in ('serf-lan', 'serf-wan', 'server'))
@@ -182,6 +193,44 @@ def test_servers_find_each_other_by_dns_names():
             kill(servers)
 
 
+def test_srv_record_without_an_address_hides_no_other():
+    with tempfile.TemporaryDirectory() as folder, Names(folder, '127.0.0.2') as names:
+        file = options_file(folder, f'dns: [_nats._tcp.test], dns_server: "127.0.0.1:{names.port}"')
+        try:
+            wait_for_mesh(start(2), start(3, '-c', file))
+        finally:
+            kill(server.Server.started)
+
+
+def test_aaaa_records_count():
+    with tempfile.TemporaryDirectory() as folder, Names(folder, '::1') as names:
+        file = options_file(folder, f'dns: ["tasks.nats.test:{ROUTE_PORT}"], '
+                            f'dns_server: "127.0.0.1:{names.port}"')
+        try:
+            wait_for_mesh(start(3, '-c', file), server.Server(
+                BINARY, '--cluster', f'nats://[::1]:{ROUTE_PORT}', '--cluster_name', 'c'))
+        finally:
+            kill(server.Server.started)
+
+
+def test_only_healthy_servers_stay_in_a_registry():
+    with tempfile.TemporaryDirectory() as folder, Etcd(folder) as etcd:
+        file = pathlib.Path(folder, 'server.conf')
+        file.write_text('lame_duck_duration: "20m"\nlame_duck_grace_period: "10m"')
+        one = start(2, '-c', file, '--discovery_etcd', etcd.url, '--discovery_ttl', '3s')
+        try:
+            client = one.client()  # keeps a lame duck alive
+            server.wait_for('the server in etcd', etcd.servers)
+            for sent, count in (signal.SIGSTOP, 0), (signal.SIGCONT, 1), (signal.SIGUSR2, 0):
+                begin = time.monotonic()
+                one.child.send_signal(sent)
+                server.wait_for(f'{count} after {sent.name}', lambda: etcd.servers() == count)
+                print(f'        {sent.name}: {time.monotonic() - begin:.1f} s')
+            client.command('')
+        finally:
+            one.kill()
+
+
 def test_servers_find_each_other_in_etcd():
     servers = []
     with tempfile.TemporaryDirectory() as folder, Etcd(folder) as etcd:
@@ -241,12 +290,10 @@ def test_etcd_with_a_password_may_fail_and_come_back():
 
 
 def test_servers_find_each_other_in_consul():
-    programs = sorted(pathlib.Path(os.environ.get('WIREBIRD_PEERS', '')).glob('consul-*'))
-    if not programs:
-        print('        no Consul: tools/setup peers fetches it')
+    if Consul.is_missing():
         return
     servers = []
-    with tempfile.TemporaryDirectory() as folder, Consul(str(programs[-1])) as consul:
+    with tempfile.TemporaryDirectory() as folder, Consul() as consul:
         os.chmod(folder, 0o755)
         secret = pathlib.Path(folder, 'token')
         secret.write_text('secret', encoding='ascii')
