@@ -112,7 +112,7 @@ int top(const std::vector<std::string>& arguments) {
       if (row && as_json) std::printf("%s\n", json::serialize(*row).c_str());
       if (row && !as_json) print_row(*row);
     }
-    std::fflush(stdout);
+    if (std::fflush(stdout) != 0) throw failure("cannot write the output");
   }
   return exit_done;
 }

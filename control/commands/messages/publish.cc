@@ -10,18 +10,21 @@ int publish(const std::vector<std::string>& arguments) {
   std::string server, reply;
   std::vector<std::string> headers;
   std::uint64_t count = 1;
+  bool as_json = false;
   command_line line("pub SUBJECT [TEXT]",
                     "Publishes a message: TEXT, or standard input without it.");
   add_server(line, server);
   line.add("header,H", value_of(headers, "'NAME: VALUE'")->composing(), "header of the message");
   line.add("reply", value_of(reply, "SUBJECT"), "where answers shall go");
   line.add("count", value_of(count, "N"), "publish it so many times (default: 1)");
+  line.add("json", as_json, "print the message as a JSON object once the server has it");
   const std::vector<std::string> words = line.parse(arguments, 1, 2);
   const std::string block = header_block(headers);
   const std::string body = words.size() == 2 ? words[1] : read_input();
   connection to(server);
   for (; count > 0; --count) to.publish(words[0], reply, block, body);
   to.flush();
+  if (as_json) print({words[0], reply, block, body}, true, false);
   return exit_done;
 }
 

@@ -1,6 +1,7 @@
 // wirebird req, reply
 #include "control/commands/commands.hh"
 #include "control/commands/messages/text.hh"
+#include "protocol/headers.hh"
 
 #include <array>
 #include <cerrno>
@@ -51,9 +52,11 @@ int request(const std::vector<std::string>& arguments) {
   std::uint64_t replies = 1;
   double seconds = 5;
   bool as_json = false;
-  command_line line("req SUBJECT [TEXT]",
-                    "Sends a request, TEXT or standard input without it, and prints the answer.\n"
-                    "Exit code 3: the subject has no subscription. 4: no answer in time.");
+  command_line line(
+      "req SUBJECT [TEXT]",
+      "Sends a request, TEXT or standard input without it, and prints the answer.\n"
+      "Exit code 1: the service reports an error. 3: the subject has no subscription.\n"
+      "4: no answer in time.");
   add_server(line, server);
   line.add("header,H", value_of(headers, "'NAME: VALUE'")->composing(), "header of the request");
   line.add("replies", value_of(replies, "N"), "wait for so many answers (default: 1)");
@@ -67,13 +70,17 @@ int request(const std::vector<std::string>& arguments) {
   to.subscribe(inbox, "");
   to.publish(words[0], inbox, block, body);
   const auto end = end_after(seconds);
+  std::string error;
   for (; replies > 0; --replies) {
     const std::optional<message> answer = to.next(end);
     if (!answer) throw failure("no answer in time", exit_timeout);
     if (answer->means_no_responders())
       throw failure(words[0] + " has no subscription", exit_no_responders);
     print(*answer, as_json, false);
+    for (const auto& [name, value] : protocol::headers(answer->headers))
+      if (name == "Nats-Service-Error") error = "the service says: " + std::string(value);
   }
+  if (!error.empty()) throw failure(error);
   return exit_done;
 }
 
@@ -81,6 +88,7 @@ int reply(const std::vector<std::string>& arguments) {
   std::string server, command, queue = "wirebird-reply";
   std::vector<std::string> headers;
   std::uint64_t count = 0;
+  bool as_json = false;
   command_line line(
       "reply SUBJECT [TEXT]",
       "Answers requests with TEXT, or with their own text without it, one at a time.");
@@ -91,6 +99,7 @@ int reply(const std::vector<std::string>& arguments) {
   line.add("exec", value_of(command, "COMMAND"),
            "answer with what this prints; it reads the request, and $NATS_SUBJECT is its subject");
   line.add("count", value_of(count, "N"), "end after so many answers");
+  line.add("json", as_json, "print a JSON object for each request");
   const std::vector<std::string> words = line.parse(arguments, 1, 2);
   const std::string block = header_block(headers);
   connection to(server);
@@ -99,6 +108,7 @@ int reply(const std::vector<std::string>& arguments) {
   for (std::uint64_t answers = 0; count == 0 || answers < count;) {
     const std::optional<message> one = to.next(end_after(0));
     if (!one || one->reply.empty()) continue;
+    if (as_json) print(*one, true, false);
     if (command.empty()) {
       to.publish(one->reply, "", block, words.size() == 2 ? words[1] : one->body);
     } else {

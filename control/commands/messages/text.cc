@@ -72,7 +72,8 @@ void print(const message& one, bool as_json, bool with_subject) {
   }
   line += '\n';
   std::fwrite(line.data(), 1, line.size(), stdout);
-  std::fflush(stdout);
+  if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
+    throw failure("cannot write the output");
 }
 
 connection::clock::time_point end_after(double seconds) {

@@ -19,7 +19,8 @@ void add_server(command_line&, std::string& url);
 [[nodiscard]] std::string read_input();
 
 /// One line for each message: a JSON object; otherwise the body, behind the subject if
-/// `with_subject`. In JSON `data` is the body, or `base64` if it is no UTF-8.
+/// `with_subject`. In JSON `data` is the body, or `base64` if it is no UTF-8. Throws if
+/// the output is closed or full.
 void print(const message&, bool as_json, bool with_subject);
 
 /// `seconds` from now; 0: never.
