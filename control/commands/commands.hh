@@ -11,6 +11,7 @@ int publish(const std::vector<std::string>& arguments);
 int subscribe(const std::vector<std::string>& arguments);
 int request(const std::vector<std::string>& arguments);
 int reply(const std::vector<std::string>& arguments);
+int register_service(const std::vector<std::string>& arguments);
 int services(const std::vector<std::string>& arguments);
 int top(const std::vector<std::string>& arguments);
 int balance(const std::vector<std::string>& arguments);

@@ -27,6 +27,7 @@ constexpr std::array all{
     command{"req", request, "send a request and print the answer"},
     command{"reply", reply, "answer requests"},
     command{"services", services, "list services with their requests and errors"},
+    command{"register", register_service, "announce an HTTP server while it is healthy"},
     command{"top", top, "figures of all servers, every second"},
     command{"lb", balance, "configuration of a load balancer in front of the servers"},
     command{"bench", bench, "load a server and measure it: wirebird-bench"},

@@ -9,7 +9,7 @@
 namespace wirebird::control {
 
 /// A Consul agent. Each server is an instance of the service with a TTL check, so that Consul's own
-/// users find it, too.
+/// users find it, too. An HTTP service has its own name there, and the tag `wirebird-SERVICE`.
 class consul final : public registry {
  public:
   explicit consul(const discovery_settings&);
@@ -25,9 +25,14 @@ class consul final : public registry {
                            const std::string& body = {},
                            http_client::milliseconds limit = http_client::usual_limit);
   void add_service();
+  /// Asks for `target`, which has a query, once its answer is newer than the last view.
+  [[nodiscard]] http_client::answer wait_for_change(const std::string& target);
+  /// `health`: an answer of /v1/health/service.
+  void add_entries(const std::string& health, std::vector<server_entry>& to) const;
 
   discovery_settings settings_;
   http_client http_;
+  std::string instance_tag_;
   bool is_announced_ = false;
   std::string index_ = "0";  ///< of the last view
 };

@@ -32,7 +32,10 @@ json::value member_of(const json::value& of, std::string_view name) {
 }  // namespace
 
 etcd::etcd(const discovery_settings& from)
-    : settings_(from), http_(from.etcd), prefix_("/wirebird/" + from.service + "/") {}
+    : settings_(from),
+      http_(from.etcd),
+      servers_prefix_("/wirebird/" + from.service + "/"),
+      instances_prefix_("/wirebird/" + from.service + ".http/") {}
 
 void etcd::log_in() {
   if (settings_.etcd_user.empty() || is_logged_in_) return;
@@ -58,7 +61,8 @@ json::value etcd::call(const std::string& target, json::value asked) {
 
 void etcd::put() {
   const server_entry self = complete_entry(settings_, http_.own_address());
-  static_cast<void>(call("/v3/kv/put", {{"key", to_base64(prefix_ + self.id)},
+  const std::string& prefix = self.http.empty() ? servers_prefix_ : instances_prefix_;
+  static_cast<void>(call("/v3/kv/put", {{"key", to_base64(prefix + self.id)},
                                         {"value", to_base64(self.to_json())},
                                         {"lease", lease_}}));
 }
@@ -85,9 +89,10 @@ void etcd::withdraw() {
 }
 
 std::vector<server_entry> etcd::next_view() {
-  std::string end = prefix_;
+  const std::string& begin = settings_.with_instances ? instances_prefix_ : servers_prefix_;
+  std::string end = servers_prefix_;
   ++end.back();
-  json::object keys{{"key", to_base64(prefix_)}, {"range_end", to_base64(end)}};
+  json::object keys{{"key", to_base64(begin)}, {"range_end", to_base64(end)}};
   if (!revision_.empty()) {
     log_in();
     json::object changes = keys;

@@ -11,7 +11,8 @@
 
 namespace wirebird::control {
 
-/// etcd's version 3 by its JSON gateway. Each server has the key /wirebird/SERVICE/ID with a lease.
+/// etcd's version 3 by its JSON gateway. Each server has the key /wirebird/SERVICE/ID with a lease,
+/// each instance of an HTTP service /wirebird/SERVICE.http/ID. One range of keys covers both.
 class etcd final : public registry {
  public:
   explicit etcd(const discovery_settings&);
@@ -29,7 +30,7 @@ class etcd final : public registry {
 
   discovery_settings settings_;
   http_client http_;
-  std::string prefix_;
+  std::string servers_prefix_, instances_prefix_;
   std::string lease_;     ///< empty: none
   std::string revision_;  ///< of the last view; empty: there was none
   bool is_logged_in_ = false;

@@ -58,8 +58,8 @@ void http_client::connect() {
 void http_client::send(http::verb verb, const std::string& target, const std::string& body) {
   connect();
   http::request<http::string_body> asked(verb, target, 11, body);
-  asked.set(http::field::host, "registry");
-  asked.set(http::field::content_type, "application/json");
+  asked.set(http::field::host, place_);
+  if (!body.empty()) asked.set(http::field::content_type, "application/json");
   if (!header_name_.empty()) asked.set(header_name_, header_value_);
   asked.prepare_payload();
   stream_->expires_after(usual_limit);

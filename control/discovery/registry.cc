@@ -4,6 +4,7 @@
 #include "control/discovery/etcd.hh"
 
 #include <algorithm>
+#include <cctype>
 #include <cerrno>
 #include <fstream>
 #include <system_error>
@@ -25,6 +26,13 @@ server_entry complete_entry(const discovery_settings& from, const std::string& r
   for (std::string* const each : {&made.route, &made.client, &made.monitor})
     if (each->starts_with(':')) *each = host_port{usual, host_port::parse(*each).port}.text();
   return made;
+}
+
+bool is_service_name(std::string_view name) {
+  const auto is_fine = [](unsigned char letter) {
+    return std::isalnum(letter) != 0 || letter == '-' || letter == '_';
+  };
+  return !name.empty() && name.size() <= 64 && std::ranges::all_of(name, is_fine);
 }
 
 std::string read_secret(const std::string& path) {

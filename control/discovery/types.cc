@@ -30,18 +30,20 @@ std::string server_entry::to_json() const {
   text.add_if_set("monitor", monitor);
   text.add("version", std::string_view(version));
   text.add_if_set("tags", tags);
+  text.add_if_set("http", http);
   return std::move(text).finish();
 }
 
 server_entry server_entry::parse(const std::string& json) {
   server_entry made;
-  const std::array<protocol::json_member, 7> members{{{"id", &made.id},
+  const std::array<protocol::json_member, 8> members{{{"id", &made.id},
                                                       {"name", &made.name},
                                                       {"route", &made.route},
                                                       {"client", &made.client},
                                                       {"monitor", &made.monitor},
                                                       {"version", &made.version},
-                                                      {"tags", &made.tags}}};
+                                                      {"tags", &made.tags},
+                                                      {"http", &made.http}}};
   return protocol::read_json_object(json, members) ? made : server_entry();
 }
 

@@ -8,7 +8,8 @@
 
 namespace wirebird::control {
 
-/// What a server says about itself in a registry. Addresses are `host:port`; empty: it has none.
+/// What a server or an instance of an HTTP service says about itself in a registry. Addresses are
+/// `host:port`; empty: it has none.
 struct server_entry {
   std::string id{};
   std::string name{};
@@ -17,6 +18,7 @@ struct server_entry {
   std::string monitor{};  ///< monitoring pages
   std::string version{};
   std::vector<std::string> tags{};
+  std::string http{};  ///< only an instance has it, and no other address; `name` is its service
 
   [[nodiscard]] bool operator==(const server_entry&) const = default;
   [[nodiscard]] std::string to_json() const;
@@ -33,8 +35,9 @@ struct discovery_settings {
   std::string etcd_password_file;
   std::vector<host_port> consul;
   std::string consul_token_file;
-  std::string service;       ///< what registries call the servers
-  std::chrono::seconds ttl;  ///< after which registries forget a silent server
+  std::string service;          ///< what registries call the servers
+  std::chrono::seconds ttl{};   ///< after which registries forget a silent server
+  bool with_instances = false;  ///< views have the instances of HTTP services, too
 
   int server_pid = 0;  ///< of wirebird
   /// Addresses without a host stand for every address of this server.

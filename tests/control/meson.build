@@ -22,7 +22,8 @@ if get_option('b_sanitize').contains('thread')
   pages_environment.set('TSAN_OPTIONS', 'suppressions=' +
     meson.current_source_dir() / 'tsan_suppressions.txt')
 endif
-foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages', 'discovery',
+foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages',
+  'commands/register', 'discovery',
   'faults', 'load', 'metrics', 'operators', 'pages', 'port', 'requests', 'rights', 'routes',
   'secrets', 'settings', 'skew', 'start']
   test('control_' + name.underscorify(), find_program('python3'), args: files(name + '_test.py'),

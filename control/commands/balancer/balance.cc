@@ -3,6 +3,7 @@
 #include "control/commands/balancer/tier.hh"
 #include "control/commands/command_line.hh"
 #include "control/commands/commands.hh"
+#include "control/commands/registry_options.hh"
 
 #include <cerrno>
 #include <chrono>
@@ -26,22 +27,12 @@ using control::server_entry;
 namespace {
 
 struct balance_options {
-  std::vector<std::string> servers, nodes, etcd, consul;
-  control::discovery_settings registry;
+  std::vector<std::string> servers, nodes;
+  registry_options registry;
   balancer_settings balancer;
   std::string template_file, output, command;
-  bool watches = false;
+  bool watches = false, as_json = false;
 };
-
-/// `host:port`, perhaps as a URL with `http://`.
-std::vector<host_port> addresses_of(const std::vector<std::string>& texts) {
-  std::vector<host_port> made;
-  for (const std::string& each : texts) {
-    made.push_back(host_port::parse(each));
-    if (made.back().port == 0) throw failure(each + " is not of the form HOST:PORT", exit_usage);
-  }
-  return made;
-}
 
 std::string content_of(const std::string& path) {
   std::ifstream file(path);
@@ -66,14 +57,23 @@ class listed_tier final : public tier {
   std::vector<host_port> nodes_;
 };
 
-std::unique_ptr<tier> tier_of(balance_options& from) {
+std::unique_ptr<tier> tier_of(balance_options& from, bool needs_services) {
   if (!from.nodes.empty()) return std::make_unique<listed_tier>(addresses_of(from.nodes));
-  from.registry.etcd = addresses_of(from.etcd);
-  from.registry.consul = addresses_of(from.consul);
-  if (auto registries = control::make_registries(from.registry); !registries.empty())
+  control::discovery_settings settings = from.registry.settings();
+  settings.with_instances = needs_services || from.as_json;
+  if (auto registries = control::make_registries(settings); !registries.empty())
     return std::make_unique<registered_tier>(std::move(registries.front()));
   if (from.servers.empty()) from.servers.emplace_back("127.0.0.1:8222");
-  return std::make_unique<monitored_tier>(addresses_of(from.servers));
+  using wishes = monitored_tier::wishes;
+  const auto instances = needs_services ? wishes::always
+                         : from.as_json ? wishes::if_listed
+                                        : wishes::never;
+  return std::make_unique<monitored_tier>(addresses_of(from.servers), wishes{true, instances});
+}
+
+std::string render_now(tier& from, const std::string& text, const balance_options& options) {
+  return options.as_json ? render_json(from.look())
+                         : render_balancer(text, options.balancer, from.look());
 }
 
 /// Readers see the old file or the new one, never a part, also after a crash of the machine.
@@ -105,7 +105,7 @@ bool run_command(const std::string& command) {
   std::string complaint;
   for (bool is_applied = true;;) {
     try {
-      const std::string next = render_balancer(text, options.balancer, from.look());
+      const std::string next = render_now(from, text, options);
       complaint.clear();
       if (next != written || !is_applied) {
         replace_file(options.output, next);
@@ -121,37 +121,36 @@ bool run_command(const std::string& command) {
 }
 
 command_line line_of(balance_options& into) {
-  command_line line("lb render haproxy|nginx [OPTION...]",
-                    "Prints the configuration of a load balancer for the servers that run now.\n"
-                    "With --watch it keeps a file up to date.");
+  command_line line(
+      "lb render haproxy|nginx|--template FILE|--json [OPTION...]",
+      "Prints the configuration of a load balancer for the servers that run now.\n"
+      "With --watch it keeps a file up to date. With --etcd or --consul it asks no server.");
   const auto many = [](std::vector<std::string>& list, const char* name) {
     return value_of(list, name)->composing();
   };
   line.add("server,s", many(into.servers, "HOST:PORT"),
            "monitoring port of a server, which names the others (default: 127.0.0.1:8222)");
-  line.add("etcd", many(into.etcd, "URL"), "ask this etcd for the servers instead");
-  line.add("consul", many(into.consul, "URL"), "ask this Consul agent instead");
-  line.add("service", value_of(into.registry.service, "NAME"),
-           "name of the servers in etcd and Consul (default: nats)");
-  line.add("etcd_user", value_of(into.registry.etcd_user, "NAME"), "user of etcd");
-  line.add("etcd_password_file", value_of(into.registry.etcd_password_file, "FILE"),
-           "file with the user's password");
-  line.add("consul_token_file", value_of(into.registry.consul_token_file, "FILE"),
-           "file with the token for Consul");
-  line.add("node", many(into.nodes, "HOST:PORT"), "take these servers and ask nobody");
+  into.registry.add_to(line);
+  line.add("node", many(into.nodes, "HOST:PORT"), "take these servers without asking");
   line.add("bind", value_of(into.balancer.bind, "ADDRESS"),
            "the balancer's address (default: all)");
   line.add("port", value_of(into.balancer.port, "PORT"), "for clients (default: 4222)");
   line.add("http_port", value_of(into.balancer.http_port, "PORT"),
            "for monitoring pages (default: 8222; 0: none)");
+  line.add("gateway_port", value_of(into.balancer.gateway_port, "PORT"),
+           "balance the HTTP gateways, too, which all have this port");
+  line.add("check", value_of(into.balancer.check, "PAGE"),
+           "what HAProxy asks of each server (default: /healthz; /varz misses lame duck mode)");
+  line.add("round_robin", into.balancer.round_robin, "servers in turn, not by least connections");
   line.add("proxy_protocol", into.balancer.proxy_protocol,
            "tell the servers the addresses of clients; they need the same option");
   line.add("advertise", value_of(into.balancer.advertise, "HOST[:PORT]"),
            "where clients reach the balancer: the file says what servers need for that");
   line.add("template", value_of(into.template_file, "FILE"),
            "a template of your own, in the language of mustache(5)");
+  line.add("json", into.as_json, "no configuration: servers and HTTP services as a JSON object");
   line.add("output,o", value_of(into.output, "FILE"), "write this file, not standard output");
-  line.add("watch", into.watches, "go on, and replace the file whenever servers come or go");
+  line.add("watch", into.watches, "go on, and replace the file whenever the tier changes");
   line.add("exec", value_of(into.command, "COMMAND"),
            "run this after each replacement, such as 'systemctl reload haproxy'");
   return line;
@@ -161,21 +160,23 @@ command_line line_of(balance_options& into) {
 
 int balance(const std::vector<std::string>& arguments) {
   balance_options options;
-  options.registry.service = "nats";
   const std::vector<std::string> words = line_of(options).parse(arguments, 1, 2);
   const std::string program = words.size() == 2 ? words[1] : "";
   std::string text(template_for(program));
   if (!options.template_file.empty()) text = content_of(options.template_file);
-  if (words[0] != "render" || program.empty() == options.template_file.empty())
-    throw failure("say render haproxy, render nginx, or render --template FILE", exit_usage);
-  if (text.empty()) throw failure("no template for " + program + options.template_file, exit_usage);
+  const int formats = !program.empty() + !options.template_file.empty() + options.as_json;
+  if (words[0] != "render" || formats != 1)
+    throw failure("say render and one of haproxy, nginx, --template FILE and --json", exit_usage);
+  if (text.empty() && !options.as_json)
+    throw failure("no template for " + program + options.template_file, exit_usage);
   if (options.watches && (options.output.empty() || !options.nodes.empty()))
-    throw failure("--watch needs --output FILE, and somebody to ask instead of --node", exit_usage);
+    throw failure("--watch needs --output FILE, and does not go with --node", exit_usage);
   if (!options.command.empty() && !options.watches)
     throw failure("--exec is for --watch", exit_usage);
-  const std::unique_ptr<tier> from = tier_of(options);
+  static_cast<void>(render_balancer(text, options.balancer, {}));  // a wrong template ends it now
+  const std::unique_ptr<tier> from = tier_of(options, shows_services(text));
   if (options.watches) watch(*from, text, options);
-  const std::string made = render_balancer(text, options.balancer, from->look());
+  const std::string made = render_now(*from, text, options);
   if (options.output.empty())
     std::fputs(made.c_str(), stdout);
   else

@@ -4,6 +4,7 @@
 #include "control/commands/balancer/templates.hh"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <tuple>
 
@@ -26,13 +27,19 @@ std::string harmless(std::string text) {
 /// returns: port 0 for what is no `host:port` with a harmless host.
 host_port harmless_address(const std::string& text) {
   const host_port said = host_port::parse(text);
-  const bool is_fine =
-      said.is_address() || (!said.host.empty() && harmless(said.host) == said.host);
+  const bool is_fine = (said.is_address() && said.host.find('\0') == said.host.npos) ||
+                       (!said.host.empty() && harmless(said.host) == said.host);
   return is_fine ? said : host_port();
 }
 
 std::string port_text(std::uint16_t port) {
   return port == 0 ? "" : std::to_string(port);
+}
+
+std::vector<template_data> tags_data(const server_entry& of) {
+  std::vector<template_data> tags;
+  for (const std::string& each : of.tags) tags.push_back({.texts = {{"tag", harmless(each)}}});
+  return tags;
 }
 
 template_data node_data(const server_entry& one, const host_port& client, std::string name) {
@@ -46,12 +53,44 @@ template_data node_data(const server_entry& one, const host_port& client, std::s
                                {"monitor", monitor.port == 0 ? "" : monitor.text()},
                                {"monitor_host", monitor.host},
                                {"monitor_port", port_text(monitor.port)}}};
-  std::vector<template_data>& tags = made.lists["tags"];
-  for (const std::string& each : one.tags) tags.push_back({.texts = {{"tag", harmless(each)}}});
+  made.lists["tags"] = tags_data(one);
   return made;
 }
 
+void add_services(const std::vector<server_entry>& entries, template_data& to) {
+  std::map<std::string, std::vector<template_data>> by_name;
+  for (const server_entry& each : entries) {
+    // A name that the balancer cannot look up would make it refuse the whole file.
+    const host_port http = harmless_address(each.http);
+    if (http.port == 0 || !http.is_address() || each.name.empty()) continue;
+    by_name[harmless(each.name)].push_back({.texts = {{"id", harmless(each.id)},
+                                                      {"version", harmless(each.version)},
+                                                      {"address", http.text()},
+                                                      {"host", http.host},
+                                                      {"port", port_text(http.port)}},
+                                            .lists = {{"tags", tags_data(each)}}});
+  }
+  to.lists.try_emplace("service.*");
+  std::vector<template_data>& listed = to.lists["services"];
+  for (const auto& [name, instances] : by_name) {
+    listed.push_back({.texts = {{"name", name}, {"count", std::to_string(instances.size())}},
+                      .lists = {{"instances", instances}}});
+    to.lists["service." + name] = instances;
+  }
+}
+
+/// The same tier gives the same file, and so no reload.
+void sort_entries(std::vector<server_entry>& all) {
+  std::ranges::sort(all, {}, [](const server_entry& one) {
+    return std::tie(one.name, one.client, one.http, one.id);
+  });
+}
+
 }  // namespace
+
+bool shows_services(std::string_view text) {
+  return text.find("{{/service") != text.npos;
+}
 
 std::string_view template_for(std::string_view program) {
   return program == "haproxy" ? haproxy_template : program == "nginx" ? nginx_template : "";
@@ -59,9 +98,9 @@ std::string_view template_for(std::string_view program) {
 
 std::string render_balancer(std::string_view text, const balancer_settings& settings,
                             std::vector<server_entry> servers) {
-  std::ranges::sort(servers, {},
-                    [](const server_entry& one) { return std::tie(one.name, one.client, one.id); });
+  sort_entries(servers);
   template_data all;
+  add_services(servers, all);
   std::vector<template_data>& nodes = all.lists["nodes"];
   std::set<std::string> names;
   bool are_monitored = !servers.empty();
@@ -73,6 +112,8 @@ std::string render_balancer(std::string_view text, const balancer_settings& sett
     for (int number = 2; !names.insert(name).second; ++number)
       name = wanted + "_" + std::to_string(number);
     nodes.push_back(node_data(each, client, std::move(name)));
+    nodes.back().texts["gateway"] =
+        settings.gateway_port == 0 ? "" : host_port{client.host, settings.gateway_port}.text();
     are_monitored = are_monitored && !nodes.back().texts["monitor"].empty();
   }
   all.texts = {{"count", std::to_string(nodes.size())},
@@ -80,9 +121,22 @@ std::string render_balancer(std::string_view text, const balancer_settings& sett
                {"bind", settings.bind},
                {"port", port_text(settings.port)},
                {"http_port", port_text(settings.http_port)},
+               {"gateway_port", port_text(settings.gateway_port)},
+               {"check", settings.check},
+               {"round_robin", settings.round_robin ? "yes" : ""},
                {"proxy_protocol", settings.proxy_protocol ? "yes" : ""},
                {"advertise", settings.advertise}};
   return fill_in(text, all);
+}
+
+std::string render_json(std::vector<server_entry> entries) {
+  sort_entries(entries);
+  std::string nodes, instances;
+  for (const server_entry& each : entries) {
+    std::string& list = each.http.empty() ? nodes : instances;
+    list.append(list.empty() ? "" : ",").append(each.to_json());
+  }
+  return R"({"nodes":[)" + nodes + R"(],"services":[)" + instances + "]}\n";
 }
 
 }  // namespace wirebird::commands

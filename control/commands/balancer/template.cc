@@ -101,7 +101,9 @@ class filling {
     for (auto one = scope_.rbegin(); one != scope_.rend(); ++one)
       if (const auto found = (*one)->lists.find(name); found != (*one)->lists.end())
         return &found->second;
-    return nullptr;
+    const std::size_t dot = name.find('.');
+    if (dot == name.npos || name.ends_with('*')) return nullptr;
+    return list_of(std::string(name.substr(0, dot)) + ".*");
   }
 
   [[nodiscard]] const std::string& text_of(std::string_view name) const {

@@ -8,7 +8,7 @@
 namespace wirebird::commands {
 
 /// What a template can show. A name stands for a text or for a list; within a list also the texts
-/// around it count.
+/// around it count. A list with a name like `a.*` stands in for each `a.NAME` that is missing.
 struct template_data {
   std::map<std::string, std::string, std::less<>> texts{};
   std::map<std::string, std::vector<template_data>, std::less<>> lists{};

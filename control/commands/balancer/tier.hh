@@ -14,8 +14,9 @@ namespace wirebird::commands {
 class tier {
  public:
   virtual ~tier() = default;
-  /// All servers that run now. May wait for a change, up to registry::wait_max, from the second
-  /// call on. Throws if there is no answer, which says nothing about the servers.
+  /// All servers that run now, and the instances of HTTP services if those are wanted. May wait for
+  /// a change, up to registry::wait_max, from the second call on. Throws if there is no answer,
+  /// which says nothing about the servers.
   [[nodiscard]] virtual std::vector<control::server_entry> look() = 0;
 };
 
@@ -23,14 +24,21 @@ class tier {
 /// are taken to be the same everywhere. When that server is gone, the next one is asked.
 class monitored_tier final : public tier {
  public:
+  struct wishes {
+    bool only_healthy;                            ///< no servers in lame duck mode
+    enum { never, if_listed, always } instances;  ///< `always` fails without a catalogue
+  };
+
   /// `servers`: their monitoring ports; one that runs is enough.
-  explicit monitored_tier(std::vector<control::host_port> servers) : known_(std::move(servers)) {}
+  explicit monitored_tier(std::vector<control::host_port> servers, wishes wanted = {})
+      : known_(std::move(servers)), wanted_(wanted) {}
   [[nodiscard]] std::vector<control::server_entry> look() override;
 
  private:
-  [[nodiscard]] static std::vector<control::server_entry> ask(const control::host_port&);
+  [[nodiscard]] std::vector<control::server_entry> ask(const control::host_port&) const;
 
   std::vector<control::host_port> known_;
+  wishes wanted_;
   bool has_looked_ = false;
 };
 

@@ -71,9 +71,8 @@ bool message::means_no_responders() const {
   return body.empty() && protocol::headers(headers).status() == "503";
 }
 
-connection::connection(const std::string& url)
-    : parser_(protocol::role::reads_server, connection_limits) {
-  std::string_view rest = url;
+server_url server_url::parse(std::string_view text) {
+  std::string_view rest = text;
   if (const std::size_t scheme = rest.find("://"); scheme != rest.npos) {
     if (rest.substr(0, scheme) != "nats") throw failure("TLS is not supported yet", exit_usage);
     rest.remove_prefix(scheme + 3);
@@ -86,8 +85,19 @@ connection::connection(const std::string& url)
   const bool has_port = colon != rest.npos && rest.find(']', colon) == rest.npos;
   std::string_view host = rest.substr(0, has_port ? colon : rest.npos);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  open(std::string(host), has_port ? std::string(rest.substr(colon + 1)) : "4222");
-  log_in(user_info);
+  return {std::string(user_info), std::string(host),
+          has_port ? std::string(rest.substr(colon + 1)) : "4222"};
+}
+
+connection::connection(const server_url& to, std::chrono::seconds patience)
+    : patience_(patience), parser_(protocol::role::reads_server, connection_limits) {
+  open(to.host, to.port);
+  try {
+    log_in(to.user_info);
+  } catch (...) {
+    close(socket_);  // no destructor runs
+    throw;
+  }
 }
 
 connection::~connection() {
@@ -105,7 +115,7 @@ void connection::open(const std::string& host, const std::string& port) {
   int error = 0;
   for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
     socket_ = socket(one->ai_family, one->ai_socktype | SOCK_CLOEXEC, 0);
-    const timeval longest{patience.count(), 0};
+    const timeval longest{patience_.count(), 0};
     const int on = 1;
     setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &longest, sizeof longest);  // connect(), too
     setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
@@ -117,7 +127,7 @@ void connection::open(const std::string& host, const std::string& port) {
 }
 
 void connection::log_in(std::string_view user_info) {
-  const auto end = clock::now() + patience;
+  const auto end = clock::now() + patience_;
   while (!is_greeted_)
     if (!receive(end)) throw failure("the server does not speak", exit_timeout);
   protocol::json_object_writer options;
@@ -177,7 +187,7 @@ void connection::flush() {
   out_ += protocol::ping_line;
   ++pongs_missing_;
   send_all();
-  const auto end = clock::now() + patience;
+  const auto end = clock::now() + patience_;
   while (pongs_missing_ > 0)
     if (!receive(end)) throw failure("the server does not answer", exit_timeout);
 }
@@ -213,7 +223,11 @@ void connection::take(std::string_view input) {
         line_.resize(connection_limits.max_control_line);
         parser_.lend_line_buffer(line_);
         break;
-      case protocol::event::info: is_greeted_ = true; break;
+      case protocol::event::info:
+        info_ = {};
+        static_cast<void>(protocol::read_info(parser_.json().json, info_));
+        is_greeted_ = true;
+        break;
       case protocol::event::ping:
         out_ += protocol::pong_line;
         send_all();
@@ -240,13 +254,17 @@ void connection::take(std::string_view input) {
   }
 }
 
-std::string new_inbox() {
+std::string new_id() {
   constexpr std::string_view digits = "0123456789abcdefghijklmnopqrstuvwxyz";
   std::random_device random;
   std::uniform_int_distribution<std::size_t> any(0, digits.size() - 1);
-  std::string name = "_INBOX.";
+  std::string name;
   for (int i = 0; i < 22; ++i) name += digits[any(random)];
   return name;
+}
+
+std::string new_inbox() {
+  return "_INBOX." + new_id();
 }
 
 }  // namespace wirebird::commands

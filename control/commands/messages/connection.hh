@@ -1,6 +1,7 @@
 #pragma once
 
 #include "protocol/parser.hh"
+#include "protocol/server_info.hh"
 
 #include <chrono>
 #include <cstddef>
@@ -23,13 +24,25 @@ struct message {
   [[nodiscard]] bool means_no_responders() const;
 };
 
+/// Where a server is, and how a client logs in there.
+struct server_url {
+  std::string user_info{};  ///< `USER:PASSWORD` or `TOKEN`, with %XX; empty: none
+  std::string host{};       ///< an IPv6 address without brackets
+  std::string port{};
+
+  /// `text`: `[nats://][USER:PASSWORD@|TOKEN@]HOST[:PORT]`. Throws for another scheme.
+  [[nodiscard]] static server_url parse(std::string_view text);
+};
+
 /// A client's connection. One thread; calls wait. Failures are thrown as `failure`.
 class connection {
  public:
   using clock = std::chrono::steady_clock;
 
-  /// `url`: `[nats://][USER:PASSWORD@|TOKEN@]HOST[:PORT]`, with %XX for special characters.
-  explicit connection(const std::string& url);
+  /// `patience`: how long the server may take to accept the connection, and for each answer.
+  connection(const server_url&, std::chrono::seconds patience);
+  explicit connection(const std::string& url)
+      : connection(server_url::parse(url), std::chrono::seconds(10)) {}
   ~connection();
   connection(const connection&) = delete;
   connection& operator=(const connection&) = delete;
@@ -44,8 +57,8 @@ class connection {
   /// returns: the next message, or nothing at `end`.
   [[nodiscard]] std::optional<message> next(clock::time_point end);
 
-  /// How long the server may take to answer.
-  static constexpr std::chrono::seconds patience{10};
+  /// What the server said last about itself and its cluster.
+  [[nodiscard]] const protocol::server_info& info() const noexcept { return info_; }
 
  private:
   void open(const std::string& host, const std::string& port);
@@ -55,6 +68,8 @@ class connection {
   bool receive(clock::time_point end);
   void take(std::string_view input);
 
+  std::chrono::seconds patience_;
+  protocol::server_info info_;
   int socket_ = -1;
   std::string out_;
   protocol::parser parser_;
@@ -67,6 +82,8 @@ class connection {
   unsigned subscriptions_ = 0;
 };
 
+/// 22 random letters and digits.
+[[nodiscard]] std::string new_id();
 /// A unique subject for answers.
 [[nodiscard]] std::string new_inbox();
 

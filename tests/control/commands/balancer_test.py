@@ -6,13 +6,15 @@ import json
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import sys
 import tempfile
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import server  # noqa: E402  (lies in the folder above)
-from discovery_test import Etcd, Tool, kill, start  # noqa: E402
+from discovery_test import ROUTE_PORT, Etcd, Tool, kill, start, wait_for_mesh  # noqa: E402
 
 BINARY = os.environ['WIREBIRD_BINARY']
 
@@ -44,7 +46,9 @@ def test_any_number_of_servers_gives_valid_files():
             for known in range(known + 1, count + 1):
                 announce(etcd, known, monitor=f'10.0.0.{known}:8222')
             for program, check in checks.items():
-                for options in [], ['--proxy_protocol', '--http_port', '0', '--advertise', 'lb:1']:
+                for options in [], ['--proxy_protocol', '--http_port', '0', '--advertise', 'lb:1',
+                                    '--round_robin', '--check', '/varz',
+                                    '--gateway_port', str(server.free_port())]:
                     text = render(program, '--etcd', etcd.url, '--port', str(server.free_port()),
                                   *(options or ['--http_port', str(server.free_port())]))
                     assert len(re.findall(r'^ *server .*:4222', text, re.M)) == count, text
@@ -63,6 +67,16 @@ def test_template_of_ones_own():
         assert text == '10.0.0.1 10.0.0.2 2', text
 
 
+def test_instances_cannot_write_configuration():
+    with tempfile.TemporaryDirectory() as folder, Etcd(folder) as etcd:
+        file = pathlib.Path(folder, 'template')
+        file.write_text('{{#services}}{{name}}{{#instances}} {{address}} {{version}}{{/instances}}'
+                        '{{/services}}', encoding='ascii')
+        for number, address in enumerate(['[::1]:80', 'x; }:80', '10.0.0.1\0;}:80', 'unknown:80']):
+            announce(etcd, number, client='', http=address, name='a{b', version='1\n2')
+        assert render('--template', file, '--etcd', etcd.url) == 'a_b [::1]:80 1_2'
+
+
 def test_monitoring_pages_name_the_servers():
     one = start(2)
     try:
@@ -72,18 +86,49 @@ def test_monitoring_pages_name_the_servers():
         one.kill()
 
 
-def test_balancer_follows_the_servers_without_losing_a_connection():
+def test_server_in_lame_duck_mode_is_left_out():
+    with tempfile.NamedTemporaryFile('w') as file:
+        print('lame_duck_duration: "20m"\nlame_duck_grace_period: "10m"', file=file, flush=True)
+        try:
+            both = [start(2, '-n', 'leaves', '-c', file.name),
+                    start(3, '-n', 'stays', '--routes', f'nats://127.0.0.2:{ROUTE_PORT}')]
+            wait_for_mesh(*both)
+            client = both[0].client()  # keeps a lame duck alive
+            both[0].child.send_signal(signal.SIGUSR2)
+            for one in both:
+                def names():
+                    said = render('--json', '--server', f'127.0.0.1:{one.http_port}')
+                    return [each['name'] for each in json.loads(said)['nodes']]
+                server.wait_for('one server', lambda: names() == ['stays'])
+            client.command('')
+        finally:
+            kill(server.Server.started)
+
+
+def test_haproxy_follows_the_servers_without_losing_a_connection():
+    follow_servers('haproxy', lambda file: ('-W', '-db', '-f', file), 'USR2')
+
+
+def test_nginx_follows_the_servers_without_losing_a_connection():
+    follow_servers('nginx', lambda file: (
+        '-c', file, '-g', f'daemon off; pid {file}.pid; error_log /dev/null;'), 'HUP')
+
+
+def follow_servers(program, arguments_for, reload_signal):
     servers = []
     with tempfile.TemporaryDirectory() as folder, Etcd(folder) as etcd:
         file, port = pathlib.Path(folder, 'file'), server.free_port()
-        options = ['haproxy', '--etcd', etcd.url, '--port', str(port), '--http_port', '0',
+        options = [program, '--etcd', etcd.url, '--port', str(port), '--http_port', '0',
                    '--output', str(file)]
 
         def names():
             """Of the servers behind the balancer."""
             def ask():
-                with server.socket.create_connection(('127.0.0.1', port), 1) as client:
-                    greeting = client.recv(65536)
+                try:
+                    with server.socket.create_connection(('127.0.0.1', port), 5) as client:
+                        greeting = client.recv(65536)
+                except OSError:  # it went to the server that was killed
+                    return None
                 return json.loads(greeting[5:])['server_name'] if greeting else None
             return {ask() for _ in range(6)} - {None}
 
@@ -92,21 +137,23 @@ def test_balancer_follows_the_servers_without_losing_a_connection():
             servers = [start(number, '-n', f'n{number}', *flags) for number in (2, 3)]
             server.wait_for('two servers', lambda: etcd.servers() == 2)
             render(*options)
-            with Tool('haproxy', '-W', '-db', '-f', str(file)) as balancer:
+            with Tool(program, *arguments_for(file)) as balancer:
                 def can_connect():
                     with server.socket.socket() as probe:
                         return probe.connect_ex(('127.0.0.1', port)) == 0
-                server.wait_for('HAProxy', can_connect)
+                server.wait_for(program, can_connect)
                 client = server.Client(port)
-                reload = f'kill -USR2 {balancer.child.pid}'
+                reload = f'kill -{reload_signal} {balancer.child.pid}'
                 with subprocess.Popen([BINARY, 'lb', 'render', *options, '--watch', '--exec',
                                        reload]) as watcher:
                     try:
                         servers.append(start(4, '-n', 'n4', *flags))
+                        begin = time.monotonic()
                         server.wait_for('the third server', lambda: 'n4' in names())
+                        print(f'        in use after {time.monotonic() - begin:.1f} s')
                         assert client.command('').endswith(b'PONG\r\n')  # maybe behind an INFO
                         servers.pop(0).kill()
-                        server.wait_for('its removal', lambda: ' n2 ' not in file.read_text())
+                        server.wait_for('its removal', lambda: 'for 2 servers' in file.read_text())
                         server.wait_for('the other two', lambda: names() == {'n3', 'n4'})
                     finally:
                         watcher.kill()

@@ -61,20 +61,32 @@ def test_messages_go_from_pub_to_sub(one):
 
 
 @with_server
+def test_sub_ends_when_its_output_is_closed(one):
+    before = subscriptions(one)
+    with command('sub', 'a', '--timeout', '30', at=one) as reader:
+        reader.stdout.close()
+        server.wait_for('the subscription', lambda: subscriptions(one) == before + 1)
+        assert run('pub', 'a', 'x', '--json', at=one) == (DONE, '{"subject":"a","data":"x"}\n')
+        assert reader.wait() == FAILED
+
+
+@with_server
 def test_requests_get_answers(one):
     before = subscriptions(one)
     assert run('req', 'hello', 'hi', at=one)[0] == NO_RESPONDERS
-    with command('reply', 'hello', 'world', '--count', '2', at=one) as responder:
+    with command('reply', 'hello', 'world', '--count', '2', '--json', at=one) as responder:
         server.wait_for('the responder', lambda: subscriptions(one) == before + 1)
         assert run('req', 'hello', at=one, text='') == (DONE, 'world\n')
         assert run('req', 'hello', 'hi', '--replies', '2', '-t', '0.2', at=one) == (
             TIMEOUT, 'world\n')
         assert responder.wait(server.PATIENCE) == DONE
+        assert [json.loads(line)['data'] for line in responder.stdout] == ['', 'hi']
     script = 'echo "$NATS_SUBJECT: $(cat)"; [ $NATS_SUBJECT = cfg.a ]'
     with command('reply', 'cfg.*', '--exec', script, at=one):
         server.wait_for('the responder', lambda: subscriptions(one) == before + 1)
         assert run('req', 'cfg.a', 'hi', at=one) == (DONE, 'cfg.a: hi\n')
-        _, out = run('req', 'cfg.b', 'hi', '--json', at=one)
+        code, out = run('req', 'cfg.b', 'hi', '--json', at=one)
+        assert code == FAILED
         assert 'Nats-Service-Error-Code: 500' in json.loads(out)['headers'], out
         one.kill()
 
@@ -113,7 +125,7 @@ def test_a_login_comes_from_the_url():
 
 
 def test_wrong_words_and_help():
-    for name in 'pub', 'sub', 'req', 'reply', 'services', 'top', 'lb':
+    for name in 'pub', 'sub', 'req', 'reply', 'register', 'services', 'top', 'lb':
         code, out = run(name, '--help')
         assert code == DONE and out.startswith(f'Usage: wirebird {name}'), out
         assert run(name, '--nonsense')[0] == USAGE
