@@ -111,5 +111,5 @@ def server_command(name, programs, network):
     if name == 'nats-server':
         return network.sides[name], [str(programs[name]), '-a', network.addresses[name]]
     prefix = f'{network.addresses["wirebird"]}/24'
-    return network.middle, [str(programs[name]), '--nic', f'tap:{TAP}',
+    return network.middle, [str(programs[name]), '--nic', f'tap:{TAP},no_offloads',
                             '--ip', prefix]

@@ -1,5 +1,6 @@
 #include "dataplane/agent/counter_sums.hh"
 #include "dataplane/agent/identity.hh"
+#include "dataplane/agent/placement/on_node.hh"
 #include "dataplane/agent/transport.hh"
 #include "dataplane/port/port.hh"
 #include "dataplane/steering/steered_queue.hh"
@@ -104,7 +105,10 @@ std::string transport::open_port(const config::options& options, const sockets::
   if (!kernels.empty() && !is_shared)
     return "the kernel has the address " + to_string(ours.address) + " at interface " + kernels +
            ": take it from there (ip address del) or choose another --ip";
-  const net::link_options link{.address = ours, .gateway = options.gateway, .is_shared = is_shared};
+  const net::link_options link{.address = ours,
+                               .gateway = options.gateway,
+                               .mtu = spec.value->mtu.value_or(port::mtu_default),
+                               .is_shared = is_shared};
   if (const char* fault = net::fault_of(link)) return fault;
   if (is_shared)
     if (std::string why_not = open_sockets(limits); !why_not.empty()) return why_not;
@@ -137,6 +141,7 @@ std::string transport::open_port(const config::options& options, const sockets::
   settings.connections_max = static_cast<std::uint32_t>(limits.connections_max + limits.reserved);
   for (unsigned number = 0; number < workers.size(); ++number) {
     worker::worker& one = *workers[number];
+    const on_node here(one.node);
     auto& queue = one.capture_of.emplace(made->queue_of(number));
     auto& path = one.port.emplace(link, settings, queue, one.memory, one.port_timers, one.choices,
                                   one.secret);

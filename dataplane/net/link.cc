@@ -12,8 +12,8 @@ namespace {
 
 /// RFC 1122 3.3.2: the datagram that every host can take.
 constexpr std::uint32_t mtu_min = 576;
-/// One packet lies in one frame.
-constexpr std::uint32_t mtu_max = frame_data_bytes - ethernet_header_bytes;
+/// Jumbo frames. One packet lies in one frame: the port's own MTU sees to that.
+constexpr std::uint32_t mtu_max = 9000;
 
 ipv4_network network_of(const link_options& options) noexcept {
   return {options.address.address.v4(), options.address.prefix_length};
@@ -33,7 +33,7 @@ const char* fault_of(const link_options& options) noexcept {
       return "the gateway's address must be one that another single host can have";
   }
   if (options.mtu < mtu_min || options.mtu > mtu_max)
-    return "the MTU must be between 576 and 2034 bytes";
+    return "the MTU must be between 576 and 9000 bytes";
   return nullptr;
 }
 

@@ -11,8 +11,10 @@ struct counters {
   counter received;             ///< frames received
   counter received_bytes;       ///< bytes received, with Ethernet headers
   counter received_too_long;    ///< received frames dropped: too long
+  counter received_large;       ///< large TCP segments received and cut into frames
   counter sent;                 ///< frames sent
   counter sent_bytes;           ///< bytes sent, with Ethernet headers
+  counter sent_large;           ///< large TCP segments that frames were joined into (TSO)
   counter send_queue_full;      ///< times that the device did not take all frames
   counter send_invalid_length;  ///< frames not sent: too short or above the MTU
 
@@ -21,8 +23,10 @@ struct counters {
     visit("received", received);
     visit("received_bytes", received_bytes);
     visit("received_too_long", received_too_long);
+    visit("received_large", received_large);
     visit("sent", sent);
     visit("sent_bytes", sent_bytes);
+    visit("sent_large", sent_large);
     visit("send_queue_full", send_queue_full);
     visit("send_invalid_length", send_invalid_length);
   }

@@ -25,19 +25,21 @@ constexpr std::size_t cache_frames_max = 256;
 /// lcore.
 constexpr const char* pool_kind = "ring_mp_mc";
 
-constexpr std::uint32_t element_bytes =
-    sizeof(rte_mbuf) + mbuf_private_bytes + frame_headroom_bytes + frame_data_bytes;
+std::uint32_t element_bytes(const frame_pool_dpdk::shape& wanted) noexcept {
+  constexpr std::uint32_t front = sizeof(rte_mbuf) + mbuf_private_bytes + frame_headroom_bytes;
+  return front + wanted.data_bytes;
+}
 
 /// What rte_pktmbuf_pool_create_by_ops() does, with the flag that it does not pass on.
 rte_mempool* make_mempool(const std::string& name, const frame_pool_dpdk::shape& wanted, int node) {
   const auto frames = static_cast<unsigned>(wanted.frames);
   const auto cache = static_cast<unsigned>(std::min(cache_frames_max, wanted.frames / 4));
   rte_mempool* made = rte_mempool_create_empty(
-      name.c_str(), frames, element_bytes, cache, sizeof(rte_pktmbuf_pool_private), node,
+      name.c_str(), frames, element_bytes(wanted), cache, sizeof(rte_pktmbuf_pool_private), node,
       wanted.for_hardware ? 0 : RTE_MEMPOOL_F_NO_IOVA_CONTIG);
   if (made == nullptr) return nullptr;
   rte_pktmbuf_pool_private sizes{};
-  sizes.mbuf_data_room_size = frame_headroom_bytes + frame_data_bytes;
+  sizes.mbuf_data_room_size = static_cast<std::uint16_t>(frame_headroom_bytes + wanted.data_bytes);
   sizes.mbuf_priv_size = mbuf_private_bytes;
   int error = rte_mempool_set_ops_byname(made, pool_kind, nullptr);
   if (error == 0) {
@@ -68,14 +70,16 @@ std::size_t frame_pool_dpdk::memory_bytes(const shape& wanted, std::size_t page_
   // than four cache lines (optimize_object_size of its mempool).
   constexpr std::size_t spread_bytes = 4 * RTE_CACHE_LINE_SIZE;
   const std::size_t object_bytes =
-      rte_mempool_calc_obj_size(element_bytes, RTE_MEMPOOL_F_NO_SPREAD, nullptr) + spread_bytes;
+      rte_mempool_calc_obj_size(element_bytes(wanted), RTE_MEMPOOL_F_NO_SPREAD, nullptr) +
+      spread_bytes;
   const std::size_t ring_bytes = std::bit_ceil(wanted.frames + 1) * sizeof(void*);
   constexpr std::size_t caches_bytes = RTE_MAX_LCORE * sizeof(rte_mempool_cache);
   if (!wanted.for_hardware)
     return wanted.frames * object_bytes + page_bytes + ring_bytes + caches_bytes;
-  // On pages of 4 KiB each frame takes a whole one.
-  const std::size_t per_page = page_bytes / object_bytes;
-  const std::size_t pages = (wanted.frames + per_page - 1) / per_page;
+  // On pages of 4 KiB each frame takes whole ones.
+  const std::size_t per_page = std::max<std::size_t>(page_bytes / object_bytes, 1);
+  const std::size_t pages_each = (object_bytes + page_bytes - 1) / page_bytes;
+  const std::size_t pages = (wanted.frames + per_page - 1) / per_page * pages_each;
   return pages * page_bytes + ring_bytes + caches_bytes;
 }
 
@@ -126,6 +130,10 @@ std::size_t frame_pool_dpdk::available() const noexcept {
 
 std::size_t frame_pool_dpdk::size() const noexcept {
   return mempool_->size;
+}
+
+int frame_pool_dpdk::node() const noexcept {
+  return mempool_->socket_id;
 }
 
 void frame_pool_dpdk::flush_cache() noexcept {

@@ -4,6 +4,7 @@
 #include "dataplane/port/outcome.hh"
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 struct rte_mempool;
@@ -13,7 +14,7 @@ namespace wirebird::port {
 /// The frames of one queue: DPDK's packet buffers, which the driver fills and empties itself.
 ///
 /// ```
-/// one object:  | rte_mbuf 128 B | frame_buffer in 64 B | headroom 128 B | data 2048 B |
+/// one object:  | rte_mbuf 128 B | frame_buffer in 64 B | headroom 128 B | data 2048 B or more |
 /// ```
 ///
 /// Frame and mbuf are two views of one object and convert by an offset. A taken frame counts its
@@ -23,7 +24,8 @@ namespace wirebird::port {
 class frame_pool_dpdk final : public frame_pool {
  public:
   struct shape {
-    std::size_t frames = 0;  ///< >= 16
+    std::size_t frames = 0;                       ///< >= 16
+    std::uint32_t data_bytes = frame_data_bytes;  ///< of each; more for jumbo frames
     /// Hardware reads the frames: none may cross a page. Otherwise they lie side by side.
     bool for_hardware = false;
     std::size_t lost_at_end = 0;  ///< frames that the driver may take with it when it closes
@@ -45,6 +47,8 @@ class frame_pool_dpdk final : public frame_pool {
   void recycle(buffer&) noexcept override;
 
   [[nodiscard]] std::size_t size() const noexcept;
+  /// The NUMA node that it got its memory from; -1: any.
+  [[nodiscard]] int node() const noexcept;
   [[nodiscard]] rte_mempool& mempool() noexcept { return *mempool_; }
   /// Hands what this thread's cache holds to the next that takes; for a thread that is done with
   /// the pool.

@@ -3,13 +3,15 @@ dpdk_dep = dependency('libdpdk', version: '>=22.11', required: get_option('dpdk'
 have_port = dpdk_dep.found()
 if have_port
   port_lib = static_library('port',
-    'driver_signals.cc', 'eal.cc', 'eal_log.cc', 'frame_pool_dpdk.cc', 'memory.cc', 'nic.cc',
-    'nic_spec.cc', 'offload.cc', 'port.cc', 'port_queue.cc', 'rss.cc', 'device/interface_drops.cc',
+    'eal.cc', 'eal_log.cc', 'frame_pool_dpdk.cc', 'memory.cc',
+    'nic_spec.cc', 'port.cc', 'port_queue.cc', 'rss.cc', 'device/interface_drops.cc',
     'device/interface_facts.cc', 'device/interface_watch.cc', 'device/local_mac.cc',
-    'device/pci_device.cc', 'device/removal_watch.cc', 'device/tap_claim.cc',
+    'device/pci_device.cc', 'device/removal_watch.cc', 'device/interface_setter.cc',
     'host/frame_sorter.cc', 'host/host_interface.cc', 'host/host_queue.cc', 'xdp/arp_copies.cc',
     'xdp/bpf.cc', 'xdp/xdp_claim.cc', 'xdp/xdp_library.cc', 'xdp/xdp_link.cc',
-    'xdp/xdp_program.cc', 'xdp/xdp_sockets.cc',
+    'xdp/xdp_program.cc', 'xdp/xdp_sockets.cc', 'ethdev/ethdev_queue.cc', 'ethdev/nic.cc',
+    'offload/headers.cc', 'offload/leaving_packet.cc', 'offload/segment_cutter.cc',
+    'tap/tap_device.cc', 'tap/tap_queue.cc',
     include_directories: root_include, cpp_args: packet_path_args,
     dependencies: [base_dep, dpdk_dep],
   override_options: in_groups)

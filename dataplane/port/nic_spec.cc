@@ -15,6 +15,10 @@ constexpr std::size_t name_bytes_max = IFNAMSIZ - 1;
 constexpr unsigned queue_max = 1023;
 /// The driver's own bound: what it would take from the kernel at once (UINT16_MAX).
 constexpr unsigned busy_budget_max = 65535;
+constexpr unsigned mtu_min = 576;  // RFC 1122 3.3.2
+constexpr unsigned jumbo_mtu_max = 9000;
+/// An AF_XDP frame has one page at most, for the packet, the mbuf and both headrooms.
+constexpr unsigned xdp_mtu_max = 3300;
 
 /// The kernel refuses blanks, '/' and ':' (dev_valid_name) and takes '%' for a template; ',', '='
 /// and brackets are punctuation of DPDK's device arguments.
@@ -53,29 +57,46 @@ std::string fault_of_name(std::string_view name) {
   return {};
 }
 
-/// Options of an AF_XDP port, separated by commas. returns: what is wrong, or an empty text.
-std::string read_options(std::string_view rest, nic_spec& into) {
-  while (!rest.empty()) {
-    const std::string_view option = cut(rest, ',');
-    std::string_view value = option;
-    const std::string_view key = cut(value, '=');
-    if (option == "zero_copy") {
-      into.zero_copy = true;
-    } else if (key == "queue") {
-      const auto queue = number(value, queue_max);
-      if (!queue) return "queue is a number of at most " + std::to_string(queue_max);
-      into.first_queue = *queue;
-      into.queues_chosen = true;
-    } else if (key == "busy_budget") {
-      const auto budget = number(value, busy_budget_max);
-      if (!budget) return "busy_budget is a number of at most " + std::to_string(busy_budget_max);
-      into.busy_budget = *budget;
-    } else {
-      return "unknown option " + std::string(option) +
-             "; there are queue=N, busy_budget=N and zero_copy";
-    }
+/// returns: what is wrong, or an empty text.
+std::string read_option(std::string_view option, nic_spec& into) {
+  const bool is_xdp = into.kind == nic_kind::af_xdp;
+  const bool is_pci = into.kind == nic_kind::pci;
+  std::string_view value = option;
+  const std::string_view key = cut(value, '=');
+  if (option == "no_offloads") {
+    into.offloads = false;
+  } else if (key == "mtu") {
+    const unsigned most = is_xdp ? xdp_mtu_max : jumbo_mtu_max;
+    into.mtu = number(value, most);
+    if (into.mtu.value_or(0) < mtu_min)
+      return "mtu is a number from " + std::to_string(mtu_min) + " to " + std::to_string(most);
+  } else if (is_pci && key == "host") {
+    into.host = value;
+    return fault_of_name(value);
+  } else if (is_xdp && option == "zero_copy") {
+    into.zero_copy = true;
+  } else if (is_xdp && key == "queue") {
+    const auto queue = number(value, queue_max);
+    if (!queue) return "queue is a number of at most " + std::to_string(queue_max);
+    into.first_queue = *queue;
+    into.queues_chosen = true;
+  } else if (is_xdp && key == "busy_budget") {
+    const auto budget = number(value, busy_budget_max);
+    if (!budget) return "busy_budget is a number of at most " + std::to_string(busy_budget_max);
+    into.busy_budget = *budget;
+  } else {
+    return "unknown option " + std::string(option) + "; there are " +
+           (is_xdp ? "queue=N, busy_budget=N, zero_copy, " : "") +
+           (is_pci ? "host=INTERFACE, " : "") + "mtu=N and no_offloads";
   }
   return {};
+}
+
+/// The same for several, separated by commas.
+std::string read_options(std::string_view rest, nic_spec& into) {
+  std::string fault;
+  while (fault.empty() && !rest.empty()) fault = read_option(cut(rest, ','), into);
+  return fault;
 }
 
 /// DDDD:BB:DD.F as Linux writes it; the domain may be left out. returns: nothing for another form.
@@ -91,16 +112,10 @@ std::optional<std::string> pci_address(std::string_view text) {
 }
 
 std::string read_pci(std::string_view text, nic_spec& into) {
-  std::string_view option = text;
-  const auto address = pci_address(cut(option, ','));
+  const auto address = pci_address(cut(text, ','));
   if (!address) return "not the address of a PCI device, as in pci:0000:01:00.0";
   into.name = *address;
-  if (option.empty()) return {};
-  std::string_view name = option;
-  if (cut(name, '=') != "host")
-    return "unknown option " + std::string(option) + "; there is host=INTERFACE";
-  into.host = name;
-  return fault_of_name(name);
+  return read_options(text, into);
 }
 
 /// Names begin with the driver's, which DPDK looks for: `net_` and what follows.
@@ -114,10 +129,10 @@ std::string read_vdev(std::string_view text, nic_spec& into) {
 }
 
 std::string read_interface(std::string_view text, nic_spec& into) {
-  const std::string_view name = into.kind == nic_kind::tap ? text : cut(text, ',');
+  const std::string_view name = cut(text, ',');
   into.name = name;
   if (std::string fault = fault_of_name(name); !fault.empty()) return fault;
-  return into.kind == nic_kind::tap ? std::string{} : read_options(text, into);
+  return read_options(text, into);
 }
 
 }  // namespace

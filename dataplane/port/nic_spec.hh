@@ -9,17 +9,22 @@ namespace wirebird::port {
 
 /// Which driver the device has and where it comes from.
 enum class nic_kind : std::uint8_t {
-  tap,     ///< DPDK makes it: our end is the port, the other end an interface of the kernel
+  tap,     ///< made at start: our end is the port, the other end an interface of the kernel
   af_xdp,  ///< an interface of the kernel, whose packets an XDP program hands to us
   pci,     ///< a device that a DPDK driver takes over whole
   vdev,    ///< any other virtual device that DPDK has a driver for
 };
+
+/// Bytes of the largest IP packet, where `--nic` names no other.
+inline constexpr std::uint32_t mtu_default = 1500;
 
 /// Which device to own, as `--nic` names it.
 struct nic_spec {
   nic_kind kind = nic_kind::tap;
   std::string name;       ///< interface (1 to 15 bytes), PCI address with domain, or device name
   std::string arguments;  ///< vdev: the driver's own, after the name
+  std::optional<std::uint32_t> mtu;  ///< 576 to 9000 bytes; on AF_XDP to 3300
+  bool offloads = true;  ///< the device computes checksums and cuts segments, as far as it can
 
   // af_xdp
   unsigned first_queue = 0;    ///< of the device's receive queues
@@ -37,8 +42,9 @@ struct nic_spec_result {
 };
 
 /// Reads `tap:NAME`, `af_xdp:INTERFACE[,queue=N][,busy_budget=N][,zero_copy]`,
-/// `pci:ADDRESS[,host=INTERFACE]` and `vdev:NAME[,ARGUMENTS]`. Refuses names that the kernel
-/// refuses or that would not arrive at the driver as written.
+/// `pci:ADDRESS[,host=INTERFACE]` and `vdev:NAME[,ARGUMENTS]`; all but the last also take `,mtu=N`
+/// and `,no_offloads`. Refuses names that the kernel refuses or that would not arrive at the driver
+/// as written.
 [[nodiscard]] nic_spec_result parse_nic_spec(std::string_view text);
 
 /// As messages name the device: `TAP device wb0`, `interface eth1`, `PCI device 0000:01:00.0`.

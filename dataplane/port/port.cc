@@ -4,13 +4,13 @@
 #include "dataplane/port/device/device_watch.hh"
 #include "dataplane/port/device/interface_facts.hh"
 #include "dataplane/port/device/pci_device.hh"
-#include "dataplane/port/device/tap_claim.hh"
 #include "dataplane/port/eal.hh"
+#include "dataplane/port/ethdev/nic.hh"
 #include "dataplane/port/frame_pool_dpdk.hh"
 #include "dataplane/port/host/host_interface.hh"
 #include "dataplane/port/host/host_queue.hh"
-#include "dataplane/port/nic.hh"
 #include "dataplane/port/port_queue.hh"
+#include "dataplane/port/tap/tap_device.hh"
 #include "dataplane/port/xdp/xdp_claim.hh"
 
 #include <algorithm>
@@ -23,12 +23,13 @@ namespace wirebird::port {
 /// In the order in which they start; they end in the opposite one.
 struct port::parts {
   std::string name;
+  std::string path;
+  std::string memory_notice;
   unsigned queues = 1;
-  std::unique_ptr<tap_claim> tap;
   std::unique_ptr<xdp_claim> xdp;
   std::unique_ptr<wirebird::port::eal> eal;
   std::vector<std::unique_ptr<frame_pool_dpdk>> pools;
-  std::unique_ptr<wirebird::port::nic> nic;
+  std::unique_ptr<driver> device;
   std::unique_ptr<device_watch> watch;
   std::vector<std::unique_ptr<port_queue>> views;  ///< one for each worker
   // Of a PCI device that the kernel uses, too.
@@ -39,11 +40,32 @@ struct port::parts {
 
 namespace {
 
+/// DPDK's memory besides the frames: rings, tables, and what its heap loses between blocks.
+std::size_t driver_bytes(nic_kind kind) noexcept {
+  constexpr std::size_t mebibyte = std::size_t{1} << 20;
+  return kind == nic_kind::tap || kind == nic_kind::af_xdp ? 8 * mebibyte : 32 * mebibyte;
+}
+
 frame_pool_dpdk::shape shape_of_pool(const port_options& options) {
-  const nic::needs needs = nic::needs_of(options.nic.kind);
-  return {.frames = options.frames_per_queue + needs.driver_frames,
-          .for_hardware = options.nic.kind == nic_kind::pci,
-          .lost_at_end = needs.frames_returned ? 0 : needs.driver_frames};
+  const nic_kind kind = options.nic.kind;
+  const std::size_t in_rings = kind == nic_kind::tap ? 0 : 2UL * nic::ring_frames(kind);
+  const std::uint32_t bytes = nic::frame_bytes(options.nic);
+  return {.frames = options.frames_per_queue * frame_data_bytes / bytes + in_rings,
+          .data_bytes = bytes,
+          .for_hardware = kind == nic_kind::pci,
+          // What the kernel holds when an AF_XDP socket closes is gone with it.
+          .lost_at_end = kind == nic_kind::af_xdp ? in_rings : 0};
+}
+
+/// For the log, in the words of `ethtool -K`: `TAP, MTU 1500, offloads: rx tx tso`.
+std::string path_of(const device_facts& device) {
+  const port_capabilities& granted = device.capabilities;
+  std::string offloads;
+  if (granted.verifies_checksums) offloads += " rx";
+  if (granted.fills_checksums) offloads += " tx";
+  if (granted.segments_tcp) offloads += " tso";
+  return device.path + ", MTU " + std::to_string(granted.mtu) +
+         ", offloads:" + (offloads.empty() ? " none" : offloads);
 }
 
 /// -1: anywhere.
@@ -57,7 +79,7 @@ std::vector<std::size_t> bytes_by_node(const port_options& options) {
   constexpr std::size_t page_bytes = std::size_t{2} << 20;
   const unsigned device = options.nic.kind == nic_kind::pci ? node_of_pci(options.nic.name) : 0;
   std::vector<std::size_t> bytes(device + 1);
-  bytes[device] = nic::needs_of(options.nic.kind).memory_bytes;
+  bytes[device] = driver_bytes(options.nic.kind);
   for (unsigned worker = 0; worker < options.workers; ++worker) {
     const int wanted = node_of(options, worker);
     const std::size_t node = wanted < 0 ? device : static_cast<unsigned>(wanted);
@@ -73,11 +95,11 @@ std::vector<std::size_t> bytes_by_node(const port_options& options) {
 std::string port::claim(const port_options& options, parts& made) {
   const nic_spec& spec = options.nic;
   check(options.workers > 0);
-  made.queues = std::min(options.workers, nic::needs_of(spec.kind).queues_max);
+  made.queues = options.workers;
   if (spec.kind == nic_kind::pci) return obstacle_of_pci(spec.name);
   if (spec.kind == nic_kind::tap) {
-    auto taken = tap_claim::take(spec.name);
-    made.tap = std::move(taken.value);
+    auto taken = tap_device::attach(spec);
+    made.device = std::move(taken.value);
     return taken.error;
   }
   if (spec.kind != nic_kind::af_xdp) return {};
@@ -90,7 +112,7 @@ std::string port::claim(const port_options& options, parts& made) {
 
 std::string port::start_dpdk(const port_options& options, parts& made) {
   const auto bytes = [&](std::size_t page_bytes) {
-    return nic::needs_of(options.nic.kind).memory_bytes +
+    return driver_bytes(options.nic.kind) +
            options.workers * frame_pool_dpdk::memory_bytes(shape_of_pool(options), page_bytes);
   };
   auto started = eal::start({.huge_bytes = bytes(std::size_t{2} << 20),
@@ -104,22 +126,28 @@ std::string port::start_dpdk(const port_options& options, parts& made) {
 }
 
 std::string port::open_device(const port_options& options, parts& made) {
-  auto device = nic::attach(options.nic, options.ours, made.queues, made.eal->log());
-  if (!device) return device.error;
-  made.queues = std::min(made.queues, device.value->queues_max());
+  if (options.nic.kind != nic_kind::tap) {
+    auto attached = nic::attach(options.nic, options.ours, made.queues, made.eal->log());
+    if (!attached) return attached.error;
+    made.device = std::move(attached.value);
+  }
+  made.memory_notice = made.eal->memory_notice();
+  made.queues = std::min(made.queues, made.device->queues_max());
   for (unsigned index = 0; index < options.workers; ++index) {
     const int node = node_of(options, index);
     auto pool = frame_pool_dpdk::make(index, shape_of_pool(options),
-                                      node < 0 ? device.value->memory_node() : node);
+                                      node < 0 ? made.device->memory_node() : node);
     if (!pool) return pool.error;
+    if (node >= 0 && pool.value->node() != node && !options.no_huge && made.memory_notice.empty())
+      made.memory_notice = "NUMA node " + std::to_string(node) +
+                           " has no room for the frames of worker " + std::to_string(index) +
+                           ", so they lie on another";
     made.pools.push_back(std::move(pool.value));
   }
-  made.nic = std::move(device.value);
   std::string fault =
-      made.nic->start(std::span(made.pools).first(made.queues), options.key, made.eal->log());
+      made.device->start(std::span(made.pools).first(made.queues), options.key, made.eal->log());
   if (!fault.empty()) return fault;
-  const std::string interface = interface_of(options.nic);
-  made.watch = interface.empty() ? watch_removal(made.nic->device()) : watch_interface(interface);
+  made.watch = made.device->watch();
   return {};
 }
 
@@ -133,24 +161,21 @@ outcome<port> port::open(const port_options& options) {
   if (fault.empty()) fault = start_dpdk(options, *made);
   if (fault.empty()) fault = open_device(options, *made);
   if (!fault.empty()) return outcome<port>::failure(std::move(fault));
-  made->tap.reset();  // the driver has its own queues now
+  const device_facts& facts = made->device->facts();
+  made->path = path_of(facts);
   if (!options.nic.host.empty()) {
-    auto host = host_interface::open(options.nic.host, made->nic->mac(), options.ours);
+    auto host =
+        host_interface::open(options.nic.host, facts.mac, facts.capabilities.mtu, options.ours);
     if (!host) return outcome<port>::failure(std::move(host.error));
     made->host = std::move(host.value);
   }
 
   for (std::uint16_t index = 0; index < options.workers; ++index) {
-    const bool has_queue = index < made->queues;
-    made->views.push_back(std::make_unique<port_queue>(
-        port_queue::place{.device = made->nic->device(),
-                          .index = index,
-                          .packets = has_queue ? made->nic->wake_descriptor(index) : -1,
-                          .trusts_checksums = options.trust_receive_checksums,
-                          .has_queue = has_queue,
-                          .keeps_sent = nic::needs_of(options.nic.kind).sent_frames_kept,
-                          .arp = index == 0 ? made->nic->arp() : nullptr},
-        made->nic->mac(), made->nic->capabilities(), *made->pools[index]));
+    const port_queue::place at{
+        .queue = index < made->queues ? &made->device->queue(index) : nullptr,
+        .arp = index == 0 ? made->device->arp() : nullptr,
+        .trusts_checksums = options.trust_receive_checksums};
+    made->views.push_back(std::make_unique<port_queue>(at, facts, *made->pools[index]));
     if (made->host != nullptr)
       made->host_views.push_back(std::make_unique<host_queue>(
           *made->views.back(),
@@ -176,18 +201,18 @@ const counters& port::counts(unsigned index) const noexcept {
 }
 
 unsigned port::spread_entries() const noexcept {
-  return parts_->nic->spread_entries();
+  return parts_->device->facts().spread_entries;
 }
 
 void port::take_ports(std::uint16_t first, std::uint16_t last) noexcept {
   if (parts_->host != nullptr)
     port_set(parts_->host_ports.data()).add(first, last);
   else
-    parts_->nic->take_ports(first, last);
+    parts_->device->take_ports(first, last);
 }
 
 device_losses port::losses() const {
-  return parts_->nic->losses();
+  return parts_->device->losses();
 }
 
 void port::count_losses() {
@@ -207,15 +232,15 @@ const std::string& port::device_name() const noexcept {
 }
 
 const std::string& port::path() const noexcept {
-  return parts_->nic->path();
+  return parts_->path;
 }
 
 const std::string& port::device_notice() const noexcept {
-  return parts_->nic->notice();
+  return parts_->device->facts().notice;
 }
 
 const std::string& port::memory_notice() const noexcept {
-  return parts_->eal->memory_notice();
+  return parts_->memory_notice;
 }
 
 }  // namespace wirebird::port

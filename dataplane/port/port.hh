@@ -18,16 +18,17 @@ struct port_options {
   nic_spec nic;
   own_traffic ours;  ///< on devices that the kernel uses, too: AF_XDP, or PCI with `host=`
   /// Each has frames of its own; the first ones, as many as the device can have queues, a queue
-  /// pair: a TAP device up to 4, an interface of the kernel its own number.
+  /// pair.
   unsigned workers = 1;
   std::vector<int> nodes;  ///< of each worker, where its frames shall lie; -1 or none: anywhere
   rss_key key{};           ///< for devices that spread flows by a hash
   /// Takes the checksums of received packets for good without looking: for a peer that shares this
   /// machine and leaves them to a card that is not there.
   bool trust_receive_checksums = false;
-  bool no_huge = false;              ///< ordinary pages even where huge ones are free
-  std::size_t frames_per_queue = 0;  ///< limit of frames that one worker and its queue hold
-  bool debug_log = false;            ///< DPDK's own log to stderr
+  bool no_huge = false;  ///< ordinary pages even where huge ones are free
+  /// Limit of frames that one worker holds; of jumbo frames as many as take the same memory.
+  std::size_t frames_per_queue = 0;
+  bool debug_log = false;  ///< DPDK's own log to stderr
 };
 
 /// The port that this process owns: DPDK, one device and a queue pair per worker. Opened on the
@@ -67,7 +68,7 @@ class port {
   /// Entries of the table by which the device spreads TCP's flows over its queues, as it was read
   /// back: entry i is for queue i modulo queues(). 0: it does not, or not so.
   [[nodiscard]] unsigned spread_entries() const noexcept;
-  /// How packets get here, for the log.
+  /// How packets get here, with MTU and granted offloads, for the log.
   [[nodiscard]] const std::string& path() const noexcept;
   /// One sentence when huge pages were wanted and ordinary ones are used; else empty.
   [[nodiscard]] const std::string& memory_notice() const noexcept;

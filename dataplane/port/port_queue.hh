@@ -3,13 +3,12 @@
 #include "dataplane/base/counter_visitor.hh"
 #include "dataplane/base/packet_queue.hh"
 #include "dataplane/port/counters.hh"
+#include "dataplane/port/driver.hh"
 #include "dataplane/port/frame_pool_dpdk.hh"
 #include "dataplane/port/xdp/arp_copies.hh"
 
+#include <array>
 #include <cstddef>
-#include <cstdint>
-
-struct rte_mbuf;
 
 namespace wirebird::port {
 
@@ -19,18 +18,13 @@ namespace wirebird::port {
 /// receive().
 class port_queue final : public lone_queue {
  public:
-  /// The device is started; `pool` is the one its receive queue `index` was set up with. `packets`:
-  /// readable while frames wait, or -1 where the driver has no such descriptor.
   struct place {
-    std::uint16_t device = 0;
-    std::uint16_t index = 0;
-    int packets = -1;
+    driver_queue* queue = nullptr;  ///< null: the device has none for this worker
+    arp_copies* arp = nullptr;      ///< where ARP packets come from, if not from the device
     bool trusts_checksums = false;  ///< of received packets, whatever the driver says
-    bool has_queue = true;
-    std::size_t keeps_sent = 0;  ///< see nic::needs
-    arp_copies* arp = nullptr;   ///< where ARP packets come from, if not from the device
   };
-  port_queue(place, const mac_address&, const port_capabilities&, frame_pool_dpdk& pool) noexcept;
+  /// `pool`: the one that the queue was started with. All outlive this object.
+  port_queue(place, const device_facts&, frame_pool_dpdk& pool) noexcept;
   ~port_queue() override;
   port_queue(const port_queue&) = delete;
   port_queue& operator=(const port_queue&) = delete;
@@ -40,9 +34,9 @@ class port_queue final : public lone_queue {
   /// Frames that no driver could send are dropped and counted, so they never block those behind.
   [[nodiscard]] std::size_t send(std::span<frame> from) noexcept override;
   [[nodiscard]] frame_pool& frames() noexcept override { return pool_; }
-  [[nodiscard]] mac_address mac() const noexcept override { return mac_; }
+  [[nodiscard]] mac_address mac() const noexcept override { return device_.mac; }
   [[nodiscard]] const port_capabilities& capabilities() const noexcept override {
-    return capabilities_;
+    return device_.capabilities;
   }
   /// Sleeps on the driver's descriptor; without one for at most a tenth of a millisecond. A device
   /// that is gone wakes no worker.
@@ -50,7 +44,9 @@ class port_queue final : public lone_queue {
   void wake() noexcept override;
   void wake_by(int descriptor) noexcept override { guest_ = descriptor; }
   /// Also of frames that another worker has sent: it answers a ping in the frame that it came in.
-  [[nodiscard]] std::size_t sent_frames_kept() const noexcept override { return place_.keeps_sent; }
+  [[nodiscard]] std::size_t sent_frames_kept() const noexcept override {
+    return device_.sent_frames_kept;
+  }
   void show_counters(counter_visitor& visitor) const override {
     visitor.visit("port", counts_);
     visitor.visit("port", lost_);
@@ -63,12 +59,12 @@ class port_queue final : public lone_queue {
  private:
   void meet_thread() noexcept;
   [[nodiscard]] bool is_sendable(const frame&) const noexcept;
-  [[nodiscard]] std::size_t send_run(std::span<frame> run) noexcept;
+  [[nodiscard]] bool send_burst(std::span<frame>& rest) noexcept;
 
   frame_pool_dpdk& pool_;
   place place_;
-  mac_address mac_;
-  port_capabilities capabilities_;
+  const device_facts& device_;
+  std::array<leaving_packet, burst_frames> leaving_;  ///< within send_burst()
   bool thread_met_ = false;
   int wake_;        ///< readable when another thread wants this one awake; -1: there is none
   int guest_ = -1;  ///< of wake_by()

@@ -71,7 +71,7 @@ void emitter::refuse(const four_tuple& tuple, const segment& arrived, instant no
 std::uint16_t emitter::mss(const four_tuple& tuple) const noexcept {
   const std::uint32_t headers =
       tuple.remote.address.is_v4() ? limits::headers_v4 : limits::headers_v6;
-  const std::uint32_t packet = std::min(sink_.mtu(), limits::segment_bytes_max);
+  const std::uint32_t packet = sink_.mtu();
   const std::uint32_t mss = packet > headers ? packet - headers : 0;
   return static_cast<std::uint16_t>(std::max(mss, limits::mss_floor));
 }

@@ -1,4 +1,3 @@
-#include "dataplane/base/checksum.hh"
 #include "tests/port/child.hh"
 #include "tests/port/kernel_side.hh"
 #include "tests/port/open_port.hh"
@@ -100,6 +99,7 @@ TEST_F(port_exchange, kernel_resolves_us_and_gets_its_datagram_echoed) {
     put_ethernet(at, asker, queue.mac(), ethertype_ipv4);
     std::swap_ranges(at + 26, at + 30, at + 30);  // IPv4 addresses
     std::swap_ranges(at + 34, at + 36, at + 36);  // UDP ports
+    store_be16(at + 40, 0);                       // no checksum: the kernel left it to us
     ASSERT_EQ(send_one(queue, std::move(datagram)), 1U);
     EXPECT_EQ(client.next(), "echo me");
   });
@@ -176,50 +176,6 @@ TEST_F(port_exchange, unsent_frames_stay_with_the_caller_while_the_link_is_down)
     packet_socket again("wbx0");
     EXPECT_EQ(queue.send(frames), 2U);
     EXPECT_EQ(again.next().size(), 90U);
-  });
-}
-
-/// A SYN from 10.222.0.2 to 10.222.0.1 with `payload_bytes` behind it and no checksums.
-frame segment_without_checksums(packet_queue& queue, const mac_address& to,
-                                std::uint32_t payload_bytes) {
-  const std::uint32_t ip_bytes = 20 + 20 + payload_bytes;
-  frame made = counting_frame(queue, to, ethernet_bytes + ip_bytes);
-  std::uint8_t* at = made.writable().data();
-  store_be16(at + 12, ethertype_ipv4);
-  std::uint8_t* header = at + ethernet_bytes;
-  std::memset(header, 0, 40);
-  header[0] = 0x45;
-  store_be16(header + 2, static_cast<std::uint16_t>(ip_bytes));
-  header[8] = 64;
-  header[9] = 6;
-  store_be32(header + 12, 0x0ade0002);
-  store_be32(header + 16, 0x0ade0001);
-  store_be16(header + 20, 4222);
-  store_be16(header + 22, 40000);
-  header[32] = 0x50;
-  header[33] = 0x02;
-  made.marks().offload_checksums = true;
-  return made;
-}
-
-TEST_F(port_exchange, checksums_are_filled_in_where_the_port_says_it_does) {
-  in_child([] {
-    const auto port = open_port(options_for("wbx0"));
-    packet_queue& queue = port->queue(0);
-    if (!queue.capabilities().fills_checksums) return;
-    packet_socket kernel("wbx0");
-    for (const std::uint32_t payload : {0U, 1U, 33U, 1460U}) {
-      ASSERT_EQ(send_one(queue, segment_without_checksums(queue, kernel.mac(), payload)), 1U);
-      const std::vector<std::uint8_t> got = kernel.next();
-      ASSERT_EQ(got.size(), ethernet_bytes + 40 + payload);
-      const byte_view header = byte_view(got).subspan(ethernet_bytes);
-      EXPECT_EQ(checksum_finish(checksum_add(0, header.first(20))), 0) << payload;
-      const byte_view tcp = header.subspan(20);
-      const std::uint64_t pseudo =
-          checksum_pseudo_header(ip_address::from_v4(0x0ade0002), ip_address::from_v4(0x0ade0001),
-                                 6, static_cast<std::uint32_t>(tcp.size()));
-      EXPECT_EQ(checksum_finish(checksum_add(pseudo, tcp)), 0) << payload;
-    }
   });
 }
 

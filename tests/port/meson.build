@@ -2,7 +2,7 @@ if have_port
   port_test = executable('port_test',
     'child.cc', 'device_watch_test.cc', 'exchange_test.cc', 'frame_pool_test.cc', 'kernel_side.cc',
     'lifetime_test.cc', 'local_mac_test.cc', 'main.cc', 'nic_spec_test.cc', 'pci_device_test.cc',
-    'refusal_test.cc', 'vdev_test.cc', 'xdp_program_test.cc', 'xdp_test.cc',
+    'refusal_test.cc', 'vdev_test.cc', 'xdp_program_test.cc', 'xdp_test.cc', 'offload_test.cc',
     include_directories: root_include, cpp_args: test_args,
     dependencies: [port_dep, dependency('gtest', main: false), threads_dep],
   override_options: in_test_groups)

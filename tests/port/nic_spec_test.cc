@@ -18,7 +18,7 @@ TEST(nic_spec, tap_with_a_name_is_read) {
 
 TEST(nic_spec, names_that_the_kernel_or_dpdk_would_not_take_as_written_are_refused) {
   for (const std::string_view name :
-       {".", "..", "a/b", "a:b", "a b", "wb%d", "a,b", "a=b", "[a]", "a\tb", "a\x7f", "\xc3\xa4"}) {
+       {".", "..", "a/b", "a:b", "a b", "wb%d", "a=b", "[a]", "a\tb", "a\x7f", "\xc3\xa4"}) {
     const nic_spec_result result = parse_nic_spec("tap:" + std::string(name));
     EXPECT_FALSE(result.value) << name;
     EXPECT_NE(result.error.find("not a name"), std::string::npos) << result.error;
@@ -81,7 +81,10 @@ TEST(nic_spec, refusals_say_what_is_wrong) {
         row{"pci:0000:00:04.8", "not the address of a PCI device"},
         row{"pci:eth1", "not the address of a PCI device"}, row{"pci:", "not the address"},
         row{"pci:0a:1f.7,host=", "the name is missing"},
-        row{"pci:0a:1f.7,queue=1", "there is host=INTERFACE"},
+        row{"pci:0a:1f.7,queue=1", "there are host=INTERFACE, mtu=N"},
+        row{"tap:a,b", "unknown option b; there are mtu=N and no_offloads"},
+        row{"tap:a,mtu=575", "from 576 to 9000"}, row{"pci:0a:1f.7,mtu=9001", "from 576 to 9000"},
+        row{"af_xdp:eth1,mtu=9000", "from 576 to 3300"},
         row{"vdev:eth1", "not a virtual device of DPDK"}}) {
     const nic_spec_result result = parse_nic_spec(wanted.text);
     EXPECT_FALSE(result.value) << wanted.text;

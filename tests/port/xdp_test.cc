@@ -118,6 +118,25 @@ TEST_F(port_xdp, frames_leave_byte_for_byte_and_all_come_back_to_the_pool) {
   });
 }
 
+TEST_F(port_xdp, frames_of_a_whole_page_pass_in_both_directions) {
+  ASSERT_TRUE(ip("link set wbv0 mtu 3300") && ip("link set wbv1 mtu 3300"));
+  in_child([] {
+    const auto port = open_port(options_for_nic("af_xdp:wbv0,mtu=3300"));
+    EXPECT_EQ(port->device_notice(), "");
+    packet_queue& queue = port->queue(0);
+    packet_socket peer("wbv1");
+    give_neighbours(queue);
+    const std::string text(3300 - 20 - 8, 'x');
+    ASSERT_TRUE(udp_socket().send_to("10.222.0.2", 4222, text));
+    const frame got = receive_until(queue, is_ipv4);
+    ASSERT_TRUE(got);
+    EXPECT_EQ(as_text(got.bytes().subspan(14 + 20 + 8)), text);
+    frame longest = counting_frame(queue, peer.mac(), 14 + 3300);
+    ASSERT_EQ(queue.send({&longest, 1}), 1U);
+    EXPECT_EQ(peer.next().size(), 14U + 3300);
+  });
+}
+
 TEST_F(port_xdp, waiting_ends_with_a_frame_and_otherwise_in_time) {
   in_child([] {
     const auto port = open_port(options_for_nic("af_xdp:wbv0"));

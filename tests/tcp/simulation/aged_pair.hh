@@ -22,7 +22,7 @@ class aged_pair {
  public:
   /// `isns`: initial sequence numbers, met within 64 KiB. `path`: its chances follow from `seed`.
   explicit aged_pair(const std::array<std::uint32_t, 2>& isns, const sim::faults& path = {},
-                     std::uint32_t mtu = 9000, std::uint64_t seed = 1);
+                     std::uint32_t mtu = frame_data_bytes, std::uint64_t seed = 1);
   ~aged_pair();
 
   /// Each side writes `count` more bytes; plays until all have arrived, for `longest` at most.

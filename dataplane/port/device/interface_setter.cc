@@ -1,0 +1,81 @@
+#include "dataplane/port/device/interface_setter.hh"
+
+#include <cerrno>
+#include <cstring>
+
+#include <net/if.h>
+#include <net/if_arp.h>
+#include <net/route.h>
+#include <netinet/in.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace wirebird::port {
+
+namespace {
+
+ifreq request_for(const std::string& interface) {
+  ifreq request{};
+  interface.copy(request.ifr_name, IFNAMSIZ - 1);
+  return request;
+}
+
+sockaddr address_from(std::uint32_t host_order) {
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(host_order);
+  sockaddr made;
+  std::memcpy(&made, &address, sizeof made);
+  return made;
+}
+
+}  // namespace
+
+interface_setter::interface_setter(const std::string& interface)
+    : interface_(interface), socket_(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)) {}
+
+interface_setter::~interface_setter() {
+  close(socket_);
+}
+
+bool interface_setter::set_mtu(std::uint32_t bytes) const {
+  ifreq request = request_for(interface_);
+  request.ifr_mtu = static_cast<int>(bytes);
+  return ioctl(socket_, SIOCSIFMTU, &request) == 0;
+}
+
+bool interface_setter::set_mac(const mac_address& mac) const {
+  ifreq request = request_for(interface_);
+  request.ifr_hwaddr.sa_family = ARPHRD_ETHER;
+  std::memcpy(request.ifr_hwaddr.sa_data, mac.octets.data(), mac.octets.size());
+  return ioctl(socket_, SIOCSIFHWADDR, &request) == 0;
+}
+
+bool interface_setter::set_address(const interface_address& wanted) const {
+  ifreq request = request_for(interface_);
+  request.ifr_addr = address_from(wanted.address.v4());
+  if (ioctl(socket_, SIOCSIFADDR, &request) != 0) return false;
+  const unsigned length = wanted.prefix_length;
+  request.ifr_netmask = address_from(length == 0 ? 0 : ~std::uint32_t{0} << (32 - length));
+  return ioctl(socket_, SIOCSIFNETMASK, &request) == 0;
+}
+
+bool interface_setter::bring_up() const {
+  ifreq request = request_for(interface_);
+  if (ioctl(socket_, SIOCGIFFLAGS, &request) != 0) return false;
+  request.ifr_flags = static_cast<short>(request.ifr_flags | IFF_UP);
+  return ioctl(socket_, SIOCSIFFLAGS, &request) == 0;
+}
+
+bool interface_setter::add_default_route(const ip_address& gateway) const {
+  std::string device = interface_;
+  rtentry route{};
+  route.rt_dst = route.rt_genmask = address_from(0);
+  route.rt_gateway = address_from(gateway.v4());
+  route.rt_flags = RTF_UP | RTF_GATEWAY;
+  route.rt_dev = device.data();
+  return ioctl(socket_, SIOCADDRT, &route) == 0 || errno == EEXIST;
+}
+
+}  // namespace wirebird::port

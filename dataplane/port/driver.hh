@@ -1,0 +1,82 @@
+#pragma once
+
+#include "dataplane/base/packet_queue.hh"
+#include "dataplane/port/counters.hh"
+#include "dataplane/port/device/device_watch.hh"
+#include "dataplane/port/eal_log.hh"
+#include "dataplane/port/frame_pool_dpdk.hh"
+#include "dataplane/port/offload/leaving_packet.hh"
+#include "dataplane/port/rss.hh"
+#include "dataplane/port/xdp/arp_copies.hh"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+
+namespace wirebird::port {
+
+/// One queue pair of a device. Only its worker uses it, through a port_queue. No call waits.
+class driver_queue {
+ public:
+  virtual ~driver_queue() = default;
+
+  /// Fills `into` from its front; counts only what the result does not show. returns: how many.
+  [[nodiscard]] virtual std::size_t receive(std::span<frame> into, counters&) noexcept = 0;
+
+  struct send_result {
+    std::size_t taken = 0;      ///< packets from the front; their frames are empty handles now
+    bool refuses_next = false;  ///< for good; else the rest has to wait for room
+  };
+  /// requires: at most burst_frames packets.
+  [[nodiscard]] virtual send_result send(std::span<const leaving_packet>) noexcept = 0;
+
+  /// Gives sent frames back to the pool. returns: false while it holds received ones.
+  [[nodiscard]] virtual bool prepare_to_sleep() noexcept = 0;
+  /// returns: a descriptor that is readable while frames wait in the device, or -1.
+  [[nodiscard]] virtual int descriptor() const noexcept = 0;
+};
+
+/// What there is to know about a device that runs.
+struct device_facts {
+  mac_address mac;
+  port_capabilities capabilities;
+  std::size_t frames_per_packet = 1;  ///< at most, in a leaving_packet; 1 without TSO
+  std::size_t sent_frames_kept = 0;   ///< per queue, that the driver may keep until the next ones
+  unsigned spread_entries = 0;        ///< as port::spread_entries() says
+  std::string path;                   ///< how packets get here: `AF_XDP, native, copied`
+  std::string notice;                 ///< what the operator should know although all is well
+};
+
+/// One device, with as many queue pairs as it was given pools. On the main thread; it must end
+/// after the workers that use its queues, and before its pools.
+class driver {
+ public:
+  using pools = std::span<const std::unique_ptr<frame_pool_dpdk>>;
+
+  driver() = default;
+  virtual ~driver() = default;
+  driver(const driver&) = delete;
+  driver& operator=(const driver&) = delete;
+
+  /// Where its frames should lie; -1: anywhere.
+  [[nodiscard]] virtual int memory_node() const noexcept { return -1; }
+  /// Queue pairs that the device can have; at least 1.
+  [[nodiscard]] virtual unsigned queues_max() const noexcept = 0;
+  /// Opens a queue pair for each pool, and spreads flows over them where the device can do that.
+  /// returns: one sentence on why not, or an empty text.
+  [[nodiscard]] virtual std::string start(pools, const rss_key&, eal_log&) = 0;
+
+  // Of a started device.
+  [[nodiscard]] virtual const device_facts& facts() const noexcept = 0;
+  [[nodiscard]] virtual driver_queue& queue(unsigned index) noexcept = 0;
+  [[nodiscard]] virtual device_losses losses() const = 0;
+  [[nodiscard]] virtual std::unique_ptr<device_watch> watch() const = 0;
+  /// ARP packets, where the queues do not bring them; else null.
+  [[nodiscard]] virtual arp_copies* arp() const noexcept { return nullptr; }
+  /// As port::take_ports() says.
+  virtual void take_ports(std::uint16_t /*first*/, std::uint16_t /*last*/) noexcept {}
+};
+
+}  // namespace wirebird::port

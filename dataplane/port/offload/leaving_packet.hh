@@ -1,0 +1,51 @@
+#pragma once
+
+#include "dataplane/base/frame.hh"
+#include "dataplane/port/offload/headers.hh"
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+namespace wirebird::port {
+
+/// What a device gets as one packet: a single frame, or consecutive TCP segments of one connection
+/// behind the headers of the first. A device that cuts such a large segment (TSO) puts the original
+/// segments on the wire. A view of the caller's frames; it copies no payload.
+class leaving_packet {
+ public:
+  /// 64 KiB in segments of 1 KiB.
+  static constexpr std::size_t frames_max = 64;
+
+  leaving_packet() noexcept = default;
+  /// Joins up to `most` frames from the front of `frames`. If the first leaves its checksums to the
+  /// port, its headers become those of the whole: complete for IP, seeded for TCP.
+  /// requires: there is a first frame; 1 <= most <= frames_max.
+  leaving_packet(std::span<frame> frames, std::size_t most) noexcept;
+
+  /// For a packet that the device did not take: makes its frames fit for another attempt.
+  void take_apart() noexcept;
+
+  [[nodiscard]] std::span<frame> frames() const noexcept { return frames_; }
+  /// The bytes that this frame gives to the packet. requires: index < frames().size().
+  [[nodiscard]] byte_view part(std::size_t index) const noexcept;
+  /// Bytes of all its frames, each with its headers.
+  [[nodiscard]] std::uint32_t wire_bytes() const noexcept { return wire_bytes_; }
+  [[nodiscard]] bool is_large() const noexcept { return frames_.size() > 1; }
+  /// Whether the device has to complete TCP's checksum.
+  [[nodiscard]] bool needs_checksum() const noexcept { return first_.tcp_at != 0; }
+  /// Of the first segment; only the last may have less payload. requires: needs_checksum().
+  [[nodiscard]] const tcp_layout& segment() const noexcept { return first_; }
+
+ private:
+  [[nodiscard]] std::uint32_t payload_if_next(const frame&) const noexcept;
+  [[nodiscard]] std::uint32_t payload_bytes() const noexcept;
+  [[nodiscard]] std::uint8_t& flags_of(frame&) const noexcept;
+
+  std::span<frame> frames_;
+  tcp_layout first_;
+  std::uint32_t last_payload_bytes_ = 0;
+  std::uint32_t wire_bytes_ = 0;
+};
+
+}  // namespace wirebird::port
