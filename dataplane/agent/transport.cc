@@ -1,6 +1,7 @@
 #include "dataplane/agent/transport.hh"
 
 #include "dataplane/agent/listen_address.hh"
+#include "dataplane/agent/placement/on_node.hh"
 #include "dataplane/config/host_port.hh"
 
 #include <algorithm>
@@ -60,6 +61,7 @@ std::string transport::open(const config::options& options, const sockets::optio
 std::string transport::open_sockets(const sockets::options& limits) {
   buffers_ = limits.buffers;
   for (worker::worker* const one : workers_) {
+    const on_node here(one->node);
     auto& own = one->sockets.emplace(limits, one->memory, one->timers);
     own.report_rests_to(one->rests);
     one->dials.over_sockets.emplace(own, one->timers);

@@ -1,15 +1,13 @@
 #include "dataplane/agent/worker_pool.hh"
 
 #include "dataplane/agent/identity.hh"
+#include "dataplane/agent/placement/on_node.hh"
 #include "dataplane/worker/clock.hh"
 #include "dataplane/worker/limits.hh"
 
 #include <algorithm>
 #include <chrono>
 #include <cstring>
-#include <optional>
-
-#include <sched.h>
 
 namespace wirebird::agent {
 
@@ -23,23 +21,6 @@ worker::worker_options options_of(std::size_t arena_bytes, crossing::mesh* mesh,
   return {arena_bytes, new_secret(), new_secret()[0], worker::read_clock(),
           mesh,        number,       proxied,         node};
 }
-
-/// The kernel places memory on the node of the CPU that writes to it first. So while this lives,
-/// the calling thread runs on the CPU of the worker that it makes.
-class on_cpu_of {
- public:
-  explicit on_cpu_of(const hardware_thread& worker) noexcept {
-    CPU_ZERO(&before_);
-    if (sched_getaffinity(0, sizeof before_, &before_) == 0)
-      static_cast<void>(stay_on({worker.number}));
-  }
-  ~on_cpu_of() { sched_setaffinity(0, sizeof before_, &before_); }
-  on_cpu_of(const on_cpu_of&) = delete;
-  on_cpu_of& operator=(const on_cpu_of&) = delete;
-
- private:
-  cpu_set_t before_{};
-};
 
 }  // namespace
 
@@ -58,14 +39,11 @@ std::string worker_pool::make(const placement& placed, const worker::snapshot& f
            std::to_string(worker::workers_max) + " are supported";
   if (count > 1) mesh_ = std::make_unique<crossing::mesh>(count);
   for (unsigned number = 0; number < count; ++number) {
-    const hardware_thread& its = placed.workers[number];
-    std::optional<on_cpu_of> here;
-    if (placed.pinned) here.emplace(its);
+    const int node = placed.pinned ? static_cast<int>(placed.workers[number].node) : -1;
+    const on_node here(node);
     workers_.push_back(std::make_unique<member>(
-        *this,
-        options_of(arena_bytes, mesh_.get(), number, options.proxy_protocol,
-                   placed.pinned ? static_cast<int>(its.node) : -1),
-        first, may_sleep));
+        *this, options_of(arena_bytes, mesh_.get(), number, options.proxy_protocol, node), first,
+        may_sleep));
   }
   return "";
 }
