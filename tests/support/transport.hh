@@ -80,7 +80,7 @@ void leave_checksums_to_cards(bool wanted);
                       wirebird::support::transport::af_xdp, wirebird::support::transport::oracle), \
       wirebird::support::name_of)
 
-/// Besides, through each emulated network card; the test system_cards picks some of them.
+/// Besides, through each emulated network card.
 #define WIREBIRD_ON_EVERY_CARD(suite)                                                     \
   INSTANTIATE_TEST_SUITE_P(through, suite,                                                \
                            testing::Values(wirebird::support::transport::virtio,          \

@@ -200,6 +200,7 @@ TEST_P(token_login, startup_log_sums_up_access_without_secrets) {
 WIREBIRD_ON_EVERY_TRANSPORT_AND_NAT(login);
 WIREBIRD_ON_EVERY_TRANSPORT_AND_NAT(login_in_time);
 WIREBIRD_ON_EVERY_TRANSPORT_AND_NAT(token_login);
+WIREBIRD_ON_EVERY_CARD(token_login);
 
 }  // namespace
 }  // namespace wirebird::system_tests

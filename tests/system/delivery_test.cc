@@ -83,7 +83,7 @@ void expect_all(std::list<ordered_subscriber>& subscribers, std::size_t count) {
 }
 
 TEST_P(delivery, a_million_small_messages_reach_three_subscribers_complete_and_in_order) {
-  const std::vector<std::size_t> sizes(1'000'000, 16);
+  const std::vector<std::size_t> sizes(sized(1'000'000), 16);
   std::list<ordered_subscriber> subscribers;
   for (int i = 0; i < 3; ++i) subscribers.emplace_back(broker().url(), sizes);
   publish_all(broker().url(), sizes, subscribers, 200'000, UINT64_MAX);
@@ -107,7 +107,7 @@ std::vector<std::size_t> random_sizes(std::size_t count, std::uint64_t seed) {
 TEST_P(delivery, messages_of_any_size_arrive_byte_for_byte) {
   const std::uint64_t seed = new_seed();
   SCOPED_TRACE("WIREBIRD_SEEDS=" + std::to_string(seed));
-  const std::vector<std::size_t> sizes = random_sizes(20'000, seed);
+  const std::vector<std::size_t> sizes = random_sizes(sized(20'000), seed);
   std::list<ordered_subscriber> subscribers;
   subscribers.emplace_back(broker().url(), sizes);
   publish_all(broker().url(), sizes, subscribers, 20'000, 16U << 20U);
@@ -132,7 +132,7 @@ void take_from_all(std::vector<raw_client>& clients, std::size_t size, const dea
 
 TEST_P(delivery, one_publisher_reaches_two_hundred_connections) {
   constexpr std::size_t connections = 200;
-  constexpr int batches = 20;
+  const unsigned batches = sized(20);
   std::vector<raw_client> subscribers;
   for (std::size_t i = 0; i < connections; ++i) {
     subscribers.emplace_back(broker().host(), broker().port());
@@ -144,7 +144,7 @@ TEST_P(delivery, one_publisher_reaches_two_hundred_connections) {
 
   std::vector<std::string> expected(connections);
   std::uint64_t number = 0;
-  for (int batch = 0; batch < batches; ++batch) {
+  for (unsigned batch = 0; batch < batches; ++batch) {
     std::string published;
     for (int i = 0; i < 50; ++i, ++number) {
       const std::string text = std::to_string(mixed(number));

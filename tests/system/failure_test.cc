@@ -63,11 +63,11 @@ TEST_P(failing_client, publisher_killed_while_sending_harms_no_other) {
     const bool whole = data_of(message) == std::string(65536, 'k');
     stream.add(65536, whole ? "" : "a torn message");
   });
-  for (int round = 1; round <= 5; ++round) {
+  for (unsigned round = 1; round <= sized(5); ++round) {
     const std::uint64_t before = stream.messages();
     process child({std::filesystem::read_symlink("/proc/self/exe").string(), child_publisher_flag,
                    broker().url(), "heavy"});
-    ASSERT_TRUE(stream.wait_for(before + 50, 0, patience)) << child.output();
+    ASSERT_TRUE(stream.wait_for(before + sized(50), 0, patience)) << child.output();
     others.exchange(100);
     child.signal(SIGKILL);
     ASSERT_EQ(child.wait(), (exit_status{.code = -1, .signal = SIGKILL}));
@@ -80,7 +80,7 @@ TEST_P(failing_client, subscriber_reset_while_receiving_harms_no_other) {
   bystanders others(broker().url());
   nats_client publisher(broker().url());
   const std::string payload(32768, 's');
-  for (int round = 0; round < 20; ++round) {
+  for (unsigned round = 0; round < sized(20); ++round) {
     raw_client victim(broker().host(), broker().port());
     victim.connect(R"({"verbose":false})");
     victim.send("SUB stream 1\r\nPING\r\n");

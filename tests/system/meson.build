@@ -51,16 +51,19 @@ if nats_dep.found() and (system_binary or system_oracle.found())
         timeout: 600)
     endforeach
     # A virtual machine with emulated cards computes every instruction, and has no AVX-512: the
-    # build must say so. CI plays a part; `tools/soak cards` plays all.
+    # build must say so. `tools/soak cards` plays the same with full loads.
     if get_option('march') == 'x86-64-v3' and get_option('b_sanitize') == 'none'
       cards_environment = system_environment
       cards_environment.set('WIREBIRD_MACHINE', meson.project_source_root() / 'tests/machine')
-      test('system_cards', system_test,
-        args: '--gtest_filter=through/*card.*',
-        env: cards_environment,
-        depends: wirebird_exe,
-        suite: ['system', 'cards'],
-        timeout: 600)
+      cards_environment.set('WIREBIRD_SMALL_LOADS', 'yes')
+      foreach card : ['virtio', 'virtio_2_queues', 'e1000e', 'vmxnet3']
+        test('system_' + card, system_test,
+          args: '--gtest_filter=*/' + card,
+          env: cards_environment,
+          depends: wirebird_exe,
+          suite: ['system', 'cards'],
+          timeout: 900)
+      endforeach
     endif
     # All of it; four sanitised ones on two cores only cost time, except where it is their threads
     # that are looked at.

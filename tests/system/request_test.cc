@@ -27,7 +27,7 @@ void answer(nats_client& client, natsMsg* asked) {
 
 TEST_P(request, two_hundred_requesters_at_once_each_get_their_own_answer) {
   constexpr int requesters = 200;
-  constexpr int requests_each = 20;
+  const auto requests_each = static_cast<int>(sized(20));
   std::list<nats_client> responder_clients;
   std::list<subscription> responders;
   for (int i = 0; i < 4; ++i) {
@@ -43,7 +43,7 @@ TEST_P(request, two_hundred_requesters_at_once_each_get_their_own_answer) {
   std::vector<std::jthread> threads;
   int number = 0;
   for (nats_client& client : clients) {
-    threads.emplace_back([&client, &right, &wrong, number] {
+    threads.emplace_back([&client, &right, &wrong, number, requests_each] {
       for (int i = 0; i < requests_each; ++i) {
         std::string text = std::to_string(number) + ":" + std::to_string(i);
         natsStatus status = NATS_OK;

@@ -80,15 +80,18 @@ TEST_P(slow_consumer_time, client_that_stops_reading_is_closed_at_write_deadline
 /// Nothing else ends it on a machine that stands still for a while.
 class slow_consumer_bytes : public slow_consumer {
  protected:
-  [[nodiscard]] std::string configuration() const override { return "write_deadline: \"60s\"\n"; }
+  [[nodiscard]] std::string configuration() const override {
+    return "write_deadline: \"600s\"\nmax_pending: " + max_pending();
+  }
+  static std::string max_pending() { return std::to_string(sized(64) << 20U); }
 };
 
 TEST_P(slow_consumer_bytes, client_that_stops_reading_is_closed_at_max_pending) {
   if (is_oracle())
     GTEST_SKIP() << "nats-server 2.9.10 makes publishers wait until the write deadline is first";
-  exchange(1600);  // 100 MiB
+  exchange(static_cast<int>(sized(1600)) + 48);  // 100 MiB, and 3 for the kernel
   require_eventually("its end", [&] {
-    return log_has("Slow Consumer Detected: MaxPending of 67108864 Exceeded") &&
+    return log_has("Slow Consumer Detected: MaxPending of " + max_pending() + " Exceeded") &&
            log_has("closed: Slow Consumer (Pending Bytes)");
   });
   exchange(32);
