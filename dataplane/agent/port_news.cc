@@ -26,7 +26,8 @@ std::vector<std::string> port_news::tell(const port_reading& seen, instant now) 
   if (losses_.is_due(lost, now)) lines.push_back(text_of_losses(seen));
   if (conflicts_.is_due(seen.conflicts, now))
     lines.push_back(device_ + ": another host, " + to_string(seen.claimant) +
-                    ", claims our address " + address_ + ": clients may reach it instead of us");
+                    ", claims our address " + to_string(seen.claimed) +
+                    ": clients may reach it instead of us");
   // A virtual link on this machine leaves TCP's checksum to a network card that does not exist, so
   // the checksum is never computed.
   if (seen.partial_checksums > 0 && !std::exchange(checksums_told_, true))

@@ -26,6 +26,7 @@ class port_reading final : public counter_visitor {
   std::array<std::uint64_t, losses.size()> lost{};
   std::uint64_t conflicts = 0;          ///< times that another host claimed our address
   mac_address claimant;                 ///< that claimed it last
+  ip_address claimed;                   ///< which one
   std::uint64_t partial_checksums = 0;  ///< segments of a peer that does not compute TCP's checksum
 };
 
@@ -35,9 +36,8 @@ class port_news {
  public:
   static constexpr duration interval = std::chrono::minutes(1);
 
-  /// `device` and `address`: as the log names them.
-  port_news(std::string device, std::string address)
-      : device_(std::move(device)), address_(std::move(address)) {}
+  /// `device`: as the log names it.
+  explicit port_news(std::string device) : device_(std::move(device)) {}
 
   /// returns: warnings, one line each.
   [[nodiscard]] std::vector<std::string> tell(const port_reading&, instant now);
@@ -54,7 +54,6 @@ class port_news {
   [[nodiscard]] std::string text_of_losses(const port_reading&);
 
   std::string device_;
-  std::string address_;
   topic losses_;
   topic conflicts_;
   bool checksums_told_ = false;

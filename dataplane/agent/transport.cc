@@ -53,7 +53,9 @@ std::string transport::open(const config::options& options, const sockets::optio
   const sockets::listen_result bound = bind(worker::listener_kind::client, local);
   if (bound.error != 0) return listen_error(where_of(options), bound.error);
   port_ = bound.port;
-  host_ = options.nic.empty() ? options.host : to_string(options.interface->address);
+  host_ = options.nic.empty()
+              ? options.host
+              : to_string(*address != ip_address{} ? *address : options.interface->address);
   listens_on_ = config::join_host_port(host_, port_);
   return "";
 }
@@ -76,6 +78,10 @@ sockets::listen_result transport::bind(worker::listener_kind kind, const endpoin
   if (port_of_our_own_ != nullptr) {
     const sockets::listen_result bound = bind_port(kind, at);
     if (bound.error != 0 || !workers_.front()->sockets) return bound;
+    const net::local_address* const only =
+        workers_.front()->port->link.addresses().find(at.address);
+    if (only != nullptr && only->announcer != net::announced_by::kernel) return bound;
+    take_from_kernel(bound.port, bound.port);
     wanted.port = bound.port;
   }
   const sockets::open_result opened = sockets::bind_listener(wanted, buffers_);
@@ -105,14 +111,15 @@ int transport::share_listener(worker::listener_kind kind, int descriptor) {
 
 sockets::listen_result transport::bind_port(worker::listener_kind kind, const endpoint& at) {
   constexpr std::array<std::uint16_t, worker::listener_kinds> usual{4222, 8222, 6222};
-  const ip_address ours = workers_.front()->port->address;
-  if (at.address != ip_address{} && at.address != ours) return {0, EADDRNOTAVAIL};
+  if (at.address != ip_address{} &&
+      workers_.front()->port->link.addresses().find(at.address) == nullptr)
+    return {0, EADDRNOTAVAIL};
   const std::uint16_t number = at.port != 0 ? at.port : usual[static_cast<std::size_t>(kind)];
   for (worker::worker* const one : workers_) {
-    if (!one->port->tcp.listen({ours, number}, one->listeners.of(kind))) return {0, EADDRINUSE};
+    if (!one->port->tcp.listen({at.address, number}, one->listeners.of(kind)))
+      return {0, EADDRINUSE};
     one->listeners.port(kind) = number;
   }
-  take_from_kernel(number, number);
   return {number, 0};
 }
 
@@ -135,7 +142,11 @@ std::vector<std::string> transport::news(std::span<worker::worker* const> worker
     one->port->queue.show_counters(seen);
     seen.partial_checksums += one->port->tcp.counts().checksum_partial.value();
     const std::uint64_t conflicts = one->port->link.counts().arp_conflicts.value();
-    if (conflicts > 0) seen.claimant = one->port->link.claimant();
+    if (conflicts > 0) {
+      const net::address_conflict last = one->port->link.last_conflict();
+      seen.claimed = last.address;
+      seen.claimant = last.claimant;
+    }
     seen.conflicts += conflicts;
   }
   return news_->tell(seen, now);

@@ -1,6 +1,7 @@
 #include "dataplane/agent/counter_sums.hh"
 #include "dataplane/agent/identity.hh"
 #include "dataplane/agent/placement/on_node.hh"
+#include "dataplane/agent/port_addresses.hh"
 #include "dataplane/agent/transport.hh"
 #include "dataplane/port/port.hh"
 #include "dataplane/steering/steered_queue.hh"
@@ -12,28 +13,9 @@
 #include <cstring>
 #include <utility>
 
-#include <arpa/inet.h>
-#include <ifaddrs.h>
-#include <netinet/in.h>
-
 namespace wirebird::agent {
 
 namespace {
-
-/// returns: the kernel's interface that has this address, or an empty text.
-std::string kernels_interface_of(const ip_address& wanted) {
-  ifaddrs* all = nullptr;
-  if (!wanted.is_v4() || getifaddrs(&all) != 0) return "";
-  std::string found;
-  for (const ifaddrs* one = all; one != nullptr && found.empty(); one = one->ifa_next) {
-    if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET) continue;
-    sockaddr_in address;
-    std::memcpy(&address, one->ifa_addr, sizeof(address));
-    if (ntohl(address.sin_addr.s_addr) == wanted.v4()) found = one->ifa_name;
-  }
-  freeifaddrs(all);
-  return found;
-}
 
 steering::toeplitz::key new_flow_key() {
   steering::toeplitz::key key{};
@@ -47,7 +29,7 @@ steering::toeplitz::key new_flow_key() {
 /// A port and what its workers share. A single worker uses the port's queue directly.
 struct shared_port {
   shared_port(std::unique_ptr<port::port> opened, const steering::toeplitz::key& key,
-              const ip_address& ours, std::span<worker::worker* const> all)
+              const std::vector<ip_address>& ours, std::span<worker::worker* const> all)
       : nic(std::move(opened)),
         workers(static_cast<unsigned>(all.size())),
         director(key, ours, workers, entries_of(*nic, workers)),
@@ -90,31 +72,18 @@ struct port_figures final : counter_visitor {
 
 std::string transport::open_port(const config::options& options, const sockets::options& limits,
                                  const endpoint& local, std::span<worker::worker* const> workers) {
-  const interface_address& ours = *options.interface;
-  if (local.address != ip_address{} && local.address != ours.address)
-    return "cannot listen on " + options.host + ": the port's address is " +
-           to_string(ours.address);
   auto spec = port::parse_nic_spec(options.nic);
   if (!spec.value) return spec.error;
-  const std::string kernels = kernels_interface_of(ours.address);
-  // On a PCI device the interface for the kernel may have to be made first.
-  const bool is_shared =
-      spec.value->kind == port::nic_kind::af_xdp
-          ? kernels == spec.value->name
-          : !spec.value->host.empty() && (kernels.empty() || kernels == spec.value->host);
-  if (!kernels.empty() && !is_shared)
-    return "the kernel has the address " + to_string(ours.address) + " at interface " + kernels +
-           ": take it from there (ip address del) or choose another --ip";
-  const net::link_options link{.address = ours,
-                               .gateway = options.gateway,
-                               .mtu = spec.value->mtu.value_or(port::mtu_default),
-                               .is_shared = is_shared};
-  if (const char* fault = net::fault_of(link)) return fault;
-  if (is_shared)
+  const port_addresses ours = addresses_for(options, *spec.value);
+  if (local.address != ip_address{} && std::ranges::count(ours.all, local.address) == 0)
+    return "cannot listen on " + options.host + ": the port's address is " +
+           to_string(ours.all.front());
+  if (!ours.fault.empty()) return ours.fault;
+  if (ours.link.is_shared)
     if (std::string why_not = open_sockets(limits); !why_not.empty()) return why_not;
   port::port_options wanted;
   wanted.nic = *spec.value;
-  wanted.ours = {.address = ours, .is_shared = is_shared, .gateway = options.gateway};
+  wanted.ours = ours.traffic;
   wanted.no_huge = options.no_huge;
   wanted.trust_receive_checksums = options.trust_receive_checksums;
   wanted.frames_per_queue = worker::frames_per_queue;
@@ -127,14 +96,13 @@ std::string transport::open_port(const config::options& options, const sockets::
   const port::port& nic = *opened.value;
   for (const std::string& notice : {nic.memory_notice(), nic.device_notice()})
     if (!notice.empty()) notices_.push_back(notice);
-  news_.emplace(nic.device_name(), to_string(ours.address));
+  news_.emplace(nic.device_name());
   path_ = nic.device_name() + ": " + nic.path();
   if (workers.size() > 1)
     path_ += ", " + std::to_string(nic.queues()) + " queues for " + std::to_string(workers.size()) +
              " workers, spread " + (nic.spread_entries() > 0 ? "by the card" : "by ourselves");
 
-  auto made =
-      std::make_shared<shared_port>(std::move(opened.value), wanted.key, ours.address, workers);
+  auto made = std::make_shared<shared_port>(std::move(opened.value), wanted.key, ours.all, workers);
   port_of_our_own_ = made;
   tcp::options settings;
   // More than max_connections, so that clients cannot use up the connections for monitoring.
@@ -143,13 +111,18 @@ std::string transport::open_port(const config::options& options, const sockets::
     worker::worker& one = *workers[number];
     const on_node here(one.node);
     auto& queue = one.capture_of.emplace(made->queue_of(number));
-    auto& path = one.port.emplace(link, settings, queue, one.memory, one.port_timers, one.choices,
-                                  one.secret);
+    auto& path = one.port.emplace(ours.link, settings, queue, one.memory, one.port_timers,
+                                  one.choices, one.secret);
     const auto receives = [director = &made->director, number](const endpoint& remote,
                                                                const endpoint& to) {
       return director->worker_of(remote, to) == number;
     };
-    one.dials.over_port.emplace(path.tcp, one.timers, one.choices, ours.address, receives);
+    const auto source = [&plan = path.link.addresses()](const ip_address& remote) {
+      return plan.source_for(remote);
+    };
+    one.dials.over_port.emplace(path.tcp, one.timers, one.choices, source, receives);
+    if (workers.size() > 1 && number == steering::flow_director::reassembler)
+      path.link.pass_reassembled_to(*made->views[number]);
     if (one.sockets) queue.wake_by(one.sockets->descriptor());
   }
   take_from_kernel(tcp::limits::ephemeral_port_first,

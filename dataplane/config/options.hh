@@ -147,11 +147,14 @@ struct options {
   lame_duck leave;
 
   std::string nic;  ///< port to own, e.g. `tap:wirebird0`; empty: kernel sockets
-  std::optional<interface_address> interface;  ///< our address on that port
-  std::optional<ip_address> gateway;           ///< in the prefix of `interface`; none: no routing
-  bool trust_receive_checksums = false;        ///< take TCP's and IP's for good without looking
-  bool no_huge = false;                        ///< do without huge pages
-  std::uint64_t memory_limit = 0;              ///< bytes to use; 0: by what is free at the start
+  std::optional<interface_address> interface;     ///< our address on that port
+  std::optional<ip_address> gateway;              ///< in a prefix of ours; none: no routing
+  std::vector<interface_address> more_addresses;  ///< ours besides, of either family
+  std::optional<ip_address> other_gateway;        ///< of IPv6, where `gateway` is one of IPv4
+  std::vector<ip_address> virtual_addresses;      ///< of load balancers: served, never announced
+  bool trust_receive_checksums = false;           ///< take TCP's and IP's for good without looking
+  bool no_huge = false;                           ///< do without huge pages
+  std::uint64_t memory_limit = 0;                 ///< bytes to use; 0: by what is free at the start
   std::optional<unsigned> workers;  ///< worker threads; absent: as many as suit the machine
   std::vector<unsigned> cores;      ///< CPUs of the workers, one each; empty: as planned
   bool pin_workers = false;         ///< each has a core of its own; else they run on any

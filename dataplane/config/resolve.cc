@@ -67,21 +67,37 @@ std::string cluster_conflict(const reading& read, const cluster_options& cluster
   return "Error setting route INFO with Cluster.Advertise value of " + wanted + ", err=" + fault;
 }
 
-/// Our address and the gateway of its network.
+std::string gateway_conflict(const options& run, const ip_address& gateway) {
+  const std::string start = "--gateway " + to_string(gateway) + " is ";
+  const bool is_link_local = share_prefix(gateway, *parse_ip("fe80::"), 10);
+  std::vector<interface_address> ours{*run.interface};
+  ours.insert(ours.end(), run.more_addresses.begin(), run.more_addresses.end());
+  std::string networks;
+  bool is_near = false;
+  for (const auto& [address, length] : ours) {
+    if (gateway == address) return start + "our own address";
+    is_near = is_near || share_prefix(gateway, address, is_link_local ? 0U : length);
+    networks += (networks.empty() ? "" : ",") + to_string(address) + "/" + std::to_string(length);
+  }
+  return is_near ? "" : start + "not in the network of --ip " + networks;
+}
+
+/// Our addresses and the gateways of their networks.
 std::string interface_conflict(const options& run) {
   if (run.nic.empty()) {
-    const char* const given = run.interface ? "--ip" : run.gateway ? "--gateway" : nullptr;
+    const char* const given = run.interface                    ? "--ip"
+                              : run.gateway                    ? "--gateway"
+                              : !run.virtual_addresses.empty() ? "--virtual_ip"
+                                                               : nullptr;
     if (given == nullptr) return "";
     return std::string(given) +
            " needs --nic: without a port of our own the kernel has the addresses";
   }
   if (!run.interface) return "--nic needs --ip ADDRESS/LENGTH: our own address on that port";
-  if (!run.gateway) return "";
-  const std::string start = "--gateway " + to_string(*run.gateway) + " is ";
-  if (!share_prefix(*run.gateway, run.interface->address, run.interface->prefix_length))
-    return start + "not in the network of --ip " + to_string(run.interface->address) + "/" +
-           std::to_string(run.interface->prefix_length);
-  return *run.gateway == run.interface->address ? start + "our own address" : "";
+  for (const auto& gateway : {run.gateway, run.other_gateway})
+    if (std::string fault = gateway ? gateway_conflict(run, *gateway) : ""; !fault.empty())
+      return fault;
+  return "";
 }
 
 std::string control_conflict(const options& run) {

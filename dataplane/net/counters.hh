@@ -20,17 +20,24 @@ struct counters {
   counter ethernet_not_for_us;     ///< frames dropped: for another host
   counter ethernet_source_wrong;   ///< frames dropped: sent by a group address or by ourselves
   counter ethernet_vlan_tagged;    ///< frames dropped: VLAN tags are not supported
-  counter ethernet_type_unknown;   ///< frames dropped: neither IPv4 nor ARP
+  counter ethernet_type_unknown;   ///< frames dropped: neither IP nor ARP
   counter arp_malformed;           ///< ARP packets dropped: malformed
-  counter arp_conflicts;           ///< ARP packets of a host that claims our address
+  counter arp_conflicts;           ///< claims to an address of ours, by ARP or neighbour discovery
   counter arp_unsolicited;         ///< ARP replies dropped: we had not asked
   counter ipv4_malformed;          ///< packets dropped: wrong IPv4 version or length
   counter ipv4_checksum_wrong;     ///< packets dropped: wrong IPv4 header checksum
-  counter ipv4_fragments;          ///< packets dropped: fragments are not supported
   counter ipv4_not_for_us;         ///< packets dropped: another destination, broadcast or multicast
   counter ipv4_in_link_broadcast;  ///< packets dropped: in a broadcast frame (RFC 1122 3.3.6)
   counter ipv4_source_wrong;       ///< packets dropped: impossible source address, or our own
   counter ipv4_protocol_unknown;   ///< packets dropped: neither TCP nor ICMP
+  counter ipv6_malformed;          ///< packets dropped: wrong IPv6 length or extension headers
+  counter ipv6_not_for_us;         ///< packets dropped: another IPv6 destination
+  counter ipv6_source_wrong;       ///< packets dropped: impossible IPv6 source, or our own
+  counter ipv6_protocol_unknown;   ///< packets dropped: neither TCP nor ICMPv6
+  counter discovery_processed;     ///< messages of IPv6 neighbour discovery read
+  counter discovery_malformed;     ///< messages of IPv6 neighbour discovery dropped: invalid
+  counter fragments_kept;          ///< fragments that became part of a packet
+  counter fragments_refused;       ///< fragments dropped: malformed, overlapping or too large
   counter icmp_malformed;          ///< ICMP packets dropped: malformed
   counter icmp_echo_rate_limited;  ///< ICMP echo requests dropped: too many
   counter icmp_ignored;  ///< ICMP packets ignored: other types, or errors about other packets
@@ -40,9 +47,12 @@ struct counters {
   counter transmit_queue_full;       ///< frames dropped: transmit queue full
   counter output_too_big;            ///< packets dropped: above the MTU
   counter output_no_route;           ///< packets dropped: no route to their destination
-  counter arp_no_frame;              ///< ARP packets not sent: no free frame
+  counter arp_no_frame;              ///< ARP or neighbour discovery not sent: no free frame
   counter arp_requests_sent;         ///< ARP requests sent
   counter arp_announcements_sent;    ///< ARP announcements of our address
+  counter discovery_sent;            ///< messages of IPv6 neighbour discovery sent
+  counter reassemblies;              ///< packets put together from fragments
+  counter reassemblies_given_up;     ///< packets dropped: a fragment was missing or wrong
   counter neighbours_learnt;         ///< neighbours whose address was learnt
   counter neighbours_moved;          ///< neighbours whose address changed
   counter neighbours_unreachable;    ///< neighbours that did not answer ARP requests
@@ -72,11 +82,18 @@ struct counters {
     visit("arp_unsolicited", arp_unsolicited);
     visit("ipv4_malformed", ipv4_malformed);
     visit("ipv4_checksum_wrong", ipv4_checksum_wrong);
-    visit("ipv4_fragments", ipv4_fragments);
     visit("ipv4_not_for_us", ipv4_not_for_us);
     visit("ipv4_in_link_broadcast", ipv4_in_link_broadcast);
     visit("ipv4_source_wrong", ipv4_source_wrong);
     visit("ipv4_protocol_unknown", ipv4_protocol_unknown);
+    visit("ipv6_malformed", ipv6_malformed);
+    visit("ipv6_not_for_us", ipv6_not_for_us);
+    visit("ipv6_source_wrong", ipv6_source_wrong);
+    visit("ipv6_protocol_unknown", ipv6_protocol_unknown);
+    visit("discovery_processed", discovery_processed);
+    visit("discovery_malformed", discovery_malformed);
+    visit("fragments_kept", fragments_kept);
+    visit("fragments_refused", fragments_refused);
     visit("icmp_malformed", icmp_malformed);
     visit("icmp_echo_rate_limited", icmp_echo_rate_limited);
     visit("icmp_ignored", icmp_ignored);
@@ -88,6 +105,9 @@ struct counters {
     visit("arp_no_frame", arp_no_frame);
     visit("arp_requests_sent", arp_requests_sent);
     visit("arp_announcements_sent", arp_announcements_sent);
+    visit("discovery_sent", discovery_sent);
+    visit("reassemblies", reassemblies);
+    visit("reassemblies_given_up", reassemblies_given_up);
     visit("neighbours_learnt", neighbours_learnt);
     visit("neighbours_moved", neighbours_moved);
     visit("neighbours_unreachable", neighbours_unreachable);

@@ -18,6 +18,18 @@ static_assert((transmit_frames_max & (transmit_frames_max - 1)) == 0, "a ring, i
 /// descriptors and ARP can still answer: two bursts.
 inline constexpr std::size_t frames_kept_for_receive = 2 * burst_frames;
 
+/// Jumbo frames. One packet lies in one frame: the port's own MTU sees to that.
+inline constexpr std::uint32_t mtu_max = 9000;
+
+/// Addresses of one port, those of balancers included; each packet is compared with all of them.
+inline constexpr std::size_t addresses_max = 16;
+
+/// Packets whose fragments are collected at one time: 64 times the MTU. A router sends the
+/// fragments of one packet back to back, so few are in use.
+inline constexpr std::size_t reassemblies_max = 64;
+/// After this time TCP has sent the segment again.
+inline constexpr duration reassembly_time_max = std::chrono::seconds(3);
+
 /// Neighbours known or being asked for: a /22 network with every host connected. About 100 KiB.
 inline constexpr std::size_t neighbours_max = 1024;
 /// Entries that one eviction looks at, so that a flood pays a constant price per packet.
@@ -51,6 +63,8 @@ inline constexpr rate arp_resolutions{500, neighbours_max};
 inline constexpr rate icmp_echoes{1000, 200};
 /// ICMP errors sent (RFC 1812 4.3.2.8).
 inline constexpr rate icmp_errors{100, 20};
+/// Queries for multicast listeners answered; a router sends one in 125 s (RFC 2710 7.2).
+inline constexpr rate listener_reports{2, 4};
 /// RFC 5227 2.4: DEFEND_INTERVAL, one announcement per 10 s against a conflict.
 inline constexpr duration defend_interval = std::chrono::seconds(10);
 /// RFC 5227 2.3: ANNOUNCE_INTERVAL between the two announcements.

@@ -1,5 +1,7 @@
 net_sources = files(
-  'arp.cc', 'icmp.cc', 'ipv4.cc', 'link.cc', 'link_input.cc', 'neighbours.cc')
+  'address_plan.cc', 'formats/ipv4.cc', 'formats/ipv6.cc', 'link.cc', 'neighbours.cc',
+  'transmitter.cc', 'address_keeper.cc', 'formats/arp.cc', 'formats/icmp.cc', 'formats/icmpv6.cc',
+  'icmp_responder.cc', 'reassembly.cc')
 net_lib = static_library('net', net_sources,
   include_directories: root_include, cpp_args: packet_path_args, dependencies: base_dep,
   override_options: in_groups)

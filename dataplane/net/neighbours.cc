@@ -5,12 +5,21 @@
 
 namespace wirebird::net {
 
+namespace {
+
+std::array<std::uint64_t, 4> factors_from(std::uint64_t seed) noexcept {
+  random dice(seed);
+  return {dice.next(), dice.next(), dice.next(), dice.next()};
+}
+
+}  // namespace
+
 neighbours::neighbours(neighbour_output& output, timer_wheel& timers, random& random,
                        counters& counts)
     : output_(output),
       timers_(timers),
       counts_(counts),
-      multiplier_(random.next() | 1),
+      factors_(factors_from(random.next())),
       entries_(std::make_unique<neighbour[]>(neighbours_max)),
       waiting_(waiting_frames_max) {
   slots_.fill(none);
@@ -25,17 +34,20 @@ neighbours::neighbours(neighbour_output& output, timer_wheel& timers, random& ra
 
 // --- the table ---
 
-std::size_t neighbours::slot_of(ipv4_address address) const noexcept {
-  return static_cast<std::size_t>((address * multiplier_) >> (64 - slot_bits));
+std::size_t neighbours::slot_of(const ip_address& address) const noexcept {
+  std::uint64_t sum = 0;
+  for (std::size_t i = 0; i < factors_.size(); ++i)
+    sum += factors_[i] * load_be32(address.octets.data() + 4 * i);
+  return static_cast<std::size_t>(sum >> (64 - slot_bits));
 }
 
-neighbours::neighbour* neighbours::lookup(ipv4_address address) noexcept {
+neighbours::neighbour* neighbours::lookup(const ip_address& address) noexcept {
   for (std::size_t at = slot_of(address); slots_[at] != none; at = (at + 1) & (slots - 1))
     if (entries_[slots_[at]].address == address) return &entries_[slots_[at]];
   return nullptr;
 }
 
-neighbours::neighbour& neighbours::insert(ipv4_address address) noexcept {
+neighbours::neighbour& neighbours::insert(const ip_address& address) noexcept {
   const index place = free_.back();
   free_.pop_back();
   std::size_t at = slot_of(address);
@@ -88,7 +100,7 @@ neighbours::neighbour& neighbours::least_useful() noexcept {
 
 // --- resolution ---
 
-const mac_address* neighbours::find(ipv4_address address, instant now) noexcept {
+const mac_address* neighbours::find(const ip_address& address, instant now) noexcept {
   neighbour* entry = lookup(address);
   if (entry == nullptr) return nullptr;
   if (entry->state != state::reachable && entry->state != state::probing) return nullptr;
@@ -100,7 +112,7 @@ const mac_address* neighbours::find(ipv4_address address, instant now) noexcept 
   return &entry->mac;
 }
 
-void neighbours::resolve(ipv4_address address, frame&& packet, instant now) noexcept {
+void neighbours::resolve(const ip_address& address, frame&& packet, instant now) noexcept {
   neighbour* entry = lookup(address);
   const bool held_down = entry != nullptr && entry->state == state::unreachable &&
                          now - entry->since < unreachable_for;
@@ -152,7 +164,7 @@ void neighbours::on_deadline(neighbour& entry, instant now) noexcept {
   drop_waiting(entry, counts_.output_unreachable);
 }
 
-bool neighbours::update(ipv4_address address, const mac_address& mac, instant now) noexcept {
+bool neighbours::update(const ip_address& address, const mac_address& mac, instant now) noexcept {
   neighbour* entry = lookup(address);
   if (entry == nullptr) return false;
   const bool had_address = entry->state == state::reachable || entry->state == state::probing;
@@ -164,7 +176,7 @@ bool neighbours::update(ipv4_address address, const mac_address& mac, instant no
   return true;
 }
 
-void neighbours::learn(ipv4_address address, const mac_address& mac, instant now) noexcept {
+void neighbours::learn(const ip_address& address, const mac_address& mac, instant now) noexcept {
   if (free_.empty()) {
     neighbour& victim = least_useful();
     const bool in_use = victim.state != state::unreachable && victim.used != instant::min() &&

@@ -5,7 +5,6 @@
 #include "dataplane/base/random.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/net/counters.hh"
-#include "dataplane/net/ipv4_network.hh"
 #include "dataplane/net/limits.hh"
 #include "dataplane/net/rate_limit.hh"
 
@@ -21,7 +20,7 @@ namespace wirebird::net {
 class neighbour_output {
  public:
   /// Asks `wanted` for its address; `ask` is the broadcast address, or the one to confirm.
-  virtual void request(ipv4_address wanted, const mac_address& ask) noexcept = 0;
+  virtual void request(const ip_address& wanted, const mac_address& ask) noexcept = 0;
   /// Sends an IP packet that has waited for its address.
   virtual void transmit(frame&& packet, const mac_address& to) noexcept = 0;
 
@@ -51,18 +50,18 @@ class neighbours {
 
   /// returns: the address to send to, or null when it must be resolved; valid until the next call.
   /// An old one is also asked to confirm itself.
-  [[nodiscard]] const mac_address* find(ipv4_address, instant now) noexcept;
+  [[nodiscard]] const mac_address* find(const ip_address&, instant now) noexcept;
   /// Keeps the packet until the address is known and asks for it. Drops and counts when too many
   /// wait (the oldest for this neighbour), the neighbour does not answer, or too many are asked
   /// for.
-  void resolve(ipv4_address, frame&& packet, instant now) noexcept;
+  void resolve(const ip_address&, frame&& packet, instant now) noexcept;
 
-  /// An ARP packet from a host: refreshes what is known of it and sends what waits (RFC 826's
+  /// A host says where it is: refreshes what is known of it and sends what waits (RFC 826's
   /// merge). returns: false when the host is unknown; nothing happened then.
-  [[nodiscard]] bool update(ipv4_address, const mac_address&, instant now) noexcept;
+  [[nodiscard]] bool update(const ip_address&, const mac_address&, instant now) noexcept;
   /// A request to us from an unknown host, which will soon be answered: remembers it, unless that
   /// would push out a neighbour in use. requires: update() said false.
-  void learn(ipv4_address, const mac_address&, instant now) noexcept;
+  void learn(const ip_address&, const mac_address&, instant now) noexcept;
 
   /// Entries of all states.
   [[nodiscard]] std::size_t size() const noexcept { return neighbours_max - free_.size(); }
@@ -78,7 +77,7 @@ class neighbours {
     void on_timer(instant now) override { table->on_deadline(*this, now); }
 
     neighbours* table = nullptr;
-    ipv4_address address = 0;
+    ip_address address;
     neighbours::state state = state::unused;
     std::uint8_t requests = 0;   ///< sent without an answer
     mac_address mac;             ///< when reachable or probing
@@ -93,9 +92,9 @@ class neighbours {
     index next = none;
   };
 
-  [[nodiscard]] neighbour* lookup(ipv4_address) noexcept;
-  [[nodiscard]] std::size_t slot_of(ipv4_address) const noexcept;
-  [[nodiscard]] neighbour& insert(ipv4_address) noexcept;
+  [[nodiscard]] neighbour* lookup(const ip_address&) noexcept;
+  [[nodiscard]] std::size_t slot_of(const ip_address&) const noexcept;
+  [[nodiscard]] neighbour& insert(const ip_address&) noexcept;
   void remove(neighbour&) noexcept;
   void unindex(const neighbour&) noexcept;
 
@@ -117,7 +116,7 @@ class neighbours {
   neighbour_output& output_;
   timer_wheel& timers_;
   counters& counts_;
-  std::uint64_t multiplier_;  ///< odd; multiplicative hashing with a random factor
+  std::array<std::uint64_t, 4> factors_;  ///< of the hash, one for each word of an address
   rate_limit resolutions_{arp_resolutions};
   std::array<index, slots> slots_;  ///< linear probing without tombstones
   std::unique_ptr<neighbour[]> entries_;

@@ -178,8 +178,7 @@ outcome<port> port::open(const port_options& options) {
     made->views.push_back(std::make_unique<port_queue>(at, facts, *made->pools[index]));
     if (made->host != nullptr)
       made->host_views.push_back(std::make_unique<host_queue>(
-          *made->views.back(),
-          frame_sorter(options.ours.address.address, port_set(made->host_ports.data())),
+          *made->views.back(), frame_sorter(options.ours, port_set(made->host_ports.data())),
           made->host->descriptor(), index == 0));
   }
   return outcome<port>::of(std::unique_ptr<port>(new port(std::move(made))));

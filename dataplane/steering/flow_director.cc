@@ -1,22 +1,41 @@
 #include "dataplane/steering/flow_director.hh"
 
 #include "dataplane/base/datagram.hh"
-#include "dataplane/net/arp.hh"
-#include "dataplane/net/ethernet.hh"
-#include "dataplane/net/icmp.hh"
-#include "dataplane/net/ipv4.hh"
+#include "dataplane/net/formats/arp.hh"
+#include "dataplane/net/formats/ethernet.hh"
+#include "dataplane/net/formats/icmp.hh"
+#include "dataplane/net/formats/icmpv6.hh"
+#include "dataplane/net/formats/ipv4.hh"
 
+#include <algorithm>
 #include <array>
 
 namespace wirebird::steering {
 
+namespace {
+
+/// What a card hashes, where an address has `Size` bytes.
+template <std::size_t Size>
+std::array<std::uint8_t, 2 * Size + 4> hashed_bytes(const endpoint& remote,
+                                                    const endpoint& local) noexcept {
+  std::array<std::uint8_t, 2 * Size + 4> bytes;
+  std::copy_n(remote.address.octets.end() - Size, Size, bytes.data());
+  std::copy_n(local.address.octets.end() - Size, Size, bytes.data() + Size);
+  store_be16(bytes.data() + 2 * Size, remote.port);
+  store_be16(bytes.data() + 2 * Size + 2, local.port);
+  return bytes;
+}
+
+}  // namespace
+
 unsigned flow_director::worker_of(const endpoint& remote, const endpoint& local) const noexcept {
-  std::array<std::uint8_t, toeplitz::input_bytes> tuple;
-  store_be32(tuple.data(), remote.address.v4());
-  store_be32(tuple.data() + 4, local.address.v4());
-  store_be16(tuple.data() + 8, remote.port);
-  store_be16(tuple.data() + 10, local.port);
-  return (hash_(tuple) & mask_) % workers_;
+  const std::uint32_t hash = remote.address.is_v4() ? hash_(hashed_bytes<4>(remote, local))
+                                                    : hash_(hashed_bytes<16>(remote, local));
+  return (hash & mask_) % workers_;
+}
+
+bool flow_director::is_ours(const ip_address& address) const noexcept {
+  return std::ranges::find(ours_, address) != ours_.end();
 }
 
 direction flow_director::of(byte_view frame) const noexcept {
@@ -24,30 +43,54 @@ direction flow_director::of(byte_view frame) const noexcept {
   if (!ethernet) return {};
   const byte_view packet = frame.subspan(net::ethernet_header_bytes);
   if (ethernet->type() == net::ethernet_type::ipv4) return of_ipv4(packet);
+  if (ethernet->type() == net::ethernet_type::ipv6) return of_ipv6(packet);
   if (ethernet->type() == net::ethernet_type::arp) return of_arp(packet);
   return {};
 }
 
 direction flow_director::of_arp(byte_view packet) const noexcept {
   const auto arp = net::arp_view::of(packet);
-  const bool concerns_us = arp && (arp->target() == ours_.v4() || arp->target() == arp->sender());
+  const bool concerns_us =
+      arp && (is_ours(ip_address::from_v4(arp->target())) || arp->target() == arp->sender());
   return {concerns_us ? direction::kind::everyone : direction::kind::here, 0};
 }
 
 direction flow_director::of_ipv4(byte_view packet) const noexcept {
   const auto ip = net::ipv4_view::of(packet);
-  if (!ip || ip->is_fragment()) return {};
-  const byte_view inside = packet.first(ip->total_bytes()).subspan(ip->header_bytes());
-  if (ip->protocol() == static_cast<std::uint8_t>(ip_protocol::tcp) && inside.size() >= 4) {
-    const endpoint remote{ip_address::from_v4(ip->source()), load_be16(inside.data())};
-    const endpoint local{ip_address::from_v4(ip->destination()), load_be16(inside.data() + 2)};
-    return {direction::kind::worker, worker_of(remote, local)};
-  }
+  if (!ip) return {};
+  if (ip->is_fragment()) return {direction::kind::worker, reassembler};
+  const byte_view inside = ip->payload();
+  if (ip->protocol() == static_cast<std::uint8_t>(ip_protocol::tcp))
+    return of_tcp(ip_address::from_v4(ip->source()), ip_address::from_v4(ip->destination()),
+                  inside);
   if (ip->protocol() != static_cast<std::uint8_t>(ip_protocol::icmp)) return {};
   const auto icmp = net::icmp_view::of(inside);
   const auto error = icmp ? net::parse_tcp_error(*icmp) : std::nullopt;
   if (!error) return {};
   return {direction::kind::worker, worker_of(error->remote, error->local)};
+}
+
+direction flow_director::of_ipv6(byte_view packet) const noexcept {
+  const auto ip = net::parse_ipv6(packet);
+  if (!ip) return {};
+  if (ip->has_fragment_header) return {direction::kind::worker, reassembler};
+  if (ip->protocol == static_cast<std::uint8_t>(ip_protocol::tcp))
+    return of_tcp(ip->header.source, ip->header.destination, ip->payload);
+  if (const auto error = net::parse_tcp_error(*ip))
+    return {direction::kind::worker, worker_of(error->remote, error->local)};
+  const auto type = net::icmpv6_type_of(*ip);
+  if (!type || !net::is_discovery(*type) || type == net::icmpv6_type::listener_query) return {};
+  const auto message = net::parse_discovery(*ip);
+  const bool concerns_us =
+      message && (type != net::icmpv6_type::neighbour_solicitation || is_ours(message->target));
+  return {concerns_us ? direction::kind::everyone : direction::kind::here, 0};
+}
+
+direction flow_director::of_tcp(const ip_address& from, const ip_address& to,
+                                byte_view segment) const noexcept {
+  if (segment.size() < 4) return {};
+  return {direction::kind::worker,
+          worker_of({from, load_be16(segment.data())}, {to, load_be16(segment.data() + 2)})};
 }
 
 }  // namespace wirebird::steering

@@ -5,6 +5,8 @@
 #include "dataplane/steering/toeplitz.hh"
 
 #include <cstdint>
+#include <utility>
+#include <vector>
 
 namespace wirebird::steering {
 
@@ -26,25 +28,32 @@ class flow_director {
  public:
   /// Entries of the table that turns hashes into workers, where no card has one.
   static constexpr unsigned entries_default = 128;
+  /// The worker that gets all fragments: it always has a queue, and so a lane to every other.
+  static constexpr unsigned reassembler = 0;
 
-  /// `ours`: our address. `entries`: of the card's table (a power of two), filled as ours is: entry
-  /// i is for worker i modulo `workers`.
-  flow_director(const toeplitz::key& key, const ip_address& ours, unsigned workers,
+  /// `ours`: our addresses. `entries`: of the card's table (a power of two), filled as ours is:
+  /// entry i is for worker i modulo `workers`.
+  flow_director(const toeplitz::key& key, std::vector<ip_address> ours, unsigned workers,
                 unsigned entries = entries_default) noexcept
-      : hash_(key), ours_(ours), workers_(workers), mask_(entries - 1) {}
+      : hash_(key), ours_(std::move(ours)), workers_(workers), mask_(entries - 1) {}
 
   [[nodiscard]] unsigned worker_of(const endpoint& remote, const endpoint& local) const noexcept;
   /// Of a whole Ethernet frame. TCP goes to its connection's worker; so does an ICMP error, by the
-  /// segment that it quotes. ARP that concerns us is for all workers. What cannot be read, or is
-  /// not for us, is dropped with a counted reason wherever it is. Constant time.
+  /// segment that it quotes. ARP and neighbour discovery that concern us are for all workers. What
+  /// cannot be read, or is not for us, is dropped with a counted reason wherever it is. Constant
+  /// time.
   [[nodiscard]] direction of(byte_view frame) const noexcept;
 
  private:
   [[nodiscard]] direction of_arp(byte_view packet) const noexcept;
   [[nodiscard]] direction of_ipv4(byte_view packet) const noexcept;
+  [[nodiscard]] direction of_ipv6(byte_view packet) const noexcept;
+  [[nodiscard]] direction of_tcp(const ip_address& from, const ip_address& to,
+                                 byte_view segment) const noexcept;
+  [[nodiscard]] bool is_ours(const ip_address&) const noexcept;
 
   toeplitz hash_;
-  ip_address ours_;
+  std::vector<ip_address> ours_;
   unsigned workers_;
   std::uint32_t mask_;
 };

@@ -82,6 +82,14 @@ std::size_t steered_queue::poll_device(std::span<frame> into) noexcept {
   return count;
 }
 
+bool steered_queue::pass_on(frame& whole) noexcept {
+  const direction way = director_.of(whole.bytes());
+  if (way.to != direction::kind::worker || way.worker == self_) return false;
+  hand_over(std::move(whole), way.worker);
+  wake_workers();
+  return true;
+}
+
 void steered_queue::hand_over(frame&& received, unsigned worker) noexcept {
   frame one = std::move(received);
   moved_ = true;

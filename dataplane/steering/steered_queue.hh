@@ -3,6 +3,7 @@
 #include "dataplane/base/counter_visitor.hh"
 #include "dataplane/base/packet_queue.hh"
 #include "dataplane/crossing/mesh.hh"
+#include "dataplane/net/frame_steering.hh"
 #include "dataplane/steering/counters.hh"
 #include "dataplane/steering/flow_director.hh"
 #include "dataplane/steering/frame_mesh.hh"
@@ -17,7 +18,7 @@ namespace wirebird::steering {
 /// worker and had a queue to send by. Hands over what it receives for others, takes in
 /// what others have received for it, and sends for those without a queue. Wakes workers that it
 /// gives something. On its worker's thread, but for wake().
-class steered_queue final : public packet_queue {
+class steered_queue final : public packet_queue, public net::frame_steering {
  public:
   /// `device`: the worker's queue of the port, or only its frames when it has none. All outlive it.
   steered_queue(unsigned worker, packet_queue& device, frame_mesh& frames, crossing::mesh& bells,
@@ -43,6 +44,9 @@ class steered_queue final : public packet_queue {
     visitor.visit("steering", counts_);
     device_.show_counters(visitor);
   }
+
+  /// requires: the worker has a queue.
+  [[nodiscard]] bool pass_on(frame&) noexcept override;
 
   [[nodiscard]] const counters& counts() const noexcept { return counts_; }
 

@@ -6,16 +6,22 @@
 
 namespace wirebird::tcp {
 
-dialer::dialer(stack& tcp, timer_wheel& timers, random& dice, const ip_address& ours,
+dialer::dialer(stack& tcp, timer_wheel& timers, random& dice, source_choice source,
                flow_filter receives)
-    : timed_dialer(timers), tcp_(tcp), dice_(dice), ours_(ours), receives_(std::move(receives)) {}
+    : timed_dialer(timers),
+      tcp_(tcp),
+      dice_(dice),
+      source_(std::move(source)),
+      receives_(std::move(receives)) {}
 
 // From a random port on, so that a peer cannot foresee the next one (RFC 6056 3.3.1).
 stream::connection* dialer::connect(const endpoint& to, stream::handler& user, instant now) {
+  const auto ours = source_(to.address);
+  if (!ours) return nullptr;
   const auto first = static_cast<unsigned>(dice_.below(limits::ephemeral_ports));
   for (unsigned i = 0; i < limits::ephemeral_ports; ++i) {
     const unsigned next = (first + i) % limits::ephemeral_ports;
-    const endpoint local{ours_, static_cast<std::uint16_t>(limits::ephemeral_port_first + next)};
+    const endpoint local{*ours, static_cast<std::uint16_t>(limits::ephemeral_port_first + next)};
     if (receives_ && !receives_(to, local)) continue;
     stream::connection* const opened = tcp_.connect(local, to, user, now);
     if (opened != nullptr || tcp_.is_full()) return opened;

@@ -5,6 +5,7 @@
 #include "dataplane/tcp/stack.hh"
 
 #include <functional>
+#include <optional>
 
 namespace wirebird::tcp {
 
@@ -15,10 +16,12 @@ class dialer final : public stream::timed_dialer {
  public:
   /// Whether this worker receives the segments from `remote` to `local`.
   using flow_filter = std::function<bool(const endpoint& remote, const endpoint& local)>;
+  /// Our address for a connection to `remote`; nothing where we have none of its family.
+  using source_choice = std::function<std::optional<ip_address>(const ip_address& remote)>;
 
-  /// `ours`: the port's address. Without a filter the worker receives everything. What it refers to
+  /// Without a filter the worker receives everything. What it refers to
   /// outlives it.
-  dialer(stack& tcp, timer_wheel& timers, random& dice, const ip_address& ours,
+  dialer(stack& tcp, timer_wheel& timers, random& dice, source_choice source,
          flow_filter receives = {});
 
  private:
@@ -27,7 +30,7 @@ class dialer final : public stream::timed_dialer {
 
   stack& tcp_;
   random& dice_;
-  ip_address ours_;
+  source_choice source_;
   flow_filter receives_;
 };
 

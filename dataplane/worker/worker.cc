@@ -12,8 +12,7 @@ static_assert(workers_max == crossing::mesh::workers_max);
 port_path::port_path(const net::link_options& link_options, const tcp::options& tcp_options,
                      packet_queue& queue_, arena& memory, timer_wheel& timers, random& choices,
                      const siphash_key& secret)
-    : address(link_options.address.address),
-      queue(queue_),
+    : queue(queue_),
       link(link_options, queue, timers, choices),
       tcp(tcp_options, queue.frames(), memory, link, timers, secret, choices,
           queue.capabilities()) {

@@ -47,7 +47,6 @@ struct port_path {
   port_path(const net::link_options&, const tcp::options&, packet_queue&, arena&, timer_wheel&,
             random&, const siphash_key& secret);
 
-  ip_address address;  ///< our address
   packet_queue& queue;
   net::link link;
   tcp::stack tcp;

@@ -22,7 +22,7 @@ class news_of_a_port : public testing::Test {
   }
 
   port_reading seen_;
-  port_news news_{"wb0", "10.0.0.2"};
+  port_news news_{"wb0"};
 };
 
 TEST_F(news_of_a_port, lost_frames_are_told_at_once_by_reason_and_summed_over_workers) {
@@ -50,6 +50,7 @@ TEST_F(news_of_a_port, a_loss_that_goes_on_is_told_once_a_minute_with_what_came_
 TEST_F(news_of_a_port, another_host_with_our_address_is_named_also_while_frames_are_lost) {
   count("missed", 1);
   seen_.conflicts = 4;
+  seen_.claimed = *parse_ip("10.0.0.2");
   seen_.claimant = {{2, 0, 0, 0, 0, 9}};
   EXPECT_THAT(news_.tell(seen_, start),
               ElementsAre(HasSubstr("lost"),

@@ -68,6 +68,7 @@ const std::map<std::string_view, std::string> samples{
     {"dataplane.no_huge", "true"},
     {"dataplane.memory_limit", "1GB"},
     {"dataplane.gateway", "10.0.0.2"},
+    {"dataplane.virtual_ip", "[10.0.0.9, \"fd00::9\"]"},
     {"dataplane.trust_rx_checksum", "true"},
     {"dataplane.workers", "2"},
     {"dataplane.cores", "\"1,2\""},

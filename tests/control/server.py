@@ -63,8 +63,8 @@ def wait_for(what, condition, patience=PATIENCE):
 class Client:
     """A NATS client that writes what it is told."""
 
-    def __init__(self, port, **options):
-        self.socket = socket.create_connection(('127.0.0.1', port), PATIENCE)
+    def __init__(self, port, host='127.0.0.1', **options):
+        self.socket = socket.create_connection((host, port), PATIENCE)
         self.received = b''
         self.read_through(b'\r\n')
         connect = {'verbose': False, 'pedantic': False, 'lang': 'py', 'version': '1.2.3',

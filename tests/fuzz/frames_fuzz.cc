@@ -24,6 +24,8 @@ constexpr mac_address our_mac{{2, 0, 0, 0, 0, 1}};
 constexpr mac_address peer_mac{{2, 0, 0, 0, 0, 2}};
 constexpr std::uint32_t our_address = 0x0a000001;
 constexpr std::uint32_t peer_address = 0x0a000002;
+constexpr ip_address our_ipv6{{0xfd, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}};
+constexpr ip_address peer_ipv6{{0xfe, 0x80, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2}};
 constexpr std::uint16_t listening_port = 4222;
 
 memories& shared() {
@@ -43,6 +45,10 @@ class judge final : public lone_queue {
       if (view->type() == net::ethernet_type::ipv4) {
         const auto ip = net::ipv4_view::of(packet.bytes().subspan(net::ethernet_header_bytes));
         require(ip && ip->checksum_holds() && ip->source() == our_address);
+      } else if (view->type() == net::ethernet_type::ipv6) {
+        const auto ip = net::parse_ipv6(packet.bytes().subspan(net::ethernet_header_bytes));
+        require(ip && (ip->header.source == our_ipv6 || ip->header.source == ip_address{}));
+        require(ip->protocol == 6 || net::icmpv6_checksum_holds(*ip));
       } else {
         require(view->type() == net::ethernet_type::arp);
       }
@@ -63,7 +69,8 @@ class machine {
  public:
   machine() {
     link_.emplace(net::link_options{.address = {ip_address::from_v4(our_address), 24},
-                                    .gateway = ip_address::from_v4(0x0a0000fe)},
+                                    .gateway = ip_address::from_v4(0x0a0000fe),
+                                    .more_addresses = {{our_ipv6, 64}}},
                   queue_, wheel_, dice_);
     stack_.emplace(small_options(), shared().frames, shared().memory, *link_, wheel_,
                    siphash_key{1, 2}, dice_, queue_.capabilities());
@@ -116,12 +123,13 @@ class machine {
       std::copy(our_mac.octets.begin(), our_mac.octets.end(), bytes.begin());
       std::copy(peer_mac.octets.begin(), peer_mac.octets.end(), bytes.begin() + 6);
     }
+    if (load_be16(bytes.data() + 12) == 0x86dd) return repair_ipv6(bytes.subspan(14), how);
     std::uint8_t* ip = bytes.data() + 14;
     if ((how & 2) != 0) {
       store_be16(bytes.data() + 12, 0x0800);
       ip[0] = static_cast<std::uint8_t>(0x45 + ((how & 0x40) != 0 ? ip[0] % 11 : 0));
       store_be16(ip + 2, static_cast<std::uint16_t>(bytes.size() - 14));
-      store_be16(ip + 6, 0x4000);
+      if ((how & 0x30) != 0x10) store_be16(ip + 6, 0x4000);  // else maybe a fragment
       store_be32(ip + 12, peer_address);
       store_be32(ip + 16, our_address);
     }
@@ -143,6 +151,14 @@ class machine {
       store_be16(payload.data() + 16, 0);
       store_be16(payload.data() + 16, checksum_finish(checksum_add(start, payload)));
     }
+  }
+
+  static void repair_ipv6(mutable_bytes bytes, std::uint8_t how) {
+    if (bytes.size() < net::ipv6_header_bytes) return;
+    const auto size = static_cast<std::uint16_t>(bytes.size() - net::ipv6_header_bytes);
+    if ((how & 2) != 0) emit(net::ipv6_header{peer_ipv6, our_ipv6, size, bytes[6], 255}, bytes);
+    if (const auto ip = net::parse_ipv6(bytes); (how & 8) != 0 && ip && net::icmpv6_type_of(*ip))
+      net::finish_icmpv6(bytes.last(ip->payload.size()), ip->header.source, ip->header.destination);
   }
 
   void check_fates() const {

@@ -37,7 +37,7 @@ fuzz_path_seeds = {
   'tcp_options_fuzz': ['syn', 'sack'],
   'tcp_segments_fuzz': ['passive', 'active', 'blocked_open', 'close',
     'late_syn'],
-  'frames_fuzz': ['arp', 'handshake', 'icmp'],
+  'frames_fuzz': ['arp', 'handshake', 'icmp', 'ipv6', 'fragments'],
 }
 
 foreach name, seeds : fuzz_seeds + fuzz_path_seeds

@@ -49,8 +49,8 @@ class RoomsTest(unittest.TestCase):
         }), [])
 
     def test_tcp_must_not_know_ethernet(self):
-        self.assert_one({'dataplane/net/arp.hh': '',
-                         'dataplane/tcp/stack.cc': '\n#include "dataplane/net/arp.hh"\n'},
+        self.assert_one({'dataplane/net/formats/arp.hh': '',
+                         'dataplane/tcp/stack.cc': '\n#include "dataplane/net/formats/arp.hh"\n'},
                         'dataplane/tcp/stack.cc:2: room tcp must not include room net')
 
     def test_broker_must_not_know_tcp(self):

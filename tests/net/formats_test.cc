@@ -1,7 +1,7 @@
-#include "dataplane/net/arp.hh"
-#include "dataplane/net/ethernet.hh"
-#include "dataplane/net/icmp.hh"
-#include "dataplane/net/ipv4.hh"
+#include "dataplane/net/formats/arp.hh"
+#include "dataplane/net/formats/ethernet.hh"
+#include "dataplane/net/formats/icmp.hh"
+#include "dataplane/net/formats/ipv4.hh"
 #include "tests/sim/packets.hh"
 
 #include <gtest/gtest.h>
@@ -152,11 +152,11 @@ TEST(icmp, literal_echo_and_back) {
   const auto view = icmp_view::of(message);
   ASSERT_TRUE(view);
   EXPECT_TRUE(view->checksum_holds());
-  const icmp_header expected{icmp_type::echo_request, 0, 0x12340001};
-  EXPECT_EQ(parse(*view), expected);
+  EXPECT_EQ(view->type(), icmp_type::echo_request);
+  EXPECT_EQ(view->rest(), 0x12340001U);
   packet_bytes written = message;
-  std::fill(written.begin(), written.begin() + 8, std::uint8_t{0xee});
-  emit(expected, written);
+  written[2] = written[3] = 0xee;
+  finish_icmp(written);
   EXPECT_EQ(written, message);
   EXPECT_FALSE(icmp_view::of(byte_view(message).first(7)));
   message.back() ^= 1;

@@ -1,4 +1,4 @@
-#include "dataplane/net/ipv4_network.hh"
+#include "dataplane/net/formats/ipv4_network.hh"
 
 #include "tests/sim/packets.hh"
 

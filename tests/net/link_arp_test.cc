@@ -181,14 +181,14 @@ TEST_F(link_arp, claim_to_our_address_is_counted_and_answered_once_in_ten_second
   advance(10s);
   EXPECT_EQ(feed(request(peer_mac, "10.0.0.10", "10.0.0.33")), frames_seen{announcement});
   EXPECT_EQ(counts().arp_conflicts.value(), 3U);
-  EXPECT_EQ(link_->claimant(), peer_mac);
+  EXPECT_EQ(link_->last_conflict().claimant, peer_mac);
 }
 
 TEST_F(link_arp, claim_that_another_worker_received_is_that_ones_to_count_and_answer) {
   EXPECT_FALSE(receive(request(peer_mac, "10.0.0.10"), {.is_for_reading = true}).has_value());
   EXPECT_TRUE(sent().empty());
   EXPECT_EQ(counts().arp_conflicts.value(), 0U);
-  EXPECT_EQ(link_->claimant(), no_mac);
+  EXPECT_EQ(link_->last_conflict().claimant, no_mac);
   EXPECT_EQ(destination_of("10.0.0.10"), std::nullopt);
 }
 

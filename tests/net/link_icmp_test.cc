@@ -83,11 +83,14 @@ TEST_F(link_icmp, echoes_beyond_the_rate_are_dropped_and_later_ones_answered) {
 
 TEST_F(link_icmp, unknown_protocol_is_answered_with_the_packet_quoted) {
   const packet_bytes datagram = hex("14e9 0035 000c 0000 01020304");
-  const packet_bytes bytes = to_us(17, datagram);
-  const auto frames = feed(bytes);
-  ASSERT_EQ(frames.size(), 1U);
-  EXPECT_EQ(payload_of(frames[0], "10.0.0.20"),
-            icmp(3, 2, 0, packet_bytes(bytes.begin() + 14, bytes.end())));
+  for (const unsigned protocol : {17U, 132U}) {
+    const packet_bytes bytes = to_us(protocol, datagram);
+    const auto frames = feed(bytes);
+    ASSERT_EQ(frames.size(), 1U);
+    const unsigned code = protocol == 17 ? 3 : 2;  // UDP has no such port
+    EXPECT_EQ(payload_of(frames[0], "10.0.0.20"),
+              icmp(3, code, 0, packet_bytes(bytes.begin() + 14, bytes.end())));
+  }
 }
 
 TEST_F(link_icmp, quote_is_kept_within_576_bytes) {

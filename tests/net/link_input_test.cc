@@ -8,20 +8,6 @@ class link_input : public link_test {
   static packet_bytes packet(const ipv4_fields& fields, const packet_bytes& payload = segment) {
     return ethernet(our_mac, peer_mac, type_ipv4, ipv4(fields, payload));
   }
-  /// Feeds a frame that must be dropped without a word. returns: what was counted besides arrival.
-  std::string dropped(const packet_bytes& bytes) {
-    const auto before = values();
-    EXPECT_TRUE(feed(bytes).empty());
-    std::string reasons;
-    for (const auto& [name, value] : values())
-      if (value != before.at(name) && name != "frames_received") reasons += name;
-    return reasons;
-  }
-  std::map<std::string, std::uint64_t> values() const {
-    std::map<std::string, std::uint64_t> all;
-    counts().for_each([&](const char* name, const counter& c) { all[name] = c.value(); });
-    return all;
-  }
 
   static inline const packet_bytes segment = hex("9c40107e 01020304 00000000 50020400 00000000");
 };
@@ -91,13 +77,6 @@ TEST_F(link_input, every_short_frame_is_dropped) {
   }
 }
 
-TEST_F(link_input, fragments_are_dropped) {
-  for (const unsigned field : {0x2000U, 0x0001U, 0x2001U, 0x1fffU})
-    EXPECT_EQ(dropped(packet(
-                  {.source = "10.0.0.20", .destination = "10.0.0.10", .flags_and_offset = field})),
-              "ipv4_fragments");
-}
-
 TEST_F(link_input, lying_lengths_are_dropped) {
   for (const int error : {1, 100, -21, -40})
     EXPECT_EQ(
@@ -138,7 +117,7 @@ TEST_F(link_input, what_is_not_supported_is_counted_by_kind) {
             "ethernet_vlan_tagged");
   EXPECT_EQ(dropped(ethernet(our_mac, peer_mac, 0x88a8, hex("00010800") + inside)),
             "ethernet_vlan_tagged");
-  EXPECT_EQ(dropped(ethernet(our_mac, peer_mac, 0x86dd, inside)), "ethernet_type_unknown");
+  EXPECT_EQ(dropped(ethernet(our_mac, peer_mac, 0x86dd, inside)), "ipv6_malformed");
   EXPECT_EQ(dropped(ethernet(our_mac, peer_mac, 0x0042, inside)), "ethernet_type_unknown");
 }
 

@@ -39,7 +39,8 @@ TEST_F(link_start, usable_options_have_no_fault) {
 }
 
 TEST_F(link_start, unusable_options_are_named) {
-  EXPECT_NE(fault("2001:db8::1", 24), "");
+  for (const char* const text : {"::", "::1", "ff02::1"}) EXPECT_NE(fault(text, 64), "") << text;
+  EXPECT_NE(fault("2001:db8::1", 64, {}, 1279), "");
   EXPECT_NE(fault("10.0.0.10", 33), "");
   EXPECT_NE(fault("10.0.0.0", 24), "");
   EXPECT_NE(fault("10.0.0.255", 24), "");

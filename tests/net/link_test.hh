@@ -66,6 +66,20 @@ class link_test : public ::testing::Test {
     EXPECT_FALSE(receive(bytes).has_value());
     return sent();
   }
+  /// Feeds a frame that must be dropped without a word. returns: what was counted besides arrival.
+  std::string dropped(const packet_bytes& bytes) {
+    const auto before = values();
+    EXPECT_TRUE(feed(bytes).empty());
+    std::string reasons;
+    for (const auto& [name, value] : values())
+      if (value != before.at(name) && name != "frames_received") reasons += name;
+    return reasons;
+  }
+  std::map<std::string, std::uint64_t> values() const {
+    std::map<std::string, std::uint64_t> all;
+    counts().for_each([&](const char* name, const counter& c) { all[name] = c.value(); });
+    return all;
+  }
 
   void send_to(std::string_view destination, const packet_bytes& segment = hex("01020304")) {
     link_->output({ip("10.0.0.10"), ip(destination), ip_protocol::tcp, queue_.make(segment)}, now_);

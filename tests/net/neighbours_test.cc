@@ -1,6 +1,7 @@
 #include "dataplane/net/neighbours.hh"
 
 #include "dataplane/base/plain_frame_pool.hh"
+#include "dataplane/net/formats/ipv4_network.hh"
 
 #include <map>
 #include <vector>
@@ -23,8 +24,8 @@ class neighbours_test : public ::testing::Test, private neighbour_output {
  protected:
   void TearDown() override { EXPECT_EQ(pool_.in_use(), waiting()); }
 
-  void request(ipv4_address wanted, const mac_address&) noexcept override {
-    requested_.push_back(wanted);
+  void request(const ip_address& wanted, const mac_address&) noexcept override {
+    requested_.push_back(wanted.v4());
   }
   void transmit(frame&& packet, const mac_address& to) noexcept override {
     const frame sent = std::move(packet);
@@ -32,6 +33,7 @@ class neighbours_test : public ::testing::Test, private neighbour_output {
     EXPECT_EQ(load_be32(sent.bytes().data()), answering_) << "another neighbour's packet";
   }
 
+  static ip_address at(ipv4_address host) { return ip_address::from_v4(host); }
   void advance(duration by) {
     now_ += by;
     timers_.advance(now_);
@@ -39,25 +41,25 @@ class neighbours_test : public ::testing::Test, private neighbour_output {
   void resolve(ipv4_address host) {
     frame packet = pool_.take();
     store_be32(packet.append(4).data(), host);
-    table_.resolve(host, std::move(packet), now_);
+    table_.resolve(at(host), std::move(packet), now_);
   }
   /// returns: whether the host was known.
   bool answers(ipv4_address host, const mac_address& mac) {
     answering_ = host;
-    return table_.update(host, mac, now_);
+    return table_.update(at(host), mac, now_);
   }
   /// Fills the table with neighbours that have just been used.
   void fill_with_used(ipv4_address from = 1000) {
     for (std::size_t i = 0; i < neighbours_max; ++i) {
       const auto host = static_cast<ipv4_address>(from + i);
-      table_.learn(host, mac_number(host), now_);
-      EXPECT_NE(table_.find(host, now_), nullptr);
+      table_.learn(at(host), mac_number(host), now_);
+      EXPECT_NE(table_.find(at(host), now_), nullptr);
     }
   }
   std::size_t found_of(ipv4_address from, std::size_t count) {
     std::size_t found = 0;
     for (std::size_t i = 0; i < count; ++i)
-      found += table_.find(static_cast<ipv4_address>(from + i), now_) != nullptr ? 1U : 0U;
+      found += table_.find(at(static_cast<ipv4_address>(from + i)), now_) != nullptr ? 1U : 0U;
     return found;
   }
   std::size_t waiting() const { return pool_.in_use(); }
@@ -78,16 +80,17 @@ TEST_F(neighbours_test, a_full_table_still_finds_every_neighbour) {
   EXPECT_EQ(table_.size(), neighbours_max);
   for (std::size_t i = 0; i < neighbours_max; ++i) {
     const auto host = static_cast<ipv4_address>(1000 + i);
-    const mac_address* mac = table_.find(host, now_);
+    const mac_address* mac = table_.find(at(host), now_);
     ASSERT_NE(mac, nullptr);
     EXPECT_EQ(*mac, mac_number(host));
   }
-  EXPECT_EQ(table_.find(999, now_), nullptr);
+  EXPECT_EQ(table_.find(at(999), now_), nullptr);
 }
 
 TEST_F(neighbours_test, hosts_that_only_ask_never_push_out_a_neighbour_in_use) {
   fill_with_used();
-  for (ipv4_address host = 50000; host < 52000; ++host) table_.learn(host, mac_number(host), now_);
+  for (ipv4_address host = 50000; host < 52000; ++host)
+    table_.learn(at(host), mac_number(host), now_);
   EXPECT_EQ(found_of(1000, neighbours_max), neighbours_max);
   EXPECT_EQ(counts_.neighbours_refused.value(), 2000U);
   EXPECT_EQ(counts_.neighbours_evicted.value(), 0U);
@@ -96,10 +99,11 @@ TEST_F(neighbours_test, hosts_that_only_ask_never_push_out_a_neighbour_in_use) {
 TEST_F(neighbours_test, hosts_that_only_asked_go_before_a_neighbour_in_use) {
   constexpr std::size_t used = 300;
   for (ipv4_address host = 1000; host < 1000 + used; ++host) {
-    table_.learn(host, mac_number(host), now_);
-    EXPECT_NE(table_.find(host, now_), nullptr);
+    table_.learn(at(host), mac_number(host), now_);
+    EXPECT_NE(table_.find(at(host), now_), nullptr);
   }
-  for (ipv4_address host = 50000; host < 60000; ++host) table_.learn(host, mac_number(host), now_);
+  for (ipv4_address host = 50000; host < 60000; ++host)
+    table_.learn(at(host), mac_number(host), now_);
   EXPECT_EQ(found_of(1000, used), used);
   EXPECT_EQ(table_.size(), neighbours_max);
 }
@@ -107,8 +111,8 @@ TEST_F(neighbours_test, hosts_that_only_asked_go_before_a_neighbour_in_use) {
 TEST_F(neighbours_test, neighbours_long_out_of_use_make_room_for_askers) {
   fill_with_used();
   advance(neighbour_fresh_for);
-  table_.learn(50000, mac_number(50000), now_);
-  EXPECT_NE(table_.find(50000, now_), nullptr);
+  table_.learn(at(50000), mac_number(50000), now_);
+  EXPECT_NE(table_.find(at(50000), now_), nullptr);
   EXPECT_EQ(counts_.neighbours_evicted.value(), 1U);
 }
 
@@ -121,19 +125,19 @@ TEST_F(neighbours_test, a_whole_generation_makes_room_for_the_next) {
 }
 
 TEST_F(neighbours_test, a_place_taken_over_is_not_in_use_because_its_last_owner_was) {
-  table_.learn(1, mac_number(1), now_);
+  table_.learn(at(1), mac_number(1), now_);
   advance(neighbour_fresh_for);
-  EXPECT_NE(table_.find(1, now_), nullptr);
+  EXPECT_NE(table_.find(at(1), now_), nullptr);
   for (unsigned i = 0; i < arp_requests_max; ++i) advance(arp_request_interval);
   ASSERT_EQ(table_.size(), 0U) << "it was asked and kept silent";
-  table_.learn(2, mac_number(2), now_);
+  table_.learn(at(2), mac_number(2), now_);
   for (ipv4_address host = 1000; host < 1000 + neighbours_max - 1; ++host) {
-    table_.learn(host, mac_number(host), now_);
-    EXPECT_NE(table_.find(host, now_), nullptr);
+    table_.learn(at(host), mac_number(host), now_);
+    EXPECT_NE(table_.find(at(host), now_), nullptr);
   }
-  table_.learn(3, mac_number(3), now_);
-  EXPECT_NE(table_.find(3, now_), nullptr);
-  EXPECT_EQ(table_.find(2, now_), nullptr);
+  table_.learn(at(3), mac_number(3), now_);
+  EXPECT_NE(table_.find(at(3), now_), nullptr);
+  EXPECT_EQ(table_.find(at(2), now_), nullptr);
 }
 
 TEST_F(neighbours_test, packets_of_an_evicted_neighbour_go_with_it) {
@@ -161,8 +165,8 @@ TEST_F(neighbours_test, a_packet_of_ours_gets_a_place_even_in_a_full_table) {
 TEST_F(neighbours_test, flood_of_hosts_that_do_not_answer) {
   constexpr std::size_t used = 500;
   for (ipv4_address host = 1000; host < 1000 + used; ++host) {
-    table_.learn(host, mac_number(host), now_);
-    EXPECT_NE(table_.find(host, now_), nullptr);
+    table_.learn(at(host), mac_number(host), now_);
+    EXPECT_NE(table_.find(at(host), now_), nullptr);
   }
   for (ipv4_address host = 100000; host < 120000; ++host) {
     resolve(host);
@@ -222,7 +226,7 @@ TEST_F(neighbours_test, agrees_with_a_map_under_random_use) {
     if (answers(host, mac)) {
       expected[host] = mac;
     } else if (draw.chance(1, 2)) {
-      table_.learn(host, mac, now_);
+      table_.learn(at(host), mac, now_);
       expected[host] = mac;
     }
     if (draw.chance(1, 300)) {
@@ -230,14 +234,14 @@ TEST_F(neighbours_test, agrees_with_a_map_under_random_use) {
       advance(neighbour_fresh_for);
       for (int i = 0; i < 200; ++i) {
         const auto silent = static_cast<ipv4_address>(0x0a000000 + draw.below(neighbours_max - 30));
-        if (table_.find(silent, now_) != nullptr) expected.erase(silent);
+        if (table_.find(at(silent), now_) != nullptr) expected.erase(silent);
       }
       for (unsigned i = 0; i < arp_requests_max; ++i) advance(arp_request_interval);
     }
     ASSERT_EQ(table_.size(), expected.size());
   }
   for (const auto& [host, mac] : expected) {
-    const mac_address* found = table_.find(host, now_);
+    const mac_address* found = table_.find(at(host), now_);
     ASSERT_NE(found, nullptr);
     EXPECT_EQ(*found, mac);
   }

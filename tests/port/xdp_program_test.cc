@@ -65,8 +65,8 @@ packet icmp_about(int type, const packet& quoted) {
   return made + quoted;
 }
 
-/// The program as the kernel runs it, over packets that no interface has seen; and for a shared
-/// address the frame_sorter, which must judge likewise.
+/// The program as the kernel runs it, over packets that no interface has seen; and the
+/// frame_sorter, which must judge likewise.
 class xdp_program_test : public tap_test {
  protected:
   void open(bool is_shared) {
@@ -76,13 +76,11 @@ class xdp_program_test : public tap_test {
     arguments.max_entries = 4;
     const int sockets = bpf(BPF_MAP_CREATE, arguments);
     ASSERT_GE(sockets, 0) << std::strerror(errno);
-    auto loaded = xdp_program::load(
-        sockets,
-        {.address = {ip_address::from_v4(ours), 24}, .is_shared = is_shared, .gateway = {}});
+    traffic_.is_shared = is_shared;
+    auto loaded = xdp_program::load(sockets, traffic_);
     close(sockets);
     ASSERT_TRUE(loaded) << loaded.error;
     program_ = std::move(loaded.value);
-    is_shared_ = is_shared;
   }
 
   /// Without a socket, a packet of ours is dropped; others go on to the kernel.
@@ -99,13 +97,13 @@ class xdp_program_test : public tap_test {
     EXPECT_TRUE(arguments.test.retval == XDP_PASS || arguments.test.retval == XDP_DROP)
         << arguments.test.retval;
     const bool is_taken = arguments.test.retval == XDP_DROP;
-    const frame_sorter sorter(ip_address::from_v4(ours), program_->ports());
-    EXPECT_TRUE(!is_shared_ || (sorter.taker_of(bytes) == frame_taker::us) == is_taken);
+    const frame_sorter sorter(traffic_, program_->ports());
+    EXPECT_EQ(sorter.taker_of(bytes) == frame_taker::us, is_taken);
     return is_taken;
   }
 
   std::unique_ptr<xdp_program> program_;
-  bool is_shared_ = false;
+  own_traffic traffic_{.address = {ip_address::from_v4(ours), 24}, .gateway = {}};
 };
 
 TEST_F(xdp_program_test, address_of_our_own_brings_every_packet_to_it) {
@@ -116,6 +114,26 @@ TEST_F(xdp_program_test, address_of_our_own_brings_every_packet_to_it) {
   EXPECT_FALSE(is_ours(in_ethernet(0x0800, in_ip(tcp, ours, other, segment(1, 4222)))));
   EXPECT_FALSE(is_ours(in_ethernet(0x0806, packet(28))));
   EXPECT_FALSE(is_ours(in_ethernet(0x86DD, in_ip(tcp, other, ours, segment(1, 4222)))));
+}
+
+TEST_F(xdp_program_test, more_addresses_of_both_families_bring_every_packet_to_them) {
+  traffic_.more_addresses = {*parse_ip("fd00::1"), *parse_ip("192.0.2.7"), *parse_ip("fd00::2")};
+  for (const bool is_shared : {false, true}) {
+    open(is_shared);
+    for (const ip_address& address : traffic_.more_addresses) {
+      const packet whole = address.is_v4()
+                               ? in_ethernet(0x0800, in_ip(17, other, address.v4(), {}))
+                               : in_ethernet(0x86DD, packet(24) + packet(address.octets.begin(),
+                                                                         address.octets.end()));
+      EXPECT_TRUE(is_ours(whole));
+      EXPECT_FALSE(is_ours_as_it_is({whole.begin(), whole.end() - 1}));
+      for (std::size_t back = 1; back <= (address.is_v4() ? 4U : 16U); ++back) {
+        packet elsewhere = whole;
+        elsewhere[whole.size() - back] ^= 0x40;
+        EXPECT_FALSE(is_ours(elsewhere)) << back;
+      }
+    }
+  }
 }
 
 TEST_F(xdp_program_test, shared_address_brings_segments_to_our_ports_only) {

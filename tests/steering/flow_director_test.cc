@@ -13,7 +13,7 @@ constexpr unsigned workers = 4;
 
 class directing : public ::testing::Test {
  protected:
-  flow_director director{some_key(), ours().address, workers};
+  flow_director director{some_key(), {ours().address}, workers};
 };
 
 TEST_F(directing, spreads_connections_evenly_and_always_the_same_way) {
@@ -65,7 +65,8 @@ TEST_F(directing, what_belongs_to_no_connection_stays) {
       .source = "10.0.0.2", .destination = "10.0.0.1", .protocol = 6, .flags_and_offset = 0x2000};
   const ipv4_fields ping{.source = "10.0.0.2", .destination = "10.0.0.1", .protocol = 1};
   EXPECT_EQ(director.of(inside(udp, be32(0) + be32(0))).to, direction::kind::here);
-  EXPECT_EQ(director.of(inside(part, be32(0) + be32(0))).to, direction::kind::here);
+  EXPECT_EQ(director.of(inside(part, be32(0) + be32(0))).to, direction::kind::worker)
+      << "but for a fragment, which goes to the reassembler";
   EXPECT_EQ(director.of(inside(ping, icmp(8, 0, 1, {}))).to, direction::kind::here);
 }
 

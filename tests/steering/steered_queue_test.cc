@@ -21,7 +21,7 @@ constexpr std::size_t pool_frames = 1024;
 class steering_of : public ::testing::Test {
  protected:
   steering_of(unsigned count, unsigned queues)
-      : director(some_key(), ours().address, count), bells(count), frames(count, queues) {
+      : director(some_key(), {ours().address}, count), bells(count), frames(count, queues) {
     for (unsigned worker = 0; worker < count; ++worker) {
       pools.push_back(std::make_unique<plain_frame_pool>(pool_frames));
       devices.push_back(std::make_unique<testing::memory_queue>(*pools.back(), our_mac));

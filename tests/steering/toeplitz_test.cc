@@ -1,6 +1,7 @@
 #include "dataplane/steering/toeplitz.hh"
 
 #include "dataplane/base/bytes.hh"
+#include "dataplane/steering/flow_director.hh"
 #include "tests/sim/packets.hh"
 
 #include <algorithm>
@@ -37,13 +38,21 @@ TEST(toeplitz_hash, gives_the_published_values) {
            published{"38.27.205.30", 48228, "209.142.163.6", 2217, 0xafc7327f},
            published{"153.39.163.191", 44251, "202.188.127.2", 1303, 0x10e828a2},
        }) {
-    std::array<std::uint8_t, toeplitz::input_bytes> input;
+    std::array<std::uint8_t, 12> input;
     store_be32(input.data(), testing::v4(row.source));
     store_be32(input.data() + 4, testing::v4(row.destination));
     store_be16(input.data() + 8, row.source_port);
     store_be16(input.data() + 10, row.destination_port);
     EXPECT_EQ(hash(input), row.hash) << row.source;
   }
+}
+
+TEST(toeplitz_hash, leads_ipv6_to_the_worker_that_a_card_chooses) {
+  constexpr unsigned entries = 1U << 31;
+  const flow_director director(published_key(), {}, entries, entries);
+  EXPECT_EQ(director.worker_of({testing::ip("3ffe:2501:200:1fff::7"), 2794},
+                               {testing::ip("3ffe:2501:200:3::1"), 1766}),
+            0x40207d3dU);
 }
 
 }  // namespace

@@ -11,7 +11,8 @@ namespace wirebird::tcp {
 class dialling : public dialogue, protected stream::dial_user {
  protected:
   void prepare(dialer::flow_filter receives = {}) {
-    under_test = std::make_unique<dialer>(*stack_, *wheel_, *dice_, here_.address, receives);
+    under_test = std::make_unique<dialer>(
+        *stack_, *wheel_, *dice_, [this](const ip_address&) { return here_.address; }, receives);
   }
   [[nodiscard]] bool dial(std::uint64_t number, duration timeout = 1s) {
     const bool begun = under_test->dial(number, peer_, timeout, *this, clock_.now());

@@ -23,7 +23,7 @@ const endpoint simulated_workers::address{ip_address::from_v4(0x0a000001), 4222}
 simulated_workers::simulated_workers(const options& how, const sim::clock& clock, sim::lan& hub)
     : rules_(how.rules),
       between_(how.count, how.lane_bytes),
-      director_(key_of(how.seed), address.address, how.count),
+      director_(key_of(how.seed), {address.address}, how.count),
       frames_between_(how.count, 1) {
   for (unsigned number = 0; number < how.count; ++number) {
     plain_frame_pool& pool = *pools_.emplace_back(std::make_unique<plain_frame_pool>(how.frames));

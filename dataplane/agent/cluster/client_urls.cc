@@ -28,10 +28,15 @@ bool is_global(const ip_address& address) {
 std::vector<std::string> own_client_urls(const config::options& options,
                                          const protocol::server_info& identity) {
   const bool is_any = options.client_advertise.empty() && means_any(options.host);
-  if (is_any && options.interface)
-    return {config::join_host_port(to_string(options.interface->address), identity.port)};
   if (!is_any) return {config::join_host_port(identity.host, identity.port)};
   std::vector<std::string> urls;
+  if (options.interface) {
+    urls.push_back(config::join_host_port(to_string(options.interface->address), identity.port));
+    for (const interface_address& one : options.more_addresses)
+      if (is_global(one.address))
+        urls.push_back(config::join_host_port(to_string(one.address), identity.port));
+    return urls;
+  }
   for (const std::string& text : own_addresses())
     if (const auto address = parse_ip(text); address && is_global(*address))
       urls.push_back(config::join_host_port(text, identity.port));

@@ -1,4 +1,5 @@
 #include "dataplane/config/cpu_list.hh"
+#include "dataplane/config/rows/address.hh"
 #include "dataplane/config/rows/types.hh"
 
 #include <array>
@@ -7,20 +8,68 @@ namespace wirebird::config {
 
 namespace {
 
-void read_own_address(reading& to, const entry& one) {
-  const auto text = to.text(one.content);
-  if (!text) return;
-  to.into.interface = parse_interface_address(*text);
-  if (!to.into.interface)
-    to.error(one.content.where,
-             one.key + " " + quoted(*text) + " is not of the form ADDRESS/LENGTH");
+/// The addresses of a list, or of a text with commas. `complaint` follows one that `parse` refuses.
+template <typename Address>
+std::vector<Address> read_addresses(reading& to, const entry& one,
+                                    std::optional<Address> (*parse)(std::string_view),
+                                    const char* complaint) {
+  std::vector<Address> all;
+  const auto* const list = one.content.as<array>();
+  for (const value& each : list != nullptr ? *list : array{one.content}) {
+    const auto text = to.text(each);
+    if (!text) continue;
+    for (const std::string& word : split(*text, ','))
+      if (const auto address = parse(word))
+        all.push_back(*address);
+      else
+        to.error(each.where, one.key + " " + quoted(word) + complaint);
+  }
+  return all;
 }
 
-void read_gateway(reading& to, const entry& one) {
-  const auto text = to.text(one.content);
-  if (!text) return;
-  to.into.gateway = parse_ip(*text);
-  if (!to.into.gateway) to.error(one.content.where, quoted(*text) + " is not an address: gateway");
+/// One address as a text, several as a list.
+template <typename Address>
+std::optional<value> addresses_value(const std::optional<Address>& first,
+                                     const std::vector<Address>& more) {
+  if (more.empty()) return as_value(first);
+  array all;
+  if (first) all.push_back(*as_value(*first));
+  for (const Address& one : more) all.push_back(*as_value(one));
+  return value{std::move(all), {}, false};
+}
+
+void read_own_addresses(reading& to, const entry& one) {
+  const auto all =
+      read_addresses(to, one, parse_interface_address, " is not of the form ADDRESS/LENGTH");
+  if (all.empty()) return;
+  to.into.interface = all.front();
+  to.into.more_addresses.assign(all.begin() + 1, all.end());
+}
+
+std::optional<value> own_addresses(const options& of) {
+  return addresses_value(of.interface, of.more_addresses);
+}
+
+void read_gateways(reading& to, const entry& one) {
+  auto all = read_addresses(to, one, parse_ip, " is not an address");
+  if (all.empty()) return;
+  if (all.back().is_v4()) std::swap(all.front(), all.back());
+  if (all.size() > 2 || (all.size() == 2 && all[0].is_v4() == all[1].is_v4()))
+    return to.error(one.content.where, "gateway takes one address of IPv4 and one of IPv6");
+  to.into.gateway = all.front();
+  to.into.other_gateway = all.size() == 2 ? std::optional(all.back()) : std::nullopt;
+}
+
+std::optional<value> gateways(const options& of) {
+  return of.other_gateway ? addresses_value(of.gateway, {*of.other_gateway}) : as_value(of.gateway);
+}
+
+void read_virtual_addresses(reading& to, const entry& one) {
+  to.into.virtual_addresses = read_addresses(to, one, parse_ip, " is not an address");
+}
+
+std::optional<value> virtual_addresses(const options& of) {
+  return addresses_value<ip_address>({}, of.virtual_addresses);
 }
 
 /// A count or `auto`; from a flag both are text.
@@ -96,15 +145,21 @@ constexpr std::array dataplane_table{
     option{"ip",
            "ip",
            "addr/len",
-           {"address/length", flag_kind::text, read_own_address, current<&options::interface>},
+           {"list of address/length", flag_kind::text, read_own_addresses, own_addresses},
            refused,
-           "Our address on that port and its prefix length, e.g. 10.222.0.2/24"},
+           "Our addresses on that port, e.g. 10.222.0.2/24,fd00::2/64"},
     option{"gateway",
            "gateway",
            "addr",
-           {"address", flag_kind::text, read_gateway, current<&options::gateway>},
+           {"list of addresses", flag_kind::text, read_gateways, gateways},
            refused,
-           "Next hop beyond that prefix (default: none, neighbours only)"},
+           "Next hop beyond those prefixes, one for each family (default: IPv6 learns its own)"},
+    option{"virtual_ip",
+           "virtual_ip",
+           "addr",
+           {"list of addresses", flag_kind::text, read_virtual_addresses, virtual_addresses},
+           refused,
+           "Serve these addresses of a load balancer, too, and never announce them"},
     option{"trust_rx_checksum", "trust-rx-checksum", "",
            as_boolean<&options::trust_receive_checksums>, refused,
            "Accept received checksums unseen: for peers on this machine that leave them open"},

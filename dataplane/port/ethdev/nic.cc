@@ -207,7 +207,7 @@ std::string nic::settle_xdp() {
   if (!link) return link.error;
   xdp_ = std::move(link.value);
   const auto interface = facts_of_interface(spec_.name);
-  auto arp = arp_copies::open(interface ? interface->index : 0);
+  auto arp = arp_copies::open(interface ? interface->index : 0, ours_);
   if (!arp) return shown(spec_) + ": " + arp.error;
   arp_ = std::move(arp.value);
   xdp_sockets_ = own_xdp_sockets();

@@ -1,5 +1,6 @@
 #include "dataplane/port/host/frame_sorter.hh"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 
@@ -48,12 +49,28 @@ frame_taker frame_sorter::taker_of(byte_view ethernet) const noexcept {
   const unsigned type = load_be16(ethernet.data() + 12);
   if (type == 0x0806) return frame_taker::both;
   const byte_view packet = ethernet.subspan(ethernet_header_size);
+  if (type == 0x86DD) return taker_of_ipv6(packet);
+  if (type != 0x0800) return frame_taker::kernel;
+  const std::uint32_t destination = load_be32(packet.data() + 16);
+  if (std::ranges::count(unshared_, ip_address::from_v4(destination)) > 0) return frame_taker::us;
+  if (destination != address_) return frame_taker::kernel;
   constexpr unsigned fragment_offset = 0x1FFF;
-  if (type != 0x0800 || load_be32(packet.data() + 16) != address_ ||
-      (load_be16(packet.data() + 6) & fragment_offset) != 0)
-    return frame_taker::kernel;
+  if ((load_be16(packet.data() + 6) & fragment_offset) != 0)
+    return packet[9] == IPPROTO_TCP ? frame_taker::both : frame_taker::kernel;
   const auto port = port_of_ours(packet);
   return port && ours_.has(*port) ? frame_taker::us : frame_taker::kernel;
+}
+
+frame_taker frame_sorter::taker_of_ipv6(byte_view packet) const noexcept {
+  constexpr std::size_t header_size = 40;
+  if (packet.size() < header_size) return frame_taker::kernel;
+  ip_address destination;
+  std::ranges::copy(packet.first(header_size).last(16), destination.octets.begin());
+  if (!destination.is_v4() && std::ranges::count(unshared_, destination) > 0)
+    return frame_taker::us;
+  const bool may_be_discovery = load_be16(destination.octets.data()) == 0xFF02 &&
+                                (packet[6] == IPPROTO_ICMPV6 || packet[6] == IPPROTO_HOPOPTS);
+  return may_be_discovery ? frame_taker::both : frame_taker::kernel;
 }
 
 }  // namespace wirebird::port

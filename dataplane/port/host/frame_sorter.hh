@@ -3,8 +3,10 @@
 #include "dataplane/base/address.hh"
 #include "dataplane/base/bytes.hh"
 #include "dataplane/port/host/port_set.hh"
+#include "dataplane/port/own_traffic.hh"
 
 #include <cstdint>
+#include <vector>
 
 namespace wirebird::port {
 
@@ -15,14 +17,17 @@ enum class frame_taker : std::uint8_t { us, kernel, both };
 /// all of them. Any thread.
 class frame_sorter {
  public:
-  /// `address`: IPv4, which the kernel has, too. `ours`: the TCP ports that it must not see.
-  frame_sorter(const ip_address& address, port_set ours) noexcept
-      : address_(address.v4()), ours_(ours) {}
+  /// `ours`: the TCP ports that the kernel must not see at the shared address.
+  frame_sorter(const own_traffic& traffic, port_set ours)
+      : address_(traffic.address.address.v4()), unshared_(traffic.unshared()), ours_(ours) {}
 
   [[nodiscard]] frame_taker taker_of(byte_view ethernet) const noexcept;
 
  private:
+  [[nodiscard]] frame_taker taker_of_ipv6(byte_view packet) const noexcept;
+
   std::uint32_t address_;
+  std::vector<ip_address> unshared_;
   port_set ours_;
 };
 

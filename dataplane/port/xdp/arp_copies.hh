@@ -2,6 +2,7 @@
 
 #include "dataplane/base/frame.hh"
 #include "dataplane/port/outcome.hh"
+#include "dataplane/port/own_traffic.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -9,15 +10,15 @@
 
 namespace wirebird::port {
 
-/// Copies of the ARP packets that the kernel receives on an interface. An XDP program gives a
-/// packet either to us or to the kernel, and both need to know their neighbours.
+/// Copies of the packets that both we and the kernel need (own_traffic), such as those of ARP. An
+/// XDP program gives a packet to only one of them.
 ///
 /// Opened on the main thread, then used by one worker's. The kernel writes the copies into memory
-/// that both share, so a look at it costs no system call. It drops copies while 64 wait.
+/// that both share, so a look at it costs no system call. It drops copies while 256 wait.
 class arp_copies {
  public:
   /// `interface`: its index. Errors: no rights (CAP_NET_RAW).
-  [[nodiscard]] static outcome<arp_copies> open(unsigned interface);
+  [[nodiscard]] static outcome<arp_copies> open(unsigned interface, const own_traffic&);
   ~arp_copies();
   arp_copies(const arp_copies&) = delete;
   arp_copies& operator=(const arp_copies&) = delete;

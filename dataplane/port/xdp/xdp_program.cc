@@ -21,10 +21,11 @@ namespace {
 constexpr std::int16_t ethernet_type_at = 12;
 constexpr std::int16_t ip_at = 14;
 constexpr std::int16_t ip_header_min = 20;
+constexpr std::int16_t ipv6_header = 40;
 constexpr std::int16_t icmp_header = 8;
 constexpr std::int16_t ports_end = 4;  // source and destination port of a TCP header
 
-enum class label : std::uint8_t { icmp_error, tcp, port, kernels };
+enum class label : std::uint8_t { icmp_error, tcp, port, ours, kernels };
 
 /// Instructions with forward jumps to labels; the names are those of the kernel's instruction set
 /// (Documentation/bpf/standardization/instruction-set.rst).
@@ -49,6 +50,11 @@ class bpf_text {
   void jump(label to) { jump_to(to, BPF_JMP | BPF_JA, r0, r0, 0); }
   void jump_if(std::uint8_t comparison, reg left, std::uint32_t value, label to) {
     jump_to(to, BPF_JMP32 | BPF_K | comparison, left, r0, static_cast<std::int32_t>(value));
+  }
+  /// Leaves out the next `count` instructions unless the register holds the value.
+  void skip_unless(reg left, std::uint32_t value, int count) {
+    add(BPF_JMP32 | BPF_K | BPF_JNE, left, r0, static_cast<std::int16_t>(count),
+        static_cast<std::int32_t>(value));
   }
   /// Unless there are `size` bytes from `at` on, the packet is the kernel's.
   void need(reg at, std::int16_t size, reg end) {
@@ -88,7 +94,7 @@ class bpf_text {
 
   std::vector<bpf_insn> text_;
   std::vector<jump_source> jumps_;
-  std::array<std::size_t, 4> places_{};
+  std::array<std::size_t, 5> places_{};
 };
 
 using enum bpf_text::reg;
@@ -150,23 +156,42 @@ void look_up_port(bpf_text& text, int ports) {
   text.jump_if(BPF_JEQ, r1, 0, label::kernels);
 }
 
+/// r2 is at the frame, r3 its end, r7 its type. A packet to the address is ours.
+void take_packets_to(bpf_text& text, const ip_address& address) {
+  const int words = address.is_v4() ? 1 : 4;
+  const int end = ip_at + (address.is_v4() ? ip_header_min : ipv6_header);  // of the destination
+  constexpr int instructions_of_need = 3;
+  text.skip_unless(r7, htons(address.is_v4() ? 0x0800 : 0x86DD),
+                   instructions_of_need + 2 * words + 1);
+  text.need(r2, static_cast<std::int16_t>(end), r3);
+  for (int left = words; left > 0; --left) {
+    text.load(BPF_W, r5, r2, static_cast<std::int16_t>(end - 4 * left));
+    text.skip_unless(r5, htonl(load_be32(address.octets.data() + 16 - 4 * left)), 2 * left - 1);
+  }
+  text.jump(label::ours);
+}
+
 bpf_text text_for(int sockets, int ports, const own_traffic& wanted) {
   bpf_text text;
   text.alu(BPF_MOV, r6, r1);
   text.load(BPF_W, r2, r6, offsetof(xdp_md, data));
   text.load(BPF_W, r3, r6, offsetof(xdp_md, data_end));
   text.need(r2, ip_at + ip_header_min, r3);
-  text.load(BPF_H, r5, r2, ethernet_type_at);
-  text.jump_if(BPF_JNE, r5, htons(0x0800), label::kernels);
-  constexpr std::int16_t destination_at = ip_at + 16;
-  text.load(BPF_W, r5, r2, destination_at);
-  text.jump_if(BPF_JNE, r5, htonl(wanted.address.address.v4()), label::kernels);
+  text.load(BPF_H, r7, r2, ethernet_type_at);
+  for (const ip_address& address : wanted.unshared()) take_packets_to(text, address);
   if (wanted.is_shared) {
+    text.jump_if(BPF_JNE, r7, htons(0x0800), label::kernels);
+    constexpr std::int16_t destination_at = ip_at + 16;
+    text.load(BPF_W, r5, r2, destination_at);
+    text.jump_if(BPF_JNE, r5, htonl(wanted.address.address.v4()), label::kernels);
     text.alu(BPF_ADD, r2, ip_at);
     find_port(text);
     text.place(label::port);
     look_up_port(text, ports);
+  } else {
+    text.jump(label::kernels);
   }
+  text.place(label::ours);
   text.load_map(r1, BPF_PSEUDO_MAP_FD, sockets);
   text.load(BPF_W, r2, r6, offsetof(xdp_md, rx_queue_index));
   text.alu(BPF_MOV, r3, XDP_DROP);

@@ -2,7 +2,7 @@
 
 #include "dataplane/base/address.hh"
 #include "dataplane/base/bytes.hh"
-#include "dataplane/net/ipv4_network.hh"
+#include "dataplane/net/formats/ipv4_network.hh"
 
 #include <cstdint>
 #include <optional>

@@ -1,16 +1,12 @@
-#include "dataplane/net/icmp.hh"
+#include "dataplane/net/formats/icmp.hh"
 
 #include "dataplane/base/checksum.hh"
 #include "dataplane/base/datagram.hh"
-#include "dataplane/net/ipv4.hh"
+#include "dataplane/net/formats/ipv4.hh"
 
 namespace wirebird::net {
 
 namespace {
-
-/// RFC 792: an error quotes at least these bytes of what its packet carried; TCP's ports and
-/// sequence number are in them.
-constexpr std::size_t quoted_payload_bytes_min = 8;
 
 bool is_error(icmp_type type) noexcept {
   return type == icmp_type::destination_unreachable || type == icmp_type::time_exceeded ||
@@ -36,17 +32,9 @@ bool icmp_view::checksum_holds() const noexcept {
   return checksum_finish(checksum_add(0, message_)) == 0;
 }
 
-icmp_header parse(const icmp_view& view) noexcept {
-  return {view.type(), view.code(), view.rest()};
-}
-
-void emit(const icmp_header& header, mutable_bytes message) noexcept {
-  std::uint8_t* at = message.data();
-  at[0] = static_cast<std::uint8_t>(header.type);
-  at[1] = header.code;
-  store_be16(at + 2, 0);
-  store_be32(at + 4, header.rest);
-  store_be16(at + 2, checksum_finish(checksum_add(0, message)));
+void finish_icmp(mutable_bytes message) noexcept {
+  store_be16(message.data() + 2, 0);
+  store_be16(message.data() + 2, checksum_finish(checksum_add(0, message)));
 }
 
 std::optional<path_error> parse_tcp_error(const icmp_view& view) noexcept {

@@ -2,7 +2,7 @@
 
 #include "dataplane/base/bytes.hh"
 #include "dataplane/base/path_error.hh"
-#include "dataplane/net/ipv4_network.hh"
+#include "dataplane/net/formats/ipv4_network.hh"
 
 #include <cstdint>
 #include <optional>
@@ -29,15 +29,9 @@ inline constexpr std::uint8_t icmp_host_prohibited = 10;
 inline constexpr std::uint8_t icmp_communication_prohibited = 13;
 
 inline constexpr std::uint32_t icmp_header_bytes = 8;
-
-/// The fields of a message; emit() computes its checksum.
-struct icmp_header {
-  icmp_type type{};
-  std::uint8_t code = 0;
-  std::uint32_t rest = 0;  ///< by type: identifier and sequence, unused and next-hop MTU
-
-  friend bool operator==(const icmp_header&, const icmp_header&) = default;
-};
+/// RFC 792: an error quotes at least these bytes of what its packet carried; TCP's ports and
+/// sequence number are in them.
+inline constexpr std::size_t quoted_payload_bytes_min = 8;
 
 /// A message with room for its header: accessors cannot fail.
 class icmp_view {
@@ -60,11 +54,9 @@ class icmp_view {
   byte_view message_;
 };
 
-[[nodiscard]] icmp_header parse(const icmp_view&) noexcept;
-
-/// Writes the header in front of a body that is in place already, with the checksum over both.
+/// Writes the checksum into a message that is complete otherwise.
 /// requires: at least icmp_header_bytes.
-void emit(const icmp_header&, mutable_bytes message) noexcept;
+void finish_icmp(mutable_bytes message) noexcept;
 
 /// What an ICMP error says about a TCP segment; whether that was one of ours is for the caller to
 /// see. returns: nothing when the message is not an error, quotes too little, or quotes something

@@ -1,4 +1,4 @@
-#include "dataplane/net/ipv4.hh"
+#include "dataplane/net/formats/ipv4.hh"
 
 #include "dataplane/base/checksum.hh"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/bytes.hh"
-#include "dataplane/net/ipv4_network.hh"
+#include "dataplane/net/formats/ipv4_network.hh"
 
 #include <cstdint>
 #include <optional>

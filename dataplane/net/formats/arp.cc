@@ -1,6 +1,6 @@
-#include "dataplane/net/arp.hh"
+#include "dataplane/net/formats/arp.hh"
 
-#include "dataplane/net/ethernet.hh"
+#include "dataplane/net/formats/ethernet.hh"
 
 namespace wirebird::net {
 

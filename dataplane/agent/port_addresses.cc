@@ -1,0 +1,79 @@
+#include "dataplane/agent/port_addresses.hh"
+
+#include <cstring>
+#include <optional>
+
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <netinet/in.h>
+
+namespace wirebird::agent {
+
+namespace {
+
+std::optional<ip_address> ip_address_in(const sockaddr* any) {
+  if (any != nullptr && any->sa_family == AF_INET) {
+    sockaddr_in v4;
+    std::memcpy(&v4, any, sizeof v4);
+    return ip_address::from_v4(ntohl(v4.sin_addr.s_addr));
+  }
+  if (any == nullptr || any->sa_family != AF_INET6) return std::nullopt;
+  sockaddr_in6 v6;
+  std::memcpy(&v6, any, sizeof v6);
+  ip_address address;
+  std::memcpy(address.octets.data(), &v6.sin6_addr, address.octets.size());
+  return address;
+}
+
+/// returns: the kernel's interface that has this address, or an empty text.
+std::string kernels_interface_of(const ip_address& wanted) {
+  ifaddrs* all = nullptr;
+  if (getifaddrs(&all) != 0) return "";
+  std::string found;
+  for (const ifaddrs* one = all; one != nullptr && found.empty(); one = one->ifa_next)
+    if (ip_address_in(one->ifa_addr) == wanted) found = one->ifa_name;
+  freeifaddrs(all);
+  return found;
+}
+
+bool is_shared_with_kernel(const ip_address& address, const port::nic_spec& nic) {
+  if (!address.is_v4()) return false;
+  const std::string kernels = kernels_interface_of(address);
+  if (nic.kind == port::nic_kind::af_xdp) return kernels == nic.name;
+  // On a PCI device the interface for the kernel may have to be made first.
+  return !nic.host.empty() && (kernels.empty() || kernels == nic.host);
+}
+
+}  // namespace
+
+port_addresses addresses_for(const config::options& options, const port::nic_spec& nic) {
+  const interface_address& first = *options.interface;
+  const bool is_shared = is_shared_with_kernel(first.address, nic);
+  port_addresses made;
+  made.link = {.address = first,
+               .gateway = options.gateway,
+               .mtu = nic.mtu.value_or(port::mtu_default),
+               .is_shared = is_shared,
+               .more_addresses = options.more_addresses,
+               .other_gateway = options.other_gateway,
+               .virtual_addresses = options.virtual_addresses};
+  if (const char* const fault = net::fault_of(made.link)) made.fault = fault;
+  if (!nic.host.empty() && !first.address.is_v4())
+    made.fault = "the host shares the first address of --ip, which must be one of IPv4";
+  const net::address_plan plan(made.link);
+  for (const net::local_address& one : plan.all()) {
+    made.all.push_back(one.address);
+    const std::string kernels = kernels_interface_of(one.address);
+    if (!kernels.empty() && one.announcer != net::announced_by::kernel)
+      made.fault = "the kernel has the address " + to_string(one.address) + " at interface " +
+                   kernels + ": take it from there (ip address del) or choose another --ip";
+  }
+  const bool has_ipv4_gateway = options.gateway && options.gateway->is_v4();
+  made.traffic = {.address = first,
+                  .is_shared = is_shared,
+                  .gateway = has_ipv4_gateway ? options.gateway : std::nullopt,
+                  .more_addresses = {made.all.begin() + 1, made.all.end()}};
+  return made;
+}
+
+}  // namespace wirebird::agent

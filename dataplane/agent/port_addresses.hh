@@ -1,0 +1,25 @@
+#pragma once
+
+#include "dataplane/config/options.hh"
+#include "dataplane/net/address_plan.hh"
+#include "dataplane/port/nic_spec.hh"
+#include "dataplane/port/own_traffic.hh"
+
+#include <string>
+#include <vector>
+
+namespace wirebird::agent {
+
+/// The addresses of a port, as each room wants to know them.
+struct port_addresses {
+  net::link_options link;
+  port::own_traffic traffic;
+  std::vector<ip_address> all;
+  std::string fault;  ///< one sentence on why the port cannot have them, or empty
+};
+
+/// Holds the configured addresses against those of the kernel, which may share the first one.
+/// requires: the options have an interface address. Main thread.
+[[nodiscard]] port_addresses addresses_for(const config::options&, const port::nic_spec&);
+
+}  // namespace wirebird::agent

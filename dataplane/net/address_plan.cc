@@ -1,0 +1,144 @@
+#include "dataplane/net/address_plan.hh"
+
+#include "dataplane/net/formats/ipv4_network.hh"
+#include "dataplane/net/formats/ipv6.hh"
+#include "dataplane/net/limits.hh"
+
+#include <algorithm>
+
+namespace wirebird::net {
+
+namespace {
+
+/// RFC 1122 3.3.2: the datagram that every host can take.
+constexpr std::uint32_t mtu_min = 576;
+
+std::uint8_t bits_of(const ip_address& address) noexcept {
+  return address.is_v4() ? 32 : 128;
+}
+
+/// requires: both are of one family.
+bool is_in(const interface_address& network, const ip_address& address) noexcept {
+  if (address.is_v4())
+    return ipv4_network(network.address.v4(), network.prefix_length).contains(address.v4());
+  const auto& ours = network.address.octets;
+  const unsigned whole = network.prefix_length / 8U;
+  const unsigned bits = network.prefix_length % 8U;
+  return std::equal(ours.begin(), ours.begin() + whole, address.octets.begin()) &&
+         (bits == 0 || (ours[whole] ^ address.octets[whole]) >> (8 - bits) == 0);
+}
+
+/// Whether a host of `network` takes `address` for a single host's. requires: one family.
+bool is_host_for(const interface_address& network, const ip_address& address) noexcept {
+  if (!address.is_v4()) return is_ipv6_host(address);
+  return ipv4_network(network.address.v4(), network.prefix_length).is_host(address.v4());
+}
+
+bool is_own_of_family(const local_address& one, const ip_address& like) noexcept {
+  return one.announcer != announced_by::balancer && one.address.is_v4() == like.is_v4();
+}
+
+const char* fault_of_addresses(const address_plan& plan, std::uint32_t mtu) noexcept {
+  static_assert(addresses_max == 16);
+  if (plan.all().size() > addresses_max) return "a port has at most 16 addresses";
+  for (const local_address& one : plan.all()) {
+    if (one.prefix_length > bits_of(one.address)) return "a prefix is longer than its address";
+    if (!is_host_for(one, one.address))
+      return "the interface address must be one that a single host can have";
+    if (plan.find(one.address) != &one) return "an address of the port is given twice";
+    if (!one.address.is_v4() && mtu < ipv6_mtu_min) return "IPv6 needs an MTU of 1280 bytes";
+  }
+  for (const local_address& one : plan.all())
+    if (!plan.source_for(one.address))
+      return "a virtual address needs an address of our own of the same family";
+  return nullptr;
+}
+
+}  // namespace
+
+const char* fault_of(const link_options& options) noexcept {
+  const address_plan plan(options);
+  if (const char* const fault = fault_of_addresses(plan, options.mtu)) return fault;
+  for (const auto& gateway : {options.gateway, options.other_gateway}) {
+    if (gateway && !plan.source_for(*gateway))
+      return "a gateway needs an address of our own of the same family";
+    if (gateway && !plan.is_other_host(*gateway))
+      return "the gateway's address must be one that another single host can have";
+  }
+  if (options.mtu < mtu_min || options.mtu > mtu_max)
+    return "the MTU must be between 576 and 9000 bytes";
+  return nullptr;
+}
+
+address_plan::address_plan(const link_options& options) {
+  ours_.push_back({options.address, options.is_shared ? announced_by::kernel : announced_by::us});
+  for (const interface_address& one : options.more_addresses)
+    ours_.push_back({one, announced_by::us});
+  for (const ip_address& one : options.virtual_addresses)
+    ours_.push_back({{one, bits_of(one)}, announced_by::balancer});
+  for (const auto& gateway : {options.gateway, options.other_gateway})
+    if (gateway) (gateway->is_v4() ? gateway_v4_ : gateway_v6_) = gateway;
+}
+
+const local_address* address_plan::find_own(const ip_address& address) const noexcept {
+  const local_address* const found = find(address);
+  return found != nullptr && found->announcer != announced_by::balancer ? found : nullptr;
+}
+
+bool address_plan::is_member_of(const ip_address& group) const noexcept {
+  return std::ranges::any_of(ours_, [&group](const local_address& one) {
+    return is_own_of_family(one, group) &&
+           (group == all_nodes || group == solicited_node_of(one.address));
+  });
+}
+
+bool address_plan::is_other_host(const ip_address& address) const noexcept {
+  bool has_family = false;
+  for (const local_address& one : ours_) {
+    if (!is_own_of_family(one, address)) continue;
+    if (one.address == address || !is_host_for(one, address)) return false;
+    has_family = true;
+  }
+  return has_family;
+}
+
+const local_address* address_plan::network_of(const ip_address& address) const noexcept {
+  for (const local_address& one : ours_)
+    if (is_own_of_family(one, address) && (is_in(one, address) || is_ipv6_link_local(address)))
+      return &one;
+  return nullptr;
+}
+
+bool address_plan::is_neighbour(const ip_address& address) const noexcept {
+  return is_other_host(address) &&
+         (network_of(address) != nullptr || address == gateway_for(address));
+}
+
+const ip_address* address_plan::next_hop(const ip_address& destination,
+                                         instant now) const noexcept {
+  if (!is_other_host(destination)) return nullptr;
+  if (network_of(destination) != nullptr) return &destination;
+  if (const auto& gateway = gateway_for(destination)) return &*gateway;
+  return !destination.is_v4() && now < router_.until ? &router_.address : nullptr;
+}
+
+std::optional<ip_address> address_plan::source_for(const ip_address& peer) const noexcept {
+  for (const ip_address& near : {peer, gateway_for(peer).value_or(peer)})
+    if (const local_address* const found = network_of(near)) return found->address;
+  for (const local_address& one : ours_)
+    if (is_own_of_family(one, peer)) return one.address;
+  return std::nullopt;
+}
+
+bool address_plan::learns_router() const noexcept {
+  return !gateway_v6_ && is_member_of(all_nodes);
+}
+
+void address_plan::offer_router(const ip_address& address, int preference, duration lifetime,
+                                instant now) noexcept {
+  const bool is_better = now >= router_.until || preference >= router_.preference;
+  if (address == router_.address || (lifetime > duration::zero() && is_better))
+    router_ = {address, preference, now + lifetime};
+}
+
+}  // namespace wirebird::net

@@ -1,0 +1,89 @@
+#pragma once
+
+#include "dataplane/base/address.hh"
+#include "dataplane/base/time.hh"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace wirebird::net {
+
+/// Any address may be of either family.
+struct link_options {
+  interface_address address;          ///< ours, and the network that needs no gateway
+  std::optional<ip_address> gateway;  ///< next hop for everything else of its family
+  std::uint32_t mtu = 1500;           ///< bytes of IP packet; the port's limit also holds
+  /// The kernel has `address`, too, at the same interface: it answers ARP and defends it.
+  bool is_shared = false;
+  std::vector<interface_address> more_addresses{};
+  std::optional<ip_address> other_gateway{};  ///< of the other family
+  /// Of a load balancer that passes its packets on unchanged (direct server return).
+  std::vector<ip_address> virtual_addresses{};
+};
+
+/// returns: one sentence on why a link cannot be had with these, for the operator; null when it
+/// can.
+[[nodiscard]] const char* fault_of(const link_options&) noexcept;
+
+/// Which party tells the link's other hosts where an address is.
+enum class announced_by : std::uint8_t { us, kernel, balancer };
+
+struct local_address : interface_address {
+  announced_by announcer = announced_by::us;
+};
+
+/// Our addresses, and the way to all others. A question looks at each of our addresses at most
+/// twice. One worker; all() never changes, so any thread may read it.
+class address_plan {
+ public:
+  explicit address_plan(const link_options&);
+
+  [[nodiscard]] std::span<const local_address> all() const noexcept { return ours_; }
+  /// returns: null when packets to the address are not for us.
+  [[nodiscard]] const local_address* find(const ip_address& address) const noexcept {
+    for (const local_address& one : ours_)
+      if (one.address == address) return &one;
+    return nullptr;
+  }
+  /// The same without the addresses of balancers.
+  [[nodiscard]] const local_address* find_own(const ip_address&) const noexcept;
+  /// Whether packets to this IPv6 group are for us.
+  [[nodiscard]] bool is_member_of(const ip_address& group) const noexcept;
+  /// Whether another single host can have the address (RFC 1122 3.2.1.3).
+  [[nodiscard]] bool is_other_host(const ip_address&) const noexcept;
+  /// Whether it is another host that is reached without a gateway.
+  [[nodiscard]] bool is_neighbour(const ip_address&) const noexcept;
+
+  /// returns: `destination` or a gateway, valid until the next call; null without a route.
+  [[nodiscard]] const ip_address* next_hop(const ip_address& destination,
+                                           instant now) const noexcept;
+  /// Our address in the network of the peer, else in that of its gateway, else the first one of its
+  /// family; never a balancer's.
+  [[nodiscard]] std::optional<ip_address> source_for(const ip_address& peer) const noexcept;
+
+  /// Whether the gateway of IPv6 has to come from router advertisements.
+  [[nodiscard]] bool learns_router() const noexcept;
+  /// A router offers itself for `lifetime` (RFC 4861 6.3.4). It replaces one that is not preferred.
+  void offer_router(const ip_address&, int preference, duration lifetime, instant now) noexcept;
+
+ private:
+  struct advertised_router {
+    ip_address address;
+    int preference = 0;
+    instant until = instant::min();
+  };
+
+  [[nodiscard]] const local_address* network_of(const ip_address&) const noexcept;
+  [[nodiscard]] const std::optional<ip_address>& gateway_for(const ip_address& to) const noexcept {
+    return to.is_v4() ? gateway_v4_ : gateway_v6_;
+  }
+
+  std::vector<local_address> ours_;
+  std::optional<ip_address> gateway_v4_;
+  std::optional<ip_address> gateway_v6_;
+  advertised_router router_;
+};
+
+}  // namespace wirebird::net

@@ -1,0 +1,64 @@
+#include "dataplane/net/icmp_responder.hh"
+
+#include "dataplane/net/formats/icmp.hh"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace wirebird::net {
+
+void icmp_responder::on_icmp(frame&& message, const known_path& back, instant now) noexcept {
+  const auto view = icmp_view::of(message.bytes());
+  // The port's marks speak of TCP; over ICMP they promise nothing.
+  if (!view || !view->checksum_holds()) return counts_.icmp_malformed.add();
+  if (view->type() != icmp_type::echo_request) return report(parse_tcp_error(*view), back, now);
+  answer_echo(std::move(message), static_cast<std::uint8_t>(icmp_type::echo_reply), back, now);
+}
+
+void icmp_responder::on_icmpv6(frame&& message, const ipv6_packet& packet, const known_path& back,
+                               instant now) noexcept {
+  if (icmpv6_type_of(packet) != icmpv6_type::echo_request)
+    return report(parse_tcp_error(packet), back, now);
+  answer_echo(std::move(message), static_cast<std::uint8_t>(icmpv6_type::echo_reply), back, now);
+}
+
+void icmp_responder::report(const std::optional<path_error>& error, const known_path& back,
+                            instant now) noexcept {
+  if (!error || error->local.address != back.ours) return counts_.icmp_ignored.add();
+  counts_.icmp_errors_about_tcp.add();
+  if (path_errors_ != nullptr) path_errors_->on_path_error(*error, now);
+}
+
+// RFC 1122 3.2.2.6, RFC 4443 4.2: the reply carries what the request carried, and comes from the
+// address that the request went to.
+void icmp_responder::answer_echo(frame&& message, std::uint8_t reply_type, const known_path& back,
+                                 instant now) noexcept {
+  if (!echoes_.allow(now)) return counts_.icmp_echo_rate_limited.add();
+  counts_.icmp_echoes_answered.add();
+  message.writable()[0] = reply_type;
+  message.writable()[1] = 0;
+  out_.send_icmp(std::move(message), back);
+}
+
+// RFC 1122 3.2.2.1, RFC 4443 3.1. What fits of the packet becomes the quote. UDP is answered as by
+// a host without an open port: traceroute and resolvers wait for that.
+void icmp_responder::refuse(frame&& packet, std::uint8_t protocol, const known_path& back,
+                            instant now) noexcept {
+  constexpr std::uint32_t in_front = icmp_header_bytes + ipv6_header_bytes + ethernet_header_bytes;
+  constexpr std::uint8_t udp = 17;
+  const bool is_v4 = back.ours.is_v4();
+  if ((!is_v4 && protocol != udp) || packet.headroom() < in_front || !errors_.allow(now))
+    return (is_v4 ? counts_.ipv4_protocol_unknown : counts_.ipv6_protocol_unknown).add();
+  counts_.icmp_unreachables_sent.add();
+  std::array<std::uint8_t, icmp_header_bytes> header{
+      static_cast<std::uint8_t>(icmpv6_type::destination_unreachable), icmpv6_port_unreachable};
+  if (is_v4)
+    header = {static_cast<std::uint8_t>(icmp_type::destination_unreachable),
+              protocol == udp ? icmp_port_unreachable : icmp_protocol_unreachable};
+  packet.truncate(std::min(packet.size(), icmp_quote_bytes_max));
+  std::ranges::copy(header, packet.prepend(icmp_header_bytes).begin());
+  out_.send_icmp(std::move(packet), back);
+}
+
+}  // namespace wirebird::net

@@ -1,0 +1,158 @@
+#include "dataplane/net/transmitter.hh"
+
+#include "dataplane/base/check.hh"
+#include "dataplane/net/formats/icmp.hh"
+#include "dataplane/net/formats/ipv4.hh"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace wirebird::net {
+
+namespace {
+
+std::uint32_t ip_header_bytes_of(const datagram& packet) noexcept {
+  return packet.destination.is_v4() ? ipv4_header_bytes : ipv6_header_bytes;
+}
+
+}  // namespace
+
+void prepend_ip(datagram& packet, std::uint16_t identification) noexcept {
+  frame& payload = packet.payload;
+  check(payload.headroom() >= ip_header_bytes_of(packet) + ethernet_header_bytes,
+        "a datagram without room for IP and Ethernet in front");
+  const auto size = static_cast<std::uint16_t>(payload.size());
+  const auto protocol = static_cast<std::uint8_t>(packet.protocol);
+  if (!packet.destination.is_v4())
+    return emit(ipv6_header{packet.source, packet.destination, size, protocol, ipv4_ttl},
+                payload.prepend(ipv6_header_bytes));
+  const ipv4_header header{.total_bytes = static_cast<std::uint16_t>(size + ipv4_header_bytes),
+                           .identification = identification,
+                           .dont_fragment = true,
+                           .ttl = ipv4_ttl,
+                           .protocol = protocol,
+                           .source = packet.source.v4(),
+                           .destination = packet.destination.v4()};
+  emit(header, payload.prepend(ipv4_header_bytes),
+       payload.marks().offload_checksums ? ipv4_checksum::by_port : ipv4_checksum::here);
+}
+
+transmitter::transmitter(const address_plan& plan, std::uint32_t mtu, packet_queue& queue,
+                         timer_wheel& timers, random& random, counters& counts)
+    : plan_(plan),
+      queue_(queue),
+      counts_(counts),
+      mac_(queue.mac()),
+      mtu_(std::min(mtu, queue.capabilities().mtu)),
+      identification_(static_cast<std::uint16_t>(random.next())),
+      neighbours_(*this, timers, random, counts) {}
+
+void transmitter::send(datagram&& given, instant now) noexcept {
+  datagram packet = std::move(given);
+  const std::uint32_t limit = packet.payload.marks().segment_bytes != 0 ? 0xffff : mtu_;
+  if (packet.payload.size() + ip_header_bytes_of(packet) > limit)
+    return counts_.output_too_big.add();
+  const ip_address* const hop = plan_.next_hop(packet.destination, now);
+  if (hop == nullptr) return counts_.output_no_route.add();
+  prepend_ip(packet, identification_++);
+  if (const mac_address* to = neighbours_.find(*hop, now))
+    transmit(std::move(packet.payload), *to);
+  else
+    neighbours_.resolve(*hop, std::move(packet.payload), now);
+}
+
+void transmitter::send_icmp(frame&& message, const known_path& path) noexcept {
+  const bool is_v4 = path.ours.is_v4();
+  datagram packet{path.ours, path.theirs, is_v4 ? ip_protocol::icmp : ip_protocol::icmpv6,
+                  std::move(message)};
+  if (packet.payload.size() + ip_header_bytes_of(packet) > mtu_)
+    return counts_.output_too_big.add();
+  packet.payload.marks() = {};
+  if (is_v4)
+    finish_icmp(packet.payload.writable());
+  else
+    finish_icmpv6(packet.payload.writable(), path.ours, path.theirs);
+  prepend_ip(packet, identification_++);
+  transmit(std::move(packet.payload), path.mac);
+}
+
+void transmitter::send_arp(frame&& carrier, const arp_packet& packet, const mac_address& to,
+                           counter& sent) noexcept {
+  if (!carrier) return counts_.arp_no_frame.add();
+  sent.add();
+  carrier.marks() = {};
+  carrier.truncate(0);
+  emit(packet, carrier.append(arp_packet_bytes));
+  enqueue(std::move(carrier), {to, mac_, ethernet_type::arp});
+}
+
+void transmitter::send_discovery(const discovery_message& message,
+                                 const known_path& path) noexcept {
+  frame packet = new_frame();
+  if (!packet) return counts_.arp_no_frame.add();
+  counts_.discovery_sent.add();
+  append(message, packet);
+  finish_icmpv6(packet.writable(), path.ours, path.theirs);
+  ipv6_header header{path.ours, path.theirs, 0, static_cast<std::uint8_t>(ip_protocol::icmpv6),
+                     discovery_hop_limit};
+  if (message.type == icmpv6_type::listener_report) {
+    // RFC 2710 3: for one hop, behind a router alert (RFC 2711) and two bytes of padding.
+    const std::array<std::uint8_t, 8> alert{header.next_header, 0, 5, 2, 0, 0, 1, 0};
+    std::ranges::copy(alert, packet.prepend(sizeof alert).begin());
+    header.next_header = ipv6_hop_by_hop;
+    header.hop_limit = 1;
+  }
+  header.payload_bytes = static_cast<std::uint16_t>(packet.size());
+  emit(header, packet.prepend(ipv6_header_bytes));
+  transmit(std::move(packet), path.mac);
+}
+
+std::size_t transmitter::room() const noexcept {
+  const std::size_t frames = queue_.frames().available();
+  if (frames <= frames_kept_for_receive) return 0;
+  return std::min(transmit_.room(), frames - frames_kept_for_receive);
+}
+
+bool transmitter::flush() noexcept {
+  const std::size_t sent = transmit_.flush_into(queue_);
+  counts_.frames_sent.add(sent);
+  return sent > 0 || transmit_.empty();
+}
+
+// The question never comes from a balancer's address: the neighbour would learn it as ours.
+void transmitter::request(const ip_address& wanted, const mac_address& ask) noexcept {
+  const ip_address ours = plan_.source_for(wanted).value_or(ip_address{});
+  if (wanted.is_v4())
+    return send_arp(new_frame(), {arp_operation::request, mac_, ours.v4(), {}, wanted.v4()}, ask,
+                    counts_.arp_requests_sent);
+  const discovery_message question{icmpv6_type::neighbour_solicitation, wanted, mac_};
+  if (ask == broadcast_mac)
+    send_to_group(question, ours, solicited_node_of(wanted));
+  else
+    send_discovery(question, {ours, wanted, ask});
+}
+
+void transmitter::transmit(frame&& packet, const mac_address& to) noexcept {
+  const bool is_v4 = packet.bytes()[0] >> 4 == 4;
+  enqueue(std::move(packet), {to, mac_, is_v4 ? ethernet_type::ipv4 : ethernet_type::ipv6});
+}
+
+void transmitter::enqueue(frame&& packet, const ethernet_header& header) noexcept {
+  frame leaving = std::move(packet);
+  if (transmit_.room() == 0) {
+    counts_.transmit_queue_full.add();
+    return;
+  }
+  emit(header, leaving.prepend(ethernet_header_bytes));
+  if (leaving.size() < ethernet_frame_bytes_min) {
+    // Padded here and with zeros: a driver might leave whatever memory follows (CVE-2003-0001).
+    const std::uint32_t short_of = ethernet_frame_bytes_min - leaving.size();
+    const mutable_bytes padding = leaving.append(std::min(short_of, leaving.tailroom()));
+    std::fill(padding.begin(), padding.end(), std::uint8_t{0});
+  }
+  transmit_.push(std::move(leaving));
+  counts_.frames_queued.add();
+}
+
+}  // namespace wirebird::net

@@ -1,0 +1,74 @@
+#pragma once
+
+#include "dataplane/base/datagram.hh"
+#include "dataplane/base/packet_queue.hh"
+#include "dataplane/net/address_plan.hh"
+#include "dataplane/net/counters.hh"
+#include "dataplane/net/formats/arp.hh"
+#include "dataplane/net/formats/ethernet.hh"
+#include "dataplane/net/formats/icmpv6.hh"
+#include "dataplane/net/neighbours.hh"
+#include "dataplane/net/transmit_queue.hh"
+
+#include <cstddef>
+#include <cstdint>
+
+namespace wirebird::net {
+
+/// The ends of a packet whose next hop is known.
+struct known_path {
+  ip_address ours;
+  ip_address theirs;
+  mac_address mac;  ///< of the next hop
+};
+
+/// The way down: route, IP header, neighbour, Ethernet header, and the queue in front of the port.
+/// What cannot leave is dropped and counted. Part of a link, on its worker.
+class transmitter final : private neighbour_output {
+ public:
+  /// `mtu`: bytes of IP packet. What it refers to outlives it.
+  transmitter(const address_plan&, std::uint32_t mtu, packet_queue&, timer_wheel&, random&,
+              counters&);
+
+  /// As link::output().
+  void send(datagram&&, instant now) noexcept;
+  /// Sends a message of ICMP or ICMPv6, as the family is, and computes its checksum.
+  /// requires: headroom for IP and Ethernet.
+  void send_icmp(frame&& message, const known_path&) noexcept;
+  /// `carrier` is any frame, whose bytes are replaced; `sent` counts the packet if there is one.
+  void send_arp(frame&& carrier, const arp_packet&, const mac_address& to, counter& sent) noexcept;
+  void send_discovery(const discovery_message&, const known_path&) noexcept;
+  void send_to_group(const discovery_message& message, const ip_address& from,
+                     const ip_address& group) noexcept {
+    send_discovery(message, {from, group, mac_of_group(group)});
+  }
+
+  /// As those of link.
+  [[nodiscard]] std::size_t room() const noexcept;
+  bool flush() noexcept;
+  [[nodiscard]] bool has_queued() const noexcept { return !transmit_.empty(); }
+
+  [[nodiscard]] const mac_address& mac() const noexcept { return mac_; }
+  [[nodiscard]] std::uint32_t mtu() const noexcept { return mtu_; }
+  [[nodiscard]] frame new_frame() noexcept { return queue_.frames().take(); }
+  [[nodiscard]] neighbours& table() noexcept { return neighbours_; }
+
+ private:
+  void request(const ip_address& wanted, const mac_address& ask) noexcept override;
+  void transmit(frame&&, const mac_address& to) noexcept override;
+  void enqueue(frame&&, const ethernet_header&) noexcept;
+
+  const address_plan& plan_;
+  packet_queue& queue_;
+  counters& counts_;
+  const mac_address mac_;
+  const std::uint32_t mtu_;
+  std::uint16_t identification_;  ///< of the next packet; free to choose where DF is set (RFC 6864)
+  transmit_queue transmit_;
+  neighbours neighbours_;
+};
+
+/// Puts the header of the addresses' family in front. requires: headroom for IP and Ethernet.
+void prepend_ip(datagram&, std::uint16_t identification) noexcept;
+
+}  // namespace wirebird::net

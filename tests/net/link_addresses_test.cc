@@ -1,0 +1,87 @@
+#include "tests/net/link_test.hh"
+
+namespace wirebird::testing {
+namespace {
+
+/// A second network, and a balancer's address in the first one.
+class link_addresses : public link_test {
+ protected:
+  link_addresses() { restart(options()); }
+
+  static net::link_options options() {
+    net::link_options made = usual_options();
+    made.more_addresses = {{ip("192.0.2.10"), 24}};
+    made.virtual_addresses = {ip("10.0.0.99")};
+    return made;
+  }
+  frames_seen is_asked(std::string_view by, std::string_view wanted) {
+    return feed(ethernet(broadcast_mac, peer_mac, type_arp, arp(1, peer_mac, by, no_mac, wanted)));
+  }
+  static packet_bytes question(std::string_view from, std::string_view wanted) {
+    return padded(
+        ethernet(broadcast_mac, our_mac, type_arp, arp(1, our_mac, from, no_mac, wanted)));
+  }
+};
+
+TEST_F(link_addresses, segments_to_each_address_are_delivered) {
+  for (const char* const ours : {"10.0.0.10", "192.0.2.10", "10.0.0.99"}) {
+    const auto got =
+        receive(ethernet(our_mac, peer_mac, type_ipv4, ipv4({"203.0.113.9", ours}, hex("01"))));
+    ASSERT_TRUE(got) << ours;
+    EXPECT_EQ(got->destination, ip(ours));
+  }
+}
+
+TEST_F(link_addresses, arp_tells_of_our_own_addresses_only) {
+  link_->announce(now_);
+  EXPECT_EQ(sent(), (frames_seen{question("10.0.0.10", "10.0.0.10"),
+                                 question("192.0.2.10", "192.0.2.10")}));
+  EXPECT_EQ(is_asked("192.0.2.20", "192.0.2.10").size(), 1U);
+  EXPECT_TRUE(is_asked("10.0.0.20", "10.0.0.99").empty());
+}
+
+TEST_F(link_addresses, answer_leaves_from_the_balancers_address_and_arp_from_ours) {
+  link_->output({ip("10.0.0.99"), ip("192.0.2.20"), ip_protocol::tcp, queue_.make(hex("01"))},
+                now_);
+  EXPECT_EQ(sent(), frames_seen{question("192.0.2.10", "192.0.2.20")});
+  const frames_seen waited = answer("192.0.2.20", peer_mac);
+  ASSERT_EQ(waited.size(), 1U);
+  EXPECT_EQ(load_be32(waited[0].data() + 26), v4("10.0.0.99"));
+}
+
+TEST_F(link_addresses, balancer_may_use_its_address_and_no_host_may_use_ours) {
+  EXPECT_TRUE(is_asked("10.0.0.99", "10.0.0.99").empty());
+  EXPECT_EQ(is_asked("10.0.0.99", "10.0.0.10").size(), 1U);
+  EXPECT_TRUE(
+      receive(ethernet(our_mac, peer_mac, type_ipv4, ipv4({"10.0.0.99", "10.0.0.10"}, {}))));
+  EXPECT_EQ(counts().arp_conflicts.value(), 0U);
+  for (const char* const ours : {"10.0.0.10", "192.0.2.10"}) {
+    EXPECT_EQ(is_asked(ours, ours), frames_seen{question(ours, ours)});
+    EXPECT_EQ(link_->last_conflict().address, ip(ours));
+  }
+}
+
+TEST_F(link_addresses, source_lies_in_the_network_of_the_peer_or_of_the_gateway) {
+  net::link_options changed = options();
+  changed.gateway = ip("192.0.2.1");
+  const net::address_plan plan(changed);
+  EXPECT_EQ(plan.source_for(ip("10.0.0.99")), ip("10.0.0.10"));
+  EXPECT_EQ(plan.source_for(ip("203.0.113.9")), ip("192.0.2.10"));
+  EXPECT_FALSE(plan.source_for(ip("fd00::1")));
+}
+
+TEST_F(link_addresses, unusable_lists_are_refused) {
+  net::link_options wrong = options();
+  for (const char* const text : {"10.0.0.10", "224.0.0.1", "fd00::9"}) {
+    wrong.virtual_addresses = {ip(text)};
+    EXPECT_NE(net::fault_of(wrong), nullptr) << text;
+  }
+  wrong = usual_options();
+  for (std::uint32_t count = 2; count <= net::addresses_max + 1; ++count) {
+    wrong.virtual_addresses.push_back(ip_address::from_v4(v4("192.0.2.0") + count));
+    EXPECT_EQ(net::fault_of(wrong) == nullptr, count <= net::addresses_max);
+  }
+}
+
+}  // namespace
+}  // namespace wirebird::testing
