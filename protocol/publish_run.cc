@@ -115,7 +115,7 @@ routed_run publish_reader::read_routed(std::string_view input, const limits& all
   if (account_end == account || account_end == end || *account_end != ' ') return {};
   const auto subject = static_cast<std::size_t>(account_end + 1 - input.data());
   publish_run found = read_after({routed_verb.size(), subject, has_headers}, input, allowed, most);
-  for (std::size_t i = 0; i < found.size(); ++i) {
+  for (std::size_t i = 0; found.has_reply() && i < found.size(); ++i) {
     if (found[i].reply_bytes == 0 || !names_subject(found.reply(i))) continue;
     if (i == 0) return {};
     found.keep(i);
