@@ -89,6 +89,7 @@ void broker::flush(instant now) {
 }
 
 void broker::clean_up() {
+  routes_.clean_up();
   while (!state_->ending.empty() && state_->retirable > 0) {
     client_session& closed = state_->ending.front();
     closed.release_input();

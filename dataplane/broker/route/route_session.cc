@@ -120,11 +120,11 @@ void route_session::on_ended(stream::end_reason reason, instant now) {
   state_.fanouts.forget(*this);
 }
 
-bool route_session::clean_up() {
+bool route_session::clean_up(std::uint32_t slots) {
   input_.release(*this);
   release_replies();
   if (number_ && !is_forgotten_ && !state_.peers.is_backed_up())
-    is_forgotten_ = state_.interest.forget_some(*number_, to_forget_, interest_slots_per_turn);
+    is_forgotten_ = state_.interest.forget_some(*number_, to_forget_, slots);
   return (!number_ || is_forgotten_) && !has_connection();
 }
 

@@ -60,9 +60,9 @@ class route_session final : public publisher {
   void run(instant now);
   /// run() or clean_up() can continue now.
   [[nodiscard]] bool has_work() const noexcept;
-  /// Forgets some of the peer's interest. returns: whether nothing is left, and the connection has
-  /// ended. requires: closed.
-  [[nodiscard]] bool clean_up();
+  /// Forgets the peer's interest in so many slots of the table. returns: whether nothing is left,
+  /// and the connection has ended. requires: closed.
+  [[nodiscard]] bool clean_up(std::uint32_t slots);
 
  private:
   friend class route_input;

@@ -162,13 +162,20 @@ bool routes::list_some(subject_walk& walk, std::uint32_t slots, subscription_sin
 }
 
 void routes::run(instant now) {
+  if (sessions_.empty()) return;
+  const std::uint64_t messages = state_.counts.in_msgs.value() + state_.counts.out_msgs.value();
+  const bool is_light = messages - std::exchange(messages_, messages) <
+                        interest_changes_per_turn / interest_share_when_light;
+  share_ = is_light ? interest_share_when_light : 1;
   changes_ = 0;
+  for (const auto& each : sessions_)
+    if (each->is_open()) each->run(now);
+}
+
+void routes::clean_up() {
   for (std::size_t i = sessions_.size(); i > 0; --i) {
     route_session& one = *sessions_[i - 1];
-    if (one.is_open())
-      one.run(now);
-    else if (one.clean_up())
-      destroy(i - 1);
+    if (!one.is_open() && one.clean_up(interest_slots_per_turn / share_)) destroy(i - 1);
   }
 }
 

@@ -80,9 +80,10 @@ class routes final : public stream::acceptor, public stream::dial_user, private 
   [[nodiscard]] std::size_t connections() const noexcept { return connected_; }
 
   // For the broker.
-  /// Continues to send interest to new peers, and to forget the interest of closed ones. Once per
-  /// iteration.
+  /// Continues to send interest to new peers. Once per iteration, before output is flushed.
   void run(instant now);
+  /// Continues to forget the interest of closed peers. Once per iteration, after the flush.
+  void clean_up();
   [[nodiscard]] bool has_work() const noexcept;
 
   // For the sessions. returns: false when there was no room for the event.
@@ -92,7 +93,9 @@ class routes final : public stream::acceptor, public stream::dial_user, private 
   void on_ended() noexcept { --connected_; }
   [[nodiscard]] protocol::publish_reader& reader() noexcept { return reader_; }
   /// A peer has changed its interest. returns: whether others may follow in this iteration.
-  [[nodiscard]] bool take_change() noexcept { return ++changes_ < interest_changes_per_turn; }
+  [[nodiscard]] bool take_change() noexcept {
+    return ++changes_ < interest_changes_per_turn / share_;
+  }
   /// Something that is no server has sent bytes to the route port. returns: whether the log may say
   /// so: balancers that probe the port every second would fill it.
   [[nodiscard]] bool take_stranger(instant now) noexcept;
@@ -118,6 +121,8 @@ class routes final : public stream::acceptor, public stream::dial_user, private 
   std::vector<std::unique_ptr<route_session>> sessions_;
   std::size_t connected_ = 0;
   std::size_t changes_ = 0;       ///< of peers' interest, in this iteration
+  std::uint32_t share_ = 1;       ///< an iteration takes this part of a step of interest
+  std::uint64_t messages_ = 0;    ///< in and out, until the last iteration
   instant next_stranger_told_{};  ///< when the log may name one again
 };
 

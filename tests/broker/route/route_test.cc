@@ -356,7 +356,7 @@ TEST_F(route, interest_of_a_peer_takes_a_part_of_each_iteration) {
     around.step();
     const std::size_t before = std::exchange(
         known, around.broker_->cluster_routes().summary(0).value_or(route_summary{}).subscriptions);
-    ASSERT_LE(known - before, interest_changes_per_turn);
+    ASSERT_LE(known - before, interest_changes_per_turn / interest_share_when_light);
   }
   EXPECT_EQ(known, subjects);
 }
