@@ -1,7 +1,10 @@
 #include "dataplane/agent/port_addresses.hh"
 
+#include <bit>
 #include <cstring>
+#include <fstream>
 #include <optional>
+#include <sstream>
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -25,15 +28,51 @@ std::optional<ip_address> ip_address_in(const sockaddr* any) {
   return address;
 }
 
-/// returns: the kernel's interface that has this address, or an empty text.
-std::string kernels_interface_of(const ip_address& wanted) {
+struct kernel_address {
+  std::string interface;
+  interface_address at;  ///< the prefix only for IPv4
+};
+
+std::vector<kernel_address> kernel_addresses() {
   ifaddrs* all = nullptr;
-  if (getifaddrs(&all) != 0) return "";
-  std::string found;
-  for (const ifaddrs* one = all; one != nullptr && found.empty(); one = one->ifa_next)
-    if (ip_address_in(one->ifa_addr) == wanted) found = one->ifa_name;
+  if (getifaddrs(&all) != 0) return {};
+  std::vector<kernel_address> found;
+  for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next) {
+    const auto address = ip_address_in(one->ifa_addr);
+    const auto mask = ip_address_in(one->ifa_netmask);
+    const int length = mask && mask->is_v4() ? std::popcount(mask->v4()) : 0;
+    if (address) found.push_back({one->ifa_name, {*address, static_cast<std::uint8_t>(length)}});
+  }
   freeifaddrs(all);
   return found;
+}
+
+/// returns: the kernel's interface that has this address, or an empty text.
+std::string kernels_interface_of(const ip_address& wanted) {
+  for (const kernel_address& one : kernel_addresses())
+    if (one.at.address == wanted) return one.interface;
+  return "";
+}
+
+std::optional<interface_address> kernels_address_at(const std::string& interface) {
+  for (const kernel_address& one : kernel_addresses())
+    if (one.interface == interface && one.at.address.is_v4()) return one.at;
+  return std::nullopt;
+}
+
+/// The kernel lists the route with the lowest metric first.
+std::optional<ip_address> kernels_gateway_at(const std::string& interface) {
+  std::ifstream routes("/proc/net/route");
+  for (std::string line; std::getline(routes, line);) {
+    std::istringstream words(line);
+    std::string name;
+    std::uint32_t destination = 0;
+    std::uint32_t gateway = 0;
+    words >> name >> std::hex >> destination >> gateway;
+    if (words && name == interface && destination == 0 && gateway != 0)
+      return ip_address::from_v4(ntohl(gateway));
+  }
+  return std::nullopt;
 }
 
 bool is_shared_with_kernel(const ip_address& address, const port::nic_spec& nic) {
@@ -47,9 +86,14 @@ bool is_shared_with_kernel(const ip_address& address, const port::nic_spec& nic)
 }  // namespace
 
 port_addresses addresses_for(const config::options& options, const port::nic_spec& nic) {
-  const interface_address& first = *options.interface;
-  const bool is_shared = is_shared_with_kernel(first.address, nic);
   port_addresses made;
+  const auto found = options.interface ? options.interface : kernels_address_at(nic.name);
+  if (!found) {
+    made.fault = "--nic needs --ip ADDRESS/LENGTH: interface " + nic.name + " has no IPv4 address";
+    return made;
+  }
+  const interface_address& first = *found;
+  const bool is_shared = is_shared_with_kernel(first.address, nic);
   made.link = {.address = first,
                .gateway = options.gateway,
                .mtu = nic.mtu.value_or(port::mtu_default),
@@ -57,6 +101,7 @@ port_addresses addresses_for(const config::options& options, const port::nic_spe
                .more_addresses = options.more_addresses,
                .other_gateway = options.other_gateway,
                .virtual_addresses = options.virtual_addresses};
+  if (!options.interface && !options.gateway) made.link.gateway = kernels_gateway_at(nic.name);
   if (const char* const fault = net::fault_of(made.link)) made.fault = fault;
   if (!nic.host.empty() && !first.address.is_v4())
     made.fault = "the host shares the first address of --ip, which must be one of IPv4";

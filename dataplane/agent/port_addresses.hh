@@ -19,7 +19,8 @@ struct port_addresses {
 };
 
 /// Holds the configured addresses against those of the kernel, which may share the first one.
-/// requires: the options have an interface address. Main thread.
+/// Without any, the first IPv4 address of the kernel's interface and its default route are ours.
+/// Main thread.
 [[nodiscard]] port_addresses addresses_for(const config::options&, const port::nic_spec&);
 
 }  // namespace wirebird::agent

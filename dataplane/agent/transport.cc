@@ -53,9 +53,9 @@ std::string transport::open(const config::options& options, const sockets::optio
   const sockets::listen_result bound = bind(worker::listener_kind::client, local);
   if (bound.error != 0) return listen_error(where_of(options), bound.error);
   port_ = bound.port;
-  host_ = options.nic.empty()
-              ? options.host
-              : to_string(*address != ip_address{} ? *address : options.interface->address);
+  host_ = options.host;
+  if (const auto& own = workers.front()->port)
+    host_ = to_string(*address != ip_address{} ? *address : own->link.addresses().all()[0].address);
   listens_on_ = config::join_host_port(host_, port_);
   return "";
 }

@@ -75,10 +75,10 @@ std::string transport::open_port(const config::options& options, const sockets::
   auto spec = port::parse_nic_spec(options.nic);
   if (!spec.value) return spec.error;
   const port_addresses ours = addresses_for(options, *spec.value);
+  if (!ours.fault.empty()) return ours.fault;
   if (local.address != ip_address{} && std::ranges::count(ours.all, local.address) == 0)
     return "cannot listen on " + options.host + ": the port's address is " +
            to_string(ours.all.front());
-  if (!ours.fault.empty()) return ours.fault;
   if (ours.link.is_shared)
     if (std::string why_not = open_sockets(limits); !why_not.empty()) return why_not;
   port::port_options wanted;

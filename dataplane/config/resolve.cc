@@ -93,6 +93,7 @@ std::string interface_conflict(const options& run) {
     return std::string(given) +
            " needs --nic: without a port of our own the kernel has the addresses";
   }
+  if (!run.interface && run.nic.starts_with("af_xdp:")) return "";  // that of the interface
   if (!run.interface) return "--nic needs --ip ADDRESS/LENGTH: our own address on that port";
   for (const auto& gateway : {run.gateway, run.other_gateway})
     if (std::string fault = gateway ? gateway_conflict(run, *gateway) : ""; !fault.empty())

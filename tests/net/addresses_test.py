@@ -21,6 +21,8 @@ import server  # noqa: E402  (lies there)
 
 FIRST, SECOND, SIX = '10.222.0.2', '10.223.0.2', 'fd00:222::2'
 BALANCED, BALANCED_SIX = '10.222.0.99', 'fd00:222::99'
+ALL = ('--ip', f'{FIRST}/24,{SECOND}/24,{SIX}/64', '--gateway', '10.222.0.1',
+       '--virtual_ip', f'{BALANCED},{BALANCED_SIX}')
 CLONE_NEWNET, IP_MTU_DISCOVER, IP_PMTUDISC_DONT = 0x40000000, 10, 0
 libc = ctypes.CDLL(None)
 
@@ -61,19 +63,17 @@ class Network:
 class Addressed(server.Server):
     """Two workers behind the device `wire`."""
 
-    def __init__(self, kind):  # pylint: disable=super-init-not-called
+    def __init__(self, kind, flags):  # pylint: disable=super-init-not-called
         self.started.append(self)
         self.log = ''
         self.child = subprocess.Popen(
             [os.environ['WIREBIRD_BINARY'], '--nic', kind + ':wire', '--no-huge', '--workers', '2',
-             '--cores', 'any', '--ip', f'{FIRST}/24,{SECOND}/24,{SIX}/64',
-             '--gateway', '10.222.0.1', '--virtual_ip', f'{BALANCED},{BALANCED_SIX}'],
-            stderr=subprocess.PIPE)
+             '--cores', 'any', *flags], stderr=subprocess.PIPE)
         os.set_blocking(self.child.stderr.fileno(), False)
 
 
 @contextlib.contextmanager
-def site(kind):
+def site(kind, flags=ALL):
     """Yields the server and the far network. With AF_XDP its kernel has the first address, too."""
     with Network():
         far, host = Network(), Network()
@@ -82,12 +82,12 @@ def site(kind):
             shell('''ip address add 10.224.0.2/24 dev up0; ip address add fd00:224::2/64 dev up0
                      ip route add default via 10.224.0.1; ip route add default via fd00:224::1''')
         if kind == 'tap':
-            one = Addressed(kind)
+            one = Addressed(kind, flags)
         else:
             host.plug('wire')
             with host:
-                shell(f'ip address add {FIRST}/24 dev wire')
-                one = Addressed(kind)
+                shell(f'ip address add {FIRST}/24 dev wire; ip route add default via 10.222.0.1')
+                one = Addressed(kind, flags)
         try:
             server.wait_for('the server to be ready', one.is_ready)
             shell('''cd /proc/sys/net; echo 1 | tee ipv4/ip_forward ipv6/conf/all/forwarding
@@ -157,6 +157,12 @@ def test_far_clients_come_through_a_balancer_and_a_router_with_a_small_mtu():
                     echo(address)
             assert kernel_count('IpFragOKs') > 100 and kernel_count('Icmp6OutPktTooBigs') > 0
             assert not re.search(r'[.:]99 ', shell('ip neighbour show dev wire'))
+
+
+def test_af_xdp_takes_the_address_and_the_gateway_of_its_interface():
+    with site('af_xdp', flags=()) as (one, far), far:
+        echo(FIRST)
+        assert f'client connections on {FIRST}:4222' in one.log, one.log
 
 
 if __name__ == '__main__':

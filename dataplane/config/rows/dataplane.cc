@@ -147,7 +147,7 @@ constexpr std::array dataplane_table{
            "addr/len",
            {"list of address/length", flag_kind::text, read_own_addresses, own_addresses},
            refused,
-           "Our addresses on that port, e.g. 10.222.0.2/24,fd00::2/64"},
+           "Our addresses there, e.g. 10.0.0.2/24,fd00::2/64 (af_xdp: that of the interface)"},
     option{"gateway",
            "gateway",
            "addr",
