@@ -4,7 +4,7 @@ seccomp_dep = dependency('libseccomp')
 cares_dep = dependency('libcares')
 asio_dep = dependency('boost', version: '>=1.81', include_type: 'system')
 page_files = custom_target('page_files', output: 'page_files.cc',
-  input: ['page/root.html', 'page/live.css', 'page/live.js'],
+  input: ['page/root.html', 'page/live.css', 'page/live.js', 'page/services.js'],
   command: [find_program('page/embed.py'), 'control/page/files.hh', 'wirebird::control',
     '@OUTPUT@', '@INPUT@'])
 # The comment beside each counter of the dataplane is the help text of its metric.
@@ -14,10 +14,10 @@ counter_help = custom_target('counter_help', output: 'counter_help.cc',
     '../dataplane/relay/counters.hh', '../dataplane/sockets/counters.hh',
     '../dataplane/steering/counters.hh', '../dataplane/tcp/counters.hh'),
   command: [find_program('monitor/counter_help.py'), '@OUTPUT@', '@INPUT@'])
-# Servers in etcd and Consul, for control and for commands.
+# Servers in etcd and Consul, and what services say of themselves: for control and for commands.
 registry_lib = static_library('registry', 'cluster/types.cc', 'discovery/base64.cc',
   'discovery/consul.cc', 'discovery/etcd.cc', 'discovery/http_client.cc', 'discovery/registry.cc',
-  'discovery/types.cc',
+  'discovery/types.cc', 'services/instance.cc',
   include_directories: root_include, cpp_args: off_path_args,
   dependencies: [protocol_dep, asio_dep, threads_dep], override_options: in_groups)
 control_lib = static_library('control',
@@ -38,11 +38,19 @@ control_lib = static_library('control',
   'plane/usage.cc', 'sandbox.cc', 'service.cc', 'shortage.cc',
   'system/active_servers.cc', 'system/broker_client.cc', 'system/client_events.cc',
   'system/message_context.cc', 'system/request_options.cc', 'system/requests.cc',
-  'system/server_text.cc', 'system/system_service.cc', counter_help, page_files,
+  'system/server_text.cc', 'system/system_service.cc', 'monitor/servicez.cc',
+  counter_help, page_files,
   include_directories: root_include, cpp_args: off_path_args,
   dependencies: [protocol_dep, asio_dep, tbb_dep, seccomp_dep, cap_ng_dep, cares_dep, threads_dep],
   override_options: in_groups)
-control_dep = declare_dependency(link_with: [control_lib, registry_lib],
+# The child process with the catalogue of services and the HTTP gateway.
+services_lib = static_library('services', 'gateway/backend.cc', 'gateway/client.cc',
+  'gateway/http_call.cc', 'gateway/message.cc', 'gateway/routing.cc', 'gateway/server.cc',
+  'gateway/subject_call.cc', 'services/catalogue.cc', 'services/process.cc',
+  'services/requester.cc', 'services/services_link.cc', 'services/settings.cc',
+  include_directories: root_include, cpp_args: off_path_args,
+  dependencies: [protocol_dep, asio_dep, threads_dep], override_options: in_groups)
+control_dep = declare_dependency(link_with: [control_lib, services_lib, registry_lib],
   dependencies: [protocol_dep, asio_dep, tbb_dep, seccomp_dep, cap_ng_dep, cares_dep, threads_dep])
 
 control_exe = executable('wirebird-control', 'main.cc',

@@ -20,6 +20,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <ucontext.h>
 #include <unistd.h>
 
@@ -118,7 +119,7 @@ std::string drop_rights() {
   return incomplete;
 }
 
-std::string restrict_system_calls() {
+std::string restrict_system_calls(sandbox_kind kind) {
   struct sigaction action {};
   action.sa_sigaction = refuse_call;
   action.sa_flags = SA_SIGINFO | SA_NODEFER;
@@ -131,6 +132,11 @@ std::string restrict_system_calls() {
   rules.allow(system_calls::given_sockets);
   rules.allow(system_calls::open_files);
   rules.allow(system_calls::faults);
+  if (kind == sandbox_kind::services) {
+    rules.allow(system_calls::gateway);
+    rules.allow(SCMP_SYS(socket), has_value(0, AF_INET));
+    rules.allow(SCMP_SYS(socket), has_value(0, AF_INET6));
+  }
   if (is_sanitized) {
     rules.allow(system_calls::sanitizers);
   } else {

@@ -19,9 +19,14 @@ inline constexpr bool is_sanitized = false;
 /// returns: one sentence on what failed, or an empty text.
 [[nodiscard]] std::string drop_rights();
 
+enum class sandbox_kind {
+  pages,    ///< control itself
+  services  ///< its child with the gateway, which also opens TCP connections
+};
+
 /// From now on all threads may make only the system calls that system_calls.hh lists. Any other
 /// call fails with EPERM, and stderr gets its number once. returns: one sentence on why the kernel
 /// refuses the filter, or an empty text.
-[[nodiscard]] std::string restrict_system_calls();
+[[nodiscard]] std::string restrict_system_calls(sandbox_kind = sandbox_kind::pages);
 
 }  // namespace wirebird::control

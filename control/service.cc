@@ -80,18 +80,20 @@ void service::on_hello(const link::greeting& from) {
   if (const auto options = cluster_settings::parse(memory_->settings()); options.listen.port != 0)
     cluster_.emplace(loop_, link_, options, [this] { end("cannot look up names", 1); });
   start_discovery();
+  start_services();
   router_.emplace(server.http_base_path);
   router_->restore(from.state);
   allowed_.emplace(*memory_);
-  connections_each_ = connections_each(1 + from.listeners.size(), http_server::connections_max);
+  const std::size_t most =
+      connections_each(1 + from.listeners.size(), http_server::connections_max);
   system_.emplace(loop_, server.server_id, [this](page_plan plan, http_server::respond user) {
     show(std::move(plan), std::move(user));
   });
-  serve(relayed_connections(
-            loop_, from.relayed,
-            [this](connection_source::socket made) { system_->connect(std::move(made)); }),
-        listener_kind::relay);
-  for (const int each : from.listeners) serve_at(each);
+  serve(
+      relayed_connections(loop_, from.relayed,
+                          [this](char purpose, auto made) { on_socket(purpose, std::move(made)); }),
+      listener_kind::relay, most);
+  for (const int each : from.listeners) serve_at(each, most);
   enter_sandbox();
   link_.send(plane::encode(plane::ready{}));
   link_.send(plane::encode(plane::serve_requests{}));
@@ -109,10 +111,14 @@ void service::on_event(plane_event event) {
 }
 
 void service::on_reload() {
+  // The sandbox allows no other child, so the next control starts it.
+  const services_settings wanted = services_settings::parse(memory_->settings());
+  if (services_ ? wanted != services_->settings() : wanted.is_on)
+    return end("services have other options", 1);
+  if (services_) services_->on_reload();
   if (!cluster_) return;
   cluster_->configure(cluster_settings::parse(memory_->settings()));
   const discovery_settings next = discovery_settings::parse(memory_->settings());
-  // The sandbox allows no other child, so the next control starts it.
   if (finder_ ? next != finder_->settings() : next.is_on()) end("discovery has other options", 1);
 }
 
@@ -125,6 +131,24 @@ void service::start_discovery() {
           .on_found = [this](const std::set<host_port>& routes) { cluster_->on_found(routes); },
           .on_log = [this](std::string_view line) { cluster_->log(line); },
           .on_end = [this] { end("discovery has ended", 1); }});
+}
+
+void service::start_services() {
+  const services_settings options = services_settings::parse(memory_->settings());
+  if (!options.is_on) return;
+  services_.emplace(
+      loop_, options,
+      services_link::callbacks{
+          .on_wants_client = [this] { link_.send(plane::encode(plane::connect_client{})); },
+          .on_wants_listener = [this] { link_.send(plane::encode(plane::pass_gateway{})); },
+          .on_end = [this] { end("the services process has ended", 1); }});
+}
+
+void service::on_socket(char purpose, connection_source::socket given) {
+  if (purpose == plane::connection_to_broker)
+    system_->connect(std::move(given));
+  else if (services_)
+    services_->pass(purpose, given.native_handle());
 }
 
 void service::on_route_event(const plane::from_wirebird& event) {
@@ -166,16 +190,17 @@ void service::send_heartbeat() {
   });
 }
 
-void service::serve(std::unique_ptr<connection_source> from, listener_kind through) {
+void service::serve(std::unique_ptr<connection_source> from, listener_kind through,
+                    std::size_t connections_max) {
   const auto answer = [this](const request& asked, http_server::respond respond) {
     on_request(asked, std::move(respond));
   };
-  servers_.push_back(std::make_unique<http_server>(std::move(from), through, connections_each_,
-                                                   *allowed_, answer));
+  servers_.push_back(
+      std::make_unique<http_server>(std::move(from), through, connections_max, *allowed_, answer));
   servers_.back()->start();
 }
 
-void service::serve_at(int listener) {
+void service::serve_at(int listener, std::size_t connections_max) {
   int family = 0;
   socklen_t size = sizeof family;
   if (getsockopt(listener, SOL_SOCKET, SO_DOMAIN, &family, &size) != 0) {
@@ -183,7 +208,7 @@ void service::serve_at(int listener) {
     return;
   }
   serve(accepted_connections(loop_, listener, family),
-        family == AF_UNIX ? listener_kind::operators : listener_kind::network);
+        family == AF_UNIX ? listener_kind::operators : listener_kind::network, connections_max);
 }
 
 void service::on_request(const request& asked, http_server::respond respond) {
@@ -222,6 +247,7 @@ std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted
   made->events_total = events_.total();
   made->events_lost = events_.lost();
   if (cluster_) made->cluster = cluster_->view();
+  if (services_) made->services = services_->report();
   made->cpu_percent = usage_->cpu_percent();
   made->busy = usage_->busy();
   made->memory_bytes = usage_->memory_bytes();

@@ -12,6 +12,7 @@
 #include "control/plane/memory_view.hh"
 #include "control/plane/refresher.hh"
 #include "control/plane/usage.hh"
+#include "control/services/services_link.hh"
 #include "control/system/system_service.hh"
 
 #include <memory>
@@ -40,13 +41,16 @@ class service {
 
  private:
   void on_hello(const link::greeting&);
-  void serve(std::unique_ptr<connection_source>, listener_kind);
+  void serve(std::unique_ptr<connection_source>, listener_kind, std::size_t connections_max);
   /// Serves a listening socket; a unix socket is `control_socket`.
-  void serve_at(int listener);
+  void serve_at(int listener, std::size_t connections_max);
   void on_event(plane_event);
   void on_reload();
   void on_route_event(const protocol::plane::from_wirebird&);
   void start_discovery();
+  void start_services();
+  /// A socket from wirebird that is no HTTP client's.
+  void on_socket(char purpose, connection_source::socket);
   void tell_end();
   void enter_sandbox();
   void on_request(const request&, http_server::respond);
@@ -70,9 +74,9 @@ class service {
   std::optional<cluster_link> cluster_;  ///< absent without a cluster port
   std::optional<finder> finder_;         ///< absent without options of discovery
   std::optional<system_service> system_;
+  std::optional<services_link> services_;  ///< absent without a catalogue
   std::optional<router> router_;
   std::optional<admission> allowed_;
-  std::size_t connections_each_ = http_server::connections_max;
   std::vector<std::unique_ptr<http_server>> servers_;
   event_list events_;
   own_log log_;

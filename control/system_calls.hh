@@ -33,6 +33,10 @@ inline constexpr std::array given_sockets{
     SCMP_SYS(sendmsg),    SCMP_SYS(sendto),     SCMP_SYS(shutdown),    SCMP_SYS(write),
     SCMP_SYS(writev)};
 
+/// Only the services process: connections to plain HTTP services, and random names of requests.
+/// sandbox.cc allows socket for IPv4 and IPv6.
+inline constexpr std::array gateway{SCMP_SYS(connect), SCMP_SYS(getrandom)};
+
 /// Figures from /proc, from files that are already open.
 inline constexpr std::array open_files{SCMP_SYS(pread64), SCMP_SYS(fstat), SCMP_SYS(newfstatat)};
 

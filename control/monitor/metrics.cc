@@ -1,6 +1,7 @@
 #include "control/monitor/counter_help.hh"
 #include "control/monitor/drops.hh"
 #include "control/monitor/http/page.hh"
+#include "control/monitor/servicez.hh"
 #include "control/monitor/text/go_text.hh"
 #include "control/monitor/text/metrics_text.hh"
 
@@ -162,6 +163,7 @@ page render_metrics(const snapshot& from) {
   add_server(out, from);
   add_workers(out, from);
   add_routes(out, from);
+  add_service_metrics(out, from);
   add_drops(out, from);
   add_counters(out, from);
   return {.content_type = "text/plain; version=0.0.4; charset=utf-8",

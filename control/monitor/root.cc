@@ -15,7 +15,7 @@ constexpr std::pair<const char*, const char*> links[] = {
     {"accountz", "Accounts"},    {"accstatz", "Account Stats"}, {"subsz", "Subscriptions"},
     {"routez", "Routes"},        {"leafz", "LeafNodes"},        {"gatewayz", "Gateways"},
     {"healthz", "Health Probe"}, {"metrics", "Metrics"},        {"workerz", "Workers"},
-    {"eventz", "Events"},
+    {"eventz", "Events"},        {"servicez", "Services"},
 };
 
 /// Escapes text for HTML, also within quotes.
@@ -79,6 +79,10 @@ page_plan plan_root(const query&) {
 
 page_plan plan_live_css(const query&) {
   return file("text/css; charset=utf-8", live_css);
+}
+
+page_plan plan_services_js(const query&) {
+  return file("text/javascript; charset=utf-8", services_js);
 }
 
 page_plan plan_live_js(const query&) {

@@ -8,5 +8,6 @@ namespace wirebird::control {
 extern const std::string_view root_html;  ///< with `@words@` that root.cc replaces
 extern const std::string_view live_css;
 extern const std::string_view live_js;
+extern const std::string_view services_js;
 
 }  // namespace wirebird::control

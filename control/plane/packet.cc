@@ -39,4 +39,22 @@ received_packet receive_packet(int socket, std::span<char> into) {
   return {size, descriptors_of(message)};
 }
 
+bool send_packet(int socket, std::string_view packet, int descriptor) {
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof descriptor)> ancillary{};
+  iovec piece{const_cast<char*>(packet.data()), packet.size()};
+  msghdr message{};
+  message.msg_iov = &piece;
+  message.msg_iovlen = 1;
+  if (descriptor >= 0) {
+    message.msg_control = ancillary.data();
+    message.msg_controllen = ancillary.size();
+    cmsghdr* const rights = CMSG_FIRSTHDR(&message);
+    rights->cmsg_level = SOL_SOCKET;
+    rights->cmsg_type = SCM_RIGHTS;
+    rights->cmsg_len = CMSG_LEN(sizeof descriptor);
+    std::memcpy(CMSG_DATA(rights), &descriptor, sizeof descriptor);
+  }
+  return sendmsg(socket, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
+}
+
 }  // namespace wirebird::control

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include <sys/types.h>
@@ -16,5 +17,8 @@ struct received_packet {
 
 /// Receives the next packet of a unix socket, with at most 8 descriptors. Never waits.
 [[nodiscard]] received_packet receive_packet(int socket, std::span<char> into);
+/// Sends one packet, with a copy of `descriptor` unless that is -1. Never waits.
+/// returns: whether it was sent.
+[[nodiscard]] bool send_packet(int socket, std::string_view packet, int descriptor = -1);
 
 }  // namespace wirebird::control

@@ -11,6 +11,7 @@
 #include <functional>
 #include <future>
 #include <map>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -92,6 +93,7 @@ struct snapshot {
   std::vector<protocol::plane::connection_row> connections;
   std::vector<protocol::plane::connection_row> closed;  ///< newest last
   cluster_view cluster;
+  std::shared_ptr<const std::string> services;  ///< a services_report; null without a catalogue
   std::vector<protocol::plane::connection_row> routes;  ///< figures of its routes, by id
   /// See listed(). The first page that reads them puts them in order, on its own thread: for
   /// hundreds of thousands, the loop would be silent for too long.

@@ -31,6 +31,11 @@ broker_client::broker_client(socket connected, receiver receive)
       parser_(protocol::role::reads_server, broker_limits),
       input_(broker_input_bytes) {}
 
+void broker_client::log_in(std::string_view json, user_events events) {
+  user_ = std::move(events);
+  waiting_.append("CONNECT ").append(json).append("\r\n");
+}
+
 void broker_client::start(const std::vector<std::string>& subjects) {
   std::string lines;
   for (std::size_t i = 0; i < subjects.size(); ++i) {
@@ -52,7 +57,7 @@ void broker_client::read() {
 }
 
 void broker_client::take(std::string_view input) {
-  for (;;) {
+  while (socket_.is_open()) {
     switch (parser_.next(input)) {
       case protocol::event::need_more: return;
       case protocol::event::need_line_buffer:
@@ -71,14 +76,22 @@ void broker_client::take(std::string_view input) {
       case protocol::event::payload: take_payload(); break;
       case protocol::event::pong: confirm(); break;
       case protocol::event::error: return end();
-      default: break;  // an error of an earlier message
+      case protocol::event::ping: write(std::string(protocol::pong_line)); break;
+      case protocol::event::info:
+        if (user_) user_->on_info(parser_.json().json);
+        break;
+      case protocol::event::err:
+        if (user_) user_->on_error(parser_.err().text);
+        break;
+      default: break;
     }
   }
 }
 
 void broker_client::take_payload() {
-  if (total_bytes_ <= request_bytes_max) payload_.append(parser_.payload());
-  if (!parser_.payload_complete() || total_bytes_ > request_bytes_max) return;
+  if (!user_ && total_bytes_ > request_bytes_max) return;
+  payload_.append(parser_.payload());
+  if (!parser_.payload_complete()) return;
   const std::string_view all = payload_;
   receive_({.subject = subject_,
             .reply = reply_,
@@ -87,18 +100,19 @@ void broker_client::take_payload() {
 }
 
 bool broker_client::publish(std::string_view subject, std::string_view headers,
-                            std::string_view body) {
+                            std::string_view body, std::string_view reply) {
   const std::size_t total = headers.size() + body.size();
   const bool has_room = waiting_.size() + being_written_.size() + total <= waiting_bytes_max;
-  if (!socket_.is_open() || !has_room || total > protocol::plane::broker_message_bytes_max)
-    return false;
-  std::string text;
-  append_line(text, protocol::publish_op{.subject = subject,
-                                         .header_size = static_cast<std::uint32_t>(headers.size()),
-                                         .total_size = static_cast<std::uint32_t>(total),
-                                         .has_headers = !headers.empty()});
-  text.append(headers).append(body).append("\r\n");
-  write(std::move(text));
+  const bool fits = user_ || total <= protocol::plane::broker_message_bytes_max;
+  if (!socket_.is_open() || !has_room || !fits) return false;
+  append_line(waiting_,
+              protocol::publish_op{.subject = subject,
+                                   .reply = reply,
+                                   .header_size = static_cast<std::uint32_t>(headers.size()),
+                                   .total_size = static_cast<std::uint32_t>(total),
+                                   .has_headers = !headers.empty()});
+  waiting_.append(headers).append(body);
+  write("\r\n");
   return true;
 }
 
@@ -125,15 +139,17 @@ void broker_client::write_waiting() {
   boost::asio::async_write(
       socket_, boost::asio::buffer(being_written_),
       [this, self = shared_from_this()](boost::system::error_code error, std::size_t) {
-        if (error) return end();
-        write_waiting();
+        // After an error, read() finds the end, and before it the broker's reason.
+        if (!error) write_waiting();
       });
 }
 
 void broker_client::end() {
+  if (!socket_.is_open()) return;
   boost::system::error_code ignored;
   socket_.close(ignored);
   waiting_.clear();
+  if (user_) user_->on_end();
   confirm();
 }
 

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,8 +16,8 @@
 
 namespace wirebird::control {
 
-/// Control as a client of the broker, in the system account. Its pending operations keep it alive.
-/// On the loop.
+/// Control as a client of the broker: in the system account, or as a user after log_in(). Its
+/// pending operations keep it alive. On the loop.
 class broker_client : public std::enable_shared_from_this<broker_client> {
  public:
   using socket = boost::asio::generic::stream_protocol::socket;
@@ -28,18 +29,29 @@ class broker_client : public std::enable_shared_from_this<broker_client> {
     std::string_view body;
   };
   using receiver = std::function<void(const message&)>;
+  struct user_events {
+    std::function<void(std::string_view json)> on_info;
+    std::function<void(std::string_view text)> on_error;
+    std::function<void()> on_end;  ///< once; no call follows
+  };
 
   broker_client(socket, receiver);
 
+  /// Before start(): sends CONNECT. Then only the broker's `max_payload` limits messages, which the
+  /// caller has to observe.
+  void log_in(std::string_view json, user_events);
   /// Subscribes, and receives from now on.
   void start(const std::vector<std::string>& subjects);
   /// returns: whether the message is on its way. If not, it is too long, the broker does not take
   /// what was published before, or the connection has ended.
-  bool publish(std::string_view subject, std::string_view headers, std::string_view body);
+  bool publish(std::string_view subject, std::string_view headers, std::string_view body,
+               std::string_view reply = {});
 
   /// Calls `user` once the broker has taken everything that was published, or if the connection has
   /// ended. One at a time.
   void when_taken(std::function<void()> user);
+  /// Closes the connection.
+  void end();
 
   /// Of messages that the broker has not taken.
   static constexpr std::size_t waiting_bytes_max = 16 * 1024 * 1024;
@@ -52,11 +64,11 @@ class broker_client : public std::enable_shared_from_this<broker_client> {
   void take_payload();
   void write(std::string text);
   void write_waiting();
-  void end();
   void confirm();
 
   socket socket_;
   receiver receive_;
+  std::optional<user_events> user_;  ///< absent in the system account
   protocol::parser parser_;
   std::vector<char> input_;
   std::vector<char> line_;  ///< a control line that came in pieces

@@ -75,6 +75,10 @@ std::string opened_by_absence(const options& now, const options& next) {
   if (!now.control.allow.empty() && next.control.allow.empty())
     return "every address could read the monitoring pages, because monitor_allow is missing: is an "
            "included file empty? If you mean that, say monitor_allow: [\"0.0.0.0/0\", \"::/0\"]";
+  if (next.services.gateway && !now.services.proxy_allow.empty() &&
+      next.services.proxy_allow.empty())
+    return "the gateway could connect to every address, because proxy_allow is missing: is an "
+           "included file empty? If you mean that, restart the server";
   if (!before.token.empty() && !after.token.empty())
     if (const char* const what = unlimited(before.token_may, after.token_may))
       return lost_permissions("the token", what);

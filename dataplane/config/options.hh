@@ -112,6 +112,23 @@ struct discovery_options {
   [[nodiscard]] bool is_on() const { return !dns.empty() || !etcd.empty() || !consul.empty(); }
 };
 
+/// The catalogue of services and the HTTP gateway.
+struct services_options {
+  bool catalogue = false;
+  std::optional<endpoint> gateway;  ///< on the kernel's network; none: no gateway
+  std::string user;                 ///< empty: no login, or one by token
+  std::string password_file;        ///< read by wirebird-control, as the next
+  std::string token_file;
+  duration timeout = std::chrono::seconds(5);  ///< until the response of a service begins
+  std::uint32_t max_body = 1024 * 1024;        ///< bytes of a request
+  std::uint32_t max_connections = 4096;
+  std::uint32_t max_requests = 1024;            ///< that wait for one service
+  std::uint64_t max_memory = 64 * 1024 * 1024;  ///< bytes of all requests and responses
+  std::vector<std::string> proxy_allow;         ///< networks of plain HTTP services; empty: any
+
+  [[nodiscard]] bool is_on() const { return catalogue || gateway; }
+};
+
 struct lame_duck {
   duration length = std::chrono::minutes(2);
   duration grace = std::chrono::seconds(10);
@@ -144,6 +161,7 @@ struct options {
   control_plane control;
   cluster_options cluster;
   discovery_options discovery;
+  services_options services;
   lame_duck leave;
 
   std::string nic;  ///< port to own, e.g. `tap:wirebird0`; empty: kernel sockets

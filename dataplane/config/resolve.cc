@@ -112,6 +112,15 @@ std::string control_conflict(const options& run) {
   return "";
 }
 
+std::string services_conflict(const options& run) {
+  const services_options& asked = run.services;
+  if (!asked.is_on()) return "";
+  if (!run.limits.headers) return "the catalogue of services does not work with no_header_support";
+  if (asked.max_memory / 4 < asked.max_body)
+    return "services max_memory needs to be at least four times max_body";
+  return "";
+}
+
 /// A server that owns a network card has the machine to itself: each core that the card's NUMA node
 /// can spare gets a worker. The worker polls all the time, since the card sends it no interrupts.
 void suit_transport(const reading& read, options& run) {
@@ -164,7 +173,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
        {payload_conflict(run.limits), lame_duck_conflict(run.leave),
         no_auth_user_conflict(run.authorization), open_door_conflict(to), interface_conflict(run),
         cluster_conflict(to, run.cluster), system_account_conflict(to), control_conflict(run),
-        place_workers(to, run)})
+        services_conflict(run), place_workers(to, run)})
     if (!conflict.empty()) result.conflicts.push_back(std::move(conflict));
   suit_transport(to, run);
   add_notes(run);

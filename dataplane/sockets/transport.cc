@@ -99,7 +99,7 @@ void transport::accept_from(listener& from, instant now) {
   for (std::size_t i = 0; i < most; ++i) {
     const accepted_socket socket = from.accept(now);
     if (socket.descriptor < 0) return;
-    if (!is_for_another(from, socket)) admit(from, socket, now);
+    if (!is_for_another(from, socket)) admit(from.user(), from.connections(), socket, now);
   }
 }
 
@@ -113,10 +113,11 @@ bool transport::is_for_another(listener& from, const accepted_socket& socket) no
   return true;
 }
 
-void transport::admit(listener& from, const accepted_socket& socket, instant now) {
-  connection* const fresh = place_connection(from.connections(), socket.descriptor, socket.remote);
+void transport::admit(stream::acceptor& to, precedence which, const accepted_socket& socket,
+                      instant now) {
+  connection* const fresh = place_connection(which, socket.descriptor, socket.remote);
   if (fresh == nullptr) return;
-  if (stream::handler* user = from.user().on_accepted(*fresh, now); user != nullptr) {
+  if (stream::handler* user = to.on_accepted(*fresh, now); user != nullptr) {
     fresh->set_handler(*user);
     host_.counts.accepted.add();
     ++connections_;

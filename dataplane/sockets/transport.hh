@@ -77,6 +77,9 @@ class transport {
   /// be called from within a handler's call. returns: the connection, which must get its handler
   /// at once, or null when there is no room for it.
   [[nodiscard]] stream::connection* adopt_connection(int descriptor, precedence);
+  /// The same for an acceptor, as if its listener had accepted the socket. Not within a handler's
+  /// call.
+  void admit(stream::acceptor&, precedence, const accepted_socket&, instant now);
   /// Begins to connect. The first on_progress() says that the connection is established, on_ended()
   /// that it never was. returns: null when there is no descriptor or place for it.
   [[nodiscard]] stream::connection* connect(const endpoint& remote, stream::handler& user);
@@ -127,7 +130,6 @@ class transport {
   void accept_from(listener&, instant now);
   [[nodiscard]] int add_listener(listener::kind, precedence, int descriptor, stream::acceptor&);
   [[nodiscard]] bool is_for_another(listener&, const accepted_socket&) noexcept;
-  void admit(listener&, const accepted_socket&, instant now);
   void take_turns(waiting_line&, instant now);
   void end(connection&, instant now);
   void release(connection&) noexcept;

@@ -17,6 +17,9 @@ namespace wirebird::worker {
 namespace {
 
 constexpr duration rest_with_pages_max = std::chrono::milliseconds(1);
+/// For `busy_time` after input from the gateway, a worker at a port looks for more this often.
+constexpr duration busy_look_interval = std::chrono::microseconds(50);
+constexpr duration busy_time = std::chrono::milliseconds(5);
 /// Sockets to control: those that the relay accepts, and as many that are closing.
 constexpr std::size_t own_sockets_max = 1024;
 
@@ -51,19 +54,28 @@ monitoring::~monitoring() = default;
 
 bool monitoring::poll(instant now) {
   connect_control(now);
+  connect_client(now);
   if (!own_) return false;
   // Requests to the server come rarely, and may wait a millisecond: a look is a system call.
   const bool has_pages = relay_.connections() > 0 || own_->lingering() > 0;
-  const bool is_due = own_->connections() > 0 && now - looked_at_ >= rest_with_pages_max;
+  const duration interval = has_busy_client() ? busy_look_interval : rest_with_pages_max;
+  const bool is_due = own_->connections() > 0 && now - looked_at_ >= interval;
   if (!has_pages && !is_due) return false;
   looked_at_ = now;
   const std::uint64_t before = own_->counts().receives.value();
   own_->poll(now);
-  return own_->counts().receives.value() != before || own_->has_work();
+  const bool has_input = own_->counts().receives.value() != before;
+  if (has_input) heard_at_ = now;
+  return has_input || own_->has_work();
+}
+
+bool monitoring::has_busy_client() const noexcept {
+  return clients_given_ > 0 && looked_at_ - heard_at_ < busy_time;
 }
 
 duration monitoring::rest_limit(duration time) const noexcept {
-  return own_ && relay_.connections() > 0 ? std::min(time, rest_with_pages_max) : time;
+  if (!own_ || (relay_.connections() == 0 && clients_given_ == 0)) return time;
+  return std::min(time, has_busy_client() ? busy_look_interval : rest_with_pages_max);
 }
 
 void monitoring::connect_control(instant now) {
@@ -72,6 +84,15 @@ void monitoring::connect_control(instant now) {
   connected_at_ = now;
   if (stream::connection* const made = connect(protocol::plane::connection_to_broker))
     made->set_handler(broker_->on_control(*made, now));
+}
+
+void monitoring::connect_client(instant now) {
+  if (broker_ == nullptr) return;
+  const unsigned wanted = control_.clients_wanted.load(std::memory_order_relaxed);
+  if (wanted == clients_given_) return;
+  clients_given_ = wanted;
+  const int descriptor = connect_through(control_.handover, protocol::plane::connection_as_client);
+  if (descriptor >= 0) sockets_.admit(*broker_, sockets::precedence::first, {descriptor, {}}, now);
 }
 
 void monitoring::shutdown(instant now) {

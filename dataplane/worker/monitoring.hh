@@ -19,6 +19,7 @@ struct control_address {
   int handover = -1;
   std::atomic<bool> up{false};
   std::atomic<bool> serves_requests{false};  ///< it is to have a connection to the broker
+  std::atomic<unsigned> clients_wanted{0};   ///< times that it has asked to connect as a client
 };
 
 /// What one worker does for wirebird-control: the relay of monitoring pages, control's connection
@@ -47,7 +48,7 @@ class monitoring final : public relay::control_dialer {
   [[nodiscard]] bool has_work() const noexcept { return relay_.has_work(); }
   void shutdown(instant now);
   /// A worker that sleeps at its port does not notice control's answers, so it sleeps only briefly
-  /// while pages are being served.
+  /// while pages are being served or control is a client.
   [[nodiscard]] duration rest_limit(duration time) const noexcept;
   [[nodiscard]] const relay::counters& counts() const noexcept { return relay_.counts(); }
 
@@ -57,6 +58,10 @@ class monitoring final : public relay::control_dialer {
  private:
   /// Gives control its connection to the broker, if it lacks one.
   void connect_control(instant now);
+  /// Gives control a connection as an ordinary client, if it has asked for one.
+  void connect_client(instant now);
+  /// Control's client has sent something lately, so the next request may come soon.
+  [[nodiscard]] bool has_busy_client() const noexcept;
   /// returns: a connection to control that has to get its handler at once, or null.
   [[nodiscard]] stream::connection* connect(char purpose);
 
@@ -67,6 +72,8 @@ class monitoring final : public relay::control_dialer {
   broker::broker* broker_ = nullptr;  ///< null: control has no connection to this one
   instant connected_at_{};            ///< when control got its last one
   instant looked_at_{};               ///< when own_ was polled last
+  instant heard_at_{};                ///< when it had input last
+  unsigned clients_given_ = 0;        ///< follows control_address::clients_wanted
 };
 
 }  // namespace wirebird::worker

@@ -95,6 +95,20 @@ struct serve_requests {
   static void fields(auto&, auto&) {}
 };
 
+/// A worker gives control one connection where it is an ordinary client, which has to log in.
+/// Ignored unless the catalogue of services is configured.
+struct connect_client {
+  static constexpr message_type type = message_type::connect_client;
+  static void fields(auto&, auto&) {}
+};
+
+/// Control gets the listening socket of the HTTP gateway, if there is one. It is not among those of
+/// hello, where an older control would serve monitoring pages at it.
+struct pass_gateway {
+  static constexpr message_type type = message_type::pass_gateway;
+  static void fields(auto&, auto&) {}
+};
+
 /// The system account knows that this server ends: see ending.
 struct end_is_told {
   static constexpr message_type type = message_type::end_is_told;
@@ -121,10 +135,12 @@ struct reload {
 
 // ---- wirebird says:
 
-/// What a connection is for that wirebird passes on: the one letter of its packet.
+/// What a socket is for that wirebird passes on: the one letter of its packet.
 inline constexpr char connection_of_http_client = '+';
 inline constexpr char connection_to_broker = '$';
-/// Of a message that control sends there, headers and payload.
+inline constexpr char connection_as_client = 'c';
+inline constexpr char listener_of_gateway = 'g';
+/// Of a message that control sends in the system account, headers and payload.
 inline constexpr std::uint32_t broker_message_bytes_max = 2 * 1024 * 1024;
 
 /// The first message. Descriptors with it: the shared memory; a seqpacket socket that gives a
@@ -242,7 +258,7 @@ using from_control =
     std::variant<malformed, unknown, unsupported, ready, heartbeat, refresh, keep_state, watch,
                  close_connection, capture, lame_duck, reload, follow_routes, route_texts,
                  dial_route, register_route, send_to_route, close_route, client_urls, log_line,
-                 serve_requests, end_is_told>;
+                 serve_requests, end_is_told, connect_client, pass_gateway>;
 using from_wirebird =
     std::variant<malformed, unknown, unsupported, hello, taken, refused, resync, opened, closed,
                  slow_consumer, configured, account_client, route_opened, route_info, route_connect,

@@ -65,6 +65,8 @@ enum class message_type : std::uint16_t {
   ending = 36,
   end_is_told = 37,
   log_line = 40,
+  connect_client = 41,
+  pass_gateway = 42,
 };
 
 enum class field_tag : std::uint16_t {

@@ -93,6 +93,17 @@ const std::map<std::string_view, std::string> samples{
     {"discovery.consul_token_file", "file"},
     {"discovery.service", "other"},
     {"discovery.ttl", "\"5s\""},
+    {"services.catalogue", "true"},
+    {"services.gateway", "\"127.0.0.1:8080\""},
+    {"services.user", "a"},
+    {"services.password_file", "file"},
+    {"services.token_file", "file"},
+    {"services.timeout", "\"1s\""},
+    {"services.max_body", "100"},
+    {"services.max_connections", "10"},
+    {"services.max_requests", "10"},
+    {"services.max_memory", "8MB"},
+    {"services.proxy_allow", "[\"10.0.0.0/8\"]"},
 };
 
 }  // namespace

@@ -25,7 +25,8 @@ endif
 foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages',
   'commands/register', 'discovery',
   'faults', 'load', 'metrics', 'operators', 'pages', 'port', 'requests', 'rights', 'routes',
-  'secrets', 'settings', 'skew', 'start']
+  'secrets', 'services/abuse', 'services/catalogue', 'services/gateway', 'settings', 'skew',
+  'start']
   test('control_' + name.underscorify(), find_program('python3'), args: files(name + '_test.py'),
     env: pages_environment, depends: [wirebird_exe, control_exe, client_exe, wirebird_bench],
     suite: ['system', 'control'], is_parallel: false, timeout: 300)

@@ -1,6 +1,8 @@
 // wirebird services
 #include "control/commands/commands.hh"
 #include "control/commands/messages/text.hh"
+#include "control/discovery/http_client.hh"
+#include "control/services/instance.hh"
 
 #include <algorithm>
 #include <cstdint>
@@ -16,92 +18,97 @@ namespace json = boost::json;
 
 namespace {
 
-/// An instance of a service, by its answer to `$SRV.STATS`.
-struct service_instance {
-  std::string name{}, version{}, id{};
-  std::uint64_t requests = 0, errors = 0;
-  double rtt_ms = 0;
-};
+/// An instance of /servicez with the name of its service. Only a catalogue knows `kind` and `node`.
+using instance_row = json::object;
 
-std::string text_member(const json::object& of, std::string_view name) {
-  const json::value* const found = of.if_contains(name);
-  return found != nullptr && found->is_string() ? std::string(found->as_string()) : "";
+std::vector<instance_row> ask_services(const std::string& server, const std::string& name,
+                                       double seconds) {
+  connection to(server);
+  const std::string inbox = new_inbox();
+  to.subscribe(inbox, "");
+  to.flush();
+  const auto begin = connection::clock::now();
+  to.publish(std::string(control::stats_subject) + (name.empty() ? "" : "." + name), inbox, "", "");
+  std::vector<instance_row> found;
+  const auto end = end_after(seconds);
+  while (const std::optional<message> answer = to.next(end)) {
+    if (answer->means_no_responders()) break;
+    const std::chrono::duration<double, std::milli> rtt = connection::clock::now() - begin;
+    const auto one = control::service_instance::parse(answer->body);
+    if (!one) continue;
+    found.push_back({{"name", one->name},
+                     {"version", one->version},
+                     {"id", one->id},
+                     {"requests", one->requests},
+                     {"errors", one->errors},
+                     {"rtt_ms", rtt.count()}});
+    if (!one->http.empty()) found.back()["http"] = one->http;
+  }
+  return found;
 }
 
-std::uint64_t number_member(const json::object& of, std::string_view name) {
-  const json::value* const found = of.if_contains(name);
-  boost::system::error_code no_number;
-  return found != nullptr ? found->to_number<std::uint64_t>(no_number) : 0;
-}
-
-/// returns: nothing for an answer that no service gives.
-std::optional<service_instance> read_instance(const std::string& answer, double rtt_ms) {
-  boost::system::error_code malformed;
-  const json::value read = json::parse(answer, malformed);
-  const json::object* const stats = read.if_object();
-  if (malformed || stats == nullptr || text_member(*stats, "name").empty()) return std::nullopt;
-  service_instance made{.name = text_member(*stats, "name"),
-                        .version = text_member(*stats, "version"),
-                        .id = text_member(*stats, "id"),
-                        .rtt_ms = rtt_ms};
-  const auto add = [&made](const json::object& figures) {
-    made.requests += number_member(figures, "num_requests");
-    made.errors += number_member(figures, "num_errors");
-  };
-  add(*stats);  // early clients count for the whole service
-  if (const json::value* const all = stats->if_contains("endpoints"); all && all->is_array())
-    for (const json::value& each : all->as_array())
-      if (each.is_object()) add(each.as_object());
-  return made;
-}
-
-void print_instances(const std::vector<service_instance>& all, bool as_json) {
-  if (!as_json)
-    std::printf("%-24s %-10s %-24s %12s %8s %8s\n", "NAME", "VERSION", "INSTANCE", "REQUESTS",
-                "ERRORS", "RTT ms");
-  for (const service_instance& each : all) {
-    if (as_json) {
-      const json::object line{{"name", each.name},     {"version", each.version},
-                              {"id", each.id},         {"requests", each.requests},
-                              {"errors", each.errors}, {"rtt_ms", each.rtt_ms}};
-      std::printf("%s\n", json::serialize(line).c_str());
-    } else {
-      std::printf("%-24s %-10s %-24s %12ju %8ju %8.2f\n", each.name.c_str(), each.version.c_str(),
-                  each.id.c_str(), std::uintmax_t{each.requests}, std::uintmax_t{each.errors},
-                  each.rtt_ms);
+std::vector<instance_row> ask_catalogue(const std::string& monitor, const std::string& name) {
+  const auto where = control::host_port::parse(monitor);
+  if (where.port == 0) throw failure("--monitor " + monitor + " is not HOST:PORT", exit_usage);
+  const auto answer =
+      control::http_client({where}).ask(boost::beast::http::verb::get, "/servicez?limit=65536");
+  if (answer.status != 200) throw failure("/servicez: status " + std::to_string(answer.status));
+  const json::value page = json::parse(answer.body);
+  std::vector<instance_row> found;
+  for (const json::value& service : page.at("services").as_array()) {
+    if (!name.empty() && service.at("name").as_string() != name) continue;
+    for (const json::value& each : service.at("instances").as_array()) {
+      found.push_back({{"name", service.at("name")}, {"kind", service.at("kind")}});
+      found.back().insert(each.as_object().begin(), each.as_object().end());
     }
   }
+  return found;
+}
+
+/// A text of the row that is safe for a terminal.
+std::string cell_of(const instance_row& row, std::string_view key) {
+  std::string text(row.contains(key) ? std::string_view(row.at(key).as_string()) : "");
+  std::ranges::replace_if(
+      text, [](char one) { return one < ' ' || one > '~'; }, '?');
+  return text.empty() ? "-" : text;
+}
+
+void print_instances(const std::vector<instance_row>& all) {
+  std::printf("%-24s %-10s %-24s %12s %8s %8s  %s\n", "NAME", "VERSION", "INSTANCE", "REQUESTS",
+              "ERRORS", "RTT ms", "NODE");
+  for (const instance_row& each : all)
+    std::printf("%-24s %-10s %-24s %12ju %8ju %8.2f  %s\n", cell_of(each, "name").c_str(),
+                cell_of(each, "version").c_str(), cell_of(each, "id").c_str(),
+                each.at("requests").to_number<std::uintmax_t>(),
+                each.at("errors").to_number<std::uintmax_t>(),
+                each.at("rtt_ms").to_number<double>(), cell_of(each, "node").c_str());
 }
 
 }  // namespace
 
 int services(const std::vector<std::string>& arguments) {
-  std::string server;
+  std::string server, monitor;
   double seconds = 1;
   bool as_json = false;
   command_line line("services [NAME]",
                     "Lists the services that answer the discovery subjects $SRV of NATS clients.\n"
                     "Exit code 3: there are none.");
   add_server(line, server);
+  line.add("monitor,m", value_of(monitor, "HOST:PORT"),
+           "read the catalogue at this monitoring port instead: with nodes and queue groups");
   line.add("timeout,t", value_of(seconds, "SECONDS"), "how long to wait for answers (default: 1)");
   line.add("json", as_json, "a JSON object for each instance");
   const std::vector<std::string> words = line.parse(arguments, 0, 1);
-  connection to(server);
-  const std::string inbox = new_inbox();
-  to.subscribe(inbox, "");
-  to.flush();
-  const auto begin = connection::clock::now();
-  to.publish(words.empty() ? "$SRV.STATS" : "$SRV.STATS." + words[0], inbox, "", "");
-  std::vector<service_instance> found;
-  const auto end = end_after(seconds);
-  while (const std::optional<message> answer = to.next(end)) {
-    if (answer->means_no_responders()) break;
-    const std::chrono::duration<double, std::milli> rtt = connection::clock::now() - begin;
-    if (auto one = read_instance(answer->body, rtt.count())) found.push_back(std::move(*one));
-  }
-  std::ranges::sort(found, {},
-                    [](const service_instance& one) { return std::tie(one.name, one.id); });
-  print_instances(found, as_json);
+  const std::string name = words.empty() ? "" : words[0];
+  std::vector<instance_row> found =
+      monitor.empty() ? ask_services(server, name, seconds) : ask_catalogue(monitor, name);
+  std::ranges::sort(found, {}, [](const instance_row& one) {
+    return std::tuple(cell_of(one, "name"), cell_of(one, "id"));
+  });
+  if (as_json)
+    for (const instance_row& each : found) std::printf("%s\n", json::serialize(each).c_str());
+  else
+    print_instances(found);
   return found.empty() ? exit_no_responders : exit_done;
 }
 

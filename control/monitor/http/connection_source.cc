@@ -65,8 +65,9 @@ class accepted final : public connection_source {
 
 class relayed final : public connection_source {
  public:
-  relayed(boost::asio::io_context& loop, int descriptor, std::function<void(socket)> to_broker)
-      : packets_(loop, descriptor), to_broker_(std::move(to_broker)) {}
+  relayed(boost::asio::io_context& loop, int descriptor,
+          std::function<void(char, socket)> take_other)
+      : packets_(loop, descriptor), take_other_(std::move(take_other)) {}
 
   void next(receiver take) override {
     packets_.async_wait(boost::asio::posix::stream_descriptor::wait_read,
@@ -88,11 +89,11 @@ class relayed final : public connection_source {
     }
     if (got.descriptors.size() == 1) {
       socket given(packets_.get_executor(), any_stream(AF_UNIX, 0), got.descriptors.front());
-      if (packet[0] != protocol::plane::connection_to_broker) {
+      if (packet[0] == protocol::plane::connection_of_http_client) {
         take({}, std::move(given));
         return;
       }
-      to_broker_(std::move(given));
+      take_other_(packet[0], std::move(given));
       next(std::move(take));
       return;
     }
@@ -102,7 +103,7 @@ class relayed final : public connection_source {
   }
 
   boost::asio::posix::stream_descriptor packets_;
-  std::function<void(socket)> to_broker_;
+  std::function<void(char, socket)> take_other_;
 };
 
 }  // namespace
@@ -114,8 +115,8 @@ std::unique_ptr<connection_source> accepted_connections(boost::asio::io_context&
 
 std::unique_ptr<connection_source> relayed_connections(
     boost::asio::io_context& loop, int descriptor,
-    std::function<void(connection_source::socket)> to_broker) {
-  return std::make_unique<relayed>(loop, descriptor, std::move(to_broker));
+    std::function<void(char, connection_source::socket)> take_other) {
+  return std::make_unique<relayed>(loop, descriptor, std::move(take_other));
 }
 
 }  // namespace wirebird::control

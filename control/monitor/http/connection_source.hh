@@ -24,9 +24,9 @@ class connection_source {
 [[nodiscard]] std::unique_ptr<connection_source> accepted_connections(boost::asio::io_context&,
                                                                       int descriptor, int family);
 /// Receives connections from wirebird, one with each packet of a seqpacket socket, which it takes
-/// over. `to_broker` gets those that are no HTTP client's.
+/// over. `take_other` gets the sockets that are no HTTP client's, with the letter of their purpose.
 [[nodiscard]] std::unique_ptr<connection_source> relayed_connections(
     boost::asio::io_context&, int descriptor,
-    std::function<void(connection_source::socket)> to_broker);
+    std::function<void(char, connection_source::socket)> take_other);
 
 }  // namespace wirebird::control

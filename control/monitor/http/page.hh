@@ -42,6 +42,8 @@ struct page_plan {
 [[nodiscard]] page_plan plan_healthz(const query&);
 [[nodiscard]] page_plan plan_metrics(const query&);
 [[nodiscard]] page_plan plan_workerz(const query&);
+[[nodiscard]] page_plan plan_servicez(const query&);
+[[nodiscard]] page_plan plan_services_js(const query&);
 [[nodiscard]] page_plan plan_eventz(const query&);
 [[nodiscard]] page_plan plan_root(const query&);
 [[nodiscard]] page_plan plan_live_css(const query&);

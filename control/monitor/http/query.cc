@@ -53,6 +53,16 @@ std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_b
   return made;
 }
 
+std::string_view without_host(std::string_view target) {
+  for (const std::string_view scheme : {"http://", "https://"}) {
+    if (!target.starts_with(scheme)) continue;
+    target.remove_prefix(scheme.size());
+    const std::size_t end = std::min(target.find_first_of("/?"), target.size());
+    return end == target.size() ? "/" : target.substr(end);
+  }
+  return target;
+}
+
 query::query(std::string_view text) {
   while (!text.empty() && parameters_.size() < parameters_max) {
     const std::size_t end = std::min(text.find('&'), text.size());

@@ -21,6 +21,9 @@ class bad_query : public std::runtime_error {
 /// two hexadecimal digits. Any thread.
 [[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_blank);
 
+/// Removes scheme and host of a target in absolute form (RFC 9112, section 3.2.2).
+[[nodiscard]] std::string_view without_host(std::string_view target);
+
 /// The parameters of one request. The first of equal names counts; a parameter that cannot be
 /// decoded is ignored. Any thread.
 class query {

@@ -37,6 +37,8 @@ constexpr endpoint endpoints[] = {
     {"/ipqueuesz", "", counting::never, plan_ipqueuesz},
     {"/metrics", "", counting::never, plan_metrics},
     {"/workerz", "", counting::never, plan_workerz},
+    {"/servicez", "", counting::never, plan_servicez},
+    {"/services.js", "", counting::never, plan_services_js},
     {"/eventz", "", counting::never, plan_eventz},
     {"/live.css", "", counting::never, plan_live_css},
     {"/live.js", "", counting::never, plan_live_js},
@@ -64,17 +66,6 @@ std::string cleaned(std::string_view path) {
   for (const std::string_view part : parts) (made += '/') += part;
   if (made.empty() || ends_in_slash) made += '/';
   return made;
-}
-
-/// Removes scheme and host of a target in absolute form (RFC 9112, section 3.2.2).
-std::string_view without_host(std::string_view target) {
-  for (const std::string_view scheme : {"http://", "https://"}) {
-    if (!target.starts_with(scheme)) continue;
-    target.remove_prefix(scheme.size());
-    const std::size_t end = std::min(target.find_first_of("/?"), target.size());
-    return end == target.size() ? "/" : target.substr(end);
-  }
-  return target;
 }
 
 page moved_to(std::string location) {

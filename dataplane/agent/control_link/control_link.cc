@@ -49,7 +49,7 @@ bool control_link::needs_control(const config::options& options) const {
   const bool has_system_users = std::ranges::count(options.authorization.users,
                                                    auth::account::system, &auth::user::account) > 0;
   return options.monitor.http_port || route_port_ != 0 || has_system_users ||
-         !options.control.socket.empty() || options.control.listen;
+         !options.control.socket.empty() || options.control.listen || options.services.is_on();
 }
 
 std::string control_link::open(const config::options& options,
@@ -62,7 +62,9 @@ std::string control_link::open(const config::options& options,
   prepare_captures(options);
   prepare_process(options, around);
   if (std::string why_not = process_->open(); !why_not.empty()) return why_not;
-  if (std::string why_not = listeners_.open(options.control); !why_not.empty()) return why_not;
+  if (std::string why_not = listeners_.open(options); !why_not.empty()) return why_not;
+  if (options.services.gateway)
+    log_.info("Starting http gateway on " + to_string(*options.services.gateway));
   if (std::string why_not = open_relays(); !why_not.empty()) return why_not;
   if (options.monitor.http_port)
     if (std::string why_not = listen(options, around.connections); !why_not.empty()) return why_not;
@@ -85,6 +87,11 @@ void control_link::prepare_captures(const config::options& options) {
 }
 
 void control_link::prepare_process(const config::options& options, surroundings& around) {
+  has_catalogue_ = options.services.is_on();
+  around.orders.connect_client = [this] {
+    if (has_catalogue_) address_.clients_wanted.fetch_add(1, std::memory_order_relaxed);
+  };
+  around.orders.pass_gateway = [this] { listeners_.pass_gateway(address_.handover); };
   orders_.emplace(workers_, *captures_, events_, around.routes, std::move(around.orders));
   control_supervisor::settings wanted{.program = find_program("wirebird-control"),
                                       .external_link = options.control.link,
@@ -164,6 +171,7 @@ std::string control_link::describe(const config::options& options,
 
 void control_link::update(const config::options& options) {
   if (!memory_) return;
+  has_catalogue_ = options.services.is_on();
   captures_->write_to(options.control.capture_dir);
   memory_->write_settings(settings_);
   if (needs_control(options)) process_->begin(worker::read_clock());

@@ -22,9 +22,9 @@
 namespace wirebird::agent {
 
 /// Everything that a server has for wirebird-control: the shared memory, the process, and the
-/// listener for HTTP. The process runs from the first configuration on that has pages, a cluster or
-/// users in the system account. Main thread. It outlives the threads of the workers; the shared
-/// memory outlives the workers.
+/// listener for HTTP. The process runs from the first configuration on that has pages, a cluster,
+/// a catalogue or users in the system account. Main thread. It outlives the threads of the workers;
+/// the shared memory outlives the workers.
 class control_link {
  public:
   explicit control_link(log& sink) : log_(sink) {}
@@ -97,6 +97,7 @@ class control_link {
   std::vector<worker::worker*> workers_;
   std::string host_;  ///< the monitoring port's host as configured
   server_times times_;
+  bool has_catalogue_ = false;
   std::string settings_;    ///< for the plane memory
   std::uint16_t port_ = 0;  ///< number of the monitoring port, also if the kernel chose it; 0: none
   std::uint16_t route_port_ = 0;                         ///< the port for routes, likewise

@@ -68,6 +68,14 @@ struct control_orders::visitor {
     self.server_.set_client_urls(order);
     return {};
   }
+  answer operator()(const plane::connect_client&) const {
+    self.server_.connect_client();
+    return {};
+  }
+  answer operator()(const plane::pass_gateway&) const {
+    self.server_.pass_gateway();
+    return {};
+  }
 
   template <typename Order>
     requires requires(route_registry& routes, const Order& order) { routes.obey(order); }

@@ -19,6 +19,8 @@ struct server_orders {
   std::function<order_outcome()> lame_duck;
   std::function<order_outcome()> reload;
   std::function<void(const protocol::plane::client_urls&)> set_client_urls;
+  std::function<void()> connect_client{};
+  std::function<void()> pass_gateway{};
 };
 
 /// Carries out the messages of wirebird-control: one function for each type. A new order needs a

@@ -8,9 +8,9 @@
 
 namespace wirebird::agent {
 
-/// The listeners at which wirebird-control serves pages besides the monitoring port:
-/// `control_socket` and `control_listen`. The agent opens them, since control has no rights, and
-/// every control gets them. Connections wait while no control runs. Main thread.
+/// The listeners at which wirebird-control serves HTTP besides the monitoring port:
+/// `control_socket`, `control_listen` and the gateway. The agent opens them, since control has no
+/// rights, and every control gets them. Connections wait while no control runs. Main thread.
 class page_listeners {
  public:
   page_listeners() = default;
@@ -19,13 +19,16 @@ class page_listeners {
   page_listeners& operator=(const page_listeners&) = delete;
 
   /// Opens the configured listeners. returns: one sentence on why one failed, or an empty text.
-  [[nodiscard]] std::string open(const config::control_plane&);
-  /// The open listeners.
+  [[nodiscard]] std::string open(const config::options&);
+  /// The open listeners for pages.
   [[nodiscard]] std::vector<int> descriptors() const;
+  /// Sends the gateway's listener, if there is one, through that seqpacket socket.
+  void pass_gateway(int handover) const;
 
  private:
   unix_listener operators_;
   int network_ = -1;
+  int gateway_ = -1;
 };
 
 }  // namespace wirebird::agent

@@ -60,6 +60,20 @@ void add_discovery(protocol::json_object_writer& text, const config::discovery_o
   text.add("discovery_ttl", static_cast<std::uint64_t>(from.ttl.count()));
 }
 
+void add_services(protocol::json_object_writer& text, const config::services_options& from) {
+  text.add("services", true);
+  text.add("services_gateway", from.gateway.has_value());
+  text.add("services_user", std::string_view(from.user));
+  text.add("services_password_file", std::string_view(from.password_file));
+  text.add("services_token_file", std::string_view(from.token_file));
+  text.add("services_timeout", static_cast<std::uint64_t>(from.timeout.count()));
+  text.add("services_max_body", std::uint64_t{from.max_body});
+  text.add("services_max_connections", std::uint64_t{from.max_connections});
+  text.add("services_max_requests", std::uint64_t{from.max_requests});
+  text.add("services_max_memory", from.max_memory);
+  text.add("services_proxy_allow", from.proxy_allow);
+}
+
 }  // namespace
 
 std::string settings_text(const config::options& options, const protocol::server_info& identity,
@@ -114,6 +128,7 @@ std::string settings_text(const config::options& options, const protocol::server
       text.add("discovery_client_port", number(options.port == 0 ? identity.port : options.port));
     }
   }
+  if (options.services.is_on()) add_services(text, options.services);
   return std::move(text).finish();
 }
 

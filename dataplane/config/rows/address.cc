@@ -54,6 +54,42 @@ std::string join_address(const std::string& host, std::uint16_t port) {
   return text.substr(0, text.size() - 1) + "-1";
 }
 
+void read_endpoint(reading& to, const entry& one, const std::string& name,
+                   std::optional<endpoint>& into) {
+  const auto text = to.text(one.content);
+  if (!text) return;
+  const auto said = split_host_port(*text);
+  const auto address = said ? parse_ip(said->host) : std::nullopt;
+  const std::string digits = said ? said->port.value_or("") : "";
+  std::uint16_t port = 0;
+  const char* const end = digits.data() + digits.size();
+  const auto parsed = std::from_chars(digits.data(), end, port);
+  if (address && parsed.ec == std::errc{} && parsed.ptr == end && port != 0)
+    into = endpoint{*address, port};
+  else
+    to.error(one.content.where, name + " " + quoted(*text) + " is not of the form ADDRESS:PORT");
+}
+
+std::vector<std::string> read_networks(reading& to, const entry& one, const std::string& name,
+                                       const std::string& right) {
+  std::vector<std::string> networks;
+  const auto add = [&](const position& where, const std::string& network) {
+    if (parse_interface_address(network) || parse_ip(network))
+      networks.push_back(network);
+    else
+      to.error(where, name + " " + quoted(network) + " is not of the form ADDRESS/LENGTH");
+  };
+  if (const auto* list = one.content.as<array>()) {
+    if (list->empty())
+      to.error(one.content.where, name + " is empty: leave it out to let every address " + right);
+    for (const value& each : *list)
+      if (const auto text = to.text(each)) add(each.where, *text);
+  } else if (const auto text = to.text(one.content)) {
+    for (const std::string& each : split(*text, ',')) add(one.content.where, each);
+  }
+  return networks;
+}
+
 std::vector<std::string> split(std::string_view text, char separator) {
   std::vector<std::string> parts;
   for (std::size_t start = 0; start <= text.size();) {

@@ -28,6 +28,14 @@ void read_monitor_address(reading&, const entry&, std::optional<std::uint16_t>&)
 /// The other way round: a port of 0 becomes -1.
 [[nodiscard]] std::string join_address(const std::string& host, std::uint16_t port);
 
+/// Reads `ADDRESS:PORT` with a port from 1 on. `name`: of the option, for the complaint.
+void read_endpoint(reading&, const entry&, const std::string& name, std::optional<endpoint>&);
+/// Reads a list of `ADDRESS[/LENGTH]` that is not empty, or text with commas, as a flag has it.
+/// `right`: what the networks may do, for the complaint.
+[[nodiscard]] std::vector<std::string> read_networks(reading&, const entry&,
+                                                     const std::string& name,
+                                                     const std::string& right);
+
 /// The parts between separators, empty ones as well.
 [[nodiscard]] std::vector<std::string> split(std::string_view text, char separator);
 

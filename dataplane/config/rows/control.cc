@@ -1,9 +1,7 @@
-#include "dataplane/config/host_port.hh"
 #include "dataplane/config/rows/address.hh"
 #include "dataplane/config/rows/types.hh"
 
 #include <array>
-#include <charconv>
 
 namespace wirebird::config {
 
@@ -26,41 +24,11 @@ void read_path(reading& to, const entry& one, std::string& field) {
 }
 
 void read_control_listen(reading& to, const entry& one) {
-  const auto text = to.text(one.content);
-  if (!text) return;
-  const auto said = split_host_port(*text);
-  const auto address = said ? parse_ip(said->host) : std::nullopt;
-  const std::string digits = said ? said->port.value_or("") : "";
-  std::uint16_t port = 0;
-  const char* const end = digits.data() + digits.size();
-  const auto parsed = std::from_chars(digits.data(), end, port);
-  if (address && parsed.ec == std::errc{} && parsed.ptr == end && port != 0)
-    to.into.control.listen = endpoint{*address, port};
-  else
-    to.error(one.content.where,
-             "control_listen " + quoted(*text) + " is not of the form ADDRESS:PORT");
+  read_endpoint(to, one, "control_listen", to.into.control.listen);
 }
 
-void add_network(reading& to, const position& where, const std::string& text) {
-  if (parse_interface_address(text) || parse_ip(text))
-    to.into.control.allow.push_back(text);
-  else
-    to.error(where, "monitor_allow " + quoted(text) + " is not of the form ADDRESS/LENGTH");
-}
-
-/// A list, or text with commas, as a flag has it.
 void read_monitor_allow(reading& to, const entry& one) {
-  to.into.control.allow.clear();
-  if (const auto* list = one.content.as<array>()) {
-    if (list->empty())
-      to.error(one.content.where,
-               "monitor_allow is empty: leave it out to let every address read pages");
-    for (const value& each : *list)
-      if (const auto text = to.text(each)) add_network(to, each.where, *text);
-    return;
-  }
-  if (const auto text = to.text(one.content))
-    for (const std::string& each : split(*text, ',')) add_network(to, one.content.where, each);
+  to.into.control.allow = read_networks(to, one, "monitor_allow", "read pages");
 }
 
 std::optional<value> mode(const options& of) {

@@ -18,6 +18,7 @@ std::span<const option_table> all_options() noexcept {
       option_table{"TLS Options", "", missing.tls},
       option_table{"Cluster Options", "cluster", cluster_rows()},
       option_table{"Discovery Options", "discovery", discovery_rows()},
+      option_table{"Service Options", "services", services_rows()},
       option_table{"Profiling Options", "", missing.profiling},
       option_table{"Other Features", "", missing.others},
       option_table{"Common Options", "", command_rows()},

@@ -96,6 +96,7 @@ void read_block(reading&, const map&, std::string_view block);
 [[nodiscard]] std::span<const option> login_rows() noexcept;
 [[nodiscard]] std::span<const option> cluster_rows() noexcept;
 [[nodiscard]] std::span<const option> discovery_rows() noexcept;
+[[nodiscard]] std::span<const option> services_rows() noexcept;
 [[nodiscard]] std::span<const option> command_rows() noexcept;
 
 /// Refuses an option that may keep clients out, also where it is empty: it may have lost its

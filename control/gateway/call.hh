@@ -1,0 +1,34 @@
+#pragma once
+
+#include "control/gateway/limits.hh"
+#include "control/gateway/routing.hh"
+
+#include <memory>
+#include <string_view>
+
+namespace wirebird::control {
+class requester;
+}
+
+namespace wirebird::control::gateway {
+
+class backend_pool;
+class client;
+
+/// One request on its way to a service, and the response on its way back. The client owns it, and
+/// cancels it by destroying it, but never while the call is calling the client.
+class call {
+ public:
+  virtual ~call() = default;
+  /// The client has taken a piece of the response that was not the last one.
+  virtual void on_sent() {}
+  virtual void on_sweep(clock::time_point) {}
+};
+
+// Each of these sends the client's request. returns: null after a refusal to the client.
+[[nodiscard]] std::unique_ptr<call> call_subject(client&, const service_path&, requester&,
+                                                 std::string_view subject);
+[[nodiscard]] std::unique_ptr<call> call_http(client&, const service_path&, backend_pool&,
+                                              const http_addresses&);
+
+}  // namespace wirebird::control::gateway

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace wirebird::control::gateway {
+
+/// What became of a request. For all but the first two, the gateway answers by itself.
+enum class result : std::uint8_t {
+  answered,
+  service_error,
+  healthy,
+  malformed,
+  forbidden,
+  bad_path,
+  bad_method,
+  slow_request,
+  shared_subject,
+  long_body,
+  long_head,
+  bad_service,
+  no_responders,
+  no_version,
+  busy,
+  unavailable,
+  timeout,
+};
+
+struct result_text {
+  std::string_view name;  ///< in metrics and in the response
+  unsigned status;
+  std::string_view message;
+};
+
+/// In the order of `result`.
+inline constexpr auto result_texts = std::to_array<result_text>({
+    {"answered", 0, ""},
+    {"service_error", 0, ""},
+    {"healthy", 200, "the gateway takes requests"},
+    {"malformed", 400, "this is no valid request of HTTP/1.1"},
+    {"forbidden", 403, "the gateway may not call this service"},
+    {"bad_path", 404, "the path names no service"},
+    {"bad_method", 405, "the service does not take this method"},
+    {"slow_request", 408, "the request took too long to arrive"},
+    {"shared_subject", 409, "other versions of the service answer the same subject"},
+    {"long_body", 413, "the request is too long"},
+    {"long_head", 431, "the head of the request is too long"},
+    {"bad_service", 502, "no instance of the service gave a valid response"},
+    {"no_responders", 503, "no instance of the service runs"},
+    {"no_version", 503, "no instance of the service has this version"},
+    {"busy", 503, "too many requests wait for the service"},
+    {"unavailable", 503, "the gateway is not logged in, or the server leaves"},
+    {"timeout", 504, "the service did not answer in time"},
+});
+static_assert(result_texts.size() == static_cast<std::size_t>(result::timeout) + 1);
+
+/// Why the gateway closed a connection without a whole response.
+enum class cut_reason : std::uint8_t { max_connections, max_memory, stalled, broken_response };
+inline constexpr std::array<std::string_view, 4> cut_names{"max_connections", "max_memory",
+                                                           "stalled", "broken_response"};
+
+}  // namespace wirebird::control::gateway

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace wirebird::control {
+
+/// Services answer this subject, and the same with `.NAME` and `.NAME.ID` (NATS ADR-32).
+inline constexpr std::string_view stats_subject = "$SRV.STATS";
+
+/// returns: whether the text is 1 to 128 letters, digits, `-` and `_`, as names and ids are.
+[[nodiscard]] bool is_service_word(std::string_view) noexcept;
+
+/// One running copy of a service, by its answer to `$SRV.STATS`.
+struct service_instance {
+  struct endpoint {
+    std::string name, subject;
+    [[nodiscard]] bool operator==(const endpoint&) const = default;
+  };
+
+  std::string name{}, id{}, version{};
+  std::string http{};  ///< `ADDRESS:PORT` of a plain HTTP service; else empty
+  std::vector<endpoint> endpoints{};
+  std::uint64_t requests = 0, errors = 0;  ///< of all endpoints, as the instance counts them
+  std::uint64_t rtt_us = 0;                ///< of the answer
+
+  /// returns: nothing for an answer that no service gives.
+  [[nodiscard]] static std::optional<service_instance> parse(std::string_view answer);
+  /// The subject that only this instance answers.
+  [[nodiscard]] std::string own_subject() const;
+};
+
+/// What the services process tells control for the pages.
+struct services_report {
+  using figures = std::map<std::string, std::uint64_t>;
+
+  bool is_complete = false;                 ///< the catalogue has logged in and asked
+  std::vector<service_instance> instances;  ///< by name and id
+  figures results;                          ///< requests to the gateway; empty without a gateway
+  figures cuts;                             ///< connections that the gateway has cut, by reason
+  std::uint64_t connections = 0, held_bytes = 0;
+
+  [[nodiscard]] std::string to_json() const;
+  /// Leaves out what is malformed.
+  [[nodiscard]] static services_report parse(std::string_view json);
+};
+
+}  // namespace wirebird::control

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace wirebird::control {
+
+/// The block `services` of the configuration: see dataplane/config/OPTIONS.md.
+struct services_settings {
+  bool is_on = false;  ///< the catalogue runs
+  bool has_gateway = false;
+  std::string user, password_file, token_file;
+  std::uint64_t timeout_ns = 0;
+  std::uint64_t max_body = 0, max_memory = 0;  ///< bytes
+  std::uint64_t max_connections = 0, max_requests = 0;
+  std::uint64_t max_control_line = 0;  ///< the broker's, in bytes
+  std::vector<std::string> proxy_allow;
+
+  /// `json`: the settings in the shared memory.
+  [[nodiscard]] static services_settings parse(const std::string& json);
+  [[nodiscard]] bool operator==(const services_settings&) const = default;
+};
+
+}  // namespace wirebird::control

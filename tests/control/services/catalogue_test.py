@@ -1,0 +1,124 @@
+#!/usr/bin/env python3
+"""The catalogue of services: /servicez, `wirebird services --monitor` and the live page."""
+
+import json
+import os
+import signal
+import subprocess
+
+import stage
+from stage import Node, Responder, announce, server
+
+BINARY = os.environ['WIREBIRD_BINARY']
+
+
+def test_without_the_option_it_lists_queue_groups_and_is_no_client():
+    one = server.Server(BINARY)
+    stage.cleanup.callback(one.kill)
+    for _ in range(2):
+        Responder(one, {'work q': None, 'news': None})
+    page = one.get('/servicez').json
+    found = [(each['name'], each['kind'], each['num_instances']) for each in page['services']]
+    assert not page['catalogue'] and found == [('work', 'queue', 2)], page
+    assert one.get('/varz').json['total_connections'] == 2
+
+
+def test_instances_of_a_cluster_have_their_nodes():
+    port = server.free_port()
+    first = Node(more=f'server_name: first\ncluster {{ name: c, listen: "127.0.0.1:{port}" }}')
+    second = Node(more='server_name: second\ncluster { name: c, listen: "127.0.0.1:-1", '
+                  f'routes: ["nats://127.0.0.1:{port}"] }}')
+    announce(first, 'orders', 'A', '1.0.0', {'get': 'orders.get'})
+    announce(second, 'orders', 'B', '1.1.0', {'get': 'orders.get'})
+    Responder(second, {'work q': lambda *_: b'done'})
+    first.await_instances('orders', 2)
+    first.await_instances('work', 1)
+    orders, work = first.services().values()
+    assert (orders['requests'], orders['errors'], orders['subjects']) == (10, 4, ['orders.get'])
+    assert all(each['rtt_ms'] > 0 for each in orders['instances']), orders
+    assert work['kind'] == 'queue' and first.call('/work').body == b'done', work
+    assert first.metric('service_instances{service="orders"}') == 2
+    command = [BINARY, 'services', '--monitor', f'127.0.0.1:{first.http_port}']
+    rows = map(json.loads, subprocess.check_output([*command, '--json']).splitlines())
+    found = [(row['name'], row['version'], row['node']) for row in rows]
+    assert found == [('orders', '1.0.0', 'first'), ('orders', '1.1.0', 'second'),
+                     ('work', '', 'second')], found
+    assert len(subprocess.check_output([*command, 'work']).splitlines()) == 2
+
+
+def test_a_stopped_instance_leaves_at_once_and_a_frozen_one_later():
+    """By the catalogue's own clock: it asks a frozen instance each 200 ms, so 15 times are 3 s."""
+    node = Node()
+    stopped, frozen = announce(node, 'stopped', 'A'), announce(node, 'frozen', 'B')
+    asked = []
+    answering, frozen.handlers = frozen.handlers, [lambda *_: asked.append(1), lambda *_: None]
+    stopped.stop()
+    node.await_instances('stopped', 0)
+    node.await_instances('frozen', 0)
+    assert len(asked) < 15, asked
+    frozen.handlers = answering
+    node.await_instances('frozen', 1)
+
+    def only_the_frozen_one_stays():  # a pause of the machine may spoil an attempt
+        pair = [announce(node, 'pair', own_id) for own_id in 'AB']
+        pair[0].is_frozen = True
+        pair[1].stop()
+        server.wait_for('the stopped one to leave',
+                        lambda: '"B"' not in node.get('/servicez?name=pair').body)
+        stays = 'pair' in node.services()
+        pair[0].stop()
+        return stays
+    server.wait_for('the stopped one to leave first', only_the_frozen_one_stays)
+
+
+def test_nonsense_and_false_claims_change_nothing():
+    node = Node()
+    announce(node, 'bank', 'A', endpoints={'pay': 'bank.pay'})
+    claim = {'name': 'bank', 'endpoints': [{'name': 'pay', 'subject': 'thief'}], 'version': '9'}
+    answers = [b'', b'[' * 5000, b'{"name": 1}', b'{"name": "a b", "id": "\\r\\n"}',
+               json.dumps({'name': 'long', 'id': 'A', 'data': 'x' * 70_000}).encode(),
+               json.dumps(claim | {'id': 'A'}).encode(), json.dumps(claim | {'id': 'T'}).encode()]
+    rounds = []
+    Responder(node, {f'$SRV.STATS q{i}': lambda *_, one=one: one for i, one in enumerate(answers)} |
+              {'thief': lambda *_: b'stolen', '$SRV.STATS': lambda *_: rounds.append(1)})
+
+    def has_withstood_three_rounds():
+        assert node.call('/bank/pay').body == b'A'
+        return len(rounds) >= 3
+    server.wait_for('three rounds', has_withstood_three_rounds)
+    assert list(node.services()) == ['bank']
+
+
+def test_a_report_of_many_packets_arrives_whole():
+    node = Node()
+    for own_id in 'AB':
+        announce(node, 'wide', own_id,
+                 endpoints={f'e{i}': f'{own_id * 200}.{i}' for i in range(150)})
+    assert len(node.services()['wide']['subjects']) == 300
+
+
+def test_it_comes_back_after_its_process_was_killed():
+    node = Node()
+    announce(node, 'orders', 'A', endpoints={'get': 'somewhere'})
+    os.kill(node.services_pid(), signal.SIGKILL)
+    server.wait_for('its end', lambda: 'services process has ended' in node.read_log())
+    node.await_status('/orders/get', 200)
+
+
+def test_the_live_page_shows_services():
+    node = Node()
+    announce(node, 'orders', 'A', '<b>1')
+
+    def shows_them():
+        page = subprocess.run(
+            ['chromium', '--headless', '--no-sandbox', '--disable-gpu', '--dump-dom',
+             f'--user-data-dir={stage.folder()}', '--virtual-time-budget=3000',
+             f'http://127.0.0.1:{node.http_port}/'],
+            capture_output=True, text=True, timeout=4 * server.PATIENCE, check=False).stdout
+        return ('<section id="catalogue">' in page and
+                '<td>orders</td><td>nats</td><td>&lt;b&gt;1</td><td>1</td>' in page)
+    server.wait_for('the table', shows_them, 3 * server.PATIENCE)
+
+
+if __name__ == '__main__':
+    stage.main(globals())
