@@ -37,6 +37,7 @@ if system_oracle.found() and system_binary
   foreach workers : get_option('b_sanitize') == 'none' ? ['2', '4'] : ['2']
     several_workers_environment = differential_environment  # a copy
     several_workers_environment.set('WIREBIRD_WORKERS', workers)
+    several_workers_environment.set('WIREBIRD_IPV6', workers == '4' ? 'yes' : '')
     foreach transport : ['kernel', 'tap']
       test('differential_' + transport + '_' + workers + '_workers', differential_test,
         args: ['--gtest_filter=*/' + transport, '--conversations=250'],

@@ -53,7 +53,7 @@ broker_process::broker_process(transport where, broker_setting setting,
 }
 
 std::string broker_process::url() const {
-  return "nats://" + setting_.host + ":" + std::to_string(setting_.port);
+  return "nats://" + host_and_port(setting_.host, setting_.port);
 }
 
 std::vector<std::pair<std::string, std::uint64_t>> figures_of(const std::string& log,

@@ -28,6 +28,8 @@ namespace {
 constexpr const char* tap_name = "wirebird0";
 constexpr const char* tap_host_address = "10.222.0.1";
 constexpr const char* tap_broker_address = "10.222.0.2";
+constexpr const char* tap_host_ipv6 = "fd00:222::1";
+constexpr const char* tap_broker_ipv6 = "fd00:222::2";
 constexpr std::uint16_t tap_port = 4222;
 // The broker's end has no address of the kernel's; the host's end is like the TAP device's.
 constexpr const char* xdp_name = "wirebird1";
@@ -155,6 +157,10 @@ std::string variable(const char* name) {
   return value == nullptr ? "" : value;
 }
 
+bool speaks_ipv6(transport where) {
+  return where == transport::tap && !variable("WIREBIRD_IPV6").empty();
+}
+
 std::string binary_for(transport where) {
   return variable(where == transport::oracle ? "WIREBIRD_ORACLE" : "WIREBIRD_BINARY");
 }
@@ -169,6 +175,11 @@ const emulated_card* card_of(transport where) {
     case transport::vmxnet3: return &vmxnet3_card;
     default: return nullptr;
   }
+}
+
+std::string host_and_port(const std::string& host, std::uint16_t port) {
+  return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" +
+         std::to_string(port);
 }
 
 void enter_own_network() {
@@ -233,6 +244,10 @@ broker_setting setting_for(transport where, std::uint16_t port) {
     listens_on = is_translated ? tap_port : setting.port;
     setting.arguments = {"--nic", std::string("tap:") + tap_name, "--ip",
                          std::string(tap_broker_address) + "/24"};
+    if (speaks_ipv6(where)) {
+      setting.host = tap_broker_ipv6;
+      setting.arguments.back() = setting.host + "/64";
+    }
   } else if (where == transport::af_xdp) {
     setting.host = xdp_broker_address;
     setting.port = port == 0 ? tap_port : port;
@@ -267,6 +282,9 @@ void attach_host(transport where) {
   control.give_address(tap_name, SIOCSIFADDR, tap_host_address);
   control.give_address(tap_name, SIOCSIFNETMASK, "255.255.255.0");
   control.bring_up(tap_name);
+  if (speaks_ipv6(where) &&
+      !succeeds("ip address replace " + host_address(where) + "/64 nodad dev " + tap_name))
+    throw std::runtime_error("the TAP device takes no address of IPv6");
 }
 
 void leave_checksums_to_cards(bool wanted) {
@@ -275,6 +293,7 @@ void leave_checksums_to_cards(bool wanted) {
 
 std::string host_address(transport where) {
   if (const emulated_card* const card = card_of(where)) return card->outside();
+  if (speaks_ipv6(where)) return tap_host_ipv6;
   return where == transport::af_xdp ? xdp_host_address : tap_host_address;
 }
 

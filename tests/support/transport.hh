@@ -39,6 +39,9 @@ struct broker_setting {
   std::uint16_t port = 0;
 };
 
+/// `HOST:PORT`, with an address of IPv6 in brackets.
+[[nodiscard]] std::string host_and_port(const std::string& host, std::uint16_t port);
+
 /// Gives this process a network of its own if it has the rights, with `lo` up and a veth pair for
 /// AF_XDP. To be called before any thread starts. Without the rights the tests share the machine's
 /// loopback, and it says so.
@@ -52,6 +55,7 @@ void enter_own_network();
 [[nodiscard]] std::uint16_t free_port();
 
 /// On `port`; 0 picks one that is free. requires: !why_not(where).
+/// With WIREBIRD_IPV6 in the environment, the addresses of tap are of IPv6.
 [[nodiscard]] broker_setting setting_for(transport where, std::uint16_t port = 0);
 
 /// For tap, also behind nat: addresses the host's end of the device that the broker has made. For

@@ -54,7 +54,7 @@ class drop_in : public testing::TestWithParam<transport> {
     return server_->output().find(words) != std::string::npos;
   }
   [[nodiscard]] std::string url() const {
-    return "nats://" + setting_.host + ":" + std::to_string(setting_.port);
+    return "nats://" + host_and_port(setting_.host, setting_.port);
   }
 
   const support::scratch_folder scratch_;

@@ -74,7 +74,7 @@ TEST_P(protocol, info_has_the_agreed_fields_in_order) {
                   R"re("host":"[^"]*","port":)re" +
                   std::to_string(broker().port()) +
                   R"re(,"headers":true,"max_payload":1048576,"client_id":[0-9]+,)re"
-                  R"re("client_ip":"[0-9.]+".*\} )re"
+                  R"re("client_ip":"[0-9a-f.:]+".*\} )re"
                   "\r\n"));
 }
 

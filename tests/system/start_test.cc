@@ -65,7 +65,7 @@ TEST_P(start, writes_its_process_id_and_its_ports_and_removes_only_the_ports) {
   const std::string ports =
       std::filesystem::path(setting_for(GetParam()).binary).filename().string() + "_" + pid +
       ".ports";
-  const std::string url = "nats://" + broker.host() + ":" + std::to_string(broker.port());
+  const std::string url = broker.url();
   EXPECT_TRUE(eventually([&] { return content(ports) == "{\"nats\":[\"" + url + "\"]}"; }))
       << content(ports);
   EXPECT_EQ(signal("quit", broker.child().pid()), 0);

@@ -65,8 +65,8 @@ std::unique_ptr<Client> flood::seat(unsigned worker, Make&& make) {
     std::unique_ptr<Client> made = make();
     const std::size_t before = workers_[worker].broker.open_sessions();
     const std::size_t all_before = sessions();
-    stream::connection* const below =
-        home.tcp.connect({home.address, 0}, simulated_workers::address, *made, clock_.now());
+    stream::connection* const below = home.tcp.connect(
+        {home.address, 0}, simulated_workers::address_for(home.address), *made, clock_.now());
     made->attach(*below);
     while (sessions() == all_before) play(milliseconds(1));
     if (workers_[worker].broker.open_sessions() > before) return made;

@@ -10,7 +10,8 @@ namespace wirebird::worker {
 
 simulated_machine::simulated_machine(const sim::clock& clock, sim::lan& hub, unsigned number,
                                      std::size_t frame_count)
-    : address(ip_address::from_v4(0x0a000002 + number)),
+    : address(number % 2 == 0 ? ip_address::from_v4(0x0a000002 + number)
+                              : *parse_ip("fd00::" + std::to_string(2 + number))),
       frames(frame_count),
       dice(number),
       wheel(clock.now()),

@@ -19,7 +19,7 @@ struct simulated_machine {
   void iterate(instant now);
   [[nodiscard]] bool has_work() const { return tcp.has_work() || link.has_queued(); }
 
-  ip_address address;
+  ip_address address;  ///< of IPv6 for an odd number
   plain_frame_pool frames;
   arena memory{std::size_t{64} << 20};
   random dice;

@@ -7,6 +7,9 @@ namespace wirebird::worker {
 namespace {
 
 constexpr mac_address server_mac{{2, 0, 0, 0, 0, 1}};
+constexpr ip_address server_ipv4 = ip_address::from_v4(0x0a000001);
+constexpr ip_address server_ipv6{{0xfd, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}};
+constexpr std::uint16_t server_port = 4222;
 
 /// A random key, which spreads the connections of each machine over the workers.
 steering::toeplitz::key key_of(std::uint64_t seed) {
@@ -18,12 +21,14 @@ steering::toeplitz::key key_of(std::uint64_t seed) {
 
 }  // namespace
 
-const endpoint simulated_workers::address{ip_address::from_v4(0x0a000001), 4222};
+endpoint simulated_workers::address_for(const ip_address& client) {
+  return {client.is_v4() ? server_ipv4 : server_ipv6, server_port};
+}
 
 simulated_workers::simulated_workers(const options& how, const sim::clock& clock, sim::lan& hub)
     : rules_(how.rules),
       between_(how.count, how.lane_bytes),
-      director_(key_of(how.seed), {address.address}, how.count),
+      director_(key_of(how.seed), {server_ipv4, server_ipv6}, how.count),
       frames_between_(how.count, 1) {
   for (unsigned number = 0; number < how.count; ++number) {
     plain_frame_pool& pool = *pools_.emplace_back(std::make_unique<plain_frame_pool>(how.frames));
@@ -40,9 +45,10 @@ simulated_workers::simulated_workers(const options& how, const sim::clock& clock
     worker& made = *workers_.emplace_back(
         std::make_unique<worker>(own, rules_, identity_, ids_, events_of_log_));
     auto& path = made.port.emplace(
-        net::link_options{.address = {address.address, 24}, .gateway = {}}, tcp::options{},
-        *views_.back(), made.memory, made.port_timers, made.choices, made.secret);
-    EXPECT_TRUE(path.tcp.listen(address, made.listeners.of(listener_kind::client)));
+        net::link_options{
+            .address = {server_ipv4, 24}, .gateway = {}, .more_addresses = {{server_ipv6, 24}}},
+        tcp::options{}, *views_.back(), made.memory, made.port_timers, made.choices, made.secret);
+    EXPECT_TRUE(path.tcp.listen({{}, server_port}, made.listeners.of(listener_kind::client)));
   }
 }
 

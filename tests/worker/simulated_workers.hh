@@ -19,7 +19,8 @@ namespace wirebird::worker {
 /// queue: the first worker reads it and passes frames to the others.
 class simulated_workers {
  public:
-  static const endpoint address;
+  /// Where a client with this address finds them: they have one of each family.
+  [[nodiscard]] static endpoint address_for(const ip_address& client);
 
   struct options {
     std::uint64_t seed = 1;

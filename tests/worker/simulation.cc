@@ -51,8 +51,8 @@ void simulation::on_wrong(const std::string& what) {
 void simulation::come(bool stays) {
   simulated_machine& home = *machines_[clients_.size() % machines_.size()];
   auto made = std::make_unique<simulated_client>(*this, stays);
-  stream::connection* const below =
-      home.tcp.connect({home.address, 0}, simulated_workers::address, *made, clock_.now());
+  stream::connection* const below = home.tcp.connect(
+      {home.address, 0}, simulated_workers::address_for(home.address), *made, clock_.now());
   if (below == nullptr) {
     on_wrong("no connection to be had");
     return;
