@@ -2,7 +2,7 @@
 
 #include "dataplane/proxy/proxy_connection.hh"
 
-#include <utility>
+#include <memory>
 
 namespace wirebird::proxy {
 
@@ -13,19 +13,11 @@ proxy_acceptor::proxy_acceptor(stream::acceptor& inside, timer_wheel& timers, ar
 proxy_acceptor::~proxy_acceptor() = default;
 
 stream::handler* proxy_acceptor::on_accepted(stream::connection& connection, instant now) {
-  auto made = std::make_unique<proxy_connection>(*this, connection, now);
-  made->position = connections_.size();
-  connections_.push_back(std::move(made));
-  return connections_.back().get();
+  return &connections_.add(std::make_unique<proxy_connection>(*this, connection, now));
 }
 
 void proxy_acceptor::flush() {
-  while (!over_.empty()) {
-    const std::size_t position = over_.pop_front().position;
-    std::swap(connections_[position], connections_.back());
-    connections_[position]->position = position;
-    connections_.pop_back();
-  }
+  connections_.sweep();
 }
 
 void proxy_acceptor::shutdown(instant now) {

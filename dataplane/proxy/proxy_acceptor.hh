@@ -1,21 +1,18 @@
 #pragma once
 
 #include "dataplane/base/arena.hh"
-#include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/proxy/counters.hh"
 #include "dataplane/stream/filter_stage.hh"
+#include "dataplane/stream/filter_table.hh"
 
 #include <chrono>
 #include <cstddef>
-#include <memory>
 #include <string_view>
-#include <vector>
 
 namespace wirebird::proxy {
 
 class proxy_connection;
-struct over_tag;
 
 /// Receives the connections that were closed because of their header.
 class refusal_sink {
@@ -56,8 +53,7 @@ class proxy_acceptor final : public stream::filter_stage {
   arena& memory_;
   refusal_sink& refusals_;
   counters counts_;
-  intrusive_list<proxy_connection, over_tag> over_;
-  std::vector<std::unique_ptr<proxy_connection>> connections_;
+  stream::filter_table<proxy_connection> connections_;
 };
 
 }  // namespace wirebird::proxy

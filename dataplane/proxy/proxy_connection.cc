@@ -78,7 +78,7 @@ void proxy_connection::on_ended(stream::end_reason reason, instant now) {
   if (phase_ == phase::waiting) acceptor_.counts_.probes.add();
   if (phase_ == phase::through) filter::on_ended(reason, now);
   phase_ = phase::closing;
-  acceptor_.over_.push_back(*this);
+  acceptor_.connections_.retire(*this);
 }
 
 }  // namespace wirebird::proxy

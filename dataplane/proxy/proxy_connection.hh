@@ -1,12 +1,10 @@
 #pragma once
 
-#include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/proxy/header.hh"
 #include "dataplane/proxy/proxy_acceptor.hh"
 #include "dataplane/stream/filter.hh"
 
-#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -17,7 +15,7 @@ namespace wirebird::proxy {
 ///
 ///     waiting --header--> through --on_ended()--> over
 ///         \--wrong, late, gone--> closing --on_ended()--/
-class proxy_connection final : public stream::filter, public timer, public list_hook<over_tag> {
+class proxy_connection final : public stream::filter, public timer, public stream::table_entry {
  public:
   proxy_connection(proxy_acceptor&, stream::connection& below, instant now);
 
@@ -28,8 +26,6 @@ class proxy_connection final : public stream::filter, public timer, public list_
   [[nodiscard]] endpoint remote() const noexcept override { return remote_; }
   /// Closes the connection if its header has not arrived.
   void give_up(instant now);
-
-  std::size_t position = 0;  ///< index in the table of proxy_acceptor
 
  private:
   enum class phase : std::uint8_t { waiting, through, closing };

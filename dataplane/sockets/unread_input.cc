@@ -1,6 +1,7 @@
 #include "dataplane/sockets/unread_input.hh"
 
 #include "dataplane/sockets/connection.hh"
+#include "dataplane/stream/pack.hh"
 
 namespace wirebird::sockets {
 
@@ -15,10 +16,10 @@ std::size_t unread_input::end_peek(bool leaves_rest) noexcept {
 
 void unread_input::settle(transport_state& shared) {
   if (!bytes_.empty()) {
-    switch (pack(bytes_, shared.memory)) {
-      case pack_result::lean: break;
-      case pack_result::packed: shared.counts.unread_compacted.add(); break;
-      case pack_result::arena_dry: shared.counts.unread_kept.add(); break;
+    switch (stream::pack(bytes_, shared.memory)) {
+      case stream::pack_result::lean: break;
+      case stream::pack_result::packed: shared.counts.unread_compacted.add(); break;
+      case stream::pack_result::arena_dry: shared.counts.unread_kept.add(); break;
     }
   }
   count(shared);

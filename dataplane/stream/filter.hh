@@ -6,9 +6,8 @@ namespace wirebird::stream {
 
 /// The slot between a transport's connection and a session: towards the transport a handler,
 /// towards the session a connection. This one passes everything through unchanged and is what other
-/// filters (TLS) derive from; a filter that changes bytes overrides output() with a queue of its
-/// own and flush() with the translation of that queue into the transport's, and on_bytes() with the
-/// way back. Lives exactly as long as the session it serves.
+/// filters derive from; see translating_filter for those that change bytes.
+/// Lives exactly as long as the session it serves.
 class filter : public connection, public handler {
  public:
   /// Puts itself between `below` and `above`: from now on `below` calls this filter, and this
@@ -35,6 +34,9 @@ class filter : public connection, public handler {
   void abort(instant now) override { below_.abort(now); }
   [[nodiscard]] endpoint remote() const noexcept override { return below_.remote(); }
   [[nodiscard]] endpoint local() const noexcept override { return below_.local(); }
+  void set_user_timeout(std::chrono::seconds longest) noexcept override {
+    below_.set_user_timeout(longest);
+  }
   [[nodiscard]] path_facts facts() const noexcept override { return below_.facts(); }
 
  protected:
