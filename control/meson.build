@@ -12,7 +12,8 @@ counter_help = custom_target('counter_help', output: 'counter_help.cc',
   input: files('../dataplane/broker/counters.hh', '../dataplane/net/counters.hh',
     '../dataplane/port/counters.hh', '../dataplane/proxy/counters.hh',
     '../dataplane/relay/counters.hh', '../dataplane/sockets/counters.hh',
-    '../dataplane/steering/counters.hh', '../dataplane/tcp/counters.hh'),
+    '../dataplane/steering/counters.hh', '../dataplane/tcp/counters.hh',
+    '../dataplane/tls/counters.hh'),
   command: [find_program('monitor/counter_help.py'), '@OUTPUT@', '@INPUT@'])
 # Servers in etcd and Consul, and what services say of themselves: for control and for commands.
 registry_lib = static_library('registry', 'cluster/types.cc', 'discovery/base64.cc',

@@ -5,6 +5,7 @@
 #include "dataplane/agent/server.hh"
 #include "dataplane/agent/topology.hh"
 #include "dataplane/config/command_line.hh"
+#include "dataplane/tls/crypto/library.hh"
 
 #include <cstdio>
 #include <filesystem>
@@ -16,6 +17,7 @@ int main(int argc, char** argv) {
   // Without fast bins, free() joins each piece with its neighbours at once. With them it does that
   // for all at some later time: tens of milliseconds after a client with a million subjects.
   mallopt(M_MXFAST, 0);
+  wirebird::tls::count_library_memory();
   wirebird::agent::settle_inherited_state();
   wirebird::agent::hold_standard_files();
   if (argc > 1 && wirebird::agent::is_client_command(argv[1])) {

@@ -37,6 +37,7 @@ protocol::route_info cluster::own_info() const {
   }
   own.headers = true;
   own.auth_required = settings_.auth_required;
+  own.tls_required = own.tls_verify = settings_.has_tls;
   own.max_payload = settings_.max_payload;
   own.cluster = settings_.name;
   own.cluster_dynamic = settings_.is_dynamic;
@@ -50,6 +51,7 @@ protocol::route_info cluster::own_info() const {
 
 protocol::route_connect cluster::own_connect() const {
   protocol::route_connect own;
+  own.tls_required = settings_.has_tls;
   own.headers = true;
   own.name = settings_.server_id;
   own.cluster = settings_.name;

@@ -46,7 +46,7 @@ cluster_settings cluster_settings::parse(const std::string& json) {
   std::uint64_t port = 0;
   std::uint64_t backoff_max_ns = 0;
   std::vector<std::string> routes;
-  const std::array<protocol::json_member, 23> members{{
+  const std::array<protocol::json_member, 24> members{{
       {"server_id", &made.server_id},
       {"server_name", &made.server_name},
       {"version", &made.version},
@@ -60,6 +60,7 @@ cluster_settings cluster_settings::parse(const std::string& json) {
       {"cluster_advertise", &made.advertise},
       {"cluster_routes", &routes},
       {"cluster_auth_required", &made.auth_required},
+      {"cluster_tls", &made.has_tls},
       {"cluster_no_advertise", &made.no_advertise},
       {"cluster_connect_retries", &made.connect_retries},
       {"cluster_connect_reports", &made.connect_reports},

@@ -43,6 +43,7 @@ struct cluster_settings {
   std::string advertise;    ///< host[:port] that other servers dial; empty: `listen`
   std::vector<host_port> routes;
   bool auth_required = false;
+  bool has_tls = false;
   bool no_advertise = false;
   std::uint64_t connect_retries = 0;  ///< further attempts for implicit routes
   std::uint64_t connect_reports = 3600;

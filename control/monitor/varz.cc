@@ -13,7 +13,6 @@ namespace wirebird::control {
 namespace {
 
 /// The default of nats-server; there is no option for it yet.
-constexpr double tls_timeout_seconds = 2;
 /// Counted at the start, because the sandbox allows no file later.
 const unsigned cores = std::thread::hardware_concurrency();
 
@@ -34,6 +33,8 @@ void add_identity(json_text& out, const settings& server, const cluster_view& cl
   out.add("host", server.host);
   out.add("port", server.port);
   if (server.auth_required) out.add("auth_required", true);
+  if (server.tls.is_required) out.add("tls_required", true);
+  if (server.tls.verifies) out.add("tls_verify", true);
   add_list(out, "connect_urls", cluster.client_urls);
 }
 
@@ -45,7 +46,7 @@ void add_limits(json_text& out, const settings& server) {
   out.add("http_host", server.http_host);
   out.add("http_port", server.http_port);
   out.add("http_base_path", server.http_base_path);
-  out.add("https_port", 0);
+  out.add("https_port", server.tls.https_port);
   out.add("auth_timeout", static_cast<double>(server.auth_timeout) / 1e9);
   out.add("max_control_line", server.max_control_line);
   out.add("max_payload", server.max_payload);
@@ -90,7 +91,11 @@ void add_cluster(json_text& out, const snapshot& from) {
     out.add("cluster_port", from.cluster.port);
     out.add("auth_timeout", static_cast<double>(from.server.cluster_auth_timeout) / 1e9);
     add_list(out, "urls", from.cluster.urls);
-    out.add("tls_timeout", tls_timeout_seconds);
+    out.add("tls_timeout", static_cast<double>(from.server.tls.route_timeout) / 1e9);
+    if (from.server.tls.is_on_routes) {
+      out.add("tls_required", true);
+      out.add("tls_verify", true);
+    }
   }
   out.end_object();
 }
@@ -105,7 +110,7 @@ page render_varz(const snapshot& from) {
     out.begin_object(none);
     out.end_object();
   }
-  out.add("tls_timeout", tls_timeout_seconds);
+  out.add("tls_timeout", static_cast<double>(from.server.tls.timeout) / 1e9);
   out.add("write_deadline", from.server.write_deadline);
   add_usage(out, from);
   out.begin_object("http_req_stats");

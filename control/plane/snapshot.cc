@@ -67,6 +67,20 @@ subscription_lists in_order(std::vector<std::string> texts) {
   return made;
 }
 
+tls_settings parse_tls(const std::string& json) {
+  tls_settings made;
+  const std::array<protocol::json_member, 6> members{{
+      {"tls_required", &made.is_required},
+      {"tls_verify", &made.verifies},
+      {"tls_timeout", &made.timeout},
+      {"https_port", &made.https_port},
+      {"cluster_tls", &made.is_on_routes},
+      {"cluster_tls_timeout", &made.route_timeout},
+  }};
+  static_cast<void>(protocol::read_json_object(json, members));
+  return made;
+}
+
 }  // namespace
 
 settings settings::parse(const std::string& json) {
@@ -105,6 +119,7 @@ settings settings::parse(const std::string& json) {
       {"lame_duck", &made.lame_duck},
   }};
   static_cast<void>(protocol::read_json_object(json, members));
+  made.tls = parse_tls(json);
   const std::array<protocol::json_member, 3> lists{{{"connect_urls", &made.connect_urls},
                                                     {"monitor_allow", &made.monitor_allow},
                                                     {"tags", &made.tags}}};

@@ -22,6 +22,12 @@ namespace wirebird::control {
 /// Exists on every server; empty in rows of clients.
 inline constexpr std::string_view global_account = "$G";
 
+/// Times in ns.
+struct tls_settings {
+  bool is_required = false, verifies = false, is_on_routes = false;
+  std::uint64_t https_port = 0, timeout = 2'000'000'000, route_timeout = 2'000'000'000;
+};
+
 /// The server's identity and options; see dataplane/agent/control_link/settings_text.
 struct settings {
   std::string server_id, server_name, version, wirebird, go, host, http_host, http_base_path,
@@ -35,6 +41,7 @@ struct settings {
                 max_control_line = 0, max_payload = 0, max_pending = 0, write_deadline = 0,
                 auth_timeout = 0, cluster_auth_timeout = 2'000'000'000;
   bool auth_required = false;
+  tls_settings tls;
   bool lame_duck = false;  ///< accepts no clients and closes the existing ones
   std::vector<std::string> connect_urls;
   std::vector<std::string> monitor_allow;

@@ -16,6 +16,7 @@ struct tally {
   std::size_t clear = 0;
   std::size_t hashed = 0;
   std::size_t keys = 0;
+  std::size_t certified = 0;
   std::size_t without = 0;  ///< users with neither password nor key: no client can log in as these
   std::size_t unlimited = 0;  ///< users that may publish and subscribe to everything
 };
@@ -26,7 +27,7 @@ tally count(const auth::rules& rules) {
     if (one.key)
       ++found.keys;
     else if (one.password.empty())
-      ++found.without;
+      ++(rules.kinds_by_certificate != 0 && !rules.single_user ? found.certified : found.without);
     else if (auth::is_bcrypt(one.password))
       ++found.hashed;
     else
@@ -45,9 +46,17 @@ std::string client_access(const auth::rules& rules) {
   std::string text = count_of(rules.users.size(), "user", "users");
   text += " (" + std::to_string(users.clear) + " by clear password, " +
           std::to_string(users.hashed) + " by bcrypt, " + std::to_string(users.keys) + " by nkey";
+  if (users.certified > 0) text += ", " + std::to_string(users.certified) + " by certificate";
   if (users.without > 0) text += ", " + std::to_string(users.without) + " by no login";
   text += "), " + std::to_string(users.unlimited) + " without limits";
   if (!rules.no_auth_user.empty()) text += "; a client without credentials is one of them";
+  return text;
+}
+
+std::string tls_access(const tls::settings& rules) {
+  std::string text = rules.allows_plain ? "TLS is optional" : "TLS is required";
+  if (rules.verifies_clients) text += ", with a certificate";
+  if (!rules.pins.empty()) text += ", " + count_of(rules.pins.size(), "key", "keys") + " pinned";
   return text;
 }
 
@@ -56,8 +65,12 @@ std::string client_access(const auth::rules& rules) {
 std::string access_summary(const config::options& options, std::string_view clients) {
   std::string text = "Access: clients on ";
   text.append(clients).append(": ").append(client_access(options.authorization));
+  if (options.tls) text += "; " + tls_access(options.tls->rules);
+  if (options.cluster.port && (options.tls || options.cluster.tls))
+    text +=
+        "; routes: " + (options.cluster.tls ? tls_access(options.cluster.tls->rules) : "no TLS");
   if (!options.monitor.http_port) return text;
-  text += "; monitoring pages: ";
+  text += options.monitor.tls ? "; monitoring pages over HTTPS: " : "; monitoring pages: ";
   if (options.control.allow.empty()) return text + "every address may read them";
   text += "addresses in";
   for (const std::string& network : options.control.allow)

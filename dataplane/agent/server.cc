@@ -6,6 +6,7 @@
 #include "dataplane/agent/control_link/control_link.hh"
 #include "dataplane/agent/identity.hh"
 #include "dataplane/agent/log/log.hh"
+#include "dataplane/agent/log/server_lines.hh"
 #include "dataplane/agent/login/auth_service.hh"
 #include "dataplane/agent/placement/budget.hh"
 #include "dataplane/agent/placement/machine.hh"
@@ -16,6 +17,7 @@
 #include "dataplane/agent/process/signals.hh"
 #include "dataplane/agent/resource_log.hh"
 #include "dataplane/agent/snapshots.hh"
+#include "dataplane/agent/tls_service.hh"
 #include "dataplane/agent/topology.hh"
 #include "dataplane/agent/transport.hh"
 #include "dataplane/agent/worker_pool.hh"
@@ -52,16 +54,6 @@ constexpr int leaving_look_ms = 50;  ///< how often a lame duck checks whether a
 /// A worker counts a grace period from the beginning of the iteration in which the order arrives.
 constexpr duration iteration_time_max = std::chrono::milliseconds(10);
 
-void log_start(log& log, const protocol::server_info& identity) {
-  log.info("Starting nats-server");
-  log.info("  Version:  " + identity.version);
-  log.info("  Wirebird: " + identity.wirebird_version);
-  log.info("  Git:      [not set]");
-  if (!identity.cluster.empty()) log.info("  Cluster:  " + identity.cluster);
-  log.info("  Name:     " + identity.server_name);
-  log.info("  ID:       " + identity.server_id);
-}
-
 /// A server from start to end. Its members are in order of construction.
 class server {
  public:
@@ -80,6 +72,7 @@ class server {
     if (const std::string why_not = open_log(); !why_not.empty()) return fail(why_not);
     const std::size_t open_files = raise_limit_of_open_files();
     worker::snapshot& first = snapshots_.first();
+    add_tls(options_, first);
     log_start(log_, first.identity);
     for (const std::string& note : options_.notes) log_.warning(note);
     if (!options_.config_file.empty())
@@ -112,11 +105,13 @@ class server {
     if (const std::string why_not = transport_.listen_for_clients(); !why_not.empty())
       return fail(why_not);
     log_.info("Listening for client connections on " + transport_.listens_on());
+    if (options_.tls) log_.info("TLS required for client connections");
     if (!unadvertised.empty()) return fail(unadvertised);
     if (const std::string why_not = cluster_.listen(transport_); !why_not.empty())
       return fail(why_not);
     log_access();
     static_cast<void>(auth_service_.judge_by(options_.authorization, options_.generation));
+    tls_service_.open(workers_.all(), first);
     workers_.start();
     if (placed.pinned) workers_.pin(placed.workers);
     log_.info("Server is ready");
@@ -125,6 +120,7 @@ class server {
     log_.info("Initiating Shutdown...");
     control_.tell_end();
     auth_service_.stop();
+    tls_service_.stop();
     workers_.stop();
     workers_.write_last_events();
     resources_.on_end(transport_);
@@ -188,18 +184,10 @@ class server {
   void write_ports_file() {
     std::optional<served_port> monitoring = control_.monitoring();
     if (monitoring && !options_.nic.empty()) monitoring->host = transport_.host();
-    const std::string why_not =
-        ports_file_->write({transport_.host(), transport_.port()}, monitoring);
+    if (monitoring) monitoring->has_tls = options_.monitor.tls.has_value();
+    const std::string why_not = ports_file_->write(
+        {transport_.host(), transport_.port(), options_.tls.has_value()}, monitoring);
     if (!why_not.empty()) log_.error(why_not);
-  }
-
-  void reopen_log() {
-    if (!log_.has_file())
-      log_.info("File log re-open ignored, not a file logger");
-    else if (const std::string why_not = log_.open(); !why_not.empty())
-      log_.error(why_not);
-    else
-      log_.info("File log re-opened");
   }
 
   /// The operations that wirebird-control may request.
@@ -251,6 +239,7 @@ class server {
     made->rules = rules_of(next);
     for (const std::string& note : fit(budget_, made->rules)) log_.warning(note);
     made->identity.auth_required = next.authorization.required();
+    add_tls(next, *made);
     if (std::string why_not = advertise(next, transport_.port(), made->identity); !why_not.empty())
       return why_not;
     if (std::string why_not = control_.prepare(next, made->identity, made->rules); !why_not.empty())
@@ -265,6 +254,7 @@ class server {
   void take_over(config::options next, std::unique_ptr<worker::snapshot> made,
                  const config::reload_plan& plan) {
     workers_.show_debug(next.log.debug);
+    tls_service_.prepare_for(*made);
     made->successors = auth_service_.judge_by(next.authorization, next.generation);
     const bool tells_clients = says_else(snapshots_.now(), *made);
     snapshots_.publish(std::move(made), workers_, {.tells_clients = tells_clients});
@@ -281,12 +271,6 @@ class server {
     for (const std::string& change : plan.changes) lines += change + "\n";
     control_.events().on_configured(lines, worker::read_clock());
     log_.info("Reloaded server configuration");
-  }
-
-  /// Whether clients must get another INFO.
-  static bool says_else(const worker::snapshot& was, const worker::snapshot& is) {
-    return was.identity.host != is.identity.host || was.identity.port != is.identity.port ||
-           was.rules.limits.max_payload != is.rules.limits.max_payload;
   }
 
   void enter_lame_duck() {
@@ -328,7 +312,7 @@ class server {
         if (is_leaving()) break;  // lame duck ends the server
         return exit_after_sigterm;
       case SIGHUP: reload(); break;
-      case SIGUSR1: reopen_log(); break;
+      case SIGUSR1: reopen_log(log_); break;
       case SIGUSR2: enter_lame_duck(); break;
       default: break;
     }
@@ -381,6 +365,7 @@ class server {
   cluster cluster_{log_};
   worker_pool workers_{log_, control_.events()};
   auth_service auth_service_;  // ends before the workers that it wakes
+  tls_service tls_service_;    // likewise
   resource_log resources_{log_, workers_};
 };
 

@@ -9,6 +9,12 @@
 
 namespace wirebird::agent {
 
+/// Whether clients must get another INFO.
+[[nodiscard]] inline bool says_else(const worker::snapshot& was, const worker::snapshot& is) {
+  return was.identity.host != is.identity.host || was.identity.port != is.identity.port ||
+         was.rules.limits.max_payload != is.rules.limits.max_payload;
+}
+
 /// The configuration snapshot in use, and earlier ones that a hanging worker may still read. Main
 /// thread; outlives the workers.
 class snapshots {

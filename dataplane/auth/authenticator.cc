@@ -36,6 +36,9 @@ authenticator::authenticator(std::shared_ptr<const rules> given, std::uint64_t g
   holder->may = rules_->token_may;
   token_holder_ = holder;
   for (const user& one : rules_->users) (one.key ? by_key_ : by_name_).emplace(one.name, &one);
+  for (const user& one : rules_->users)
+    if (name_attributes subject = read_distinguished_name(one.name); !subject.empty())
+      by_subject_.emplace(std::move(subject), &one);
   usual_hash_ = usual_hash(*rules_);
   const auto known = by_name_.find(rules_->no_auth_user);
   if (!rules_->no_auth_user.empty() && known != by_name_.end()) anonymous_ = known->second;
@@ -100,11 +103,14 @@ user_mapping authenticator::map_users(const std::shared_ptr<const authenticator>
   successors.add(*token_holder_, token_holder_);
   if (before == nullptr) return successors;
   successors.keep(before);
+  // A certificate may name another user now.
+  const bool has_certificates =
+      (rules_->kinds_by_certificate | before->rules_->kinds_by_certificate) != 0;
   for (const user& one : before->rules_->users) {
     const user* const now = namesake(one);
     if (now == nullptr)
       successors.add_gone(one);
-    else if (logs_in_alike(one, *now))
+    else if (logs_in_alike(one, *now) && !has_certificates)
       successors.add(one, kept(now));
   }
   const secret& token = before->rules_->token;
@@ -118,6 +124,8 @@ authenticator::finding authenticator::client_of(const login_question& asked) con
   const credentials& said = asked.said;
   if (!by_key_.empty() && !said.nkey.empty()) return {signer_of(asked)};
   if (!rules_->users.empty()) {
+    if ((rules_->kinds_by_certificate & asked.kind) != 0 && !rules_->single_user)
+      return certified(asked);
     if (said.empty() && anonymous_ != nullptr) return {anonymous_};
     return named(said);
   }
@@ -132,6 +140,25 @@ const user* authenticator::signer_of(const login_question& asked) const {
   const user& one = *known->second;
   const bool good = one.key && is_signed(asked.nonce, asked.said.signature, *one.key);
   return good ? &one : nullptr;
+}
+
+const user* authenticator::holder_of(const certified_names& shown) const {
+  const auto with_name = [this](std::string_view name) {
+    const auto known = by_name_.find(name);
+    return name.empty() || known == by_name_.end() ? nullptr : known->second;
+  };
+  for (const std::string& name : shown.alternatives)
+    if (const user* const one = with_name(name)) return one;
+  if (const user* const one = with_name(shown.subject)) return one;
+  const auto alike = by_subject_.find(read_distinguished_name(shown.subject));
+  return alike == by_subject_.end() ? nullptr : alike->second;
+}
+
+/// The name in CONNECT does not count, but the password must be the user's: usually none.
+authenticator::finding authenticator::certified(const login_question& asked) const {
+  const user* const one = holder_of(asked.certificate);
+  if (one == nullptr || (one->password.empty() && asked.said.password.empty())) return {one};
+  return compare(*one, one->password, asked.said.password);
 }
 
 /// An unknown name, and a wrong guess at a clear password, take as long as a wrong guess at a

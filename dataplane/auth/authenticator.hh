@@ -1,10 +1,12 @@
 #pragma once
 
+#include "dataplane/auth/distinguished_name.hh"
 #include "dataplane/auth/login.hh"
 #include "dataplane/auth/proven_passwords.hh"
 #include "dataplane/auth/user_mapping.hh"
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -45,6 +47,8 @@ class authenticator {
   [[nodiscard]] finding look_at(const login_question&) const;
   [[nodiscard]] finding client_of(const login_question&) const;
   [[nodiscard]] const user* signer_of(const login_question&) const;
+  [[nodiscard]] const user* holder_of(const certified_names&) const;
+  [[nodiscard]] finding certified(const login_question&) const;
   [[nodiscard]] finding named(const credentials&) const;
   [[nodiscard]] finding compare(const user&, const secret& kept, const secret& said) const;
   [[nodiscard]] login_answer answer(const login_question&, const user*) const;
@@ -56,7 +60,8 @@ class authenticator {
   std::uint64_t generation_;
   std::unordered_map<std::string_view, const user*> by_name_;  ///< with passwords
   std::unordered_map<std::string_view, const user*> by_key_;   ///< by the nkey's text
-  const user* anonymous_ = nullptr;                            ///< clients without credentials
+  std::map<name_attributes, const user*> by_subject_;  ///< whose name is a distinguished one
+  const user* anonymous_ = nullptr;                    ///< clients without credentials
   std::shared_ptr<const user> token_holder_;  ///< clients with the token, or without credentials
   secret usual_hash_;  ///< of the cost that most users have; empty: no password is a hash
   mutable proven_passwords proven_;

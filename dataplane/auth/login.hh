@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 /// Questions of workers about logins, and the answers. Plain data; any thread.
 namespace wirebird::auth {
@@ -31,6 +32,12 @@ struct credentials {
   }
 };
 
+/// The names in a certificate that TLS has verified; empty without one.
+struct certified_names {
+  std::vector<std::string> alternatives;  ///< e-mail addresses, then hosts, then URIs
+  std::string subject;                    ///< RFC 4514
+};
+
 /// One question: may this connection log in, and as which user?
 struct login_question {
   std::uint64_t client = 0;   ///< connection id, never used twice
@@ -39,6 +46,7 @@ struct login_question {
   connection_kind kind = standard;
   ip_address from;  ///< the client's
   credentials said;
+  certified_names certificate;
   std::string nonce;        ///< that INFO told
   instant expires = never;  ///< the client waits no longer
 };

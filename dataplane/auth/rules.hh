@@ -82,6 +82,8 @@ struct rules {
   /// Clients without credentials may do everything in the common account: only the system account
   /// has users.
   bool admits_anonymous = false;
+  /// Kinds of connections on which the client's certificate names its user (`verify_and_map`).
+  std::uint8_t kinds_by_certificate = 0;
   /// From the end of the greeting until CONNECT. Zero: none was given, default_timeout applies.
   duration timeout{};
 

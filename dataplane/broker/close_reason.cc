@@ -21,6 +21,7 @@ std::string_view to_string(close_reason reason) noexcept {
     case close_reason::server_shutdown: return "Server Shutdown";
     case close_reason::no_responders_requires_headers: return "No Responders Requires Headers";
     case close_reason::kicked: return "Kicked";
+    case close_reason::tls_handshake_failure: return "TLS Handshake Failure";
   }
   return "Unknown State";
 }

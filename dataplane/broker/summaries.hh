@@ -3,6 +3,7 @@
 #include "dataplane/base/address.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/close_reason.hh"
+#include "dataplane/stream/connection.hh"
 
 #include <cstdint>
 #include <optional>
@@ -33,6 +34,7 @@ struct session_summary {
   std::string_view version;
   std::string_view user;     ///< name or public nkey that it logged in with, or tried to
   std::string_view account;  ///< empty before the login
+  const stream::tls_facts* tls = nullptr;  ///< null: its listener has no TLS
 };
 
 /// One subscription as monitoring lists it. Views are good during the call only.

@@ -1,9 +1,11 @@
 #include "dataplane/config/command_line.hh"
 
+#include "dataplane/config/certificates.hh"
 #include "dataplane/config/effective.hh"
 #include "dataplane/config/flags/go_flags.hh"
 #include "dataplane/config/flags/usage.hh"
 #include "dataplane/config/resolve.hh"
+#include "dataplane/config/rows/tls.hh"
 #include "dataplane/config/version.hh"
 
 #include <algorithm>
@@ -13,8 +15,6 @@
 namespace wirebird::config {
 
 namespace {
-
-constexpr std::string_view tls_help = "\nTLS is not supported yet.\n";
 
 std::string_view base_name(std::string_view path) {
   const auto slash = path.rfind('/');
@@ -51,7 +51,7 @@ std::string text_of(const parsed_flags& flags, std::string_view name) {
 std::optional<command> asked_to_print(const parsed_flags& flags, const std::string& program) {
   if (is_on(flags, "version")) return print(version_line(program) + "\n");
   if (is_on(flags, "help")) return print(usage(program));
-  if (is_on(flags, "help_tls")) return print(std::string(tls_help));
+  if (is_on(flags, "help_tls")) return print(tls_help());
   if (flags.words.empty()) return std::nullopt;
   std::string word = flags.words.front();
   for (char& letter : word)
@@ -87,6 +87,7 @@ command read_options_of(const parsed_flags& flags, const std::string& program,
   if (!read.error.empty()) return fail(program, read.error);
   resolved result = resolve(read.content, flags.given);
   result.run.config_file = file;
+  if (result.errors.empty()) result.errors = load_certificates(result.run, from);
   if (auto refusal = judge(result, program, is_check)) return *std::move(refusal);
   if (is_check) return {{}, "", 0, "", program + ": configuration file " + file + " is valid\n"};
   result.run.show_topology = is_on(flags, "topology");

@@ -5,11 +5,11 @@ config_rows = files('rows/accounts.cc', 'rows/address.cc',
   'rows/control.cc', 'rows/dataplane.cc', 'rows/discovery.cc', 'rows/limits.cc',
   'rows/logging.cc', 'rows/logins.cc', 'rows/missing.cc',
   'rows/option.cc', 'rows/permissions.cc', 'rows/reading.cc', 'rows/server.cc', 'rows/types.cc',
-  'rows/services.cc')
+  'rows/services.cc', 'rows/tls.cc', 'rows/tls_fields.cc')
 config_sources = files('command_line.cc', 'cpu_list.cc', 'duration.cc', 'effective.cc',
   'host_port.cc', 'openness.cc', 'option_list.cc', 'reload.cc', 'resolve.cc', 'url.cc',
   'file/expansion.cc', 'file/file_reader.cc', 'file/scalar_reader.cc', 'file/text_cursor.cc',
-  'file/value.cc', 'flags/go_flags.cc', 'flags/usage.cc')
+  'file/value.cc', 'flags/go_flags.cc', 'flags/usage.cc', 'certificates.cc')
 version_args = ['-DWIREBIRD_VERSION="@0@"'.format(meson.project_version())]
 # GCC 12 takes a variant's other members for uninitialised when sanitized (its bug 105562).
 config_args = off_path_args + version_args \
@@ -24,4 +24,4 @@ config_lib = static_library('config', config_sources,
   link_with: config_rows_lib, override_options: in_groups)
 config_dep = declare_dependency(link_with: [config_lib, config_rows_lib],
   include_directories: root_include, compile_args: version_args,
-  dependencies: [auth_dep, protocol_dep])
+  dependencies: [auth_dep, protocol_dep, tls_crypto_dep])

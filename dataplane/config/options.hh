@@ -3,6 +3,7 @@
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/address.hh"
 #include "dataplane/base/time.hh"
+#include "dataplane/config/tls_block.hh"
 
 #include <chrono>
 #include <cstdint>
@@ -53,7 +54,7 @@ struct logging {
 struct monitoring {
   std::string host;                        ///< empty: the client listener's
   std::optional<std::uint16_t> http_port;  ///< 0: any free one; nothing: no monitoring
-  std::optional<std::uint16_t> https_port;
+  std::optional<tls_block> tls;            ///< that port speaks HTTPS
   std::string base_path = "/";
 };
 
@@ -86,6 +87,7 @@ struct cluster_options {
   std::string user;                   ///< that a route needs in CONNECT; empty: none
   auth::secret password;              ///< clear or bcrypt
   duration auth_timeout = std::chrono::seconds(2);
+  std::optional<tls_block> tls;              ///< in both directions
   auth::permission imports;                  ///< subjects whose interest other servers learn
   auth::permission exports;                  ///< subjects whose interest we take from them
   bool no_advertise = false;                 ///< clients learn no URLs of other servers
@@ -151,6 +153,9 @@ struct options {
   std::string user;  ///< of the system: a server that root starts becomes this one
   std::string pid_file;
   std::string ports_file_dir;
+
+  std::optional<tls_block> tls;  ///< for clients
+  bool allow_non_tls = false;
 
   client_limits limits;
   auth::rules authorization;

@@ -11,7 +11,7 @@ namespace wirebird::config {
 struct reload_plan {
   std::string refusal;               ///< not empty: nothing changes, for this reason
   std::vector<std::string> changes;  ///< one line for the log each, in nats-server's words
-  bool logins_change = false;        ///< other users, credentials or permissions
+  bool logins_change = false;        ///< other users, credentials, permissions or TLS
 
   /// Adds a line for the log unless it is there.
   void add_change(const std::string& line);

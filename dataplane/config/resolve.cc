@@ -5,6 +5,7 @@
 #include "dataplane/config/rows/accounts.hh"
 #include "dataplane/config/rows/authorization.hh"
 #include "dataplane/config/rows/option.hh"
+#include "dataplane/config/rows/tls.hh"
 
 #include <algorithm>
 
@@ -167,8 +168,8 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
   // `listen: ":4222"` and `-a ""` name no host, which means every address.
   if (run.host.empty()) run.host = options().host;
   run.log.trace = run.log.trace || run.log.trace_verbose;
-  if (to.errors.empty() && run.monitor.https_port)
-    to.error("monitoring over HTTPS is not supported yet");
+  if (std::string conflict = settle_tls(to); !conflict.empty())
+    result.conflicts.push_back(std::move(conflict));
   for (std::string conflict :
        {payload_conflict(run.limits), lame_duck_conflict(run.leave),
         no_auth_user_conflict(run.authorization), open_door_conflict(to), interface_conflict(run),

@@ -193,6 +193,7 @@ bool connection::report_end(instant now) {
     case stream::end_reason::timed_out: counts.ended_timed_out.add(); break;
     case stream::end_reason::unreachable: counts.ended_unreachable.add(); break;
     case stream::end_reason::out_of_memory: counts.ended_out_of_memory.add(); break;
+    default: break;  // reasons of filters
   }
   phase_ = phase::lingering;
   user().on_ended(reason_, now);

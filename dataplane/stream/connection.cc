@@ -12,6 +12,9 @@ std::string_view to_string(end_reason reason) noexcept {
     case end_reason::peer_dead: return "peer dead";
     case end_reason::unreachable: return "unreachable";
     case end_reason::out_of_memory: return "out of memory";
+    case end_reason::tls_failed: return "TLS handshake failed";
+    case end_reason::throttled: return "throttled";
+    case end_reason::bad_record: return "bad TLS record";
   }
   return "unknown";
 }

@@ -25,8 +25,14 @@ enum class end_reason : std::uint8_t {
   peer_dead,      ///< keepalives went unanswered: nothing was on its way, and the host is gone
   unreachable,    ///< a hard ICMP error, or the kernel's equivalent
   out_of_memory,  ///< the transport could not hold what it must hold
+  // Only a filter gives these.
+  tls_failed,  ///< the handshake failed, or the peer's certificate is not admitted any more
+  throttled,   ///< too many handshakes a second
+  bad_record,  ///< the peer broke the rules of TLS after the handshake
 };
 [[nodiscard]] std::string_view to_string(end_reason) noexcept;
+
+struct tls_facts;
 
 /// What a transport knows of the path to a peer. Zeros where it does not know.
 struct path_facts {
@@ -93,6 +99,8 @@ class connection {
 
   [[nodiscard]] virtual endpoint remote() const noexcept = 0;
   [[nodiscard]] virtual endpoint local() const noexcept = 0;
+  /// null: its listener has no TLS. Lives as long as the connection.
+  [[nodiscard]] virtual const tls_facts* tls() const noexcept { return nullptr; }
   /// Ends the connection when the peer acknowledges nothing for so long while output waits (RFC 793
   /// 3.8, "user timeout"). At least one second; 0: as the transport decides.
   virtual void set_user_timeout(std::chrono::seconds) noexcept {}

@@ -32,6 +32,7 @@ class filter : public connection, public handler {
   void resume_reading() noexcept override { below_.resume_reading(); }
   void close(instant now) override { below_.close(now); }
   void abort(instant now) override { below_.abort(now); }
+  [[nodiscard]] const tls_facts* tls() const noexcept override { return below_.tls(); }
   [[nodiscard]] endpoint remote() const noexcept override { return below_.remote(); }
   [[nodiscard]] endpoint local() const noexcept override { return below_.local(); }
   void set_user_timeout(std::chrono::seconds longest) noexcept override {

@@ -15,7 +15,7 @@ void count_end(stream::end_reason reason, counters& counts) noexcept {
     case stream::end_reason::timed_out: counts.ended_timed_out.add(); break;
     case stream::end_reason::peer_dead: counts.ended_peer_dead.add(); break;
     case stream::end_reason::unreachable: counts.ended_unreachable.add(); break;
-    case stream::end_reason::out_of_memory: break;
+    default: break;
   }
 }
 

@@ -10,8 +10,10 @@ void orders::obey(worker& self, instant now) {
     done_.fetch_add(1, std::memory_order_release);
   }
   for (order next; !reviewing_ && waiting_.pop(next);) {
-    if (next.next != nullptr)
+    if (next.next != nullptr) {
       self.broker.apply(next.next->rules, next.next->identity, next.tells_clients, now);
+      self.tls.use(next.next->tls, next.next->rules.heap_bytes_max);
+    }
     if (next.next != nullptr && next.next->successors != nullptr) {
       self.broker.review(*next.next->successors);
       reviewing_ = true;

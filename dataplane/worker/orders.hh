@@ -4,6 +4,7 @@
 #include "dataplane/base/spsc_ring.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/options.hh"
+#include "dataplane/worker/tls_stages.hh"
 #include "protocol/server_info.hh"
 
 #include <atomic>
@@ -21,6 +22,7 @@ struct snapshot {
   protocol::server_info identity;
   /// Maps the users of the previous snapshot to those of this one; null: no login changes.
   std::shared_ptr<const auth::user_mapping> successors;
+  tls_contexts tls{};
 };
 
 /// An order of the main thread to one worker: a new snapshot, lame duck, or both.

@@ -1,12 +1,15 @@
 #include "dataplane/worker/route_channel.hh"
 
+#include "dataplane/tls/tls_stage.hh"
 #include "dataplane/worker/limits.hh"
 #include "protocol/plane/messages.hh"
 
 #include <chrono>
 #include <cstring>
 #include <string>
+#include <utility>
 #include <variant>
+#include <vector>
 
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -31,6 +34,7 @@ bool put(crossing::byte_ring& ring, std::string_view packet, std::size_t spare) 
 struct order_visitor {
   broker::routes& routes;
   stream::dialer* dialer;
+  tls::tls_stage& stage;
   instant now;
 
   void operator()(const plane::route_texts& order) const { routes.set_info(order.info, now); }
@@ -39,9 +43,13 @@ struct order_visitor {
     const duration timeout =
         order.timeout_ms == 0 ? dial_timeout : std::chrono::milliseconds(order.timeout_ms);
     routes.expect(order.dial, order.connect);
+    std::vector<std::string> names;
+    if (!order.server_name.empty()) names.emplace_back(order.server_name);
+    if (names.empty() || order.is_by_address) names.emplace_back(order.address);
+    stream::dial_user& user = stage.secure(order.dial, std::move(names), routes);
     if (!address || dialer == nullptr ||
-        !dialer->dial(order.dial, {*address, order.port}, timeout, routes, now))
-      routes.on_dial_failed(order.dial, "no room for another connection", now);
+        !dialer->dial(order.dial, {*address, order.port}, timeout, user, now))
+      user.on_dial_failed(order.dial, "no room for another connection", now);
   }
   void operator()(const plane::register_route& order) const {
     routes.register_route(order.route,
@@ -81,11 +89,13 @@ void route_channel::silence_bell() noexcept {
   static_cast<void>(eventfd_read(bell_, &rings));
 }
 
-void route_channel::obey(broker::routes& routes, stream::dialer* dialer, instant now) {
+void route_channel::obey(broker::routes& routes, stream::dialer* dialer, tls::tls_stage& stage,
+                         instant now) {
   for (byte_view record = orders_.front(); !record.empty(); record = orders_.front()) {
     const std::string_view text = as_text(record);
     if (const auto packet = plane::message_view::parse({text.data(), text.size()}))
-      std::visit(order_visitor{routes, dialer, now}, plane::decode<plane::from_control>(*packet));
+      std::visit(order_visitor{routes, dialer, stage, now},
+                 plane::decode<plane::from_control>(*packet));
     orders_.pop();
     orders_.acknowledge();
   }

@@ -4,6 +4,7 @@
 #include "dataplane/broker/route/routes.hh"
 #include "dataplane/crossing/byte_ring.hh"
 #include "dataplane/stream/dialer.hh"
+#include "dataplane/worker/tls_stages.hh"
 #include "protocol/plane/packet.hh"
 
 #include <concepts>
@@ -42,7 +43,7 @@ class route_channel final : public broker::route_sink {
   // The worker's side.
   /// Call it between iterations; without an order it costs a comparison. `dialer`: null if the
   /// worker's transport cannot open connections.
-  void obey(broker::routes&, stream::dialer*, instant now);
+  void obey(broker::routes&, stream::dialer*, tls::tls_stage&, instant now);
   [[nodiscard]] bool on_route_opened(const broker::route_identity&) noexcept override;
   [[nodiscard]] bool on_route_info(const broker::route_identity&,
                                    std::string_view json) noexcept override;

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/counter.hh"
 #include "dataplane/base/counter_visitor.hh"
+#include "dataplane/stream/tls_facts.hh"
 #include "dataplane/worker/worker.hh"
 #include "protocol/plane/messages.hh"
 
@@ -54,6 +55,7 @@ void for_each_counter(const worker& self, Visitor&& visit) {
   }
   if (self.sockets) self.sockets->counts().for_each(in_room("sockets"));
   if (self.http) self.http->counts().for_each(in_room("relay"));
+  self.tls.counts().for_each(in_room("tls"));
   value_visitor stages(visit);
   self.listeners.show_counters(stages);
 }
@@ -101,6 +103,17 @@ void for_each_counter(const worker& self, Visitor&& visit) {
           .window_closed_ns = static_cast<std::uint64_t>(from.window_closed.count())};
 }
 
+void describe_tls(const stream::tls_facts& from, protocol::plane::tls_record& into) noexcept {
+  into.version.assign(from.version);
+  into.suite.assign(from.suite);
+  into.came_first = from.came_first;
+  if (from.peer == nullptr) return;
+  into.has_certificate = 1;
+  into.subject.assign(from.peer->subject);
+  into.key_digest = from.peer->key_digest;
+  into.digest = from.peer->digest;
+}
+
 void write_histogram(std::uint8_t* at, const time_histogram& from) noexcept {
   protocol::plane::store_words(at, from.counts().data(), sizeof from.counts());
 }
@@ -122,6 +135,7 @@ connection_row row_of(const broker::session_summary& from, const broker::close_r
   row.version.assign(from.version);
   row.user.assign(from.user);
   if (from.account != broker::account_names().common) row.account.assign(from.account);
+  if (from.tls != nullptr) describe_tls(*from.tls, row.tls);
   if (why == nullptr) return row;
   row.stop_ns = nanoseconds(now);
   row.reason.assign(to_string(*why));

@@ -43,12 +43,16 @@ worker::worker(const worker_options& options, const broker::options& rules,
       broker(rules, identity, memory, timers, choices, secret, ids, events,
              mesh != nullptr ? mesh->peers_of(number) : crossing::peer_workers{}),
       refusals(events),
-      rests(events) {
+      rests(events),
+      tls(memory, timers, events) {
   listeners.open(listener_kind::client, broker);
   listeners.open(listener_kind::route, broker.cluster_routes());
+  tls.put_in_front(listeners, listener_kind::client);
+  tls.put_in_front(listeners, listener_kind::route);
   if (options.expects_balancers)
-    listeners.put_in_front(listener_kind::client, std::make_unique<proxy::proxy_acceptor>(
-                                                      broker, timers, memory, refusals));
+    listeners.put_in_front(listener_kind::client,
+                           std::make_unique<proxy::proxy_acceptor>(
+                               listeners.of(listener_kind::client), timers, memory, refusals));
 }
 
 }  // namespace wirebird::worker

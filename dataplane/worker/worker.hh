@@ -20,6 +20,7 @@
 #include "dataplane/worker/monitoring.hh"
 #include "dataplane/worker/route_channel.hh"
 #include "dataplane/worker/status_writer.hh"
+#include "dataplane/worker/tls_stages.hh"
 #include "protocol/server_info.hh"
 
 #include <cstddef>
@@ -106,6 +107,7 @@ struct worker {
   ::wirebird::broker::broker broker;
   refusal_events refusals;
   rest_events rests;
+  tls_stages tls;
   listener_set listeners;                     ///< for connections of each kind
   std::optional<capture_queue> capture_of;    ///< between the port and its queue
   std::optional<port_path> port;              ///< with --nic

@@ -126,6 +126,17 @@ struct path_record {
   std::uint64_t window_closed_ns;
 };
 
+/// The TLS of a client; zeros without.
+struct tls_record {
+  row_text<3> version;
+  row_text<49> suite;
+  std::uint8_t came_first;       ///< 1: the handshake came before INFO
+  std::uint8_t has_certificate;  ///< 1: the rest describes the client's own certificate
+  row_text<135> subject;
+  std::array<std::uint8_t, 32> key_digest;  ///< SHA-256 of its SubjectPublicKeyInfo
+  std::array<std::uint8_t, 32> digest;      ///< SHA-256 of all of it
+};
+
 /// One client. Times are nanoseconds of the monotonic clock, 0: never.
 struct connection_row {
   std::uint64_t cid;
@@ -149,14 +160,15 @@ struct connection_row {
   row_text<63> account;  ///< empty: the global one
   row_text<47> reason;   ///< why it was closed, in words
   path_record path;      ///< written when asked for, of clients that are connected
+  tls_record tls;
 };
-static_assert(sizeof(connection_row) == 600);
+static_assert(sizeof(connection_row) == 856);
 static_assert(std::is_trivially_copyable_v<connection_row>);
 
 /// What precedes a row or a text: odd while the writer is at work.
 inline constexpr std::size_t sequence_bytes = 8;
 inline constexpr std::size_t row_stride = sequence_bytes + sizeof(connection_row);
-static_assert(row_stride == 608);
+static_assert(row_stride == 864);
 /// A text_record: sequence, length in bytes as a 64-bit number, text.
 inline constexpr std::size_t text_head_bytes = 2 * sequence_bytes;
 

@@ -94,6 +94,7 @@ enum class field_tag : std::uint16_t {
   is_registered = 22,
   takes_back = 23,
   own_urls = 24,
+  is_by_address = 25,
   cluster = 40,
 };
 

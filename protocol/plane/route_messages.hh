@@ -50,6 +50,9 @@ struct dial_route {
   std::uint32_t configured_route = 0;  ///< from 1, in the order of `routes`; 0: a peer's gossip
   bool needs_login = false;            ///< the gossip says that the peer asks for a password
   std::string_view connect{};          ///< CONNECT without user and password
+  // For TLS. wirebird sets these two, whatever control says.
+  std::string_view server_name{};  ///< that the peer's certificate must have; empty: `address`
+  bool is_by_address = false;      ///< `address` will do, too
   static void fields(auto& self, auto& of) {
     of.needs(field_tag::dial, self.dial);
     of.needs(field_tag::address, self.address, address_bytes_max);
@@ -58,6 +61,8 @@ struct dial_route {
     of.may_have(field_tag::configured_route, self.configured_route);
     of.may_have(field_tag::needs_login, self.needs_login);
     of.needs(field_tag::connect, self.connect, connect_bytes_max);
+    of.may_have(field_tag::peer_name, self.server_name, reason_bytes_max);
+    of.may_have(field_tag::is_by_address, self.is_by_address);
   }
 };
 

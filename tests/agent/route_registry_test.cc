@@ -94,7 +94,8 @@ class route_registry_test : public testing::Test {
   }
   /// The worker takes all orders that it has; it can dial none.
   void work(std::size_t number) {
-    worker(number).obey(workers_[number]->broker.cluster_routes(), nullptr, {});
+    worker(number).obey(workers_[number]->broker.cluster_routes(), nullptr,
+                        workers_[number]->tls.of(worker::listener_kind::route), {});
   }
 
   broker::options rules_;

@@ -76,8 +76,8 @@ TEST(cluster_options, flags_replace_the_listener_with_its_user_and_the_routes) {
   EXPECT_FALSE(read_cluster(file, {"--cluster", ""}).run->cluster.port);
 }
 
-TEST(cluster_options, tls_on_routes_is_refused_by_name) {
-  EXPECT_NE(read_cluster("cluster { port: 1, tls {} }", {}).error.find("tls is not supported"),
+TEST(cluster_options, tls_on_routes_needs_a_certificate) {
+  EXPECT_NE(read_cluster("cluster { port: 1, tls {} }", {}).error.find("missing 'cert_file'"),
             std::string::npos);
 }
 

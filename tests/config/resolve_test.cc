@@ -139,7 +139,7 @@ TEST(resolve, options_of_missing_features_that_ask_for_nothing_are_accepted) {
        {"jetstream: false", "jetstream: Disabled", "jetstream { enabled: false, store_dir: x }",
         "prof_port: 0", "leafnodes {}", "leafnodes { port: 0, remotes: [] }", "gateway {}",
         "mqtt {}", "mqtt { port: 0 }", "websocket { no_tls: true }", "ws {}", "mappings {}",
-        "ocsp: false", "store_dir: x", "allow_non_tls: true"}) {
+        "ocsp: false", "store_dir: x"}) {
     const command result = read(off, {});
     ASSERT_TRUE(result.run) << off << result.error;
     EXPECT_TRUE(result.run->notes.empty()) << off;
@@ -154,7 +154,8 @@ TEST(resolve, options_of_missing_features_that_ask_for_nothing_are_accepted) {
 }
 
 TEST(resolve, missing_features_that_keep_clients_out_cannot_be_ignored) {
-  for (const char* guard : {"tls {}", "accounts {A: {users: []}}", "accounts [A]", "operator: x"}) {
+  for (const char* guard :
+       {"tls {ocsp_peer: true}", "accounts {A: {users: []}}", "accounts [A]", "operator: x"}) {
     const command result = read(std::string(guard) + "\nignore_unsupported: true", {});
     EXPECT_FALSE(result.run) << guard;
     EXPECT_EQ(result.exit_code, 1);

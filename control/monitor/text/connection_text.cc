@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <string_view>
 
 #include <arpa/inet.h>
 
@@ -31,6 +32,28 @@ void add_path(json_text& out, const protocol::plane::path_record& path) {
   out.add("window_closed_us", path.window_closed_ns / ns_per_us);
   out.end_object();
   out.end_object();
+}
+
+std::string digest_text(const std::array<std::uint8_t, 32>& digest) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string text;
+  for (const std::uint8_t each : digest) text += {digits[each / 16U], digits[each % 16U]};
+  return text;
+}
+
+void add_tls(json_text& out, const protocol::plane::tls_record& tls, bool with_auth) {
+  out.add_unless_empty("tls_version", tls.version.view());
+  out.add_unless_empty("tls_cipher_suite", tls.suite.view());
+  if (with_auth && tls.has_certificate != 0) {
+    out.begin_array("tls_peer_certs");
+    out.begin_object();
+    out.add_unless_empty("subject", tls.subject.view());
+    out.add("spki_sha256", digest_text(tls.key_digest));
+    out.add("cert_sha256", digest_text(tls.digest));
+    out.end_object();
+    out.end_array();
+  }
+  if (tls.came_first != 0) out.add("tls_first", true);
 }
 
 }  // namespace
@@ -73,6 +96,7 @@ void add_connection(json_text& out, const snapshot& from,
   out.add_unless_empty("name", one.name.view());
   out.add_unless_empty("lang", one.lang.view());
   out.add_unless_empty("version", one.version.view());
+  add_tls(out, one.tls, with_auth);
   if (with_auth) {
     out.add_unless_empty("authorized_user", one.user.view());
     out.add_unless_empty("account", one.account.view());

@@ -40,6 +40,26 @@ std::string without_password(const protocol::route_connect& connect) {
   return more.substr(0, more.size() - 1) + "," + text.substr(1);
 }
 
+/// Where the certificate names the peer, TLS has judged it.
+bool needs_password(const config::cluster_options& cluster) {
+  return !cluster.user.empty() && !(cluster.tls && cluster.tls->rules.checks_peer_name);
+}
+
+/// A peer that is dialled by name must have that name. One that is dialled by address may instead
+/// have the first name among the configured routes, as with nats-server. `url`: null for gossip.
+void set_server_name(plane::dial_route& order, const config::route_url* url,
+                     const config::cluster_options& cluster) {
+  const auto has_name = [](const config::route_url& one) { return !parse_ip(one.host); };
+  order.is_by_address = url == nullptr || !has_name(*url);
+  order.server_name = {};
+  if (!order.is_by_address)
+    order.server_name = url->host;
+  else if (const auto first = std::ranges::find_if(cluster.routes, has_name);
+           first != cluster.routes.end())
+    order.server_name = first->host;
+  order.server_name = order.server_name.substr(0, plane::reason_bytes_max);
+}
+
 }  // namespace
 
 void route_registry::open(std::vector<worker::worker*> workers,
@@ -55,8 +75,8 @@ void route_registry::use(const config::cluster_options& next) {
   const config::cluster_options last = std::exchange(cluster_, next);
   if (is_leaving_) return;  // closed routes would not come back
   const bool is_other_login =
-      !next.user.empty() &&
-      (next.user != last.user || next.password.reveal() != last.password.reveal());
+      needs_password(next) && (!needs_password(last) || next.user != last.user ||
+                               next.password.reveal() != last.password.reveal());
   const bool are_other_permissions = next.imports != last.imports || next.exports != last.exports;
   for (const auto& [id, one] : routes_) {
     if (is_other_login && one.dial == 0)
@@ -112,12 +132,13 @@ void route_registry::obey(const plane::dial_route& order) {
   const bool is_configured =
       order.configured_route > 0 && order.configured_route <= cluster_.routes.size();
   std::string connect(order.connect);
-  if (is_configured) {
-    const config::route_url& url = cluster_.routes[order.configured_route - 1];
-    connect = with_login(connect, url.user, url.password);
-  } else if (order.needs_login) {
+  const config::route_url* const url =
+      is_configured ? &cluster_.routes[order.configured_route - 1] : nullptr;
+  if (url != nullptr)
+    connect = with_login(connect, url->user, url->password);
+  else if (order.needs_login)
     connect = with_login(connect, cluster_.user, cluster_.password);
-  }
+  set_server_name(complete, url, cluster_);
   complete.connect = connect;
   const std::size_t worker = next_worker_++ % workers_.size();
   if (give(worker, plane::encode(complete))) dials_[order.dial] = order.configured_route;
@@ -193,7 +214,7 @@ struct route_registry::event_visitor {
   std::size_t worker;
 
   void operator()(const plane::route_opened& event) const {
-    const bool needs_login = event.dial == 0 && !self.cluster_.user.empty();
+    const bool needs_login = event.dial == 0 && needs_password(self.cluster_);
     const bool has_room = self.routes_.size() < routes_max;
     plane::route_opened complete = event;
     if (const auto dial = self.dials_.extract(event.dial))

@@ -40,7 +40,8 @@ std::string control_link::listen(const config::options& options, transport& conn
       bound.error != 0 ? bound.error : connections.listen(worker::listener_kind::monitoring);
   if (error != 0) return cannot_listen(where, cause_of(error));
   port_ = bound.port;
-  log_.info("Starting http monitor on " + config::join_host_port(host_, port_));
+  const std::string scheme = options.monitor.tls ? "https" : "http";
+  log_.info("Starting " + scheme + " monitor on " + config::join_host_port(host_, port_));
   return "";
 }
 
@@ -107,6 +108,7 @@ std::string control_link::open_relays() {
     if (each->http->error() != 0)
       return std::string("cannot reach wirebird-control: ") + std::strerror(each->http->error());
     each->listeners.open(worker::listener_kind::monitoring, each->http->acceptor());
+    each->tls.put_in_front(each->listeners, worker::listener_kind::monitoring);
   }
   workers_.front()->http->connect_to(workers_.front()->broker);
   return "";

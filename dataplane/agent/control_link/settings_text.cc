@@ -37,6 +37,8 @@ void add_cluster(protocol::json_object_writer& text, const config::cluster_optio
   text.add("cluster_routes", routes);
   text.add("cluster_auth_required", !from.user.empty());
   text.add("cluster_auth_timeout", ns(from.auth_timeout));
+  text.add("cluster_tls", from.tls.has_value());
+  if (from.tls) text.add("cluster_tls_timeout", ns(from.tls->rules.timeout));
   text.add("cluster_import_allow", subjects_of(from.imports.allow));
   text.add("cluster_import_deny", subjects_of(from.imports.deny));
   text.add("cluster_export_allow", subjects_of(from.exports.allow));
@@ -93,6 +95,9 @@ std::string settings_text(const config::options& options, const protocol::server
   text.add("system_account", std::string_view(rules.accounts.system));
   text.add("auth_required", identity.auth_required);
   text.add("auth_timeout", number(rules.login.timeout.count()));
+  text.add("tls_required", identity.tls_required);
+  text.add("tls_verify", identity.tls_verify);
+  if (options.tls) text.add("tls_timeout", number(options.tls->rules.timeout.count()));
   text.add("lame_duck", identity.ldm);
   text.add("connect_urls", identity.connect_urls);
   text.add("max_connections", number(rules.max_connections));
@@ -101,7 +106,7 @@ std::string settings_text(const config::options& options, const protocol::server
   text.add("ping_interval", number(rules.ping_interval.count()));
   text.add("ping_max", number(rules.ping_max));
   text.add("http_host", std::string_view(listens.http_host));
-  text.add("http_port", number(listens.http_port));
+  text.add(options.monitor.tls ? "https_port" : "http_port", number(listens.http_port));
   const std::string_view base = options.monitor.base_path;
   text.add("http_base_path", base == "/" ? std::string_view() : base);
   text.add("max_control_line", number(rules.limits.max_control_line));

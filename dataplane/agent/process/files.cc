@@ -101,8 +101,9 @@ ports_file::~ports_file() {
 std::string ports_file::write(const served_port& clients,
                               const std::optional<served_port>& monitoring) {
   if (path_.empty()) return "";
-  std::string text = "{\"nats\":" + urls_of("nats", clients);
-  if (monitoring) text += ",\"monitoring\":" + urls_of("http", *monitoring);
+  std::string text = "{\"nats\":" + urls_of(clients.has_tls ? "tls" : "nats", clients);
+  if (monitoring)
+    text += ",\"monitoring\":" + urls_of(monitoring->has_tls ? "https" : "http", *monitoring);
   const std::string fault = write_file(path_, text + "}", ports_file_mode);
   written_ = fault.empty();
   return written_ ? "" : "Error writing ports file (" + path_ + "): " + fault;

@@ -22,6 +22,7 @@ namespace wirebird::agent {
 struct served_port {
   std::string host;
   std::uint16_t port = 0;
+  bool has_tls = false;
 };
 
 /// `<executable>_<pid>.ports` in `folder`: a JSON object with the URLs for clients and for the

@@ -3,8 +3,10 @@
 #include "dataplane/auth/nkey.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/quoted.hh"
+#include "dataplane/stream/tls_facts.hh"
 #include "protocol/subject.hh"
 
+#include <algorithm>
 #include <utility>
 
 namespace wirebird::broker {
@@ -62,6 +64,8 @@ auth::login_question client_login::question() const {
   asked.expires = pending_->deadline();
   if (owner_.state_.rules.login.challenges)
     asked.nonce = owner_.state_.logins.nonce_of(owner_.id());
+  if (const stream::tls_facts* const tls = owner_.connection_->tls(); tls != nullptr && tls->peer)
+    asked.certificate = {tls->peer->names(), tls->peer->subject};
   const protocol::connect_options* const said = owner_.connect_.get();
   if (said == nullptr) return asked;
   asked.said.user = said->user;
@@ -97,6 +101,11 @@ void client_login::on_timeout(instant now) {
   if (login.is_refused) {
     owner_.refuse_login(now);
     return;
+  }
+  // The time begins after the TLS handshake, which has its own limit and may wait for a helper.
+  if (const stream::tls_facts* const tls = owner_.connection_->tls()) {
+    const instant due = std::min(tls->ready_at, now) + owner_.state_.rules.login.timeout;
+    if (due > now) return owner_.state_.timers.arm(login, due);
   }
   // While the worker was stalled, a CONNECT that was sent in time stayed unread, and the thread
   // that judges logins may have been stalled too: its answer is late, or there is none.

@@ -63,7 +63,8 @@ session_summary client_session::summary() const noexcept {
           claimed_name(login_.get(), connect_.get()),
           !has_account       ? std::string_view()
           : terms_.is_system ? accounts.system
-                             : accounts.common};
+                             : accounts.common,
+          connection_->tls()};
 }
 
 bool client_session::is_in_told_account() const noexcept {

@@ -12,6 +12,9 @@ close_reason close_reason_of(stream::end_reason reason) noexcept {
     case stream::end_reason::closed_by_us: return close_reason::client_closed;
     case stream::end_reason::timed_out:
     case stream::end_reason::out_of_memory: return close_reason::write_error;
+    case stream::end_reason::tls_failed: return close_reason::tls_handshake_failure;
+    case stream::end_reason::throttled: return close_reason::maximum_connections_exceeded;
+    case stream::end_reason::bad_record:
     case stream::end_reason::aborted_by_us:
     case stream::end_reason::peer_dead:
     case stream::end_reason::peer_reset:

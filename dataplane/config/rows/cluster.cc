@@ -3,6 +3,7 @@
 #include "dataplane/config/rows/address.hh"
 #include "dataplane/config/rows/authorization.hh"
 #include "dataplane/config/rows/permissions.hh"
+#include "dataplane/config/rows/tls.hh"
 #include "dataplane/config/rows/types.hh"
 #include "dataplane/config/url.hh"
 
@@ -171,6 +172,7 @@ void read_cluster_authorization(reading& to, const entry& one) {
   cluster.password = auth::secret(found.password.value_or(""));
   cluster.auth_timeout =
       found.timeout == duration::zero() ? cluster_options().auth_timeout : found.timeout;
+  to.has_cluster_login_time = found.timeout != duration::zero();
   if (!found.usual) return;
   to.warning(where,
              "invalid use of field \"authorization\": setting \"permissions\" within cluster "
@@ -213,6 +215,18 @@ void read_user_timeout(reading& to, const entry& one) {
   if (*length < duration::zero() ||
       (*length > duration::zero() && *length < std::chrono::seconds(1)))
     to.error(one.content.where, "user_timeout needs to be 0 or at least one second");
+}
+
+void read_route_tls(reading& to, const entry& one) {
+  to.into.cluster.tls = read_tls_block(to, one, tls_use::cluster);
+}
+
+std::optional<value> route_tls(const options& of) {
+  return tls_value(of.cluster.tls);
+}
+
+void judge_route_tls(reload_plan& plan, const options& now, const options& next) {
+  judge_tls_block(plan, "cluster tls", now.cluster.tls, next.cluster.tls);
 }
 
 /// Options of routes between servers of 2.10 or later. With other peers, and so with us, those
@@ -306,8 +320,8 @@ constexpr std::array cluster_table{
     option{"tls",
            "",
            "",
-           {"not supported", flag_kind::boolean, refuse_guard},
-           stateless,
+           {"block: see --help_tls", flag_kind::text, read_route_tls, route_tls},
+           judged_by(judge_route_tls, "changes"),
            "TLS on routes"},
 };
 

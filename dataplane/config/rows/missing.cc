@@ -89,21 +89,6 @@ constexpr std::array jetstream_rows{
     option{"default_js_domain", "", "", missing(read_detail), stateless, "JetStream domains"},
 };
 
-constexpr std::array tls_rows{
-    option{"tls", "tls", "", missing(refuse_guard, flag_kind::boolean), stateless,
-           "Enable TLS, do not verify clients"},
-    option{"", "tlscert", "file", missing(refuse_guard), stateless, "Server certificate file"},
-    option{"", "tlskey", "file", missing(refuse_guard), stateless,
-           "Private key for server certificate"},
-    option{"", "tlsverify", "", missing(refuse_guard, flag_kind::boolean), stateless,
-           "Enable TLS, verify client certificates"},
-    option{"", "tlscacert", "file", missing(refuse_guard), stateless,
-           "Client certificate CA for verification"},
-    option{"allow_non_tls", "", "", missing(read_detail), stateless, "Accept clients without TLS"},
-    option{"ocsp ocsp_cache", "", "", missing(read_feature), stateless,
-           "Revocation of certificates"},
-};
-
 constexpr std::array profiling_rows{
     option{"prof_port", "profile", "port", missing(read_profiling, flag_kind::number), stateless,
            "Profiling HTTP port"},
@@ -114,6 +99,8 @@ constexpr std::array other_rows{
            stateless, "Operators that sign accounts"},
     option{"resolver resolver_preload resolver_tls resolver_pinned_accounts default_sentinel", "",
            "", missing(refuse_guard), stateless, "Where signed accounts come from"},
+    option{"ocsp ocsp_cache", "", "", missing(read_feature), stateless,
+           "Revocation of certificates"},
     option{"leafnodes leaf", "", "", missing(read_leafnodes), stateless, "Leaf nodes"},
     option{"gateway", "", "", missing(read_gateways), stateless, "Gateways to other clusters"},
     option{"mqtt", "", "", missing(read_listener), stateless, "Clients that speak MQTT"},
@@ -129,7 +116,7 @@ void refuse_guard(reading& to, const entry& one) {
 }
 
 missing_tables missing_rows() noexcept {
-  return {jetstream_rows, tls_rows, profiling_rows, other_rows};
+  return {jetstream_rows, profiling_rows, other_rows};
 }
 
 }  // namespace wirebird::config

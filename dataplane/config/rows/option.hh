@@ -94,6 +94,7 @@ void read_block(reading&, const map&, std::string_view block);
 [[nodiscard]] std::span<const option> dataplane_rows() noexcept;
 [[nodiscard]] std::span<const option> logging_rows() noexcept;
 [[nodiscard]] std::span<const option> login_rows() noexcept;
+[[nodiscard]] std::span<const option> tls_rows() noexcept;
 [[nodiscard]] std::span<const option> cluster_rows() noexcept;
 [[nodiscard]] std::span<const option> discovery_rows() noexcept;
 [[nodiscard]] std::span<const option> services_rows() noexcept;
@@ -106,7 +107,6 @@ void refuse_guard(reading&, const entry&);
 /// Features of nats-server that we lack, in the order of its --help.
 struct missing_tables {
   std::span<const option> jetstream;
-  std::span<const option> tls;
   std::span<const option> profiling;
   std::span<const option> others;
 };

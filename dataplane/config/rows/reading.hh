@@ -60,7 +60,10 @@ class reading {
   position authorization_at;             ///< of the block `authorization`
   bool routes_by_flag = false;           ///< `--routes` names servers
   bool has_cluster_permissions = false;  ///< the block `cluster` has permissions of its own
-  map login_flags;                       ///< `--user`, `--pass`, `--auth`, as a block has them
+  bool has_cluster_login_time = false;   ///< its `authorization` has a timeout
+  bool turns_tls_off = false;            ///< `--tls=false`
+  std::optional<std::uint16_t> https_port;
+  map login_flags;  ///< `--user`, `--pass`, `--auth`, as a block has them
 
  private:
   struct lack {

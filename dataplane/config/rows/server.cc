@@ -32,28 +32,30 @@ void read_http(reading& to, const entry& one) {
   read_monitor_address(to, one, to.into.monitor.http_port);
 }
 void read_https(reading& to, const entry& one) {
-  read_monitor_address(to, one, to.into.monitor.https_port);
+  read_monitor_address(to, one, to.https_port);
 }
 void read_http_port(reading& to, const entry& one) {
   if (const auto port = to.integer(one.content))
     store_optional_port(to, one, *port, to.into.monitor.http_port);
 }
 void read_https_port(reading& to, const entry& one) {
-  if (const auto port = to.integer(one.content))
-    store_optional_port(to, one, *port, to.into.monitor.https_port);
+  if (const auto port = to.integer(one.content)) store_optional_port(to, one, *port, to.https_port);
 }
+template <bool HasTls>
 std::optional<value> http_address(const options& of) {
-  if (!of.monitor.http_port) return std::nullopt;
+  if (!of.monitor.http_port || of.monitor.tls.has_value() != HasTls) return std::nullopt;
   return value{join_address(of.monitor.host, *of.monitor.http_port), {}, false};
 }
 
 void judge_monitor_address(reload_plan& plan, const options& now, const options& next) {
-  const auto port = [](const options& of) {
+  const auto port = [](const options& of, bool has_tls) {
     const auto number = of.monitor.http_port;
-    return !number ? "0" : *number == 0 ? "-1" : std::to_string(*number);
+    const bool is_off = !number || of.monitor.tls.has_value() != has_tls;
+    return is_off ? "0" : *number == 0 ? "-1" : std::to_string(*number);
   };
   plan.refuse_change("HTTPHost", now.monitor.host, next.monitor.host);
-  plan.refuse_change("HTTPPort", port(now), port(next));
+  plan.refuse_change("HTTPPort", port(now, false), port(next, false));
+  plan.refuse_change("HTTPSPort", port(now, true), port(next, true));
 }
 
 /// A name, or a number without quotes.
@@ -149,7 +151,7 @@ constexpr std::array server_table{
     option{"http",
            "",
            "",
-           {"host:port or port", flag_kind::text, read_http, http_address},
+           {"host:port or port", flag_kind::text, read_http, http_address<false>},
            judged_by(judge_monitor_address, "refused"),
            "Serve monitoring pages over HTTP (default: off)"},
     option{"http_port monitor_port",
@@ -161,15 +163,15 @@ constexpr std::array server_table{
     option{"https",
            "",
            "",
-           {"not supported", flag_kind::text, read_https},
-           stateless,
+           {"host:port or port", flag_kind::text, read_https, http_address<true>},
+           judged_by(judge_monitor_address, "refused"),
            "Monitoring pages over HTTPS"},
     option{"https_port",
            "ms https_port",
            "port",
-           {"not supported", flag_kind::number, read_https_port},
+           {"port; 0: off; -1: any free one", flag_kind::number, read_https_port},
            stateless,
-           "Use port for https monitoring (not supported yet)"},
+           "Use port for https monitoring"},
     option{"http_base_path", "", "", as_text<&options::monitor, &monitoring::base_path>,
            refused_as("HTTPBasePath"), "Path below which the monitoring pages are"},
     option{"", "c config", "file", command(flag_kind::text), stateless, "Configuration file"},

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace wirebird::auth {
+
+/// The attributes of a distinguished name, sorted: each a type in lower case and a value without
+/// escapes. Names that differ only in order and spelling have the same attributes.
+using name_attributes = std::vector<std::pair<std::string, std::string>>;
+
+/// Reads text such as `CN=a\, b, O=c` (RFC 4514 3, with blanks around separators). returns: no
+/// attributes if the text is no distinguished name.
+[[nodiscard]] name_attributes read_distinguished_name(std::string_view);
+
+}  // namespace wirebird::auth

@@ -1,0 +1,44 @@
+#include "dataplane/config/certificates.hh"
+
+#include "dataplane/tls/crypto/context.hh"
+
+#include <optional>
+#include <utility>
+
+namespace wirebird::config {
+
+namespace {
+
+tls::context::result load_context(const tls_block& block, const sources& from) {
+  std::string error;
+  const auto content_of = [&](const std::string& path) {
+    sources::file file = from.open(path);
+    if (error.empty() && !file.error.empty()) error = "open " + path + ": " + file.error;
+    return std::move(file.text);
+  };
+  tls::credentials files;
+  for (const tls_block::key_pair& each : block.certificates)
+    files.own.push_back({content_of(each.cert_file), auth::secret(content_of(each.key_file))});
+  if (!error.empty()) return {nullptr, "error parsing X509 certificate/key pair: " + error};
+  if (!block.ca_file.empty()) files.authorities = content_of(block.ca_file);
+  if (!error.empty()) return {nullptr, error};
+  return tls::context::make(block.rules, files);
+}
+
+}  // namespace
+
+std::vector<std::string> load_certificates(options& run, const sources& from) {
+  std::vector<std::string> errors;
+  const auto load = [&](std::optional<tls_block>& block) {
+    if (!block) return;
+    tls::context::result result = load_context(*block, from);
+    block->loaded = std::move(result.made);
+    if (block->loaded == nullptr) errors.push_back(block->place + result.error);
+  };
+  load(run.tls);
+  if (errors.empty()) load(run.monitor.tls);  // it has the same files
+  load(run.cluster.tls);
+  return errors;
+}
+
+}  // namespace wirebird::config

@@ -1,0 +1,161 @@
+#include "dataplane/tls/crypto/context.hh"
+
+#include "dataplane/tls/limits.hh"
+#include "dataplane/tls/names.hh"
+
+#include <algorithm>
+#include <chrono>
+#include <string_view>
+
+#include <openssl/ssl.h>
+
+namespace wirebird::tls {
+
+namespace {
+
+/// 112 bits: RSA from 2048 bits on, no signatures with SHA-1.
+constexpr int security_level = 2;
+
+void add_name(std::string& list, std::string_view name) {
+  list.append(list.empty() ? "" : ":").append(name);
+}
+
+/// As in Go, the order of the configured list does not count.
+std::string suites_of_1_2(const settings& rules) {
+  std::string list;
+  for (const suite& one : all_suites()) {
+    if (one.kind == suite_kind::of_1_3 || one.kind == suite_kind::broken) continue;
+    if (rules.suites.empty() ? one.kind == suite_kind::usual
+                             : std::ranges::count(rules.suites, one.name) > 0)
+      add_name(list, one.openssl_name);
+  }
+  return list;
+}
+
+std::string suites_of_1_3() {
+  std::string list;
+  for (const suite& one : all_suites())
+    if (one.kind == suite_kind::of_1_3) add_name(list, one.openssl_name);
+  return list;
+}
+
+std::string curves_of(const settings& rules) {
+  std::string list;
+  if (rules.curves.empty())
+    for (const curve& one : all_curves()) add_name(list, one.openssl_name);
+  for (const std::string& name : rules.curves) {
+    const curve* const one = find_curve(name);
+    if (one != nullptr && list.find(one->openssl_name) == std::string::npos)
+      add_name(list, one->openssl_name);
+  }
+  return list;
+}
+
+int on_ticket(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher,
+              EVP_MAC_CTX* mac, int seals) {
+  auto* const keys = static_cast<ticket_keys*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
+  return keys->prepare(name, iv, cipher, mac, seals != 0);
+}
+
+/// Sessions live in tickets only: a cache would grow, and need a lock.
+void use_tickets(SSL_CTX* handle, ticket_keys& keys) {
+  constexpr unsigned char purpose[] = "wirebird";
+  SSL_CTX_set_session_cache_mode(handle, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_session_id_context(handle, purpose, sizeof purpose);
+  SSL_CTX_set_num_tickets(handle, 1);
+  SSL_CTX_set_timeout(handle, ticket_keys::period.count());
+  SSL_CTX_set_app_data(handle, &keys);
+  SSL_CTX_set_tlsext_ticket_key_evp_cb(handle, on_ticket);
+}
+
+bool use_identity(SSL* ssl, const identity& one) {
+  return SSL_use_cert_and_key(ssl, one.certificate.get(), one.key.get(), one.issuers.get(), 1) == 1;
+}
+
+}  // namespace
+
+context::result context::make(settings rules, const credentials& files) {
+  const std::shared_ptr<context> made(new context(std::move(rules)));
+  std::string error = made->set_protocol();
+  if (error.empty()) error = made->set_identities(files);
+  if (error.empty()) error = made->set_authorities(files);
+  return {error.empty() ? made : nullptr, error};
+}
+
+std::string context::set_protocol() {
+  handle_.reset(SSL_CTX_new(TLS_method()));
+  if (!handle_) return take_library_error();
+  SSL_CTX_set_security_level(handle(), security_level);
+  SSL_CTX_set_options(handle(), SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |
+                                    SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
+  SSL_CTX_set_mode(handle(), SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+  SSL_CTX_set_max_cert_list(handle(), handshake_bytes_max);
+  use_tickets(handle(), tickets_);
+  const std::string older = suites_of_1_2(rules_);
+  const long lowest = rules_.needs_1_3 || older.empty() ? TLS1_3_VERSION : TLS1_2_VERSION;
+  const bool is_set = SSL_CTX_set_min_proto_version(handle(), lowest) == 1 &&
+                      (older.empty() || SSL_CTX_set_cipher_list(handle(), older.c_str()) == 1) &&
+                      SSL_CTX_set_ciphersuites(handle(), suites_of_1_3().c_str()) == 1 &&
+                      SSL_CTX_set1_groups_list(handle(), curves_of(rules_).data()) == 1;
+  return is_set ? "" : take_library_error();
+}
+
+std::string context::set_identities(const credentials& files) {
+  for (const credentials::pair& each : files.own) {
+    identity& one = identities_.emplace_back();
+    std::string error = read_identity(each.chain, each.key.reveal(), one);
+    // This also refuses a key that is too weak.
+    if (error.empty() && SSL_CTX_use_cert_and_key(handle(), one.certificate.get(), one.key.get(),
+                                                  one.issuers.get(), 1) != 1)
+      error = take_library_error();
+    if (!error.empty()) return "error parsing X509 certificate/key pair: " + error;
+  }
+  const auto choose = [](SSL* ssl, void* self) -> int {
+    return static_cast<const context*>(self)->choose_identities(ssl);
+  };
+  if (identities_.size() > 1) SSL_CTX_set_cert_cb(handle(), choose, this);
+  return "";
+}
+
+/// Offers the certificates for the name that the client asks for (RFC 6066 3), or else the first.
+/// OpenSSL keeps the last one of each type of key, and takes a type that the peer understands.
+bool context::choose_identities(SSL* ssl) const {
+  const char* const name =
+      SSL_is_server(ssl) == 1 ? SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name) : nullptr;
+  SSL_certs_clear(ssl);
+  bool has_one = false;
+  for (auto each = identities_.rbegin(); each != identities_.rend(); ++each)
+    if (name != nullptr && is_for_host(*each->certificate, name))
+      has_one = use_identity(ssl, *each) || has_one;
+  return has_one || use_identity(ssl, identities_.front());
+}
+
+std::string context::set_authorities(const credentials& files) {
+  if (!files.authorities) {
+    const bool is_set = !rules_.verifies_clients || SSL_CTX_set_default_verify_paths(handle()) == 1;
+    return is_set ? "" : take_library_error();
+  }
+  const owned<stack_st_X509> all = read_certificates(*files.authorities);
+  if (sk_X509_num(all.get()) <= 0) return "failed to parse root ca certificate";
+  X509_STORE* const store = SSL_CTX_get_cert_store(handle());
+  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // as in Go, each of them is an anchor
+  for (int i = 0; i < sk_X509_num(all.get()); ++i) {
+    X509* const one = sk_X509_value(all.get(), i);
+    if (X509_STORE_add_cert(store, one) != 1 || SSL_CTX_add_client_CA(handle(), one) != 1)
+      return take_library_error();
+  }
+  return "";
+}
+
+bool context::admits_handshake(instant now) const noexcept {
+  if (rules_.rate_limit == 0) return true;
+  const auto second = static_cast<std::uint64_t>(now.time_since_epoch() / std::chrono::seconds(1));
+  std::uint64_t seen = rate_.load(std::memory_order_relaxed);
+  for (;;) {
+    const std::uint64_t current = std::max(seen, second << 32U);
+    if (static_cast<std::uint32_t>(current) >= rules_.rate_limit) return false;
+    if (rate_.compare_exchange_weak(seen, current + 1, std::memory_order_relaxed)) return true;
+  }
+}
+
+}  // namespace wirebird::tls

@@ -1,0 +1,65 @@
+#pragma once
+
+#include "dataplane/auth/secret.hh"
+#include "dataplane/base/time.hh"
+#include "dataplane/tls/crypto/certificates.hh"
+#include "dataplane/tls/crypto/library.hh"
+#include "dataplane/tls/crypto/ticket_keys.hh"
+#include "dataplane/tls/settings.hh"
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace wirebird::tls {
+
+/// The PEM text of the files that a configuration names.
+struct credentials {
+  struct pair {
+    std::string chain;  ///< our certificate, then its issuers
+    auth::secret key;
+  };
+  std::vector<pair> own;                   ///< at least one; the first is the usual one
+  std::optional<std::string> authorities;  ///< of peers; nothing: those of the system
+};
+
+/// Settings, certificates and ticket keys of one listener, shared by all workers and helpers. A
+/// reload makes another one, so tickets that were issued under older rules open nothing. Any
+/// thread.
+class context {
+ public:
+  struct result {
+    std::shared_ptr<const context> made;  ///< null: see `error`
+    std::string error;
+  };
+  [[nodiscard]] static result make(settings, const credentials&);
+
+  [[nodiscard]] const settings& rules() const noexcept { return rules_; }
+  /// Counts a handshake against `rate_limit`. returns: whether it may take place. Never waits.
+  [[nodiscard]] bool admits_handshake(instant now) const noexcept;
+
+  // For engine.
+  [[nodiscard]] ssl_ctx_st* handle() const noexcept { return handle_.get(); }
+  [[nodiscard]] ticket_keys& tickets() const noexcept { return tickets_; }
+
+ private:
+  explicit context(settings rules) : rules_(std::move(rules)) {}
+  // Each returns why it failed, or an empty text.
+  [[nodiscard]] std::string set_protocol();
+  [[nodiscard]] std::string set_identities(const credentials&);
+  [[nodiscard]] std::string set_authorities(const credentials&);
+  [[nodiscard]] bool choose_identities(ssl_st*) const;
+
+  settings rules_;
+  owned<ssl_ctx_st> handle_;
+  std::vector<identity> identities_;
+  mutable ticket_keys tickets_;
+  /// The second of the clock in the upper half, its handshakes in the lower one.
+  mutable std::atomic<std::uint64_t> rate_{0};
+};
+
+}  // namespace wirebird::tls

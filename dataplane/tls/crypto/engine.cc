@@ -1,0 +1,184 @@
+#include "dataplane/tls/crypto/engine.hh"
+
+#include "dataplane/base/address.hh"
+#include "dataplane/base/check.hh"
+#include "dataplane/tls/crypto/context.hh"
+#include "dataplane/tls/limits.hh"
+#include "dataplane/tls/names.hh"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <string_view>
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
+namespace wirebird::tls {
+
+struct engine::callbacks {
+  static int read(BIO* bio, char* to, std::size_t size, std::size_t* taken) {
+    const engine& self = *static_cast<engine*>(BIO_get_data(bio));
+    const mutable_bytes room(reinterpret_cast<std::uint8_t*>(to), size);
+    *taken = self.abuse_ == outcome::done ? self.wire_->take(room) : 0;
+    BIO_clear_retry_flags(bio);
+    if (*taken == 0) BIO_set_retry_read(bio);
+    return *taken > 0;
+  }
+
+  static int write(BIO* bio, const char* from, std::size_t size, std::size_t* written) {
+    const engine& self = *static_cast<engine*>(BIO_get_data(bio));
+    BIO_clear_retry_flags(bio);
+    *written = self.wire_->put(as_bytes(std::string_view(from, size))) ? size : 0;
+    return *written > 0;
+  }
+
+  static long control(BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH; }
+
+  static const BIO_METHOD* method() {
+    static const BIO_METHOD* const only = [] {
+      BIO_METHOD* const made = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "wire");
+      check(made != nullptr, "no BIO method from OpenSSL");
+      BIO_meth_set_read_ex(made, read);
+      BIO_meth_set_write_ex(made, write);
+      BIO_meth_set_ctrl(made, control);
+      return made;
+    }();
+    return only;
+  }
+
+  /// Adds the check of the server's name to OpenSSL's check of its chain.
+  static int verify_server(int is_good, X509_STORE_CTX* chain) {
+    if (is_good == 0 || X509_STORE_CTX_get_error_depth(chain) > 0) return is_good;
+    const auto* const ssl =
+        static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    const engine& self = *static_cast<engine*>(BIO_get_data(SSL_get_rbio(ssl)));
+    for (const std::string& name : self.server_names_)
+      if (is_for_host(*X509_STORE_CTX_get0_cert(chain), name)) return 1;
+    X509_STORE_CTX_set_error(chain, X509_V_ERR_HOSTNAME_MISMATCH);
+    return 0;
+  }
+
+  /// Sees every header and every message but data. OpenSSL would serve any number of them.
+  static void on_message(int is_ours, int, int type, const void* bytes, std::size_t size, SSL*,
+                         void* of) {
+    engine& self = *static_cast<engine*>(of);
+    if (is_ours != 0) {
+      if (type == SSL3_RT_ALERT && size == 2 &&
+          static_cast<const std::uint8_t*>(bytes)[1] == SSL_AD_NO_RENEGOTIATION)
+        self.abuse_ = outcome::renegotiation;
+    } else if (type == SSL3_RT_HEADER) {
+      ++self.records_;
+    } else if (type != SSL3_RT_INNER_CONTENT_TYPE &&
+               ++self.control_records_ > control_records_max) {
+      self.abuse_ = outcome::flood;
+    }
+  }
+};
+
+bool engine::open(const context& by) {
+  handle_.reset(SSL_new(by.handle()));
+  SSL* const ssl = handle_.get();
+  BIO* const bio = ssl == nullptr ? nullptr : BIO_new(callbacks::method());
+  if (bio == nullptr) return false;
+  BIO_set_data(bio, this);
+  BIO_set_init(bio, 1);
+  SSL_set_bio(ssl, bio, bio);
+  if (server_names_.empty()) {
+    SSL_set_accept_state(ssl);
+    if (by.rules().verifies_clients)
+      SSL_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+    return true;
+  }
+  SSL_set_connect_state(ssl);
+  if (by.rules().verifies_servers) SSL_set_verify(ssl, SSL_VERIFY_PEER, callbacks::verify_server);
+  std::string name = server_names_.front();  // an address is not sent (RFC 6066 3)
+  if (name.ends_with('.')) name.pop_back();
+  return parse_ip(name) || SSL_set_tlsext_host_name(ssl, name.data()) == 1;
+}
+
+outcome engine::outcome_of(int result) const {
+  if (abuse_ != outcome::done) return abuse_;
+  if (result == 1) return outcome::done;
+  switch (SSL_get_error(handle_.get(), result)) {
+    case SSL_ERROR_WANT_READ: return outcome::needs_input;
+    case SSL_ERROR_ZERO_RETURN: return outcome::closed;
+    default: return outcome::failed;
+  }
+}
+
+outcome engine::shake_hands(const context& by, std::span<const std::string> server_names,
+                            wire& over) {
+  wire_ = &over;
+  server_names_ = server_names;
+  if (!handle_ && !open(by)) return outcome::failed;
+  const outcome ended = outcome_of(SSL_do_handshake(handle_.get()));
+  if (ended != outcome::done) return ended;
+  SSL_set_msg_callback(handle_.get(), callbacks::on_message);
+  SSL_set_msg_callback_arg(handle_.get(), this);
+  return ended;
+}
+
+std::string engine::take_error() const {
+  const bool is_unverified =
+      ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_CERTIFICATE_VERIFY_FAILED;
+  std::string text = take_library_error();
+  if (handle_ && is_unverified)
+    text.append(": ").append(X509_verify_cert_error_string(SSL_get_verify_result(handle_.get())));
+  return text;
+}
+
+stream::tls_facts engine::facts() const {
+  stream::tls_facts made;
+  made.version = SSL_version(handle_.get()) == TLS1_3_VERSION ? "1.3" : "1.2";
+  const std::span<const suite> all = all_suites();
+  const std::string_view name = SSL_get_cipher_name(handle_.get());
+  if (const auto used = std::ranges::find(all, name, &suite::openssl_name); used != all.end())
+    made.suite = used->name;
+  if (const X509* const shown = SSL_get0_peer_certificate(handle_.get()))
+    made.peer = std::make_unique<const stream::peer_certificate>(describe(*shown));
+  return made;
+}
+
+bool engine::is_resumed() const noexcept {
+  return SSL_session_reused(handle_.get()) == 1;
+}
+
+engine::reading engine::read(wire& over, mutable_bytes room, instant now) {
+  if (now >= second_ends_) {
+    second_ends_ = now + std::chrono::seconds(1);
+    control_records_ = 0;
+  }
+  wire_ = &over;
+  records_ = 0;
+  std::size_t bytes = 0;
+  const outcome ended = outcome_of(SSL_read_ex(handle_.get(), room.data(), room.size(), &bytes));
+  // An error that stays with the thread would count for the next connection.
+  if (abuse_ != outcome::done) ERR_clear_error();
+  return {ended, ended == outcome::done ? bytes : 0, records_};
+}
+
+bool engine::has_text() const noexcept {
+  return SSL_pending(handle_.get()) > 0;
+}
+
+bool engine::is_within_record() const noexcept {
+  return SSL_has_pending(handle_.get()) == 1 ||
+         std::string_view(SSL_rstate_string(handle_.get())) == "RB";  // "read body"
+}
+
+bool engine::write(wire& over, byte_view text) {
+  wire_ = &over;
+  std::size_t written = 0;
+  if (SSL_write_ex(handle_.get(), text.data(), text.size(), &written) == 1) return true;
+  ERR_clear_error();
+  return false;
+}
+
+void engine::close(wire& over) {
+  wire_ = &over;
+  SSL_shutdown(handle_.get());
+  ERR_clear_error();
+}
+
+}  // namespace wirebird::tls

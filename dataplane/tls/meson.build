@@ -1,0 +1,15 @@
+tls_crypto_sources = files('names.cc', 'crypto/certificates.cc', 'crypto/context.cc',
+  'crypto/engine.cc', 'crypto/library.cc', 'crypto/ticket_keys.cc')
+tls_sources = files('admission.cc', 'handshake.cc', 'records.cc', 'tls_connection.cc',
+  'tls_stage.cc')
+# What includes OpenSSL; the configuration needs only this.
+tls_crypto_lib = static_library('tls_crypto', tls_crypto_sources,
+  include_directories: root_include, cpp_args: packet_path_args,
+  dependencies: [base_dep, openssl_dep], override_options: in_groups)
+tls_crypto_dep = declare_dependency(link_with: tls_crypto_lib,
+  dependencies: [base_dep, openssl_dep])
+tls_lib = static_library('tls', tls_sources,
+  include_directories: root_include, cpp_args: packet_path_args,
+  dependencies: [tls_crypto_dep, auth_dep, stream_dep], override_options: in_groups)
+tls_dep = declare_dependency(link_with: tls_lib,
+  dependencies: [tls_crypto_dep, auth_dep, stream_dep])

@@ -1,0 +1,100 @@
+#include "dataplane/tls/tls_stage.hh"
+
+#include "dataplane/base/check.hh"
+#include "dataplane/tls/tls_connection.hh"
+
+#include <algorithm>
+#include <utility>
+
+namespace wirebird::tls {
+
+tls_stage::tls_stage(stream::acceptor& inside, surroundings& around)
+    : inside_(inside), around_(around) {}
+
+tls_stage::~tls_stage() = default;
+
+void tls_stage::use(std::shared_ptr<const context> next) {
+  if (next == context_) return;
+  context_ = std::move(next);
+  to_review_ = connections_.size();
+}
+
+tls_connection& tls_stage::add(stream::connection& below) {
+  ++open_;
+  return connections_.add(std::make_unique<tls_connection>(*this, below));
+}
+
+stream::handler* tls_stage::on_accepted(stream::connection& below, instant now) {
+  if (context_ == nullptr) return inside_.on_accepted(below, now);
+  tls_connection& made = add(below);
+  made.accept(context_, now);
+  return &made;
+}
+
+stream::dial_user& tls_stage::secure(std::uint64_t dial, std::vector<std::string> server_names,
+                                     stream::dial_user& inside) {
+  if (context_ == nullptr) return inside;
+  dials_.insert_or_assign(dial, expected_dial{context_, std::move(server_names), &inside});
+  return *this;
+}
+
+stream::handler* tls_stage::on_dialled(std::uint64_t dial, stream::connection& below, instant) {
+  auto found = dials_.extract(dial);
+  if (!found) return nullptr;
+  expected_dial& expected = found.mapped();
+  tls_connection& made = add(below);
+  made.connect(expected.terms, std::move(expected.server_names), dial, *expected.user);
+  return &made;
+}
+
+void tls_stage::on_dial_failed(std::uint64_t dial, std::string_view reason, instant now) {
+  if (const auto found = dials_.extract(dial))
+    found.mapped().user->on_dial_failed(dial, reason, now);
+}
+
+void tls_stage::enqueue(tls_connection& one) {
+  (one.has_begun() ? later_steps_ : first_steps_).push_back(one);
+  hand_over();
+  if (!one.has_begun()) around_.counts.delayed.add();
+}
+
+void tls_stage::hand_over() {
+  const std::size_t most =
+      around_.is_heap_full() ? begun_handshakes_in_shortage_max : begun_handshakes_max;
+  for (; queued_ < queued_steps_max; ++queued_) {
+    auto& waiting = later_steps_.empty() && begun_ < most ? first_steps_ : later_steps_;
+    if (waiting.empty()) return;
+    check(steps_.due.push(&waiting.pop_front().begin_step()), "more steps than the queue holds");
+    steps_.ring();
+  }
+}
+
+void tls_stage::flush() {
+  if (connections_.size() == 0) return;
+  connections_.sweep();
+  if (!first_steps_.empty() || !later_steps_.empty()) hand_over();
+  // A timer in the past fires in the next iteration, and keeps the worker awake until then.
+  const bool has_work = (queued_ > 0 && !steps_.done.empty()) || to_review_ > 0;
+  if (has_work && !is_armed()) around_.timers.arm(*this, instant{});
+}
+
+void tls_stage::on_timer(instant now) {
+  handshake* next = nullptr;
+  for (std::size_t i = 0; i < steps_per_turn && steps_.done.pop(next); ++i) {
+    --queued_;
+    next->owner().end_step(now);
+  }
+  // When a connection goes, the last one takes its place: a walk downwards misses none.
+  to_review_ = std::min(to_review_, connections_.size());
+  for (std::size_t i = 0; i < reviews_per_turn && to_review_ > 0; ++i)
+    connections_.begin()[static_cast<std::ptrdiff_t>(--to_review_)]->review(now);
+}
+
+void tls_stage::shutdown(instant now) {
+  for (const auto& each : connections_) each->give_up(now);
+  to_review_ = 0;
+  while (!steps_.done.empty()) on_timer(now);
+  disarm();
+}
+
+}  // namespace wirebird::tls

@@ -1,0 +1,51 @@
+#pragma once
+
+#include "dataplane/broker/events.hh"
+#include "dataplane/tls/surroundings.hh"
+#include "dataplane/worker/listeners.hh"
+
+#include <array>
+#include <cstddef>
+#include <memory>
+#include <span>
+#include <string_view>
+
+namespace wirebird::tls {
+class context;
+class tls_stage;
+}  // namespace wirebird::tls
+
+namespace wirebird::worker {
+
+/// By listener_kind; null: that kind has no TLS.
+using tls_contexts = std::array<std::shared_ptr<const tls::context>, listener_kinds>;
+
+/// The TLS of one worker. Each listener has its stage from the start, since a reload can turn TLS
+/// on. On the worker's thread once it runs.
+class tls_stages final : private tls::failure_sink {
+ public:
+  /// All outlive this object.
+  tls_stages(arena& memory, timer_wheel& timers, broker::event_sink& log) noexcept
+      : log_(log), around_{memory, timers, *this} {}
+
+  /// Makes the stage of this kind, which `listeners` then owns. At start.
+  void put_in_front(listener_set& listeners, listener_kind);
+  void use(const tls_contexts&, std::size_t heap_bytes_max);
+
+  /// requires: put_in_front() for this kind.
+  [[nodiscard]] tls::tls_stage& of(listener_kind kind) const noexcept {
+    return *stages_[static_cast<std::size_t>(kind)];
+  }
+  /// With null for each kind that has none.
+  [[nodiscard]] std::span<tls::tls_stage* const> all() const noexcept { return stages_; }
+  [[nodiscard]] const tls::counters& counts() const noexcept { return around_.counts; }
+
+ private:
+  void on_tls_failure(const endpoint& remote, std::string_view why) noexcept override;
+
+  broker::event_sink& log_;
+  tls::surroundings around_;
+  std::array<tls::tls_stage*, listener_kinds> stages_{};
+};
+
+}  // namespace wirebird::worker
