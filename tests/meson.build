@@ -34,6 +34,7 @@ subdir('system')
 subdir('differential')
 subdir('faults')
 subdir('cluster')
+subdir('tls')
 
 subdir('lint')
 if get_option('fuzzers')

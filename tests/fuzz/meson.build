@@ -13,6 +13,7 @@ fuzz_seeds = {
   'plane_memory_fuzz': ['usual', 'wide'],
   'proxy_fuzz': ['line', 'binary'],
   'route_fuzz': ['handshake', 'messages', 'odd'],
+  'tls_fuzz': ['upgrade', 'first', 'plain'],
 }
 # What the targets read, with the fuzzer's eyes in it: text, and all between a frame and a stream.
 fuzz_lib_args = ['-fsanitize=fuzzer-no-link,address,undefined', '-fno-sanitize=vptr',
@@ -32,6 +33,9 @@ fuzz_text_lib = static_library('fuzz_text',
 fuzz_path_lib = static_library('fuzz_path', base_sources, stream_sources, net_sources, tcp_sources,
   include_directories: root_include, cpp_args: packet_path_args + fuzz_lib_args,
   override_options: in_groups)
+fuzz_tls_lib = static_library('fuzz_tls', tls_crypto_sources, tls_sources, tls_world,
+  include_directories: root_include, cpp_args: test_args + ['-fno-rtti'] + fuzz_lib_args,
+  override_options: in_groups)
 
 fuzz_path_seeds = {
   'tcp_options_fuzz': ['syn', 'sack'],
@@ -43,8 +47,9 @@ fuzz_path_seeds = {
 foreach name, seeds : fuzz_seeds + fuzz_path_seeds
   target = executable(name, name + '.cc',
     include_directories: root_include, cpp_args: test_args + fuzz_args + version_args,
-    link_args: fuzz_args, link_with: [fuzz_text_lib, fuzz_rows_lib, fuzz_path_lib],
-    dependencies: boost_json_dep)
+    link_args: fuzz_args, link_with: [fuzz_text_lib, fuzz_rows_lib, fuzz_tls_lib,
+      fuzz_path_lib],
+    dependencies: [boost_json_dep, openssl_dep])
   paths = []
   foreach seed : seeds
     paths += meson.current_source_dir() / 'corpus' / name.replace('_fuzz', '') / seed

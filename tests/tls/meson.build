@@ -1,0 +1,11 @@
+tls_world = files('world.cc')
+test('tls', executable('tls_test', 'stage_test.cc', tls_world,
+  cpp_args: test_args, dependencies: [tls_dep, gtest_dep],
+  override_options: in_test_groups),
+  timeout: 120)
+
+foreach name : ['options', 'peers', 'routes']
+  test('tls_' + name, find_program('python3'), args: files(name + '_test.py'),
+    env: pages_environment, depends: [wirebird_exe, control_exe], suite: ['system', 'tls'],
+    timeout: 600)
+endforeach
