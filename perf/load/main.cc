@@ -3,6 +3,7 @@
 #include "perf/load/modes/modes.hh"
 #include "perf/load/options.hh"
 #include "perf/load/wire/port_wire.hh"
+#include "perf/load/wire/tls_wire.hh"
 #include "perf/load/wire/wire.hh"
 
 #include <cerrno>
@@ -51,7 +52,9 @@ int main(int argument_count, char** arguments) {
       return 0;
     }
     if (settings->pin_cpu) pin_to(*settings->pin_cpu);
+    if (settings->tls) wirebird::load::use_wire(wirebird::load::open_tls_wire());
     if (!settings->nic.empty()) {
+      if (settings->tls) throw wirebird::load::start_error("--tls is not for --nic");
       wirebird::load::use_wire(wirebird::load::open_port_wire(settings->nic, settings->ip));
     }
     report out;

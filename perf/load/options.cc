@@ -134,6 +134,8 @@ class command_line {
         });
     add("subject", "NAME", sending, "default bench",
         [this](auto text, auto) { set_subject(result_, text); });
+    add_switch("tls", with_server,
+               "speak TLS behind INFO, and trust any certificate; not with --nic", result_.tls);
     add("nic", "SPEC", with_server,
         "connect over a port of DPDK with our own TCP/IP stack, as wirebird --nic does, instead of "
         "the kernel's sockets",

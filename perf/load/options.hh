@@ -42,6 +42,7 @@ struct options {
   std::uint64_t ahead = 0;  // 0 means: chosen from size and subscribers
   double churn = 0;         // SUB and UNSUB of other subjects per second, beside the messages
 
+  bool tls = false;
   std::string nic;  // a port of our own instead of the kernel's sockets; empty: none
   std::string ip;   // our address on it, ADDRESS/LENGTH
 

@@ -94,11 +94,15 @@ class kernel_sockets final : public wire {
 };
 
 std::unique_ptr<wire>& current() {
-  static std::unique_ptr<wire> one = std::make_unique<kernel_sockets>();
+  static std::unique_ptr<wire> one = open_kernel_wire();
   return one;
 }
 
 }  // namespace
+
+std::unique_ptr<wire> open_kernel_wire() {
+  return std::make_unique<kernel_sockets>();
+}
 
 wire& the_wire() {
   return *current();

@@ -37,6 +37,7 @@ class wire {
   [[nodiscard]] virtual std::span<const epoll_event> wait(nanoseconds patience) = 0;
 };
 
+[[nodiscard]] std::unique_ptr<wire> open_kernel_wire();
 // The one that this process uses: the kernel's sockets, unless use_wire() has said otherwise.
 [[nodiscard]] wire& the_wire();
 // requires: there are no connections yet.
