@@ -4,8 +4,19 @@
 #include "dataplane/stream/connection.hh"
 
 #include <cstddef>
+#include <string_view>
 
 namespace wirebird::stream {
+
+/// Receives the connections that a stage has closed for a fault of the peer.
+class refusal_sink {
+ public:
+  /// Called on the worker's thread; must not wait.
+  virtual void on_refused(const endpoint& remote, std::string_view why) noexcept = 0;
+
+ protected:
+  ~refusal_sink() = default;
+};
 
 /// Stands in front of an acceptor: each connection gets a filter, and passes on to the acceptor
 /// when the filter lets it (a PROXY header has come, a TLS handshake is done). Owns its filters. On

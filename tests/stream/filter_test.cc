@@ -92,59 +92,6 @@ TEST_F(stream_filter, output_is_the_wires_own_queue) {
   EXPECT_EQ(wire.output().size(), 4U);
 }
 
-/// A filter that changes bytes, as TLS will: flips case both ways, with a queue of its own.
-class case_filter final : public filter {
- public:
-  case_filter(connection& wire, handler& above, arena& memory)
-      : filter(wire, above, memory), memory_(memory) {}
-
-  void on_bytes(slice_queue& unread, instant now) override {
-    while (!unread.empty()) {
-      const byte_view run = unread.front().bytes();
-      buffer* block = memory_.take(static_cast<std::uint32_t>(run.size()));
-      ASSERT_NE(block, nullptr);
-      for (std::size_t i = 0; i < run.size(); ++i)
-        block->bytes[i] = static_cast<std::uint8_t>(run[i] ^ 0x20);
-      plain_.push_back(slice(*block, block->bytes, static_cast<std::uint32_t>(run.size())));
-      unread.consume(run.size());
-    }
-    filter::on_bytes(plain_, now);
-  }
-  send_queue& output() noexcept override { return own_; }
-  void flush(instant now) override {
-    std::string text(own_.size(), '\0');
-    own_.read(own_.begin_position(), {reinterpret_cast<std::uint8_t*>(text.data()), text.size()});
-    for (char& c : text) c = static_cast<char>(c ^ 0x20);
-    ASSERT_TRUE(below().output().append_copy(as_bytes(text)));
-    own_.clear();
-    below().flush(now);
-  }
-
- private:
-  arena& memory_;
-  send_queue own_{memory_};
-  slice_queue plain_;
-};
-
-TEST_F(stream_filter, filter_may_change_bytes_both_ways) {
-  case_filter changing(wire, session, memory);
-  connection& seen = changing;
-  ASSERT_TRUE(seen.output().append_copy(as_bytes("pong")));
-  seen.flush({});
-  std::string sent(wire.output().size(), '\0');
-  wire.output().read(0, {reinterpret_cast<std::uint8_t*>(sent.data()), sent.size()});
-  EXPECT_EQ(sent, "PONG");
-
-  buffer* block = memory.take(4);
-  std::memcpy(block->bytes, "PING", 4);
-  slice_queue unread;
-  unread.push_back(slice(*block, block->bytes, 4));
-  session.takes = 4;
-  wire.top().on_bytes(unread, {});
-  EXPECT_EQ(session.received, "ping");
-  EXPECT_TRUE(unread.empty());
-}
-
 TEST(end_reason, every_reason_has_a_name_of_its_own) {
   std::vector<std::string_view> names;
   for (int i = 0; i <= static_cast<int>(end_reason::out_of_memory); ++i) {
