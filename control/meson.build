@@ -4,12 +4,14 @@ seccomp_dep = dependency('libseccomp')
 cares_dep = dependency('libcares')
 asio_dep = dependency('boost', version: '>=1.81', include_type: 'system')
 page_files = custom_target('page_files', output: 'page_files.cc',
-  input: ['page/root.html', 'page/live.css', 'page/live.js', 'page/services.js'],
+  input: ['page/root.html', 'page/live.css', 'page/live.js', 'page/services.js',
+    'page/console.html', 'page/console.js'],
   command: [find_program('page/embed.py'), 'control/page/files.hh', 'wirebird::control',
     '@OUTPUT@', '@INPUT@'])
 # The comment beside each counter of the dataplane is the help text of its metric.
 counter_help = custom_target('counter_help', output: 'counter_help.cc',
   input: files('../dataplane/broker/counters.hh', '../dataplane/net/counters.hh',
+    '../dataplane/websocket/counters.hh',
     '../dataplane/port/counters.hh', '../dataplane/proxy/counters.hh',
     '../dataplane/relay/counters.hh', '../dataplane/sockets/counters.hh',
     '../dataplane/steering/counters.hh', '../dataplane/tcp/counters.hh',
@@ -40,7 +42,7 @@ control_lib = static_library('control',
   'system/active_servers.cc', 'system/broker_client.cc', 'system/client_events.cc',
   'system/message_context.cc', 'system/request_options.cc', 'system/requests.cc',
   'system/server_text.cc', 'system/system_service.cc', 'monitor/servicez.cc',
-  counter_help, page_files,
+  'plane/websocket_settings.cc', counter_help, page_files,
   include_directories: root_include, cpp_args: off_path_args,
   dependencies: [protocol_dep, asio_dep, tbb_dep, seccomp_dep, cap_ng_dep, cares_dep, threads_dep],
   override_options: in_groups)

@@ -23,6 +23,18 @@ void name_server(auto& self, auto& of) {
   of.add_if_set("tls_verify", self.tls_verify);
 }
 
+/// A server's listener for WebSocket clients. Their INFO has these members in place of the usual.
+struct websocket_info {
+  std::string host;
+  std::uint16_t port = 0;
+  bool is_secure = false;  ///< `tls_required`
+  std::vector<std::string> connect_urls;
+  std::string listen_host;  ///< this and the next are not in INFO: the address without `advertise`
+  std::uint16_t listen_port = 0;  ///< 0: there is no listener
+
+  [[nodiscard]] const char* scheme() const noexcept { return is_secure ? "wss" : "ws"; }
+};
+
 /// What INFO says to a client.
 struct server_info {
   std::string server_id;
@@ -46,6 +58,7 @@ struct server_info {
   std::vector<std::string> connect_urls;
   bool ldm = false;
   std::string wirebird_version;  ///< our own version under the key `wirebird`
+  websocket_info websocket{};    ///< has no key
 
   static void fields(auto& self, auto& of) {
     name_server(self, of);

@@ -11,6 +11,12 @@
 
 namespace wirebird::control {
 
+/// Where one kind of clients reaches this server and the others, `host:port`.
+struct url_lists {
+  std::vector<std::string> own{};
+  std::vector<std::string> others{};
+};
+
 /// One attempt to connect to another server.
 struct dial_attempt {
   std::uint64_t dial = 0;              ///< number of the attempt, never 0
@@ -37,9 +43,9 @@ class cluster_actions {
   /// `error`: text of an -ERR line before the end; empty: none. Ends with on_closed().
   virtual void close_route(std::uint64_t route, std::string_view error,
                            std::string_view reason) = 0;
-  /// For clients: the cluster's name, and where they reach this server and the others, `host:port`.
-  virtual void set_client_urls(const std::string& cluster, const std::vector<std::string>& own,
-                               const std::vector<std::string>& others) = 0;
+  /// For clients: the cluster's name, and where they reach its servers.
+  virtual void set_client_urls(const std::string& cluster, const url_lists& plain,
+                               const url_lists& websocket) = 0;
   virtual void log(std::string_view text) = 0;
 
  protected:

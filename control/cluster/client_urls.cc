@@ -35,4 +35,10 @@ std::vector<std::string> client_urls::all() const {
   return urls;
 }
 
+std::vector<std::string> client_urls::behind(std::vector<std::string> own) const {
+  if (!has_learnt_) return {};
+  for (const auto& [url, uses] : uses_) own.push_back(url);
+  return own;
+}
+
 }  // namespace wirebird::control

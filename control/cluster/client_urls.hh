@@ -13,8 +13,8 @@ class client_urls {
   bool add(const std::string& peer, const std::vector<std::string>& urls);
   bool remove(const std::string& peer);
   [[nodiscard]] std::vector<std::string> all() const;
-  /// Whether any peer has ever had a URL.
-  [[nodiscard]] bool has_learnt() const noexcept { return has_learnt_; }
+  /// What INFO lists: `own`, then all(). Nothing until any peer has had a URL.
+  [[nodiscard]] std::vector<std::string> behind(std::vector<std::string> own) const;
 
   /// URLs of one peer beyond this many are ignored.
   static constexpr std::size_t peer_urls_max = 64;

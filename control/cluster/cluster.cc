@@ -124,7 +124,7 @@ void cluster::on_peers_news(route& one, const protocol::route_info& info) {
   one.peer = std::make_shared<const protocol::route_info>(std::move(changed));
   if (!info.ldm || one.is_leaving) return;
   one.is_leaving = true;
-  if (urls_.remove(info.server_id)) tell_clients();
+  remove_urls(info.server_id);
 }
 
 void cluster::on_closed(std::uint64_t id, std::uint64_t dial, instant now) {
@@ -233,11 +233,9 @@ cluster_view cluster::view() const {
                     .import_rules = {settings_.import_allow, settings_.import_deny},
                     .export_rules = {settings_.export_allow, settings_.export_deny}};
   for (const host_port& each : settings_.routes) made.urls.push_back(each.text());
-  if (urls_.has_learnt()) {
-    if (!is_leaving_) made.client_urls = settings_.client_urls;
-    const std::vector<std::string> others = urls_.all();
-    made.client_urls.insert(made.client_urls.end(), others.begin(), others.end());
-  }
+  const std::vector<std::string> none;
+  made.client_urls = urls_.behind(is_leaving_ ? none : settings_.client_urls);
+  made.websocket_urls = websocket_urls_.behind(is_leaving_ ? none : settings_.websocket_urls);
   for (const auto& [id, one] : routes_)
     if (one.now == route::state::registered && one.peer != nullptr)
       made.routes.push_back({.id = id,

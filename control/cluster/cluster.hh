@@ -120,6 +120,7 @@ class cluster {
   void welcome(const route&);
   /// Clients can connect to the peer, too.
   void add_urls(const route&);
+  void remove_urls(const std::string& peer);
   /// ...and no longer does.
   void lose(const route&, instant now);
   /// `id` takes the place of another route to the same peer.
@@ -135,6 +136,7 @@ class cluster {
   cluster_settings settings_;
   dial_plan plan_;
   client_urls urls_;
+  client_urls websocket_urls_;
   bool has_drawn_name_;  ///< before the cluster's name was learnt
   routes_map routes_;
   /// An attempt without a result after this time counts as failed: its result is lost.

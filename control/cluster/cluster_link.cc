@@ -177,11 +177,10 @@ void cluster_link::log(std::string_view text) {
   send(plane::encode(plane::log_line{text}));
 }
 
-void cluster_link::set_client_urls(const std::string& cluster, const std::vector<std::string>& own,
-                                   const std::vector<std::string>& others) {
-  const std::string own_lines = lines(own);
-  const std::string other_lines = lines(others);
-  send(plane::encode(plane::client_urls{own_lines, other_lines, cluster}));
+void cluster_link::set_client_urls(const std::string& cluster, const url_lists& plain,
+                                   const url_lists& websocket) {
+  send(plane::encode(plane::client_urls{lines(plain.own), lines(plain.others), cluster,
+                                        lines(websocket.own), lines(websocket.others)}));
 }
 
 }  // namespace wirebird::control

@@ -50,8 +50,8 @@ class cluster_link final : private cluster_actions {
                       const protocol::route_connect*) override;
   void send_info(std::uint64_t route, const protocol::route_info&, bool is_gossip) override;
   void close_route(std::uint64_t route, std::string_view error, std::string_view reason) override;
-  void set_client_urls(const std::string& cluster, const std::vector<std::string>& own,
-                       const std::vector<std::string>& others) override;
+  void set_client_urls(const std::string& cluster, const url_lists& plain,
+                       const url_lists& websocket) override;
 
   /// Sends packets in order; those without room in the socket wait. Beyond `waiting_max` they are
   /// dropped, and wirebird repeats its state, which shows what is missing.

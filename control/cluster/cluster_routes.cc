@@ -41,7 +41,10 @@ protocol::route_info cluster::own_info() const {
   own.max_payload = settings_.max_payload;
   own.cluster = settings_.name;
   own.cluster_dynamic = settings_.is_dynamic;
-  if (!settings_.no_advertise) own.connect_urls = settings_.client_urls;
+  if (!settings_.no_advertise) {
+    own.connect_urls = settings_.client_urls;
+    own.ws_connect_urls = settings_.websocket_urls;
+  }
   own.ldm = is_leaving_;
   own.import_rules = {settings_.import_allow, settings_.import_deny};
   own.export_rules = {settings_.export_allow, settings_.export_deny};
@@ -75,7 +78,8 @@ void cluster::tell_clients() {
   if (settings_.no_advertise)
     orders_.set_client_urls(settings_.name, {}, {});
   else
-    orders_.set_client_urls(settings_.name, settings_.client_urls, urls_.all());
+    orders_.set_client_urls(settings_.name, {settings_.client_urls, urls_.all()},
+                            {settings_.websocket_urls, websocket_urls_.all()});
 }
 
 cluster::routes_map::iterator cluster::find_registered(std::string_view peer) {
@@ -204,8 +208,15 @@ void cluster::welcome(const route& one) {
 }
 
 void cluster::add_urls(const route& one) {
-  if (!settings_.no_advertise && urls_.add(one.peer->server_id, one.peer->connect_urls))
-    tell_clients();
+  if (settings_.no_advertise) return;
+  const protocol::route_info& peer = *one.peer;
+  const bool has_changed = urls_.add(peer.server_id, peer.connect_urls);
+  if (websocket_urls_.add(peer.server_id, peer.ws_connect_urls) || has_changed) tell_clients();
+}
+
+void cluster::remove_urls(const std::string& peer) {
+  const bool has_changed = urls_.remove(peer);
+  if (websocket_urls_.remove(peer) || has_changed) tell_clients();
 }
 
 void cluster::end_trials(instant now) {
@@ -222,7 +233,7 @@ void cluster::lose(const route& one, instant now) {
   const bool has_lasted = now - one.since >= trial;
   plan_.on_lost(peer.server_id, dial_address(one), peer.auth_required, one.dial != 0 && has_lasted,
                 one.is_leaving, now);
-  if (urls_.remove(peer.server_id)) tell_clients();
+  remove_urls(peer.server_id);
 }
 
 void cluster::tell_others(std::uint64_t id, const route& newcomer) {

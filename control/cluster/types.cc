@@ -71,6 +71,7 @@ cluster_settings cluster_settings::parse(const std::string& json) {
       {"cluster_export_allow", &made.export_allow},
       {"cluster_export_deny", &made.export_deny},
       {"client_urls", &made.client_urls},
+      {"websocket_urls", &made.websocket_urls},
   }};
   static_cast<void>(protocol::read_json_object(json, members));
   made.listen.port = static_cast<std::uint16_t>(std::min<std::uint64_t>(port, UINT16_MAX));

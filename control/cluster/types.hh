@@ -50,7 +50,8 @@ struct cluster_settings {
   std::uint64_t reconnect_reports = 1;
   duration backoff_max{};  ///< pauses between attempts double up to this; below 1 s: always 1 s
   std::vector<std::string> import_allow, import_deny, export_allow, export_deny;
-  std::vector<std::string> client_urls;  ///< where clients reach this server, `host:port`
+  std::vector<std::string> client_urls;       ///< where clients reach this server, `host:port`
+  std::vector<std::string> websocket_urls{};  ///< the same over WebSocket
 
   [[nodiscard]] bool operator==(const cluster_settings&) const = default;
   /// Reads wirebird's settings. Missing members keep their defaults.

@@ -27,8 +27,9 @@ struct cluster_view {
   std::string name;
   std::string host;  ///< listen address for routes, with `port`
   std::uint16_t port = 0;
-  std::vector<std::string> urls{};         ///< configured routes
-  std::vector<std::string> client_urls{};  ///< `connect_urls` of INFO for clients
+  std::vector<std::string> urls{};            ///< configured routes
+  std::vector<std::string> client_urls{};     ///< `connect_urls` of INFO for clients
+  std::vector<std::string> websocket_urls{};  ///< the same for WebSocket clients
   protocol::subject_rules import_rules;
   protocol::subject_rules export_rules;
   std::vector<route> routes{};

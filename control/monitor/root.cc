@@ -33,6 +33,8 @@ std::string html_text(std::string_view text) {
   return made;
 }
 
+std::string filled(std::string_view rest, const snapshot& from);
+
 std::string word(std::string_view name, const snapshot& from) {
   // A browser resolves relative links from the folder of the page; with a base path, that is the
   // folder above it.
@@ -44,15 +46,20 @@ std::string word(std::string_view name, const snapshot& from) {
   if (name == "version") return html_text(from.server.wirebird);
   if (name == "dialect") return html_text(from.server.version);
   if (name == "uptime") return uptime(from.now_ns - from.start_ns());
+  const websocket_settings& web = from.server.websocket;
+  if (name == "console") return web.port == 0 ? "" : filled(console_html, from);
+  if (name == "ws_scheme") return web.is_secure ? "wss" : "ws";
+  if (name == "ws_host") return web.advertise.empty() ? "" : html_text(web.told_host);
+  if (name == "ws_port") return std::to_string(web.told_port);
   std::string list;
   for (const auto& [path, label] : links)
     list += "<li><a href=\"" + html_text(prefix) + path + "\">" + label + "</a></li>\n";
   return list;
 }
 
-page render_root(const snapshot& from) {
+/// Replaces each `@word@`.
+std::string filled(std::string_view rest, const snapshot& from) {
   std::string body;
-  std::string_view rest = root_html;
   while (!rest.empty()) {
     const std::size_t at = std::min(rest.find('@'), rest.size());
     body += rest.substr(0, at);
@@ -62,7 +69,16 @@ page render_root(const snapshot& from) {
     body += word(rest.substr(1, end - 1), from);
     rest.remove_prefix(end + 1);
   }
-  return {.content_type = "text/html; charset=utf-8", .body = std::move(body), .is_document = true};
+  return body;
+}
+
+page render_root(const snapshot& from) {
+  // Only the browser knows by which name it reaches this machine. `ws:` includes `wss:`.
+  const std::uint64_t port = from.server.websocket.told_port;
+  return {.content_type = "text/html; charset=utf-8",
+          .body = filled(root_html, from),
+          .is_document = true,
+          .connects_to = port == 0 ? "" : "ws://*:" + std::to_string(port)};
 }
 
 page_plan file(const char* content_type, std::string_view content) {
@@ -75,6 +91,10 @@ page_plan file(const char* content_type, std::string_view content) {
 
 page_plan plan_root(const query&) {
   return {{}, render_root};
+}
+
+page_plan plan_console_js(const query&) {
+  return file("text/javascript; charset=utf-8", console_js);
 }
 
 page_plan plan_live_css(const query&) {

@@ -36,6 +36,7 @@ void add_identity(json_text& out, const settings& server, const cluster_view& cl
   if (server.tls.is_required) out.add("tls_required", true);
   if (server.tls.verifies) out.add("tls_verify", true);
   add_list(out, "connect_urls", cluster.client_urls);
+  add_list(out, "ws_connect_urls", cluster.websocket_urls);
 }
 
 void add_limits(json_text& out, const settings& server) {
@@ -100,16 +101,36 @@ void add_cluster(json_text& out, const snapshot& from) {
   out.end_object();
 }
 
+void add_websocket(json_text& out, const websocket_settings& from) {
+  out.begin_object("websocket");
+  out.add_unless_empty("host", from.host);
+  out.add_unless_zero("port", from.port);
+  out.add_unless_empty("advertise", from.advertise);
+  out.add_unless_empty("no_auth_user", from.no_auth_user);
+  out.add_unless_zero("handshake_timeout", from.handshake_timeout);
+  if (from.auth_timeout != 0) out.add("auth_timeout", static_cast<double>(from.auth_timeout) / 1e9);
+  if (from.no_tls) out.add("no_tls", true);
+  if (from.tls_map) out.add("tls_map", true);
+  add_list(out, "tls_pinned_certs", from.pins);
+  if (from.same_origin) out.add("same_origin", true);
+  add_list(out, "allowed_origins", from.allowed_origins);
+  if (from.compression) out.add("compression", true);
+  out.end_object();
+}
+
 page render_varz(const snapshot& from) {
   json_text out;
   out.begin_object();
   add_identity(out, from.server, from.cluster);
   add_limits(out, from.server);
   add_cluster(out, from);
-  for (const char* none : {"gateway", "leaf", "mqtt", "websocket", "jetstream"}) {
+  for (const char* none : {"gateway", "leaf", "mqtt"}) {
     out.begin_object(none);
     out.end_object();
   }
+  add_websocket(out, from.server.websocket);
+  out.begin_object("jetstream");
+  out.end_object();
   out.add("tls_timeout", static_cast<double>(from.server.tls.timeout) / 1e9);
   out.add("write_deadline", from.server.write_deadline);
   add_usage(out, from);

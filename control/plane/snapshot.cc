@@ -124,6 +124,7 @@ settings settings::parse(const std::string& json) {
                                                     {"monitor_allow", &made.monitor_allow},
                                                     {"tags", &made.tags}}};
   static_cast<void>(protocol::read_json_object(json, lists));
+  made.websocket = websocket_settings::parse(json);
   return made;
 }
 

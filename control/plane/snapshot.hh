@@ -5,6 +5,7 @@
 #include "control/plane/latency.hh"
 #include "control/plane/memory_view.hh"
 #include "control/plane/rows_wanted.hh"
+#include "control/plane/websocket_settings.hh"
 #include "protocol/plane/memory_layout.hh"
 
 #include <cstdint>
@@ -21,6 +22,11 @@ namespace wirebird::control {
 
 /// Exists on every server; empty in rows of clients.
 inline constexpr std::string_view global_account = "$G";
+
+/// How a client has connected, in the words of pages and events.
+[[nodiscard]] inline const char* client_type(const protocol::plane::connection_row& row) noexcept {
+  return row.is_websocket != 0 ? "websocket" : "nats";
+}
 
 /// Times in ns.
 struct tls_settings {
@@ -44,6 +50,7 @@ struct settings {
   tls_settings tls;
   bool lame_duck = false;  ///< accepts no clients and closes the existing ones
   std::vector<std::string> connect_urls;
+  websocket_settings websocket;
   std::vector<std::string> monitor_allow;
   std::vector<std::string> tags;
 

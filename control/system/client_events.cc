@@ -40,7 +40,7 @@ void add_client(json_text& out, const protocol::plane::connection_row& client,
   out.add_unless_zero("rtt", client.stop_ns == 0 ? 0 : client.rtt_ns);
   if (client.stop_ns != 0) out.add("stop", go_time(from.wall_ns(client.stop_ns)));
   out.add("kind", "Client");
-  out.add("client_type", "nats");
+  out.add("client_type", client_type(client));
   out.end_object();
 }
 

@@ -60,6 +60,21 @@ std::string tls_access(const tls::settings& rules) {
   return text;
 }
 
+std::string websocket_access(const config::options& options) {
+  const config::websocket_options& listener = options.websocket;
+  const auth::listener_logins& own = options.authorization.over_websocket;
+  std::string text = "(" + (listener.tls ? tls_access(listener.tls->rules) : "no TLS") + ") ";
+  if (!listener.allowed_origins.empty())
+    text += "from pages of " + count_of(listener.allowed_origins.size(), "origin", "origins");
+  else
+    text += listener.same_origin ? "from pages of the same origin" : "from any web page";
+  if (own.has_credentials())
+    return text + (own.token.empty() ? ": one user" : ": a token") +
+           " of their own, without limits";
+  text += ": as other clients";
+  return own.no_auth_user.empty() ? text : text + ", and one without credentials is a user too";
+}
+
 }  // namespace
 
 std::string access_summary(const config::options& options, std::string_view clients) {
@@ -69,6 +84,7 @@ std::string access_summary(const config::options& options, std::string_view clie
   if (options.cluster.port && (options.tls || options.cluster.tls))
     text +=
         "; routes: " + (options.cluster.tls ? tls_access(options.cluster.tls->rules) : "no TLS");
+  if (options.websocket.port) text += "; WebSocket clients " + websocket_access(options);
   if (!options.monitor.http_port) return text;
   text += options.monitor.tls ? "; monitoring pages over HTTPS: " : "; monitoring pages: ";
   if (options.control.allow.empty()) return text + "every address may read them";

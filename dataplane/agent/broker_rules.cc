@@ -5,6 +5,17 @@
 
 namespace wirebird::agent {
 
+namespace {
+
+broker::login_rules with_own(broker::login_rules rules, const auth::listener_logins& own) {
+  if (own.has_credentials()) rules.required = true;
+  if (!own.no_auth_user.empty()) rules.without_connect = true;
+  if (own.timeout != duration::zero()) rules.timeout = own.timeout;
+  return rules;
+}
+
+}  // namespace
+
 broker::options rules_of(const config::options& options) {
   const config::client_limits& limits = options.limits;
   constexpr std::uint32_t nine_digits =
@@ -27,6 +38,8 @@ broker::options rules_of(const config::options& options) {
   rules.login.challenges =
       std::ranges::any_of(logins.users, [](const auth::user& one) { return one.key.has_value(); });
   if (logins.timeout != duration::zero()) rules.login.timeout = logins.timeout;
+  rules.websocket_login = with_own(rules.login, logins.over_websocket);
+  rules.websocket_ping_interval = options.websocket.ping_interval;
   rules.accounts = {options.account, options.system_account};
   rules.route.login_required = !options.cluster.user.empty();
   rules.route.login_timeout = options.cluster.auth_timeout;

@@ -31,20 +31,24 @@ std::string advertise(const config::options& options, std::uint16_t port,
   identity.host = options.host;
   identity.port = port;
   const std::string& wanted = options.client_advertise;
+  const std::string fault = use_advertised(wanted, identity.host, identity.port);
+  if (fault.empty()) return "";
+  return "Error setting server INFO with ClientAdvertise value of " + wanted + ", err=" + fault;
+}
+
+std::string use_advertised(const std::string& wanted, std::string& host, std::uint16_t& port) {
   if (wanted.empty()) return "";
-  const std::string fault =
-      "Error setting server INFO with ClientAdvertise value of " + wanted + ", err=";
   const auto said = config::split_host_port(wanted);
-  if (!said) return fault + "address " + wanted + ": too many colons in address";
-  identity.host = said->host;
+  if (!said) return "address " + wanted + ": too many colons in address";
+  host = said->host;
   const std::string digits = said->port.value_or("");
   if (digits.empty() || digits == "-1") return "";
   const char* const end = digits.data() + digits.size();
   std::uint16_t number = 0;
   const auto [stop, error] = std::from_chars(digits.data(), end, number);
   if (error != std::errc{} || stop != end)
-    return fault + "strconv.Atoi: parsing \"" + digits + "\": invalid syntax";
-  if (number != 0) identity.port = number;
+    return "strconv.Atoi: parsing \"" + digits + "\": invalid syntax";
+  if (number != 0) port = number;
   return "";
 }
 

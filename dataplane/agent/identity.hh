@@ -21,6 +21,10 @@ namespace wirebird::agent {
 /// port for what that leaves out. returns: one sentence on why it is invalid, or an empty text.
 [[nodiscard]] std::string advertise(const config::options&, std::uint16_t port,
                                     protocol::server_info& identity);
+/// Replaces host and port by those that `wanted`, `host[:port]` or empty, has. returns: Go's words
+/// for its fault, or an empty text.
+[[nodiscard]] std::string use_advertised(const std::string& wanted, std::string& host,
+                                         std::uint16_t& port);
 
 /// 128 bits from the kernel's random source.
 [[nodiscard]] siphash_key new_secret();

@@ -19,11 +19,11 @@ agent_lib = static_library('agent',
   'process/privileges.cc', 'process/send_signal.cc',
   'process/signals.cc', 'process/standard_files.cc',
   have_port ? ['transport_port.cc', 'port_addresses.cc'] : 'transport_no_port.cc',
-  'tls_service.cc',
+  'tls_service.cc', 'websocket_listener.cc',
   include_directories: root_include, cpp_args: off_path_args,
   dependencies: [login_dep, config_dep, worker_dep, port_dep, steering_dep, hwloc_dep, openssl_dep,
-    cap_ng_dep, threads_dep],
+    cap_ng_dep, threads_dep, websocket_dep],
   override_options: in_groups)
 agent_dep = declare_dependency(link_with: agent_lib,
   dependencies: [login_dep, config_dep, worker_dep, port_dep, hwloc_dep, openssl_dep, cap_ng_dep,
-    threads_dep])
+    threads_dep, websocket_dep])

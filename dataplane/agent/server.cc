@@ -20,12 +20,12 @@
 #include "dataplane/agent/tls_service.hh"
 #include "dataplane/agent/topology.hh"
 #include "dataplane/agent/transport.hh"
+#include "dataplane/agent/websocket_listener.hh"
 #include "dataplane/agent/worker_pool.hh"
 #include "dataplane/config/reload.hh"
 #include "dataplane/worker/clock.hh"
 #include "dataplane/worker/worker.hh"
 
-#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstring>
@@ -102,6 +102,9 @@ class server {
       return fail(why_not);
     if (const std::string why_not = log_.renew(); !why_not.empty()) return fail(why_not);
     control_.wait_for_pages(signals_.descriptor());
+    if (auto fault = listen_for_websocket(first.identity.websocket, transport_, log_);
+        !fault.empty())
+      return fail(fault);
     if (const std::string why_not = transport_.listen_for_clients(); !why_not.empty())
       return fail(why_not);
     log_.info("Listening for client connections on " + transport_.listens_on());
@@ -152,6 +155,9 @@ class server {
             transport_.open(options_, limits_of_sockets(budget_, clients), workers_.all());
         !why_not.empty())
       return why_not;
+    auto& told = snapshots_.first().identity.websocket;
+    if (auto fault = open_websocket(options_, transport_, workers_.all(), told); !fault.empty())
+      return fault;
     return cluster_.open(options_, transport_, workers_.all());
   }
 
@@ -185,8 +191,9 @@ class server {
     std::optional<served_port> monitoring = control_.monitoring();
     if (monitoring && !options_.nic.empty()) monitoring->host = transport_.host();
     if (monitoring) monitoring->has_tls = options_.monitor.tls.has_value();
-    const std::string why_not = ports_file_->write(
-        {transport_.host(), transport_.port(), options_.tls.has_value()}, monitoring);
+    const std::string why_not =
+        ports_file_->write({transport_.host(), transport_.port(), options_.tls.has_value()},
+                           monitoring, snapshots_.now().identity.websocket);
     if (!why_not.empty()) log_.error(why_not);
   }
 
@@ -208,12 +215,8 @@ class server {
 
   /// Tells clients which servers have joined or left the cluster, and what its name is.
   void tell_client_urls() {
-    std::vector<std::string> urls = cluster_.client_urls(is_leaving());
-    const protocol::server_info& told = snapshots_.now().identity;
-    if (urls == told.connect_urls && cluster_.name() == told.cluster) return;
     auto made = snapshots_.copy();
-    made->identity.cluster = cluster_.name();
-    made->identity.connect_urls = std::move(urls);
+    if (!cluster_.describe(made->identity)) return;
     snapshots_.publish(std::move(made), workers_, {.tells_clients = true});
   }
 
@@ -278,7 +281,7 @@ class server {
     log_.info("Entering lame duck mode, stop accepting new clients");
     auto made = snapshots_.copy();
     made->identity.ldm = true;
-    made->identity.connect_urls = cluster_.client_urls(true);
+    cluster_.describe(made->identity);
     const duration grace = options_.leave.grace;
     const instant begin = worker::read_clock() - iteration_time_max;
     snapshots_.publish(std::move(made), workers_,

@@ -28,6 +28,7 @@ worker::tls_contexts contexts_of(const config::options& options) {
   add(worker::listener_kind::client, options.tls);
   add(worker::listener_kind::monitoring, options.monitor.tls);
   add(worker::listener_kind::route, options.cluster.tls);
+  add(worker::listener_kind::websocket, options.websocket.tls);
   return all;
 }
 

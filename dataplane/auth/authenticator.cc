@@ -43,9 +43,16 @@ authenticator::authenticator(std::shared_ptr<const rules> given, std::uint64_t g
   const auto known = by_name_.find(rules_->no_auth_user);
   if (!rules_->no_auth_user.empty() && known != by_name_.end()) anonymous_ = known->second;
   if (rules_->admits_anonymous) anonymous_ = token_holder_.get();
+  const std::string& guest = rules_->over_websocket.no_auth_user;
+  if (guest.empty())
+    websocket_anonymous_ = anonymous_;
+  else if (by_name_.contains(guest))
+    websocket_anonymous_ = by_name_.at(guest);
 }
 
-duration authenticator::login_time() const noexcept {
+duration authenticator::login_time(connection_kind kind) const noexcept {
+  const duration own = rules_->over_websocket.timeout;
+  if (kind == websocket && own != duration::zero()) return own;
   return rules_->timeout == duration::zero() ? default_timeout : rules_->timeout;
 }
 
@@ -101,8 +108,12 @@ user_mapping authenticator::map_users(const std::shared_ptr<const authenticator>
   user_mapping successors;
   for (const user& one : rules_->users) successors.add(one, kept(&one));
   successors.add(*token_holder_, token_holder_);
+  const listener_logins& own = rules_->over_websocket;
+  successors.add(own.holder, kept(&own.holder));
   if (before == nullptr) return successors;
   successors.keep(before);
+  // A reload cannot change the logins of a listener.
+  successors.add(before->rules_->over_websocket.holder, kept(&own.holder));
   // A certificate may name another user now.
   const bool has_certificates =
       (rules_->kinds_by_certificate | before->rules_->kinds_by_certificate) != 0;
@@ -122,15 +133,27 @@ user_mapping authenticator::map_users(const std::shared_ptr<const authenticator>
 
 authenticator::finding authenticator::client_of(const login_question& asked) const {
   const credentials& said = asked.said;
+  const bool is_websocket = asked.kind == websocket;
+  if (is_websocket && rules_->over_websocket.has_credentials())
+    return own_login(rules_->over_websocket, said);
   if (!by_key_.empty() && !said.nkey.empty()) return {signer_of(asked)};
   if (!rules_->users.empty()) {
     if ((rules_->kinds_by_certificate & asked.kind) != 0 && !rules_->single_user)
       return certified(asked);
-    if (said.empty() && anonymous_ != nullptr) return {anonymous_};
+    const user* const guest = is_websocket ? websocket_anonymous_ : anonymous_;
+    if (said.empty() && guest != nullptr) return {guest};
     return named(said);
   }
   if (rules_->token.empty()) return {};
   return compare(*token_holder_, rules_->token, said.token);
+}
+
+authenticator::finding authenticator::own_login(const listener_logins& by,
+                                                const credentials& said) const {
+  if (!by.token.empty()) return compare(by.holder, by.token, said.token);
+  finding found = compare(by.holder, by.holder.password, said.password);
+  if (said.user != by.holder.name) found.user = nullptr;
+  return found;
 }
 
 const user* authenticator::signer_of(const login_question& asked) const {

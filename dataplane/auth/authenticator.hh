@@ -21,7 +21,8 @@ namespace wirebird::auth {
 /// answer may take as long as bcrypt takes, so workers do not ask here.
 class authenticator {
  public:
-  /// `generation`: of the configuration that the rules are from. requires: rules->required().
+  /// `generation`: of the configuration that the rules are from. requires: some listener has
+  /// logins.
   authenticator(std::shared_ptr<const rules>, std::uint64_t generation);
 
   [[nodiscard]] login_answer judge(const login_question&) const;
@@ -30,7 +31,7 @@ class authenticator {
   /// The cost of the hash that judge() computes, from 4 on: 2^cost rounds. 0: none.
   [[nodiscard]] unsigned bcrypt_cost(const login_question&) const;
   /// From the greeting to the answer.
-  [[nodiscard]] duration login_time() const noexcept;
+  [[nodiscard]] duration login_time(connection_kind) const noexcept;
   /// Maps each user of `before`, and of this one, whose clients need no other login: the name or
   /// key, the password or token and the kinds of connections are the same. `before` is null where
   /// no client had to log in. Clients that came by `no_auth_user` are not covered: they have no
@@ -46,6 +47,7 @@ class authenticator {
   };
   [[nodiscard]] finding look_at(const login_question&) const;
   [[nodiscard]] finding client_of(const login_question&) const;
+  [[nodiscard]] finding own_login(const listener_logins&, const credentials&) const;
   [[nodiscard]] const user* signer_of(const login_question&) const;
   [[nodiscard]] const user* holder_of(const certified_names&) const;
   [[nodiscard]] finding certified(const login_question&) const;
@@ -62,6 +64,7 @@ class authenticator {
   std::unordered_map<std::string_view, const user*> by_key_;   ///< by the nkey's text
   std::map<name_attributes, const user*> by_subject_;  ///< whose name is a distinguished one
   const user* anonymous_ = nullptr;                    ///< clients without credentials
+  const user* websocket_anonymous_ = nullptr;          ///< the same over WebSocket
   std::shared_ptr<const user> token_holder_;  ///< clients with the token, or without credentials
   secret usual_hash_;  ///< of the cost that most users have; empty: no password is a hash
   mutable proven_passwords proven_;

@@ -70,6 +70,18 @@ struct user {
   auth::account account = auth::account::common;
 };
 
+/// Logins of one listener; each part that is set replaces the usual one there.
+struct listener_logins {
+  user holder;   ///< the one user; without a name: the user of clients with the token
+  secret token;  ///< clear or bcrypt
+  std::string no_auth_user;
+  duration timeout{};
+
+  [[nodiscard]] bool has_credentials() const noexcept {
+    return !holder.name.empty() || !token.empty();
+  }
+};
+
 /// The users that may connect, and what each may do. Without token and users every client may
 /// connect and do everything.
 struct rules {
@@ -77,6 +89,7 @@ struct rules {
   secret token;            ///< clear or bcrypt
   std::optional<permissions> token_may;  ///< for clients with the token
   std::vector<user> users;
+  listener_logins over_websocket{};
   bool single_user = false;  ///< `users` has one that was given without a list
   std::string no_auth_user;  ///< user of clients without credentials; empty: none
   /// Clients without credentials may do everything in the common account: only the system account

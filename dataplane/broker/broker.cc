@@ -30,7 +30,7 @@ broker::~broker() = default;
 stream::handler* broker::on_accepted(stream::connection& connection, instant now) {
   const std::uint64_t id = state_->ids.next_client_id();
   auto made = std::make_unique<client_session>(*state_, connection, id, now);
-  if (!made->greet(state_->info_line(id, connection.remote()), now)) {
+  if (!made->greet(state_->info_line(*made), now)) {
     state_->counts.connections_no_memory.add();
     return nullptr;
   }

@@ -48,6 +48,7 @@ struct client_identity {
   std::string_view lang;     ///< likewise
   std::string_view version;  ///< likewise
   bool is_route = false;
+  bool is_websocket = false;
 };
 
 /// Why a client was too slow: which limit, and what waited for it.

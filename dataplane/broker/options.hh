@@ -51,11 +51,13 @@ struct options {
   /// Heap memory of the process beyond which clients get no more (heap_rules.hh).
   std::size_t heap_bytes_max = std::numeric_limits<std::size_t>::max();
   duration ping_interval = std::chrono::minutes(2);
+  duration websocket_ping_interval{};  ///< 0: ping_interval
   unsigned ping_max = 2;               ///< unanswered PINGs that a client may have
   bool headers = true;                 ///< HPUB and HMSG are offered
   bool trace = false;                  ///< events hear of every operation
   std::uint32_t traced_bytes_max = 0;  ///< of a payload then; 0: all, up to trace_bytes_max
   login_rules login;
+  login_rules websocket_login;
   route_rules route;
   account_names accounts;
 

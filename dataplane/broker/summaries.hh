@@ -35,6 +35,7 @@ struct session_summary {
   std::string_view user;     ///< name or public nkey that it logged in with, or tried to
   std::string_view account;  ///< empty before the login
   const stream::tls_facts* tls = nullptr;  ///< null: its listener has no TLS
+  bool is_websocket = false;
 };
 
 /// One subscription as monitoring lists it. Views are good during the call only.

@@ -38,6 +38,7 @@ std::vector<std::string> load_certificates(options& run, const sources& from) {
   load(run.tls);
   if (errors.empty()) load(run.monitor.tls);  // it has the same files
   load(run.cluster.tls);
+  load(run.websocket.tls);
   return errors;
 }
 

@@ -5,7 +5,7 @@ config_rows = files('rows/accounts.cc', 'rows/address.cc',
   'rows/control.cc', 'rows/dataplane.cc', 'rows/discovery.cc', 'rows/limits.cc',
   'rows/logging.cc', 'rows/logins.cc', 'rows/missing.cc',
   'rows/option.cc', 'rows/permissions.cc', 'rows/reading.cc', 'rows/server.cc', 'rows/types.cc',
-  'rows/services.cc', 'rows/tls.cc', 'rows/tls_fields.cc')
+  'rows/services.cc', 'rows/tls.cc', 'rows/tls_fields.cc', 'rows/websocket.cc')
 config_sources = files('command_line.cc', 'cpu_list.cc', 'duration.cc', 'effective.cc',
   'host_port.cc', 'openness.cc', 'option_list.cc', 'reload.cc', 'resolve.cc', 'url.cc',
   'file/expansion.cc', 'file/file_reader.cc', 'file/scalar_reader.cc', 'file/text_cursor.cc',

@@ -52,10 +52,11 @@ std::string lost_permissions(const std::string& holder, const char* what) {
          what + ": \">\"";
 }
 
-std::string lost_limits(const auth::user& now, const auth::user& next) {
+/// `served`: the kinds of connections that the server accepts.
+std::string lost_limits(const auth::user& now, const auth::user& next, unsigned served) {
   const std::string holder = (now.key ? "nkey " : "user ") + quoted(now.name);
   if (const char* const what = unlimited(now.may, next.may)) return lost_permissions(holder, what);
-  if ((now.connection_kinds & auth::standard) == 0 &&
+  if ((now.connection_kinds & served) != served &&
       next.connection_kinds == auth::every_connection_kind)
     return holder +
            " would have no allowed_connection_types any more and could come by every kind of "
@@ -82,6 +83,8 @@ std::string opened_by_absence(const options& now, const options& next) {
   if (!before.token.empty() && !after.token.empty())
     if (const char* const what = unlimited(before.token_may, after.token_may))
       return lost_permissions("the token", what);
+  unsigned served = auth::standard;
+  if (next.websocket.port) served |= auth::websocket;
   using identity = std::pair<bool, std::string_view>;
   std::map<identity, const auth::user*> known;
   for (const auth::user& one : after.users)
@@ -89,7 +92,8 @@ std::string opened_by_absence(const options& now, const options& next) {
   for (const auth::user& one : before.users) {
     const auto same = known.find(identity(one.key.has_value(), one.name));
     if (same == known.end()) continue;
-    if (std::string why_not = lost_limits(one, *same->second); !why_not.empty()) return why_not;
+    if (std::string why_not = lost_limits(one, *same->second, served); !why_not.empty())
+      return why_not;
   }
   return "";
 }

@@ -4,6 +4,7 @@
 #include "dataplane/base/address.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/config/tls_block.hh"
+#include "dataplane/config/websocket_options.hh"
 
 #include <chrono>
 #include <cstdint>
@@ -164,6 +165,7 @@ struct options {
   logging log;
   monitoring monitor;
   control_plane control;
+  websocket_options websocket;
   cluster_options cluster;
   discovery_options discovery;
   services_options services;

@@ -6,6 +6,7 @@
 #include "dataplane/config/rows/authorization.hh"
 #include "dataplane/config/rows/option.hh"
 #include "dataplane/config/rows/tls.hh"
+#include "dataplane/config/rows/websocket.hh"
 
 #include <algorithm>
 
@@ -13,8 +14,7 @@ namespace wirebird::config {
 
 namespace {
 
-std::string no_auth_user_conflict(const auth::rules& rules) {
-  const std::string& name = rules.no_auth_user;
+std::string no_auth_user_conflict(const auth::rules& rules, const std::string& name) {
   if (name.empty()) return "";
   const std::string option = "no_auth_user: " + quoted(name) + " ";
   if (rules.users.empty() || rules.single_user)
@@ -172,9 +172,14 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
     result.conflicts.push_back(std::move(conflict));
   for (std::string conflict :
        {payload_conflict(run.limits), lame_duck_conflict(run.leave),
-        no_auth_user_conflict(run.authorization), open_door_conflict(to), interface_conflict(run),
-        cluster_conflict(to, run.cluster), system_account_conflict(to), control_conflict(run),
-        services_conflict(run), place_workers(to, run)})
+        no_auth_user_conflict(run.authorization, run.authorization.no_auth_user),
+        websocket_conflict(run),
+        no_auth_user_conflict(run.authorization, run.websocket.port
+                                                     ? run.authorization.over_websocket.no_auth_user
+                                                     : ""),
+        open_door_conflict(to), interface_conflict(run), cluster_conflict(to, run.cluster),
+        system_account_conflict(to), control_conflict(run), services_conflict(run),
+        place_workers(to, run)})
     if (!conflict.empty()) result.conflicts.push_back(std::move(conflict));
   suit_transport(to, run);
   add_notes(run);

@@ -7,7 +7,7 @@
 namespace wirebird::proxy {
 
 proxy_acceptor::proxy_acceptor(stream::acceptor& inside, timer_wheel& timers, arena& memory,
-                               refusal_sink& refusals) noexcept
+                               stream::refusal_sink& refusals) noexcept
     : inside_(inside), timers_(timers), memory_(memory), refusals_(refusals) {}
 
 proxy_acceptor::~proxy_acceptor() = default;

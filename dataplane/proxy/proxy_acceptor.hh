@@ -8,21 +8,10 @@
 
 #include <chrono>
 #include <cstddef>
-#include <string_view>
 
 namespace wirebird::proxy {
 
 class proxy_connection;
-
-/// Receives the connections that were closed because of their header.
-class refusal_sink {
- public:
-  /// Called on the worker's thread; must not wait.
-  virtual void on_refused(const endpoint& remote, std::string_view why) noexcept = 0;
-
- protected:
-  ~refusal_sink() = default;
-};
 
 /// Stands in front of a listener behind a load balancer. Every connection must begin with a PROXY
 /// header. After it, the connection goes to the listener with the address from the header. A
@@ -35,7 +24,7 @@ class proxy_acceptor final : public stream::filter_stage {
   static constexpr duration header_time_max = std::chrono::seconds(5);
 
   /// All references outlive this object.
-  proxy_acceptor(stream::acceptor& inside, timer_wheel&, arena&, refusal_sink&) noexcept;
+  proxy_acceptor(stream::acceptor& inside, timer_wheel&, arena&, stream::refusal_sink&) noexcept;
   ~proxy_acceptor() override;
 
   [[nodiscard]] stream::handler* on_accepted(stream::connection&, instant now) override;
@@ -51,7 +40,7 @@ class proxy_acceptor final : public stream::filter_stage {
   stream::acceptor& inside_;
   timer_wheel& timers_;
   arena& memory_;
-  refusal_sink& refusals_;
+  stream::refusal_sink& refusals_;
   counters counts_;
   stream::filter_table<proxy_connection> connections_;
 };

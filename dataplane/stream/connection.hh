@@ -15,6 +15,8 @@
 /// transport it runs on.
 namespace wirebird::stream {
 
+struct websocket_link;
+
 /// Why a connection is gone, as its transport knows it.
 enum class end_reason : std::uint8_t {
   closed_by_us,   ///< close() ran to its end: all bytes acknowledged or handed to the kernel
@@ -101,6 +103,8 @@ class connection {
   [[nodiscard]] virtual endpoint local() const noexcept = 0;
   /// null: its listener has no TLS. Lives as long as the connection.
   [[nodiscard]] virtual const tls_facts* tls() const noexcept { return nullptr; }
+  /// Null unless this is a WebSocket filter. Good as long as the connection.
+  [[nodiscard]] virtual websocket_link* websocket() noexcept { return nullptr; }
   /// Ends the connection when the peer acknowledges nothing for so long while output waits (RFC 793
   /// 3.8, "user timeout"). At least one second; 0: as the transport decides.
   virtual void set_user_timeout(std::chrono::seconds) noexcept {}

@@ -12,8 +12,8 @@
 namespace wirebird::worker {
 
 /// The kinds of connections that a server accepts.
-enum class listener_kind : std::uint8_t { client, monitoring, route };
-inline constexpr std::size_t listener_kinds = 3;
+enum class listener_kind : std::uint8_t { client, monitoring, route, websocket };
+inline constexpr std::size_t listener_kinds = 4;
 
 /// A worker's listeners by kind: the acceptor that gets the connections, and the filter stages in
 /// front of it. On the worker's thread once it runs.

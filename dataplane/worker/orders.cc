@@ -20,8 +20,10 @@ void orders::obey(worker& self, instant now) {
     }
     if (next.leaves) {
       leaving_ = true;
-      if (self.sockets) self.sockets->stop_listening(self.listeners.of(listener_kind::client));
-      if (self.port) self.port->tcp.stop_listening(self.listeners.port(listener_kind::client));
+      for (const listener_kind kind : {listener_kind::client, listener_kind::websocket}) {
+        if (self.sockets) self.sockets->stop_listening(self.listeners.of(kind));
+        if (self.port) self.port->tcp.stop_listening(self.listeners.port(kind));
+      }
       self.broker.leave(next.grace, next.length, now);
       clients_left_.store(self.broker.open_sessions(), std::memory_order_relaxed);
     }

@@ -129,6 +129,7 @@ connection_row row_of(const broker::session_summary& from, const broker::close_r
   connection_row row = common_row_of(from);
   row.cid = from.id;
   row.port = from.remote.port;
+  row.is_websocket = from.is_websocket ? 1 : 0;
   row.address = from.remote.address.octets;
   row.name.assign(from.name);
   row.lang.assign(from.lang);

@@ -46,6 +46,7 @@ worker::worker(const worker_options& options, const broker::options& rules,
       rests(events),
       tls(memory, timers, events) {
   listeners.open(listener_kind::client, broker);
+  listeners.open(listener_kind::websocket, broker);
   listeners.open(listener_kind::route, broker.cluster_routes());
   tls.put_in_front(listeners, listener_kind::client);
   tls.put_in_front(listeners, listener_kind::route);

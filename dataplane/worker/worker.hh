@@ -54,8 +54,8 @@ struct port_path {
   counter frames_in;
 };
 
-/// Passes events of the room proxy to the log.
-struct refusal_events final : proxy::refusal_sink {
+/// Passes events of filter stages to the log.
+struct refusal_events final : stream::refusal_sink {
   explicit refusal_events(broker::event_sink& log) noexcept : events(log) {}
   void on_refused(const endpoint& remote, std::string_view why) noexcept override {
     events.on_client_error({0, remote, {}, {}, {}}, why);

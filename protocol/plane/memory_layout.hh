@@ -151,7 +151,7 @@ struct connection_row {
   std::uint64_t out_bytes;
   std::uint32_t subscriptions;
   std::uint16_t port;
-  std::uint16_t reserved;
+  std::uint16_t is_websocket;            ///< 0 or 1
   std::array<std::uint8_t, 16> address;  ///< IPv4 in its mapped form
   row_text<159> name;                    ///< what CONNECT said, and so on
   row_text<31> lang;

@@ -96,6 +96,8 @@ enum class field_tag : std::uint16_t {
   own_urls = 24,
   is_by_address = 25,
   cluster = 40,
+  own_websocket_urls = 50,
+  other_websocket_urls = 51,
 };
 
 /// Builds one packet.

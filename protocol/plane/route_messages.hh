@@ -113,13 +113,18 @@ struct close_route {
 /// Connected clients hear of a change at once.
 struct client_urls {
   static constexpr message_type type = message_type::client_urls;
+  static constexpr std::size_t others_bytes_max = 31 * 1024;  ///< all four lists fit one packet
   std::string_view own{};
   std::string_view others{};
-  std::string_view cluster{};  ///< its name
+  std::string_view cluster{};        ///< its name
+  std::string_view own_websocket{};  ///< this and the next: the same for WebSocket clients
+  std::string_view others_websocket{};
   static void fields(auto& self, auto& of) {
     of.may_have(field_tag::own_urls, self.own, connect_bytes_max);
-    of.may_have(field_tag::blob, self.others, route_text_bytes_max);
+    of.may_have(field_tag::blob, self.others, others_bytes_max);
     of.may_have(field_tag::cluster, self.cluster, reason_bytes_max);
+    of.may_have(field_tag::own_websocket_urls, self.own_websocket, connect_bytes_max);
+    of.may_have(field_tag::other_websocket_urls, self.others_websocket, others_bytes_max);
   }
 };
 

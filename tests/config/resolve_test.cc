@@ -147,9 +147,9 @@ TEST(resolve, options_of_missing_features_that_ask_for_nothing_are_accepted) {
   for (const std::vector<const char*>& off :
        std::vector<std::vector<const char*>>{{"--js=false"}, {"-sd", "x"}})
     EXPECT_TRUE(read("", off).run) << off.front();
-  for (const char* on : {"jetstream {}", "jetstream { store_dir: x }",
-                         "leafnodes { remotes: [{url: x}] }", "gateway { name: x }",
-                         "mqtt { port: 1883 }", "websocket { listen: 8080 }", "mappings { a: b }"})
+  for (const char* on :
+       {"jetstream {}", "jetstream { store_dir: x }", "leafnodes { remotes: [{url: x}] }",
+        "gateway { name: x }", "mqtt { port: 1883 }", "mappings { a: b }"})
     EXPECT_FALSE(read(on, {}).run) << on;
 }
 

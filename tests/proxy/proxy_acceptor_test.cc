@@ -16,7 +16,7 @@ using testing::HasSubstr;
 using testing::StartsWith;
 using namespace std::chrono_literals;
 
-struct recorded_refusals final : refusal_sink {
+struct recorded_refusals final : stream::refusal_sink {
   void on_refused(const endpoint& remote, std::string_view why) noexcept override {
     lines.push_back(to_string(remote) + " " + std::string(why));
   }

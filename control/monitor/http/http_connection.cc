@@ -47,7 +47,8 @@ void set_fields(Response& response, const page& from) {
   if (from.no_sniff) response.set("X-Content-Type-Options", "nosniff");
   if (from.is_document) {
     response.set("Content-Security-Policy",
-                 "default-src 'self'; img-src 'self' data:; frame-ancestors 'none'");
+                 "default-src 'self'; img-src 'self' data:; frame-ancestors 'none'" +
+                     (from.connects_to.empty() ? "" : "; connect-src 'self' " + from.connects_to));
     response.set("Referrer-Policy", "no-referrer");
   }
   if (!from.location.empty()) response.set(http::field::location, from.location);

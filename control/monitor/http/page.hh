@@ -14,9 +14,10 @@ struct page {
   unsigned status = 200;
   std::string content_type = "application/json";
   std::string body{};
-  std::string location{};    ///< of a redirection
-  bool no_sniff = false;     ///< a browser must not guess the type
-  bool is_document = false;  ///< HTML that loads files from this server only
+  std::string location{};     ///< of a redirection
+  bool no_sniff = false;      ///< a browser must not guess the type
+  bool is_document = false;   ///< HTML that loads files from this server only
+  std::string connects_to{};  ///< of a document: where else its scripts may connect, as CSP says it
 };
 
 /// A page with parsed parameters: the rows that it needs, and the function that renders it.
@@ -46,6 +47,7 @@ struct page_plan {
 [[nodiscard]] page_plan plan_services_js(const query&);
 [[nodiscard]] page_plan plan_eventz(const query&);
 [[nodiscard]] page_plan plan_root(const query&);
+[[nodiscard]] page_plan plan_console_js(const query&);
 [[nodiscard]] page_plan plan_live_css(const query&);
 [[nodiscard]] page_plan plan_live_js(const query&);
 

@@ -41,6 +41,7 @@ constexpr endpoint endpoints[] = {
     {"/services.js", "", counting::never, plan_services_js},
     {"/eventz", "", counting::never, plan_eventz},
     {"/live.css", "", counting::never, plan_live_css},
+    {"/console.js", "", counting::never, plan_console_js},
     {"/live.js", "", counting::never, plan_live_js},
 };
 

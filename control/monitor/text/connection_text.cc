@@ -75,7 +75,7 @@ void add_connection(json_text& out, const snapshot& from,
   out.begin_object();
   out.add("cid", one.cid);
   out.add("kind", "Client");
-  out.add("type", "nats");
+  out.add("type", client_type(one));
   out.add("ip", address_text(one.address));
   out.add("port", one.port);
   out.add("start", go_time(from.wall_ns(one.start_ns)));

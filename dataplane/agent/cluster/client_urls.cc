@@ -23,24 +23,34 @@ bool is_global(const ip_address& address) {
   return !is_link_local && address != *parse_ip("::1");
 }
 
+std::vector<std::string> urls_at(const config::options& options, bool is_any,
+                                 const std::string& host, std::uint16_t port) {
+  if (!is_any) return {config::join_host_port(host, port)};
+  std::vector<std::string> urls;
+  if (options.interface) {
+    urls.push_back(config::join_host_port(to_string(options.interface->address), port));
+    for (const interface_address& one : options.more_addresses)
+      if (is_global(one.address))
+        urls.push_back(config::join_host_port(to_string(one.address), port));
+    return urls;
+  }
+  for (const std::string& text : own_addresses())
+    if (const auto address = parse_ip(text); address && is_global(*address))
+      urls.push_back(config::join_host_port(text, port));
+  return urls;
+}
+
 }  // namespace
 
 std::vector<std::string> own_client_urls(const config::options& options,
                                          const protocol::server_info& identity) {
   const bool is_any = options.client_advertise.empty() && means_any(options.host);
-  if (!is_any) return {config::join_host_port(identity.host, identity.port)};
-  std::vector<std::string> urls;
-  if (options.interface) {
-    urls.push_back(config::join_host_port(to_string(options.interface->address), identity.port));
-    for (const interface_address& one : options.more_addresses)
-      if (is_global(one.address))
-        urls.push_back(config::join_host_port(to_string(one.address), identity.port));
-    return urls;
-  }
-  for (const std::string& text : own_addresses())
-    if (const auto address = parse_ip(text); address && is_global(*address))
-      urls.push_back(config::join_host_port(text, identity.port));
-  return urls;
+  return urls_at(options, is_any, identity.host, identity.port);
+}
+
+std::vector<std::string> own_websocket_urls(const config::options& options,
+                                            const protocol::websocket_info& told) {
+  return urls_at(options, means_any(told.host), told.host, told.port);
 }
 
 std::string new_cluster_name() {

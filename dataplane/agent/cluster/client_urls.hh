@@ -13,6 +13,9 @@ namespace wirebird::agent {
 /// `identity`: with the host and port of INFO. Main thread.
 [[nodiscard]] std::vector<std::string> own_client_urls(const config::options&,
                                                        const protocol::server_info& identity);
+/// The same for WebSocket clients. requires: there is such a listener.
+[[nodiscard]] std::vector<std::string> own_websocket_urls(const config::options&,
+                                                          const protocol::websocket_info&);
 
 /// A random name for a cluster that has none: 22 letters and digits.
 [[nodiscard]] std::string new_cluster_name();

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 namespace wirebird::agent {
@@ -55,17 +56,30 @@ std::string cluster::listen(transport& connections) {
 }
 
 void cluster::set_client_urls(const protocol::plane::client_urls& urls) {
-  own_urls_ = lines_of(urls.own);
-  other_urls_ = lines_of(urls.others);
+  urls_.set(urls.own, urls.others);
+  websocket_urls_.set(urls.own_websocket, urls.others_websocket);
   if (!urls.cluster.empty()) name_ = urls.cluster;
-  has_had_others_ = has_had_others_ || !other_urls_.empty();
 }
 
-std::vector<std::string> cluster::client_urls(bool is_leaving) const {
+bool cluster::describe(protocol::server_info& info) const {
+  auto told = std::tie(info.cluster, info.connect_urls, info.websocket.connect_urls);
+  const std::tuple current(name_, urls_.to_tell(info.ldm), websocket_urls_.to_tell(info.ldm));
+  if (told == current) return false;
+  told = current;
+  return true;
+}
+
+void cluster::server_urls::set(std::string_view own_lines, std::string_view other_lines) {
+  own = lines_of(own_lines);
+  others = lines_of(other_lines);
+  has_had_others = has_had_others || !others.empty();
+}
+
+std::vector<std::string> cluster::server_urls::to_tell(bool is_leaving) const {
   // Without any URL, client libraries keep those that they have: of servers that are gone, too.
-  if (is_leaving || !has_had_others_) return other_urls_;
-  std::vector<std::string> all = own_urls_;
-  all.insert(all.end(), other_urls_.begin(), other_urls_.end());
+  if (is_leaving || !has_had_others) return others;
+  std::vector<std::string> all = own;
+  all.insert(all.end(), others.begin(), others.end());
   return all;
 }
 

@@ -5,9 +5,11 @@
 #include "dataplane/agent/transport.hh"
 #include "dataplane/config/options.hh"
 #include "protocol/plane/messages.hh"
+#include "protocol/server_info.hh"
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace wirebird::agent {
@@ -29,20 +31,28 @@ class cluster {
   [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
 
   void set_client_urls(const protocol::plane::client_urls&);
-  /// Empty: there is no cluster, or its name is not drawn yet.
-  [[nodiscard]] const std::string& name() const noexcept { return name_; }
-  /// `connect_urls` of INFO for clients.
-  [[nodiscard]] std::vector<std::string> client_urls(bool is_leaving) const;
+  /// Writes the cluster's name and the `connect_urls` of both kinds of clients; our own are left
+  /// out in lame duck. returns: whether anything has changed.
+  bool describe(protocol::server_info&) const;
 
  private:
+  /// Where one kind of clients reaches the servers.
+  struct server_urls {
+    void set(std::string_view own_lines, std::string_view other_lines);
+    [[nodiscard]] std::vector<std::string> to_tell(bool is_leaving) const;
+
+    std::vector<std::string> own;
+    std::vector<std::string> others;
+    bool has_had_others = false;  ///< since the start
+  };
+
   log& log_;
   route_registry routes_;
   std::uint16_t port_ = 0;
   std::string name_;
   std::string listens_on_;
-  std::vector<std::string> own_urls_;
-  std::vector<std::string> other_urls_;
-  bool has_had_others_ = false;  ///< since the start
+  server_urls urls_;
+  server_urls websocket_urls_;
 };
 
 }  // namespace wirebird::agent

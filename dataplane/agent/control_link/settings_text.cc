@@ -50,6 +50,30 @@ void add_cluster(protocol::json_object_writer& text, const config::cluster_optio
   text.add("cluster_backoff_max", ns(from.backoff_max));
 }
 
+void add_websocket(protocol::json_object_writer& text, const config::options& options,
+                   const protocol::websocket_info& told) {
+  const auto ns = [](duration value) { return static_cast<std::uint64_t>(value.count()); };
+  const config::websocket_options& from = options.websocket;
+  const auth::listener_logins& logins = options.authorization.over_websocket;
+  text.add("websocket_host", std::string_view(from.host));
+  text.add("websocket_port", std::uint64_t{told.listen_port});
+  text.add("websocket_advertise", std::string_view(from.advertise));
+  text.add("websocket_told_host", std::string_view(told.host));
+  text.add("websocket_told_port", std::uint64_t{told.port});
+  text.add("websocket_urls", own_websocket_urls(options, told));
+  text.add("websocket_no_auth_user", std::string_view(logins.no_auth_user));
+  text.add("websocket_handshake_timeout", ns(from.handshake_timeout));
+  text.add("websocket_auth_timeout", ns(logins.timeout));
+  text.add("websocket_is_secure", told.is_secure);
+  text.add("websocket_no_tls", from.no_tls);
+  text.add("websocket_same_origin", from.same_origin);
+  text.add("websocket_allowed_origins", from.allowed_origins);
+  text.add("websocket_compression", from.compression);
+  if (!from.tls) return;
+  text.add("websocket_tls_map", from.tls->maps_users);
+  text.add("websocket_pins", from.tls->rules.pins);
+}
+
 void add_discovery(protocol::json_object_writer& text, const config::discovery_options& from) {
   text.add("discovery_dns", from.dns);
   text.add("discovery_dns_server", std::string_view(from.dns_server));
@@ -100,6 +124,7 @@ std::string settings_text(const config::options& options, const protocol::server
   if (options.tls) text.add("tls_timeout", number(options.tls->rules.timeout.count()));
   text.add("lame_duck", identity.ldm);
   text.add("connect_urls", identity.connect_urls);
+  if (options.websocket.port) add_websocket(text, options, identity.websocket);
   text.add("max_connections", number(rules.max_connections));
   const bool limits_subscriptions = rules.max_subscriptions != UINT32_MAX;
   text.add("max_subscriptions", number(limits_subscriptions ? rules.max_subscriptions : 0));

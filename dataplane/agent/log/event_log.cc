@@ -20,11 +20,12 @@ constexpr std::size_t name_bytes_max = 128;
 constexpr std::size_t text_bytes_max = 33 * 1024;  ///< the longest line of the trace, and some room
 
 /// `ip:port - cid:7 - "v1.2:go:name" - `; the last part once CONNECT has arrived. A route has
-/// `rid`.
+/// `rid`, a WebSocket client `wid`.
 std::string prefix(const broker::client_identity& client) {
-  const auto& [id, remote, name, lang, version, is_route] = client;
+  const auto& [id, remote, name, lang, version, is_route, is_websocket] = client;
   std::string text = to_string(remote) + " - ";
-  if (id != 0) text += (is_route ? "rid:" : "cid:") + std::to_string(id) + " - ";
+  if (id != 0)
+    text += (is_route ? "rid:" : is_websocket ? "wid:" : "cid:") + std::to_string(id) + " - ";
   if (name.empty() && lang.empty() && version.empty()) return text;
   std::string said;
   if (!version.empty()) said.append("v").append(version);
@@ -61,6 +62,7 @@ void event_log::push(head event, const broker::client_identity& client,
   event.client = client.id;
   event.remote = client.remote;
   event.is_route = client.is_route;
+  event.is_websocket = client.is_websocket;
   const std::string_view name = prefix_of(client.name, name_bytes_max);
   const std::string_view lang = prefix_of(client.lang, name_bytes_max);
   const std::string_view version = prefix_of(client.version, name_bytes_max);
@@ -159,7 +161,7 @@ void event_log::write(byte_view record, instant now) {
   const std::string_view version = next(event.version_bytes);
   const std::string text(next(event.text_bytes));
   const std::string client =
-      prefix({event.client, event.remote, name, lang, version, event.is_route});
+      prefix({event.client, event.remote, name, lang, version, event.is_route, event.is_websocket});
   switch (event.what) {
     case kind::created:
       log_.about_client(log_level::debug, client + "Client connection created");

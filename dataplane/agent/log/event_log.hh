@@ -68,6 +68,7 @@ class event_log final : public broker::event_sink {
     kind what{};
     broker::close_reason reason{};
     bool is_route = false;
+    bool is_websocket = false;
     std::uint8_t name_bytes = 0;
     std::uint8_t lang_bytes = 0;
     std::uint8_t version_bytes = 0;

@@ -27,7 +27,8 @@ void auth_service::open(const std::vector<worker::worker*>& workers) {
 std::shared_ptr<const auth::user_mapping> auth_service::judge_by(const auth::rules& rules,
                                                                  std::uint64_t generation) {
   const auto before = std::exchange(judge_, nullptr);
-  if (!rules.required()) return std::make_shared<const auth::user_mapping>();
+  if (!rules.required() && !rules.over_websocket.has_credentials())
+    return std::make_shared<const auth::user_mapping>();
   judge_ = std::make_shared<const auth::authenticator>(std::make_shared<const auth::rules>(rules),
                                                        generation);
   helper_->judge_by(judge_);

@@ -136,7 +136,7 @@ auth::login_answer login_helper::judge_hashed(const auth::login_question& asked)
   if (!answer) {
     const unsigned cost = by->bcrypt_cost(asked);
     // Skips a hash whose answer would come too late.
-    if (!is_in_time(asked, cost, by->login_time()))
+    if (!is_in_time(asked, cost, by->login_time(asked.kind)))
       return without_verdict(asked, auth::verdict::none);
     const duration before = own_cpu_time();
     answer = by->judge(asked);

@@ -99,11 +99,14 @@ ports_file::~ports_file() {
 }
 
 std::string ports_file::write(const served_port& clients,
-                              const std::optional<served_port>& monitoring) {
+                              const std::optional<served_port>& monitoring,
+                              const protocol::websocket_info& web) {
   if (path_.empty()) return "";
   std::string text = "{\"nats\":" + urls_of(clients.has_tls ? "tls" : "nats", clients);
   if (monitoring)
     text += ",\"monitoring\":" + urls_of(monitoring->has_tls ? "https" : "http", *monitoring);
+  if (web.listen_port != 0)
+    text += ",\"websocket\":" + urls_of(web.scheme(), {web.listen_host, web.listen_port});
   const std::string fault = write_file(path_, text + "}", ports_file_mode);
   written_ = fault.empty();
   return written_ ? "" : "Error writing ports file (" + path_ + "): " + fault;

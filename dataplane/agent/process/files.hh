@@ -1,5 +1,7 @@
 #pragma once
 
+#include "protocol/server_info.hh"
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -38,7 +40,8 @@ class ports_file {
   /// For a host that means any address it lists one URL per address of this machine. Without a
   /// folder it does nothing. returns: one sentence on why it failed, or an empty text.
   [[nodiscard]] std::string write(const served_port& clients,
-                                  const std::optional<served_port>& monitoring);
+                                  const std::optional<served_port>& monitoring,
+                                  const protocol::websocket_info&);
 
  private:
   std::string path_;

@@ -4,6 +4,7 @@
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/stream/tls_facts.hh"
+#include "dataplane/stream/websocket_link.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -29,12 +30,12 @@ std::string_view name_of(const client_login* login) noexcept {
 
 void client_login::expect(instant now) {
   pending_ = std::make_unique<pending_login>(*this);
-  owner_.state_.timers.arm(*pending_, now + owner_.state_.rules.login.timeout);
+  owner_.state_.timers.arm(*pending_, now + owner_.state_.login_of(owner_).timeout);
 }
 
 bool client_login::may_begin(char first, instant now) {
   if (first == 'C' || first == 'c') return true;  // CONNECT: no other operation begins so
-  if (owner_.state_.rules.login.without_connect)
+  if (owner_.state_.login_of(owner_).without_connect)
     ask(false, now);
   else
     owner_.refuse_login(now);
@@ -60,9 +61,10 @@ void client_login::cancel() noexcept {
 auth::login_question client_login::question() const {
   auth::login_question asked;
   asked.client = owner_.id();
+  if (owner_.terms_.is_websocket) asked.kind = auth::websocket;
   asked.from = owner_.remote().address;
   asked.expires = pending_->deadline();
-  if (owner_.state_.rules.login.challenges)
+  if (owner_.state_.login_of(owner_).challenges)
     asked.nonce = owner_.state_.logins.nonce_of(owner_.id());
   if (const stream::tls_facts* const tls = owner_.connection_->tls(); tls != nullptr && tls->peer)
     asked.certificate = {tls->peer->names(), tls->peer->subject};
@@ -90,6 +92,7 @@ void client_login::on_verdict(const auth::login_answer& answer, instant now) {
     return;
   }
   pending_.reset();
+  if (owner_.terms_.is_websocket) owner_.connection_->websocket()->awaits_login = false;
   if (user_ != answer.user)
     set_user(answer.user, user_ != nullptr && user_->may == answer.user->may);
   if (said_connect) owner_.enter(now);
@@ -104,14 +107,14 @@ void client_login::on_timeout(instant now) {
   }
   // The time begins after the TLS handshake, which has its own limit and may wait for a helper.
   if (const stream::tls_facts* const tls = owner_.connection_->tls()) {
-    const instant due = std::min(tls->ready_at, now) + owner_.state_.rules.login.timeout;
+    const instant due = std::min(tls->ready_at, now) + owner_.state_.login_of(owner_).timeout;
     if (due > now) return owner_.state_.timers.arm(login, due);
   }
   // While the worker was stalled, a CONNECT that was sent in time stayed unread, and the thread
   // that judges logins may have been stalled too: its answer is late, or there is none.
   if (owner_.state_.stalls.was_stalled_at(login.deadline()) &&
       !std::exchange(login.was_held_up, true)) {
-    owner_.state_.timers.arm(login, now + owner_.state_.rules.login.timeout);
+    owner_.state_.timers.arm(login, now + owner_.state_.login_of(owner_).timeout);
     if (login.attempt != 0 && !login.list_hook<login_tag>::is_linked()) ask_again();
     return;
   }

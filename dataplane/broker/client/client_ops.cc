@@ -3,6 +3,7 @@
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/client_trace.hh"
 #include "dataplane/broker/client/quoted.hh"
+#include "dataplane/broker/client/websocket_client.hh"
 #include "protocol/server_info.hh"
 #include "protocol/subject.hh"
 #include "protocol/writer.hh"
@@ -33,7 +34,8 @@ void client_session::on_connect(std::string_view json, instant now) {
   }
   if (state_.rules.trace) [[unlikely]]
     trace_connect(*this, said);
-  if (!state_.rules.login.required) {
+  if (terms_.is_websocket) add_cookies(said, connection_->websocket()->cookies);
+  if (!state_.login_of(*this).required) {
     enter(now);
     return;
   }

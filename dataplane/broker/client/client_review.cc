@@ -12,7 +12,7 @@
 namespace wirebird::broker {
 
 void client_session::review(const auth::user_mapping& successors, instant now) {
-  if (!is_open() || !state_.rules.login.required) return;
+  if (!is_open() || !state_.login_of(*this).required) return;
   if (is_before_login()) return;  // logins.hh asks again if another configuration has judged it
   if (login_ != nullptr && login_->follow(successors, now)) return;
   const bool has_done_nothing =

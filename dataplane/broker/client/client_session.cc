@@ -1,5 +1,6 @@
 #include "dataplane/broker/client/client_session.hh"
 
+#include "dataplane/broker/client/websocket_client.hh"
 #include "protocol/limits.hh"
 #include "protocol/plane/messages.hh"
 
@@ -12,7 +13,9 @@ client_session::client_session(client_state& shared, stream::connection& connect
       start_(now),
       subscriptions_(shared),
       info_known_(shared.info_number),
-      input_(shared.limits_before_connect) {}
+      input_(shared.limits_before_connect) {
+  terms_.is_websocket = connection.websocket() != nullptr;
+}
 
 bool client_session::greet(std::string_view info_line, instant now) {
   if (!output().append_copy(as_bytes(info_line))) return false;
@@ -20,9 +23,10 @@ bool client_session::greet(std::string_view info_line, instant now) {
   ++state_.connected;
   state_.counts.connections.add();
   keepalive_.start(state_, now);
-  if (state_.rules.login.required) {
+  if (state_.login_of(*this).required) {
     login_ = std::make_unique<client_login>(*this);
     login_->expect(now);
+    if (terms_.is_websocket) connection_->websocket()->awaits_login = true;
   }
   on_output(now);
   return true;
@@ -41,8 +45,9 @@ void client_session::become_control() noexcept {
 }
 
 client_identity client_session::identity() const noexcept {
-  if (connect_ == nullptr) return {id(), remote(), {}, {}, {}};
-  return {id(), remote(), connect_->name, connect_->lang, connect_->version};
+  if (connect_ == nullptr) return {id(), remote(), {}, {}, {}, false, terms_.is_websocket};
+  return {id(),  remote(),           connect_->name, connect_->lang, connect_->version,
+          false, terms_.is_websocket};
 }
 
 session_summary client_session::summary() const noexcept {
@@ -64,7 +69,8 @@ session_summary client_session::summary() const noexcept {
           !has_account       ? std::string_view()
           : terms_.is_system ? accounts.system
                              : accounts.common,
-          connection_->tls()};
+          connection_->tls(),
+          terms_.is_websocket};
 }
 
 bool client_session::is_in_told_account() const noexcept {
@@ -77,7 +83,7 @@ void client_session::tell_info(instant now) {
   if (info_known_ == state_.info_number) return;
   info_known_ = state_.info_number;
   state_.counts.infos_sent.add();
-  reply(state_.info_line(id(), remote()), now);
+  reply(state_.info_line(*this), now);
 }
 
 void client_session::refuse_for_memory(instant now) {
@@ -104,6 +110,7 @@ void client_session::on_closing(close_reason reason, instant now) {
     if ((is_connected_ && is_in_told_account()) || reason == close_reason::authentication_failure)
       state_.events.on_account_client(summary(), &reason, now);
   }
+  if (terms_.is_websocket) tell_close_reason(*connection_->websocket(), reason);
   stop();
   if (login_ != nullptr) login_->cancel();
   state_.ending.push_back(*this);

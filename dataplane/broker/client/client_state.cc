@@ -36,14 +36,27 @@ void client_state::apply(const options& next, const protocol::server_info& next_
   limits_before_connect = limits_of_strangers(limits);
 }
 
-std::string client_state::info_line(std::uint64_t client, const endpoint& remote) const {
+const login_rules& client_state::login_of(const client_session& client) const noexcept {
+  return client.terms().is_websocket ? rules.websocket_login : rules.login;
+}
+
+std::string client_state::info_line(const client_session& client) const {
+  const login_rules& login = login_of(client);
   protocol::server_info info = *identity;
   info.headers = rules.headers;
   info.max_payload = limits.max_payload;
-  info.auth_required = rules.login.required && !rules.login.without_connect;
-  if (rules.login.challenges) info.nonce = logins.nonce_of(client);
-  info.client_id = client;
-  info.client_ip = to_string(remote.address);
+  info.auth_required = login.required && !login.without_connect;
+  if (login.challenges) info.nonce = logins.nonce_of(client.id());
+  info.client_id = client.id();
+  info.client_ip = to_string(client.remote().address);
+  if (client.terms().is_websocket) {
+    const protocol::websocket_info& own = identity->websocket;
+    info.host = own.host;
+    info.port = own.port;
+    info.connect_urls = own.connect_urls;
+    info.tls_required = info.tls_available = own.is_secure;
+    info.tls_verify = false;
+  }
   return protocol::info_line(info);
 }
 

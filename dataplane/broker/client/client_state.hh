@@ -28,7 +28,9 @@ struct client_state : broker_state {
   /// Another snapshot of the configuration applies from now on. Between iterations.
   void apply(const options&, const protocol::server_info&) noexcept;
   /// returns: INFO for one client.
-  [[nodiscard]] std::string info_line(std::uint64_t client, const endpoint& remote) const;
+  [[nodiscard]] std::string info_line(const client_session&) const;
+  /// returns: the rules of the listener that the client came through.
+  [[nodiscard]] const login_rules& login_of(const client_session&) const noexcept;
   /// returns: the client with this id, or null.
   [[nodiscard]] client_session* find_client(std::uint64_t id) const noexcept;
 

@@ -7,12 +7,23 @@
 
 namespace wirebird::broker {
 
+namespace {
+
+duration ping_interval_of(const publisher& peer) noexcept {
+  const options& rules = peer.flow().rules;
+  const bool has_own =
+      peer.terms().is_websocket && rules.websocket_ping_interval > duration::zero();
+  return has_own ? rules.websocket_ping_interval : rules.ping_interval;
+}
+
+}  // namespace
+
 void keepalive::start(flow_state& shared, instant now) {
-  shared.timers.arm(*this, now + shared.rules.ping_interval);
+  shared.timers.arm(*this, now + ping_interval_of(owner_));
 }
 
 void keepalive::measure_soon(flow_state& shared, duration most, random& choices, instant now) {
-  const duration wait = std::min(shared.rules.ping_interval, most);
+  const duration wait = std::min(ping_interval_of(owner_), most);
   const auto spread = static_cast<std::uint64_t>(wait.count()) * first_ping_jitter_percent / 100;
   const auto later = static_cast<duration::rep>(choices.below(spread + 1));
   shared.timers.arm(*this, now + wait + duration(later));
@@ -20,7 +31,7 @@ void keepalive::measure_soon(flow_state& shared, duration most, random& choices,
 
 void keepalive::on_timer(instant now) {
   flow_state& shared = owner_.flow();
-  const duration interval = shared.rules.ping_interval;
+  const duration interval = ping_interval_of(owner_);
   const bool was_active = now - owner_.last_activity() < interval || now - last_ping_in_ < interval;
   const bool wants_round_trip = !has_pinged_ || now - last_ping_out_ > round_trip_age_max;
   shared.timers.arm(*this, now + interval);

@@ -33,6 +33,7 @@ struct delivery_terms {
   bool headers = false;              ///< HMSG; without, headers are left out
   bool is_system = false;            ///< it is in the system account
   bool is_control = false;           ///< it is wirebird-control: no page, limit or trace shows it
+  bool is_websocket = false;         ///< it came through the WebSocket listener
 };
 
 /// returns: the reason of a connection that its transport ended.

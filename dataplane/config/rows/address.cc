@@ -48,6 +48,10 @@ void read_monitor_address(reading& to, const entry& one, std::optional<std::uint
   store_optional_port(to, one, address->port, field);
 }
 
+value optional_port_value(std::optional<std::uint16_t> listens) {
+  return value{!listens ? 0 : *listens == 0 ? std::int64_t{-1} : std::int64_t{*listens}, {}, false};
+}
+
 std::string join_address(const std::string& host, std::uint16_t port) {
   if (port != 0) return join_host_port(host, port);
   const std::string text = join_host_port(host, 0);

@@ -27,6 +27,7 @@ void read_monitor_address(reading&, const entry&, std::optional<std::uint16_t>&)
 
 /// The other way round: a port of 0 becomes -1.
 [[nodiscard]] std::string join_address(const std::string& host, std::uint16_t port);
+[[nodiscard]] value optional_port_value(std::optional<std::uint16_t>);
 
 /// Reads `ADDRESS:PORT` with a port from 1 on. `name`: of the option, for the complaint.
 void read_endpoint(reading&, const entry&, const std::string& name, std::optional<endpoint>&);

@@ -128,7 +128,8 @@ void add_users(reading& to, const position& where, login_block& found) {
   }
 }
 
-/// A block that names a way to log in and leaves it empty does not open the server.
+}  // namespace
+
 void refuse_open_door(reading& to, const position& where, const login_block& found) {
   if (found.users && found.users->empty())
     to.error(where, "authorization names no user: leave the block out to admit every client");
@@ -137,8 +138,6 @@ void refuse_open_door(reading& to, const position& where, const login_block& fou
   if (found.password && found.name.value_or("").empty())
     to.error(where, "there is a password without a user");
 }
-
-}  // namespace
 
 std::vector<user> read_users(reading& to, const entry& one) {
   std::vector<user> users;

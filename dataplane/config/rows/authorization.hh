@@ -23,6 +23,8 @@ struct login_block {
   duration timeout{};
 };
 [[nodiscard]] login_block read_login_block(reading&, const map& fields);
+/// A block that names a way to log in and leaves it empty does not open the server.
+void refuse_open_door(reading&, const position&, const login_block&);
 
 /// A list of users; those with errors are left out.
 [[nodiscard]] std::vector<auth::user> read_users(reading&, const entry&);

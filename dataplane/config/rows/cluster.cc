@@ -37,8 +37,7 @@ void read_listen(reading& to, const entry& one) {
 }
 
 std::optional<value> port(const options& of) {
-  const auto listens = of.cluster.port;
-  return value{!listens ? 0 : *listens == 0 ? std::int64_t{-1} : std::int64_t{*listens}, {}, false};
+  return optional_port_value(of.cluster.port);
 }
 
 /// `nats://[user:password@]host:port`; an empty text switches the cluster of a file off. A URL

@@ -104,7 +104,6 @@ constexpr std::array other_rows{
     option{"leafnodes leaf", "", "", missing(read_leafnodes), stateless, "Leaf nodes"},
     option{"gateway", "", "", missing(read_gateways), stateless, "Gateways to other clusters"},
     option{"mqtt", "", "", missing(read_listener), stateless, "Clients that speak MQTT"},
-    option{"websocket ws", "", "", missing(read_listener), stateless, "Clients over WebSocket"},
     option{"mappings maps", "", "", missing(read_feature), stateless, "Other names for subjects"},
 };
 

@@ -1,5 +1,7 @@
 #include "dataplane/config/rows/option.hh"
 
+#include "dataplane/config/rows/websocket.hh"
+
 #include <algorithm>
 #include <array>
 
@@ -19,6 +21,7 @@ std::span<const option_table> all_options() noexcept {
       option_table{"Cluster Options", "cluster", cluster_rows()},
       option_table{"Discovery Options", "discovery", discovery_rows()},
       option_table{"Service Options", "services", services_rows()},
+      option_table{"WebSocket Options", "websocket", websocket_rows(), "ws"},
       option_table{"Profiling Options", "", missing.profiling},
       option_table{"Other Features", "", missing.others},
       option_table{"Common Options", "", command_rows()},
@@ -44,7 +47,8 @@ const option* find_row(std::string_view block, std::string_view name) noexcept {
 /// returns: whether the entry is a block with a table of its own.
 bool read_inner_block(reading& to, const entry& one) {
   for (const option_table& table : all_options()) {
-    if (table.block.empty() || !is_named(table.block, one.key)) continue;
+    if (one.key.empty() || !(is_named(table.block, one.key) || is_named(table.alias, one.key)))
+      continue;
     if (const map* const inner = one.content.as<map>())
       read_block(to, *inner, table.block);
     else

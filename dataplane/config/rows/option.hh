@@ -79,6 +79,7 @@ struct option_table {
   std::string_view title;
   std::string_view block;  ///< of a file, in which they stand; empty: outside every block
   std::span<const option> rows;
+  std::string_view alias{};  ///< another name of the block
 };
 
 /// In the order of nats-server's --help, with ours between.

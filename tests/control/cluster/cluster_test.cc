@@ -76,9 +76,8 @@ class cluster_of_one : public testing::Test, private cluster_actions {
     orders_.push_back("close " + std::to_string(route) + " " + std::string(reason) +
                       (error.empty() ? "" : ": " + std::string(error)));
   }
-  void set_client_urls(const std::string&, const std::vector<std::string>&,
-                       const std::vector<std::string>& others) override {
-    others_ = others;
+  void set_client_urls(const std::string&, const url_lists& plain, const url_lists&) override {
+    others_ = plain.others;
     ++url_orders_;
   }
   void log(std::string_view) override {}

@@ -163,10 +163,10 @@ void wirebird_server::close_route(std::uint64_t route, std::string_view, std::st
   });
 }
 
-void wirebird_server::set_client_urls(const std::string&, const std::vector<std::string>& own,
-                                      const std::vector<std::string>& others) {
-  urls_ = own;
-  urls_.insert(urls_.end(), others.begin(), others.end());
+void wirebird_server::set_client_urls(const std::string&, const url_lists& plain,
+                                      const url_lists&) {
+  urls_ = plain.own;
+  urls_.insert(urls_.end(), plain.others.begin(), plain.others.end());
   std::ranges::sort(urls_);
 }
 

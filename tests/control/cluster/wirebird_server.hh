@@ -51,8 +51,7 @@ class wirebird_server final : public simulated_server, private cluster_actions {
                       const protocol::route_connect*) override;
   void send_info(std::uint64_t route, const protocol::route_info&, bool is_gossip) override;
   void close_route(std::uint64_t route, std::string_view error, std::string_view reason) override;
-  void set_client_urls(const std::string&, const std::vector<std::string>& own,
-                       const std::vector<std::string>& others) override;
+  void set_client_urls(const std::string&, const url_lists& plain, const url_lists&) override;
   void log(std::string_view) override {}
 
   /// Has control do something a moment later, if it is there then.

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace wirebird::stream {
+
+/// Credentials from the cookies of an HTTP request; missing ones are empty.
+struct cookie_login {
+  std::string user;
+  std::string password;
+  std::string token;
+};
+
+/// Status codes of a close frame (RFC 6455 7.4.1 and IANA's registry).
+enum class close_status : std::uint16_t {
+  normal = 1000,
+  going_away = 1001,
+  protocol_error = 1002,
+  none = 1005,  ///< the frame has no status
+  invalid_payload = 1007,
+  policy_violation = 1008,
+  message_too_big = 1009,
+  try_again_later = 1013,
+};
+
+/// What a session and the WebSocket filter below it tell each other besides bytes.
+struct websocket_link {
+  cookie_login cookies;
+  bool awaits_login = false;  ///< set by the session: the filter does little work for the peer
+  /// For the close frame; the session sets both before close().
+  close_status status = close_status::normal;
+  std::string_view reason;  ///< a constant of at most 123 bytes
+};
+
+}  // namespace wirebird::stream

@@ -1,0 +1,49 @@
+#include "dataplane/websocket/stage.hh"
+
+#include "dataplane/websocket/connection.hh"
+
+#include <memory>
+#include <utility>
+
+namespace wirebird::websocket {
+
+stage::stage(options given, stream::acceptor& inside, timer_wheel& timers, arena& memory,
+             stream::refusal_sink& refusals)
+    : options_(std::move(given)),
+      inside_(inside),
+      timers_(timers),
+      memory_(memory),
+      refusals_(refusals) {
+  if (options_.handshake.compression) deflater_.emplace();
+}
+
+stage::~stage() = default;
+
+stream::handler* stage::on_accepted(stream::connection& below, instant now) {
+  return &connections_.add(std::make_unique<connection>(*this, below, now));
+}
+
+void stage::flush() {
+  connections_.sweep();
+}
+
+void stage::shutdown(instant now) {
+  for (const auto& each : connections_) each->give_up(now);
+}
+
+void stage::add_unfinished(connection& holder) {
+  remove_unfinished(holder);
+  const std::size_t most = memory_.limit_bytes() / arena_bytes_per_unfinished;
+  if (unfinished_count_ >= most && !unfinished_.empty()) unfinished_.front().evict();
+  unfinished_.push_back(holder);
+  ++unfinished_count_;
+}
+
+void stage::remove_unfinished(connection& holder) noexcept {
+  list_hook<unfinished_tag>& hook = holder;
+  if (!hook.is_linked()) return;
+  hook.unlink();
+  --unfinished_count_;
+}
+
+}  // namespace wirebird::websocket

@@ -1,0 +1,64 @@
+#pragma once
+
+#include "dataplane/base/arena.hh"
+#include "dataplane/base/intrusive_list.hh"
+#include "dataplane/base/timer_wheel.hh"
+#include "dataplane/stream/filter_stage.hh"
+#include "dataplane/stream/filter_table.hh"
+#include "dataplane/upgrade/upgrade.hh"
+#include "dataplane/websocket/compression.hh"
+#include "dataplane/websocket/counters.hh"
+#include "dataplane/websocket/limits.hh"
+
+#include <cstddef>
+#include <optional>
+
+namespace wirebird::websocket {
+
+class connection;
+struct unfinished_tag;
+
+struct options {
+  upgrade::rules handshake;
+  duration handshake_timeout = usual_handshake_timeout;  ///< more than 0
+};
+
+/// Stands in front of an acceptor and makes its listener speak WebSocket. A connection passes on
+/// after its HTTP upgrade. Used by one worker; needs one flush() per iteration.
+class stage final : public stream::filter_stage {
+ public:
+  /// All references outlive this object.
+  stage(options, stream::acceptor& inside, timer_wheel&, arena&, stream::refusal_sink&);
+  ~stage() override;
+
+  [[nodiscard]] stream::handler* on_accepted(stream::connection&, instant now) override;
+  void flush() override;
+  void shutdown(instant now) override;
+  [[nodiscard]] std::size_t connections() const noexcept override { return connections_.size(); }
+  void show_counters(counter_visitor& visitor) const override {
+    visitor.visit("websocket", counts_);
+  }
+  [[nodiscard]] const counters& counts() const noexcept { return counts_; }
+
+ private:
+  friend class connection;
+
+  /// The connection has read, and holds an unfinished request or compressed message. May evict
+  /// another one.
+  void add_unfinished(connection&);
+  /// Idempotent.
+  void remove_unfinished(connection&) noexcept;
+
+  options options_;
+  stream::acceptor& inside_;
+  timer_wheel& timers_;
+  arena& memory_;
+  stream::refusal_sink& refusals_;
+  counters counts_;
+  std::optional<deflater> deflater_;                       ///< with compression
+  intrusive_list<connection, unfinished_tag> unfinished_;  ///< the longest silent one first
+  std::size_t unfinished_count_ = 0;
+  stream::filter_table<connection> connections_;
+};
+
+}  // namespace wirebird::websocket
