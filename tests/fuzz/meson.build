@@ -26,6 +26,7 @@ fuzz_text_lib = static_library('fuzz_text',
   files('../../control/plane/events.cc', '../../control/plane/latency.cc',
     '../../control/plane/link.cc', '../../control/plane/memory_view.cc',
     '../../control/plane/packet.cc', '../../control/plane/snapshot.cc',
+    '../../control/plane/websocket_settings.cc',
     '../../dataplane/agent/control_link/control_connection.cc',
     '../../dataplane/proxy/header.cc', '../../dataplane/sockets/listening/descriptor_message.cc'),
   include_directories: root_include, cpp_args: test_args + fuzz_lib_args + version_args,
@@ -37,19 +38,24 @@ fuzz_tls_lib = static_library('fuzz_tls', tls_crypto_sources, tls_sources, tls_w
   include_directories: root_include, cpp_args: test_args + ['-fno-rtti'] + fuzz_lib_args,
   override_options: in_groups)
 
+fuzz_websocket_lib = static_library('fuzz_websocket', websocket_sources, upgrade_sources,
+  include_directories: root_include, cpp_args: test_args + ['-fno-rtti'] + fuzz_lib_args,
+  override_options: in_groups)
+
 fuzz_path_seeds = {
   'tcp_options_fuzz': ['syn', 'sack'],
   'tcp_segments_fuzz': ['passive', 'active', 'blocked_open', 'close',
     'late_syn'],
   'frames_fuzz': ['arp', 'handshake', 'icmp', 'ipv6', 'fragments'],
+  'websocket_fuzz': ['request', 'frames', 'compressed'],
 }
 
 foreach name, seeds : fuzz_seeds + fuzz_path_seeds
   target = executable(name, name + '.cc',
     include_directories: root_include, cpp_args: test_args + fuzz_args + version_args,
     link_args: fuzz_args, link_with: [fuzz_text_lib, fuzz_rows_lib, fuzz_tls_lib,
-      fuzz_path_lib],
-    dependencies: [boost_json_dep, openssl_dep])
+      fuzz_websocket_lib, fuzz_path_lib],
+    dependencies: [boost_json_dep, openssl_dep, zlib_dep])
   paths = []
   foreach seed : seeds
     paths += meson.current_source_dir() / 'corpus' / name.replace('_fuzz', '') / seed

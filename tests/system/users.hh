@@ -2,7 +2,7 @@
 
 namespace wirebird::system_tests {
 
-/// A configuration with a user of each kind; node/client.mjs knows them too. The hash is of `U*U`,
+/// A configuration with a user of each kind; the JavaScript tests use it too. The hash is of `U*U`,
 /// the nkey's seed stands in auth_test.cc.
 inline constexpr const char* users_of_each_kind = R"(
 authorization {
