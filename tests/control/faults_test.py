@@ -207,6 +207,17 @@ def test_invalid_and_oversized_requests_get_errors(under_test):
 
 
 @with_server
+def test_an_empty_chunked_body_may_come_byte_by_byte(under_test):
+    with socket.create_connection(('127.0.0.1', under_test.http_port), server.PATIENCE) as one:
+        one.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        one.sendall(b'POST /varz HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n')
+        for byte in b'0\r\n\r\n':
+            assert under_test.get('/healthz').status == 200  # so that each byte comes alone
+            one.sendall(bytes([byte]))
+        assert one.recv(100).startswith(b'HTTP/1.1 200')
+
+
+@with_server
 def test_keep_alive_serves_many_on_one_connection(under_test):
     with socket.create_connection(('127.0.0.1', under_test.http_port), 10) as client:
         client.sendall(b'GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n' * 50)

@@ -158,13 +158,30 @@ void http_connection::read_request() {
                           });
 }
 
+void http_connection::read_body(error_code error) {
+  if (error || parser_->is_done()) return on_request(error, false);
+  // Beast 1.81 fails an assertion if the last chunk of an empty body comes in pieces.
+  constexpr std::string_view last_chunk = "0\r\n\r\n";
+  if (parser_->chunked() && buffer_.size() < last_chunk.size()) {
+    stream_.async_read_some(buffer_.prepare(read_bytes),
+                            [self = shared_from_this()](error_code failed, std::size_t size) {
+                              self->buffer_.commit(size);
+                              self->read_body(failed);
+                            });
+    return;
+  }
+  http::async_read(stream_, buffer_, *parser_,
+                   [self = shared_from_this()](error_code failed, std::size_t) {
+                     self->on_request(failed, false);
+                   });
+}
+
 void http_connection::on_request(error_code error, bool is_first_byte) {
   if (!error && is_first_byte) {
     stream_.expires_after(head_time_max);
-    http::async_read(stream_, buffer_, *parser_,
-                     [self = shared_from_this()](error_code failed, std::size_t) {
-                       self->on_request(failed, false);
-                     });
+    http::async_read_header(
+        stream_, buffer_, *parser_,
+        [self = shared_from_this()](error_code failed, std::size_t) { self->read_body(failed); });
     return;
   }
   if (!error) {

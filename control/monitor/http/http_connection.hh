@@ -32,6 +32,7 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   /// returns: the peer's address from the kernel, for a client without a PROXY line.
   [[nodiscard]] std::string peer_address();
   void read_request();
+  void read_body(boost::beast::error_code);
   void on_request(boost::beast::error_code, bool is_first_byte);
   void answer();
   void write(page);
