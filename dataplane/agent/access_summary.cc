@@ -85,6 +85,10 @@ std::string access_summary(const config::options& options, std::string_view clie
     text +=
         "; routes: " + (options.cluster.tls ? tls_access(options.cluster.tls->rules) : "no TLS");
   if (options.websocket.port) text += "; WebSocket clients " + websocket_access(options);
+  if (options.services.gateway) {
+    text += "; http gateway: every address may send requests";
+    if (!options.services.user.empty()) text += " as the user " + options.services.user;
+  }
   if (!options.monitor.http_port) return text;
   text += options.monitor.tls ? "; monitoring pages over HTTPS: " : "; monitoring pages: ";
   if (options.control.allow.empty()) return text + "every address may read them";
