@@ -86,6 +86,7 @@ void backend::close_spares(clock::time_point older_than) {
 
 std::shared_ptr<backend> backend_pool::find(std::string_view address) {
   if (const auto known = backends_.find(address); known != backends_.end()) return known->second;
+  if (address.size() > address_bytes_max) return nullptr;
   const host_port said = host_port::parse(address);
   boost::system::error_code malformed;
   const auto host = boost::asio::ip::make_address(said.host, malformed);
@@ -98,9 +99,10 @@ std::shared_ptr<backend> backend_pool::find(std::string_view address) {
 
 void backend_pool::sweep(clock::time_point now) {
   for (const auto& [address, each] : backends_) each->close_spares(now - spare_time_max);
-  std::erase_if(backends_, [now](const auto& one) {
+  const bool is_full = backends_.size() > remembered_backends_max;
+  std::erase_if(backends_, [now, is_full](const auto& one) {
     return one.second.use_count() == 1 && one.second->spares.empty() &&
-           one.second->chosen_at + quiet_time_max < now;
+           (is_full || one.second->chosen_at + quiet_time_max < now);
   });
 }
 

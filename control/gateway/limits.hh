@@ -27,6 +27,8 @@ inline constexpr std::chrono::milliseconds sweep_interval{100};
 
 /// Connections to HTTP services that one request may try.
 inline constexpr unsigned attempts_max = 4;
+/// Of `ADDRESS:PORT`, and addresses that the pool remembers without a request to them.
+inline constexpr std::size_t address_bytes_max = 80, remembered_backends_max = 4096;
 /// An instance that does not accept a connection in this time gives way to another one.
 inline constexpr std::chrono::seconds connect_time_max{1};
 /// An instance that has failed is the last choice so long: the catalogue drops a dead one sooner.

@@ -39,7 +39,7 @@ inline constexpr auto result_texts = std::to_array<result_text>({
     {"answered", 0, ""},
     {"service_error", 0, ""},
     {"healthy", 200, "the gateway takes requests"},
-    {"malformed", 400, "this is no valid request of HTTP/1.1"},
+    {"malformed", 400, "the request is malformed"},
     {"forbidden", 403, "the gateway may not call this service"},
     {"bad_path", 404, "the path names no service"},
     {"bad_method", 405, "the service does not take this method"},

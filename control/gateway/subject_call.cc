@@ -3,8 +3,10 @@
 #include "control/gateway/client.hh"
 #include "control/services/requester.hh"
 #include "protocol/headers.hh"
+#include "protocol/utf8.hh"
 
 #include <charconv>
+#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +15,17 @@
 namespace wirebird::control::gateway {
 
 namespace {
+
+/// HTTP allows any bytes in a field. Clients of NATS take headers for text, and some fail on
+/// others.
+bool is_utf8(std::string_view text) {
+  while (!text.empty()) {
+    const std::size_t length = (text.front() & 0x80) == 0 ? 1 : protocol::utf8_length(text);
+    if (length == 0) return false;
+    text.remove_prefix(length);
+  }
+  return true;
+}
 
 /// returns: the number if it is a status from `lowest` on, else 500.
 unsigned status_in(std::string_view text, unsigned lowest) {
@@ -83,6 +96,8 @@ std::unique_ptr<call> call_subject(client& from, const service_path& path, reque
   auto made = std::make_unique<subject_call>(from, broker);
   if (asked.method != "GET" && asked.method != "POST" && asked.method != "HEAD") {
     from.respond(result::bad_method);
+  } else if (!is_utf8(headers)) {
+    from.respond(result::malformed);
   } else if (!broker.fits(subject, headers.size() + asked.body.size())) {
     from.respond(result::long_body);
   } else if (!made->send(subject, headers)) {

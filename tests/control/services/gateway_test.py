@@ -36,6 +36,7 @@ def test_a_request_becomes_a_message():
     assert answer.json['body'] == 'in chunks', answer.json
     assert re.fullmatch('00-[0-9a-f]{32}-[0-9a-f]{16}-01', answer.json['traceparent'])
     assert refusal(node.call('/echo/a', method='DELETE')) == (405, 'bad_method')
+    assert refusal(node.call('/echo/a', Name=b'\xff')) == (400, 'malformed')
     assert refusal(node.call('/absent')) == (503, 'no_responders')
     for path in ('/', '/$SYS/REQ', '/_INBOX/x', '/echo/*', '/echo/%3E', '/echo/a%20b', '/echo//a',
                  '/echo/a%0D%0APUB', '/echo/a.b', '/echo/%', '/echo/' + 'a' * 300, '*'):
@@ -164,6 +165,7 @@ def test_it_has_the_permissions_of_its_user():
     Responder(node, {'open': mirror, 'closed': mirror}, **app)
     assert refusal(node.call('/open')) == (503, 'unavailable')
     assert node.get('/servicez').status == 503
+    assert 'every address may send requests as the user gate' in node.log
 
     secret.write_text('first\n')
     node.reload(login, users('first', ['closed']))
@@ -177,7 +179,7 @@ def test_it_has_the_permissions_of_its_user():
     secret.write_text('second\n')
     node.reload(login, users('second', ['open']))
     node.await_status('/open', 403)
-    assert node.call('/closed').status == 200
+    node.await_status('/closed', 200)
 
 
 def test_in_lame_duck_it_serves_on_and_sends_balancers_away():

@@ -130,7 +130,7 @@ class Responder:
                 elif verb.endswith('MSG'):
                     whole = lines.read(int(words[-1]) + 2)[:-2]
                     split = int(words[-2]) if verb == 'HMSG' else 0
-                    self.answer(*words[:3], whole[:split].decode('latin-1'), whole[split:])
+                    self.answer(*words[:3], whole[:split].decode(), whole[split:])
 
     def answer(self, subject, sid, reply, head, body):
         headers = dict(line.split(': ', 1) for line in head.split('\r\n')[1:-2])
