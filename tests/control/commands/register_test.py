@@ -2,6 +2,7 @@
 """`wirebird register` announces an HTTP server while it is healthy, and `lb render` shows it."""
 
 import contextlib
+import http.client
 import json
 import os
 import pathlib
@@ -15,7 +16,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import server  # noqa: E402  (lies in the folder above)
 from balancer_test import render  # noqa: E402
 from discovery_test import ROUTE_PORT, Consul, Etcd, kill, start, wait_for_mesh  # noqa: E402
-from messages_test import BINARY, DONE, NO_RESPONDERS, USAGE, run  # noqa: E402
+from messages_test import BINARY, DONE, FAILED, NO_RESPONDERS, USAGE, run  # noqa: E402
 
 TEMPLATE = ('{{count}};{{#services}} {{name}}={{count}}{{/services}};'
             '{{#service.web}} {{address}} {{version}}{{#tags}} {{tag}}{{/tags}}{{/service.web}}'
@@ -158,6 +159,29 @@ def test_instance_moves_to_servers_that_it_has_learnt():
                 answer_to('$SRV.PING', servers[0])
         finally:
             kill(server.Server.started)
+
+
+def test_gateway_and_templates_follow_the_catalogue():
+    port = server.free_port()
+
+    def status():
+        return server.ask(http.client.HTTPConnection('127.0.0.1', port), 'GET', '/web/health')[0]
+    with one_server('--http_gateway', f'127.0.0.1:{port}') as (one, there), \
+            watching('--server', f'127.0.0.1:{one.http_port}') as expect:
+        expect('1;; sink')
+        with Instance('web', *there) as web:
+            expect(f'1; web=1; {web.address} 1.0.0')
+            server.wait_for('a proxied request', lambda: status() == 200)
+            web.health.unlink()
+            expect('1;; sink')
+            server.wait_for('no responders', lambda: status() == 503)
+
+
+def test_server_without_a_catalogue_empties_no_list():
+    with one_server() as (one, _), tempfile.NamedTemporaryFile('w') as file:
+        print(TEMPLATE, file=file, flush=True)
+        assert run('lb', 'render', '--template', file.name,
+                   '--server', f'127.0.0.1:{one.http_port}') == (FAILED, '')
 
 
 def follow_services(registry):
