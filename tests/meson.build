@@ -36,6 +36,7 @@ subdir('differential')
 subdir('faults')
 subdir('cluster')
 subdir('tls')
+subdir('examples')
 
 subdir('lint')
 if get_option('fuzzers')
