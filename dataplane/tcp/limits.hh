@@ -55,8 +55,7 @@ inline constexpr std::uint32_t congestion_window_max = 1U << 30;
 inline constexpr unsigned duplicate_acks_for_loss = 3;  ///< RFC 5681 3.2
 /// Of a window of a gigabyte in large segments.
 inline constexpr unsigned duplicates_counted_max = 1U << 16;
-/// Records of what is in flight: a window of 1 MB with every 20th segment lost takes 64. Each ACK
-/// may walk over them.
+/// Records of what is in flight: a window of 1 MB with every 20th segment lost takes 64.
 inline constexpr std::size_t flight_runs_max = 512;
 inline constexpr std::size_t flight_runs_kept_idle = 16;
 /// What left within this part of a round trip may share a record: little beside the reordering
@@ -111,10 +110,9 @@ inline constexpr std::uint32_t small_fraction = 4;
 inline constexpr std::size_t unread_slices_max = 64;
 /// Unread memory may exceed what full-sized frames need (1.5 times the bytes) by this much.
 inline constexpr std::size_t footprint_slack = 64 * 1024;
-/// Out-of-order pieces of one connection: 256 KiB in segments of 1024 bytes. Inserting one moves at
-/// most so many others, which is what bounds the price of a segment.
+/// Out-of-order pieces of one connection: 256 KiB in segments of 1024 bytes.
 inline constexpr std::size_t pieces_max = 256;
-inline constexpr std::size_t pieces_kept_idle = 32;
+inline constexpr std::size_t pieces_kept_idle = 4;
 /// From this part of them on, neighbours are copied together: a window of 4 MiB fits as well.
 inline constexpr std::size_t crowded_fraction = 4;
 /// With less than 1/4 of the frames left, what stays unread is copied out of its frames; with less

@@ -8,68 +8,89 @@
 
 namespace wirebird::tcp {
 
+std::size_t reassembly::find(sequence at) const noexcept {
+  return runs_.count_while([at](const run& each) { return each.end <= at; });
+}
+
 bool reassembly::insert(sequence seq, slice bytes, bool copy, std::size_t footprint_max) {
   latest_ = seq;
   repeated_ = {};
-  // The first piece that ends behind `seq`; mostly there is none.
-  std::size_t index = pieces_.size();
-  if (index > 0 && pieces_.back().end() > seq) {
-    const auto ends_before = [](const piece& each, sequence at) { return each.end() <= at; };
-    const auto place = std::lower_bound(pieces_.begin(), pieces_.end(), seq, ends_before);
-    index = static_cast<std::size_t>(place - pieces_.begin());
+  const sequence end = seq + bytes.size();
+  for (sequence at = seq; at < end;) {
+    const std::size_t index = find(at);
+    sack_block known{end, end};
+    if (index < runs_.size() && runs_[index].begin < end)
+      known = {later(at, runs_[index].begin), earlier(end, runs_[index].end)};
+    const std::uint32_t gap = bytes_between(at, known.begin);
+    if (gap > 0 && !place(index, at, bytes.part(bytes_between(seq, at), gap), copy, footprint_max))
+      return false;
+    if (repeated_.begin == repeated_.end) repeated_ = known;
+    at = known.end;
   }
-  bool kept_all = true;
-  while (!bytes.empty()) {
-    const sequence end = seq + bytes.size();
-    if (index == pieces_.size() || pieces_[index].seq >= end)
-      return place(index, seq, std::move(bytes), copy, footprint_max) && kept_all;
-    if (pieces_[index].seq > seq) {
-      const std::uint32_t gap = bytes_between(seq, pieces_[index].seq);
-      const std::size_t before = pieces_.size();
-      if (!place(index, seq, bytes.part(0, gap), copy, footprint_max)) kept_all = false;
-      index += pieces_.size() - before;
-      bytes.remove_prefix(gap);
-      seq = seq + gap;
-    }
-    const std::uint32_t known = std::min(bytes.size(), bytes_between(seq, pieces_[index].end()));
-    if (repeated_.begin == repeated_.end) repeated_ = {seq, seq + known};
-    bytes.remove_prefix(known);
-    seq = seq + known;
-    ++index;
-  }
-  return kept_all;
+  return true;
 }
 
 bool reassembly::place(std::size_t index, sequence seq, slice bytes, bool copy,
                        std::size_t footprint_max) {
-  const bool crowded = pieces_.size() >= limits::pieces_max / limits::crowded_fraction;
-  copy = copy || crowded || bytes.size() < bytes.footprint() / limits::small_fraction;
-  if (copy && extend(index, seq, bytes.bytes())) return true;
-  if (pieces_.size() >= limits::pieces_max) return false;
-  if (footprint_ + bytes.footprint() > footprint_max) return false;
-  if (copy) {
-    slice own = copied(bytes.bytes(), crowded ? room_for(index, seq, bytes.size()) : bytes.size());
-    if (own.empty()) return false;
-    bytes = std::move(own);
+  const std::uint32_t size = bytes.size();
+  const bool crowded = used_ >= limits::pieces_max / limits::crowded_fraction;
+  copy = copy || crowded || size < bytes.footprint() / limits::small_fraction;
+  const bool follows = index > 0 && runs_[index - 1].end == seq;
+  piece* const before = follows ? &pieces_[runs_[index - 1].last] : nullptr;
+  if (copy && follows && extend(*before, bytes.bytes())) {
+    runs_[index - 1].end = seq + size;
+    join(index);
+    return true;
   }
-  footprint_ += bytes.footprint();
-  const auto where = pieces_.begin() + static_cast<std::ptrdiff_t>(index);
-  pieces_.insert(where, piece{seq, std::move(bytes), copy});
+  if (used_ >= limits::pieces_max || footprint_ + bytes.footprint() > footprint_max) return false;
+  if (copy) bytes = copied(bytes.bytes(), crowded ? room_for(before, size) : size);
+  if (bytes.empty()) return false;
+  const piece_id added = store(std::move(bytes), copy);
+  runs_.insert(index, {seq, seq + size, added, added});
+  join(index + 1);
+  join(index);
   return true;
 }
 
-std::uint32_t reassembly::room_for(std::size_t index, sequence seq,
-                                   std::uint32_t size) const noexcept {
+void reassembly::join(std::size_t index) noexcept {
+  if (index == 0 || index >= runs_.size()) return;
+  run& front = runs_[index - 1];
+  const run& back = runs_[index];
+  if (front.end != back.begin) return;
+  pieces_[front.last].next = back.first;
+  front.last = back.last;
+  front.end = back.end;
+  runs_.erase(index, index + 1);
+}
+
+reassembly::piece_id reassembly::store(slice bytes, bool is_copy) {
+  if (used_ == pieces_.size()) {
+    unused_ = used_;
+    pieces_.emplace_back();
+  }
+  const piece_id id = unused_;
+  unused_ = pieces_[id].next;
+  ++used_;
+  footprint_ += bytes.footprint();
+  pieces_[id] = {std::move(bytes), 0, is_copy};
+  return id;
+}
+
+slice reassembly::release(piece_id id) noexcept {
+  pieces_[id].next = std::exchange(unused_, id);
+  --used_;
+  footprint_ -= pieces_[id].bytes.footprint();
+  return std::move(pieces_[id].bytes);
+}
+
+std::uint32_t reassembly::room_for(const piece* before, std::uint32_t size) noexcept {
   std::uint32_t room = size * limits::small_fraction;
-  if (index > 0 && pieces_[index - 1].end() == seq)
-    room = std::max(room, 2 * pieces_[index - 1].bytes.footprint());
+  if (before != nullptr) room = std::max(room, 2 * before->bytes.footprint());
   return std::max(size, std::min(room, arena::block_bytes_max));
 }
 
-bool reassembly::extend(std::size_t index, sequence seq, byte_view bytes) noexcept {
-  if (index == 0) return false;
-  piece& last = pieces_[index - 1];
-  if (!last.copied || last.end() != seq) return false;
+bool reassembly::extend(piece& last, byte_view bytes) noexcept {
+  if (!last.copied) return false;
   const buffer& block = *last.bytes.owner();
   const std::uint8_t* at = last.bytes.data() + last.bytes.size();
   const auto room = static_cast<std::size_t>(block.bytes + block.capacity - at);
@@ -88,58 +109,46 @@ slice reassembly::copied(byte_view bytes, std::uint32_t room) noexcept {
 }
 
 slice reassembly::pull(sequence nxt) noexcept {
-  std::size_t gone = 0;
-  slice result;
-  for (; gone < pieces_.size() && pieces_[gone].seq <= nxt && result.empty(); ++gone) {
-    piece& first = pieces_[gone];
-    footprint_ -= first.bytes.footprint();
-    if (first.end() > nxt) {
-      result = std::move(first.bytes);
-      result.remove_prefix(bytes_between(first.seq, nxt));
-    }
+  while (!runs_.empty() && runs_.front().begin <= nxt) {
+    run& front = runs_.front();
+    const std::uint32_t old = bytes_between(front.begin, nxt);
+    slice bytes = release(std::exchange(front.first, pieces_[front.first].next));
+    front.begin = front.begin + bytes.size();
+    if (front.begin == front.end) runs_.pop_front();
+    if (runs_.empty() && pieces_.capacity() > limits::pieces_kept_idle) clear();
+    if (bytes.size() <= old) continue;
+    bytes.remove_prefix(old);
+    return bytes;
   }
-  pieces_.erase(pieces_.begin(), pieces_.begin() + static_cast<std::ptrdiff_t>(gone));
-  if (pieces_.empty() && pieces_.capacity() > limits::pieces_kept_idle) clear();
-  return result;
-}
-
-std::size_t reassembly::run_from(std::size_t index, sack_block& run) const noexcept {
-  run = {pieces_[index].seq, pieces_[index].end()};
-  for (++index; index < pieces_.size() && pieces_[index].seq == run.end; ++index)
-    run.end = pieces_[index].end();
-  return index;
+  return {};
 }
 
 std::uint8_t reassembly::sack_blocks(std::span<sack_block> out) noexcept {
-  if (pieces_.empty()) return 0;
-  std::uint8_t count = 1;  // the first place is for the latest arrival
-  bool has_latest = false;
-  const auto add = [&](const sack_block& run) {
-    const bool is_latest = run.begin <= latest_ && latest_ < run.end;
-    has_latest = has_latest || is_latest;
-    if (is_latest)
-      out[0] = run;
-    else if (count < out.size())
-      out[count++] = run;
+  const std::size_t runs = runs_.size();
+  if (runs == 0) return 0;
+  std::uint8_t count = 0;
+  const auto add = [&](std::size_t index) {
+    out[count++] = {runs_[index].begin, runs_[index].end};
   };
+  // The latest arrival may have been refused, or have found its place.
+  const std::size_t latest = find(latest_);
+  const bool has_latest = latest < runs && runs_[latest].begin <= latest_;
+  if (has_latest) add(latest);
   // On from where the last ACK ended, then from the front again.
-  const sequence reported = reported_;
-  sack_block run;
-  for (std::size_t index = 0; index < pieces_.size();) {
-    index = run_from(index, run);
-    if (run.begin > reported) add(run);
+  std::size_t index =
+      runs_.count_while([this](const run& each) { return each.begin <= reported_; });
+  for (; count < std::min(out.size(), runs); ++index) {
+    if (index == runs) index = 0;
+    if (!has_latest || index != latest) add(index);
   }
-  for (std::size_t index = 0; index < pieces_.size();) {
-    index = run_from(index, run);
-    if (run.begin <= reported) add(run);
-  }
-  reported_ = out[count - 1].begin;
-  if (!has_latest) out[0] = out[--count];  // it was refused, or has found its place
+  reported_ = out[count - 1U].begin;
   return count;
 }
 
 void reassembly::clear() noexcept {
+  runs_.clear(0);
   std::vector<piece>().swap(pieces_);
+  used_ = 0;
   footprint_ = 0;
 }
 

@@ -3,8 +3,10 @@
 #include "dataplane/base/arena.hh"
 #include "dataplane/tcp/segments/segment.hh"
 #include "dataplane/tcp/segments/seq.hh"
+#include "dataplane/tcp/sliding_array.hh"
 
 #include <cstddef>
+#include <cstdint>
 #include <span>
 #include <vector>
 
@@ -13,7 +15,8 @@ namespace wirebird::tcp {
 /// Payload that came before its turn: pieces in order of sequence number that neither overlap nor
 /// grow beyond limits::pieces_max in number and a given footprint in memory. What does not fit is
 /// refused; the peer sends it again. Small pieces are copied together into arena blocks, so that
-/// one byte never pins a frame. Empty almost always; then it owns no memory worth mention.
+/// one byte never pins a frame. Empty almost always; then it owns no memory worth mention. A
+/// segment costs a binary search and the gaps that it fills (CVE-2018-5390).
 class reassembly {
  public:
   explicit reassembly(arena& memory) noexcept : memory_(memory) {}
@@ -32,32 +35,46 @@ class reassembly {
   [[nodiscard]] const sack_block& repeated() const noexcept { return repeated_; }
   void clear() noexcept;
 
-  [[nodiscard]] bool empty() const noexcept { return pieces_.empty(); }
-  [[nodiscard]] std::size_t pieces() const noexcept { return pieces_.size(); }
+  [[nodiscard]] bool empty() const noexcept { return runs_.empty(); }
   [[nodiscard]] std::size_t footprint() const noexcept { return footprint_; }
 
  private:
+  /// A place in `pieces_`.
+  using piece_id = std::uint16_t;
   struct piece {
-    sequence seq;
     slice bytes;
+    piece_id next = 0;    ///< in its run, or among the unused places
     bool copied = false;  ///< lies in a block of ours, which may have room behind it
-    [[nodiscard]] sequence end() const noexcept { return seq + bytes.size(); }
+  };
+  /// Bytes without a gap: a list of pieces.
+  struct run {
+    sequence begin;
+    sequence end;
+    piece_id first = 0;
+    piece_id last = 0;
   };
 
-  /// `run`: the bytes without a gap that begin with piece `index`. returns: the piece behind them.
-  std::size_t run_from(std::size_t index, sack_block& run) const noexcept;
+  /// returns: the first run that ends behind `at`, or the number of runs.
+  [[nodiscard]] std::size_t find(sequence at) const noexcept;
+  /// Keeps bytes that lie in the gap in front of run `index`.
   [[nodiscard]] bool place(std::size_t index, sequence seq, slice bytes, bool copy,
                            std::size_t footprint_max);
+  /// Makes one run of `index` and the one in front if no gap is left between them.
+  void join(std::size_t index) noexcept;
+  [[nodiscard]] piece_id store(slice bytes, bool is_copy);
+  [[nodiscard]] slice release(piece_id) noexcept;
   /// returns: bytes of a block for a piece of `size` bytes and those that follow it. Blocks double
-  /// along a run without gaps, so a few bytes never pin a large one.
-  [[nodiscard]] std::uint32_t room_for(std::size_t index, sequence seq,
-                                       std::uint32_t size) const noexcept;
-  [[nodiscard]] bool extend(std::size_t index, sequence seq, byte_view bytes) noexcept;
+  /// along a run, so a few bytes never pin a large one. `before`: in its run, or null.
+  [[nodiscard]] static std::uint32_t room_for(const piece* before, std::uint32_t size) noexcept;
+  [[nodiscard]] static bool extend(piece& last, byte_view bytes) noexcept;
   /// `room`: bytes of the block, at least as many as are copied.
   [[nodiscard]] slice copied(byte_view bytes, std::uint32_t room) noexcept;
 
   arena& memory_;
+  sliding_array<run> runs_;  ///< in order of sequence number
   std::vector<piece> pieces_;
+  piece_id used_ = 0;    ///< places of `pieces_`
+  piece_id unused_ = 0;  ///< the first of the others, if there are some
   std::size_t footprint_ = 0;
   sack_block repeated_{};
   sequence latest_;    ///< start of the piece that came last

@@ -6,14 +6,10 @@
 
 namespace wirebird::tcp {
 
-/// returns: the record that holds `at`. requires: `at` lies between the first byte and end_.
+/// returns: the record that holds `at`, or the nearest. requires: there is one.
 std::size_t flight::find(sequence at) const noexcept {
-  std::size_t low = 0;
-  for (std::size_t high = runs_.size(); high - low > 1;) {
-    const std::size_t middle = (low + high) / 2;
-    (runs_[middle].begin <= at ? low : high) = middle;
-  }
-  return low;
+  const std::size_t begun = runs_.count_while([at](const run& each) { return each.begin <= at; });
+  return begun > 0 ? begun - 1 : 0;
 }
 
 /// Makes a record begin at `at`. returns: which.
@@ -23,8 +19,7 @@ std::size_t flight::cut(sequence at) {
   if (at <= runs_[index].begin) return index;
   run rest = runs_[index];
   rest.begin = at;
-  runs_.push_back(rest);
-  for (std::size_t i = runs_.size() - 1; i > index + 1; --i) std::swap(runs_[i], runs_[i - 1]);
+  runs_.insert(index + 1, rest);
   return index + 1;
 }
 
@@ -48,10 +43,17 @@ void flight::change(std::size_t index, state is, bool repeated, instant sent_at)
 
 /// Makes one record of [first, last), which are alike.
 void flight::unite(std::size_t first, std::size_t last) noexcept {
-  if (last <= first + 1) return;
-  const std::size_t gone = last - first - 1;
-  for (std::size_t i = last; i < runs_.size(); ++i) runs_[i - gone] = runs_[i];
-  for (std::size_t i = 0; i < gone; ++i) runs_.pop_back();
+  if (last > first + 1) runs_.erase(first + 1, last);
+}
+
+// If one that finds no room is lost, the retransmission timer tells.
+void flight::note_repetition(const repetition& sent) {
+  const bool goes_on = !repetitions_.empty() && repetitions_.back().begin == sent.begin &&
+                       repetitions_.back().end <= sent.end;
+  if (goes_on)
+    repetitions_.back() = sent;
+  else if (repetitions_.size() < 2 * limits::flight_runs_max)
+    repetitions_.push_back(sent);
 }
 
 void flight::on_sent(sequence begin, sequence end, instant now, duration grain) {
@@ -70,6 +72,7 @@ void flight::on_sent(sequence begin, sequence end, instant now, duration grain) 
       if (is_full) runs_[first].sent_at = now;
     }
     unite(first, last);
+    note_repetition({runs_[first].begin, end_of(first), now});
     begin = end_;
   }
   if (end <= end_) return;
@@ -100,7 +103,11 @@ void flight::acknowledge(sequence una, arrivals& news) noexcept {
       first.begin = una;
   }
   highest_ = later(highest_, una);
-  runs_.shrink_if_empty_above(limits::flight_runs_kept_idle);
+  once_from_ = later(once_from_, una);
+  while (!repetitions_.empty() && repetitions_.front().end <= una) repetitions_.pop_front();
+  if (!runs_.empty()) return;
+  runs_.clear(limits::flight_runs_kept_idle);
+  repetitions_.clear(0);
 }
 
 /// Whether the records that the block needs are there: those that it unites make place.
@@ -156,36 +163,70 @@ void flight::lose_all(bool forgets) noexcept {
     if (runs_[i].is == state::sent || (forgets && runs_[i].is == state::arrived)) lose(i);
 }
 
+/// Of the records on their way. Text leaves for the first time in the order of its numbers.
+std::optional<std::size_t> flight::oldest_sent_once() noexcept {
+  for (std::size_t i = find(once_from_); once_from_ < end_; once_from_ = end_of(i++))
+    if (runs_[i].is == state::sent && !runs_[i].repeated) return i;
+  return std::nullopt;
+}
+
+/// Of the records on their way. Forgets repetitions that have arrived, are lost or left once more.
+std::optional<std::size_t> flight::oldest_repeated() noexcept {
+  for (; !repetitions_.empty(); repetitions_.pop_front()) {
+    repetition& oldest = repetitions_.front();
+    oldest.begin = later(oldest.begin, runs_.front().begin);
+    for (std::size_t i = find(oldest.begin); oldest.begin < oldest.end;
+         oldest.begin = end_of(i++)) {
+      const run& each = runs_[i];
+      if (each.is == state::sent && each.repeated && each.sent_at <= oldest.sent_at) return i;
+    }
+  }
+  return std::nullopt;
+}
+
 duration flight::lose_overtaken(const transmission& latest, instant deadline) noexcept {
-  duration longest{};
+  if (runs_.empty()) return {};
+  instant first_late = never;
+  const auto loses = [&](std::optional<std::size_t> index) {
+    if (!index) return false;
+    const run& oldest = runs_[*index];
+    if (!(transmission{oldest.sent_at, oldest.begin} < latest)) return false;
+    if (oldest.sent_at > deadline) {
+      first_late = std::min(first_late, oldest.sent_at);
+      return false;
+    }
+    lose(*index);
+    return true;
+  };
+  while (loses(oldest_sent_once())) continue;
+  while (loses(oldest_repeated())) continue;
+  return first_late == never ? duration::zero() : first_late - deadline;
+}
+
+void flight::restore() {
+  if (lost_ == 0) return;
+  once_from_ = runs_.front().begin;
+  repetitions_.clear(limits::flight_runs_max);
   for (std::size_t i = 0; i < runs_.size(); ++i) {
     const run& each = runs_[i];
-    if (each.is != state::sent) continue;
-    if (!(transmission{each.sent_at, each.begin} < latest)) {
-      if (!each.repeated) break;  // what lies behind left later still
-      continue;
-    }
-    if (each.sent_at <= deadline)
-      lose(i);
-    else
-      longest = std::max(longest, each.sent_at - deadline);
+    if (each.is == state::lost) change(i, state::sent, each.repeated, each.sent_at);
+    if (each.repeated) note_repetition({each.begin, end_of(i), each.sent_at});
   }
-  return longest;
+  std::ranges::sort(repetitions_.all(), [](const repetition& a, const repetition& b) {
+    return transmission{a.sent_at, a.end} < transmission{b.sent_at, b.end};
+  });
 }
 
-void flight::restore() noexcept {
-  for (std::size_t i = 0; i < runs_.size() && lost_ > 0; ++i)
-    if (runs_[i].is == state::lost) change(i, state::sent, runs_[i].repeated, runs_[i].sent_at);
-}
-
-sack_block flight::first_lost() const noexcept {
+sack_block flight::first_lost(std::uint32_t wanted) const noexcept {
   if (lost_ == 0) return {};
-  std::size_t index = find(later(lost_from_, runs_.front().begin));
+  std::size_t index = find(lost_from_);
   while (runs_[index].is != state::lost) ++index;
-  const sequence begin = runs_[index].begin;
+  lost_from_ = runs_[index].begin;
+  const sequence enough = lost_from_ + wanted;
   sequence end = end_of(index);
-  while (++index < runs_.size() && runs_[index].is == state::lost) end = end_of(index);
-  return {begin, end};
+  while (end < enough && ++index < runs_.size() && runs_[index].is == state::lost)
+    end = end_of(index);
+  return {lost_from_, end};
 }
 
 }  // namespace wirebird::tcp

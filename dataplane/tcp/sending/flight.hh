@@ -1,9 +1,9 @@
 #pragma once
 
-#include "dataplane/base/ring_queue.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/tcp/segments/segment.hh"
 #include "dataplane/tcp/segments/seq.hh"
+#include "dataplane/tcp/sliding_array.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -34,12 +34,13 @@ struct arrivals {
 /// What is between SND.UNA and SND.NXT: when each byte was sent last, and whether it is on its way,
 /// has arrived (the peer's SACK blocks say so) or counts as lost. Neighbours of the same kind that
 /// left at nearly the same time share one record, so that a connection without losses has a few. An
-/// ACK costs no more than a walk over the records of one window with losses, and those are at most
-/// twice limits::flight_runs_max. One per connection; empty, it holds next to no memory.
+/// ACK costs binary searches and the records that it changes; only lose_all() and restore() visit
+/// all records, which are at most twice limits::flight_runs_max. One per connection; empty, it
+/// holds next to no memory.
 class flight {
  public:
   /// Text begins at `at`.
-  void start(sequence at) noexcept { end_ = highest_ = at; }
+  void start(sequence at) noexcept { end_ = highest_ = once_from_ = at; }
 
   // What happens.
 
@@ -57,10 +58,11 @@ class flight {
   /// (RFC 2018 8).
   void lose_all(bool forgets) noexcept;
   /// RACK_detect_loss() (RFC 8985 6.2 step 5): what was sent before `latest`, and no later than
-  /// `deadline`, is lost. returns: how much later than `deadline` the last of the others left.
+  /// `deadline`, is lost. returns: how much later than `deadline` the first of the others left;
+  /// zero: there is none.
   [[nodiscard]] duration lose_overtaken(const transmission& latest, instant deadline) noexcept;
   /// What was lost and not yet sent again is on its way after all.
-  void restore() noexcept;
+  void restore();
 
   // What is known.
 
@@ -81,8 +83,8 @@ class flight {
   [[nodiscard]] bool is_reneged() const noexcept {
     return arrived_ != 0 && runs_.front().is == state::arrived;
   }
-  /// The first run of lost bytes; empty when there is none.
-  [[nodiscard]] sack_block first_lost() const noexcept;
+  /// The first run of lost bytes, or at least `wanted` of them; empty when there is none.
+  [[nodiscard]] sack_block first_lost(std::uint32_t wanted = 1) const noexcept;
 
  private:
   enum class state : std::uint8_t { sent, arrived, lost };
@@ -91,6 +93,13 @@ class flight {
     sequence begin;
     state is = state::sent;
     bool repeated = false;
+    instant sent_at{};
+  };
+
+  /// Bytes that were sent again, no later than `sent_at`.
+  struct repetition {
+    sequence begin;
+    sequence end;
     instant sent_at{};
   };
 
@@ -106,12 +115,17 @@ class flight {
   void unite(std::size_t first, std::size_t last) noexcept;
   void lose(std::size_t index) noexcept;
   void note_arrival(const run&, sequence end, arrivals&) const noexcept;
+  void note_repetition(const repetition&);
+  [[nodiscard]] std::optional<std::size_t> oldest_sent_once() noexcept;
+  [[nodiscard]] std::optional<std::size_t> oldest_repeated() noexcept;
 
-  ring_queue<run> runs_;
+  sliding_array<run> runs_;
+  sliding_array<repetition> repetitions_;  ///< in order of time; some have arrived since
   sequence end_;
-  sequence highest_;           ///< one past the last byte that has arrived (RACK.fack)
-  sequence lost_from_;         ///< no lost byte lies in front
-  std::uint32_t arrived_ = 0;  ///< bytes, as the next two
+  sequence highest_;            ///< one past the last byte that has arrived (RACK.fack)
+  sequence once_from_;          ///< no byte in front is on its way for the first time
+  mutable sequence lost_from_;  ///< no lost byte lies in front
+  std::uint32_t arrived_ = 0;   ///< bytes, as the next two
   std::uint32_t lost_ = 0;
   std::uint32_t repeated_ = 0;  ///< sent more than once, and not known to have arrived
 };

@@ -225,7 +225,7 @@ void loss_recovery::on_check_due(instant now) {
 
 sack_block loss_recovery::next_repair(bool has_new_text) const noexcept {
   if (flight_.lost() == 0 || (doubt_ == doubt::second_ack && has_new_text)) return {};
-  const sack_block lost = flight_.first_lost();
+  const sack_block lost = flight_.first_lost(snd_.mss);
   const std::uint32_t size = std::min(bytes_between(lost.begin, lost.end), snd_.mss);
   const std::uint32_t in_flight = pipe();
   return in_flight == 0 || in_flight + size <= window() ? lost : sack_block{};
