@@ -37,6 +37,10 @@ void connection::on_alarm(instant now) {
     receiving_.on_late_ack();
     owe_output();
   }
+  if (timers_.gap_is_due(now)) {
+    timers_.watch_gap(never);
+    receiving_.give_up_gap();
+  }
   if (timers_.is_due(now)) {
     const timers::kind which = timers_.armed();
     timers_.stop();

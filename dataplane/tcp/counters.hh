@@ -45,6 +45,7 @@ struct counters {
   counter bad_ack;                      ///< segments dropped: unacceptable ACK number
   counter out_of_order;                 ///< segments received out of order
   counter reassembly_dropped;           ///< out-of-order segments dropped: reassembly limit
+  counter reassembly_timeouts;          ///< times that data behind a gap was dropped after 30 s
   counter receive_dropped;              ///< segments dropped: no memory
   counter copied_bytes;                 ///< payload bytes copied to free their frames
   counter data_after_close;      ///< segments with data for a closed connection, answered with RST
@@ -114,6 +115,7 @@ struct counters {
     visit("bad_ack", bad_ack.value());
     visit("out_of_order", out_of_order.value());
     visit("reassembly_dropped", reassembly_dropped.value());
+    visit("reassembly_timeouts", reassembly_timeouts.value());
     visit("receive_dropped", receive_dropped.value());
     visit("copied_bytes", copied_bytes.value());
     visit("data_after_close", data_after_close.value());

@@ -113,6 +113,9 @@ inline constexpr std::size_t footprint_slack = 64 * 1024;
 /// Out-of-order pieces of one connection: 256 KiB in segments of 1024 bytes.
 inline constexpr std::size_t pieces_max = 256;
 inline constexpr std::size_t pieces_kept_idle = 4;
+/// They are dropped when RCV.NXT has not moved for so long: seven retransmissions of a peer on a
+/// LAN.
+inline constexpr duration gap_time_max = 30s;
 /// From this part of them on, neighbours are copied together: a window of 4 MiB fits as well.
 inline constexpr std::size_t crowded_fraction = 4;
 /// With less than 1/4 of the frames left, what stays unread is copied out of its frames; with less

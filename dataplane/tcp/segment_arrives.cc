@@ -186,7 +186,11 @@ bool connection::take_text(const segment& arrived, frame&& packet, instant now) 
     return false;
   }
   const bool swallows = state_ != state::fin_wait_2;
-  switch (receiving_.take(arrived, std::move(packet), swallows)) {
+  const bool had_gap = receiving_.has_gap();
+  const receiver::taken taken = receiving_.take(arrived, std::move(packet), swallows);
+  if (receiving_.has_gap() && (!had_gap || taken != receiver::taken::nothing))
+    timers_.watch_gap(now + limits::gap_time_max);
+  switch (taken) {
     case receiver::taken::nothing: break;
     case receiver::taken::text: become_ready(); break;
     case receiver::taken::lone_text:

@@ -8,8 +8,8 @@
 namespace wirebird::tcp {
 
 /// The deadlines of one connection. Those that exclude each other share one place, so two of them
-/// can never be armed together; the delayed ACK, the check for losses and the watch over a closed
-/// connection run beside.
+/// can never be armed together; the delayed ACK, the check for losses and the watches over a gap
+/// and over a closed connection run beside.
 class timers {
  public:
   enum class kind : std::uint8_t {
@@ -38,17 +38,21 @@ class timers {
   void check_losses(instant deadline) noexcept { check_deadline_ = deadline; }
   [[nodiscard]] bool check_is_due(instant now) const noexcept { return check_deadline_ <= now; }
 
+  void watch_gap(instant deadline) noexcept { gap_deadline_ = deadline; }
+  [[nodiscard]] bool gap_is_due(instant now) const noexcept { return gap_deadline_ <= now; }
+
   void watch_close(instant deadline) noexcept { close_deadline_ = deadline; }
   [[nodiscard]] bool close_is_due(instant now) const noexcept { return close_deadline_ <= now; }
 
   [[nodiscard]] instant next_deadline() const noexcept {
-    return std::min({deadline_, ack_deadline_, check_deadline_, close_deadline_});
+    return std::min({deadline_, ack_deadline_, check_deadline_, gap_deadline_, close_deadline_});
   }
 
  private:
   instant deadline_ = never;
   instant ack_deadline_ = never;
   instant check_deadline_ = never;
+  instant gap_deadline_ = never;
   instant close_deadline_ = never;
   kind kind_ = kind::idle;
 };

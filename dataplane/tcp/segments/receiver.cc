@@ -59,7 +59,7 @@ std::uint8_t receiver::sack_blocks(std::span<sack_block> out) noexcept {
 
 receiver::taken receiver::keep(sequence seq, slice bytes) {
   const bool in_order = seq == next_;
-  const bool repairs = in_order && !buffer_.out_of_order().empty();
+  const bool repairs = in_order && has_gap();
   const bool waits = paused_ || buffer_.unread_slices() >= limits::unread_slices_max;
   const bool small = bytes.size() < bytes.footprint() / limits::small_fraction;
   const bool stays = waits || !in_order || buffer_.unread_bytes() > 0;
@@ -103,6 +103,13 @@ bool receiver::reaches_fin() noexcept {
   return true;
 }
 
+void receiver::give_up_gap() noexcept {
+  if (!has_gap()) return;
+  env_.counts.reassembly_timeouts.add();
+  buffer_.out_of_order().clear();
+  repeated_ = {};
+}
+
 bool receiver::resume() noexcept {
   paused_ = false;
   if (buffer_.unread_bytes() > 0) fresh_ = true;
@@ -135,7 +142,7 @@ void receiver::close() noexcept {
 /// Once the handler reads no more; not under the hands of a handler that is reading.
 void receiver::discard() noexcept {
   if (!closed_ || offering_) return;
-  if (buffer_.unread_bytes() > 0 || !buffer_.out_of_order().empty()) input_lost_ = true;
+  if (buffer_.unread_bytes() > 0 || has_gap()) input_lost_ = true;
   buffer_.clear();
 }
 

@@ -44,6 +44,10 @@ class receiver {
   [[nodiscard]] taken take(const segment&, frame&& packet, bool swallows);
   /// returns: true once, when everything in front of the peer's FIN is here.
   [[nodiscard]] bool reaches_fin() noexcept;
+  /// Whether text waits behind a gap.
+  [[nodiscard]] bool has_gap() const noexcept { return !buffer_.out_of_order().empty(); }
+  /// Drops that text. The peer still has it, whatever our SACK blocks said (RFC 2018 8).
+  void give_up_gap() noexcept;
 
   // What the handler does.
 
