@@ -204,19 +204,29 @@ void loss_recovery::on_refused(sequence begin, sequence end, instant now) {
   flight_.lose_all(false);
 }
 
+// RFC 8985 7.2.
+bool loss_recovery::may_probe_tail() const noexcept {
+  return phase_ == phase::open && agreed_.sack_permitted && has_in_flight() &&
+         !flight_.is_troubled() && !probe_.is_open() && !probe_.is_owed() && rtt_.has_sample();
+}
+
+bool loss_recovery::probe_tail() noexcept {
+  if (!may_probe_tail()) return false;
+  counts_.tail_probes.add();
+  probe_.owe();
+  return true;
+}
+
 instant loss_recovery::check_at() const noexcept {
   if (overtaken_at_ != never) return overtaken_at_;
-  // RFC 8985 7.2. A segment alone may wait for a delayed ACK, longer than the timeout lasts.
-  const bool wants_probe = phase_ == phase::open && agreed_.sack_permitted && has_in_flight() &&
-                           !flight_.is_lone(snd_.mss) && !flight_.is_troubled() &&
-                           !probe_.is_open() && !probe_.is_owed() && rtt_.has_sample();
-  return wants_probe ? active_at_ + 2 * rtt_.smoothed() + limits::tail_probe_slack : never;
+  // A segment alone may wait for a delayed ACK: its probe comes with the retransmission timer.
+  if (!may_probe_tail() || flight_.is_lone(snd_.mss)) return never;
+  return active_at_ + 2 * rtt_.smoothed() + limits::tail_probe_slack;
 }
 
 void loss_recovery::on_check_due(instant now) {
   if (overtaken_at_ == never) {
-    counts_.tail_probes.add();
-    probe_.owe();
+    probe_tail();
     return;
   }
   find_losses(flight_.lost(), now);

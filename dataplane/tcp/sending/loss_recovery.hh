@@ -45,6 +45,8 @@ class loss_recovery {
   void on_refused(sequence begin, sequence end, instant now);
   /// The retransmission timer expired (RFC 6298 5.4); `again`: not for the first time since an ACK.
   void on_timeout(bool again) noexcept;
+  /// Owes a tail loss probe if one is allowed. returns: whether it is.
+  bool probe_tail() noexcept;
   /// check_at() has passed.
   void on_check_due(instant now);
   /// When a segment that was overtaken counts as lost, or when a tail loss probe is due; `never`:
@@ -97,6 +99,7 @@ class loss_recovery {
   enum class doubt : std::uint8_t { none, first_ack, second_ack };
 
   [[nodiscard]] std::uint32_t pipe() const noexcept;
+  [[nodiscard]] bool may_probe_tail() const noexcept;
   void examine(const segment&, std::uint32_t count, bool is_duplicate, arrivals&, instant now);
   void read_blocks(const segment&, arrivals&, instant now);
   void count_duplicate() noexcept;

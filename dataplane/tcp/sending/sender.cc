@@ -253,9 +253,10 @@ void sender::take_window(const segment& arrived, instant now) noexcept {
 }
 
 void sender::on_timeout(instant now) noexcept {
+  rtt_.back_off();
+  if (snd_.wnd > 0 && losses_.probe_tail()) return;
   env_.counts.timeouts.add();
   ++timeouts_;
-  rtt_.back_off();
   timed_.reset();
   if (is_open_)
     losses_.on_timeout(timeouts_ > 1);

@@ -90,7 +90,8 @@ class sender {
 
   // Timers of the connection.
 
-  /// RFC 6298 5.4 to 5.7: everything in flight counts as lost and is sent again.
+  /// RFC 6298 5.4 to 5.7: everything in flight counts as lost and is sent again. A tail loss probe
+  /// that has not left yet takes the place of the first timeout (RFC 8985 7.2).
   void on_timeout(instant now) noexcept;
   /// When on_check_due() is to be called, unless the retransmission timer expires before: something
   /// may have been overtaken for long enough, a tail loss probe is due (RFC 8985), or more of a
