@@ -42,7 +42,7 @@ control_lib = static_library('control',
   'system/active_servers.cc', 'system/broker_client.cc', 'system/client_events.cc',
   'system/message_context.cc', 'system/request_options.cc', 'system/requests.cc',
   'system/server_text.cc', 'system/system_service.cc', 'monitor/servicez.cc',
-  'plane/websocket_settings.cc', counter_help, page_files,
+  'plane/websocket_settings.cc', 'monitor/text/path_metrics.cc', counter_help, page_files,
   include_directories: root_include, cpp_args: off_path_args,
   dependencies: [protocol_dep, asio_dep, tbb_dep, seccomp_dep, cap_ng_dep, cares_dep, threads_dep],
   override_options: in_groups)

@@ -4,6 +4,7 @@
 #include "control/monitor/servicez.hh"
 #include "control/monitor/text/go_text.hh"
 #include "control/monitor/text/metrics_text.hh"
+#include "control/monitor/text/path_metrics.hh"
 
 #include <algorithm>
 #include <string>
@@ -158,12 +159,13 @@ void add_routes(metrics_text& out, const snapshot& from) {
                    [](const row& one) { return static_cast<double>(one.rtt_ns) / ns_per_second; });
 }
 
-page render_metrics(const snapshot& from) {
+page render_metrics(const snapshot& from, std::uint64_t paths_max) {
   metrics_text out;
   add_server(out, from);
   add_workers(out, from);
   add_routes(out, from);
   add_service_metrics(out, from);
+  add_path_metrics(out, from.connections, paths_max);
   add_drops(out, from);
   add_counters(out, from);
   return {.content_type = "text/plain; version=0.0.4; charset=utf-8",
@@ -172,8 +174,10 @@ page render_metrics(const snapshot& from) {
 
 }  // namespace
 
-page_plan plan_metrics(const query&) {
-  return {{}, render_metrics};
+page_plan plan_metrics(const query& asked) {
+  const std::uint64_t paths_max = asked.unsigned_integer("tcp");
+  return {{.open = paths_max > 0, .paths = paths_max > 0},
+          [paths_max](const snapshot& from) { return render_metrics(from, paths_max); }};
 }
 
 }  // namespace wirebird::control

@@ -123,6 +123,7 @@ std::string transport::open_port(const config::options& options, const sockets::
     one.dials.over_port.emplace(path.tcp, one.timers, one.choices, source, receives);
     if (workers.size() > 1 && number == steering::flow_director::reassembler)
       path.link.pass_reassembled_to(*made->views[number]);
+    queue.annotate_from(path.tcp);
     if (one.sockets) queue.wake_by(one.sockets->descriptor());
   }
   take_from_kernel(tcp::limits::ephemeral_port_first,

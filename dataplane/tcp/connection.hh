@@ -50,6 +50,8 @@ class connection final : public stream::connection,
   /// object is to end.
   [[nodiscard]] bool deliver(instant now);
 
+  [[nodiscard]] state current_state() const noexcept { return state_; }
+
   // stream::connection
   void flush(instant now) override;
   void pause_reading() noexcept override { receiving_.pause(); }

@@ -53,8 +53,10 @@ struct counters {
   counter retransmitted;         ///< data segments retransmitted
   counter fast_retransmits;      ///< losses repaired without a timeout
   counter spurious_retransmits;  ///< losses that were none, only late: window restored
+  counter reorderings;           ///< ACKs that told of a segment that others had overtaken
   counter tail_probes;           ///< tail loss probes sent (RFC 8985)
   counter duplicate_acks;        ///< duplicate ACKs received
+  counter zero_windows;          ///< times that a peer closed its window
   counter window_probes;         ///< probes of a closed window
   counter window_updates;        ///< ACKs sent only to open the peer's window
   counter delayed_acks;          ///< ACKs sent by the delayed-ACK timer
@@ -76,6 +78,13 @@ struct counters {
   /// Calls `visit(name, value)` for each.
   template <typename Visitor>
   void for_each(Visitor&& visit) const {
+    for_each_of_arrivals(visit);
+    for_each_of_sending_and_closing(visit);
+  }
+
+ private:
+  template <typename Visitor>
+  void for_each_of_arrivals(Visitor& visit) const {
     visit("segments_in", segments_in.value());
     visit("segments_out", segments_out.value());
     visit("received_bytes", received_bytes.value());
@@ -119,12 +128,17 @@ struct counters {
     visit("receive_dropped", receive_dropped.value());
     visit("copied_bytes", copied_bytes.value());
     visit("data_after_close", data_after_close.value());
+  }
+  template <typename Visitor>
+  void for_each_of_sending_and_closing(Visitor& visit) const {
     visit("timeouts", timeouts.value());
     visit("retransmitted", retransmitted.value());
     visit("fast_retransmits", fast_retransmits.value());
     visit("spurious_retransmits", spurious_retransmits.value());
+    visit("reorderings", reorderings.value());
     visit("tail_probes", tail_probes.value());
     visit("duplicate_acks", duplicate_acks.value());
+    visit("zero_windows", zero_windows.value());
     visit("window_probes", window_probes.value());
     visit("window_updates", window_updates.value());
     visit("delayed_acks", delayed_acks.value());

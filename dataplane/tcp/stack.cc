@@ -259,6 +259,15 @@ void stack::on_path_error(const path_error& error, instant now) {
     counts_.path_errors_ignored.add();
 }
 
+flow_status stack::status_of(const four_tuple& tuple) const noexcept {
+  const flow* found = flows_.find(tuple);
+  if (found == nullptr) return {};
+  if (found->what == flow::kind::half_open) return {.is = state::syn_received};
+  if (found->what == flow::kind::time_wait) return {.is = state::time_wait};
+  const auto& open = static_cast<const connection&>(*found);
+  return {.is = open.current_state(), .path = open.facts()};
+}
+
 void stack::deliver(instant now) {
   intrusive_list<connection, ready_tag> batch;
   batch.splice_back(env_.ready);

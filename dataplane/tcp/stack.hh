@@ -4,6 +4,7 @@
 #include "dataplane/base/path_error.hh"
 #include "dataplane/base/random.hh"
 #include "dataplane/tcp/connection.hh"
+#include "dataplane/tcp/flow_status.hh"
 #include "dataplane/tcp/handshake/isn.hh"
 #include "dataplane/tcp/handshake/listener.hh"
 #include "dataplane/tcp/handshake/rate_limit.hh"
@@ -59,6 +60,8 @@ class stack final : public path_error_sink {
     return !env_.ready.empty() || !env_.output.empty();
   }
 
+  /// One lookup. A 4-tuple that this stack does not know is closed.
+  [[nodiscard]] flow_status status_of(const four_tuple&) const noexcept;
   [[nodiscard]] const counters& counts() const noexcept { return counts_; }
   /// Control blocks, half-open ones included.
   [[nodiscard]] std::size_t connections() const noexcept { return used_ + syns_.size(); }

@@ -1,5 +1,6 @@
 #include "dataplane/worker/capture.hh"
 
+#include "dataplane/tcp/stack.hh"
 #include "dataplane/worker/clock.hh"
 
 #include <algorithm>
@@ -11,25 +12,60 @@ namespace {
 constexpr std::size_t ethernet_bytes = 14;
 constexpr std::uint16_t ethertype_ipv4 = 0x0800;
 constexpr std::size_t ipv4_bytes_min = 20;
+constexpr std::uint16_t ethertype_ipv6 = 0x86dd;
+constexpr std::size_t ipv6_bytes = 40;
 constexpr std::uint8_t protocol_tcp = 6;
 constexpr std::uint8_t protocol_udp = 17;
 constexpr std::uint16_t fragment_offset_mask = 0x1fff;
 
-/// returns: whether one end has this port.
-bool has_port(byte_view packet, std::uint16_t port) noexcept {
-  const std::size_t header = std::size_t{4} * (packet[0] & 0x0f);
-  const bool has_ports = packet[9] == protocol_tcp || packet[9] == protocol_udp;
-  const bool is_first = (load_be16(&packet[6]) & fragment_offset_mask) == 0;
-  if (!has_ports || !is_first || packet.size() < header + 4) return false;
-  return load_be16(&packet[header]) == port || load_be16(&packet[header + 2]) == port;
+/// The two ends of an IP packet. Ports are 0 where none follow the IP header.
+struct packet_ends {
+  endpoint source;
+  endpoint destination;
+  bool is_tcp = false;
+};
+
+/// Reads the ports at `header`, the length of the IP header.
+packet_ends with_ports(packet_ends ends, std::uint8_t carried, byte_view packet,
+                       std::size_t header) noexcept {
+  ends.is_tcp = carried == protocol_tcp;
+  if ((!ends.is_tcp && carried != protocol_udp) || packet.size() < header + 4) return ends;
+  ends.source.port = load_be16(&packet[header]);
+  ends.destination.port = load_be16(&packet[header + 2]);
+  return ends;
 }
 
-captured_frame copy_of(byte_view frame, bool outbound) noexcept {
+std::optional<packet_ends> ends_of(byte_view frame) noexcept {
+  if (frame.size() < ethernet_bytes + ipv4_bytes_min) return std::nullopt;
+  const std::uint16_t type = load_be16(&frame[12]);
+  const byte_view packet = frame.subspan(ethernet_bytes);
+  packet_ends ends;
+  if (type == ethertype_ipv6 && packet.size() >= ipv6_bytes) {
+    std::ranges::copy(packet.subspan(8, 16), ends.source.address.octets.begin());
+    std::ranges::copy(packet.subspan(24, 16), ends.destination.address.octets.begin());
+    return with_ports(ends, packet[6], packet, ipv6_bytes);
+  }
+  if (type != ethertype_ipv4) return std::nullopt;
+  ends.source.address = ip_address::from_v4(load_be32(&packet[12]));
+  ends.destination.address = ip_address::from_v4(load_be32(&packet[16]));
+  if ((load_be16(&packet[6]) & fragment_offset_mask) != 0) return ends;
+  return with_ports(ends, packet[9], packet, std::size_t{4} * (packet[0] & 0x0f));
+}
+
+tcp::flow_status status_of(byte_view frame, bool outbound, const tcp::stack& stack) noexcept {
+  const auto ends = ends_of(frame);
+  if (!ends || !ends->is_tcp) return {};
+  return outbound ? stack.status_of({ends->source, ends->destination})
+                  : stack.status_of({ends->destination, ends->source});
+}
+
+captured_frame copy_of(byte_view frame, bool outbound, const tcp::stack* stack) noexcept {
   captured_frame made;
   made.at_ns = read_clock().time_since_epoch().count();
   made.length = static_cast<std::uint32_t>(frame.size());
   made.kept = static_cast<std::uint16_t>(std::min(frame.size(), captured_frame::kept_max));
   made.outbound = outbound;
+  if (stack != nullptr) made.status = status_of(frame, outbound, *stack);
   std::ranges::copy(frame.first(made.kept), made.bytes.begin());
   return made;
 }
@@ -42,14 +78,11 @@ void keep(capture& into, const captured_frame& one) noexcept {
 
 bool capture_filter::wants(byte_view frame) const noexcept {
   if (!address && port == 0) return true;
-  if (frame.size() < ethernet_bytes + ipv4_bytes_min || load_be16(&frame[12]) != ethertype_ipv4)
+  const auto ends = ends_of(frame);
+  if (!ends) return false;
+  if (address && ends->source.address != *address && ends->destination.address != *address)
     return false;
-  const byte_view packet = frame.subspan(ethernet_bytes);
-  const auto is_end = [&](std::size_t at) {
-    return ip_address::from_v4(load_be32(&packet[at])) == *address;
-  };
-  if (address && !is_end(12) && !is_end(16)) return false;
-  return port == 0 || has_port(packet, port);
+  return port == 0 || ends->source.port == port || ends->destination.port == port;
 }
 
 std::size_t capture_queue::receive(std::span<frame> into) noexcept {
@@ -58,7 +91,7 @@ std::size_t capture_queue::receive(std::span<frame> into) noexcept {
   if (wanted != into_) seen_.store(into_ = wanted, std::memory_order_release);
   if (into_ == nullptr) return count;
   for (const frame& one : into.first(count))
-    if (into_->filter.wants(one.bytes())) keep(*into_, copy_of(one.bytes(), false));
+    if (into_->filter.wants(one.bytes())) keep(*into_, copy_of(one.bytes(), false, stack_));
   return count;
 }
 
@@ -70,7 +103,7 @@ std::size_t capture_queue::send(std::span<frame> from) noexcept {
 std::size_t capture_queue::send_and_keep(std::span<frame> from) noexcept {
   for (std::size_t i = 0; i < from.size(); ++i) {
     const bool wanted = into_->filter.wants(from[i].bytes());
-    const captured_frame copy = wanted ? copy_of(from[i].bytes(), true) : captured_frame{};
+    const captured_frame copy = wanted ? copy_of(from[i].bytes(), true, stack_) : captured_frame{};
     if (real_.send(from.subspan(i, 1)) == 0) return i;
     if (wanted) keep(*into_, copy);
   }

@@ -5,6 +5,7 @@
 #include "dataplane/base/counter.hh"
 #include "dataplane/base/packet_queue.hh"
 #include "dataplane/base/spsc_ring.hh"
+#include "dataplane/tcp/flow_status.hh"
 
 #include <array>
 #include <atomic>
@@ -12,11 +13,15 @@
 #include <cstdint>
 #include <optional>
 
+namespace wirebird::tcp {
+class stack;
+}
+
 namespace wirebird::worker {
 
 /// The frames that a capture records. Without any setting: all frames.
 struct capture_filter {
-  std::optional<ip_address> address;  ///< IPv4 address of either end
+  std::optional<ip_address> address;  ///< of either end
   std::uint16_t port = 0;             ///< TCP or UDP, of either end; 0: any
 
   /// `frame`: Ethernet. Only the first fragment of a packet has a port.
@@ -31,6 +36,8 @@ struct captured_frame {
   std::uint32_t length = 0;  ///< length on the wire
   std::uint16_t kept = 0;    ///< length of the recorded part
   bool outbound = false;
+  /// Of its TCP connection: before the burst of a received frame, after that of a sent one.
+  tcp::flow_status status;
   std::array<std::uint8_t, kept_max> bytes{};
 };
 
@@ -44,11 +51,14 @@ struct capture {
 };
 
 /// Stands in front of a port's queue and copies frames into a capture. It costs one comparison per
-/// burst while no capture runs. Used by the worker's thread, except for two functions.
+/// burst while no capture runs. Used by the worker's thread, except for three functions.
 class capture_queue final : public packet_queue {
  public:
   /// `real` outlives this object.
   explicit capture_queue(packet_queue& real) noexcept : real_(real) {}
+
+  /// Before the worker starts: frames get their status from `stack`, which lives while frames pass.
+  void annotate_from(const tcp::stack& stack) noexcept { stack_ = &stack; }
 
   /// Main thread: starts to fill `into`; null: stops. The previous capture stays in use until
   /// is_done_with().
@@ -80,6 +90,7 @@ class capture_queue final : public packet_queue {
   [[nodiscard]] std::size_t send_and_keep(std::span<frame> from) noexcept;
 
   packet_queue& real_;
+  const tcp::stack* stack_ = nullptr;
   std::atomic<capture*> wanted_{nullptr};
   std::atomic<capture*> seen_{nullptr};
   capture* into_ = nullptr;  ///< the capture that the worker fills

@@ -14,10 +14,11 @@ import server  # noqa: E402  (lies beside this script)
 
 OURS, THEIRS, PORT = '10.222.0.2', '10.222.0.1', 4222
 PACKET_BLOCK = 6
+COMMENT = 1
 
 
 def packets_of(file):
-    """Frames in a pcapng file: whether they left, and their bytes."""
+    """Frames in a pcapng file: whether they left, their bytes, the pairs of their comment."""
     at, found = 0, []
     while at < len(file):
         kind, size = struct.unpack_from('<II', file, at)
@@ -26,7 +27,11 @@ def packets_of(file):
             kept, length = struct.unpack_from('<II', file, at + 20)
             flags = struct.unpack_from('<I', file, at + size - 12)[0]
             assert kept == length, 'a frame was cut'
-            found.append((flags == 2, file[at + 28:at + 28 + kept]))
+            option = at + 28 + (kept + 3) // 4 * 4
+            code, length = struct.unpack_from('<HH', file, option)
+            comment = file[option + 4:option + 4 + length].decode() if code == COMMENT else ''
+            found.append((flags == 2, file[at + 28:at + 28 + kept],
+                          dict(word.split('=') for word in comment.split())))
         at += size
     return found
 
@@ -84,14 +89,18 @@ def check(folder, path):
 
         def captured():
             frames = packets_of(file.read_bytes())
-            return frames if any(b'MSG a 1 5\r\nhello' in frame for _, frame in frames) else None
+            return frames if any(b'MSG a 1 5\r\nhello' in each[1] for each in frames) else None
 
         frames = server.wait_for('the message in the file', captured)
-    for left, frame in frames:
+    for left, frame, said in frames:
         ports = struct.unpack_from('>HH', frame, 34)
         assert ports[0 if left else 1] == PORT, ports
-    assert any(left for left, _ in frames) and not all(left for left, _ in frames)
-    assert any(b'PUB a 5\r\nhello' in frame for left, frame in frames if not left)
+        if b'hello' in frame:
+            assert said['state'] == 'ESTABLISHED', said
+            assert int(said['cwnd_bytes']) > 0 and int(said['rto_us']) >= 200_000, said
+    assert {'state': 'SYN-RECEIVED'} in [said for _, _, said in frames]
+    assert {left for left, _, _ in frames} == {True, False}
+    assert any(b'PUB a 5\r\nhello' in frame for left, frame, _ in frames if not left)
 
 
 if __name__ == '__main__':

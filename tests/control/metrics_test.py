@@ -81,5 +81,21 @@ def test_promtool_has_no_complaint(under_test):
     check_with_promtool(metrics_of(under_test))
 
 
+@with_server
+def test_tcp_figures_of_as_many_connections_as_asked_for(under_test):
+    clients = [under_test.client() for _ in range(3)]
+
+    def timeouts(count):
+        return re.findall(r'^wirebird_connection_rto_seconds\{cid="\d+"\} (\S+)$',
+                          under_test.get(f'/metrics?tcp={count}').body, re.M)
+
+    server.wait_for('all clients', lambda: len(timeouts(2**63)) >= len(clients))
+    two = timeouts(2)
+    assert len(two) == 2 and all(0.1 < float(each) < 120 for each in two), two
+    assert 'cid=' not in metrics_of(under_test)
+    assert under_test.get('/metrics?tcp=all').status == 400
+    check_with_promtool(under_test.get('/metrics?tcp=3').body)
+
+
 if __name__ == '__main__':
     sys.exit(server.run(globals(), sys.argv[1:]))

@@ -214,6 +214,7 @@ std::map<std::string, std::string> script_run::state() {
   std::map<std::string, std::string> all{
       {"received", std::to_string(user.received.size())},
       {"end_of_stream", std::to_string(user.ends_of_stream)},
+      {"state", std::string(to_string(stack_->status_of({here_, peer_}).is))},
       {"ended", name_of(user.ended)},
       {"opened", std::to_string(accepts)},
       {"connections", std::to_string(stack_->connections())},
@@ -224,6 +225,7 @@ std::map<std::string, std::string> script_run::state() {
   if (user.below == nullptr) return all;
   const stream::path_facts path = user.below->facts();
   all["cwnd"] = std::to_string(path.congestion_window);
+  all["ssthresh"] = std::to_string(path.threshold);
   all["in_flight"] = std::to_string(path.in_flight);
   all["unacknowledged"] = std::to_string(user.below->output().size());
   all["rto"] = std::to_string(path.timeout / 1ms) + "ms";

@@ -22,6 +22,29 @@ std::int64_t wall_ns() {
       .count();
 }
 
+/// With the names that /connz has. Empty for a frame of no connection.
+std::string comment_on(const tcp::flow_status& status) {
+  if (status.is == tcp::state::closed) return {};
+  std::string text = "state=" + std::string(to_string(status.is));
+  if (!status.path) return text;
+  const auto add = [&text](const char* name, auto value) {
+    text.append(" ").append(name).append("=").append(std::to_string(value));
+  };
+  constexpr std::chrono::microseconds us(1);
+  const stream::path_facts& path = *status.path;
+  add("rtt_us", path.round_trip / us);
+  add("rttvar_us", path.variation / us);
+  add("rto_us", path.timeout / us);
+  add("cwnd_bytes", path.congestion_window);
+  add("ssthresh_bytes", path.threshold);
+  add("in_flight_bytes", path.in_flight);
+  add("retransmits", path.retransmitted);
+  add("reordered", path.reordered);
+  add("false_alarms", path.false_alarms);
+  add("window_closed_us", path.window_closed / us);
+  return text;
+}
+
 }  // namespace
 
 // The workers and their taps have ended.
@@ -96,7 +119,8 @@ void capture_run::drain(worker::capture& from) {
     blocks += pcapng_block({.at_ns = static_cast<std::uint64_t>(one.at_ns + wall_offset_ns_),
                             .length = one.length,
                             .outbound = one.outbound,
-                            .kept = std::span(one.bytes).first(one.kept)});
+                            .kept = std::span(one.bytes).first(one.kept),
+                            .comment = comment_on(one.status)});
   }
   write(blocks);
 }

@@ -19,6 +19,7 @@ constexpr std::size_t block_alignment = 4;
 
 enum option_code : std::uint16_t {
   end_of_options = 0,
+  any_comment = 1,
   packet_flags = 2,
   section_application = 4,
   statistics_dropped = 5,
@@ -89,6 +90,7 @@ std::string pcapng_block(const pcapng_packet& packet) {
   put(body, packet.length);
   body += as_text(packet.kept);
   pad(body);
+  if (!packet.comment.empty()) put_option(body, any_comment, packet.comment);
   put_number(body, packet_flags, std::uint32_t{packet.outbound ? 2U : 1U});
   return block(enhanced_packet, body);
 }

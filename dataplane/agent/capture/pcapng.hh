@@ -16,6 +16,7 @@ struct pcapng_packet {
   std::uint32_t length;  ///< on the wire
   bool outbound;
   byte_view kept;
+  std::string comment = {};  ///< UTF-8, less than 64 KiB; empty: none
 };
 [[nodiscard]] std::string pcapng_block(const pcapng_packet&);
 /// The last block of a file: the number of lost frames.

@@ -110,7 +110,10 @@ void loss_recovery::count_duplicate() noexcept {
 // RFC 8985 6.2 steps 1 to 3. The ACK of a repetition may be that of the first copy: it is when it
 // echoes an older timestamp, or comes sooner than any round trip took.
 void loss_recovery::measure(const segment& arrived, const arrivals& news, instant now) noexcept {
-  if (news.overtaken) rack_.on_reordering();
+  if (news.overtaken) {
+    counts_.reorderings.add();
+    rack_.on_reordering();
+  }
   if (news.once) rack_.on_arrival(*news.once, now);
   if (!news.again || now - news.again->at < rtt_.shortest()) return;
   const std::uint32_t stamp = timestamp_at(agreed_.ts_offset, news.again->at);

@@ -245,7 +245,10 @@ void sender::take_window(const segment& arrived, instant now) noexcept {
   snd_.wnd_max = std::max(snd_.wnd_max, snd_.wnd);
   snd_.wl1 = arrived.seq;
   snd_.wl2 = arrived.ack;
-  if (!was_closed && snd_.wnd == 0) snd_.closed_at = now;
+  if (!was_closed && snd_.wnd == 0) {
+    env_.counts.zero_windows.add();
+    snd_.closed_at = now;
+  }
   if (!was_closed || snd_.wnd == 0) return;
   snd_.closed_for += now - snd_.closed_at;
   snd_.closed_at = never;
