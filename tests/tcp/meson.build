@@ -40,7 +40,8 @@ executable('tcp_path_table', path_trials, 'simulation/path_table.cc',
 tcp_sim_test = executable('tcp_sim_test', 'simulation/attacker.cc', 'simulation/routers.cc',
   'simulation/saboteur.cc', 'simulation/simulation.cc', 'simulation/simulation_test.cc',
   'simulation/talker.cc', 'simulation/world.cc',
-  include_directories: root_include, cpp_args: test_args,
+  # It runs for longer than it compiles, so it is optimised in every build.
+  include_directories: root_include, cpp_args: test_args + '-O1',
   dependencies: [tcp_dep, sim_tcp_dep, gtest_dep],
   override_options: in_test_groups)
-test('tcp_sim_test', tcp_sim_test, protocol: 'gtest', timeout: 120)
+test('tcp_sim_test', tcp_sim_test, protocol: 'gtest', timeout: 300)

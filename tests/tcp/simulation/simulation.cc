@@ -28,14 +28,20 @@ void host::iterate(instant now) {
   tcp->flush(now);
 }
 
-std::string host::leftovers() {
+std::string host::held_when_idle() {
+  constexpr std::size_t timers_of_tables = 2;  // SYN queue and TIME_WAIT
   if (tcp->connections() != 0) return std::to_string(tcp->connections()) + " connections left";
   if (tcp->time_waits() != 0) return "TIME_WAIT entries left";
-  tcp.reset();
   if (frames.in_use() != 0) return std::to_string(frames.in_use()) + " frames left";
   if (memory.blocks_in_use() != 0) return "arena blocks left";
-  if (wheel.armed() != 0) return "timers left";
-  return "";
+  if (tcp->input_bytes() != 0) return "input left";
+  return wheel.armed() > timers_of_tables ? "timers left" : "";
+}
+
+std::string host::leftovers() {
+  if (std::string held = held_when_idle(); !held.empty()) return held;
+  tcp.reset();
+  return wheel.armed() != 0 ? "timers left" : "";
 }
 
 std::string simulate(std::uint64_t seed, sabotage how, simulation_totals& totals) {

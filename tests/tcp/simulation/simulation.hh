@@ -21,6 +21,8 @@ struct host final : stream::acceptor {
   /// One worker iteration without its input.
   void iterate(instant now);
   stream::handler* on_accepted(stream::connection&, instant now) override;
+  /// returns: what the stack holds although all connections have ended, empty if nothing.
+  [[nodiscard]] std::string held_when_idle();
   /// returns: what was not given back, empty if nothing. After the stack's end.
   [[nodiscard]] std::string leftovers();
 

@@ -1,8 +1,10 @@
 #include "tests/tcp/simulation/simulation.hh"
 
 #include "tests/support/seeds.hh"
+#include "tests/tcp/simulation/world.hh"
 
 #include <chrono>
+#include <cstdlib>
 #include <iostream>
 #include <string>
 
@@ -16,7 +18,7 @@ TEST(simulation, streams_arrive_whole_whatever_the_wire_does) {
   const auto [first, last] = support::seeds_up_to(110);
   for (std::uint64_t seed = first; seed <= last; ++seed) {
     const std::string wrong = simulate(seed, sabotage::none, totals);
-    ASSERT_EQ(wrong, "") << "WIREBIRD_SEEDS=" << seed;
+    EXPECT_EQ(wrong, "") << "WIREBIRD_SEEDS=" << seed;
   }
   std::cout << totals.simulated_seconds << " s simulated, " << totals.segments << " segments, "
             << totals.forged << " forged, " << totals.too_big << " too big, " << totals.restarts
@@ -35,6 +37,16 @@ TEST(simulation, streams_arrive_whole_whatever_the_wire_does) {
   EXPECT_GT(totals.cookies, 10U);
   EXPECT_GT(totals.path_mtu_lowered, 10U);
   EXPECT_GT(totals.time_wait_reused, 0U);
+}
+
+// WIREBIRD_SOAK plays a day.
+TEST(simulation, stacks_that_live_for_hours_leak_nothing) {
+  const std::chrono::hours length(std::getenv("WIREBIRD_SOAK") != nullptr ? 24 : 2);
+  const std::uint64_t seed = support::seeds_up_to(1).first;
+  simulation_totals totals;
+  EXPECT_EQ(world(seed, sabotage::none, totals).live(length), "") << "WIREBIRD_SEEDS=" << seed;
+  EXPECT_GT(totals.timeouts, 0U);
+  std::cout << totals.simulated_seconds << " s simulated, " << totals.segments << " segments\n";
 }
 
 /// returns: in how many of a dozen simulations the sabotage was found; `finding`: as what.

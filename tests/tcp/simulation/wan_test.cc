@@ -83,8 +83,8 @@ TEST(wan, no_path_is_left_unused_or_silent) {
     const sim::faults path = some_path(dice);
     const bulk_result got = move_bulk(path, 20s, seed);
     ASSERT_FALSE(got.is_wrong);
-    ASSERT_GT(got.megabits, least_part * expected_megabits(path));
-    ASSERT_LT(got.longest_silence, longest_silence);
+    EXPECT_GT(got.megabits, least_part * expected_megabits(path));
+    EXPECT_LT(got.longest_silence, longest_silence);
   }
 }
 

@@ -1,6 +1,7 @@
 #include "tests/tcp/simulation/world.hh"
 
 #include <algorithm>
+#include <iostream>
 
 namespace wirebird::tcp {
 
@@ -55,9 +56,24 @@ options some_options(random& dice) {
   settings.receive_buffer_bytes = static_cast<std::uint32_t>(4096 << dice.below(7));
   settings.time_wait = 200s;  // longer than any back-off here lasts
   settings.rto_min = std::chrono::milliseconds(dice.chance(1, 2) ? 200 : 20);
-  settings.half_open_max = dice.chance(1, 4) ? 0 : 4096;
+  settings.half_open_max = dice.chance(1, 4) ? 0 : 64;
+  settings.connections_max = settings.time_wait_max = 64;  // large tables take long to set up
   if (dice.chance(1, 4)) settings.keepalive_idle = 1s;
   return settings;
+}
+
+void trace(unsigned from, const datagram& packet, duration at) {
+  const segment what = parse(packet.payload.bytes()).value();
+  std::cout << at / 1ms << " ms " << (from == 0 ? what.source_port : what.destination_port)
+            << (from == 0 ? " > " : " < ");
+  for (unsigned bit = 0; bit < 5; ++bit)
+    if ((what.flags >> bit & 1) != 0) std::cout << "FSRP."[bit];
+  std::cout << ' ' << what.seq.value << '+' << what.payload_bytes << " ack=" << what.ack.value
+            << " win=" << what.window;
+  if (what.stamps) std::cout << " ts=" << what.stamps->value << ':' << what.stamps->echo;
+  for (unsigned i = 0; i < what.sack_count; ++i)
+    std::cout << " sack=" << what.sack[i].begin.value << '-' << what.sack[i].end.value;
+  std::cout << '\n';
 }
 
 }  // namespace
@@ -148,6 +164,26 @@ void world::connect_all() {
 }
 
 std::string world::play() {
+  play_plan();
+  return verdict();
+}
+
+std::string world::live(duration length) {
+  while (wrong_.empty() && clock_.now() - began_ < length) {
+    is_wan_ = dice_.chance(1, 3);
+    cable_.set_faults(is_wan_ ? some_wan_faults(dice_) : some_faults(dice_));
+    faulty_ = true;
+    plan_ = some_plan(dice_, sabotage::none);
+    plan_.restarts_left = 0;  // would hide a leak
+    play_plan();
+    for (const auto& each : hosts_) note(each->held_when_idle());
+    if (!wrong_.empty()) break;
+    for (const auto& each : hosts_) each->talkers.clear();
+  }
+  return verdict();
+}
+
+void world::play_plan() {
   connect_all();
   const instant faults_end =
       clock_.now() + (saboteur_.how() == sabotage::endless_loss ? duration(5ms)
@@ -170,8 +206,8 @@ std::string world::play() {
     if (faulty_) trouble();
     step();
   }
-  add_totals();
-  return verdict();
+  for (const auto& each : hosts_)
+    for (const auto& one : each->talkers) note(one->verdict());
 }
 
 void world::step() {
@@ -258,6 +294,8 @@ void world::attack() {
 
 bool world::gate(unsigned from, const datagram& packet, instant now) {
   ++totals_.segments;
+  if (is_traced_) trace(from, packet, now - began_);
+  last_segment_at_ = now;
   if (from == 0 && saboteur_.how() != sabotage::none)
     saboteur_.tamper(const_cast<datagram&>(packet), totals_.segments, *hosts_[0]);
   const auto what = parse(packet.payload.bytes());
@@ -274,12 +312,14 @@ void world::note(const std::string& wrong) {
   if (wrong_.empty()) wrong_ = wrong;
 }
 
-/// The applications act often while something is to be done, then only timers and wire count.
+/// The applications act often while segments flow, and seldom while TCP backs off.
 duration world::pause_of_talkers() {
   bool all_ended = true;
   for (const auto& each : hosts_)
     for (const auto& one : each->talkers) all_ended = all_ended && one->has_ended();
-  return all_ended ? duration(10s) : duration(std::chrono::microseconds(100 + dice_.below(3000)));
+  if (all_ended) return 10s;
+  if (clock_.now() - last_segment_at_ > 1s) return 50ms;
+  return std::chrono::microseconds(100 + dice_.below(3000));
 }
 
 bool world::is_over(bool for_this_round) const {
@@ -294,10 +334,8 @@ bool world::is_over(bool for_this_round) const {
 }
 
 std::string world::verdict() {
+  add_totals();
   if (!wrong_.empty()) return wrong_;
-  for (const auto& each : hosts_)
-    for (const auto& one : each->talkers)
-      if (const std::string what = one->verdict(); !what.empty()) return what;
   for (const auto& each : hosts_)
     if (const std::string what = each->leftovers(); !what.empty()) return what;
   return "";

@@ -8,6 +8,7 @@
 #include "tests/tcp/simulation/simulation.hh"
 
 #include <array>
+#include <cstdlib>
 #include <map>
 #include <set>
 #include <utility>
@@ -23,6 +24,8 @@ class world {
   world(std::uint64_t seed, sabotage, simulation_totals&);
   /// returns: what went wrong, empty if nothing.
   [[nodiscard]] std::string play();
+  /// The same with one plan after the other on the same two stacks, for at least `length`.
+  [[nodiscard]] std::string live(duration length);
 
  private:
   /// What happens in this world.
@@ -38,6 +41,7 @@ class world {
   void grow_old();
   void connect(std::uint16_t local_port);
   void connect_all();
+  void play_plan();
   void step();
   /// A turn of whatever goes wrong while faults last.
   void trouble();
@@ -56,6 +60,8 @@ class world {
   simulation_totals& totals_;
   sim::clock clock_;
   instant began_ = sim::clock::start;
+  instant last_segment_at_{};
+  bool is_traced_ = std::getenv("WIREBIRD_TRACE") != nullptr;  ///< prints each segment
   bool is_wan_;
   sim::wire cable_;
   options settings_;
