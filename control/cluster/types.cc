@@ -46,7 +46,7 @@ cluster_settings cluster_settings::parse(const std::string& json) {
   std::uint64_t port = 0;
   std::uint64_t backoff_max_ns = 0;
   std::vector<std::string> routes;
-  const std::array<protocol::json_member, 24> members{{
+  const std::array<protocol::json_member, 25> members{{
       {"server_id", &made.server_id},
       {"server_name", &made.server_name},
       {"version", &made.version},
