@@ -22,6 +22,13 @@ bool is_idempotent(std::string_view method) {
          method == "OPTIONS";
 }
 
+/// A simple server reads a body that its handler has left as the next request, another client's.
+bool may_have_left_body(const message& asked, unsigned status) {
+  const bool expects_body =
+      asked.method == "POST" || asked.method == "PUT" || asked.method == "PATCH";
+  return !asked.body.empty() && (!expects_body || status >= 300);
+}
+
 std::string request_head(client& from, const service_path& path) {
   const message& asked = from.request();
   constexpr std::size_t usual_additions = 256;
@@ -128,6 +135,8 @@ class http_call final : public call, private backend_connection::user {
   }
 
   void keep_connection() {
+    if (may_have_left_body(client_.request(), connection_->reader().get().status))
+      return drop_connection();
     --backend_->requests;
     connection_->release();
     if (connection_->is_open()) backend_->spares.push_back({connection_, clock::now()});

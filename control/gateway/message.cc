@@ -26,10 +26,12 @@ bool is_of_one_hop(http::field name) {
          name == content_length || name == proxy_authorization || name == expect;
 }
 
-/// Services believe these: only the gateway and servers set them. CGI takes `Proxy` for a setting.
+/// Services believe these: only the gateway and servers set them. CGI takes `Proxy` for a setting,
+/// and `_` for `-`.
 bool is_reserved(std::string_view name) {
   return is_same_name(name.substr(0, 5), "Nats-") || is_same_name(name.substr(0, 5), "Http-") ||
-         is_same_name(name, "X-Forwarded-Prefix") || is_same_name(name, "Proxy");
+         is_same_name(name, "X-Forwarded-Prefix") || is_same_name(name, "Proxy") ||
+         name.find('_') != name.npos;
 }
 
 void remove_field(std::string& fields, std::string_view name) {

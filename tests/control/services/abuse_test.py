@@ -116,6 +116,16 @@ def test_oversized_and_ambiguous_requests():
     assert node.get('/connz?state=closed').json['total'] == 0
 
 
+def test_nothing_is_smuggled_to_an_http_service():
+    node = Target()
+    announce(node, 'web', 'A', address=http_service(
+        lambda asked: f'{asked.client_address[1]} {asked.headers}'.encode()))
+    first, second = (node.call('/web', 'GET /x HTTP/1.1\r\nA: ', 'GET').body for _ in range(2))
+    assert first.split()[0] != second.split()[0], 'the connection was used again'
+    assert b'forged' not in rest_of(
+        node.open(b'GET /web HTTP/1.0\r\nX_Forwarded_For: forged\r\n\r\n'))
+
+
 def test_damaged_requests():
     node = Target()
     choices = random.Random(1)
