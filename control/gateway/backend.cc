@@ -2,6 +2,7 @@
 
 #include "control/cluster/types.hh"
 
+#include <algorithm>
 #include <utility>
 
 #include <boost/asio/write.hpp>
@@ -10,9 +11,12 @@ namespace wirebird::control::gateway {
 
 namespace {
 
-/// Clouds hand out a machine's credentials at such an address.
-bool is_link_local(const boost::asio::ip::address& one) {
-  return one.is_v4() ? one.to_v4().to_uint() >> 16 == 0xa9fe : one.to_v6().is_link_local();
+/// Clouds hand out a machine's credentials at link-local addresses, and at these two.
+bool is_of_cloud(const boost::asio::ip::address& one) {
+  std::string text = one.to_string();
+  text.resize(std::min(text.size(), text.find('%')));
+  return text.starts_with("169.254.") || (one.is_v6() && one.to_v6().is_link_local()) ||
+         text == "fd00:ec2::254" || text == "100.100.100.200";
 }
 
 }  // namespace
@@ -84,15 +88,20 @@ void backend::close_spares(clock::time_point older_than) {
   spares.erase(spares.begin(), each);
 }
 
+bool backend_pool::allows(const boost::asio::ip::address& host) const {
+  // Both are other spellings of addresses that the list may lack.
+  if (host.is_unspecified() || (host.is_v6() && host.to_v6().is_v4_mapped())) return false;
+  const std::string text = host.to_string();
+  return is_of_cloud(host) ? std::ranges::count(listed_, text) > 0 : allowed_.has(text);
+}
+
 std::shared_ptr<backend> backend_pool::find(std::string_view address) {
   if (const auto known = backends_.find(address); known != backends_.end()) return known->second;
   if (address.size() > address_bytes_max) return nullptr;
   const host_port said = host_port::parse(address);
   boost::system::error_code malformed;
   const auto host = boost::asio::ip::make_address(said.host, malformed);
-  if (malformed || said.port == 0 || (host.is_v6() && host.to_v6().is_v4_mapped())) return nullptr;
-  if (!allowed_.has(host.to_string()) || (is_link_local(host) && !allows_link_local_))
-    return nullptr;
+  if (malformed || said.port == 0 || !allows(host)) return nullptr;
   const auto made = std::make_shared<backend>(backend{.address = {host, said.port}});
   return backends_.emplace(address, made).first->second;
 }

@@ -80,9 +80,9 @@ struct backend {
 /// The backends that requests have gone to lately. On the loop.
 class backend_pool {
  public:
-  /// `allowed`: the option `proxy_allow`.
+  /// `allowed`: the option `proxy_allow`, which outlives this.
   backend_pool(boost::asio::io_context& loop, std::span<const std::string> allowed)
-      : loop_(loop), allowed_(allowed), allows_link_local_(!allowed.empty()) {}
+      : loop_(loop), allowed_(allowed), listed_(allowed) {}
 
   /// returns: null if the text is no `ADDRESS:PORT` that the gateway may connect to.
   [[nodiscard]] std::shared_ptr<backend> find(std::string_view address);
@@ -93,9 +93,11 @@ class backend_pool {
   void sweep(clock::time_point now);
 
  private:
+  [[nodiscard]] bool allows(const boost::asio::ip::address&) const;
+
   boost::asio::io_context& loop_;
   networks allowed_;
-  bool allows_link_local_;
+  std::span<const std::string> listed_;
   std::map<std::string, std::shared_ptr<backend>, std::less<>> backends_;
 };
 

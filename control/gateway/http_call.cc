@@ -172,6 +172,8 @@ std::unique_ptr<call> call_http(client& from, const service_path& path, backend_
   const std::string& method = from.request().method;
   if (method == "CONNECT" || method == "TRACE")
     from.respond(result::bad_method);
+  else if (std::ranges::count(from.request().forwarded_for, ',') >= proxies_max)
+    from.respond(result::loop);
   else if (candidates.empty())
     from.respond(result::forbidden);
   else

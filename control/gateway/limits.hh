@@ -25,6 +25,8 @@ inline constexpr std::chrono::seconds linger_time_max{5};
 /// Deadlines are late by up to this.
 inline constexpr std::chrono::milliseconds sweep_interval{100};
 
+/// Addresses in X-Forwarded-For. A service may name a gateway as its address.
+inline constexpr int proxies_max = 16;
 /// Connections to HTTP services that one request may try.
 inline constexpr unsigned attempts_max = 4;
 /// Of `ADDRESS:PORT`, and addresses that the pool remembers without a request to them.

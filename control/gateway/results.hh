@@ -26,6 +26,7 @@ enum class result : std::uint8_t {
   busy,
   unavailable,
   timeout,
+  loop,
 };
 
 struct result_text {
@@ -53,8 +54,9 @@ inline constexpr auto result_texts = std::to_array<result_text>({
     {"busy", 503, "too many requests wait for the service"},
     {"unavailable", 503, "the gateway is not logged in, or the server leaves"},
     {"timeout", 504, "the service did not answer in time"},
+    {"loop", 508, "the request has passed too many proxies"},
 });
-static_assert(result_texts.size() == static_cast<std::size_t>(result::timeout) + 1);
+static_assert(result_texts.size() == static_cast<std::size_t>(result::loop) + 1);
 
 /// Why the gateway closed a connection without a whole response.
 enum class cut_reason : std::uint8_t { max_connections, max_memory, stalled, broken_response };

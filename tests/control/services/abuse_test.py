@@ -126,6 +126,12 @@ def test_nothing_is_smuggled_to_an_http_service():
         node.open(b'GET /web HTTP/1.0\r\nX_Forwarded_For: forged\r\n\r\n'))
 
 
+def test_a_service_that_is_the_gateway_makes_a_short_loop():
+    node = Target()
+    announce(node, 'a', 'A', address=f'127.0.0.1:{node.gateway}')
+    assert node.call('/a' * 5000).status == 508
+
+
 def test_damaged_requests():
     node = Target()
     choices = random.Random(1)

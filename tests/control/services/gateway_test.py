@@ -147,7 +147,8 @@ def test_only_what_is_safe_goes_to_a_second_instance():
 
 
 def test_it_connects_to_allowed_addresses_only():
-    for options, address in (('', '169.254.169.254:80'),
+    for options, address in (('', '0.0.0.0:1'),
+                             ('proxy_allow: "0.0.0.0/0"', '169.254.169.254:80'),
                              ('proxy_allow: ["10.0.0.0/8"]', http_service(lambda _: b'secret'))):
         node = Node(options)
         announce(node, 'web', 'A', address=address)
