@@ -58,6 +58,7 @@ void backend_connection::read() {
 void backend_connection::release() {
   if (!has_sent_all_ || !reader_.get().keeps_alive || reader_.has_unread()) return close();
   user_ = nullptr;
+  recycle(reader_.get().fields);
   read();
 }
 

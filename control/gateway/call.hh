@@ -3,6 +3,7 @@
 #include "control/gateway/limits.hh"
 #include "control/gateway/routing.hh"
 
+#include <cstddef>
 #include <memory>
 #include <string_view>
 
@@ -23,6 +24,8 @@ class call {
   /// The client has taken a piece of the response that was not the last one.
   virtual void on_sent() {}
   virtual void on_sweep(clock::time_point) {}
+  /// The memory of its buffers, but for those of fixed size.
+  [[nodiscard]] virtual std::size_t held_bytes() const { return 0; }
 };
 
 // Each of these sends the client's request. returns: null after a refusal to the client.

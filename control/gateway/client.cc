@@ -8,6 +8,7 @@
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
+#include <poll.h>
 
 namespace wirebird::control::gateway {
 
@@ -17,6 +18,11 @@ void append_chunk(std::string& output, std::string_view piece) {
   std::array<char, 16> digits;
   output.append(digits.data(), std::to_chars(digits.begin(), digits.end(), piece.size(), 16).ptr);
   output.append("\r\n").append(piece).append("\r\n");
+}
+
+bool has_peer_ended(tcp_socket& of) {
+  pollfd asked{of.native_handle(), POLLRDHUP, 0};
+  return poll(&asked, 1, 0) == 1;
 }
 
 }  // namespace
@@ -30,7 +36,8 @@ client::client(server& owner, tcp_socket connected)
 
 void client::enter(phase next, clock::duration time_max) {
   phase_ = next;
-  deadline_ = clock::now() + time_max;
+  entered_at_ = clock::now();
+  deadline_ = entered_at_ + time_max;
   server_.on_progress(*this);
 }
 
@@ -175,7 +182,10 @@ void client::on_response_sent() {
 void client::sweep(clock::time_point now) {
   if (phase_ == phase::ended) return;
   if (now < deadline_) {
-    if (call_) call_->on_sweep(now);
+    if (!call_ || !output_.empty()) return;
+    if (now - entered_at_ > half_closed_time_max && has_peer_ended(socket_))
+      return cut(cut_reason::client_gone);
+    call_->on_sweep(now);
   } else if (phase_ == phase::responding || !output_.empty()) {
     cut(cut_reason::stalled);
   } else if (phase_ == phase::head || phase_ == phase::body) {
@@ -190,7 +200,9 @@ void client::sweep(clock::time_point now) {
 
 /// May cut this client.
 void client::count_memory() {
-  if (phase_ != phase::ended) server_.hold(*this, reader_.held_bytes() + output_.capacity());
+  if (phase_ == phase::ended) return;
+  server_.hold(*this,
+               reader_.held_bytes() + output_.capacity() + (call_ ? call_->held_bytes() : 0));
 }
 
 void client::cut(cut_reason why) {

@@ -76,8 +76,8 @@ class client : public std::enable_shared_from_this<client> {
   std::string address_;
   request_reader reader_;
   std::unique_ptr<call> call_;
-  std::string output_;  ///< empty unless it is being written
-  clock::time_point deadline_;
+  std::string output_;                       ///< empty unless it is being written
+  clock::time_point entered_at_, deadline_;  ///< of the phase
   phase phase_ = phase::idle;
   framing framing_ = framing::plain;
   bool is_reading_ = false;

@@ -4,6 +4,7 @@
 #include "control/gateway/client.hh"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -61,6 +62,11 @@ class http_call final : public call, private backend_connection::user {
     if (connection_ && !connection_->has_connected() && now - attempted_at_ > connect_time_max &&
         candidates_.size() > 1 && attempts_ < attempts_max)
       on_end(false);
+  }
+
+  [[nodiscard]] std::size_t held_bytes() const override {
+    return head_.capacity() + candidates_.capacity() * sizeof(backend_) +
+           (connection_ ? connection_->reader().held_bytes() : 0);
   }
 
  private:

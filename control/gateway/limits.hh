@@ -22,6 +22,8 @@ inline constexpr std::chrono::seconds head_time_max{10}, body_time_max{30};
 inline constexpr std::chrono::seconds quiet_time_max{75};
 /// After its last response, a client may go on sending so long (RFC 9112, section 9.6).
 inline constexpr std::chrono::seconds linger_time_max{5};
+/// A client that has ended its side counts as gone once its service is silent so long.
+inline constexpr std::chrono::seconds half_closed_time_max{1};
 /// Deadlines are late by up to this.
 inline constexpr std::chrono::milliseconds sweep_interval{100};
 

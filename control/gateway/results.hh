@@ -59,8 +59,14 @@ inline constexpr auto result_texts = std::to_array<result_text>({
 static_assert(result_texts.size() == static_cast<std::size_t>(result::loop) + 1);
 
 /// Why the gateway closed a connection without a whole response.
-enum class cut_reason : std::uint8_t { max_connections, max_memory, stalled, broken_response };
-inline constexpr std::array<std::string_view, 4> cut_names{"max_connections", "max_memory",
-                                                           "stalled", "broken_response"};
+enum class cut_reason : std::uint8_t {
+  max_connections,
+  max_memory,
+  stalled,
+  broken_response,
+  client_gone
+};
+inline constexpr std::array<std::string_view, 5> cut_names{
+    "max_connections", "max_memory", "stalled", "broken_response", "client_gone"};
 
 }  // namespace wirebird::control::gateway

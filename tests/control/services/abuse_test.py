@@ -142,7 +142,7 @@ def test_damaged_requests():
             at = choices.randrange(len(text))
             text[at:at + choices.randrange(4)] = choices.choice(
                 [b'', b'\r\n', b'\r', b'\n', b' ', b'0', b'f' * 16, choices.randbytes(1)])
-        with node.open(text) as connection:
+        with node.open(text) as connection, contextlib.suppress(ConnectionError):
             connection.shutdown(socket.SHUT_WR)
             rest_of(connection)
     node.is_well()
@@ -156,12 +156,13 @@ def test_services_that_never_answer():
              address=http_service(lambda asked: taken.append(1) or asked.rfile.read() or None))
     for name in (b'mute', b'deaf'):
         taken.clear()
-        for _ in range(100):
-            node.open(b'GET /%s HTTP/1.0\r\n\r\n' % name)
+        waiting = [node.open(b'GET /%s HTTP/1.0\r\n\r\n' % name) for _ in range(100)]
         server.wait_for('requests to wait', lambda: len(taken) == 100)
         for _ in range(400):
             assert status_of(node.open(b'GET /%s HTTP/1.0\r\n\r\n' % name)) == 503
         node.is_well()
+    waiting[0].close()
+    node.await_cuts('client_gone')
     node.reload('max_requests: 1, timeout: "100ms"')
     for path in ('/mute', '/deaf'):
         node.await_status(path, 504)
