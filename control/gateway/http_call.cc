@@ -30,6 +30,13 @@ bool may_have_left_body(const message& asked, unsigned status) {
   return !asked.body.empty() && (!expects_body || status >= 300);
 }
 
+/// A path of the service as its clients have to ask for it, unless the service has seen to that.
+std::string outer_location(const std::string& inner, std::string_view prefix) {
+  const bool is_path = inner.starts_with('/') && !inner.starts_with("//");
+  const bool has_prefix = inner.substr(0, inner.find_first_of("/?#", 1)) == prefix;
+  return is_path && !has_prefix ? std::string(prefix) + inner : inner;
+}
+
 std::string request_head(client& from, const service_path& path) {
   const message& asked = from.request();
   constexpr std::size_t usual_additions = 256;
@@ -50,8 +57,12 @@ class http_call final : public call, private backend_connection::user {
  public:
   /// `candidates`: at least one.
   http_call(client& from, backend_pool& pool, std::vector<std::shared_ptr<backend>> candidates,
-            std::string head)
-      : client_(from), pool_(pool), candidates_(std::move(candidates)), head_(std::move(head)) {
+            const service_path& path)
+      : client_(from),
+        pool_(pool),
+        candidates_(std::move(candidates)),
+        prefix_(path.prefix),
+        head_(request_head(from, path)) {
     attempt();
   }
   ~http_call() override { drop_connection(); }
@@ -103,11 +114,16 @@ class http_call final : public call, private backend_connection::user {
     message& response = reader.get();
     if ((made != progress::in_body && made != progress::done) || response.status < 200)
       return fail();
-    if (!std::exchange(has_responded_, true))
-      client_.begin_response(response.status, response.fields, response.content_length);
+    if (!std::exchange(has_responded_, true)) pass_head(response);
     client_.send(response.body, made == progress::done);
     recycle(response.body);
     if (made == progress::done) keep_connection();
+  }
+
+  void pass_head(message& response) {
+    if (!response.location.empty())
+      append_field(response.fields, "Location", outer_location(response.location, prefix_));
+    client_.begin_response(response.status, response.fields, response.content_length);
   }
 
   void on_end(bool is_orderly) override {
@@ -158,6 +174,7 @@ class http_call final : public call, private backend_connection::user {
   client& client_;
   backend_pool& pool_;
   std::vector<std::shared_ptr<backend>> candidates_;  ///< that have not failed this request
+  std::string_view prefix_;                           ///< in the client's request
   std::string head_;
   std::shared_ptr<backend> backend_;
   std::shared_ptr<backend_connection> connection_;  ///< null: the call is over
@@ -183,7 +200,7 @@ std::unique_ptr<call> call_http(client& from, const service_path& path, backend_
   else if (candidates.empty())
     from.respond(result::forbidden);
   else
-    return std::make_unique<http_call>(from, pool, std::move(candidates), request_head(from, path));
+    return std::make_unique<http_call>(from, pool, std::move(candidates), path);
   return nullptr;
 }
 

@@ -97,6 +97,8 @@ class message_reader<IsRequest>::parser final : public http::basic_parser<IsRequ
       into_.forwarded_for.append(value).append(", ");
     else if (IsRequest && is_same_name(name, "Accept-Version"))
       into_.accept_version = value;
+    else if (!IsRequest && is_same_name(name, "Location"))
+      into_.location = value;
     else if (!IsRequest || !is_reserved(name))
       append_field(into_.fields, name, value);
   }
@@ -189,8 +191,9 @@ bool message_reader<IsRequest>::ends_with_connection() const {
 template <bool IsRequest>
 std::size_t message_reader<IsRequest>::held_bytes() const noexcept {
   std::size_t bytes = unread_.capacity();
-  for (const auto text : {&message::method, &message::target, &message::fields, &message::body,
-                          &message::traceparent, &message::forwarded_for, &message::accept_version})
+  for (const auto text :
+       {&message::method, &message::target, &message::fields, &message::body, &message::traceparent,
+        &message::forwarded_for, &message::accept_version, &message::location})
     bytes += (message_.*text).capacity();
   return bytes;
 }

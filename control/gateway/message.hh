@@ -15,7 +15,7 @@ struct message {
   unsigned status = 0;
   /// Lines `Name: value CR LF` that may pass, except those that have members below.
   std::string fields;
-  std::string traceparent, forwarded_for, accept_version;
+  std::string traceparent, forwarded_for, accept_version, location;
   std::optional<std::uint64_t> content_length;
   std::string body;  ///< as far as it has come; the owner may take it away at any time
   bool is_http_1_1 = true;

@@ -125,6 +125,9 @@ def test_responses_pass_as_they_come_and_a_broken_one_shows():
     chunked = 'HTTP/1.1 418 \r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n'
     answer = node.call('/raw', 'HTTP/1.1 103 Hints\r\n\r\n' + chunked + '0\r\nA: b\r\n\r\n')
     assert (answer.status, answer.body) == (418, b'ab')
+    for inner, outer in (('/rawer/', '/raw/rawer/'), ('/raw?q', '/raw?q'), ('//h/', '//h/')):
+        answer = node.call('/raw', f'HTTP/1.0 301 Moved\r\nLocation: {inner}\r\n\r\n')
+        assert answer.headers['Location'] == outer, inner
     for nonsense in ('', 'SSH-2.0\r\n\r\n', 'HTTP/1.1 200 OK\r\nA: ' + 'x' * 20_000):
         assert refusal(node.call('/raw', nonsense)) == (502, 'bad_service'), nonsense[:20]
     for part in (chunked, 'HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nab'):
