@@ -109,11 +109,17 @@ std::shared_ptr<backend> backend_pool::find(std::string_view address) {
 
 void backend_pool::sweep(clock::time_point now) {
   for (const auto& [address, each] : backends_) each->close_spares(now - spare_time_max);
-  const bool is_full = backends_.size() > remembered_backends_max;
-  std::erase_if(backends_, [now, is_full](const auto& one) {
-    return one.second.use_count() == 1 && one.second->spares.empty() &&
-           (is_full || one.second->chosen_at + quiet_time_max < now);
+  if (backends_.size() <= remembered_backends_max) return;
+  std::erase_if(backends_, [](const auto& one) {
+    return one.second.use_count() == 1 && one.second->spares.empty();
   });
+}
+
+void backend_pool::add_counts(service_instance& to) const {
+  const auto known = backends_.find(to.http);
+  if (known == backends_.end()) return;
+  to.requests += known->second->attempts;
+  to.errors += known->second->errors;
 }
 
 }  // namespace wirebird::control::gateway

@@ -4,6 +4,7 @@
 #include "control/gateway/message.hh"
 #include "control/gateway/socket.hh"
 #include "control/monitor/http/networks.hh"
+#include "control/services/instance.hh"
 
 #include <array>
 #include <cstddef>
@@ -67,7 +68,9 @@ struct backend {
   };
 
   tcp::endpoint address;
-  std::size_t requests = 0;  ///< that are open
+  std::size_t requests = 0;    ///< that are open
+  std::uint64_t attempts = 0;  ///< all that went here
+  std::uint64_t errors = 0;    ///< those with no response, or a status from 500 on
   clock::time_point chosen_at{};
   clock::time_point avoided_until{};
   std::vector<spare> spares{};  ///< unused connections, oldest first
@@ -77,7 +80,7 @@ struct backend {
   void close_spares(clock::time_point older_than);
 };
 
-/// The backends that requests have gone to lately. On the loop.
+/// The backends that requests have gone to. On the loop.
 class backend_pool {
  public:
   /// `allowed`: the option `proxy_allow`, which outlives this.
@@ -89,7 +92,9 @@ class backend_pool {
   [[nodiscard]] std::shared_ptr<backend_connection> new_connection() {
     return std::make_shared<backend_connection>(loop_);
   }
-  /// Closes old connections and forgets unused backends.
+  /// Adds what this gateway has sent to the address of the instance to its counts.
+  void add_counts(service_instance&) const;
+  /// Closes old connections, and forgets unused backends if there are too many.
   void sweep(clock::time_point now);
 
  private:

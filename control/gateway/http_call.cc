@@ -92,6 +92,7 @@ class http_call final : public call, private backend_connection::user {
     });
     backend_->chosen_at = attempted_at_;
     ++backend_->requests;
+    ++backend_->attempts;
     connection_ = backend_->take_spare();
     is_reused_ = connection_ != nullptr;
     if (!is_reused_) connection_ = pool_.new_connection();
@@ -121,6 +122,7 @@ class http_call final : public call, private backend_connection::user {
   }
 
   void pass_head(message& response) {
+    if (response.status >= 500) ++backend_->errors;
     if (!response.location.empty())
       append_field(response.fields, "Location", outer_location(response.location, prefix_));
     client_.begin_response(response.status, response.fields, response.content_length);
@@ -167,6 +169,7 @@ class http_call final : public call, private backend_connection::user {
 
   void drop_connection() {
     if (!connection_) return;
+    if (!has_responded_) ++backend_->errors;
     --backend_->requests;
     std::exchange(connection_, nullptr)->close();
   }

@@ -155,6 +155,7 @@ void server::add_figures(services_report& to) const {
   for (std::size_t i = 0; i < results_.size(); ++i)
     to.results.emplace(result_texts[i].name, results_[i]);
   for (std::size_t i = 0; i < cuts_.size(); ++i) to.cuts.emplace(cut_names[i], cuts_[i]);
+  for (service_instance& each : to.instances) backends_.add_counts(each);
   to.connections = clients_.size();
   to.held_bytes = held_bytes_;
 }

@@ -147,6 +147,8 @@ def test_only_what_is_safe_goes_to_a_second_instance():
     assert node.call('/dead', 'once').body == b'good'
     assert node.call('/get').body == b'good'
     assert refusal(node.call('/post', 'once')) == (502, 'bad_service')
+    server.wait_for('the counts', lambda: [(1, 1), (2, 0)] == [
+        (one['requests'], one['errors']) for one in node.services()['dead']['instances']])
 
 
 def test_it_connects_to_allowed_addresses_only():
