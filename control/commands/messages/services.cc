@@ -109,6 +109,9 @@ int services(const std::vector<std::string>& arguments) {
     for (const instance_row& each : found) std::printf("%s\n", json::serialize(each).c_str());
   else
     print_instances(found);
+  if (!as_json && monitor.empty())
+    std::fputs("--monitor HOST:PORT also shows nodes, and services that merely subscribe\n",
+               stderr);
   return found.empty() ? exit_no_responders : exit_done;
 }
 
