@@ -37,12 +37,12 @@ unsigned status_in(std::string_view text, unsigned lowest) {
 
 void respond_with(client& to, const requester::answer& answer) {
   unsigned status = 200;
-  std::optional<std::string_view> error, error_code;  // NATS ADR-32
+  std::optional<std::string_view> error, code;  // NATS ADR-32
   bool has_type = false;
   std::string fields;
   for (const auto& [name, value] : protocol::headers(answer.headers)) {
     if (is_same_name(name, "Nats-Service-Error")) error = value;
-    if (is_same_name(name, "Nats-Service-Error-Code")) error_code = value;
+    if (is_same_name(name, "Nats-Service-Error-Code")) code = value;
     if (is_same_name(name, "Http-Status")) {
       status = status_in(value, 200);
     } else if (may_become_field(name, value)) {
@@ -50,7 +50,7 @@ void respond_with(client& to, const requester::answer& answer) {
       has_type = has_type || is_same_name(name, "Content-Type");
     }
   }
-  if (error || error_code) status = status_in(error_code.value_or(""), 400);
+  if (error || code) status = status_in(code.value_or(""), 400);
   if (!has_type)  // a browser shall not take an echo for a page
     fields += "Content-Type: text/plain; charset=utf-8\r\nX-Content-Type-Options: nosniff\r\n";
   to.respond(status, fields, answer.body.empty() ? error.value_or("") : answer.body);
