@@ -41,7 +41,10 @@ std::vector<kernel_address> kernel_addresses() {
     const auto address = ip_address_in(one->ifa_addr);
     const auto mask = ip_address_in(one->ifa_netmask);
     const int length = mask && mask->is_v4() ? std::popcount(mask->v4()) : 0;
-    if (address) found.push_back({one->ifa_name, {*address, static_cast<std::uint8_t>(length)}});
+    const std::string label = one->ifa_name;  // `eth0` or `eth0:1`
+    if (address)
+      found.push_back(
+          {label.substr(0, label.find(':')), {*address, static_cast<std::uint8_t>(length)}});
   }
   freeifaddrs(all);
   return found;
@@ -66,10 +69,11 @@ std::optional<ip_address> kernels_gateway_at(const std::string& interface) {
   for (std::string line; std::getline(routes, line);) {
     std::istringstream words(line);
     std::string name;
-    std::uint32_t destination = 0;
+    std::string other;
+    std::uint32_t mask = 0;
     std::uint32_t gateway = 0;
-    words >> name >> std::hex >> destination >> gateway;
-    if (words && name == interface && destination == 0 && gateway != 0)
+    words >> name >> std::hex >> other >> gateway >> other >> other >> other >> other >> mask;
+    if (words && name == interface && mask == 0 && gateway != 0)
       return ip_address::from_v4(ntohl(gateway));
   }
   return std::nullopt;

@@ -16,6 +16,7 @@ struct packed_conflict {
 
 void address_keeper::announce(instant now) noexcept {
   send_announcements();
+  out_.ask_for_router(now);
   timers_.arm(*this, now + announce_interval);
 }
 
@@ -29,8 +30,6 @@ void address_keeper::send_announcements() noexcept {
                          solicited_node_of(one.address));
     claim(one.address);
   }
-  if (plan_.learns_router())
-    out_.send_to_group({icmpv6_type::router_solicitation}, {}, all_routers);
 }
 
 /// RFC 5227 2.3, RFC 4861 7.2.6.
@@ -92,11 +91,18 @@ void address_keeper::on_discovery(const ipv6_packet& packet, const mac_address& 
       if (const local_address* const claimed = plan_.find_own(message->target)) {
         if (!marks.is_for_reading) return on_conflict(*claimed, mac, now);
       } else if ((message->flags & (advertisement_solicited | advertisement_overrides)) != 0) {
-        static_cast<void>(out_.table().update(message->target, mac, now));
+        // RFC 4861 7.2.5: only an address with the override flag replaces a known one.
+        const bool replaces = message->mac && (message->flags & advertisement_overrides) != 0;
+        const mac_address* const known =
+            replaces ? nullptr : out_.table().find(message->target, now);
+        if (known == nullptr || !message->mac || *known == mac)
+          static_cast<void>(
+              out_.table().update(message->target, known != nullptr ? *known : mac, now));
       }
       break;
     case icmpv6_type::router_advertisement:
       plan_.offer_router(sender, message->preference, message->lifetime, now);
+      if (message->mac) remember(sender, mac, now);
       break;
     default:
       if (reports_.allow(now)) report_groups();

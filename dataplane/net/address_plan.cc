@@ -5,6 +5,7 @@
 #include "dataplane/net/limits.hh"
 
 #include <algorithm>
+#include <bit>
 
 namespace wirebird::net {
 
@@ -17,15 +18,20 @@ std::uint8_t bits_of(const ip_address& address) noexcept {
   return address.is_v4() ? 32 : 128;
 }
 
+/// Of the 128, from the highest one on.
+int common_bits(const ip_address& one, const ip_address& other) noexcept {
+  for (int bits = 0; bits < 128; bits += 32)
+    if (const std::uint32_t differ =
+            load_be32(one.octets.data() + bits / 8) ^ load_be32(other.octets.data() + bits / 8))
+      return bits + std::countl_zero(differ);
+  return 128;
+}
+
 /// requires: both are of one family.
 bool is_in(const interface_address& network, const ip_address& address) noexcept {
   if (address.is_v4())
     return ipv4_network(network.address.v4(), network.prefix_length).contains(address.v4());
-  const auto& ours = network.address.octets;
-  const unsigned whole = network.prefix_length / 8U;
-  const unsigned bits = network.prefix_length % 8U;
-  return std::equal(ours.begin(), ours.begin() + whole, address.octets.begin()) &&
-         (bits == 0 || (ours[whole] ^ address.octets[whole]) >> (8 - bits) == 0);
+  return common_bits(network.address, address) >= network.prefix_length;
 }
 
 /// Whether a host of `network` takes `address` for a single host's. requires: one family.
@@ -123,11 +129,18 @@ const ip_address* address_plan::next_hop(const ip_address& destination,
 }
 
 std::optional<ip_address> address_plan::source_for(const ip_address& peer) const noexcept {
-  for (const ip_address& near : {peer, gateway_for(peer).value_or(peer)})
-    if (const local_address* const found = network_of(near)) return found->address;
+  if (const local_address* const near = network_of(peer)) return near->address;
+  // RFC 6724 5, rules 2 and 8. A gateway of IPv4 says more than the bits of a peer.
+  const ip_address like = peer.is_v4() ? gateway_v4_.value_or(peer) : peer;
+  const auto rank = [&like](const ip_address& ours) {
+    return is_ipv6_link_local(ours) ? -1 : common_bits(ours, like);
+  };
+  if (const local_address* const near = network_of(like)) return near->address;
+  std::optional<ip_address> best;
   for (const local_address& one : ours_)
-    if (is_own_of_family(one, peer)) return one.address;
-  return std::nullopt;
+    if (is_own_of_family(one, peer) && (!best || rank(one.address) > rank(*best)))
+      best = one.address;
+  return best;
 }
 
 bool address_plan::learns_router() const noexcept {

@@ -59,8 +59,8 @@ class address_plan {
   /// returns: `destination` or a gateway, valid until the next call; null without a route.
   [[nodiscard]] const ip_address* next_hop(const ip_address& destination,
                                            instant now) const noexcept;
-  /// Our address in the network of the peer, else in that of its gateway, else the first one of its
-  /// family; never a balancer's.
+  /// Our address in the network of the peer, else in that of its gateway, else the most similar one
+  /// of its family; never a balancer's.
   [[nodiscard]] std::optional<ip_address> source_for(const ip_address& peer) const noexcept;
 
   /// Whether the gateway of IPv6 has to come from router advertisements.

@@ -63,6 +63,8 @@ inline constexpr rate arp_resolutions{500, neighbours_max};
 inline constexpr rate icmp_echoes{1000, 200};
 /// ICMP errors sent (RFC 1812 4.3.2.8).
 inline constexpr rate icmp_errors{100, 20};
+/// Questions for a router of IPv6, while packets have no route.
+inline constexpr rate router_solicitations{1, 1};
 /// Queries for multicast listeners answered; a router sends one in 125 s (RFC 2710 7.2).
 inline constexpr rate listener_reports{2, 4};
 /// RFC 5227 2.4: DEFEND_INTERVAL, one announcement per 10 s against a conflict.

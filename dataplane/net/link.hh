@@ -56,8 +56,8 @@ class link final : public datagram_sink {
   bool flush() noexcept { return out_.flush(); }
   [[nodiscard]] bool has_queued() const noexcept { return out_.has_queued(); }
 
-  /// Tells the link that we have our addresses (RFC 5227 2.3), and asks for a router of IPv6: now
-  /// and once more after two seconds. The addresses of the kernel and of balancers are not told.
+  /// Tells the link that we have our addresses (RFC 5227 2.3), now and after two seconds, and asks
+  /// for a router of IPv6. The addresses of the kernel and of balancers are not told.
   void announce(instant now) noexcept { keeper_.announce(now); }
 
   [[nodiscard]] const address_plan& addresses() const noexcept { return plan_; }

@@ -179,8 +179,9 @@ bool neighbours::update(const ip_address& address, const mac_address& mac, insta
 void neighbours::learn(const ip_address& address, const mac_address& mac, instant now) noexcept {
   if (free_.empty()) {
     neighbour& victim = least_useful();
-    const bool in_use = victim.state != state::unreachable && victim.used != instant::min() &&
-                        now - victim.used < neighbour_fresh_for;
+    const bool has_address = victim.state == state::reachable || victim.state == state::probing;
+    const bool in_use =
+        has_address && victim.used != instant::min() && now - victim.used < neighbour_fresh_for;
     if (in_use) {
       counts_.neighbours_refused.add();
       return;

@@ -54,7 +54,10 @@ void transmitter::send(datagram&& given, instant now) noexcept {
   if (packet.payload.size() + ip_header_bytes_of(packet) > limit)
     return counts_.output_too_big.add();
   const ip_address* const hop = plan_.next_hop(packet.destination, now);
-  if (hop == nullptr) return counts_.output_no_route.add();
+  if (hop == nullptr) {
+    if (!packet.destination.is_v4()) ask_for_router(now);
+    return counts_.output_no_route.add();
+  }
   prepend_ip(packet, identification_++);
   if (const mac_address* to = neighbours_.find(*hop, now))
     transmit(std::move(packet.payload), *to);
@@ -106,6 +109,11 @@ void transmitter::send_discovery(const discovery_message& message,
   header.payload_bytes = static_cast<std::uint16_t>(packet.size());
   emit(header, packet.prepend(ipv6_header_bytes));
   transmit(std::move(packet), path.mac);
+}
+
+void transmitter::ask_for_router(instant now) noexcept {
+  if (plan_.learns_router() && solicitations_.allow(now))
+    send_to_group({icmpv6_type::router_solicitation}, {}, all_routers);
 }
 
 std::size_t transmitter::room() const noexcept {

@@ -42,6 +42,8 @@ class transmitter final : private neighbour_output {
                      const ip_address& group) noexcept {
     send_discovery(message, {from, group, mac_of_group(group)});
   }
+  /// Of IPv6, unless the operator has named one; rate limited.
+  void ask_for_router(instant now) noexcept;
 
   /// As those of link.
   [[nodiscard]] std::size_t room() const noexcept;
@@ -64,6 +66,7 @@ class transmitter final : private neighbour_output {
   const mac_address mac_;
   const std::uint32_t mtu_;
   std::uint16_t identification_;  ///< of the next packet; free to choose where DF is set (RFC 6864)
+  rate_limit solicitations_{router_solicitations};
   transmit_queue transmit_;
   neighbours neighbours_;
 };

@@ -80,6 +80,7 @@ direction flow_director::of_ipv6(byte_view packet) const noexcept {
     return {direction::kind::worker, worker_of(error->remote, error->local)};
   const auto type = net::icmpv6_type_of(*ip);
   if (!type || !net::is_discovery(*type) || type == net::icmpv6_type::listener_query) return {};
+  if (std::ranges::all_of(ours_, &ip_address::is_v4)) return {};
   const auto message = net::parse_discovery(*ip);
   const bool concerns_us =
       message && (type != net::icmpv6_type::neighbour_solicitation || is_ours(message->target));

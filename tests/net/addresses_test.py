@@ -79,7 +79,8 @@ def site(kind, flags=ALL):
         far, host = Network(), Network()
         far.plug('up0')
         with far:
-            shell('''ip address add 10.224.0.2/24 dev up0; ip address add fd00:224::2/64 dev up0
+            shell('''ip address add 10.224.0.2/24 dev up0
+                     ip address add fd00:224::2/64 dev up0 nodad
                      ip route add default via 10.224.0.1; ip route add default via fd00:224::1''')
         if kind == 'tap':
             one = Addressed(kind, flags)
@@ -91,11 +92,12 @@ def site(kind, flags=ALL):
         try:
             server.wait_for('the server to be ready', one.is_ready)
             shell('''cd /proc/sys/net; echo 1 | tee ipv4/ip_forward ipv6/conf/all/forwarding
-                     ip address add 10.224.0.1/24 dev up0; ip address add fd00:224::1/64 dev up0
                      ip link set wire up
-                     for each in 10.222.0.1/24 10.223.0.1/24 fd00:222::1/64 fe80::1/64; do
-                       ip address add $each dev wire
-                     done''')
+                     ip address add 10.224.0.1/24 dev up0
+                     ip address add fd00:224::1/64 dev up0 nodad
+                     ip address add 10.222.0.1/24 dev wire; ip address add 10.223.0.1/24 dev wire
+                     ip address add fd00:222::1/64 dev wire nodad
+                     ip address add fe80::1/64 dev wire nodad''')
             yield one, far
             assert one.stop() == 0, one.log
         finally:
@@ -156,7 +158,7 @@ def test_far_clients_come_through_a_balancer_and_a_router_with_a_small_mtu():
                 for address in (FIRST, BALANCED, SIX, BALANCED_SIX):
                     echo(address)
             assert kernel_count('IpFragOKs') > 100 and kernel_count('Icmp6OutPktTooBigs') > 0
-            assert not re.search(r'[.:]99 ', shell('ip neighbour show dev wire'))
+            assert not re.search(r'^\S+[.:]99 ', shell('ip neighbour show dev wire'), re.M)
 
 
 def test_af_xdp_takes_the_address_and_the_gateway_of_its_interface():

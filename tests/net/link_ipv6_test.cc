@@ -132,6 +132,30 @@ TEST_F(link_ipv6, router_is_learnt_preferred_withdrawn_and_forgotten) {
   EXPECT_EQ(hop_to(far), "fe80::9");
 }
 
+TEST_F(link_ipv6, segment_without_a_route_asks_for_a_router_once_a_second) {
+  for (int second = 0; second < 2; ++second, advance(1s)) {
+    EXPECT_EQ(segment_to("2001:db8::1"),
+              frames_seen{out(icmpv6("::", "ff02::2", hex("8500 0000 00000000")))});
+    EXPECT_TRUE(segment_to("2001:db8::1").empty());
+  }
+}
+
+TEST_F(link_ipv6, forged_sources_of_our_prefix_keep_no_neighbour_out) {
+  for (std::size_t i = 0; i < 2 * net::neighbours_max; ++i)
+    segment_to("fd00::1:" + std::to_string(i));
+  feed(in(icmpv6(peer, our_group, solicit(us, peer_mac))));
+  feed(in(icmpv6(peer, us, advertise(0x40, peer, gateway_mac))));  // does not override
+  EXPECT_EQ(segment_to(peer), frames_seen{out(ipv6(us, peer, 6, hex("01020304")))});
+}
+
+TEST_F(link_ipv6, source_resembles_its_peer_and_is_not_of_the_link) {
+  const net::address_plan plan({.address = {ip("fe80::2"), 64},
+                                .gateway = ip("fe80::1"),
+                                .more_addresses = {{ip(us), 64}, {ip("2001:db8::2"), 64}}});
+  EXPECT_EQ(plan.source_for(ip("2a00::1")), ip("2001:db8::2"));
+  EXPECT_EQ(plan.source_for(ip("fec0::1")), ip(us));
+}
+
 TEST_F(link_ipv6, extension_headers_are_skipped_within_bounds) {
   const packet_bytes more = hex("3c00 010400000000");
   const packet_bytes end = hex("0600 010400000000 aabb");

@@ -30,11 +30,17 @@ static_assert(ring_bytes % copies_block_bytes == 0);
 int choose_copies(int descriptor, unsigned interface, const own_traffic& ours) {
   constexpr std::uint16_t load8 = BPF_LD | BPF_B | BPF_ABS;
   constexpr std::uint16_t load16 = BPF_LD | BPF_H | BPF_ABS;
+  constexpr std::uint16_t load32 = BPF_LD | BPF_W | BPF_ABS;
   constexpr std::uint16_t if_equal = BPF_JMP | BPF_JEQ | BPF_K;
   constexpr std::uint16_t keep = BPF_RET | BPF_K;
   constexpr std::uint32_t whole = copy_bytes;
   // Each line: what to do, lines to skip if so and if not, and the operand.
-  std::array<sock_filter, 17> lines{{
+  std::array<sock_filter, 21> lines{{
+      // The socket sees the frames of every VLAN, without their tags.
+      {load32, 0, 0, static_cast<std::uint32_t>(SKF_AD_OFF + SKF_AD_VLAN_TAG_PRESENT)},
+      {if_equal, 2, 0, 0},
+      {load32, 0, 0, static_cast<std::uint32_t>(SKF_AD_OFF + SKF_AD_VLAN_TAG)},
+      {BPF_JMP | BPF_JSET | BPF_K, 16, 0, 0xFFF},
       {load16, 0, 0, 12},
       {if_equal, 0, 1, ETH_P_ARP},
       {keep, 0, 0, whole},
