@@ -188,6 +188,13 @@ def test_it_has_the_permissions_of_its_user():
     node.await_status('/closed', 200)
 
 
+def test_it_logs_in_by_token_where_other_clients_need_a_proxy_header():
+    secret = stage.folder() / 'token'
+    secret.write_text('word')
+    node = Node(f'token_file: "{secret}"', 'authorization { token: word }\nproxy_protocol: true')
+    assert refusal(node.call('/absent')) == (503, 'no_responders')
+
+
 def test_in_lame_duck_it_serves_on_and_sends_balancers_away():
     node = Node(more='lame_duck_grace_period: "100s"')
     Responder(node, {'echo': mirror})
