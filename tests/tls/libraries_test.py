@@ -9,26 +9,34 @@ import sys
 
 import lab
 
-SUITES = ('client_options', 'delivery', 'node_client', 'node_login', 'queue', 'request')
-IN_CLEAR = ()  # these have a client without a library, too
+SUITES = ('client_options', 'drop_in', 'login', 'node_client', 'node_client_of_a_lame_duck',
+          'node_login', 'queue_group', 'request', 'token_login')
+# These have a client without a library, too, which speaks no TLS.
+IN_CLEAR = ('a_repeated_connect', 'client_that_answers_no_ping', 'nonce_is_valid',
+            'wrong_credentials')
+
+
+def with_tls(binary, name):
+    """Returns a script that starts the server with TLS."""
+    certificate, key = lab.pair('server')
+    # A test's own -c comes later and replaces ours; then the flags turn TLS on.
+    lab.path_of('tls.conf').write_text(lab.block())
+    command = [binary, '-c', str(lab.path_of('tls.conf')), '--tlscert', certificate,
+               '--tlskey', key]
+    script = lab.path_of(name)
+    script.write_text(f'#!/bin/sh\nexec {shlex.join(command)} "$@"\n')
+    script.chmod(0o755)
+    return str(script)
 
 
 def main(program, *transports):
-    lab.path_of('tls.conf').write_text(lab.block())
-    certificate, key = lab.pair('server')
-    # A test's own -c comes later and replaces ours; then the flags turn TLS on.
-    command = [lab.ours(), '-c', str(lab.path_of('tls.conf')), '--tlscert', certificate,
-               '--tlskey', key]
-    starter = lab.path_of('nats-server')
-    starter.write_text(f'#!/bin/sh\nexec {shlex.join(command)} "$@"\n')
-    starter.chmod(0o755)
     wanted = ':'.join(f'on/{suite}.*/{each}' for suite in SUITES for each in transports)
     unwanted = ':'.join(f'*.{name}*' for name in IN_CLEAR)
     authority = lab.pair('ca')[0]
-    return subprocess.run([program, f'--gtest_filter={wanted}-{unwanted}'], check=False,
-                          env=os.environ | {'WIREBIRD_BINARY': str(starter),
-                                            'SSL_CERT_FILE': authority,
-                                            'NODE_EXTRA_CA_CERTS': authority}).returncode
+    os.environ.update(WIREBIRD_BINARY=with_tls(lab.ours(), 'wirebird'),
+                      WIREBIRD_ORACLE=with_tls(lab.oracle(), 'nats-server'),
+                      SSL_CERT_FILE=authority, NODE_EXTRA_CA_CERTS=authority)
+    return subprocess.run([program, f'--gtest_filter={wanted}-{unwanted}'], check=False).returncode
 
 
 if __name__ == '__main__':

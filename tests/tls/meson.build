@@ -9,3 +9,12 @@ foreach name : ['options', 'peers', 'routes']
     env: pages_environment, depends: [wirebird_exe, control_exe], suite: ['system', 'tls'],
     timeout: 600)
 endforeach
+
+# Sanitizers have seen TLS in the scripts above.
+if is_variable('system_test') and get_option('b_sanitize') == 'none'
+  foreach transport : ['kernel', 'tap']
+    test('tls_libraries_' + transport, find_program('python3'),
+      args: [files('libraries_test.py'), system_test, transport], env: system_environment,
+      depends: wirebird_exe, suite: ['system', 'tls'], timeout: 600)
+  endforeach
+endif

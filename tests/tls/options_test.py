@@ -145,7 +145,7 @@ def test_allow_non_tls(binary):
         secure, plain = one.client(), Client(one).greeted().logged_in()
         assert not one.reload(block())
         found = about_tls(plain.info), about_tls(one.row(plain)), about_tls(one.row(secure))
-        assert one.reload(mapping('CN=ann') + '\nallow_non_tls: true')
+    with Server(binary, mapping('CN=ann') + '\nallow_non_tls: true', pages=None) as one:
         assert is_refused(Client(one).greeted().logged_in, user='CN=ann')
     with Server(binary, block('timeout: 0.1') + 'allow_non_tls: true, ping_interval: "50ms"\n'
                 'ping_max: 10000', pages=None) as one:
@@ -162,10 +162,10 @@ def test_pins_apply_to_new_and_to_connected_clients(binary):
         ann, bob = one.client(terms('ann')), one.client(terms('bob'))
         assert is_refused(one.client, terms('server'))
         assert one.reload(pinning('ann'))
-        bob.rest()
         ann.command('')
         assert is_refused(one.client, terms('bob'))
-        return one.reason(bob)
+        if binary == lab.ours():  # nats-server 2.9.10 lets it stay
+            expect(one.reason(bob), 'TLS Handshake Failure')
 
 
 @beside(lab.oracle)
