@@ -72,6 +72,7 @@ void route_registry::open(std::vector<worker::worker*> workers,
 }
 
 void route_registry::use(const config::cluster_options& next) {
+  take_events();  // a peer that came in before TLS checked names still needs its password
   const config::cluster_options last = std::exchange(cluster_, next);
   if (is_leaving_) return;  // closed routes would not come back
   const bool is_other_login =
