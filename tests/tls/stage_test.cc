@@ -188,6 +188,17 @@ TEST_F(tls_listener, a_ticket_survives_one_change_of_keys_but_not_two) {
   }
 }
 
+TEST_F(tls_listener, a_ticket_ends_with_the_certificate_of_its_client) {
+  settings rules;
+  rules.verifies_clients = true;
+  here.stage.use(context_with(rules));
+  peer.show_certificate();
+  ASSERT_FALSE(here.connect(peer).end) << here.last_failure;
+  client again;
+  again.resume(peer);
+  EXPECT_EQ(here.connect(again).above.end, end_reason::tls_failed);
+}
+
 TEST(tls_names, a_wildcard_stands_for_one_label) {
   stream::peer_certificate shown;
   shown.hosts = {"*.Example.org"};

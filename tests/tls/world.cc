@@ -23,23 +23,31 @@ std::string drain(BIO* from) {
 credentials self_signed() {
   const owned<EVP_PKEY> key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
   const owned<X509> certificate(X509_new());
-  X509_gmtime_adj(X509_getm_notBefore(certificate.get()), 0);
-  X509_gmtime_adj(X509_getm_notAfter(certificate.get()), 3600);
+  X509_gmtime_adj(X509_getm_notBefore(certificate.get()), -7200);
+  X509_gmtime_adj(X509_getm_notAfter(certificate.get()), -3600);
+  X509_NAME* const name = X509_get_subject_name(certificate.get());
+  X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, as_bytes("a").data(), 1, -1, 0);
+  X509_set_issuer_name(certificate.get(), name);
   X509_set_pubkey(certificate.get(), key.get());
   X509_sign(certificate.get(), key.get(), EVP_sha256());
   const owned<BIO> out(BIO_new(BIO_s_mem()));
   PEM_write_bio_X509(out.get(), certificate.get());
   PEM_write_bio_PrivateKey(out.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr);
   const std::string both = drain(out.get());
-  return {{{both, auth::secret(both)}}, std::nullopt};
+  return {{{both, auth::secret(both)}}, both};
+}
+
+const credentials& shared_files() {
+  static const credentials files = self_signed();
+  return files;
 }
 
 }  // namespace
 
 std::shared_ptr<const context> context_with(const settings& rules) {
-  static const credentials files = self_signed();
-  const context::result result = context::make(rules, files);
+  const context::result result = context::make(rules, shared_files());
   check(result.made != nullptr, "no context");
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(result.made->handle()), X509_V_FLAG_NO_CHECK_TIME);
   return result.made;
 }
 
@@ -49,6 +57,13 @@ client::client(bool speaks_1_3) {
   SSL_set_max_proto_version(handle_.get(), speaks_1_3 ? TLS1_3_VERSION : TLS1_2_VERSION);
   SSL_set_bio(handle_.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
   SSL_set_connect_state(handle_.get());
+}
+
+void client::show_certificate() {
+  const std::string& both = shared_files().own.front().chain;
+  identity own;
+  check(read_identity(both, both, own).empty(), "no certificate");
+  SSL_use_cert_and_key(handle_.get(), own.certificate.get(), own.key.get(), nullptr, 1);
 }
 
 void client::resume(const client& other) {

@@ -19,7 +19,8 @@ namespace wirebird::tls::lab {
 
 inline constexpr std::string_view greeting = "INFO {}\r\n";
 
-/// With a certificate that is made once for the process.
+/// With a certificate that is made once for the process, and is its own authority. It has expired,
+/// which a full handshake overlooks here.
 [[nodiscard]] std::shared_ptr<const context> context_with(const settings&);
 
 /// OpenSSL as a client that trusts every server. Each call returns the bytes that it wants sent.
@@ -28,6 +29,8 @@ class client {
   explicit client(bool speaks_1_3 = true);
   /// Before the handshake: offers the ticket that the other one has got.
   void resume(const client&);
+  /// Before the handshake: has the certificate of context_with().
+  void show_certificate();
   [[nodiscard]] std::string hear(std::string_view bytes);
   [[nodiscard]] std::string say(std::string_view);
   /// A key update that asks for the peer's, or with TLS 1.2 a renegotiation.

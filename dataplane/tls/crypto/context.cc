@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <string_view>
 
 #include <openssl/ssl.h>
@@ -57,6 +58,15 @@ int on_ticket(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* 
   return keys->prepare(name, iv, cipher, mac, seals != 0);
 }
 
+/// Each resumption brings a new ticket, so without this a client would outlive its certificate.
+SSL_TICKET_RETURN judge_ticket(SSL*, SSL_SESSION* session, const unsigned char*, std::size_t,
+                               SSL_TICKET_STATUS status, void*) {
+  if (status != SSL_TICKET_SUCCESS_RENEW) return SSL_TICKET_RETURN_IGNORE_RENEW;
+  const X509* const shown = SSL_SESSION_get0_peer(session);
+  const bool is_valid = shown == nullptr || X509_cmp_current_time(X509_get0_notAfter(shown)) > 0;
+  return is_valid ? SSL_TICKET_RETURN_USE_RENEW : SSL_TICKET_RETURN_IGNORE_RENEW;
+}
+
 /// Sessions live in tickets only: a cache would grow, and need a lock.
 void use_tickets(SSL_CTX* handle, ticket_keys& keys) {
   constexpr unsigned char purpose[] = "wirebird";
@@ -66,6 +76,7 @@ void use_tickets(SSL_CTX* handle, ticket_keys& keys) {
   SSL_CTX_set_timeout(handle, ticket_keys::period.count());
   SSL_CTX_set_app_data(handle, &keys);
   SSL_CTX_set_tlsext_ticket_key_evp_cb(handle, on_ticket);
+  SSL_CTX_set_session_ticket_cb(handle, nullptr, judge_ticket, nullptr);
 }
 
 bool use_identity(SSL* ssl, const identity& one) {
