@@ -251,10 +251,13 @@ def test_reload_opens_nothing_because_something_is_missing():
     pins = f'pinned_certs: [{lab.pin("ann")}]'
     with Server(lab.ours(), block('verify: true', pins), pages=None) as one:
         one.logs('TLS is required, with a certificate, 1 key pinned')
-        for text in ('max_connections: 9', block(pins), block('verify: true')):
+        for text in ('max_connections: 9', block(pins), block('verify: true'),
+                     block('verify: true', pins).replace('ca_file', '# ca_file')):
             assert not one.reload(text), text
         assert one.reload(block('verify: false', 'pinned_certs: []'))
         one.client()
+        assert one.reload(block('verify: true', 'verify_and_map: true'))
+        assert not one.reload(block('verify: true'))
 
 
 def test_flags_and_file_give_the_same_and_it_can_be_read_again():

@@ -128,13 +128,16 @@ tls_block block_of_pages(tls_block block) {
   return block;
 }
 
-/// returns: the field that `next` lacks and that kept peers out; null: none.
-const char* lost_field(const tls_block& now, const tls_block& next) {
-  if (!now.rules.pins.empty() && !next.mentions_pins) return "pinned_certs: []";
-  if (next.mentions_verify) return nullptr;
-  if (now.rules.verifies_clients && !next.rules.verifies_clients) return "verify: false";
-  if (now.checks_known_urls) return "verify_cert_and_check_known_urls: false";
-  return now.maps_users ? "verify_and_map: false" : nullptr;
+/// returns: what an operator does if the loss of a field that kept peers out is meant; null: no
+/// such field is lost.
+const char* way_to_open(const tls_block& now, const tls_block& next) {
+  if (!now.rules.pins.empty() && !next.mentions_pins) return "say pinned_certs: []";
+  if ((now.maps_users && !next.maps_users) || (now.checks_known_urls && !next.checks_known_urls))
+    return "restart the server without the check of names";
+  if (!now.rules.verifies_clients) return nullptr;
+  if (!next.rules.verifies_clients) return next.mentions_verify ? nullptr : "say verify: false";
+  const bool trusts_system = !now.ca_file.empty() && next.ca_file.empty();
+  return trusts_system ? "name the authorities of the system in ca_file" : nullptr;
 }
 
 }  // namespace
@@ -169,11 +172,11 @@ void judge_tls_block(reload_plan& plan, const std::string& name,
   if (!next)
     plan.refusal = "connections would be in clear, because " + name +
                    " is missing: is an included file empty? To turn TLS off, restart the server";
-  else if (const char* const lost = lost_field(*now, *next))
+  else if (const char* const way = way_to_open(*now, *next))
     plan.refusal = name +
                    " would admit more peers, because a field is missing: is an included "
-                   "file empty? If you mean that, say " +
-                   lost;
+                   "file empty? If you mean that, " +
+                   way;
 }
 
 std::string tls_help() {

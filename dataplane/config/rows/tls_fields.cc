@@ -27,8 +27,8 @@ class tls_reader {
     if (is("key_file")) return read_path(one, single_.key_file);
     if (is("ca_file")) return read_path(one, made_.ca_file);
     if (is("certs certificates")) return read_pairs(one);
-    if (is("verify")) return read_verify(one, made_.rules.verifies_clients);
-    if (is("verify_and_map")) return read_verify(one, made_.maps_users);
+    if (is("verify")) return read_verify(one);
+    if (is("verify_and_map")) return read_switch(one, made_.maps_users);
     if (is("verify_cert_and_check_known_urls")) return read_known_urls(one);
     if (is("insecure")) return read_switch(one, is_insecure_);
     if (is("cipher_suites")) return read_suites(one);
@@ -106,13 +106,13 @@ class tls_reader {
     into = *truth;
   }
 
-  void read_verify(const entry& one, bool& into) {
+  void read_verify(const entry& one) {
     made_.mentions_verify = true;
-    read_switch(one, into);
+    read_switch(one, made_.rules.verifies_clients);
   }
 
   void read_known_urls(const entry& one) {
-    read_verify(one, made_.checks_known_urls);
+    read_switch(one, made_.checks_known_urls);
     if (made_.checks_known_urls && use_ != tls_use::cluster)
       to_.error(one.content.where, one.key + " not supported in this context");
   }
