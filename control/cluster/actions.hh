@@ -24,6 +24,7 @@ struct dial_attempt {
   std::uint32_t configured_route = 0;  ///< from 1, in the order of `routes`; 0: an implicit route
   bool needs_login = false;            ///< the peer requires a user; wirebird knows the password
   protocol::route_connect connect;
+  std::string name{};  ///< of the host that has this address, for TLS; empty: none is known
 };
 
 /// What the state machine of the cluster orders. Calls must not call the state machine back.

@@ -203,7 +203,8 @@ void cluster::on_time(instant now) {
                   .address = each.address,
                   .configured_route = each.configured_route,
                   .needs_login = each.needs_login,
-                  .connect = own_connect()});
+                  .connect = own_connect(),
+                  .name = each.name});
   }
 }
 

@@ -138,12 +138,14 @@ void cluster_link::set_info(const protocol::route_info& info) {
 
 void cluster_link::dial(const dial_attempt& attempt) {
   const std::string connect = protocol::to_json(attempt.connect);
+  const std::string_view name = attempt.name;
   send(plane::encode(plane::dial_route{.dial = attempt.dial,
                                        .address = attempt.address.host,
                                        .port = attempt.address.port,
                                        .configured_route = attempt.configured_route,
                                        .needs_login = attempt.needs_login,
-                                       .connect = connect}));
+                                       .connect = connect,
+                                       .server_name = name.substr(0, plane::reason_bytes_max)}));
 }
 
 void cluster_link::resolve(const std::string& host, bool is_configured) {

@@ -219,7 +219,7 @@ dial_plan::due dial_plan::take_due(instant now) {
       continue;
     }
     one.dial = ++last_dial_;
-    found.dials.push_back({one.dial, where, one.configured_route, one.needs_login});
+    found.dials.push_back({one.dial, where, one.configured_route, one.needs_login, one.name});
   }
   return found;
 }

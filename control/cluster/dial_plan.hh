@@ -35,6 +35,7 @@ class dial_plan {
     host_port address;
     std::uint32_t configured_route = 0;
     bool needs_login = false;
+    std::string name{};
   };
   struct due {
     std::vector<due_dial> dials;

@@ -51,6 +51,13 @@ def test_mixed_cluster_forms_by_name_and_by_gossip():
         expect(*found)
 
 
+def test_a_server_that_gossip_names_needs_that_name():
+    with Node(lab.oracle(), block()) as seed, Node(lab.ours(), block(), seed.at()) as one:
+        one.has_routes(1)
+        with Node(lab.oracle(), block(name='named') + 'advertise: localhost', seed.at()):
+            one.has_routes(2)
+
+
 def test_own_tcp_accepts_and_dials():
     with Node(lab.ours(), block(), tap=True) as one:
         with Node(lab.oracle(), block(), one.at()) as other:

@@ -50,7 +50,8 @@ bool needs_password(const config::cluster_options& cluster) {
 void set_server_name(plane::dial_route& order, const config::route_url* url,
                      const config::cluster_options& cluster) {
   const auto has_name = [](const config::route_url& one) { return !parse_ip(one.host); };
-  order.is_by_address = url == nullptr || !has_name(*url);
+  order.is_by_address = url == nullptr ? order.server_name.empty() : !has_name(*url);
+  if (url == nullptr && !order.is_by_address) return;
   order.server_name = {};
   if (!order.is_by_address)
     order.server_name = url->host;
