@@ -1,5 +1,6 @@
 #include "dataplane/agent/tls_service.hh"
 
+#include "dataplane/agent/placement/cgroups.hh"
 #include "dataplane/base/check.hh"
 #include "dataplane/tls/tls_stage.hh"
 #include "dataplane/worker/clock.hh"
@@ -17,6 +18,16 @@ namespace {
 
 /// The threads share the locks inside OpenSSL 3.0.
 constexpr unsigned handshake_threads_max = 16;
+
+/// One for each processor that workers leave, within the CPUs of this thread and the quota of the
+/// control group: helpers that use up the quota would have the kernel stop the workers, too.
+unsigned handshake_threads_beside(std::size_t workers) {
+  const double all = std::thread::hardware_concurrency();
+  double spare = std::min(cpu_quota().value_or(all), all) - static_cast<double>(workers);
+  if (cpu_set_t own; sched_getaffinity(0, sizeof own, &own) == 0)
+    spare = std::min<double>(spare, CPU_COUNT(&own));
+  return static_cast<unsigned>(std::clamp<double>(spare, 1, handshake_threads_max));
+}
 
 worker::tls_contexts contexts_of(const config::options& options) {
   worker::tls_contexts all;
@@ -42,9 +53,7 @@ void add_tls(const config::options& options, worker::snapshot& to) {
 }
 
 void tls_service::open(const std::vector<worker::worker*>& workers, const worker::snapshot& first) {
-  const auto taken = static_cast<unsigned>(workers.size());
-  const unsigned cores = std::max(std::thread::hardware_concurrency(), taken + 1);
-  thread_count_ = std::min(cores - taken, handshake_threads_max);
+  thread_count_ = handshake_threads_beside(workers.size());
   for (worker::worker* const each : workers) {
     each->tls.use(first.tls, first.rules.heap_bytes_max);
     for (tls::tls_stage* const stage : each->tls.all()) {

@@ -27,8 +27,8 @@ inline constexpr std::size_t steps_per_turn = 4;
 /// Handshakes of one stage between their first step and their end. OpenSSL holds about 48 KiB for
 /// each: 96 MiB in all. Further ones wait.
 inline constexpr std::size_t begun_handshakes_max = 2048;
-/// The same while the heap is full.
-inline constexpr std::size_t begun_handshakes_in_shortage_max = 8;
+/// The same, 3 MiB, once three quarters of the heap are in use: the rest is for sessions.
+inline constexpr std::size_t begun_handshakes_in_shortage_max = 64;
 
 /// What a handshake may gather for its first step while the heap is full. Browsers send 2 KiB.
 inline constexpr std::size_t hello_bytes_in_shortage_max = 4096;

@@ -2,6 +2,7 @@
 
 #include "dataplane/tls/admission.hh"
 
+#include <algorithm>
 #include <chrono>
 #include <limits>
 #include <utility>
@@ -99,7 +100,8 @@ void tls_connection::gather(slice_queue& input, instant now) {
       stage_.around_.is_heap_full())
     return fail_handshake(counts().handshake_failures, "no memory for so long a hello", now);
   if (!handshake_->has_whole_record()) return;
-  patience_ = deadline() - now;
+  // The records may have waited for a stalled worker, so some time is always left for the next.
+  patience_ = std::max(deadline() - now, handshake_->terms().rules().timeout / 4);
   disarm();
   state_ = state::stepping;
   // Data and the end of the stream may follow the last step, and must wait for it. A peer that
@@ -153,7 +155,7 @@ void tls_connection::on_timer(instant now) {
   if (!is_open()) return;
   if (std::exchange(greets_later_, false)) return greet(now);
   if (now - deadline() > stall_min && !std::exchange(was_held_up_, true))
-    return stage_.around_.timers.arm(*this, now + patience_);
+    return stage_.around_.timers.arm(*this, now + handshake_->terms().rules().timeout);
   if (state_ == state::silent && handshake_->terms().rules().allows_plain) return stay_plain(now);
   fail_handshake(counts().handshake_timeouts, "timeout", now);
 }

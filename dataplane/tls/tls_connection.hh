@@ -37,6 +37,7 @@ class tls_connection final : public stream::translating_filter,
 
   /// The handshake is between its first step and its end.
   [[nodiscard]] bool has_begun() const noexcept { return has_begun_; }
+  [[nodiscard]] bool was_dialled() const noexcept { return was_dialled_; }
   /// returns: the handshake, for a helper. This object lives until end_step().
   [[nodiscard]] handshake& begin_step() noexcept;
   void end_step(instant now);

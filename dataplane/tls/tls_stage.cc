@@ -53,14 +53,14 @@ void tls_stage::on_dial_failed(std::uint64_t dial, std::string_view reason, inst
 }
 
 void tls_stage::enqueue(tls_connection& one) {
-  (one.has_begun() ? later_steps_ : first_steps_).push_back(one);
+  (one.has_begun() || one.was_dialled() ? later_steps_ : first_steps_).push_back(one);
   hand_over();
   if (!one.has_begun()) around_.counts.delayed.add();
 }
 
 void tls_stage::hand_over() {
-  const std::size_t most =
-      around_.is_heap_full() ? begun_handshakes_in_shortage_max : begun_handshakes_max;
+  const bool is_short = heap_bytes() > around_.heap_bytes_max / 4 * 3;
+  const std::size_t most = is_short ? begun_handshakes_in_shortage_max : begun_handshakes_max;
   for (; queued_ < queued_steps_max; ++queued_) {
     auto& waiting = later_steps_.empty() && begun_ < most ? first_steps_ : later_steps_;
     if (waiting.empty()) return;

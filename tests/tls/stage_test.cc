@@ -82,6 +82,17 @@ TEST_F(tls_listener, the_timeout_is_for_all_steps_together) {
   EXPECT_TRUE(one.end);
 }
 
+TEST_F(tls_listener, a_stall_of_the_worker_fails_no_punctual_client) {
+  line& one = here.connect();
+  ASSERT_EQ(one.take(here.now), greeting);
+  one.receive(peer.hear(""));
+  here.turn(3 * default_timeout);
+  here.help();
+  pass(300ms);
+  here.converse(one, peer);
+  EXPECT_EQ(counts.handshakes.value(), 1U);
+}
+
 TEST_F(tls_listener, a_hello_in_crumbs_cannot_keep_the_helpers_busy) {
   line& one = here.connect();
   std::size_t steps = 0;
