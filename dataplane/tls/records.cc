@@ -50,19 +50,20 @@ std::size_t tls_connection::decode(slice_queue& input, mutable_bytes room, insta
 
 std::size_t tls_connection::decrypt(slice_queue& input, mutable_bytes room, instant now) {
   if (handshake_ != nullptr && handshake_->unused() == 0) handshake_.reset();
-  if (input.empty()) {
+  const bool has_input = !input.empty();
+  if (!has_input && handshake_ == nullptr && !engine_.has_text()) return 0;
+  if (has_input && records_in_turn_ >= records_per_turn) {
     records_in_turn_ = 0;
-    if (handshake_ == nullptr && !engine_.has_text()) return 0;
-  } else if (records_in_turn_ >= records_per_turn) {
-    hold_input();
-    wake();
+    below().resume_reading();  // offers the rest again; a pause would lose it to a reset
     return 0;
   }
   queue_wire over(below().output(), &input, handshake_.get());
   const engine::reading got = engine_.read(over, room, now);
-  records_in_turn_ += got.records;
+  if (has_input) has_input_left_ = !input.empty();
+  records_in_turn_ = has_input_left_ ? records_in_turn_ + got.records : 0;
   counts().records_in.add(got.records);
   if (got.ended != outcome::done) end_reading(got.ended, now);
+  if (is_end_deferred_ && !engine_.has_text()) on_end_of_stream(now);
   return got.bytes;
 }
 

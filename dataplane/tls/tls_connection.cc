@@ -142,6 +142,11 @@ void tls_connection::finish_handshake(instant now) {
   counts().handshakes.add();
   if (engine_.is_resumed()) counts().resumed.add();
   if (!has_user()) enter(now);
+  // A peer that has published and closed answers our ticket with a reset, and a transport drops the
+  // input of a paused connection then. So reading goes on now, with what the handshake has left.
+  below().resume_reading();
+  slice_queue nothing;
+  on_bytes(nothing, now);
 }
 
 void tls_connection::review(instant now) {
@@ -196,6 +201,8 @@ void tls_connection::count_peer_gone() noexcept {
 }
 
 void tls_connection::on_end_of_stream(instant) {
+  is_end_deferred_ = has_input_left_;
+  if (is_end_deferred_) return;
   if (is_open()) count_peer_gone();
   const bool has_failed =
       is_in_handshake() && (state_ != state::silent || !handshake_->terms().rules().allows_plain);

@@ -92,8 +92,10 @@ class tls_connection final : public stream::translating_filter,
   bool greets_later_ = false;  ///< the timer runs for greeting_delay
   bool has_begun_ = false;
   bool is_with_helper_ = false;
-  bool was_held_up_ = false;     ///< the timeout began again after a stall of the worker
-  bool has_peer_ended_ = false;  ///< and that is counted
+  bool was_held_up_ = false;      ///< the timeout began again after a stall of the worker
+  bool has_peer_ended_ = false;   ///< and that is counted
+  bool has_input_left_ = false;   ///< below, for the next turn
+  bool is_end_deferred_ = false;  ///< the end of the stream waits for that input
   bool is_gone_ = false;
 };
 

@@ -142,6 +142,19 @@ def test_a_stopped_reader_is_cut_at_the_write_deadline(one):
     expect(one.reason(stopped), 'Slow Consumer (Write Deadline)')
 
 
+def test_a_client_may_publish_with_its_handshake_and_close():
+    with Server(lab.ours(), block(), pages=None) as one:
+        watcher = one.client()
+        watcher.command('SUB a 1\r\n')
+        for count in (1, 900):
+            client = Forger(one)
+            client.socket.sendall(client.records(b'CONNECT {"verbose":false}\r\n',
+                                                 *[b'PUB a 1\r\n!\r\n'] * count))
+            client.close()
+            for _ in range(count):
+                watcher.read_through(b'!')
+
+
 def test_proxy_header_comes_before_tls_and_a_full_server_says_so():
     with Server(lab.ours(), block() + 'proxy_protocol: true, max_connections: 1') as one:
         def behind_balancer():
