@@ -114,14 +114,16 @@ user_mapping authenticator::map_users(const std::shared_ptr<const authenticator>
   successors.keep(before);
   // A reload cannot change the logins of a listener.
   successors.add(before->rules_->over_websocket.holder, kept(&own.holder));
-  // A certificate may name another user now.
-  const bool has_certificates =
-      (rules_->kinds_by_certificate | before->rules_->kinds_by_certificate) != 0;
+  // A certificate may name another user now. One that has also proved a secret may stay.
+  const auto may_stay = [&](const user& one) {
+    return rules_->kinds_by_certificate == before->rules_->kinds_by_certificate &&
+           (rules_->kinds_by_certificate == 0 || one.key || !one.password.empty());
+  };
   for (const user& one : before->rules_->users) {
     const user* const now = namesake(one);
     if (now == nullptr)
       successors.add_gone(one);
-    else if (logs_in_alike(one, *now) && !has_certificates)
+    else if (logs_in_alike(one, *now) && may_stay(one))
       successors.add(one, kept(now));
   }
   const secret& token = before->rules_->token;
