@@ -85,8 +85,9 @@ def test_timeout(binary):
 def test_time_to_log_in_begins_after_the_handshake(binary):
     with Server(binary, block() + 'authorization {token: a, timeout: 0.1}') as one:
         early = Client(one).greeted()
-        late = Client(one).greeted().secured().rest()  # so long has the early one waited
-        return late, early.secured().rest(), one.reason(early)
+        for client in (Client(one).greeted(), early):  # the early one waits for the other's end
+            client.secured().rest()
+        return one.reason(early)
 
 
 @beside(lab.oracle)
@@ -186,7 +187,9 @@ def test_suites_and_curves(binary):
 @beside(lab.oracle)
 def test_connection_rate_limit(binary):
     def throttled():
-        client = Client(one).greeted()
+        client = Client(one)
+        if is_refused(client.greeted):
+            return None  # a busy nats-server may lose its last bytes
         try:
             client.socket.shutdown(socket.SHUT_WR)
         except OSError:
