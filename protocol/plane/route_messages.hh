@@ -50,7 +50,7 @@ struct dial_route {
   std::uint32_t configured_route = 0;  ///< from 1, in the order of `routes`; 0: a peer's gossip
   bool needs_login = false;            ///< the gossip says that the peer asks for a password
   std::string_view connect{};          ///< CONNECT without user and password
-  // For TLS. wirebird sets these two, whatever control says.
+  // For TLS. wirebird sets these two, but keeps control's name for a route that is not configured.
   std::string_view server_name{};  ///< that the peer's certificate must have; empty: `address`
   bool is_by_address = false;      ///< `address` will do, too
   static void fields(auto& self, auto& of) {
