@@ -223,7 +223,7 @@ def test_https_asks_for_no_certificate(binary):
         one.logs('Starting https monitor on')
         page = one.page('/varz')
         expect((page['http_port'], page['https_port']), (0, one.http_port))
-        assert one.reload(block('verify: true', name='renewed'))
+        assert one.reload(block('verify: true', name='renewed') + f'https_port: {one.http_port}')
         return Client(one, one.http_port).secured().server_name()
 
 
