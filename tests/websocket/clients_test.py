@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 import peer
-from peer import server, serving
+from peer import lab, server, serving
 
 NODE = pathlib.Path(__file__).resolve().parents[1] / 'system' / 'node'
 UNATTENDED = ('connect,connect_options,server_list,flush,slow_consumer,publish_subscribe,request,'
@@ -25,7 +25,7 @@ class Judge:
     def __init__(self, where):
         self.child = subprocess.Popen(
             ['node', NODE / 'websocket.mjs', where], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-            text=True, env=os.environ | {'NODE_EXTRA_CA_CERTS': peer.certificate('server')[0]})
+            text=True, env=os.environ | {'NODE_EXTRA_CA_CERTS': lab.pair('ca')[0]})
 
     def play(self, scenario, url, until='done'):
         print(scenario, url, file=self.child.stdin, flush=True)
@@ -57,12 +57,12 @@ def play_all(judge, block, tap):
 def test_node():
     with contextlib.closing(Judge('node')) as judge:
         play_all(judge, 'compression: true', tap=False)
-        play_all(judge, peer.tls_block(), tap=True)
+        play_all(judge, lab.block(), tap=True)
 
 
 def test_chromium():
     with contextlib.closing(Judge('chromium')) as judge:
-        play_all(judge, peer.tls_block(), tap=False)
+        play_all(judge, lab.block(), tap=False)
         play_all(judge, 'compression: true', tap=True)
 
 

@@ -16,7 +16,7 @@ import tempfile
 
 import peer
 from peer import BINARY, CLOSE, COMPRESSED, FINAL, MORE, PING, PONG, TEXT
-from peer import Peer, logged_in, masked, server, serving
+from peer import Peer, lab, logged_in, masked, server, serving
 
 ORACLE = os.environ['WIREBIRD_ORACLE']
 ORACLE_RUNS_MAX = 10
@@ -187,9 +187,34 @@ def test_reload(binary):
             yield reload(one, old, new), client.command(), Peer(one).login()
 
 
+def is_admitted_with(one, certificate):
+    try:
+        return Peer(one, shows=certificate).login()
+    except OSError:
+        return False
+
+
+@same_as(ORACLE)
+def test_tls(binary):
+    ann = 'authorization {timeout: 30, users: [{user: "ann@example.org"}]}'
+    for more, rest in (('verify: true', ''), ('verify_and_map: true', ann),
+                       (f'verify: true, pinned_certs: [{lab.pin("bob")}]', '')):
+        with serving(lab.block(more), rest, binary) as one:
+            yield more, [is_admitted_with(one, name) for name in (None, 'ann', 'bob', 'stranger')]
+            yield one.get('/varz').json['websocket'] | {'port': 0}
+    with serving(lab.block() + 'same_origin: true', binary=binary) as one:
+        client = logged_in(one, {'Host': 'a', 'Origin': 'https://a:443'})
+        yield one.get('/connz').json['connections'][0]['tls_version']
+        yield reload(one, lab.files('server'), lab.files('renewed')), client.command()
+        yield Peer(one).socket.getpeercert()['subject']
+    with serving('', lab.block(), binary) as one:
+        client = logged_in(one)
+        assert not one.is_ours or 'tls_required' not in client.info
+
+
 @same_as(ORACLE)
 def test_refused_configurations(binary):
-    file = pathlib.Path(peer.scratch.name, 'refused.conf')
+    file = lab.path_of('refused.conf')
     for block, rest, words in (
             ('no_tls: false', '', 'websocket requires TLS configuration'),
             ('origin: "http://a:b"', '', 'unable to parse allowed origin'),

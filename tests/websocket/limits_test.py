@@ -9,7 +9,7 @@ import socket
 import sys
 
 import peer
-from peer import BINARY, CLOSE, COMPRESSED, FINAL, Peer, logged_in, server, serving
+from peer import BINARY, CLOSE, COMPRESSED, FINAL, Peer, lab, logged_in, server, serving
 
 
 def metric(one, name):
@@ -21,7 +21,7 @@ def metric(one, name):
 
 def on_each_path(rest):
     for tap in (False, True):
-        for block in ('', peer.tls_block()):
+        for block in ('', lab.block()):
             yield serving(block, rest, tap=tap)
 
 

@@ -1,21 +1,18 @@
 """Servers with a WebSocket port, and a client that sends any request and any frame."""
 
 import contextlib
-import functools
 import json
 import os
 import pathlib
 import socket
-import ssl
 import struct
-import subprocess
 import sys
-import tempfile
 import zlib
 from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'control'))
-import port_test  # noqa: E402  (lies in that folder)
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'tls'))
+import lab  # noqa: E402  (lies there, and finds the next two)
+import port_test  # noqa: E402
 import server  # noqa: E402
 
 MORE, TEXT, BINARY, CLOSE, PING, PONG = 0, 1, 2, 8, 9, 10
@@ -23,22 +20,6 @@ FINAL, COMPRESSED = 0x80, 0x40
 FLUSH_TAIL = b'\0\0\xff\xff'
 DEFLATE = {'Sec-WebSocket-Extensions': 'permessage-deflate; client_max_window_bits'}
 WIREBIRD = os.environ['WIREBIRD_BINARY']
-scratch = tempfile.TemporaryDirectory()  # pylint: disable=consider-using-with
-
-
-@functools.cache
-def certificate(name):
-    """Paths of a self-signed certificate for our addresses and NAME@example.org, and of its key."""
-    paths = [f'{scratch.name}/{name}.{kind}' for kind in ('pem', 'key')]
-    names = f'subjectAltName=IP:127.0.0.1,IP:{port_test.OURS},email:{name}@example.org'
-    subprocess.run(['openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt',
-                    'ec_paramgen_curve:P-256', '-nodes', '-subj', '/CN=' + name, '-addext', names,
-                    '-out', paths[0], '-keyout', paths[1]], check=True, capture_output=True)
-    return paths
-
-
-def tls_block(more='', name='server'):
-    return 'tls {cert_file: "%s", key_file: "%s", timeout: 30\n%s}\n' % (*certificate(name), more)
 
 
 @contextlib.contextmanager
@@ -46,7 +27,7 @@ def serving(block='', rest='', binary=WIREBIRD, tap=False, port=None):
     """A server with `block` in its block websocket. Ours must end without leftovers."""
     host, port = port_test.OURS if tap else '127.0.0.1', port or server.free_port()
     is_secure = 'tls {' in block
-    file = pathlib.Path(scratch.name, f'{port}.conf')
+    file = lab.path_of(f'{port}.conf')
     file.write_text(f'websocket {{\nlisten: "{host}:{port}"\nno_tls: {str(not is_secure).lower()}\n'
                     f'{block}\n}}\n{rest}\n', encoding='utf-8')
     one = port_test.PortServer('tap', '-c', file) if tap else server.Server(binary, '-c', file)
@@ -81,11 +62,7 @@ class Peer:
     def __init__(self, to, headers=None, line='GET / HTTP/1.1', shows=None):
         self.socket = socket.create_connection(to.address, server.PATIENCE)
         if to.is_secure:
-            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-            context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-            if shows:
-                context.load_cert_chain(*certificate(shows))
-            self.socket = context.wrap_socket(self.socket)
+            self.socket = lab.terms(shows).wrap_socket(self.socket, server_hostname='localhost')
         self.to = to
         self.input = self.socket.makefile('rb')
         self.unread, self.controls, self.compressed = bytearray(), [], 0
