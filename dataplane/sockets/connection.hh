@@ -40,6 +40,8 @@ class connection final : public stream::connection,
   [[nodiscard]] endpoint remote() const noexcept override { return remote_; }
   [[nodiscard]] endpoint local() const noexcept override { return local_; }
   void set_user_timeout(std::chrono::seconds) noexcept override;
+  /// What the kernel has taken is no longer in output().
+  [[nodiscard]] std::size_t sent_bytes() const noexcept override { return 0; }
   [[nodiscard]] stream::path_facts facts() const noexcept override;
 
   // For the transport.

@@ -108,6 +108,8 @@ class connection {
   /// Ends the connection when the peer acknowledges nothing for so long while output waits (RFC 793
   /// 3.8, "user timeout"). At least one second; 0: as the transport decides.
   virtual void set_user_timeout(std::chrono::seconds) noexcept {}
+  /// About how much of output() has been sent and only waits for its acknowledgement.
+  [[nodiscard]] virtual std::size_t sent_bytes() const noexcept { return facts().in_flight; }
   /// For monitoring; may cost a system call.
   [[nodiscard]] virtual path_facts facts() const noexcept { return {}; }
 

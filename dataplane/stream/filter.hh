@@ -38,6 +38,7 @@ class filter : public connection, public handler {
   void set_user_timeout(std::chrono::seconds longest) noexcept override {
     below_.set_user_timeout(longest);
   }
+  [[nodiscard]] std::size_t sent_bytes() const noexcept override { return below_.sent_bytes(); }
   [[nodiscard]] path_facts facts() const noexcept override { return below_.facts(); }
 
  protected:

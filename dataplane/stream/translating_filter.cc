@@ -64,18 +64,20 @@ bool translating_filter::may_decode() const noexcept {
 bool translating_filter::decode_and_offer(slice_queue& wire, instant now) {
   if (is_open() && !is_paused_ && std::exchange(is_offer_due_, false) && !decoded_.empty())
     user().on_bytes(decoded_, now);
-  for (std::size_t total = 0; may_decode(); total += input_block_bytes) {
+  const bool is_short = memory_.used_bytes() > memory_.limit_bytes() / 4;
+  const std::uint32_t block_bytes = is_short ? arena::block_bytes_min : input_block_bytes;
+  for (std::size_t total = 0; may_decode(); total += block_bytes) {
     if (total >= turn_bytes_max) {
       take_turn_at(at_once);
       break;
     }
-    buffer* const block = memory_.take(input_block_bytes);
+    buffer* const block = memory_.take(block_bytes);
     if (block == nullptr) {
       retry_later(now);
       break;
     }
     slice piece(*block, block->bytes, 0);
-    mutable_bytes room(block->bytes, input_block_bytes);
+    mutable_bytes room(block->bytes, block_bytes);
     while (!room.empty() && may_decode()) {
       const std::size_t count = decode(wire, room, now);
       if (count == 0) break;
@@ -177,9 +179,7 @@ void translating_filter::write(instant now) {
 std::size_t translating_filter::room_below() noexcept {
   const bool is_short = memory_.used_bytes() > memory_.limit_bytes() / 2;
   const std::size_t batch = is_short ? ahead_bytes_min : ahead_bytes_max;
-  const std::size_t waiting = below().output().size();
-  // facts() may cost a system call, so a connection that keeps up is not asked.
-  return waiting < batch / 2 || waiting < batch / 2 + below().facts().in_flight ? batch : 0;
+  return below().output().size() < below().sent_bytes() + batch / 2 ? batch : 0;
 }
 
 std::size_t translating_filter::encode_clear(std::uint64_t position, std::size_t count,

@@ -26,7 +26,9 @@ class translating_filter : public filter {
   static constexpr std::size_t ahead_bytes_max = 128 * 1024;
   /// The same while more than half of the arena is in use: one TLS record.
   static constexpr std::size_t ahead_bytes_min = 16 * 1024;
-  /// Input is decoded into blocks of this size. A paused session holds at most two.
+  /// Input is decoded into blocks of this size. A paused session holds at most two. While more than
+  /// a quarter of the arena is in use, blocks are the smallest, so that paused sessions do not
+  /// displace output.
   static constexpr std::uint32_t input_block_bytes = 32 * 1024;
   /// Bytes decoded or encoded before other connections have their turn.
   static constexpr std::size_t turn_bytes_max = 256 * 1024;
@@ -73,6 +75,8 @@ class translating_filter : public filter {
   void attach(handler& session) noexcept { set_handler(session); }
   /// Neither close() nor abort() was called, and the connection has not ended.
   [[nodiscard]] bool is_open() const noexcept { return phase_ == phase::open; }
+  /// The session does not read.
+  [[nodiscard]] bool is_paused() const noexcept { return is_paused_; }
   /// No decode() follows. The session hears of it behind the bytes decoded so far, those of a
   /// running decode() included. Without a session the connection closes. The first call counts.
   /// `reason`: for peer_closed the session hears on_end_of_stream(). For any other the connection

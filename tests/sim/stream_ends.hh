@@ -68,10 +68,10 @@ class lower_end final : public stream::connection {
   }
   [[nodiscard]] endpoint remote() const noexcept override { return {}; }
   [[nodiscard]] endpoint local() const noexcept override { return {}; }
-  [[nodiscard]] stream::path_facts facts() const noexcept override { return path; }
+  [[nodiscard]] std::size_t sent_bytes() const noexcept override { return in_flight; }
 
   slice_queue unread;
-  stream::path_facts path;
+  std::size_t in_flight = 0;
   bool has_fin = false;  ///< the peer sends no more
   bool is_closed = false;
   bool is_aborted = false;

@@ -76,7 +76,7 @@ TEST_F(stacked_filters, output_waits_for_its_flush) {
 TEST_F(stacked_filters, long_path_is_filled) {
   session.send(much);
   for (int i = 0; i < 10; ++i) {
-    wire.path.in_flight = wire.output().size();
+    wire.in_flight = wire.output().size();
     wire.take(1);
   }
   EXPECT_EQ(wire.output().end_position(), much.size());
@@ -128,6 +128,15 @@ TEST_F(stacked_filters, close_gives_up_on_a_peer_that_does_not_read) {
   poll(translating_filter::close_time_max);
   EXPECT_TRUE(wire.is_aborted);
   EXPECT_EQ(memory.used_bytes(), 0U);
+}
+
+TEST_F(stacked_filters, paused_session_holds_little_while_memory_is_short) {
+  wire.receive(much);
+  slice_queue most = sim::take_all(memory);
+  most.consume(100);
+  session.appetite = 1;
+  poll();
+  EXPECT_EQ(much.size() - wire.unread.size(), arena::block_bytes_min);
 }
 
 TEST_F(stacked_filters, dry_arena_only_delays) {
