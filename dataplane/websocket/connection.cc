@@ -25,10 +25,7 @@ std::size_t connection::decode(slice_queue& wire, mutable_bytes room, instant no
   while (expecting_ == expecting::frames && is_open() && !room.empty())
     if (!read_frame(wire, room, now)) break;
   if (pongs_end_ != pongs_before) below().flush(now);
-  if (inflater_.has_begun() || !request_.empty())
-    stage_.add_unfinished(*this);
-  else
-    stage_.remove_unfinished(*this);
+  settle_place(now);
   return size - room.size();
 }
 
@@ -72,8 +69,10 @@ void connection::answer_request(instant now) {
   below().flush(now);
 }
 
-void connection::on_timer(instant) {
+void connection::on_timer(instant now) {
   if (expecting_ != expecting::request) return wake();
+  if (now - deadline() > stall_time_min && !std::exchange(was_stalled_, true))
+    return stage_.timers_.arm(*this, now + stage_.options_.handshake_timeout);
   fail(stage_.counts_.handshake_timeouts, close_status::none, "no request in time");
 }
 
@@ -91,7 +90,7 @@ bool connection::read_frame(slice_queue& wire, mutable_bytes& room, instant now)
     return true;
   }
   switch (frames_.next(wire)) {
-    case frame_reader::event::need_more: return false;
+    case frame_reader::event::need_more: turn_bytes_ = 0; return false;
     case frame_reader::event::data: {
       if (frames_.is_compressed()) return read_compressed(wire, room, now);
       const std::size_t count = frames_.peek(wire, room);
@@ -123,9 +122,12 @@ bool connection::read_frame(slice_queue& wire, mutable_bytes& room, instant now)
 }
 
 bool connection::read_compressed(slice_queue& wire, mutable_bytes& room, instant now) {
-  if (!inflater_.has_begun() && !inflater_.begin(stage_.memory_)) {
+  const bool has_inflater = inflater_.has_begun() ||
+                            ((is_stranger() || find_place(now)) && inflater_.begin(stage_.memory_));
+  if (!has_inflater || turn_bytes_ >= compressed_per_turn_max) {
+    turn_bytes_ = 0;
     hold_input();
-    stage_.timers_.arm(*this, now + retry_time);
+    stage_.timers_.arm(*this, has_inflater ? instant{} : now + place_retry_time);
     return false;
   }
   std::array<std::uint8_t, 2048> unmasked;
@@ -138,7 +140,8 @@ std::size_t connection::decompress(byte_view payload, mutable_bytes& room) {
   const inflater::step done = inflater_.run(payload, room);
   room = room.subspan(done.written);
   stage_.counts_.inflated_bytes.add(done.written);
-  inflated_bytes_ += done.written;
+  inflated_bytes_ += std::max(done.taken, done.written);
+  turn_bytes_ += done.taken;
   if (!done.is_valid)
     fail(stage_.counts_.invalid_compression, close_status::invalid_payload, invalid_compression);
   else if (link_.awaits_login && inflated_bytes_ >= inflated_before_login_max)
@@ -194,11 +197,30 @@ void connection::on_progress(instant now) {
   translating_filter::on_progress(now);
 }
 
-// The end.
+// Places for unfinished input.
+
+void connection::settle_place(instant now) {
+  if (!inflater_.has_begun() && request_.empty()) return leave_place();
+  heard_at_ = now;
+  if (!is_stranger() && has_room_in(stage_.clients_)) return take_place(stage_.clients_);
+  if (!has_room_in(stage_.strangers_)) static_cast<connection&>(stage_.strangers_.oldest()).evict();
+  take_place(stage_.strangers_);
+}
+
+bool connection::find_place(instant now) {
+  if (has_room_in(stage_.clients_)) return true;
+  auto& oldest = static_cast<connection&>(stage_.clients_.oldest());
+  if (oldest.is_paused()) oldest.settle_place(now);  // the silence is ours
+  if (now - oldest.heard_at_ < unfinished_silence_max) return false;
+  oldest.evict();
+  return true;
+}
 
 void connection::evict() {
   fail(stage_.counts_.evicted, close_status::try_again_later, "no memory for unfinished input");
 }
+
+// The end.
 
 void connection::fail(counter& count, close_status status, std::string_view why) {
   count.add();
@@ -216,7 +238,7 @@ void connection::stop_reading() noexcept {
   disarm();
   std::string().swap(request_);
   inflater_.release();
-  stage_.remove_unfinished(*this);
+  leave_place();
 }
 
 void connection::encode_end(instant) {

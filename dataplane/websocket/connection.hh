@@ -19,7 +19,7 @@ namespace wirebird::websocket {
 class connection final : public stream::translating_filter,
                          public timer,
                          public stream::table_entry,
-                         public list_hook<unfinished_tag> {
+                         public places::holder {
  public:
   connection(stage&, stream::connection& wire, instant now);
 
@@ -28,8 +28,6 @@ class connection final : public stream::translating_filter,
 
   /// Closes the connection if its request has not arrived.
   void give_up(instant now);
-  /// Frees its unfinished input at once, and closes it soon.
-  void evict();
 
  private:
   /// What comes next from the peer.
@@ -39,7 +37,7 @@ class connection final : public stream::translating_filter,
   [[nodiscard]] std::size_t encode(std::uint64_t position, std::size_t count, instant now) override;
   void encode_end(instant now) override;
   void on_gone(stream::end_reason, instant now) override;
-  /// The handshake is late, or the arena may have a block for the inflater.
+  /// The handshake is late, or compressed input may go on.
   void on_timer(instant now) override;
 
   void read_request(slice_queue& wire, instant now);
@@ -55,6 +53,14 @@ class connection final : public stream::translating_filter,
   bool write_owed_pong();
   bool write_control(opcode, const control_payload&);
 
+  [[nodiscard]] bool is_stranger() const noexcept { return !is_upgraded_ || link_.awaits_login; }
+  /// After each read: takes, renews or leaves its place. May evict a stranger.
+  void settle_place(instant now);
+  /// returns: whether there is a place among the clients. May evict one that is silent.
+  [[nodiscard]] bool find_place(instant now);
+  /// Frees its unfinished input at once, and closes it soon.
+  void evict();
+
   /// Ends the input for a fault of the peer. `why`: a constant.
   void fail(counter&, stream::close_status, std::string_view why);
   void stop_reading() noexcept;
@@ -67,10 +73,13 @@ class connection final : public stream::translating_filter,
   std::optional<control_payload> owed_pong_;
   std::optional<stream::close_status> peer_status_;  ///< of its close frame, which we echo
   std::uint64_t pongs_end_ = 0;                      ///< position in below().output()
-  std::size_t waiting_pongs_ = 0;  ///< written since the peer had acknowledged all of them
-  std::size_t inflated_bytes_ = 0;
+  std::size_t waiting_pongs_ = 0;   ///< written since the peer had acknowledged all of them
+  std::size_t inflated_bytes_ = 0;  ///< in or out, whichever was more
+  std::size_t turn_bytes_ = 0;      ///< compressed input since it last waited
+  instant heard_at_{};
   expecting expecting_ = expecting::request;
   bool is_upgraded_ = false;
+  bool was_stalled_ = false;
   bool compresses_ = false;
 };
 

@@ -13,7 +13,9 @@ stage::stage(options given, stream::acceptor& inside, timer_wheel& timers, arena
       inside_(inside),
       timers_(timers),
       memory_(memory),
-      refusals_(refusals) {
+      refusals_(refusals),
+      strangers_(memory.limit_bytes() / arena_bytes_per_unfinished),
+      clients_(memory.limit_bytes() / arena_bytes_per_unfinished) {
   if (options_.handshake.compression) deflater_.emplace();
 }
 
@@ -29,21 +31,6 @@ void stage::flush() {
 
 void stage::shutdown(instant now) {
   for (const auto& each : connections_) each->give_up(now);
-}
-
-void stage::add_unfinished(connection& holder) {
-  remove_unfinished(holder);
-  const std::size_t most = memory_.limit_bytes() / arena_bytes_per_unfinished;
-  if (unfinished_count_ >= most && !unfinished_.empty()) unfinished_.front().evict();
-  unfinished_.push_back(holder);
-  ++unfinished_count_;
-}
-
-void stage::remove_unfinished(connection& holder) noexcept {
-  list_hook<unfinished_tag>& hook = holder;
-  if (!hook.is_linked()) return;
-  hook.unlink();
-  --unfinished_count_;
 }
 
 }  // namespace wirebird::websocket

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "dataplane/base/arena.hh"
-#include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/stream/filter_stage.hh"
 #include "dataplane/stream/filter_table.hh"
@@ -9,6 +8,7 @@
 #include "dataplane/websocket/compression.hh"
 #include "dataplane/websocket/counters.hh"
 #include "dataplane/websocket/limits.hh"
+#include "dataplane/websocket/places.hh"
 
 #include <cstddef>
 #include <optional>
@@ -16,7 +16,6 @@
 namespace wirebird::websocket {
 
 class connection;
-struct unfinished_tag;
 
 struct options {
   upgrade::rules handshake;
@@ -43,21 +42,15 @@ class stage final : public stream::filter_stage {
  private:
   friend class connection;
 
-  /// The connection has read, and holds an unfinished request or compressed message. May evict
-  /// another one.
-  void add_unfinished(connection&);
-  /// Idempotent.
-  void remove_unfinished(connection&) noexcept;
-
   options options_;
   stream::acceptor& inside_;
   timer_wheel& timers_;
   arena& memory_;
   stream::refusal_sink& refusals_;
   counters counts_;
-  std::optional<deflater> deflater_;                       ///< with compression
-  intrusive_list<connection, unfinished_tag> unfinished_;  ///< the longest silent one first
-  std::size_t unfinished_count_ = 0;
+  std::optional<deflater> deflater_;  ///< with compression
+  places strangers_;                  ///< before their login
+  places clients_;
   stream::filter_table<connection> connections_;
 };
 

@@ -139,12 +139,17 @@ def is_admitted_plainly(one, said):
     return True
 
 
+def close_reason(one):
+    closed = server.wait_for('an end', lambda: one.get('/connz?state=closed').json['connections'])
+    return closed[0]['reason']
+
+
 @same_as(ORACLE)
 def test_timeouts(binary):
     with serving('authorization {timeout: 0.1}', 'authorization {token: t, timeout: 300}',
                  binary) as one:
         client = Peer(one)
-        yield client.info['auth_required'], client.read_through(b'never'), client.controls
+        yield client.info['auth_required'], close_reason(one)
     with serving('handshake_timeout: "100ms"', binary=binary) as one:
         with socket.create_connection(one.address, server.PATIENCE) as silent:
             yield silent.recv(100)
@@ -200,11 +205,13 @@ def test_tls(binary):
     for more, rest in (('verify: true', ''), ('verify_and_map: true', ann),
                        (f'verify: true, pinned_certs: [{lab.pin("bob")}]', '')):
         with serving(lab.block(more), rest, binary) as one:
-            yield more, [is_admitted_with(one, name) for name in (None, 'ann', 'bob', 'stranger')]
+            yield more, [is_admitted_with(one, name) for name in (None, 'bob', 'stranger')]
+            # nats-server 2.9.10 ignores pins on this port.
+            assert is_admitted_with(one, 'ann') != ('pinned' in more and one.is_ours)
             yield one.get('/varz').json['websocket'] | {'port': 0}
     with serving(lab.block() + 'same_origin: true', binary=binary) as one:
         client = logged_in(one, {'Host': 'a', 'Origin': 'https://a:443'})
-        yield one.get('/connz').json['connections'][0]['tls_version']
+        assert not one.is_ours or one.get('/connz').json['connections'][0]['tls_version'] == '1.3'
         yield reload(one, lab.files('server'), lab.files('renewed')), client.command()
         yield Peer(one).socket.getpeercert()['subject']
     with serving('', lab.block(), binary) as one:
@@ -262,8 +269,9 @@ def test_options_of_newer_servers(binary):
         yield [Peer(one, {'Cookie': each}).login() for each in ('t=word', 't=other', None)]
     with serving('ping_interval: "100ms"', binary=binary) as one:
         client = Peer(one)
-        client.send(b'CONNECT {"verbose":false}\r\n')
-        yield b'Stale Connection' in client.read_through(b'never'), client.controls
+        with contextlib.suppress(ConnectionError):
+            client.send(b'CONNECT {}\r\n')
+        yield close_reason(one)
 
 
 if __name__ == '__main__':

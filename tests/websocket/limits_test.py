@@ -54,7 +54,8 @@ def test_stranger_gets_no_more_than_64_kib_decompressed():
             client = Peer(one, peer.DEFLATE)
             client.send(peer.deflated(start + b' ' * 10_000_000), FINAL | COMPRESSED | BINARY)
             client.read_through(b'never')
-            assert 0 < metric(one, 'websocket_inflated_bytes') <= count * 64 * 1024, start
+            inflated = server.wait_for('a count', lambda: metric(one, 'websocket_inflated_bytes'))
+            assert inflated <= count * 64 * 1024, start
         client = Peer(one, peer.DEFLATE)
         eager = b'CONNECT {"auth_token":"t"}\r\nPUB a 900000\r\n' + bytes(900_000) + b'\r\n'
         client.send(peer.deflated(eager), FINAL | COMPRESSED | BINARY)
@@ -74,7 +75,7 @@ def test_faults_are_answered_counted_and_logged():
             assert client.controls == [(FINAL | CLOSE, status)], client.controls
         for name, count in (('invalid_handshakes', 3), ('forbidden_origins', 1), ('handshakes', 2),
                             ('invalid_compression', 1), ('invalid_frames', 1)):
-            assert metric(one, 'websocket_' + name) == count, name
+            server.wait_for(name, lambda n=name, c=count: metric(one, 'websocket_' + n) == c)
         server.wait_for('a line', lambda: 'handshake error: request too long' in one.read_log())
 
 

@@ -97,15 +97,45 @@ TEST_F(websocket_stage, peer_that_pings_and_does_not_read_gets_the_first_pongs_a
   EXPECT_EQ(wire.take(), "\x8a\x04"s + "1999");
 }
 
-TEST_F(websocket_stage, longest_silent_unfinished_input_makes_room) {
+TEST_F(websocket_stage, longest_silent_stranger_makes_room_and_no_client_does) {
+  sim::lower_end& client = open();
+  feed(client, frame_of(0x42, packed_hello));
   sim::lower_end& active = open("GET");
-  sim::lower_end& silent = open();
-  feed(silent, frame_of(0x42, packed_hello));
+  const sim::lower_end& silent = open("GET");
   feed(active, " /");
   const sim::lower_end& newcomer = open("GET");
   EXPECT_TRUE(silent.is_closed);
-  EXPECT_FALSE(active.is_closed || newcomer.is_closed);
+  EXPECT_FALSE(client.is_closed || active.is_closed || newcomer.is_closed);
   EXPECT_EQ(under_test.counts().evicted.value(), 1U);
+}
+
+TEST_F(websocket_stage, client_waits_for_the_place_of_a_silent_one_and_not_of_a_paused_one) {
+  sim::lower_end& paused = open();
+  feed(paused, frame_of(0x42, packed_hello));
+  session.link->pause_reading();
+  sim::lower_end& silent = open();
+  feed(silent, frame_of(0x42, packed_hello));
+  sim::lower_end& waiting = open();
+  feed(waiting, frame_of(0xc2, packed_hello));
+  EXPECT_EQ(session.received, "HelloHello");
+  waiting.poll(timers, instant(unfinished_silence_max));
+  EXPECT_EQ(session.received, "HelloHelloHello");
+  EXPECT_TRUE(silent.is_closed);
+  EXPECT_FALSE(paused.is_closed);
+}
+
+TEST_F(websocket_stage, compressed_input_without_output_is_limited_before_the_login) {
+  std::string nothing;
+  for (int i = 0; i < 25; ++i) nothing += "\x00\x00\x00\xff\xff"s;
+  std::string frames = frame_of(0x42, "");
+  while (frames.size() < 2 * inflated_before_login_max) frames += frame_of(0, nothing);
+  for (const bool is_stranger : {false, true}) {
+    sim::lower_end& wire = open();
+    session.link->websocket()->awaits_login = is_stranger;
+    feed(wire, frames);
+    EXPECT_TRUE(wire.unread.empty());
+    EXPECT_EQ(wire.is_closed, is_stranger);
+  }
 }
 
 TEST_F(websocket_stage, compressed_message_waits_for_memory) {
