@@ -11,6 +11,7 @@ struct counters {
   counter received;             ///< frames received
   counter received_bytes;       ///< bytes received, with Ethernet headers
   counter received_too_long;    ///< received frames dropped: too long
+  counter received_other_vlan;  ///< received frames dropped: not of our VLAN
   counter received_large;       ///< large TCP segments received and cut into frames
   counter sent;                 ///< frames sent
   counter sent_bytes;           ///< bytes sent, with Ethernet headers
@@ -23,6 +24,7 @@ struct counters {
     visit("received", received);
     visit("received_bytes", received_bytes);
     visit("received_too_long", received_too_long);
+    visit("received_other_vlan", received_other_vlan);
     visit("received_large", received_large);
     visit("sent", sent);
     visit("sent_bytes", sent_bytes);

@@ -16,6 +16,7 @@ constexpr unsigned queue_max = 1023;
 /// The driver's own bound: what it would take from the kernel at once (UINT16_MAX).
 constexpr unsigned busy_budget_max = 65535;
 constexpr unsigned mtu_min = 576;  // RFC 1122 3.3.2
+constexpr unsigned vlan_max = 4094;
 constexpr unsigned jumbo_mtu_max = 9000;
 /// An AF_XDP frame has one page at most, for the packet, the mbuf and both headrooms.
 constexpr unsigned xdp_mtu_max = 3300;
@@ -70,6 +71,10 @@ std::string read_option(std::string_view option, nic_spec& into) {
     into.mtu = number(value, most);
     if (into.mtu.value_or(0) < mtu_min)
       return "mtu is a number from " + std::to_string(mtu_min) + " to " + std::to_string(most);
+  } else if (key == "vlan") {
+    if (is_xdp) return "the kernel tags for AF_XDP: name its VLAN interface, as in af_xdp:eth0.5";
+    into.vlan = static_cast<std::uint16_t>(number(value, vlan_max).value_or(0));
+    if (into.vlan == 0) return "vlan is a number from 1 to " + std::to_string(vlan_max);
   } else if (is_pci && key == "host") {
     into.host = value;
     return fault_of_name(value);
@@ -86,7 +91,7 @@ std::string read_option(std::string_view option, nic_spec& into) {
     into.busy_budget = *budget;
   } else {
     return "unknown option " + std::string(option) + "; there are " +
-           (is_xdp ? "queue=N, busy_budget=N, zero_copy, " : "") +
+           (is_xdp ? "queue=N, busy_budget=N, zero_copy, " : "vlan=N, ") +
            (is_pci ? "host=INTERFACE, " : "") + "mtu=N and no_offloads";
   }
   return {};

@@ -26,6 +26,9 @@ struct nic_spec {
   std::optional<std::uint32_t> mtu;  ///< 576 to 9000 bytes; on AF_XDP to 3300
   bool offloads = true;  ///< the device computes checksums and cuts segments, as far as it can
 
+  // pci, tap
+  std::uint16_t vlan = 0;  ///< 1 to 4094: frames have this tag on the wire, and only there; 0: none
+
   // af_xdp
   unsigned first_queue = 0;    ///< of the device's receive queues
   bool queues_chosen = false;  ///< `queue=` was given: the operator steers, others may stay unread
@@ -43,8 +46,8 @@ struct nic_spec_result {
 
 /// Reads `tap:NAME`, `af_xdp:INTERFACE[,queue=N][,busy_budget=N][,zero_copy]`,
 /// `pci:ADDRESS[,host=INTERFACE]` and `vdev:NAME[,ARGUMENTS]`; all but the last also take `,mtu=N`
-/// and `,no_offloads`. Refuses names that the kernel refuses or that would not arrive at the driver
-/// as written.
+/// and `,no_offloads`, TAP and PCI `,vlan=N`. Refuses names that the kernel refuses or that would
+/// not arrive at the driver as written.
 [[nodiscard]] nic_spec_result parse_nic_spec(std::string_view text);
 
 /// As messages name the device: `TAP device wb0`, `interface eth1`, `PCI device 0000:01:00.0`.

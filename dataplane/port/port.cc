@@ -174,7 +174,8 @@ outcome<port> port::open(const port_options& options) {
     const port_queue::place at{
         .queue = index < made->queues ? &made->device->queue(index) : nullptr,
         .arp = index == 0 ? made->device->arp() : nullptr,
-        .trusts_checksums = options.trust_receive_checksums};
+        .trusts_checksums = options.trust_receive_checksums,
+        .vlan = options.nic.vlan};
     made->views.push_back(std::make_unique<port_queue>(at, facts, *made->pools[index]));
     if (made->host != nullptr)
       made->host_views.push_back(std::make_unique<host_queue>(

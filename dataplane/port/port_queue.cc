@@ -1,7 +1,10 @@
 #include "dataplane/port/port_queue.hh"
 
+#include "dataplane/port/offload/vlan_tag.hh"
+
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include <poll.h>
 #include <rte_lcore.h>
@@ -40,6 +43,7 @@ std::size_t port_queue::receive(std::span<frame> into) noexcept {
     meet_thread();
   if (place_.queue == nullptr) return 0;
   std::size_t kept = place_.queue->receive(into, counts_);
+  if (place_.vlan != 0) kept = keep_own_vlan(into.first(kept));
   std::uint64_t bytes = 0;
   for (frame& one : into.first(kept)) {
     bytes += one.size();
@@ -51,8 +55,22 @@ std::size_t port_queue::receive(std::span<frame> into) noexcept {
   return kept;
 }
 
+/// Moves the frames of our VLAN to the front, without their tags. returns: how many.
+std::size_t port_queue::keep_own_vlan(std::span<frame> received) noexcept {
+  std::size_t kept = 0;
+  for (frame& each : received) {
+    frame one = std::move(each);
+    if (vlan_tag::vlan_of(one.bytes()) != place_.vlan) continue;
+    vlan_tag::remove(one);
+    received[kept++] = std::move(one);
+  }
+  counts_.received_other_vlan.add(received.size() - kept);
+  return kept;
+}
+
 bool port_queue::is_sendable(const frame& one) const noexcept {
-  return one && one.size() >= ethernet_bytes && one.size() <= ethernet_bytes + capabilities().mtu;
+  return one && one.size() >= ethernet_bytes && one.size() <= ethernet_bytes + capabilities().mtu &&
+         (place_.vlan == 0 || one.headroom() >= vlan_tag::bytes);
 }
 
 std::size_t port_queue::send(std::span<frame> from) noexcept {
@@ -71,6 +89,7 @@ bool port_queue::send_burst(std::span<frame>& rest) noexcept {
   std::size_t count = 0;
   for (std::size_t at = 0; at < std::min(rest.size(), burst_frames) && is_sendable(rest[at]);) {
     leaving_[count] = leaving_packet(rest.subspan(at), device_.frames_per_packet);
+    if (place_.vlan != 0) leaving_[count].tag(place_.vlan);
     at += leaving_[count++].frames().size();
   }
   const auto packets = std::span(leaving_).first(count);

@@ -22,6 +22,7 @@ class port_queue final : public lone_queue {
     driver_queue* queue = nullptr;  ///< null: the device has none for this worker
     arp_copies* arp = nullptr;      ///< where ARP packets come from, if not from the device
     bool trusts_checksums = false;  ///< of received packets, whatever the driver says
+    std::uint16_t vlan = 0;         ///< see nic_spec
   };
   /// `pool`: the one that the queue was started with. All outlive this object.
   port_queue(place, const device_facts&, frame_pool_dpdk& pool) noexcept;
@@ -58,6 +59,7 @@ class port_queue final : public lone_queue {
 
  private:
   void meet_thread() noexcept;
+  [[nodiscard]] std::size_t keep_own_vlan(std::span<frame>) noexcept;
   [[nodiscard]] bool is_sendable(const frame&) const noexcept;
   [[nodiscard]] bool send_burst(std::span<frame>& rest) noexcept;
 

@@ -72,18 +72,25 @@ TEST(nic_spec, refusals_say_what_is_wrong) {
     std::string_view part;
   };
   for (const row& wanted :
-       {row{"", "expected tap:NAME"}, row{"eth0", "expected tap:NAME"},
-        row{"tap:", "the name is missing"}, row{"af_xdp:,zero_copy", "the name is missing"},
+       {row{"", "expected tap:NAME"},
+        row{"eth0", "expected tap:NAME"},
+        row{"tap:", "the name is missing"},
+        row{"af_xdp:,zero_copy", "the name is missing"},
         row{"tap:sixteen-bytes-00", "at most 15 bytes, this one has 16"},
         row{"af_xdp:eth1,queue=-1", "queue is a number of at most 1023"},
         row{"af_xdp:eth1,busy_budget=x", "busy_budget is a number of at most 65535"},
         row{"af_xdp:eth1,copy", "unknown option copy"},
         row{"pci:0000:00:04.8", "not the address of a PCI device"},
-        row{"pci:eth1", "not the address of a PCI device"}, row{"pci:", "not the address"},
+        row{"pci:eth1", "not the address of a PCI device"},
+        row{"pci:", "not the address"},
         row{"pci:0a:1f.7,host=", "the name is missing"},
-        row{"pci:0a:1f.7,queue=1", "there are host=INTERFACE, mtu=N"},
-        row{"tap:a,b", "unknown option b; there are mtu=N and no_offloads"},
-        row{"tap:a,mtu=575", "from 576 to 9000"}, row{"pci:0a:1f.7,mtu=9001", "from 576 to 9000"},
+        row{"pci:0a:1f.7,queue=1", "there are vlan=N, host=INTERFACE, mtu=N"},
+        row{"tap:a,b", "unknown option b; there are vlan=N, mtu=N and no_offloads"},
+        row{"tap:a,vlan=0", "from 1 to 4094"},
+        row{"tap:a,vlan=4095", "from 1 to 4094"},
+        row{"af_xdp:eth1,vlan=5", "name its VLAN interface"},
+        row{"tap:a,mtu=575", "from 576 to 9000"},
+        row{"pci:0a:1f.7,mtu=9001", "from 576 to 9000"},
         row{"af_xdp:eth1,mtu=9000", "from 576 to 3300"},
         row{"vdev:eth1", "not a virtual device of DPDK"}}) {
     const nic_spec_result result = parse_nic_spec(wanted.text);

@@ -125,6 +125,7 @@ TEST_P(large_segments, that_found_no_room_are_their_frames_again) {
   std::vector<frame> frames = leaving(pool_, segments);
   leaving_packet first(frames, 64);
   const octets whole = bytes_of(first);
+  first.tag(5);
   first.take_apart();
   expect_same_segment(frames[0].bytes(), segments[0]);
   EXPECT_EQ(bytes_of(leaving_packet(frames, 64)), whole);

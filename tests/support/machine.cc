@@ -70,10 +70,14 @@ machine::~machine() {
   std::filesystem::remove_all(folder_);
 }
 
+raw_client machine::shell() const {
+  return {"127.0.0.1", console_port, pings::hidden, greeting::left};
+}
+
 std::string machine::run(const std::string& command) const {
-  raw_client shell("127.0.0.1", console_port, pings::shown, greeting::left);
-  shell.send(command + "\nexit\n");
-  return shell.read_until_closed();
+  raw_client session = shell();
+  session.send(command + "\nexit\n");
+  return session.read_until_closed();
 }
 
 void machine::tell_monitor(const std::string& command) const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "tests/support/process.hh"
+#include "tests/support/raw_client.hh"
 
 #include <memory>
 #include <optional>
@@ -26,7 +27,7 @@ inline constexpr emulated_card vmxnet3_card{"vmxnet1", "0000:00:07.0", "10.226.4
 inline constexpr emulated_card card_on_node_1{"virtio3", "0000:41:00.0", "10.226.5"};
 
 /// A virtual machine with emulated network cards, see tests/machine/boot. Started at first use,
-/// which takes half a minute, and ended with the test program. On the main thread.
+/// which takes ten seconds, and ended with the test program. On the main thread.
 class machine {
  public:
   /// returns: why it cannot run, if it cannot.
@@ -36,6 +37,8 @@ class machine {
 
   /// The program that runs the broker inside as if it ran here.
   [[nodiscard]] static std::string broker_inside();
+  /// A connection to a new shell inside.
+  [[nodiscard]] raw_client shell() const;
   /// Runs a shell command inside. returns: its output.
   [[nodiscard]] std::string run(const std::string& command) const;
   /// Gives QEMU's monitor a command, as `set_link virtio1 off`.

@@ -103,14 +103,15 @@ class card : public with_device {
   static void set_link(const char* state) {
     machine::running().tell_monitor(std::string("set_link ") + here().device + " " + state);
   }
+  static void outside(const std::string& command) {
+    ASSERT_EQ(std::system(command.c_str()), 0) << command;
+  }
   static void set_mtu_outside(int bytes) {
-    const std::string command =
-        std::string("ip link set dev ") + here().device + " mtu " + std::to_string(bytes);
-    ASSERT_EQ(std::system(command.c_str()), 0);
+    outside(std::string("ip link set dev ") + here().device + " mtu " + std::to_string(bytes));
   }
   /// As `dpdk-devbind.py --bind` does.
-  static void bind_to(const std::string& driver) {
-    inside(std::string("card=") + here().pci + "; cd /sys/bus/pci/devices/$card; echo " + driver +
+  static void bind_to(const std::string& driver, const emulated_card& which = here()) {
+    inside(std::string("card=") + which.pci + "; cd /sys/bus/pci/devices/$card; echo " + driver +
            " >driver_override; echo $card >driver/unbind; echo $card >/sys/bus/pci/drivers_probe");
   }
   void kill_broker() {
@@ -145,6 +146,55 @@ TEST_P(card, carries_jumbo_frames_over_a_pulled_cable_and_has_its_offloads_after
 }
 
 WIREBIRD_ON_EVERY_CARD(card);
+
+/// The client is in the virtual machine, whose kernel has VLANs for certain. It drives another
+/// card, which a bridge out here connects with the broker's device.
+class vlan : public card {
+ protected:
+  /// `device`: the end of the broker's wire out here. returns: the broker's log.
+  static std::string echo_through(const std::string& binary, const std::string& nic,
+                                  const std::string& device) {
+    process broker({binary, "-D", "--nic", nic + ",vlan=5", "--ip", "10.227.0.2/24", "--workers",
+                    "1", "--cores", "any", "--idle", "adaptive"});
+    require_eventually(
+        "the broker", [&] { return broker.output().find("Server is ready") != std::string::npos; },
+        5 * patience);
+    const emulated_card& peer =
+        GetParam() == transport::virtio ? virtio_card_with_2_queues : virtio_card;
+    bind_to("virtio-pci", peer);
+    // The bridge cuts and sums as the broker has asked, so the client sees if it has asked wrongly.
+    outside("ip link add trunk up type bridge && ip link set " + device +
+            " master trunk && ip link set " + peer.device + " master trunk && ethtool -K " +
+            peer.device + " tx off >/dev/null");
+    raw_client client = machine::running().shell();
+    client.send(
+        "ip link set eth1 up; vconfig add eth1 5; ip link set eth1.5 up; "
+        "ip address add 10.227.0.1/24 dev eth1.5; "
+        "until ping -c 1 -W 1 10.227.0.2; do :; done; "
+        "arping -D -c 1 -w 1 -I eth1 10.227.0.2; exec nc 10.227.0.2 4222\n");
+    EXPECT_THAT(client.read_through("INFO"), HasSubstr("Received 0 ")) << "without a tag";
+    client.connect(R"({"verbose":false})");
+    client.send("SUB news 1\r\n");
+    expect_echo_of_a_large_message(client);
+    broker.signal(SIGINT);
+    EXPECT_EQ(broker.wait(5 * patience), (exit_status{.code = 0, .signal = 0}));
+    outside("ip link del trunk");
+    bind_to("vfio-pci", peer);
+    return broker.output();
+  }
+};
+
+TEST_P(vlan, carries_large_segments_and_nothing_untagged) {
+  static_cast<void>(machine::running());
+  EXPECT_THAT(
+      echo_through(machine::broker_inside(), std::string("pci:") + here().pci, here().device),
+      testing::ContainsRegex("received_other_vlan=[1-9]"));
+  if (GetParam() != transport::virtio) return;
+  EXPECT_THAT(echo_through(setting_for(transport::tap).binary, "tap:tagged", "tagged"),
+              testing::ContainsRegex("received_large=[1-9]"));
+}
+
+WIREBIRD_ON_EVERY_CARD(vlan);
 
 /// The machine's only card, with one address for its kernel and for two workers.
 class shared_card : public card {

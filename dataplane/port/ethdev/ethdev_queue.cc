@@ -54,8 +54,8 @@ void unchain(rte_mbuf* next, const leaving_packet& packet) noexcept {
 }
 
 void ask_for_offloads(rte_mbuf& first, const leaving_packet& packet, bool also_ip) noexcept {
-  const tcp_layout& segment = packet.segment();
-  first.tx_offload = rte_mbuf_tx_offload(ethernet_bytes, segment.tcp_at - ethernet_bytes,
+  const tcp_layout segment = packet.segment();
+  first.tx_offload = rte_mbuf_tx_offload(packet.ip_at(), segment.tcp_at - packet.ip_at(),
                                          segment.payload_at - segment.tcp_at,
                                          packet.is_large() ? segment.payload_bytes : 0, 0, 0, 0);
   first.ol_flags =
@@ -63,7 +63,8 @@ void ask_for_offloads(rte_mbuf& first, const leaving_packet& packet, bool also_i
   if (packet.is_large()) first.ol_flags |= RTE_MBUF_F_TX_TCP_SEG;
   if (!also_ip || segment.is_ipv6) return;
   first.ol_flags |= RTE_MBUF_F_TX_IP_CKSUM;
-  store_be16(head_of(first).bytes + first.data_off + field::ip_checksum, 0);
+  std::uint8_t* const ip = head_of(first).bytes + first.data_off + packet.ip_at();
+  store_be16(ip + (field::ip_checksum - ethernet_bytes), 0);
 }
 
 }  // namespace

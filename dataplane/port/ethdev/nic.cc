@@ -141,6 +141,8 @@ int nic::configure(std::uint16_t queues, const rss_key& key) {
     wanted.rxmode.offloads = receive_offloads(spec_, info.rx_offload_capa);
     wanted.txmode.offloads = send_offloads(info.tx_offload_capa);
   }
+  if (spec_.vlan != 0)
+    wanted.rxmode.offloads |= info.rx_offload_capa & RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
   wanted.intr_conf.rmv = (*info.dev_flags & RTE_ETH_DEV_INTR_RMV) != 0 ? 1 : 0;
   if (queues > 1) hashes_flows_ = ask_for_rss(wanted, info, key);
   error = rte_eth_dev_configure(device_, queues, queues, &wanted);
@@ -148,10 +150,11 @@ int nic::configure(std::uint16_t queues, const rss_key& key) {
 
   const std::uint64_t sending = wanted.txmode.offloads;
   fills_ip_checksum_ = (sending & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) != 0;
-  facts_.capabilities = {.verifies_checksums = wanted.rxmode.offloads != 0,
-                         .fills_checksums = sending != 0,
-                         .segments_tcp = (sending & RTE_ETH_TX_OFFLOAD_TCP_TSO) != 0,
-                         .mtu = wanted.rxmode.mtu};
+  facts_.capabilities = {
+      .verifies_checksums = (wanted.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_CKSUM) != 0,
+      .fills_checksums = sending != 0,
+      .segments_tcp = (sending & RTE_ETH_TX_OFFLOAD_TCP_TSO) != 0,
+      .mtu = wanted.rxmode.mtu};
   // A driver that names no limit leaves 0 there, or the largest number.
   const std::size_t chained = info.tx_desc_lim.nb_seg_max;
   if (facts_.capabilities.segments_tcp)
@@ -196,6 +199,10 @@ std::string nic::settle(std::uint16_t queues, const rss_key& key) {
       facts_.notice =
           shown(spec_) + ": " + done.fault + "; connections reach their worker by another";
   }
+  // A card without a filter passes every VLAN; virtio passes none that it was not told of.
+  if (spec_.vlan != 0 && (info.rx_offload_capa & RTE_ETH_RX_OFFLOAD_VLAN_FILTER) != 0 &&
+      rte_eth_dev_vlan_filter(device_, spec_.vlan, 1) != 0)
+    return shown(spec_) + " refuses to receive VLAN " + std::to_string(spec_.vlan);
   // IPv6 finds its neighbours by multicast, which a card filters unless it is told otherwise.
   if (spec_.kind == nic_kind::pci) rte_eth_allmulticast_enable(device_);
   wait_for_link();

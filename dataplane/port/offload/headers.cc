@@ -2,6 +2,7 @@
 
 #include "dataplane/base/checksum.hh"
 #include "dataplane/base/datagram.hh"
+#include "dataplane/port/offload/vlan_tag.hh"
 
 #include <cstring>
 
@@ -58,6 +59,7 @@ std::optional<tcp_layout> tcp_layout_of(byte_view frame) noexcept {
 }
 
 bool has_good_ip_header(byte_view frame) noexcept {
+  frame = frame.subspan(vlan_tag::bytes_in(frame));
   const byte_view ip = ipv4_header_of(frame);
   return ip.empty() ? has_ipv6_header(frame) : checksum_finish(checksum_add(0, ip)) == 0;
 }

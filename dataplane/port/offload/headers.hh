@@ -45,7 +45,7 @@ struct tcp_layout {
 [[nodiscard]] std::optional<tcp_layout> tcp_layout_of(byte_view frame) noexcept;
 
 /// For any bytes. returns: whether the frame has an IPv4 header with a right checksum, or is
-/// IPv6, which has none.
+/// IPv6, which has none. Only this function looks behind a VLAN tag.
 [[nodiscard]] bool has_good_ip_header(byte_view frame) noexcept;
 
 /// Makes the IP header at the front of `frame` that of a packet of this layout: its length and

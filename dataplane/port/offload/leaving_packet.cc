@@ -1,5 +1,7 @@
 #include "dataplane/port/offload/leaving_packet.hh"
 
+#include "dataplane/port/offload/vlan_tag.hh"
+
 #include <algorithm>
 #include <cstring>
 
@@ -10,7 +12,7 @@ namespace {
 /// Intel's 700 series refuses to cut smaller segments.
 constexpr std::uint32_t joined_payload_min = 256;
 /// Some cards count the Ethernet header into their 16 bits of length.
-constexpr std::uint32_t large_frame_bytes_max = 0xffff;
+constexpr std::uint32_t large_frame_bytes_max = 0xffff - vlan_tag::bytes;
 
 /// Whether two frames of this layout differ in no field but those that a device sets when it cuts.
 bool have_same_headers(byte_view one, byte_view other, const tcp_layout& layout) noexcept {
@@ -72,7 +74,13 @@ std::uint32_t leaving_packet::payload_if_next(const frame& next) const noexcept 
   return follows && fits ? layout->payload_bytes : 0;
 }
 
+void leaving_packet::tag(std::uint16_t vlan) noexcept {
+  vlan_tag::insert(frames_.front(), vlan);
+  tag_bytes_ = vlan_tag::bytes;
+}
+
 void leaving_packet::take_apart() noexcept {
+  if (tag_bytes_ > 0) vlan_tag::remove(frames_.front());
   if (!is_large()) return;
   flags_of(frames_.front()) = tcp_flag::ack;
   finish_ip_header(frames_.front().writable(), first_);

@@ -23,6 +23,8 @@ class leaving_packet {
   /// requires: there is a first frame; 1 <= most <= frames_max.
   leaving_packet(std::span<frame> frames, std::size_t most) noexcept;
 
+  /// Puts a VLAN tag into its Ethernet header. requires: it has none; headroom for it.
+  void tag(std::uint16_t vlan) noexcept;
   /// For a packet that the device did not take: makes its frames fit for another attempt.
   void take_apart() noexcept;
 
@@ -35,7 +37,11 @@ class leaving_packet {
   /// Whether the device has to complete TCP's checksum.
   [[nodiscard]] bool needs_checksum() const noexcept { return first_.tcp_at != 0; }
   /// Of the first segment; only the last may have less payload. requires: needs_checksum().
-  [[nodiscard]] const tcp_layout& segment() const noexcept { return first_; }
+  [[nodiscard]] tcp_layout segment() const noexcept {
+    return {first_.tcp_at + tag_bytes_, first_.payload_at + tag_bytes_, first_.payload_bytes,
+            first_.is_ipv6};
+  }
+  [[nodiscard]] std::uint32_t ip_at() const noexcept { return ethernet_bytes + tag_bytes_; }
 
  private:
   [[nodiscard]] std::uint32_t payload_if_next(const frame&) const noexcept;
@@ -43,7 +49,8 @@ class leaving_packet {
   [[nodiscard]] std::uint8_t& flags_of(frame&) const noexcept;
 
   std::span<frame> frames_;
-  tcp_layout first_;
+  tcp_layout first_;  ///< as without the VLAN tag
+  std::uint32_t tag_bytes_ = 0;
   std::uint32_t last_payload_bytes_ = 0;
   std::uint32_t wire_bytes_ = 0;
 };

@@ -24,7 +24,8 @@ class segment_cutter {
 
  private:
   byte_view large_;
-  tcp_layout layout_;
+  std::uint32_t tag_bytes_ = 0;
+  tcp_layout layout_;  ///< as without the VLAN tag
   std::uint32_t segment_bytes_ = 0;
   std::uint32_t cut_bytes_ = 0;
 };

@@ -15,7 +15,7 @@ namespace {
 virtio_header header_for(const leaving_packet& packet) noexcept {
   virtio_header header;
   if (!packet.needs_checksum()) return header;
-  const tcp_layout& segment = packet.segment();
+  const tcp_layout segment = packet.segment();
   header.flags = virtio_header::needs_checksum;
   header.header_bytes = static_cast<std::uint16_t>(segment.payload_at);
   header.checksum_from = static_cast<std::uint16_t>(segment.tcp_at);
