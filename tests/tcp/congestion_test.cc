@@ -89,16 +89,15 @@ TEST(cubic, a_larger_segment_fits_into_the_least_window) {
   EXPECT_EQ(window.window(), 1460U);
 }
 
-// RFC 9406: nothing is lost, but round trips grow by an eighth.
-TEST(cubic, slow_start_ends_where_a_queue_builds_up) {
-  cubic window(mss);
+/// Nothing is lost. `queue_of`: what a window of so many segments adds to the round trip.
+void play_slow_start(cubic& window, duration (*queue_of)(std::uint32_t segments)) {
   sequence una{0xffff0000};
   instant now{1h};
   unsigned rounds = 0;
   for (; rounds < 30 && window.threshold() == limits::congestion_window_max; ++rounds) {
     const std::uint32_t segments = window.window() / mss;
     const sequence nxt = una + segments * mss;
-    const duration queue = segments > 200 ? 20ms : 0ms;
+    const duration queue = queue_of(segments);
     now += round_trip + queue;
     for (std::uint32_t i = 0; i < segments; ++i) {
       una = una + mss;
@@ -107,8 +106,40 @@ TEST(cubic, slow_start_ends_where_a_queue_builds_up) {
     }
   }
   EXPECT_LT(rounds, 15U);
+}
+
+// RFC 9406: round trips grow by an eighth.
+TEST(cubic, slow_start_ends_where_a_queue_builds_up) {
+  cubic window(mss);
+  play_slow_start(window,
+                  [](std::uint32_t segments) { return duration(segments > 200 ? 20ms : 0ms); });
   EXPECT_GT(window.window(), 200 * mss);
   EXPECT_LT(window.window(), 2000 * mss) << "five rounds at a quarter of the growth";
+}
+
+/// In front of a path that holds 200 segments.
+duration growing_queue(std::uint32_t segments) {
+  return segments > 200 ? round_trip * (segments - 200) / 200 : duration::zero();
+}
+
+TEST(cubic, slow_start_ends_early_where_the_queue_grows_with_the_window) {
+  cubic window(mss);
+  play_slow_start(window, growing_queue);
+  EXPECT_GT(window.window(), 200 * mss);
+  EXPECT_LT(window.window(), 700 * mss);
+}
+
+// RFC 9438 4.9.
+TEST(cubic, a_false_alarm_leaves_no_trace) {
+  path plain;
+  path alarmed;
+  alarmed.window.on_loss();
+  alarmed.window.undo();
+  for (path* each : {&plain, &alarmed}) {
+    play_slow_start(each->window, growing_queue);
+    each->pass(30);
+  }
+  EXPECT_EQ(alarmed.window.window(), plain.window.window());
 }
 
 // RFC 6937, the example of its section 4: one loss in a window of 20.

@@ -102,7 +102,7 @@ void cubic::on_timeout(bool again) noexcept {
 void cubic::undo() noexcept {
   window_ = std::max(window_, before_.window);
   threshold_ = std::max(threshold_, before_.threshold);
-  peak_ = std::max(peak_, before_.peak);
+  peak_ = before_.peak;
   epoch_ = never;
 }
 

@@ -28,8 +28,7 @@ class hystart {
     if (phase_ == phase::done || samples_ < samples_min) return phase_;
     if (phase_ == phase::conservative) {
       if (shortest_ < baseline_) phase_ = phase::slow_start;
-    } else if (last_shortest_ != duration::zero() &&
-               shortest_ >= last_shortest_ + std::clamp(last_shortest_ / 8, least, most)) {
+    } else if (last_shortest_ != duration::zero() && has_risen_from(last_shortest_)) {
       phase_ = phase::conservative;
       baseline_ = shortest_;
       rounds_left_ = conservative_rounds;
@@ -44,8 +43,13 @@ class hystart {
   static constexpr unsigned samples_min = 8;
   static constexpr unsigned conservative_rounds = 5;
 
+  [[nodiscard]] bool has_risen_from(duration before) const noexcept {
+    return samples_ >= samples_min && shortest_ >= before + std::clamp(before / 8, least, most);
+  }
   void begin_round(sequence nxt) noexcept {
-    if (phase_ == phase::conservative && --rounds_left_ == 0) phase_ = phase::done;
+    // A second rise, over a whole round, is no jitter: see DECISIONS.md.
+    if (phase_ == phase::conservative && (--rounds_left_ == 0 || has_risen_from(baseline_)))
+      phase_ = phase::done;
     round_end_ = nxt;
     last_shortest_ = samples_ == 0 ? duration::zero() : shortest_;
     samples_ = 0;

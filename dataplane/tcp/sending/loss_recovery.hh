@@ -75,7 +75,8 @@ class loss_recovery {
     return most > in_flight ? most - in_flight : 0;
   }
   [[nodiscard]] pacer::path pace() const noexcept {
-    return {window(), snd_.mss, rtt_.smoothed(), congestion_.is_in_slow_start()};
+    // Not the window of fast recovery, which is as small as what happens to be in flight.
+    return {congestion_.window(), snd_.mss, rtt_.smoothed(), congestion_.is_in_slow_start()};
   }
   /// Something is in the network whose ACK will tell more.
   [[nodiscard]] bool has_in_flight() const noexcept { return flight_.in_network() > 0; }
