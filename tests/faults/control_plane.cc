@@ -16,8 +16,27 @@ std::string with_monitoring(run_size) {
   return "http_port: " + std::to_string(monitor_port()) + "\n";
 }
 
+std::string without_deadlines(run_size size) {
+  return with_monitoring(size) + "write_deadline: \"1h\"\nping_interval: \"1h\"\n";
+}
+
 http_answer http_get(stage& on, const std::string& target) {
   return support::http_get(on.broker().host(), monitor_port(), target);
+}
+
+void expect_metric(stage& on, const std::string& name, std::uint64_t least, std::uint64_t most) {
+  const std::string head = "\nwirebird_" + name + "_total{";
+  std::uint64_t sum = 0;
+  const bool is_reached = support::eventually([&] {
+    const std::string page = http_get(on, "/metrics").body;
+    sum = 0;
+    for (std::size_t at = page.find(head); at != page.npos; at = page.find(head, at + 1))
+      sum += std::stoull(page.substr(page.find(' ', at)));
+    return page.find(head) != page.npos && sum >= least;
+  });
+  on.judge().expect(is_reached && sum <= most, "counted " + name + " " + std::to_string(sum) +
+                                                   ", wanted " + std::to_string(least) + " to " +
+                                                   std::to_string(most));
 }
 
 pid_t child_of(pid_t parent) {

@@ -86,7 +86,8 @@ command read_command(int count, char** arguments) {
   return result;
 }
 
-bool play(const scenario& which, const setting& how) {
+bool play(const scenario& which, setting how) {
+  if (which.on_veth) how.where = support::transport::af_xdp;
   std::cout << which.name << "  " << which.title << "  [seed " << how.seed << "]" << std::endl;
   stage one(which, how);
   try {

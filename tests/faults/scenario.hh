@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <optional>
 #include <span>
 #include <string>
@@ -18,6 +19,8 @@ enum class run_size : std::uint8_t { ci, full };
 
 /// What the fault may cost the probe; judged in full size.
 struct probe_limits {
+  static constexpr double any_ratio = std::numeric_limits<double>::infinity();
+
   double delivery_p999_ratio = 2;  ///< to the baseline of the same run
   double rate_least = 0.9;         ///< of the probe's 5,000 messages a second
   std::optional<double> delivery_p999_ms = {};
@@ -42,6 +45,8 @@ struct scenario {
   std::size_t open_files = 0;  ///< that the broker may have; 0: as many as we
   /// In full size, of a cgroup that the broker runs in, where one can be made; 0: none.
   std::uint64_t memory_bytes = 0;
+  /// It attacks our own TCP/IP stack: always played through AF_XDP on the veth pair.
+  bool on_veth = false;
 };
 
 /// All of them, in the order of the table.
