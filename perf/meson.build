@@ -10,6 +10,9 @@ test('load_tool', find_program('python3'), suite: 'perf', timeout: 120,
 executable('message_path', 'message_path.cc', include_directories: root_include,
   implicit_include_directories: false, cpp_args: off_path_args,
   dependencies: [broker_dep, threads_dep], build_by_default: false)
+executable('segment_path', 'segment_path.cc', include_directories: root_include,
+  implicit_include_directories: false, cpp_args: off_path_args, dependencies: tcp_dep,
+  build_by_default: false)
 
 # Without implicit include directories: perf/compare would pass for the header <compare>.
 # Micro-benchmarks: `meson test --benchmark` measures; as tests they run tiny (without the million-
