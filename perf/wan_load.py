@@ -8,6 +8,7 @@ second to itself), fresh (a new far client for each message). The last three: an
 network namespace of a client or of the server.
 """
 
+import concurrent.futures
 import ctypes
 import json
 import selectors
@@ -21,6 +22,8 @@ BULK_BYTES = 16384
 AHEAD_MAX = 8_000_000  # bytes under way: below any limit for slow consumers
 CLONE_NEWNET = 0x40000000
 FRESH_BYTES = 30_000
+# Latencies are those of many clients side by side: one alone has too few losses for a quantile.
+SIDE_BY_SIDE = 12
 libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -68,8 +71,8 @@ class Client:
         return self.lines.read(int(line.split()[-1]) + 2)[:-2]
 
 
-def publication(payload):
-    return b'PUB b %d\r\n%s\r\n' % (len(payload), payload)
+def publication(payload, subject=b'b'):
+    return b'PUB %s %d\r\n%s\r\n' % (subject, len(payload), payload)
 
 
 def quantile(values, part):
@@ -109,9 +112,9 @@ def bulk(publisher, subscriber, seconds):
     return received * 8 / 1e6 / seconds, max(silence, now - last)
 
 
-def echo(far, seconds):
-    """Messages are due every 50 ms, whatever became of those before."""
-    far.command(b'SUB b 1')
+def echo(far, subject, seconds):
+    """Messages are due every 50 ms, whatever became of those before. returns: their times."""
+    far.command(b'SUB %s 1' % subject)
     far.socket.settimeout(30)
     pause = 0.05
     count = int(seconds / pause)
@@ -122,7 +125,7 @@ def echo(far, seconds):
     while len(took) < count:
         now = time.monotonic()
         if sent < count and now >= due[sent]:
-            far.socket.sendall(publication(b'%08d' % sent))
+            far.socket.sendall(publication(b'%08d' % sent, subject))
             sent += 1
             continue
         if not selector.select(due[sent] - now if sent < count else 30):
@@ -133,40 +136,52 @@ def echo(far, seconds):
         now = time.monotonic()
         *whole, pending = pending.split(b'\r\n')
         took += [(now - due[int(line)]) * 1000 for line in whole if line.isdigit()]
-    return quantile(took, 0.99), max(took) / 1000
+    return took
 
 
-def fresh(far_pid, near, address, seconds):
+def fresh(far_pid, near, address, subject, seconds):
     took = []
-    message = publication(b'x' * FRESH_BYTES)
+    message = publication(b'x' * FRESH_BYTES, subject)
     end = time.monotonic() + seconds
     while time.monotonic() < end:
         far = Client(far_pid, address)
-        far.command(b'SUB b 1')
+        far.command(b'SUB %s 1' % subject)
         began = time.monotonic()
         near.socket.sendall(message)
         far.read_message()
         took.append((time.monotonic() - began) * 1000)
         far.lines.close()
         far.socket.close()
-    return quantile(took, 0.9), max(took) / 1000
+    return took
+
+
+def side_by_side(measure, part):
+    """Runs measure(subject) in threads, out of step. returns: a quantile of all their times."""
+    def one(number):
+        time.sleep(number * 0.013)
+        return measure(b's%d' % number)
+
+    with concurrent.futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
+        took = sum(pool.map(one, range(SIDE_BY_SIDE)), [])
+    return quantile(took, part), max(took) / 1000
 
 
 def main():
     mode, address, seconds, *pids = sys.argv[1:]
     far_pid, near_pid, _ = pids
     near = Client(near_pid, address)
+    far = Client(far_pid, address)
     seconds = float(seconds)
     if mode == 'fresh':
-        value, silence = fresh(far_pid, near, address, seconds)
+        value, silence = side_by_side(lambda subject: fresh(
+            far_pid, Client(near_pid, address), address, subject, seconds), 0.9)
+    elif mode == 'echo':
+        value, silence = side_by_side(
+            lambda subject: echo(Client(far_pid, address), subject, seconds), 0.99)
+    elif mode == 'down':
+        value, silence = bulk(near, far, seconds)
     else:
-        far = Client(far_pid, address)
-        if mode == 'echo':
-            value, silence = echo(far, seconds)
-        elif mode == 'down':
-            value, silence = bulk(near, far, seconds)
-        else:
-            value, silence = bulk(far, near, seconds)
+        value, silence = bulk(far, near, seconds)
     check_congestion_control(pids)
     print(json.dumps({'value': value, 'silence': silence}))
 

@@ -53,10 +53,12 @@ ROWS = (
 class Network:
     """The namespaces, for one run of one server."""
 
-    addresses = {'far': '10.222.0.10', 'near': '10.222.0.20', 'nats-server': '10.222.0.3',
-                 'wirebird': '10.222.0.2'}
+    hosts = {'far': 10, 'near': 20, 'nats-server': 3, 'wirebird': 2}
 
-    def __init__(self):
+    def __init__(self, ipv6):
+        self.ipv6 = ipv6
+        self.stem, self.bits = ('fd00:222::', 64) if ipv6 else ('10.222.0.', 24)
+        self.addresses = {name: f'{self.stem}{host}' for name, host in self.hosts.items()}
         self.middle = networks.Namespace()
         self.sides = {}
         try:
@@ -81,15 +83,16 @@ class Network:
         side = self.sides[name] = networks.Namespace()
         self.middle.run('ip', 'link', 'add', 'name', device, 'type', 'veth',
                         'peer', 'name', 'eth0', 'netns', str(side.holder.pid))
-        side.run('ip', 'address', 'add', f'{self.addresses[name]}/24', 'dev', 'eth0')
+        side.run('ip', 'address', 'add', f'{self.addresses[name]}/{self.bits}', 'dev', 'eth0',
+                 'noprefixroute', *(['nodad'] if self.ipv6 else []))
         side.run('ip', 'link', 'set', 'eth0', 'up')
         side.run('ethtool', '-K', 'eth0', *OFFLOADS)
         self.middle.run('ip', 'link', 'set', device, 'up')
         self.middle.run('ethtool', '-K', device, *OFFLOADS)
         side.run('sysctl', '-qw', 'net.ipv4.tcp_no_metrics_save=1')
         # Only the first namespace of a machine may choose CUBIC as its default; wan_load checks.
-        side.run('ip', 'route', 'change', '10.222.0.0/24', 'dev', 'eth0', 'proto', 'kernel',
-                 'scope', 'link', 'src', self.addresses[name], 'congctl', 'cubic')
+        side.run('ip', 'route', 'add', f'{self.stem}0/{self.bits}', 'dev', 'eth0',
+                 'congctl', 'cubic')
 
     def join(self, device):
         self.middle.run('ip', 'link', 'set', device, 'master', 'bridge', 'up')
@@ -110,6 +113,6 @@ def server_command(name, programs, network):
     """(namespace, words) of a server."""
     if name == 'nats-server':
         return network.sides[name], [str(programs[name]), '-a', network.addresses[name]]
-    prefix = f'{network.addresses["wirebird"]}/24'
+    prefix = f'{network.addresses["wirebird"]}/{network.bits}'
     return network.middle, [str(programs[name]), '--nic', f'tap:{TAP},no_offloads',
                             '--ip', prefix]

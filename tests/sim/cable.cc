@@ -84,8 +84,13 @@ class end {
   std::array<std::uint8_t, frame_max> buffer_;
 };
 
+/// Not ICMPv6, which finds neighbours as ARP does.
 bool is_ip(byte_view frame) {
-  return frame.size() > sizeof(ether_header) && frame[12] == 0x08 && frame[13] == 0;
+  constexpr std::size_t next_header_at = sizeof(ether_header) + 6;
+  if (frame.size() <= next_header_at) return false;
+  const std::uint16_t type = load_be16(&frame[2 * ETH_ALEN]);
+  return type == ETHERTYPE_IP ||
+         (type == ETHERTYPE_IPV6 && frame[next_header_at] != IPPROTO_ICMPV6);
 }
 
 class cable {
