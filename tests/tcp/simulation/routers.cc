@@ -1,18 +1,19 @@
 #include "tests/tcp/simulation/routers.hh"
 
+#include <algorithm>
 #include <chrono>
 #include <iterator>
 
 namespace wirebird::tcp {
 
-void routers::change_path() {
+void routers::change_path(std::uint32_t least_mtu) {
   constexpr std::uint32_t sizes[] = {1500, 1500, 1400, 1280, 1006, 576};
-  mtu_ = sizes[dice_.below(std::size(sizes))];
+  mtu_ = std::max(least_mtu, sizes[dice_.below(std::size(sizes))]);
   tells_mtu_ = mtu_ < 1280 || dice_.chance(2, 3);
 }
 
 bool routers::drops(unsigned from, const datagram& packet, instant now) {
-  constexpr std::uint32_t ip_header = 20;
+  const std::uint32_t ip_header = packet.source.is_v4() ? 20 : 40;
   if (packet.payload.size() + ip_header <= mtu_) return false;
   const auto what = parse(packet.payload.bytes());
   if (tells_mtu_ && what && dice_.chance(4, 5)) {

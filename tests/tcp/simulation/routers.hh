@@ -19,7 +19,7 @@ class routers {
   explicit routers(random& dice) : dice_(dice) {}
 
   /// Another path: packets may be smaller now, and it may be a black hole.
-  void change_path();
+  void change_path(std::uint32_t least_mtu);
   void repair_path() noexcept { mtu_ = mtu_max; }
   /// returns: whether the packet is dropped for its size; an error may follow.
   [[nodiscard]] bool drops(unsigned from, const datagram&, instant now);

@@ -17,10 +17,6 @@ constexpr duration faults_last_on_wan = 60s;
 /// is found dead (165 s), the rest.
 constexpr duration time_allowed = 700s;
 
-endpoint address_of(unsigned side) {
-  return {ip_address::from_v4(side == 0 ? 0x0a000001 : 0x0a000002), port};
-}
-
 sim::faults some_faults(random& dice) {
   sim::faults how;
   how.loss = static_cast<unsigned>(dice.below(4) == 0 ? 0 : dice.below(100));
@@ -78,6 +74,12 @@ void trace(unsigned from, const datagram& packet, duration at) {
 
 }  // namespace
 
+endpoint world::address_of(unsigned side) const {
+  ip_address address = ip_address::from_v4(0x0a000001 + side);
+  if (is_v6_) address.octets[0] = 0xfd;
+  return {address, port};
+}
+
 world::plan world::some_plan(random& dice, sabotage how) {
   plan made;
   made.is_hostile = dice.chance(1, 2) || how == sabotage::exact_resets;
@@ -92,13 +94,14 @@ world::plan world::some_plan(random& dice, sabotage how) {
 world::world(std::uint64_t seed, sabotage how, simulation_totals& totals)
     : dice_(seed),
       totals_(totals),
+      is_v6_(seed % 4 == 3),
       is_wan_(dice_.chance(1, 3)),
       cable_(seed + 1, is_wan_ ? some_wan_faults(dice_) : some_faults(dice_)),
       settings_(some_options(dice_)),
       attacker_(seed + 2),
       saboteur_(how) {
   for (unsigned side = 0; side < 2; ++side) {
-    cable_.side(side).set_mtu(static_cast<std::uint32_t>(dice_.chance(1, 2) ? 1500 : 576));
+    cable_.side(side).set_mtu(dice_.chance(1, 2) ? 1500 : least_mtu());
     make_host(side);
   }
   cable_.set_gate([this](unsigned from, const datagram& packet, instant now) {
@@ -231,7 +234,7 @@ void world::step() {
 
 void world::trouble() {
   if (plan_.is_hostile && dice_.chance(1, 5)) attack();
-  if (dice_.chance(1, 300)) routers_.change_path();
+  if (dice_.chance(1, 300)) routers_.change_path(least_mtu());
   if (plan_.restarts_left > 0 && dice_.chance(1, 500)) {
     --plan_.restarts_left;
     restart(static_cast<unsigned>(dice_.below(2)));

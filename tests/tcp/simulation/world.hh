@@ -18,7 +18,8 @@ namespace wirebird::tcp {
 /// Two hosts and the cable, a short or a very long one; plays until all is over or time is up. For
 /// the first ten seconds, or the first minute, the cable loses, repeats, reorders and damages, its
 /// MTU changes, forged segments arrive, and a host may restart; then everything must end in bounded
-/// time with nothing left. In half of the worlds numbers or clocks are about to wrap.
+/// time with nothing left. In half of the worlds numbers or clocks are about to wrap; a quarter
+/// speak IPv6.
 class world {
  public:
   world(std::uint64_t seed, sabotage, simulation_totals&);
@@ -37,6 +38,8 @@ class world {
     std::array<std::size_t, 2> lengths{};  ///< bytes that each side sends
   };
   [[nodiscard]] static plan some_plan(random&, sabotage);
+  [[nodiscard]] endpoint address_of(unsigned side) const;
+  [[nodiscard]] std::uint32_t least_mtu() const { return is_v6_ ? 1280 : 576; }
   void make_host(unsigned side);
   void grow_old();
   void connect(std::uint16_t local_port);
@@ -62,6 +65,7 @@ class world {
   instant began_ = sim::clock::start;
   instant last_segment_at_{};
   bool is_traced_ = std::getenv("WIREBIRD_TRACE") != nullptr;  ///< prints each segment
+  bool is_v6_;
   bool is_wan_;
   sim::wire cable_;
   options settings_;
