@@ -105,17 +105,15 @@ bool send_queue::append_end_of(const send_queue& other, std::size_t count) {
 }
 
 send_queue::place send_queue::find(std::uint64_t position) noexcept {
-  if (cursor_entry_ < popped_entries_ || position < cursor_position_) {
-    cursor_entry_ = popped_entries_;
-    cursor_position_ = begin_;
-  }
-  auto index = static_cast<std::size_t>(cursor_entry_ - popped_entries_);
-  while (index < entries_.size() && position >= cursor_position_ + entries_[index].size()) {
-    cursor_position_ += entries_[index].size();
-    ++cursor_entry_;
+  cursor& at = position >= furthest_.position ? furthest_ : repeated_;
+  if (at.entry <= popped_entries_ || position < at.position) at = {popped_entries_, begin_};
+  auto index = static_cast<std::size_t>(at.entry - popped_entries_);
+  while (index < entries_.size() && position >= at.position + entries_[index].size()) {
+    at.position += entries_[index].size();
+    ++at.entry;
     ++index;
   }
-  return {index, cursor_position_};
+  return {index, at.position};
 }
 
 void send_queue::read(std::uint64_t position, mutable_bytes out) noexcept {
@@ -175,11 +173,6 @@ void send_queue::acknowledge(std::uint64_t position) noexcept {
     count -= first.size();
     pop_front_entry();
   }
-  // The cursor names an entry's first byte; for the front entry that byte has moved up.
-  if (cursor_entry_ <= popped_entries_) {
-    cursor_entry_ = popped_entries_;
-    cursor_position_ = begin_;
-  }
   if (bytes_ == 0) clear();
 }
 
@@ -191,8 +184,6 @@ void send_queue::clear() noexcept {
   own_blocks_.shrink_if_empty_above(idle_entries_max);
   open_ = slice();
   open_used_ = 0;
-  cursor_entry_ = popped_entries_;
-  cursor_position_ = begin_;
 }
 
 }  // namespace wirebird::stream

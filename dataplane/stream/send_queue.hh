@@ -71,9 +71,9 @@ class send_queue {
   [[nodiscard]] std::uint64_t begin_position() const noexcept { return begin_; }
   [[nodiscard]] std::uint64_t end_position() const noexcept { return begin_ + bytes_; }
 
-  /// Copies the bytes at `position` on into `out`; reading on from where the last read ended, or
-  /// from begin_position(), costs no search. requires: begin_position() <= position, position +
-  /// out.size() <= end_position().
+  /// Copies the bytes at `position` on into `out`; reading on from where the last or the furthest
+  /// read ended, or from begin_position(), costs no search. requires: begin_position() <= position,
+  /// position + out.size() <= end_position().
   void read(std::uint64_t position, mutable_bytes out) noexcept;
   /// Names the runs of bytes from `position` on, for gather I/O. returns: how many runs were
   /// written to `runs`.
@@ -89,6 +89,11 @@ class send_queue {
   struct place {
     std::size_t index;       ///< of the entry
     std::uint64_t position;  ///< of its first byte
+  };
+  /// Where a read ended.
+  struct cursor {
+    std::uint64_t entry = 0;     ///< counted from the first entry ever
+    std::uint64_t position = 0;  ///< of its first byte, unless it is at the front or gone
   };
   struct own_block {
     const buffer* block = nullptr;
@@ -108,11 +113,9 @@ class send_queue {
   std::size_t bytes_ = 0;
   std::size_t pinned_bytes_ = 0;
   std::uint64_t begin_ = 0;
-  /// Where the last read ended: the entry's number counted from the first entry ever, and its first
-  /// byte's position.
   std::uint64_t popped_entries_ = 0;
-  std::uint64_t cursor_entry_ = 0;
-  std::uint64_t cursor_position_ = 0;
+  cursor furthest_;  ///< of all reads: new text goes on there
+  cursor repeated_;  ///< of the last read in front of that: a retransmission
   /// The block that reserve() writes into: one reference of its own, and the next free byte.
   slice open_;
   std::uint32_t open_used_ = 0;
