@@ -105,6 +105,7 @@ std::string transport::open_port(const config::options& options, const sockets::
   auto made = std::make_shared<shared_port>(std::move(opened.value), wanted.key, ours.all, workers);
   port_of_our_own_ = made;
   tcp::options settings;
+  settings.steady_timeouts = 10;  // longer than the usual write deadline: see tcp/DECISIONS.md
   // More than max_connections, so that clients cannot use up the connections for monitoring.
   settings.connections_max = static_cast<std::uint32_t>(limits.connections_max + limits.reserved);
   for (unsigned number = 0; number < workers.size(); ++number) {

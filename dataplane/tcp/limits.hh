@@ -1,6 +1,5 @@
 #pragma once
 
-#include "dataplane/base/frame.hh"
 #include "dataplane/base/time.hh"
 
 #include <chrono>
@@ -34,8 +33,6 @@ inline constexpr unsigned timeouts_before_smaller = 2;
 inline constexpr std::uint32_t path_mtu_smaller = 1280;
 /// A larger path MTU is tried again after this long (RFC 1191 6.3).
 inline constexpr duration path_mtu_ages = std::chrono::minutes(10);
-/// A segment is built in one frame: header and payload stay within its data room.
-inline constexpr std::uint32_t segment_bytes_max = frame_data_bytes;
 
 // Windows.
 /// Our shift: 65535 << 7 is 8 MiB, room for the window to grow into.
@@ -71,6 +68,8 @@ inline constexpr duration reordering_window_min = 1ms;
 /// cost a timer for every few segments otherwise.
 inline constexpr duration tail_probe_slack = 5ms;
 inline constexpr unsigned backoff_max = 16;  ///< doublings: any rto_min reaches any rto_max
+/// See options::steady_timeouts.
+inline constexpr duration steady_pause_min = 1s;
 /// An active open goes on for at least this long (RFC 9293 3.8.3, MUST-23).
 inline constexpr duration syn_time_min = std::chrono::minutes(3);
 /// After a SYN-ACK that had to be repeated the network is taken to be slow (RFC 6298 5.7).

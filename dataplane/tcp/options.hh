@@ -15,6 +15,9 @@ struct options {
   duration rto_initial = std::chrono::seconds(1);  ///< RFC 6298 2.1
   duration rto_min = std::chrono::milliseconds(200);
   duration rto_max = std::chrono::seconds(60);  ///< RFC 6298 2.5: at least 60 s
+  /// Up to this many timeouts in a row, the pause between them stops doubling at a second or more.
+  /// 0: it always doubles (RFC 6298 5.5).
+  unsigned steady_timeouts = 0;
   /// A peer that answers nothing for this long is given up (R2 of RFC 1122 4.2.3.5: at least
   /// 100 s). Windows that stay closed are no silence as long as probes are answered.
   duration user_timeout = std::chrono::seconds(120);

@@ -76,6 +76,8 @@ void script_run::set_options(const script_line& line) {
       chosen.time_wait_max = number_in(value);
     else if (name == "resets_per_second")
       chosen.resets_per_second = number_in(value);
+    else if (name == "steady_timeouts")
+      chosen.steady_timeouts = number_in(value);
     else if (name == "keepalive")
       chosen.keepalive_idle = duration_in(value);
     else if (name == "user_timeout")

@@ -256,7 +256,10 @@ void sender::take_window(const segment& arrived, instant now) noexcept {
 }
 
 void sender::on_timeout(instant now) noexcept {
-  rtt_.back_off();
+  // The first one always doubles, or a round trip that has grown would never be measured (Karn).
+  const bool is_steady = is_open_ && timeouts_ > 0 && timeouts_ < env_.settings.steady_timeouts &&
+                         rtt_.rto() >= limits::steady_pause_min;
+  if (!is_steady) rtt_.back_off();
   if (snd_.wnd > 0 && losses_.probe_tail()) return;
   env_.counts.timeouts.add();
   ++timeouts_;

@@ -55,6 +55,7 @@ options some_options(random& dice) {
   settings.half_open_max = dice.chance(1, 4) ? 0 : 64;
   settings.connections_max = settings.time_wait_max = 64;  // large tables take long to set up
   if (dice.chance(1, 4)) settings.keepalive_idle = 1s;
+  settings.steady_timeouts = dice.chance(1, 2) ? 10 : 0;
   return settings;
 }
 
