@@ -52,6 +52,7 @@ inline constexpr drop drops[] = {
     {"port.no_frame", "frame", "no_free_frame"},
     {"port.receive_errors", "frame", "damaged"},
     {"port.received_too_long", "frame", "too_long"},
+    {"port.received_other_vlan", "frame", "other_vlan"},
     {"port.send_errors", "frame", "not_sent"},
     {"port.send_invalid_length", "frame", "does_not_fit"},
     {"steering.steered_dropped", "frame", "worker_busy"},

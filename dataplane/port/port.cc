@@ -50,7 +50,10 @@ frame_pool_dpdk::shape shape_of_pool(const port_options& options) {
   const nic_kind kind = options.nic.kind;
   const std::size_t in_rings = kind == nic_kind::tap ? 0 : 2UL * nic::ring_frames(kind);
   const std::uint32_t bytes = nic::frame_bytes(options.nic);
-  return {.frames = options.frames_per_queue * frame_data_bytes / bytes + in_rings,
+  // The link's queue and the lanes between workers count frames, whatever their size.
+  const std::size_t frames =
+      std::max(options.frames_per_queue * frame_data_bytes / bytes, options.frames_per_queue / 2);
+  return {.frames = frames + in_rings,
           .data_bytes = bytes,
           .for_hardware = kind == nic_kind::pci,
           // What the kernel holds when an AF_XDP socket closes is gone with it.

@@ -26,7 +26,7 @@ struct port_options {
   /// machine and leaves them to a card that is not there.
   bool trust_receive_checksums = false;
   bool no_huge = false;  ///< ordinary pages even where huge ones are free
-  /// Limit of frames that one worker holds; of jumbo frames as many as take the same memory.
+  /// Limit of frames that one worker holds; of jumbo frames down to half as many.
   std::size_t frames_per_queue = 0;
   bool debug_log = false;  ///< DPDK's own log to stderr
 };

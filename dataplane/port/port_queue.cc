@@ -88,7 +88,7 @@ std::size_t port_queue::send(std::span<frame> from) noexcept {
 bool port_queue::send_burst(std::span<frame>& rest) noexcept {
   std::size_t count = 0;
   for (std::size_t at = 0; at < std::min(rest.size(), burst_frames) && is_sendable(rest[at]);) {
-    leaving_[count] = leaving_packet(rest.subspan(at), device_.frames_per_packet);
+    leaving_[count] = leaving_packet(rest.subspan(at), frames_per_packet_);
     if (place_.vlan != 0) leaving_[count].tag(place_.vlan);
     at += leaving_[count++].frames().size();
   }
@@ -103,6 +103,10 @@ bool port_queue::send_burst(std::span<frame>& rest) noexcept {
   }
   for (leaving_packet& kept : packets.subspan(taken)) kept.take_apart();
   if (!refuses_next) return taken == count;
+  if (count > 0 && packets[taken].is_large()) {  // the driver has a limit that it did not name
+    frames_per_packet_ = packets[taken].frames().size() / 2;
+    return true;
+  }
   rest.front() = frame();
   rest = rest.subspan(1);
   counts_.send_invalid_length.add();

@@ -66,7 +66,8 @@ class port_queue final : public lone_queue {
   frame_pool_dpdk& pool_;
   place place_;
   const device_facts& device_;
-  std::array<leaving_packet, burst_frames> leaving_;  ///< within send_burst()
+  std::size_t frames_per_packet_ = device_.frames_per_packet;  ///< fewer after a refusal
+  std::array<leaving_packet, burst_frames> leaving_;           ///< within send_burst()
   bool thread_met_ = false;
   int wake_;        ///< readable when another thread wants this one awake; -1: there is none
   int guest_ = -1;  ///< of wake_by()

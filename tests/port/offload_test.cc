@@ -172,8 +172,9 @@ TEST_P(large_segments, leave_a_tap_device_as_the_wire_would_have_had_them) {
          {"link add wbo1 type veth peer name wbo2", "link add wbo3 up type bridge mcast_snooping 0",
           "link set wbo0 master wbo3", "link set wbo2 up", "link set wbo1 master wbo3 up"})
       ASSERT_TRUE(ip(command)) << command;
-    ASSERT_EQ(std::system("ethtool -K wbo1 tx off >/dev/null && until [ $(bridge link | "
-                          "grep -c forwarding) = 2 ]; do sleep 0.05; done"),
+    ASSERT_EQ(std::system(
+                  "ethtool -K wbo1 tx off >/dev/null && timeout 20 sh -c 'until [ $(bridge link | "
+                  "grep -c forwarding) = 2 ]; do sleep 0.05; done'"),
               0);
     packet_socket wire("wbo2");
     const std::vector<octets> segments = on_wire({0, 33, 1400, 1400, 1400, 1});

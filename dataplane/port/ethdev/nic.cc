@@ -204,7 +204,9 @@ std::string nic::settle(std::uint16_t queues, const rss_key& key) {
       rte_eth_dev_vlan_filter(device_, spec_.vlan, 1) != 0)
     return shown(spec_) + " refuses to receive VLAN " + std::to_string(spec_.vlan);
   // IPv6 finds its neighbours by multicast, which a card filters unless it is told otherwise.
-  if (spec_.kind == nic_kind::pci) rte_eth_allmulticast_enable(device_);
+  const bool needs_multicast = ours_.has_ipv6() || !spec_.host.empty();
+  if (spec_.kind == nic_kind::pci && needs_multicast && rte_eth_allmulticast_enable(device_) != 0)
+    facts_.notice = shown(spec_) + " passes no multicast, so IPv6 neighbours cannot find us";
   wait_for_link();
   return {};
 }
