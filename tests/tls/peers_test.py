@@ -102,7 +102,7 @@ def test_a_backlog_arrives_intact(one):
     texts = [random.Random(size).randbytes(size).hex()
              for size in (0, 8, 8185, 8192, 40_000, 500_000) * 12]
     writer.command(''.join(f'PUB a {len(text)}\r\n{text}\r\n' for text in texts))
-    assert one.row(reader)['pending_bytes'] > 1_000_000
+    server.wait_for('a backlog', lambda: one.row(reader)['pending_bytes'] > 1_000_000)
     lines = (line for line in reader.socket.makefile(newline='') if line != 'PING\r\n')
     for text in texts:
         assert (next(lines), next(lines)) == (f'MSG a 1 {len(text)}\r\n', text + '\r\n')
