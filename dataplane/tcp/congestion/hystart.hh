@@ -25,14 +25,10 @@ class hystart {
     if (una >= round_end_ || round_end_ > nxt) begin_round(nxt);
     shortest_ = samples_ == 0 ? round_trip : std::min(shortest_, round_trip);
     ++samples_;
-    if (phase_ == phase::done || samples_ < samples_min) return phase_;
-    if (phase_ == phase::conservative) {
-      if (shortest_ < baseline_) phase_ = phase::slow_start;
-    } else if (last_shortest_ != duration::zero() && has_risen_from(last_shortest_)) {
-      phase_ = phase::conservative;
-      baseline_ = shortest_;
-      rounds_left_ = conservative_rounds;
-    }
+    if (phase_ == phase::slow_start)
+      look_for_rise(nxt, round_trip);
+    else if (phase_ == phase::conservative && samples_ >= samples_min && shortest_ < baseline_)
+      phase_ = phase::slow_start;
     return phase_;
   }
 
@@ -43,12 +39,26 @@ class hystart {
   static constexpr unsigned samples_min = 8;
   static constexpr unsigned conservative_rounds = 5;
 
-  [[nodiscard]] bool has_risen_from(duration before) const noexcept {
-    return samples_ >= samples_min && shortest_ >= before + std::clamp(before / 8, least, most);
+  [[nodiscard]] static bool is_rise(duration before, duration after) noexcept {
+    return before != duration::zero() && after >= before + std::clamp(before / 8, least, most);
+  }
+  /// Anywhere in a round: its first samples tell of the window of the round before.
+  void look_for_rise(sequence nxt, duration round_trip) noexcept {
+    if (!is_rise(last_shortest_, round_trip)) {
+      risen_ = 0;
+      return;
+    }
+    baseline_ = risen_ == 0 ? round_trip : std::min(baseline_, round_trip);
+    if (++risen_ < samples_min) return;
+    phase_ = phase::conservative;
+    rounds_left_ = conservative_rounds;
+    round_end_ = nxt;
+    samples_ = risen_ = 0;
   }
   void begin_round(sequence nxt) noexcept {
     // A second rise, over a whole round, is no jitter: see DECISIONS.md.
-    if (phase_ == phase::conservative && (--rounds_left_ == 0 || has_risen_from(baseline_)))
+    const bool is_confirmed = samples_ >= samples_min && is_rise(baseline_, shortest_);
+    if (phase_ == phase::conservative && (--rounds_left_ == 0 || is_confirmed))
       phase_ = phase::done;
     round_end_ = nxt;
     last_shortest_ = samples_ == 0 ? duration::zero() : shortest_;
@@ -62,6 +72,7 @@ class hystart {
   unsigned samples_ = 0;
   unsigned rounds_left_ = 0;
   phase phase_ = phase::slow_start;
+  std::uint8_t risen_ = 0;  ///< samples in a row
 };
 
 }  // namespace wirebird::tcp
