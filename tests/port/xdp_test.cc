@@ -137,6 +137,26 @@ TEST_F(port_xdp, frames_of_a_whole_page_pass_in_both_directions) {
   });
 }
 
+// A bridge stands for VLAN interfaces and for cards whose drivers know no XDP.
+TEST_F(port_xdp, interface_without_native_xdp_is_served_by_the_generic_one) {
+  ASSERT_TRUE(ip("link add wbvbr up type bridge mcast_snooping 0") &&
+              ip("link set wbv0 master wbvbr"));
+  in_child([] {
+    const auto port = open_port(options_for_nic("af_xdp:wbvbr"));
+    EXPECT_NE(port->path().find("generic"), std::string::npos) << port->path();
+    give_neighbours(port->queue(0));
+    frame got;
+    // The bridge may need a second to see its link.
+    for (int attempt = 0; attempt < 4 && !got; ++attempt) {
+      ASSERT_TRUE(udp_socket().send_to("10.222.0.2", 4222, "x"));
+      got = receive_until(port->queue(0), is_ipv4);
+    }
+    EXPECT_TRUE(got);
+  });
+  EXPECT_EQ(program_of("wbvbr"), 0U);
+  EXPECT_TRUE(ip("link del wbvbr"));
+}
+
 TEST_F(port_xdp, waiting_ends_with_a_frame_and_otherwise_in_time) {
   in_child([] {
     const auto port = open_port(options_for_nic("af_xdp:wbv0"));

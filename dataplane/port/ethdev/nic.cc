@@ -83,11 +83,14 @@ int nic::create(unsigned queues) {
     return rte_eth_dev_get_port_by_name(spec_.name.c_str(), &device_);
   if (spec_.kind == nic_kind::vdev) return add(spec_.name.c_str(), spec_.arguments);
   settle_xdp_library();
-  return add(xdp_device, "iface=" + spec_.name +
-                             ",start_queue=" + std::to_string(spec_.first_queue) +
-                             ",queue_count=" + std::to_string(queues) +
-                             ",busy_budget=" + std::to_string(spec_.busy_budget) +
-                             ",force_copy=" + (may_zero_copy() ? "0" : "1"));
+  // libxdp insists on native XDP. Given the same program by name, the driver lets the kernel
+  // choose.
+  const std::string program = default_xdp_program();
+  return add(xdp_device,
+             "iface=" + spec_.name + ",start_queue=" + std::to_string(spec_.first_queue) +
+                 ",queue_count=" + std::to_string(queues) +
+                 ",busy_budget=" + std::to_string(spec_.busy_budget) + ",force_copy=" +
+                 (may_zero_copy() ? "0" : "1") + (program.empty() ? "" : ",xdp_prog=" + program));
 }
 
 /// On ordinary pages most frames cross from one page to another that lies elsewhere.

@@ -1,11 +1,14 @@
 #include "dataplane/port/xdp/xdp_library.hh"
 
+#include <array>
+#include <climits>
 #include <cstdarg>
 #include <cstdio>
 #include <cstdlib>
 
 #include <dlfcn.h>
 #include <rte_log.h>
+#include <unistd.h>
 
 namespace wirebird::port {
 
@@ -34,6 +37,14 @@ void settle_xdp_library() noexcept {
   redirect("libxdp.so.1", "libxdp_set_print");
   redirect("libbpf.so.1", "libbpf_set_print");
   setenv("LIBXDP_SKIP_DISPATCHER", "1", 1);
+}
+
+std::string default_xdp_program() {
+  void* const handle = dlopen("libxdp.so.1", RTLD_NOW | RTLD_NOLOAD);
+  std::array<char, PATH_MAX> folder{};
+  if (handle == nullptr || dlinfo(handle, RTLD_DI_ORIGIN, folder.data()) != 0) return {};
+  const std::string file = std::string(folder.data()) + "/bpf/xsk_def_xdp_prog.o";
+  return access(file.c_str(), R_OK) == 0 ? file : "";
 }
 
 }  // namespace wirebird::port

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string>
+
 namespace wirebird::port {
 
 /// Settles how libxdp and libbpf behave, which DPDK's AF_XDP driver brings with it: they would
@@ -8,5 +10,9 @@ namespace wirebird::port {
 /// outlive a killed process. requires: DPDK has started; before the device is opened. Main thread,
 /// with no other thread of ours yet.
 void settle_xdp_library() noexcept;
+
+/// returns: the file of libxdp's own program for AF_XDP; empty if it is not beside the library.
+/// requires: DPDK has started.
+[[nodiscard]] std::string default_xdp_program();
 
 }  // namespace wirebird::port
