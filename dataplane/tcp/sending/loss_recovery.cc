@@ -35,6 +35,7 @@ std::uint32_t loss_recovery::pipe() const noexcept {
 
 void loss_recovery::on_ack(const segment& arrived, std::uint32_t count, bool is_duplicate,
                            instant now) {
+  const bool was_held_back = phase_ == phase::recovering && window_left() < snd_.mss;
   arrivals news;
   if (count > 0) {
     flight_.acknowledge(snd_.una, news);
@@ -43,9 +44,13 @@ void loss_recovery::on_ack(const segment& arrived, std::uint32_t count, bool is_
   const bool is_quiet = phase_ == phase::open && arrived.sack_count == 0 && !is_duplicate &&
                         !flight_.is_troubled() && !news.again && !news.overtaken && !recover_ &&
                         !probe_.is_open() && duplicates_ == 0;
+  const std::uint32_t lost = flight_.lost();
   if (!is_quiet) examine(arrived, count, is_duplicate, news, now);
   if (phase_ == phase::recovering) {
-    recovery_window_ = reduction_.on_ack(news.bytes, pipe(), snd_.mss);
+    // More than has arrived leaves only while repairs succeed (RFC 6937 3: the slow start bound).
+    // Else the queue that dropped the first copies is still full (the conservative bound).
+    const bool may_grow = !was_held_back || (count > 0 && flight_.lost() <= lost);
+    recovery_window_ = reduction_.on_ack(news.bytes, pipe(), may_grow ? snd_.mss : 0);
     // RFC 6582 3.2 step 3: a partial ACK is answered by the next repetition in any case.
     if (by_duplicates_ && count > 0)
       recovery_window_ = std::max(recovery_window_, pipe() + snd_.mss);
