@@ -88,6 +88,7 @@ inline bool goes_alone(const publish_run::message& one, std::size_t line_bytes) 
 }  // namespace
 
 publish_run::sums publish_run::sum(std::span<const message> messages) noexcept {
+  if (messages.empty()) return {};
   sums all{.text_bytes = messages.back().end(), .has_headers = messages.front().header_size > 0};
   for (const message& each : messages) {
     all.total_size += each.total_size;

@@ -13,6 +13,8 @@ export CCACHE_BASEDIR CCACHE_NOHASHDIR=1
 clang='ccache clang++-16'
 checking=(-Dbuildtype=debug -Doptimization=1 -Db_lundef=false)
 sanitised=("${checking[@]}" -Db_sanitize=address,undefined)
+# By itself UBSan only reports, and the test passes.
+export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
 
 # step NAME COMMAND...: runs the command quietly; its output is shown when it fails.
 step() {
