@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/read.hpp>
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/read.hpp>
@@ -18,6 +19,18 @@ namespace {
 
 /// Of an answer; a registry of a thousand servers has less than one MiB.
 constexpr std::uint64_t body_bytes_max = 8 * 1024 * 1024;
+
+/// `complete` runs an operation to its end.
+void read_head(beast::tcp_stream& stream, beast::flat_buffer& received,
+               http::response_parser<http::string_body>& parser, auto complete) {
+  complete([&](auto done) { http::async_read_header(stream, received, parser, done); });
+  // Beast 1.81 fails an assertion if the last chunk of an empty body comes in pieces.
+  constexpr std::string_view last_chunk = "0\r\n\r\n";
+  if (parser.is_done() || !parser.chunked() || received.size() >= last_chunk.size()) return;
+  const auto missing = received.prepare(last_chunk.size() - received.size());
+  complete([&](auto done) { boost::asio::async_read(stream, missing, done); });
+  received.commit(missing.size());
+}
 
 }  // namespace
 
@@ -72,6 +85,7 @@ http_client::answer http_client::ask(http::verb verb, const std::string& target,
   http::response_parser<http::string_body> parser;
   parser.body_limit(body_bytes_max);
   stream_->expires_after(limit);
+  read_head(*stream_, received_, parser, [this](auto start) { complete(start); });
   complete([&](auto done) { http::async_read(*stream_, received_, parser, done); });
   auto& got = parser.get();
   answer made{got.result_int(), std::move(got.body()), std::string(got["X-Consul-Index"])};
@@ -87,6 +101,7 @@ bool http_client::wait_for(std::string_view word, const std::string& target,
   stream_->expires_after(limit);
   const auto has_word = [&] { return parser.get().body().find(word) != std::string::npos; };
   try {
+    read_head(*stream_, received_, parser, [this](auto start) { complete(start); });
     while (!parser.is_done() && !has_word())
       complete([&](auto done) { http::async_read_some(*stream_, received_, parser, done); });
   } catch (const std::system_error& error) {

@@ -7,6 +7,7 @@ import os
 import pathlib
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -323,6 +324,18 @@ def test_reload_changes_discovery():
             wait_for_mesh(*servers)
         finally:
             kill(servers)
+
+
+def test_answer_that_ends_within_its_last_chunk_is_only_a_failure():
+    with socket.create_server(('127.0.0.1', 0)) as registry:
+        registry.settimeout(server.PATIENCE)
+        url = f'http://127.0.0.1:{registry.getsockname()[1]}'
+        with subprocess.Popen([BINARY, 'lb', 'render', 'nginx', '--etcd', url]) as command:
+            with registry.accept()[0] as asker:
+                registry.close()
+                asker.sendall(b'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r')
+                asker.shutdown(socket.SHUT_WR)
+                assert command.wait(server.PATIENCE) == 1
 
 
 if __name__ == '__main__':
