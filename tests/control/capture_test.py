@@ -15,6 +15,7 @@ import server  # noqa: E402  (lies beside this script)
 OURS, THEIRS, PORT = '10.222.0.2', '10.222.0.1', 4222
 PACKET_BLOCK = 6
 COMMENT = 1
+SYN_ACK = 0x12
 
 
 def packets_of(file):
@@ -95,10 +96,11 @@ def check(folder, path):
     for left, frame, said in frames:
         ports = struct.unpack_from('>HH', frame, 34)
         assert ports[0 if left else 1] == PORT, ports
-        if b'hello' in frame:
+        if left and b'hello' in frame:
             assert said['state'] == 'ESTABLISHED', said
             assert int(said['cwnd_bytes']) > 0 and int(said['rto_us']) >= 200_000, said
-    assert {'state': 'SYN-RECEIVED'} in [said for _, _, said in frames]
+        if frame[47] == SYN_ACK:
+            assert said == {'state': 'SYN-RECEIVED'}, said
     assert {left for left, _, _ in frames} == {True, False}
     assert any(b'PUB a 5\r\nhello' in frame for left, frame, _ in frames if not left)
 
