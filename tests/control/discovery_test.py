@@ -333,7 +333,11 @@ def test_answer_that_ends_within_its_last_chunk_is_only_a_failure():
         with subprocess.Popen([BINARY, 'lb', 'render', 'nginx', '--etcd', url]) as command:
             with registry.accept()[0] as asker:
                 registry.close()
-                asker.sendall(b'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r')
+                asker.sendall(b'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n')
+                unread = ['ss', '-Htn', f'dport = :{asker.getsockname()[1]}']
+                server.wait_for('a read', lambda: command.poll()
+                                or b'0' in subprocess.check_output(unread).split()[:2])
+                asker.sendall(b'\r')
                 asker.shutdown(socket.SHUT_WR)
                 assert command.wait(server.PATIENCE) == 1
 
