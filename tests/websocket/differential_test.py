@@ -43,11 +43,12 @@ def same_as(oracle):
             # it does the same in one of several runs.
             unseen, theirs = range(len(ours)), None
             for _ in range(ORACLE_RUNS_MAX):
-                with contextlib.suppress(ConnectionError):
+                with contextlib.suppress(OSError, AssertionError, server.Failure):
                     theirs = list(observe(oracle))
                     unseen = [i for i in unseen if ours[i] != theirs[i]]
                 if not unseen:
                     return
+            assert theirs is not None, 'no run with nats-server has reached its end'
             raise server.Failure('\n    '.join(f'{ours[i]} but {theirs[i]}' for i in unseen))
         return test
     return compared

@@ -79,15 +79,20 @@ def test_faults_are_answered_counted_and_logged():
         server.wait_for('a line', lambda: 'handshake error: request too long' in one.read_log())
 
 
+def is_closed(address):
+    with socket.socket() as late:
+        return late.connect_ex(address) != 0
+
+
 def test_lame_duck_closes_the_port_and_shutdown_says_going_away():
     rest = 'lame_duck_grace_period: "100s", dataplane {workers: 1}'
     with serving('handshake_timeout: 300', rest) as one, \
-         socket.create_connection(one.address) as halfway, socket.socket() as late:
+         socket.create_connection(one.address) as halfway:
         halfway.sendall(b'GET / HT')
         client = logged_in(one)
         one.child.send_signal(signal.SIGUSR2)
         assert client.next_info()['ldm']
-        assert late.connect_ex(one.address) != 0
+        server.wait_for('the port to close', lambda: is_closed(one.address))
         assert one.stop() == 0
         client.read_through(b'never')
         assert client.controls == [(FINAL | CLOSE, 1001)], client.controls
