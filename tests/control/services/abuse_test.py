@@ -143,7 +143,8 @@ def test_damaged_requests():
             text[at:at + choices.randrange(4)] = choices.choice(
                 [b'', b'\r\n', b'\r', b'\n', b' ', b'0', b'f' * 16, choices.randbytes(1)])
         with node.open(text) as connection, contextlib.suppress(ConnectionError):
-            connection.shutdown(socket.SHUT_WR)
+            with contextlib.suppress(OSError):  # ENOTCONN after a reset
+                connection.shutdown(socket.SHUT_WR)
             rest_of(connection)
     node.is_well()
 

@@ -162,7 +162,7 @@ def test_it_connects_to_allowed_addresses_only():
 
 def test_it_has_the_permissions_of_its_user():
     def users(password, denied):
-        return ('authorization { users: [{user: app, password: app}, {user: gate, '
+        return ('authorization { timeout: 30, users: [{user: app, password: app}, {user: gate, '
                 f'password: {password}, permissions: {{publish: {{deny: {denied}}}}}}}] }}')
     secret = stage.folder() / 'password'
     secret.write_text('wrong\n')

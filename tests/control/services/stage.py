@@ -21,7 +21,9 @@ cleanup = contextlib.ExitStack()
 
 def folder():
     """One that the user of wirebird-control can read."""
-    made = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(dir='/tmp')))
+    # Chromium's helpers may still write to it when the test ends.
+    scratch = tempfile.TemporaryDirectory(dir='/tmp', ignore_cleanup_errors=True)
+    made = pathlib.Path(cleanup.enter_context(scratch))
     made.chmod(0o755)
     return made
 
