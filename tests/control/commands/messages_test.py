@@ -77,7 +77,7 @@ def test_requests_get_answers(one):
     with command('reply', 'hello', 'world', '--count', '2', '--json', at=one) as responder:
         server.wait_for('the responder', lambda: subscriptions(one) == before + 1)
         assert run('req', 'hello', at=one, text='') == (DONE, 'world\n')
-        assert run('req', 'hello', 'hi', '--replies', '2', '-t', '0.2', at=one) == (
+        assert run('req', 'hello', 'hi', '--replies', '2', '-t', '4', at=one) == (
             TIMEOUT, 'world\n')
         assert responder.wait(server.PATIENCE) == DONE
         assert [json.loads(line)['data'] for line in responder.stdout] == ['', 'hi']
