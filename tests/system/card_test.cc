@@ -63,7 +63,8 @@ class with_device : public testing::TestWithParam<transport> {
     tcp_info seen{};
     socklen_t size = sizeof seen;
     ASSERT_EQ(getsockopt(client.descriptor(), IPPROTO_TCP, TCP_INFO, &seen, &size), 0);
-    EXPECT_EQ(seen.tcpi_snd_mss, 9000U - 52);  // IP, TCP and timestamps
+    const bool is_ipv6 = host_address(GetParam()).find(':') != std::string::npos;
+    EXPECT_EQ(seen.tcpi_snd_mss, 9000U - (is_ipv6 ? 72 : 52));  // IP, TCP and timestamps
     EXPECT_GT(seen.tcpi_rcv_mss, 2048U);
   }
 
