@@ -63,10 +63,13 @@ if system_binary
     'S28': ['kernel'],
     'S29': ['kernel', 'tap'],
   }
+  # CI plays the same packets each time; tools/soak draws others.
+  packet_scenarios = ['S18', 'S19', 'S20', 'S21', 'S22']
   foreach scenario, transports : fault_transports
     foreach transport : transports
       test('fault_' + scenario + '_' + transport, faults,
-        args: ['--transport', transport, scenario],
+        args: ['--transport', transport, scenario]
+          + (scenario in packet_scenarios ? ['--seed', '1'] : []),
         env: faults_environment,
         depends: [wirebird_exe, control_exe],
         suite: ['system', 'faults'],

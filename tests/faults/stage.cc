@@ -153,7 +153,8 @@ void stage::judge_usage(const figures& before) {
     return std::ranges::all_of(
         held, [&allowed](const auto& each) { return each.second <= allowed.at(each.first); });
   };
-  const bool back = wait_for_usage(from, is_back, seconds(8));
+  // A handshake whose RST was lost keeps its timer for 31 s.
+  const bool back = wait_for_usage(from, is_back, seconds(40));
   verdict_.expect(back, "in use after:" + text_of(usage(from)) + "; before:" + text_of(before));
 }
 
