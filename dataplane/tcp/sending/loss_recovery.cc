@@ -57,7 +57,9 @@ void loss_recovery::on_ack(const segment& arrived, std::uint32_t count, bool is_
     return;
   }
   if (count == 0) return;
-  if (limited_ && news.once) congestion_.on_round_trip(snd_.una, snd_.nxt, now - news.once->at);
+  // A queue grows, too, while the pacer or the peer's window is what stops the sender.
+  const bool fills_path = limited_ || pipe() >= congestion_.window() / 2;
+  if (fills_path && news.once) congestion_.on_round_trip(snd_.una, snd_.nxt, now - news.once->at);
   congestion_.on_ack(count, limited_, rtt_.smoothed(), now);
 }
 

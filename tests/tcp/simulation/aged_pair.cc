@@ -53,8 +53,10 @@ aged_pair::end::end(aged_pair& pair, unsigned side, std::uint32_t isn)
     : wheel(std::make_unique<timer_wheel>(pair.clock.now())), pair_(pair), side_(side), dice_(1) {
   port_capabilities card;
   card.fills_checksums = true;
+  options settings;  // large tables take long to set up
+  settings.connections_max = settings.half_open_max = settings.time_wait_max = 64;
   datagram_sink& sink = *this;
-  tcp = std::make_unique<stack>(options{}, pair.frames_, pair.memory_, sink, *wheel,
+  tcp = std::make_unique<stack>(settings, pair.frames_, pair.memory_, sink, *wheel,
                                 secret_for(side, isn, pair.clock.now()), dice_, card);
   EXPECT_TRUE(tcp->listen(addresses[side], *this));
 }

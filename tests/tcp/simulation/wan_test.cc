@@ -37,6 +37,20 @@ TEST(wan, late_packets_cost_next_to_nothing) {
   EXPECT_EQ(counts.timeouts.value(), 0U);
 }
 
+// The path holds 250 kB. The peer's window doubles in steps, and stops the sender between them.
+TEST(wan, slow_start_ends_on_a_standing_queue_also_behind_the_peers_window) {
+  const sim::faults path{.reordering = 5,
+                         .delay = 10ms,
+                         .held_back = 3ms,
+                         .bytes_per_second = bytes_per_second(100),
+                         .queue_bytes = 1'000'000};
+  aged_pair pair({1, 1}, path, 1500, 1);
+  ASSERT_TRUE(pair.exchange(std::array<std::uint64_t, 2>{8'000'000, 0}, 1h));
+  const std::uint64_t threshold = pair.ends[0]->below->facts().threshold;
+  EXPECT_GT(threshold, 250'000U);
+  EXPECT_LT(threshold, 750'000U);
+}
+
 /// returns: how long side 1 takes to get `length` bytes over a round trip of 100 ms.
 duration upload(aged_pair& pair) {
   const auto took = pair.exchange(std::array{length, std::uint64_t{0}}, 1h);
