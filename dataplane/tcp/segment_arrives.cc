@@ -24,7 +24,8 @@ void connection::on_segment(const segment& arrived, frame&& packet, instant now)
 // 3.10.7.3
 void connection::arrives_in_syn_sent(const segment& arrived, instant now) {
   const bool acks = arrived.has(flag::ack);
-  if (acks && arrived.ack != agreed_.iss + 1) {
+  // Our SYN may still wait for room in the port.
+  if (acks && (arrived.ack != agreed_.iss + 1 || arrived.ack > sending_.numbers().nxt)) {
     env_.counts.bad_ack.add();
     env_.out.refuse(tuple, arrived, now);
     return;
