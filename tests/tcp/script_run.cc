@@ -232,6 +232,10 @@ std::map<std::string, std::string> script_run::state() {
   all["unacknowledged"] = std::to_string(user.below->output().size());
   all["rto"] = std::to_string(path.timeout / 1ms) + "ms";
   all["rtt"] = std::to_string(path.round_trip / 1ms) + "ms";
+  all["rttvar"] = std::to_string(path.variation / 1ms) + "ms";
+  all["window_closed"] = std::to_string(path.window_closed / 1ms) + "ms";
+  all["reordered"] = std::to_string(path.reordered);
+  all["false_alarms"] = std::to_string(path.false_alarms);
   return all;
 }
 
