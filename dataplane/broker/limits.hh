@@ -68,7 +68,7 @@ inline constexpr std::size_t interest_output_max = std::size_t{1} << 20U;
 inline constexpr std::size_t interest_changes_per_turn = 64;
 /// While few messages pass, iterations are short and follow each other soon. Then changes, and
 /// forgetting, take this part of a step, so that a message does not wait for a whole one.
-inline constexpr std::uint32_t interest_share_when_light = 4;
+inline constexpr std::uint32_t interest_share_when_light = 8;
 
 /// Of one line of the trace; the rest is cut.
 inline constexpr std::size_t trace_bytes_max = 32 * 1024;
