@@ -93,6 +93,17 @@ class message_reader {
   std::size_t skipped_size_ = 0;
 };
 
+// For a short header, a call of memcmp() would take as long as the server needs for the message.
+template <std::size_t word = 8>
+inline bool are_same(const char* one, const char* other, std::size_t size) {
+  if (size == 0) return true;
+  if constexpr (word > 1)
+    if (size < word) return are_same<word / 2>(one, other, size);
+  for (std::size_t at = 0; at < size - word; at += word)
+    if (std::memcmp(one + at, other + at, word) != 0) return false;
+  return std::memcmp(one + size - word, other + size - word, word) == 0;
+}
+
 template <typename Handler>
 message_reader::step message_reader::take_expected(std::string_view& bytes, Handler& handler) {
   const std::size_t header_size = expected_.size();
@@ -100,9 +111,8 @@ message_reader::step message_reader::take_expected(std::string_view& bytes, Hand
   const char* at = bytes.data();
   const char* const end = at + bytes.size();
   while (static_cast<std::size_t>(end - at) >= frame_size &&
-         std::memcmp(at, expected_.data(), varying_begin_) == 0 &&
-         std::memcmp(at + varying_end_, expected_.data() + varying_end_,
-                     header_size - varying_end_) == 0) {
+         are_same(at, expected_.data(), varying_begin_) &&
+         are_same(at + varying_end_, expected_.data() + varying_end_, header_size - varying_end_)) {
     if (std::memcmp(at + frame_size - 2, "\r\n", 2) != 0) {
       return wrong("no CR LF behind a payload", {at, header_size});
     }
