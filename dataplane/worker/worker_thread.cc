@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <string>
 #include <utility>
 
 #include <pthread.h>
@@ -61,6 +62,7 @@ void worker_thread::stop() {
 }
 
 void worker_thread::run() {
+  pthread_setname_np(pthread_self(), ("worker " + std::to_string(self_.number)).c_str());
   prctl(PR_SET_TIMERSLACK, 1);  // without this, the kernel ends sleeps 50 us late
   frames_at_start_ = available_frames();
   while (!stopping_.load(std::memory_order_acquire)) iterate_once();
