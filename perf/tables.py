@@ -5,7 +5,7 @@ import statistics
 import servers
 
 # Where only our own stack runs, it is held against the kernel's.
-BASELINE_PATH = {'TAP': 'veth, offloads off', 'dataplane only': 'loopback'}
+BASELINE_PATH = {'TAP': 'veth, offloads on', 'dataplane only': 'loopback'}
 
 
 def short(number):

@@ -67,6 +67,12 @@ def over_peer(bound, workload, key='delivered_per_second', peer=servers.BASELINE
     return Target(Figure(workload, key), bound, Figure(workload, key, peer), **more)
 
 
+def over_kernel(workload, key='delivered_per_second'):
+    """Our TCP on a TAP device beside kernel sockets on the best virtual wire."""
+    return Target(Figure(workload, key, OWN_STACK, 'TAP'), 1,
+                  Figure(workload, key, path='veth, offloads on'))
+
+
 TARGETS = (
     over_peer(12, '1→1 16 B'),
     over_peer(1.3, '1→1 16 B', peer=REFERENCE),
@@ -90,6 +96,10 @@ TARGETS = (
     Target(Figure('residence at 5 M/s, 16 B', 'residence_p50_us', OWN_STACK, MEMORY), 2,
            is_most=True, unit=' µs'),
     Target(Figure('idle', 'server_cpu_percent'), 2, is_most=True, unit=' %'),
+    *(over_kernel('1→1 ' + size) for size in ('16 B', '128 B', '1 KiB', '8 KiB', '64 KiB')),
+    over_kernel('1→8 16 B'),
+    over_kernel('1→1000 128 B'),
+    over_kernel('1000 req / 4 resp', 'requests_per_second'),
 )
 
 

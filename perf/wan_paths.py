@@ -114,5 +114,5 @@ def server_command(name, programs, network):
     if name == 'nats-server':
         return network.sides[name], [str(programs[name]), '-a', network.addresses[name]]
     prefix = f'{network.addresses["wirebird"]}/{network.bits}'
-    return network.middle, [str(programs[name]), '--nic', f'tap:{TAP},no_offloads',
+    return network.middle, [str(programs[name]), '--nic', f'tap:{TAP}',
                             '--ip', prefix]

@@ -35,8 +35,8 @@ struct shared_port {
         director(key, ours, workers, entries_of(*nic, workers)),
         frames(workers, nic->queues()) {
     for (unsigned number = 0; workers > 1 && number < workers; ++number)
-      views.push_back(std::make_unique<steering::steered_queue>(number, nic->queue(number), frames,
-                                                                *all[number]->mesh, director));
+      views.push_back(std::make_unique<steering::steered_queue>(
+          number, nic->queue(number), all[number]->memory, frames, *all[number]->mesh, director));
   }
 
   /// With a queue for each worker, the card's table decides which worker gets a connection.
@@ -88,7 +88,10 @@ std::string transport::open_port(const config::options& options, const sockets::
   wanted.trust_receive_checksums = options.trust_receive_checksums;
   wanted.frames_per_queue = worker::frames_per_queue;
   wanted.workers = static_cast<unsigned>(workers.size());
-  for (const worker::worker* const one : workers) wanted.nodes.push_back(one->node);
+  for (worker::worker* const one : workers) {
+    wanted.nodes.push_back(one->node);
+    wanted.memories.push_back(&one->memory);
+  }
   wanted.key = new_flow_key();
   wanted.debug_log = options.log.debug;
   auto opened = port::port::open(wanted);
@@ -106,6 +109,8 @@ std::string transport::open_port(const config::options& options, const sockets::
   port_of_our_own_ = made;
   tcp::options settings;
   settings.steady_timeouts = 10;  // longer than the usual write deadline: see tcp/DECISIONS.md
+  // Large segments bring a usual window in one burst. The peer sends the next while that is read.
+  if (made->queue_of(0).capabilities().sends_attached_text) settings.receive_buffer_bytes *= 2;
   // More than max_connections, so that clients cannot use up the connections for monitoring.
   settings.connections_max = static_cast<std::uint32_t>(limits.connections_max + limits.reserved);
   for (unsigned number = 0; number < workers.size(); ++number) {

@@ -4,6 +4,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <span>
 #include <utility>
 
 namespace wirebird {
@@ -12,11 +14,10 @@ namespace wirebird {
 struct frame_marks {
   bool checksums_verified =
       false;  ///< received: IP and TCP checksums were good, as far as the port saw
-  bool checksum_wrong = false;     ///< received: the port saw a wrong checksum
-  bool is_for_reading = false;     ///< received: by another worker, which answers it
-  bool offload_checksums = false;  ///< leaving: the port fills in IP and TCP checksums
-  std::uint16_t segment_bytes =
-      0;  ///< leaving: cut the TCP payload into segments of this size (TSO); 0: do not
+  bool checksum_wrong = false;      ///< received: the port saw a wrong checksum
+  bool is_for_reading = false;      ///< received: by another worker, which answers it
+  bool offload_checksums = false;   ///< leaving: the port fills in IP and TCP checksums
+  std::uint16_t segment_bytes = 0;  ///< leaving: the device cuts attached text to this size
 };
 
 /// The head of a packet buffer. In a DPDK pool it lies in the mbuf's private area, so that frame
@@ -25,13 +26,29 @@ struct frame_buffer : buffer {
   std::uint32_t offset = 0;  ///< first byte of the frame within the block
   std::uint32_t length = 0;  ///< bytes of the frame
   frame_marks marks;
+  std::uint16_t attached_pieces = 0;  ///< 0 while the buffer is in its pool
+  std::uint32_t attached_bytes = 0;
+
+  /// The slices of attached text lie in the block, behind the longest headers.
+  static constexpr std::uint32_t pieces_offset = 512;
+  [[nodiscard]] std::span<slice> attached() const noexcept {
+    if (attached_pieces == 0) return {};
+    return {static_cast<slice*>(static_cast<void*>(bytes + pieces_offset)), attached_pieces};
+  }
 };
 
 /// One packet, move-only: the holder of the frame owns it, and giving it away moves it. Layers trim
 /// the front as they parse and prepend as they build, so one buffer serves the whole way. Lives on
 /// one worker.
+///
+/// A TCP segment above the MTU is a frame with its headers only, and its text attached by
+/// reference. The headers describe a segment without text, so only the port and TCP see the rest.
 class frame {
  public:
+  static constexpr std::size_t attached_pieces_max = 64;
+  /// With the longest headers it fits the 16 bits of an IP packet's length.
+  static constexpr std::uint32_t attached_bytes_max = 65'400;
+
   frame() noexcept = default;
   /// Takes over the reference that a pool or a port has counted.
   explicit frame(frame_buffer& head) noexcept : head_(&head) {}
@@ -89,8 +106,23 @@ class frame {
     head_->length = size;
   }
 
+  /// Adds a piece of text. requires: a frame from a pool with headers only; fewer pieces than
+  /// attached_pieces_max. A received frame has one piece at most.
+  void attach(slice piece) noexcept {
+    debug_check(head_->offset + head_->length <= frame_buffer::pieces_offset &&
+                head_->attached_pieces < attached_pieces_max);
+    ++head_->attached_pieces;
+    head_->attached_bytes += piece.size();
+    std::construct_at(&head_->attached().back(), std::move(piece));
+  }
+  [[nodiscard]] std::span<const slice> attached() const noexcept { return head_->attached(); }
+  /// Not a part of size().
+  [[nodiscard]] std::uint32_t attached_bytes() const noexcept { return head_->attached_bytes; }
+
   /// Gives the frame up for the bytes in it: the slice takes over the reference.
+  /// requires: nothing is attached.
   [[nodiscard]] slice into_slice() && noexcept {
+    debug_check(head_->attached_pieces == 0);
     frame_buffer& head = *std::exchange(head_, nullptr);
     return slice(head, head.bytes + head.offset, head.length);
   }
@@ -102,7 +134,13 @@ class frame {
   void drop() noexcept {
     if (head_ == nullptr) return;
     frame_buffer* head = std::exchange(head_, nullptr);
+    if (head->attached_pieces != 0) detach(*head);
     if (--head->references == 0) head->home->recycle(*head);
+  }
+  [[gnu::noinline]] static void detach(frame_buffer& head) noexcept {
+    for (slice& piece : head.attached()) std::destroy_at(&piece);
+    head.attached_pieces = 0;
+    head.attached_bytes = 0;
   }
 
   frame_buffer* head_ = nullptr;
@@ -113,6 +151,8 @@ class frame {
 inline constexpr std::uint32_t frame_headroom_bytes = 128;
 /// Data room behind the headroom: one 1500-byte packet in the size that drivers expect.
 inline constexpr std::uint32_t frame_data_bytes = 2048;
+static_assert(frame_buffer::pieces_offset + frame::attached_pieces_max * sizeof(slice) <=
+              frame_data_bytes);
 
 /// Where frames come from. One per worker; never touched by another.
 class frame_pool : public buffer_home {
@@ -122,6 +162,10 @@ class frame_pool : public buffer_home {
   [[nodiscard]] virtual frame take() noexcept = 0;
   /// Frames that take() would still give now.
   [[nodiscard]] virtual std::size_t available() const noexcept = 0;
+
+  /// Whether received text may lie in the worker's arena instead of in frames. TCP decides, because
+  /// it knows how much text waits unread; the port obeys.
+  bool may_attach_input = true;
 
  protected:
   ~frame_pool() = default;

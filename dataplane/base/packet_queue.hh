@@ -13,10 +13,11 @@ class counter_visitor;
 
 /// What a port's hardware or driver does for us; what it does not, net and tcp do in software.
 struct port_capabilities {
-  bool verifies_checksums = false;  ///< receive side
-  bool fills_checksums = false;     ///< transmit side
-  bool segments_tcp = false;        ///< TSO
-  std::uint32_t mtu = 1500;         ///< largest IP packet, bytes
+  bool verifies_checksums = false;   ///< receive side
+  bool fills_checksums = false;      ///< transmit side
+  bool segments_tcp = false;         ///< TSO
+  bool sends_attached_text = false;  ///< see frame; only together with the two above
+  std::uint32_t mtu = 1500;          ///< largest IP packet, bytes
 };
 
 /// One worker's queue pair of a port: the only thing a worker knows of a NIC. Implemented over DPDK

@@ -13,6 +13,8 @@ namespace wirebird::net {
 /// most 2 MiB of frames.
 inline constexpr std::size_t transmit_frames_max = 1024;
 static_assert((transmit_frames_max & (transmit_frames_max - 1)) == 0, "a ring, indexed by mask");
+/// Text of large segments in that queue: less than a millisecond of the kernel's work.
+inline constexpr std::size_t transmit_attached_bytes_max = 2 * 1024 * 1024;
 
 /// Frames of the pool that senders leave alone, so that the port can still refill its receive
 /// descriptors and ARP can still answer: two bursts.

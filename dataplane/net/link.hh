@@ -38,8 +38,7 @@ class link final : public datagram_sink {
   /// and not yet looked at, or nothing. Replies (ARP, ICMP echo) are queued, in the same frame.
   [[nodiscard]] std::optional<datagram> input(frame&& received, instant now) noexcept;
 
-  /// requires: headroom for IP and Ethernet. The source must be one of ours. Larger than mtu() only
-  /// with marks().segment_bytes set, for the port to cut.
+  /// requires: headroom for IP and Ethernet. The source must be one of ours.
   void output(datagram&& packet, instant now) override { out_.send(std::move(packet), now); }
   /// Also stops at the last frames of the pool, which are kept for receiving.
   [[nodiscard]] std::size_t room() const noexcept override { return out_.room(); }

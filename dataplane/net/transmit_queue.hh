@@ -18,9 +18,16 @@ class transmit_queue {
   [[nodiscard]] bool empty() const noexcept { return head_ == tail_; }
   [[nodiscard]] std::size_t size() const noexcept { return tail_ - head_; }
   [[nodiscard]] std::size_t room() const noexcept { return transmit_frames_max - size(); }
+  /// Whether TCP should wait until the port has taken all frames.
+  [[nodiscard]] bool has_much_text() const noexcept {
+    return attached_bytes_ >= transmit_attached_bytes_max;
+  }
 
   /// requires: room() > 0.
-  void push(frame&& packet) noexcept { frames_[tail_++ & mask] = std::move(packet); }
+  void push(frame&& packet) noexcept {
+    attached_bytes_ += packet.attached_bytes();
+    frames_[tail_++ & mask] = std::move(packet);
+  }
 
   /// Offers everything to the port, oldest first, until it takes less than offered.
   /// returns: frames taken; the rest stays queued.
@@ -34,6 +41,7 @@ class transmit_queue {
       sent += taken;
       if (taken < run) break;
     }
+    if (empty()) attached_bytes_ = 0;
     return sent;
   }
 
@@ -43,6 +51,7 @@ class transmit_queue {
   std::array<frame, transmit_frames_max> frames_{};
   std::size_t head_ = 0;  // counts for ever; the ring place is what the mask leaves
   std::size_t tail_ = 0;
+  std::size_t attached_bytes_ = 0;  // since the queue was last empty
 };
 
 }  // namespace wirebird::net

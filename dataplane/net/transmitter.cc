@@ -50,8 +50,7 @@ transmitter::transmitter(const address_plan& plan, std::uint32_t mtu, packet_que
 
 void transmitter::send(datagram&& given, instant now) noexcept {
   datagram packet = std::move(given);
-  const std::uint32_t limit = packet.payload.marks().segment_bytes != 0 ? 0xffff : mtu_;
-  if (packet.payload.size() + ip_header_bytes_of(packet) > limit)
+  if (packet.payload.size() + ip_header_bytes_of(packet) > mtu_)
     return counts_.output_too_big.add();
   const ip_address* const hop = plan_.next_hop(packet.destination, now);
   if (hop == nullptr) {
@@ -118,7 +117,7 @@ void transmitter::ask_for_router(instant now) noexcept {
 
 std::size_t transmitter::room() const noexcept {
   const std::size_t frames = queue_.frames().available();
-  if (frames <= frames_kept_for_receive) return 0;
+  if (frames <= frames_kept_for_receive || transmit_.has_much_text()) return 0;
   return std::min(transmit_.room(), frames - frames_kept_for_receive);
 }
 

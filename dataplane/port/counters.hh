@@ -12,10 +12,10 @@ struct counters {
   counter received_bytes;       ///< bytes received, with Ethernet headers
   counter received_too_long;    ///< received frames dropped: too long
   counter received_other_vlan;  ///< received frames dropped: not of our VLAN
-  counter received_large;       ///< large TCP segments received and cut into frames
+  counter received_large;       ///< large TCP segments received
   counter sent;                 ///< frames sent
   counter sent_bytes;           ///< bytes sent, with Ethernet headers
-  counter sent_large;           ///< large TCP segments that frames were joined into (TSO)
+  counter sent_large;           ///< large TCP segments given to the device to cut (TSO)
   counter send_queue_full;      ///< times that the device did not take all frames
   counter send_invalid_length;  ///< frames not sent: too short or above the MTU
 

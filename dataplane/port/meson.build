@@ -1,6 +1,9 @@
 dpdk_dep = dependency('libdpdk', version: '>=22.11', required: get_option('dpdk'),
   include_type: 'system')
 have_port = dpdk_dep.found()
+# These need no DPDK, and have a fuzzer.
+tap_queue_sources = files('offload/headers.cc', 'offload/leaving_packet.cc',
+  'offload/segment_cutter.cc', 'tap/tap_queue.cc')
 if have_port
   port_lib = static_library('port',
     'eal.cc', 'eal_log.cc', 'frame_pool_dpdk.cc', 'memory.cc',
@@ -10,8 +13,7 @@ if have_port
     'host/frame_sorter.cc', 'host/host_interface.cc', 'host/host_queue.cc', 'xdp/arp_copies.cc',
     'xdp/bpf.cc', 'xdp/xdp_claim.cc', 'xdp/xdp_library.cc', 'xdp/xdp_link.cc',
     'xdp/xdp_program.cc', 'xdp/xdp_sockets.cc', 'ethdev/ethdev_queue.cc', 'ethdev/nic.cc',
-    'offload/headers.cc', 'offload/leaving_packet.cc', 'offload/segment_cutter.cc',
-    'tap/tap_device.cc', 'tap/tap_queue.cc',
+    'tap/tap_device.cc', tap_queue_sources,
     include_directories: root_include, cpp_args: packet_path_args,
     dependencies: [base_dep, dpdk_dep],
   override_options: in_groups)

@@ -101,7 +101,7 @@ std::string port::claim(const port_options& options, parts& made) {
   made.queues = options.workers;
   if (spec.kind == nic_kind::pci) return obstacle_of_pci(spec.name);
   if (spec.kind == nic_kind::tap) {
-    auto taken = tap_device::attach(spec);
+    auto taken = tap_device::attach(spec, options.memories);
     made.device = std::move(taken.value);
     return taken.error;
   }

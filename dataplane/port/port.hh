@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/arena.hh"
 #include "dataplane/base/packet_queue.hh"
 #include "dataplane/port/counters.hh"
 #include "dataplane/port/nic_spec.hh"
@@ -21,7 +22,10 @@ struct port_options {
   /// pair.
   unsigned workers = 1;
   std::vector<int> nodes;  ///< of each worker, where its frames shall lie; -1 or none: anywhere
-  rss_key key{};           ///< for devices that spread flows by a hash
+  /// Of each worker, for the text of large segments that arrive; none: those are cut into frames.
+  /// Only a worker's receive() uses its arena.
+  std::vector<arena*> memories;
+  rss_key key{};  ///< for devices that spread flows by a hash
   /// Takes the checksums of received packets for good without looking: for a peer that shares this
   /// machine and leaves them to a card that is not there.
   bool trust_receive_checksums = false;

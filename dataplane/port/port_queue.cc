@@ -46,7 +46,7 @@ std::size_t port_queue::receive(std::span<frame> into) noexcept {
   if (place_.vlan != 0) kept = keep_own_vlan(into.first(kept));
   std::uint64_t bytes = 0;
   for (frame& one : into.first(kept)) {
-    bytes += one.size();
+    bytes += one.size() + one.attached_bytes();
     if (place_.trusts_checksums) one.marks() = {.checksums_verified = true};
   }
   if (place_.arp != nullptr) kept += place_.arp->receive(into.subspan(kept), pool_);
@@ -103,7 +103,7 @@ bool port_queue::send_burst(std::span<frame>& rest) noexcept {
   }
   for (leaving_packet& kept : packets.subspan(taken)) kept.take_apart();
   if (!refuses_next) return taken == count;
-  if (count > 0 && packets[taken].is_large()) {  // the driver has a limit that it did not name
+  if (count > 0 && packets[taken].is_joined()) {  // the driver has a limit that it did not name
     frames_per_packet_ = packets[taken].frames().size() / 2;
     return true;
   }

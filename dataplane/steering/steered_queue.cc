@@ -15,9 +15,15 @@ constexpr std::uint64_t bit(unsigned worker) noexcept {
 
 }  // namespace
 
-steered_queue::steered_queue(unsigned worker, packet_queue& device, frame_mesh& frames,
-                             crossing::mesh& bells, const flow_director& director)
-    : self_(worker), device_(device), mesh_(frames), bells_(bells), director_(director) {}
+steered_queue::steered_queue(unsigned worker, packet_queue& device, arena& memory,
+                             frame_mesh& frames, crossing::mesh& bells,
+                             const flow_director& director)
+    : self_(worker),
+      device_(device),
+      memory_(memory),
+      mesh_(frames),
+      bells_(bells),
+      director_(director) {}
 
 std::size_t steered_queue::receive(std::span<frame> into) noexcept {
   moved_ = false;
@@ -51,12 +57,11 @@ std::size_t steered_queue::take_in(std::span<frame> into) noexcept {
     for (std::size_t taken = 0; count < into.size() && !lane.empty(); ++taken) {
       if (taken == frame_lane::frames_max) break;
       frame own = frames().take();
-      if (!own) {
-        lane.refuse();
+      if (!own) lane.refuse();
+      if (!own || !lane.take(own, memory_)) {
         counts_.received_dropped.add();
         continue;
       }
-      lane.take(own);
       counts_.received.add();
       into[count++] = std::move(own);
     }
@@ -133,8 +138,7 @@ void steered_queue::send_for_others() noexcept {
     while (waiting_ < to_send_.size() && !lane.empty()) {
       frame own = frames().take();
       if (!own) break;
-      lane.take(own);
-      to_send_[waiting_++] = std::move(own);
+      if (lane.take(own, memory_)) to_send_[waiting_++] = std::move(own);
     }
     if (was_full) {
       moved_ = true;

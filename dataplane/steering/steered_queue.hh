@@ -21,8 +21,8 @@ namespace wirebird::steering {
 class steered_queue final : public packet_queue, public net::frame_steering {
  public:
   /// `device`: the worker's queue of the port, or only its frames when it has none. All outlive it.
-  steered_queue(unsigned worker, packet_queue& device, frame_mesh& frames, crossing::mesh& bells,
-                const flow_director& director);
+  steered_queue(unsigned worker, packet_queue& device, arena& memory, frame_mesh& frames,
+                crossing::mesh& bells, const flow_director& director);
 
   [[nodiscard]] std::size_t receive(std::span<frame> into) noexcept override;
   [[nodiscard]] std::size_t send(std::span<frame> from) noexcept override;
@@ -63,6 +63,7 @@ class steered_queue final : public packet_queue, public net::frame_steering {
 
   unsigned self_;
   packet_queue& device_;
+  arena& memory_;  ///< for attached text
   frame_mesh& mesh_;
   crossing::mesh& bells_;
   const flow_director& director_;

@@ -141,6 +141,20 @@ std::size_t send_queue::gather(std::uint64_t position, std::span<byte_view> runs
   return count;
 }
 
+slice send_queue::share(std::uint64_t position, std::uint32_t most) noexcept {
+  const place at = find(position);
+  const slice& entry = entries_[at.index];
+  const auto skip = static_cast<std::uint32_t>(position - at.position);
+  return entry.part(skip, std::min(most, entry.size() - skip));
+}
+
+std::uint32_t send_queue::reach(std::uint64_t position, std::uint32_t count,
+                                std::size_t runs) noexcept {
+  auto [index, end] = find(position);
+  for (; runs > 0 && end < position + count; --runs) end += entries_[index++].size();
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(end - position, count));
+}
+
 /// Whether the front entry is the last that its block is charged for; see append() and commit().
 bool send_queue::ends_charge() noexcept {
   const buffer* const owner = entries_.front().owner();

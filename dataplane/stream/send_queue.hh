@@ -78,6 +78,13 @@ class send_queue {
   /// Names the runs of bytes from `position` on, for gather I/O. returns: how many runs were
   /// written to `runs`.
   [[nodiscard]] std::size_t gather(std::uint64_t position, std::span<byte_view> runs) noexcept;
+  /// returns: a reference to the run of bytes at `position`, `most` of them at most.
+  /// requires: begin_position() <= position < end_position().
+  [[nodiscard]] slice share(std::uint64_t position, std::uint32_t most) noexcept;
+  /// returns: how many of `count` bytes from `position` on lie in the first `runs` runs.
+  /// requires: as read().
+  [[nodiscard]] std::uint32_t reach(std::uint64_t position, std::uint32_t count,
+                                    std::size_t runs) noexcept;
 
   /// Releases everything in front of `position`. requires: begin_position() <= position <=
   /// end_position().

@@ -31,12 +31,18 @@ void emitter::finish(const four_tuple& tuple, frame&& packet, instant now) {
   sink_.output(std::move(out), now);
 }
 
-bool emitter::send(const four_tuple& tuple, segment what, stream::send_queue& queue,
-                   std::uint64_t position, std::uint32_t size, instant now) {
+bool emitter::send(const four_tuple& tuple, segment what, const text& with, instant now) {
   frame packet = begin(tuple, what);
   if (!packet) return false;
-  if (size > 0) queue.read(position, packet.append(size));
-  counts_.sent_bytes.add(size);
+  if (with.size > with.mss) {
+    packet.marks().segment_bytes = static_cast<std::uint16_t>(with.mss);
+    for (std::uint32_t done = 0; done < with.size; done = packet.attached_bytes())
+      packet.attach(with.queue.share(with.position + done, with.size - done));
+    counts_.segments_out.add((with.size - 1) / with.mss);
+  } else if (with.size > 0) {
+    with.queue.read(with.position, packet.append(with.size));
+  }
+  counts_.sent_bytes.add(with.size);
   finish(tuple, std::move(packet), now);
   return true;
 }

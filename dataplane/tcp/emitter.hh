@@ -21,12 +21,19 @@ class emitter {
         sink_(sink),
         counts_(counts),
         resets_per_second_(resets_per_second),
-        fills_checksums_(port.fills_checksums) {}
+        fills_checksums_(port.fills_checksums),
+        sends_large_(port.sends_attached_text) {}
 
-  /// Sends `what` (its ports are filled in here), with `size` bytes of `queue` from `position` on.
+  /// A part of a send queue.
+  struct text {
+    stream::send_queue& queue;
+    std::uint64_t position;
+    std::uint32_t size;  ///< above `mss` only if sends_large(), and what a frame can attach
+    std::uint32_t mss;
+  };
+  /// Sends `what`, whose ports are filled in here.
   /// returns: false when the sink has no room or the pool no frame; then nothing was sent.
-  [[nodiscard]] bool send(const four_tuple&, segment what, stream::send_queue& queue,
-                          std::uint64_t position, std::uint32_t size, instant now);
+  [[nodiscard]] bool send(const four_tuple&, segment what, const text&, instant now);
   /// The same without payload.
   [[nodiscard]] bool send(const four_tuple&, segment what, instant now);
 
@@ -34,6 +41,8 @@ class emitter {
   /// not more often than the options allow.
   void refuse(const four_tuple&, const segment& arrived, instant now);
 
+  /// Whether the port takes many segments of text behind one header.
+  [[nodiscard]] bool sends_large() const noexcept { return sends_large_; }
   /// Segments the sink would take now.
   [[nodiscard]] std::size_t room() const noexcept { return sink_.room(); }
   /// The largest MSS that a segment over this link and in one frame allows.
@@ -49,6 +58,7 @@ class emitter {
   rate_limit resets_;
   unsigned resets_per_second_;
   bool fills_checksums_;
+  bool sends_large_;
 };
 
 }  // namespace wirebird::tcp

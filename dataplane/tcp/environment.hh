@@ -7,6 +7,7 @@
 #include "dataplane/tcp/demux.hh"
 #include "dataplane/tcp/emitter.hh"
 #include "dataplane/tcp/handshake/time_wait.hh"
+#include "dataplane/tcp/limits.hh"
 #include "dataplane/tcp/options.hh"
 
 #include <cstddef>
@@ -23,7 +24,7 @@ struct closed_tag;
 struct environment {
   const options& settings;
   frame_pool& frames;
-  arena& memory;  ///< output
+  arena& memory;  ///< output, and the text of large segments
   arena& input;   ///< received text that a handler has not read, copied out of its frames
   timer_wheel& wheel;
   counters& counts;
@@ -38,6 +39,9 @@ struct environment {
   intrusive_list<connection, closed_tag> closed;  ///< after close(), the oldest first
 
   [[nodiscard]] bool frames_are_low() const noexcept { return frames.available() < frames_low; }
+  [[nodiscard]] bool memory_is_low() const noexcept {
+    return memory.used_bytes() > memory.limit_bytes() / limits::large_text_fraction;
+  }
 };
 
 }  // namespace wirebird::tcp

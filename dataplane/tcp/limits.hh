@@ -120,6 +120,8 @@ inline constexpr std::size_t crowded_fraction = 4;
 /// With less than 1/4 of the frames left, what stays unread is copied out of its frames; with less
 /// than 1/8, all text is.
 inline constexpr std::size_t frames_low_fraction = 4;
+/// The same for the text of large segments, once this part of the memory for output is in use.
+inline constexpr std::size_t large_text_fraction = 32;
 /// Segments in order that share an ACK at most, but for those of one burst (RFC 5681 4.2).
 inline constexpr unsigned segments_per_ack = 2;
 /// Segments that are acknowledged at once after an ACK was delayed to the end of its time: a client

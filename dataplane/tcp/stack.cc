@@ -119,7 +119,7 @@ stream::connection* stack::connect(endpoint local, const endpoint& remote, strea
 
 void stack::on_datagram(datagram&& packet, instant now) {
   counts_.segments_in.add();
-  const std::optional<segment> arrived = parse(packet.payload.bytes());
+  std::optional<segment> arrived = parse(packet.payload.bytes());
   if (!arrived) {
     counts_.malformed.add();
     return;
@@ -129,6 +129,7 @@ void stack::on_datagram(datagram&& packet, instant now) {
     if (checksum_is_partial(packet)) counts_.checksum_partial.add();
     return;
   }
+  arrived->payload_bytes += packet.payload.attached_bytes();
   if (arrived->options_cut) counts_.options_cut.add();
   const four_tuple tuple{{packet.destination, arrived->destination_port},
                          {packet.source, arrived->source_port}};
@@ -277,6 +278,9 @@ void stack::deliver(instant now) {
     --used_;
     delete &next;
   }
+  // Large segments only while text that stays unread can move out of the memory for output.
+  env_.frames.may_attach_input = input_.used_bytes() < input_.limit_bytes() / 2 &&
+                                 env_.memory.used_bytes() < env_.memory.limit_bytes() / 2;
 }
 
 void stack::flush(instant now) {

@@ -26,7 +26,8 @@ bool connection::emit_text(instant now) {
     if (next->is_last && next->size > 0) flags |= flag::psh;
     if (next->fin) flags |= flag::fin;
     const segment out = header(next->at, flags, now);
-    if (!env_.out.send(tuple, out, output(), next->position, next->size, now)) return false;
+    const emitter::text text{output(), next->position, next->size, sending_.numbers().mss};
+    if (!env_.out.send(tuple, out, text, now)) return false;
     timers_.cancel_delayed_ack();
     receiving_.on_ack_sent(false);
     if (sending_.on_sent(*next, now)) timers_.stop();

@@ -1,9 +1,12 @@
 #include "dataplane/worker/capture.hh"
 
+#include "dataplane/base/checksum.hh"
 #include "dataplane/tcp/stack.hh"
 #include "dataplane/worker/clock.hh"
 
 #include <algorithm>
+#include <span>
+#include <vector>
 
 namespace wirebird::worker {
 
@@ -74,6 +77,42 @@ void keep(capture& into, const captured_frame& one) noexcept {
   if (!into.frames.push(one)) into.lost.add();
 }
 
+/// Keeps a large segment as ordinary ones, so that the capture has all its text. TCP's checksums
+/// are wrong, as always where a device fills them in.
+void keep_in_segments(capture& into, captured_frame one, std::span<const slice> text) noexcept {
+  constexpr std::uint8_t fin_and_psh = 0x09;
+  constexpr std::size_t packet_bytes = 1500;
+  std::uint8_t* const ip = &one.bytes[ethernet_bytes];
+  const bool is_ipv6 = load_be16(&one.bytes[12]) == ethertype_ipv6;
+  std::uint8_t* const tcp = ip + (is_ipv6 ? ipv6_bytes : std::size_t{4} * (ip[0] & 0x0f));
+  std::uint8_t* const payload = tcp + std::size_t{4} * (tcp[12] >> 4);
+  const auto header_bytes = static_cast<std::size_t>(payload - ip);
+  const std::uint8_t flags = tcp[13];
+  for (const slice& piece : text) {
+    for (byte_view rest = piece.bytes(); !rest.empty();) {
+      const std::size_t count = std::min(rest.size(), packet_bytes - header_bytes);
+      std::ranges::copy(rest.first(count), payload);
+      rest = rest.subspan(count);
+      tcp[13] = rest.empty() && &piece == &text.back() ? flags : flags & (0xff ^ fin_and_psh);
+      if (is_ipv6) {
+        store_be16(ip + 4, static_cast<std::uint16_t>(header_bytes + count - ipv6_bytes));
+      } else {
+        store_be16(ip + 2, static_cast<std::uint16_t>(header_bytes + count));
+        store_be16(ip + 10, 0);
+        store_be16(ip + 10, checksum_finish(checksum_add(0, {ip, tcp})));
+      }
+      one.length = one.kept = static_cast<std::uint16_t>(ethernet_bytes + header_bytes + count);
+      keep(into, one);
+      store_be32(tcp + 4, load_be32(tcp + 4) + static_cast<std::uint32_t>(count));
+    }
+  }
+}
+
+void keep(capture& into, const captured_frame& one, std::span<const slice> text) noexcept {
+  if (text.empty() || !ends_of(one.bytes)) return keep(into, one);
+  keep_in_segments(into, one, text);
+}
+
 }  // namespace
 
 bool capture_filter::wants(byte_view frame) const noexcept {
@@ -91,7 +130,8 @@ std::size_t capture_queue::receive(std::span<frame> into) noexcept {
   if (wanted != into_) seen_.store(into_ = wanted, std::memory_order_release);
   if (into_ == nullptr) return count;
   for (const frame& one : into.first(count))
-    if (into_->filter.wants(one.bytes())) keep(*into_, copy_of(one.bytes(), false, stack_));
+    if (into_->filter.wants(one.bytes()))
+      keep(*into_, copy_of(one.bytes(), false, stack_), one.attached());
   return count;
 }
 
@@ -104,8 +144,9 @@ std::size_t capture_queue::send_and_keep(std::span<frame> from) noexcept {
   for (std::size_t i = 0; i < from.size(); ++i) {
     const bool wanted = into_->filter.wants(from[i].bytes());
     const captured_frame copy = wanted ? copy_of(from[i].bytes(), true, stack_) : captured_frame{};
+    const std::vector<slice> text(from[i].attached().begin(), from[i].attached().end());
     if (real_.send(from.subspan(i, 1)) == 0) return i;
-    if (wanted) keep(*into_, copy);
+    if (wanted) keep(*into_, copy, text);
   }
   return from.size();
 }

@@ -18,6 +18,10 @@ inline constexpr std::size_t frames_per_queue = 8 * 1024;
 /// or the text of a burst of full segments.
 inline constexpr std::size_t receive_frames_max = 512;
 inline constexpr std::size_t receive_bytes_max = std::size_t{48} * 1024;
+/// Large segments may bring a whole window at once. From so many bytes on, their ACKs leave ahead
+/// of the output, so that the publisher refills its window meanwhile. Below, ACKs ride on the
+/// output.
+inline constexpr std::size_t early_ack_bytes_min = std::size_t{96} * 1024;
 
 /// Timers that fire in one iteration. The most expensive one, a login timeout with its error line,
 /// takes 20 to 50 us. So timers that are due for many clients at once do not delay the others for

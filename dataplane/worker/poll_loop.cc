@@ -14,6 +14,7 @@ namespace {
 
 /// Passes received frames through Ethernet, IP and TCP; no session is called yet. It continues
 /// while bursts are full: one iteration may send a thousand segments, whose ACKs arrive together.
+/// returns: their bytes.
 std::size_t receive(port_path& port, instant now) {
   std::array<frame, burst_frames> burst;
   std::size_t frames = 0;
@@ -22,14 +23,14 @@ std::size_t receive(port_path& port, instant now) {
        count == burst_frames && frames < receive_frames_max && bytes < receive_bytes_max;) {
     count = port.queue.receive(burst);
     for (frame& received : std::span(burst).first(count)) {
-      bytes += received.size();
+      bytes += received.size() + received.attached_bytes();
       std::optional<datagram> segment = port.link.input(std::move(received), now);
       if (segment) port.tcp.on_datagram(std::move(*segment), now);
     }
     frames += count;
   }
   port.frames_in.add(frames);
-  return frames;
+  return bytes;
 }
 
 /// Counts the work of the kernel transport; a change means that there was work.
@@ -45,8 +46,10 @@ bool iterate(worker& self, instant now) {
   // clients.
   bool busy = self.broker.receive(now);
   if (self.port) {
-    busy = receive(*self.port, now) > 0 || self.port->queue.has_moved() || busy;
+    const std::size_t received_bytes = receive(*self.port, now);
+    busy = received_bytes > 0 || self.port->queue.has_moved() || busy;
     self.port->tcp.deliver(now);
+    if (received_bytes >= early_ack_bytes_min) self.port->tcp.flush(now);
   }
   if (self.sockets) {
     const std::uint64_t before = activity(*self.sockets);

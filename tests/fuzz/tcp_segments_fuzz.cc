@@ -11,7 +11,8 @@
 
 // Segments, ICMP errors, time and a user's doings, in any order, against a live stack. Numbers are
 // relative to what the stack has said, so that short inputs get deep. Every segment that comes out
-// must be sound, and after each input everything must be back. Input: a list of turns.
+// must be sound, and after each input everything must be back. Input: a list of turns; if its
+// length is odd, the device has large segments.
 namespace {
 
 using namespace wirebird;
@@ -36,9 +37,11 @@ struct said {
 
 class session final : public datagram_sink {
  public:
-  session(input& turns, memories& where) : turns_(turns) {
+  session(input& turns, memories& where, bool has_offloads)
+      : turns_(turns), has_offloads_(has_offloads) {
+    where.frames.may_attach_input = true;
     stack_.emplace(small_options(), where.frames, where.memory, *this, wheel_, siphash_key{1, 2},
-                   dice_, port_capabilities{});
+                   dice_, port_capabilities{.sends_attached_text = has_offloads});
     require(stack_->listen({ip_address{}, listening_port}, users_));
   }
 
@@ -48,7 +51,8 @@ class session final : public datagram_sink {
       iterate();
       require(stack_->half_open_connections() <= 2 && stack_->time_waits() <= 2);
       require(stack_->connections() <= 8);
-      require(received_.live() <= 6 * (2 * 4096 + 64 * 1024) / frame_headroom_bytes);
+      for (const auto& each : users_.all)  // SND.UNA <= SND.NXT
+        require(each->below == nullptr || each->below->facts().in_flight < 1U << 31);
     }
     stack_.reset();
     require(wheel_.armed() == 0 && received_.live() == 0);
@@ -61,7 +65,7 @@ class session final : public datagram_sink {
     require(what && !what->options_cut && what->source_port == listening_port);
     require(what->has(tcp::flag::ack) || what->has(tcp::flag::syn) || what->has(tcp::flag::rst));
     said& last = said_[what->destination_port % said_.size()];
-    last.seq_end = what->seq + what->length();
+    last.seq_end = what->seq + what->length() + packet.payload.attached_bytes();
     if (what->has(tcp::flag::ack)) last.ack = what->ack;
     last.window = what->window;
     if (what->stamps) last.stamp = what->stamps->value;
@@ -157,10 +161,25 @@ class session final : public datagram_sink {
     std::size_t size = tcp::emitted_bytes(segment);
     tcp::emit(segment, bytes);
     if ((how & 0x20) != 0) size = add_options(bytes, size);
+    const std::size_t header_bytes = size;
     if ((how & 0x40) != 0) size += turns_.u8();
     if ((how & 0x80) != 0) size += 1000;
     frame packet = received_.make(byte_view(bytes).first(size), {.checksums_verified = true});
+    if (has_offloads_ && (how & 0x80) != 0)
+      packet = large(byte_view(bytes).first(header_bytes), static_cast<std::uint32_t>(3 * size));
+    if (!packet) return;
     stack_->on_datagram({peer().address, here.address, ip_protocol::tcp, std::move(packet)}, now_);
+  }
+
+  /// returns: nothing without memory.
+  [[nodiscard]] static frame large(byte_view header, std::uint32_t size) {
+    frame made = shared().frames.take();
+    buffer* const block = made ? shared().memory.take(4 * size) : nullptr;
+    if (block == nullptr) return {};
+    std::ranges::copy(header, made.append(static_cast<std::uint32_t>(header.size())).data());
+    made.marks().checksums_verified = true;
+    made.attach(slice(*block, block->bytes, size));
+    return made;
   }
 
   /// Raw bytes where options are. returns: the new size of the header.
@@ -175,6 +194,7 @@ class session final : public datagram_sink {
   }
 
   input& turns_;
+  bool has_offloads_;
   tight_frames received_;
   users users_;
   std::array<said, 4> said_{};
@@ -190,7 +210,7 @@ class session final : public datagram_sink {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   input turns(data, size);
-  session(turns, shared()).play();
+  session(turns, shared(), size % 2 == 1).play();
   shared().require_untouched();
   return 0;
 }

@@ -1,3 +1,4 @@
+#include "dataplane/base/arena.hh"
 #include "tests/net/link_test.hh"
 
 namespace wirebird::testing {
@@ -90,11 +91,18 @@ TEST_F(link_output, datagram_beyond_the_mtu_is_dropped) {
   EXPECT_EQ(counts().output_too_big.value(), 1U);
 }
 
-TEST_F(link_output, datagram_that_the_port_will_cut_may_exceed_the_mtu) {
+TEST_F(link_output, attached_text_may_exceed_the_mtu_and_counts_towards_the_room) {
   introduce("10.0.0.20", peer_mac);
-  frame segment = queue_.make(packet_bytes(1900), {.segment_bytes = 1460});
-  link_->output({ip("10.0.0.10"), ip("10.0.0.20"), ip_protocol::tcp, std::move(segment)}, now_);
-  EXPECT_EQ(sent().size(), 1U);
+  arena memory(arena::block_bytes_max);
+  buffer* const block = memory.take(arena::block_bytes_max);
+  const slice text(*block, block->bytes, 32 * 1024);
+  while (link_->room() > 0) {
+    frame segment = queue_.make(packet_bytes(20), {.segment_bytes = 1460});
+    segment.attach(text);
+    link_->output({ip("10.0.0.10"), ip("10.0.0.20"), ip_protocol::tcp, std::move(segment)}, now_);
+  }
+  EXPECT_EQ(sent().size(), net::transmit_attached_bytes_max / text.size());
+  EXPECT_GT(link_->room(), 0U);
 }
 
 TEST_F(link_output, nothing_leaves_before_flush) {

@@ -2,15 +2,21 @@
 #include "dataplane/base/plain_frame_pool.hh"
 #include "dataplane/port/offload/leaving_packet.hh"
 #include "dataplane/port/offload/segment_cutter.hh"
+#include "dataplane/port/tap/tap_queue.hh"
 #include "tests/port/child.hh"
 #include "tests/port/kernel_side.hh"
 #include "tests/port/open_port.hh"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
+#include <cstring>
 #include <numeric>
 #include <random>
 #include <vector>
+
+#include <sys/socket.h>
+#include <unistd.h>
 
 namespace wirebird::port::testing {
 namespace {
@@ -61,7 +67,7 @@ class large_segments : public ::testing::TestWithParam<bool> {
 
   static octets bytes_of(const leaving_packet& packet) {
     octets all;
-    for (std::size_t i = 0; i < packet.frames().size(); ++i)
+    for (std::size_t i = 0; i < packet.parts(); ++i)
       for (const std::uint8_t byte : packet.part(i)) all.push_back(byte);
     return all;
   }
@@ -84,7 +90,24 @@ class large_segments : public ::testing::TestWithParam<bool> {
     return leaving_packet(frames, most).frames().size();
   }
 
-  plain_frame_pool pool_{64};
+  /// What a TAP queue makes of a large segment. A pair of sockets plays the device.
+  std::vector<frame> arrive(const octets& large) {
+    std::array<int, 2> ends{};
+    EXPECT_EQ(socketpair(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0, ends.data()), 0);
+    const virtio_header header{virtio_header::needs_checksum, 1, 0, 1400, 0, 0};
+    octets packet(sizeof header + large.size());
+    std::memcpy(packet.data(), &header, sizeof header);
+    std::ranges::copy(large, packet.begin() + sizeof header);
+    EXPECT_GT(write(ends[0], packet.data(), packet.size()), 0);
+    std::vector<frame> frames(64);
+    counters counts;
+    frames.resize(tap_queue(ends[1], pool_, &memory_, true).receive(frames, counts));
+    for (const int end : ends) close(end);
+    return frames;
+  }
+
+  arena memory_{8 * arena::block_bytes_max};
+  plain_frame_pool pool_{128};
 
  private:
   static void write_ip(octets& one, std::uint16_t number) {
@@ -146,6 +169,34 @@ TEST_P(large_segments, are_cut_into_the_segments_that_they_were_made_of) {
   EXPECT_TRUE(segment_cutter(whole, 0).is_done());
 }
 
+TEST_P(large_segments, keep_their_text_attached_on_the_way_in_and_out) {
+  for (const std::uint32_t size : {3000U, 65'000U}) {
+    const octets large = on_wire({size}).front();
+    std::vector<frame> frames = arrive(large);
+    ASSERT_EQ(frames.size(), 1U);
+    expect_same_segment(frames[0].bytes(), on_wire({0}).front());
+    EXPECT_LT(memory_.used_bytes(), 2 * size);
+    frames[0].marks() = {.offload_checksums = true, .segment_bytes = 1400};
+    frames[0].append(6);  // padding
+    leaving_packet refused(frames, 64);
+    refused.tag(5);
+    refused.take_apart();
+    const leaving_packet packet(frames, 64);
+    EXPECT_EQ(packet.segment().payload_bytes, 1400U);
+    expect_same_segment(bytes_of(packet), large);
+  }
+}
+
+TEST_P(large_segments, arrive_in_frames_if_a_block_is_too_small_or_memory_is_scarce) {
+  const octets longest = on_wire({0xffff - 52}).front();
+  const std::vector<frame> cut = arrive(longest);
+  ASSERT_EQ(cut.size(), 47U);
+  EXPECT_EQ(cut.back().bytes().back(), longest.back());
+  const octets large = on_wire({42'000}).front();
+  pool_.may_attach_input = false;
+  EXPECT_EQ(arrive(large).size(), 30U);
+}
+
 TEST_P(large_segments, that_are_damaged_give_whole_segments_or_none) {
   std::mt19937 dice(1);
   const octets good = on_wire({5000}).front();
@@ -159,6 +210,9 @@ TEST_P(large_segments, that_are_damaged_give_whole_segments_or_none) {
       cutter.cut_next(one);
       ASSERT_TRUE(tcp_layout_of(one.bytes())) << round;
     }
+    for (const frame& one : arrive(bad))
+      ASSERT_TRUE(one.attached().empty() || tcp_layout_of(one.bytes()).value().payload_bytes == 0)
+          << round;
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <cstring>
+#include <numeric>
 #include <thread>
 
 #include <gtest/gtest.h>
@@ -26,6 +27,7 @@ std::uint32_t number_of(const frame& one) {
 TEST(frame_lanes, copy_frames_in_order_and_return_them) {
   plain_frame_pool here(8);
   plain_frame_pool there(8);
+  arena memory(1);
   frame_lane lane;
   for (std::uint32_t i = 0; i < 3; ++i) {
     frame one = numbered(here, i);
@@ -37,7 +39,7 @@ TEST(frame_lanes, copy_frames_in_order_and_return_them) {
   for (std::uint32_t i = 0; i < 3; ++i) {
     ASSERT_FALSE(lane.empty());
     frame own = there.take();
-    lane.take(own);
+    EXPECT_TRUE(lane.take(own, memory));
     EXPECT_EQ(number_of(own), i);
     EXPECT_TRUE(own.marks().checksums_verified);
   }
@@ -64,19 +66,43 @@ TEST(frame_lanes, a_full_one_refuses_until_frames_are_back) {
   lane.take_back();
 }
 
+TEST(frame_lanes, copy_attached_text_and_bound_it_at_both_ends) {
+  arena givers(1);
+  arena takers(1);
+  plain_frame_pool pool(64);
+  frame_lane lane;
+  buffer* const block = givers.take(arena::block_bytes_max);
+  std::iota(block->bytes, block->bytes + block->capacity, std::uint8_t{0});
+  const slice text(*block, block->bytes, 60'000);
+  for (frame one; !one; static_cast<void>(lane.give(one))) {
+    one = numbered(pool, 1);
+    one.attach(text);
+  }
+  EXPECT_EQ(lane.out(), frame_lane::attached_bytes_max / text.size());
+  frame first = pool.take();
+  ASSERT_TRUE(lane.take(first, takers));
+  EXPECT_EQ(first.attached().front().owner()->home, &takers);
+  EXPECT_TRUE(as_text(first.attached().front().bytes()) == as_text(text.bytes()));
+  frame second = pool.take();
+  EXPECT_FALSE(lane.take(second, takers));
+  while (!lane.empty()) lane.refuse();
+  lane.take_back();
+}
+
 TEST(frame_lanes, lead_from_one_thread_to_another) {
   constexpr std::uint32_t count = 20'000;
   plain_frame_pool here(64);
   frame_lane lane;
   std::thread taker([&lane] {
     plain_frame_pool there(4);
+    arena memory(1);
     for (std::uint32_t expected = 0; expected < count;) {
       if (lane.empty()) {
         std::this_thread::yield();
         continue;
       }
       frame own = there.take();
-      lane.take(own);
+      EXPECT_TRUE(lane.take(own, memory));
       ASSERT_EQ(number_of(own), expected++);
     }
   });

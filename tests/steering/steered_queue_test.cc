@@ -25,8 +25,8 @@ class steering_of : public ::testing::Test {
     for (unsigned worker = 0; worker < count; ++worker) {
       pools.push_back(std::make_unique<plain_frame_pool>(pool_frames));
       devices.push_back(std::make_unique<testing::memory_queue>(*pools.back(), our_mac));
-      views.push_back(
-          std::make_unique<steered_queue>(worker, *devices.back(), frames, bells, director));
+      views.push_back(std::make_unique<steered_queue>(worker, *devices.back(), memory, frames,
+                                                      bells, director));
     }
   }
   ~steering_of() override {
@@ -50,6 +50,7 @@ class steering_of : public ::testing::Test {
     return port;
   }
 
+  arena memory{1};
   flow_director director;
   crossing::mesh bells;
   frame_mesh frames;

@@ -103,8 +103,8 @@ void dialogue::start(options settings, std::size_t frames, bool quick_acks) {
   frames_ = std::make_unique<plain_frame_pool>(frames);
   dice_ = std::make_unique<random>(7);
   datagram_sink& sink = *this;
-  stack_ = std::make_unique<stack>(settings, *frames_, *memory_, sink, *wheel_, secret_, *dice_,
-                                   port_capabilities{});
+  stack_ =
+      std::make_unique<stack>(settings, *frames_, *memory_, sink, *wheel_, secret_, *dice_, device);
   ASSERT_TRUE(stack_->listen({ip_address{}, port}, *this));
 }
 
@@ -142,6 +142,7 @@ void dialogue::output(datagram&& packet, instant) {
   what.seq = (sent->seq.value - base.value);
   if (sent->has(flag::ack)) what.ack = sent->ack.value - peer_iss;
   what.text = as_text(bytes.subspan(sent->header_bytes));
+  for (const slice& piece : packet.payload.attached()) what.text += as_text(piece.bytes());
   what.win = sent->window;
   what.mss = sent->mss;
   what.ws = sent->window_scale;

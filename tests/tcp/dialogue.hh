@@ -104,6 +104,7 @@ class dialogue : public ::testing::Test, protected datagram_sink, protected stre
   std::size_t accepts = 0;
   std::size_t room_left = 100000;
   std::uint32_t link_mtu = 1500;
+  port_capabilities device;  ///< from the next start() on
   stream::connection* open_connection = nullptr;
   std::map<std::uint16_t, sequence> our_iss;  ///< by port of the peer
 

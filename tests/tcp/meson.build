@@ -3,17 +3,17 @@ dialogue_lib = static_library('tcp_dialogue', 'dialogue.cc', include_directories
 tcp_test = executable('tcp_test',
   'acknowledgement_test.cc', 'attack_test.cc', 'close_test.cc', 'close_time_test.cc',
   'congestion_test.cc', 'connect_test.cc', 'crowd_test.cc', 'data_test.cc', 'dialer_test.cc',
-  'flight_test.cc', 'handshake_test.cc', 'keepalive_test.cc', 'parts_test.cc',
+  'flight_test.cc', 'handshake_test.cc', 'keepalive_test.cc', 'large_test.cc', 'parts_test.cc',
   'pacing_test.cc', 'path_error_test.cc', 'port_reuse_test.cc', 'rack_test.cc', 'receive_test.cc',
   'recovery_test.cc', 'retransmission_test.cc', 'sack_test.cc', 'states_test.cc',
-  'syn_cookies_test.cc', 'time_wait_test.cc',
+  'syn_cookies_test.cc', 'time_wait_test.cc', 'window_growth_test.cc',
   include_directories: root_include, cpp_args: test_args,
   link_with: dialogue_lib, dependencies: [tcp_dep, sim_dep, gtest_dep],
   override_options: in_test_groups)
 test('tcp_test', tcp_test, protocol: 'gtest', timeout: 180)
 
 tcp_script_test = executable('tcp_script_test',
-  'script_line.cc', 'script_run.cc', 'script_test.cc',
+  'runner/script_line.cc', 'runner/script_run.cc', 'runner/script_test.cc',
   include_directories: root_include, cpp_args: test_args,
   link_with: dialogue_lib, dependencies: [tcp_dep, sim_dep, gtest_dep],
   override_options: in_test_groups)
@@ -39,7 +39,7 @@ executable('tcp_path_table', path_trials, 'simulation/path_table.cc',
 
 tcp_sim_test = executable('tcp_sim_test', 'simulation/attacker.cc', 'simulation/routers.cc',
   'simulation/saboteur.cc', 'simulation/simulation.cc', 'simulation/simulation_test.cc',
-  'simulation/talker.cc', 'simulation/world.cc',
+  'simulation/offloads.cc', 'simulation/talker.cc', 'simulation/world.cc',
   # It runs for longer than it compiles, so it is optimised in every build.
   include_directories: root_include, cpp_args: test_args + '-O1',
   dependencies: [tcp_dep, sim_tcp_dep, gtest_dep],

@@ -1,12 +1,14 @@
 // Captures from a queue in use.
 #include "dataplane/worker/capture.hh"
 
+#include "dataplane/base/arena.hh"
 #include "dataplane/base/plain_frame_pool.hh"
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <numeric>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -166,6 +168,28 @@ TEST_F(capturing, only_what_the_port_takes_has_left) {
   const auto kept = taken(*into);
   ASSERT_EQ(kept.size(), 2U);
   EXPECT_TRUE(kept[0].outbound && kept[1].outbound);
+}
+
+TEST_F(capturing, a_large_segment_is_kept_whole_in_ordinary_ones) {
+  queue.look(into.get());
+  static_cast<void>(receive());
+  arena memory(1);
+  buffer* const block = memory.take(4000);
+  std::iota(block->bytes, block->bytes + 4000, std::uint8_t{0});
+  const slice text(*block, block->bytes, 4000);
+  store_be16(&wanted[46], 0x5011);  // ACK and FIN
+  frame large = real.make(wanted);
+  large.attach(text.part(0, 100));
+  large.attach(text.part(100, 3900));
+  ASSERT_EQ(queue.send({&large, 1}), 1U);
+  octets seen;
+  for (const captured_frame& one : taken(*into)) {
+    EXPECT_EQ(load_be16(&one.bytes[16]), one.length - 14);
+    EXPECT_EQ(load_be32(&one.bytes[38]), seen.size());
+    seen.insert(seen.end(), &one.bytes[54], &one.bytes[one.kept]);
+    EXPECT_EQ(one.bytes[47], seen.size() == text.size() ? 0x11 : 0x10);
+  }
+  EXPECT_TRUE(std::ranges::equal(seen, text.bytes()));
 }
 
 // With several workers, a queue with captures sleeps, wakes and ends like one without.

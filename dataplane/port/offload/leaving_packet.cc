@@ -34,23 +34,30 @@ bool have_same_headers(byte_view one, byte_view other, const tcp_layout& layout)
 }  // namespace
 
 leaving_packet::leaving_packet(std::span<frame> frames, std::size_t most) noexcept
-    : frames_(frames.first(1)), wire_bytes_(frames.front().size()) {
+    : frames_(frames.first(1)),
+      text_(frames.front().attached()),
+      wire_bytes_(frames.front().size() + frames.front().attached_bytes()) {
   frame& head = frames.front();
   const auto layout = head.marks().offload_checksums ? tcp_layout_of(head.bytes()) : std::nullopt;
   if (!layout) return;
   first_ = *layout;
-  last_payload_bytes_ = first_.payload_bytes;
-  for (const frame& next : frames.first(std::min(most, frames.size())).subspan(1)) {
+  segment_bytes_ = text_.empty() ? first_.payload_bytes : head.marks().segment_bytes;
+  last_payload_bytes_ = first_.payload_bytes + head.attached_bytes();
+  if (text_.empty()) join(frames.first(std::min(most, frames.size())));
+  const tcp_layout whole = first_.with_payload(payload_bytes());
+  finish_ip_header(head.writable(), whole);
+  seed_tcp_checksum(head.writable(), whole);
+}
+
+void leaving_packet::join(std::span<frame> frames) noexcept {
+  for (const frame& next : frames.subspan(1)) {
     const std::uint32_t more = payload_if_next(next);
     if (more == 0) break;
     frames_ = frames.first(frames_.size() + 1);
     last_payload_bytes_ = more;
     wire_bytes_ += next.size();
   }
-  flags_of(head) = flags_of(frames_.back());  // a device gives PSH to the last segment only
-  const tcp_layout whole = first_.with_payload(payload_bytes());
-  finish_ip_header(head.writable(), whole);
-  seed_tcp_checksum(head.writable(), whole);
+  flags_of(frames_.front()) = flags_of(frames_.back());  // a device gives PSH to the last one only
 }
 
 /// returns: the bytes of payload that `next` adds to this packet; 0 if it cannot be a part.
@@ -81,14 +88,15 @@ void leaving_packet::tag(std::uint16_t vlan) noexcept {
 
 void leaving_packet::take_apart() noexcept {
   if (tag_bytes_ > 0) vlan_tag::remove(frames_.front());
-  if (!is_large()) return;
-  flags_of(frames_.front()) = tcp_flag::ack;
-  finish_ip_header(frames_.front().writable(), first_);
+  if (is_joined()) flags_of(frames_.front()) = tcp_flag::ack;
+  if (is_large()) finish_ip_header(frames_.front().writable(), first_);
 }
 
 byte_view leaving_packet::part(std::size_t index) const noexcept {
+  if (index >= frames_.size()) return text_[index - 1].bytes();
   const byte_view bytes = frames_[index].bytes();
-  if (index == 0) return bytes;
+  // Headers alone may have been padded to the shortest frame.
+  if (index == 0) return text_.empty() ? bytes : bytes.first(segment().payload_at);
   const bool is_last = index + 1 == frames_.size();
   return bytes.subspan(first_.payload_at, is_last ? last_payload_bytes_ : first_.payload_bytes);
 }

@@ -52,9 +52,9 @@ std::string served_by_another(const std::string& name) {
 
 }  // namespace
 
-outcome<driver> tap_device::attach(const nic_spec& spec) {
+outcome<driver> tap_device::attach(const nic_spec& spec, std::span<arena* const> memories) {
   if (tap_queues(spec.name) > 0) return outcome<driver>::failure(served_by_another(spec.name));
-  std::unique_ptr<tap_device> made(new tap_device(spec));
+  std::unique_ptr<tap_device> made(new tap_device(spec, memories));
   if (std::string fault = made->open_descriptor(); !fault.empty())
     return outcome<driver>::failure(std::move(fault));
   // Two processes that start at the same moment both see two queues here, and both step back.
@@ -88,13 +88,16 @@ std::string tap_device::start(pools frames, const rss_key&, eal_log&) {
     if (std::string fault = open_descriptor(); !fault.empty()) return fault;
   const tap_macs macs = macs_for(spec_.name);
   if (!set_up_interface(macs.kernels)) return why_not_attach(spec_.name, false, errno);
+  memories_.resize(frames.size());
   for (std::size_t i = 0; i < frames.size(); ++i)
-    queues_.push_back(std::make_unique<tap_queue>(descriptors_[i], *frames[i], spec_.offloads));
+    queues_.push_back(
+        std::make_unique<tap_queue>(descriptors_[i], *frames[i], memories_[i], spec_.offloads));
   drops_before_ = send_drops_of(spec_.name);
   facts_.mac = macs.ours;
   facts_.capabilities = {.verifies_checksums = spec_.offloads,
                          .fills_checksums = spec_.offloads,
                          .segments_tcp = spec_.offloads,
+                         .sends_attached_text = spec_.offloads,
                          .mtu = spec_.mtu.value_or(mtu_default)};
   if (spec_.offloads) facts_.frames_per_packet = leaving_packet::frames_max;
   facts_.path = "TAP";

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -16,9 +17,9 @@ namespace wirebird::port {
 /// such a one is taken over with its addresses, and stays.
 class tap_device final : public driver {
  public:
-  /// Makes sure that no other process serves the device.
+  /// Makes sure that no other process serves the device. `memories`: as in port_options.
   /// Errors: no TUN support, no rights, served by another process, another kind of interface.
-  [[nodiscard]] static outcome<driver> attach(const nic_spec&);
+  [[nodiscard]] static outcome<driver> attach(const nic_spec&, std::span<arena* const> memories);
   ~tap_device() override;
 
   [[nodiscard]] unsigned queues_max() const noexcept override;
@@ -31,11 +32,13 @@ class tap_device final : public driver {
   [[nodiscard]] std::unique_ptr<device_watch> watch() const override;
 
  private:
-  explicit tap_device(const nic_spec& spec) : spec_(spec) {}
+  tap_device(const nic_spec& spec, std::span<arena* const> memories)
+      : spec_(spec), memories_(memories.begin(), memories.end()) {}
   [[nodiscard]] std::string open_descriptor();
   [[nodiscard]] bool set_up_interface(const mac_address&) const;
 
   nic_spec spec_;
+  std::vector<arena*> memories_;
   device_facts facts_;
   std::vector<int> descriptors_;  ///< one for each queue
   std::vector<std::unique_ptr<tap_queue>> queues_;

@@ -1,5 +1,7 @@
 #include "dataplane/port/tap/tap_queue.hh"
 
+#include "dataplane/port/offload/vlan_tag.hh"
+
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -11,6 +13,11 @@
 namespace wirebird::port {
 
 namespace {
+
+/// Shorter text moves to a block of its own size.
+constexpr std::uint32_t in_place_bytes_min = arena::block_bytes_max / 4;
+/// Of one receive(): still in the processor's cache when the sessions read it.
+constexpr std::size_t burst_text_bytes = 192 * 1024;
 
 virtio_header header_for(const leaving_packet& packet) noexcept {
   virtio_header header;
@@ -30,29 +37,71 @@ virtio_header header_for(const leaving_packet& packet) noexcept {
 
 std::size_t tap_queue::receive(std::span<frame> into, counters& counts) noexcept {
   std::size_t kept = 0;
-  for (std::size_t tried = 0; tried < into.size(); ++tried) {
+  std::size_t text_bytes = 0;
+  for (std::size_t tried = 0; tried < into.size() && text_bytes < burst_text_bytes; ++tried) {
     if (large_.is_done() && !read_packet(counts)) break;
-    if (frame one = next_frame(counts)) into[kept++] = std::move(one);
+    frame one = next_frame(counts);
+    if (!one) continue;
+    text_bytes += one.attached_bytes();
+    into[kept++] = std::move(one);
   }
+  block_ = slice();
   return kept;
+}
+
+/// returns: the next packet behind its virtio header, in block_ or in input_; or no bytes.
+byte_view tap_queue::read_bytes() noexcept {
+  if (block_.empty() && memory_ != nullptr && pool_.may_attach_input)
+    if (buffer* const fresh = memory_->take(arena::block_bytes_max))
+      block_ = slice(*fresh, fresh->bytes, fresh->capacity);
+  const mutable_bytes rest = mutable_bytes(input_).subspan(block_.size());
+  const std::array<iovec, 2> room{
+      {{const_cast<std::uint8_t*>(block_.data()), block_.size()}, {rest.data(), rest.size()}}};
+  const auto size =
+      static_cast<std::size_t>(std::max<ssize_t>(readv(descriptor_, room.data(), room.size()), 0));
+  if (size <= block_.size()) return block_.bytes().first(size);
+  std::ranges::copy(std::exchange(block_, {}).bytes(), input_.begin());
+  return byte_view(input_).first(size);
 }
 
 /// returns: whether there was one.
 bool tap_queue::read_packet(counters& counts) noexcept {
   virtio_header header;
-  const ssize_t size = read(descriptor_, input_.data(), input_.size());
-  if (std::cmp_less(size, sizeof header)) return false;
-  std::memcpy(&header, input_.data(), sizeof header);
-  packet_ = byte_view(input_).first(static_cast<std::size_t>(size)).subspan(sizeof header);
+  const byte_view bytes = read_bytes();
+  if (bytes.size() < sizeof header) return false;
+  std::memcpy(&header, bytes.data(), sizeof header);
+  packet_ = bytes.subspan(sizeof header);
   // A packet that still needs its checksum has never left this machine.
   constexpr unsigned intact = virtio_header::needs_checksum | virtio_header::checksum_is_valid;
   marks_.checksums_verified =
       verifies_checksums_ && (header.flags & intact) != 0 && has_good_ip_header(packet_);
-  if (header.large_kind != 0) {
-    large_ = segment_cutter(packet_, header.segment_bytes);
-    counts.received_large.add();
+  to_attach_ = {};
+  if (header.large_kind == 0) return true;
+  counts.received_large.add();
+  if (!block_.empty() && marks_.checksums_verified) {
+    to_attach_ = tcp_layout_of(packet_.subspan(vlan_tag::bytes_in(packet_))).value_or(tcp_layout{});
+    return true;
   }
+  // The cutter may need the packet beyond this burst.
+  if (!block_.empty()) packet_ = {input_.data(), std::ranges::copy(packet_, input_.data()).out};
+  large_ = segment_cutter(packet_, header.segment_bytes);
   return true;
+}
+
+void tap_queue::attach_text(frame& to) noexcept {
+  const std::uint32_t tag_bytes = vlan_tag::bytes_in(packet_);
+  const std::uint32_t header_bytes = tag_bytes + to_attach_.payload_at;
+  const mutable_bytes headers = to.append(header_bytes);
+  std::memcpy(headers.data(), packet_.data(), header_bytes);
+  finish_ip_header(headers.subspan(tag_bytes), to_attach_.with_payload(0));
+
+  const std::uint32_t size = to_attach_.payload_bytes;
+  if (buffer* const own = size < in_place_bytes_min ? memory_->take(size) : nullptr) {
+    std::memcpy(own->bytes, &packet_[header_bytes], size);
+    return to.attach(slice(*own, own->bytes, size));
+  }
+  constexpr std::uint32_t packet_at = sizeof(virtio_header);
+  to.attach(std::exchange(block_, {}).part(packet_at + header_bytes, size));
 }
 
 /// returns: the packet, or the next segment of a large one; nothing if it is dropped.
@@ -63,7 +112,9 @@ frame tap_queue::next_frame(counters& counts) noexcept {
     large_ = {};
     return {};
   }
-  if (!large_.is_done()) {
+  if (to_attach_.payload_bytes > 0) {
+    attach_text(one);
+  } else if (!large_.is_done()) {
     large_.cut_next(one);
   } else if (packet_.size() <= one.tailroom()) {
     std::ranges::copy(packet_, one.append(static_cast<std::uint32_t>(packet_.size())).data());
@@ -88,9 +139,16 @@ driver_queue::send_result tap_queue::send(std::span<const leaving_packet> packet
 
 bool tap_queue::write_packet(const leaving_packet& packet) const noexcept {
   virtio_header header = header_for(packet);
-  std::array<iovec, 1 + leaving_packet::frames_max> parts;
+  // The kernel takes longer to read a list of parts than we do to copy a short packet.
+  std::array<std::uint8_t, 512> whole;
+  if (!packet.is_large() && sizeof header + packet.part(0).size() <= whole.size()) {
+    std::memcpy(whole.data(), &header, sizeof header);
+    std::ranges::copy(packet.part(0), &whole[sizeof header]);
+    return write(descriptor_, whole.data(), sizeof header + packet.part(0).size()) >= 0;
+  }
+  std::array<iovec, 1 + leaving_packet::parts_max> parts;
   parts[0] = {&header, sizeof header};
-  const std::size_t count = packet.frames().size();
+  const std::size_t count = packet.parts();
   for (std::size_t i = 0; i < count; ++i) {
     const byte_view part = packet.part(i);
     parts[1 + i] = {const_cast<std::uint8_t*>(part.data()), part.size()};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/arena.hh"
 #include "dataplane/port/driver.hh"
 #include "dataplane/port/offload/segment_cutter.hh"
 
@@ -28,11 +29,17 @@ struct virtio_header {
 static_assert(sizeof(virtio_header) == 10);
 
 /// One queue of a TAP device. A system call moves one packet, which may be a TCP segment of 64 KiB.
+/// The kernel copies its text straight to or from the arena; with little memory it is cut to
+/// frames.
 class tap_queue final : public driver_queue {
  public:
   /// `descriptor`: attached with IFF_VNET_HDR, not blocking. It and `pool` outlive the queue.
-  tap_queue(int descriptor, frame_pool& pool, bool verifies_checksums) noexcept
-      : descriptor_(descriptor), pool_(pool), verifies_checksums_(verifies_checksums) {}
+  /// `memory` may be null; the queue keeps none of it between calls.
+  tap_queue(int descriptor, frame_pool& pool, arena* memory, bool verifies_checksums) noexcept
+      : descriptor_(descriptor),
+        pool_(pool),
+        memory_(memory),
+        verifies_checksums_(verifies_checksums) {}
 
   [[nodiscard]] std::size_t receive(std::span<frame> into, counters&) noexcept override;
   [[nodiscard]] send_result send(std::span<const leaving_packet>) noexcept override;
@@ -43,17 +50,22 @@ class tap_queue final : public driver_queue {
   [[nodiscard]] std::uint64_t without_frame() const noexcept { return without_frame_.value(); }
 
  private:
+  [[nodiscard]] byte_view read_bytes() noexcept;
   [[nodiscard]] bool read_packet(counters&) noexcept;
+  void attach_text(frame&) noexcept;
   [[nodiscard]] frame next_frame(counters&) noexcept;
   [[nodiscard]] bool write_packet(const leaving_packet&) const noexcept;
 
   int descriptor_;
   frame_pool& pool_;
+  arena* memory_;
   bool verifies_checksums_;
   counter without_frame_;
   // The packet that was read last.
   byte_view packet_;
   frame_marks marks_;
+  slice block_;           ///< that it lies in; empty: it lies in input_
+  tcp_layout to_attach_;  ///< as without the VLAN tag; no payload: the packet is copied
   segment_cutter large_;
   std::array<std::uint8_t, 65 * 1024> input_;  ///< 64 KiB and all headers
 };

@@ -36,7 +36,7 @@ receive_buffer::taken receive_buffer::take(sequence seq, sequence nxt, slice byt
 }
 
 bool receive_buffer::append(slice bytes, keeping how, taken& result) {
-  if (how == keeping::frame && footprint() + bytes.footprint() > footprint_max())
+  if ((how == keeping::frame || holds_frames_) && footprint() + bytes.footprint() > footprint_max())
     result.copied += compact();
   if (how == keeping::frame && footprint() + bytes.footprint() <= footprint_max()) {
     push_tail();
@@ -80,13 +80,16 @@ slice_queue& receive_buffer::unread() noexcept {
   return unread_;
 }
 
-std::uint32_t receive_buffer::settle(bool frames_low) {
+std::uint32_t receive_buffer::settle(bool frames_low, bool memory_low) {
+  is_behind_ = unread_bytes() > 0;
+  const bool must_move = frames_low || (holds_large_text_ && memory_low);
+  if (must_move || !is_behind_) holds_large_text_ = false;
   if (unread_.empty()) {
     holds_frames_ = false;
     return 0;
   }
   const bool wasteful = unread_.footprint() > 2 * unread_.size() + limits::footprint_slack;
-  return wasteful || (frames_low && holds_frames_) ? compact() : 0;
+  return wasteful || (must_move && holds_frames_) ? compact() : 0;
 }
 
 std::uint32_t receive_buffer::compact() {

@@ -44,9 +44,13 @@ class receive_buffer {
   [[nodiscard]] const reassembly& out_of_order() const noexcept { return out_of_order_; }
   [[nodiscard]] reassembly& out_of_order() noexcept { return out_of_order_; }
 
-  /// After the session read: when what is left pins much more than its bytes, or frames are scarce
-  /// (`frames_low`), it moves together into arena blocks. returns: bytes copied.
-  std::uint32_t settle(bool frames_low);
+  /// The next bytes lie in the memory for output, not in a frame.
+  void expect_large_text() noexcept { holds_large_text_ = true; }
+  /// After the session read: when what is left pins much more than its bytes, or lies in frames or
+  /// memory for output that are scarce, it moves together into arena blocks. returns: bytes copied.
+  std::uint32_t settle(bool frames_low, bool memory_low = false);
+  /// Whether the last settle() found bytes unread.
+  [[nodiscard]] bool is_behind() const noexcept { return is_behind_; }
   void clear() noexcept;
 
  private:
@@ -65,6 +69,8 @@ class receive_buffer {
   reassembly out_of_order_;
   std::uint32_t capacity_;
   bool holds_frames_ = false;
+  bool holds_large_text_ = false;
+  bool is_behind_ = false;
 };
 
 }  // namespace wirebird::tcp

@@ -29,9 +29,12 @@ receiver::taken receiver::take(const segment& arrived, frame&& packet, bool swal
   if (stop < end || stop <= first) ack_owed_ = true;
   if (stop <= first) return taken::nothing;
   if (!closed_) {
+    if (packet.attached_bytes() > 0)
+      return keep_large(first, packet.attached().front().part(bytes_between(start, first),
+                                                              bytes_between(first, stop)));
     packet.trim_front(arrived.header_bytes + bytes_between(start, first));
     packet.truncate(bytes_between(first, stop));
-    return keep(first, std::move(packet).into_slice());
+    return keep_frame(first, std::move(packet).into_slice());
   }
   // The handler reads no more. While our own last bytes are on their way the input is swallowed, so
   // that they arrive; after that a peer that goes on sending is told with a RST (RFC 2525 2.17).
@@ -57,15 +60,29 @@ std::uint8_t receiver::sack_blocks(std::span<sack_block> out) noexcept {
   return count + buffer_.out_of_order().sack_blocks(out.subspan(count));
 }
 
-receiver::taken receiver::keep(sequence seq, slice bytes) {
-  const bool in_order = seq == next_;
-  const bool repairs = in_order && has_gap();
+receiver::taken receiver::keep_frame(sequence seq, slice bytes) {
   const bool waits = paused_ || buffer_.unread_slices() >= limits::unread_slices_max;
   const bool small = bytes.size() < bytes.footprint() / limits::small_fraction;
-  const bool stays = waits || !in_order || buffer_.unread_bytes() > 0;
+  const bool stays = waits || seq != next_ || buffer_.unread_bytes() > 0;
   // A session may leave a part of any text, so the last frames are for ACKs and output alone.
   const std::size_t frames_min = stays ? env_.frames_low : env_.frames_low / 2;
-  const bool copy = (waits && small) || env_.frames.available() < frames_min;
+  return keep(seq, std::move(bytes), (waits && small) || env_.frames.available() < frames_min);
+}
+
+/// The text lies in the memory for output, so it may wait there only while that has plenty.
+receiver::taken receiver::keep_large(sequence seq, slice bytes) {
+  ++unacked_segments_;  // it stands for two at least
+  const bool waits = paused_ || buffer_.is_behind();
+  const bool wastes = bytes.footprint() > limits::footprint_per_byte * bytes.size();
+  const bool copy =
+      seq != next_ || !env_.frames.may_attach_input || (waits && (wastes || env_.memory_is_low()));
+  if (!copy) buffer_.expect_large_text();
+  return keep(seq, std::move(bytes), copy);
+}
+
+receiver::taken receiver::keep(sequence seq, slice bytes, bool copy) {
+  const bool in_order = seq == next_;
+  const bool repairs = in_order && has_gap();
   const auto how = copy ? receive_buffer::keeping::copy : receive_buffer::keeping::frame;
   const receive_buffer::taken kept = buffer_.take(seq, next_, std::move(bytes), how);
   next_ = next_ + kept.in_order;
@@ -124,7 +141,7 @@ std::uint32_t receiver::offer(stream::handler& user, instant now) {
   user.on_bytes(buffer_.unread(), now);
   offering_ = false;
   discard();
-  env_.counts.copied_bytes.add(buffer_.settle(env_.frames_are_low()));
+  env_.counts.copied_bytes.add(buffer_.settle(env_.frames_are_low(), env_.memory_is_low()));
   return before - std::min(before, buffer_.unread_bytes());
 }
 

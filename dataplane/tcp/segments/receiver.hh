@@ -107,7 +107,9 @@ class receiver {
   [[nodiscard]] std::uint8_t sack_blocks(std::span<sack_block> out) noexcept;
 
  private:
-  [[nodiscard]] taken keep(sequence seq, slice bytes);
+  [[nodiscard]] taken keep_frame(sequence seq, slice bytes);
+  [[nodiscard]] taken keep_large(sequence seq, slice bytes);
+  [[nodiscard]] taken keep(sequence seq, slice bytes, bool copy);
   void discard() noexcept;
   [[nodiscard]] bool has_repetition() const noexcept { return repeated_.begin != repeated_.end; }
   [[nodiscard]] sequence possible_edge() const noexcept;

@@ -28,6 +28,7 @@ class black_hole_detection {
   }
   /// returns: the size to go back to when a smaller packet that was tried has arrived; else 0.
   [[nodiscard]] std::uint32_t on_ack(sequence una) noexcept;
+  [[nodiscard]] bool is_searching() const noexcept { return before_ != 0 || passed_ != 0; }
   /// Ends the search. returns: as on_ack().
   std::uint32_t stop() noexcept;
 

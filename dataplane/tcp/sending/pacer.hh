@@ -26,10 +26,18 @@ class pacer {
   [[nodiscard]] bool may_send(const path& over, instant now) noexcept {
     next_at_ = never;
     if (over.round_trip < shortest_paced) return true;
-    const duration burst = burst_min + time_of(over, burst_segments * over.segment);
+    const duration burst = burst_of(over);
     if (free_at_ <= now + burst) return true;
     next_at_ = free_at_ - burst / 2;
     return false;
+  }
+  /// returns: how many of `wanted` bytes may leave now. requires: may_send().
+  [[nodiscard]] std::uint32_t allowed(const path& over, std::uint32_t wanted,
+                                      instant now) const noexcept {
+    if (over.round_trip < shortest_paced) return wanted;
+    const duration left = now + burst_of(over) - std::max(free_at_, now);
+    const std::int64_t segments = 1 + left / std::max(time_of(over, over.segment), duration(1));
+    return static_cast<std::uint32_t>(std::min<std::int64_t>(segments * over.segment, wanted));
   }
   /// requires: may_send().
   void on_sent(const path& over, std::uint32_t bytes, instant now) noexcept {
@@ -46,6 +54,9 @@ class pacer {
   static constexpr duration burst_min = std::chrono::milliseconds(4);
   static constexpr std::uint32_t burst_segments = 10;  ///< as the initial window
 
+  [[nodiscard]] static duration burst_of(const path& over) noexcept {
+    return burst_min + time_of(over, burst_segments * over.segment);
+  }
   /// Twice the window in a round trip while it doubles, then 5/4 of it.
   [[nodiscard]] static duration time_of(const path& over, std::uint32_t bytes) noexcept {
     const std::int64_t quarters = over.is_in_slow_start ? 8 : 5;

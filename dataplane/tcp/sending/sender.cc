@@ -7,6 +7,16 @@
 
 namespace wirebird::tcp {
 
+namespace {
+
+// RFC 5681 2, for an ACK of SND.UNA.
+bool is_duplicate(const segment& arrived, const send_variables& snd) noexcept {
+  const std::uint32_t offered = std::uint32_t{arrived.window} << snd.shift;
+  return snd.nxt > snd.una && arrived.length() == 0 && offered == snd.wnd && snd.wnd > 0;
+}
+
+}  // namespace
+
 sender::sender(environment& env, stream::send_queue& output, const four_tuple& tuple,
                const handshake& agreed) noexcept
     : env_(env),
@@ -83,10 +93,22 @@ std::uint32_t sender::sendable() const noexcept {
   return 0;
 }
 
+/// Payload of a large segment: as many segments as would leave one by one, and as a frame can refer
+/// to. requires: a full segment may leave.
+std::uint32_t sender::sendable_at_once(instant now) const noexcept {
+  const std::uint32_t unsent = bytes_between(snd_.nxt, data_end());
+  const std::uint32_t wanted =
+      std::min({unsent, snd_.window_left(), losses_.window_left(), frame::attached_bytes_max});
+  const std::uint32_t size =
+      output_.reach(output_.begin_position() + bytes_between(snd_.una, snd_.nxt),
+                    pacer_.allowed(losses_.pace(), wanted, now), frame::attached_pieces_max);
+  return size == unsent ? size : std::max(size - size % snd_.mss, snd_.mss);
+}
+
 /// A segment of up to `most` bytes of text from `at` on; the FIN follows the last.
 sender::piece sender::piece_at(stage what, sequence at, std::uint32_t most) const noexcept {
   const std::uint32_t left = bytes_between(at, data_end());
-  const std::uint32_t size = std::min({left, most, snd_.mss});
+  const std::uint32_t size = std::min({left, most, what == stage::text ? most : snd_.mss});
   return {.what = what,
           .fin = is_closing_ && size == left,
           .is_last = size == left,
@@ -149,6 +171,8 @@ std::optional<sender::piece> sender::next_tail_probe() noexcept {
 std::optional<sender::piece> sender::next_text(instant now) noexcept {
   const std::uint32_t size = sendable();
   if (size > 0 && !pacer_.may_send(losses_.pace(), now)) return std::nullopt;
+  if (size == snd_.mss && env_.out.sends_large() && !black_hole_.is_searching())
+    return piece_at(stage::text, snd_.nxt, sendable_at_once(now));
   if (size > 0 || owes_fin()) return piece_at(stage::text, snd_.nxt, size);
   losses_.on_stopped();
   return std::nullopt;
@@ -191,7 +215,7 @@ sender::ack_effect sender::on_ack(const segment& arrived, instant now) {
   ack_effect effect{.is_new = arrived.ack > snd_.una};
   if (!effect.is_new && arrived.ack != snd_.una) return effect;
   const std::uint32_t count = bytes_between(snd_.una, arrived.ack);
-  const bool duplicates = !effect.is_new && is_duplicate(arrived);
+  const bool duplicates = !effect.is_new && is_duplicate(arrived, snd_);
   if (effect.is_new) {
     effect.has_progress = acknowledge(arrived, now) > 0;
     if (const std::uint32_t size = black_hole_.on_ack(snd_.una); size != 0) set_packet_bytes(size);
@@ -214,12 +238,6 @@ std::uint32_t sender::acknowledge(const segment& arrived, instant now) {
   probes_ = 0;
   timeouts_ = 0;
   return data;
-}
-
-// RFC 5681 2, for an ACK of SND.UNA.
-bool sender::is_duplicate(const segment& arrived) const noexcept {
-  const std::uint32_t offered = std::uint32_t{arrived.window} << snd_.shift;
-  return snd_.nxt > snd_.una && arrived.length() == 0 && offered == snd_.wnd && snd_.wnd > 0;
 }
 
 // A round-trip sample (RFC 6298 3): from the timed segment, exact; or, where a repetition made

@@ -25,8 +25,8 @@ class sender {
     enum class kind : std::uint8_t { repair, probe, text };
     kind what = kind::text;
     bool fin = false;
-    bool is_last = false;  ///< nothing more is written yet
-    std::uint32_t size = 0;
+    bool is_last = false;    ///< nothing more is written yet
+    std::uint32_t size = 0;  ///< of new text, several segments where the port cuts them
     sequence at;
     std::uint64_t position = 0;  ///< in the send queue
   };
@@ -126,13 +126,13 @@ class sender {
   [[nodiscard]] std::optional<piece> next_text(instant now) noexcept;
   [[nodiscard]] piece piece_at(stage what, sequence at, std::uint32_t most) const noexcept;
   [[nodiscard]] std::uint32_t sendable() const noexcept;
+  [[nodiscard]] std::uint32_t sendable_at_once(instant now) const noexcept;
   [[nodiscard]] sequence data_end() const noexcept;
   [[nodiscard]] bool owes_fin() const noexcept;
   void note_sent(sequence at, sequence end, instant now) noexcept;
   /// returns: bytes that have left the output.
   std::uint32_t acknowledge(const segment&, instant now);
   void measure(const segment&, instant now);
-  [[nodiscard]] bool is_duplicate(const segment&) const noexcept;
   void take_window(const segment&, instant now) noexcept;
 
   // path_mtu.cc

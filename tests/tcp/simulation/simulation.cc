@@ -10,9 +10,11 @@ host::host(sim::clock& clock, datagram_sink& sink, const options& settings, std:
       secret{dice.next(), dice.next()},
       frames(frame_count),
       memory(8 * 1024 * 1024),
-      wheel(clock.now()) {
-  tcp = std::make_unique<stack>(settings, frames, memory, sink, wheel, secret, dice,
-                                port_capabilities{});
+      wheel(clock.now()),
+      has_offloads(seed % 2 == 1),
+      cutter(sink) {
+  tcp = std::make_unique<stack>(settings, frames, memory, cutter, wheel, secret, dice,
+                                port_capabilities{.sends_attached_text = has_offloads});
 }
 
 stream::handler* host::on_accepted(stream::connection& accepted, instant) {
@@ -21,7 +23,13 @@ stream::handler* host::on_accepted(stream::connection& accepted, instant) {
   return talkers.back().get();
 }
 
+void host::receive(datagram&& packet, instant now) {
+  if (has_offloads) return joiner.add(std::move(packet), *tcp, now);
+  tcp->on_datagram(std::move(packet), now);
+}
+
 void host::iterate(instant now) {
+  joiner.flush(*tcp, now);
   tcp->deliver(now);
   wheel.advance(now);
   for (const auto& each : talkers) each->act(now);

@@ -3,6 +3,7 @@
 #include "dataplane/base/plain_frame_pool.hh"
 #include "dataplane/tcp/stack.hh"
 #include "tests/sim/clock.hh"
+#include "tests/tcp/simulation/offloads.hh"
 #include "tests/tcp/simulation/talker.hh"
 
 #include <cstddef>
@@ -14,11 +15,12 @@
 
 namespace wirebird::tcp {
 
-/// One machine: a stack and everything it needs.
+/// One machine: a stack and everything it needs. With an odd seed its device has large segments.
 struct host final : stream::acceptor {
   host(sim::clock&, datagram_sink&, const options&, std::uint64_t seed, std::size_t frames);
 
-  /// One worker iteration without its input.
+  void receive(datagram&&, instant now);
+  /// The rest of one worker iteration.
   void iterate(instant now);
   stream::handler* on_accepted(stream::connection&, instant now) override;
   /// returns: what the stack holds although all connections have ended, empty if nothing.
@@ -31,6 +33,9 @@ struct host final : stream::acceptor {
   plain_frame_pool frames;
   arena memory;
   timer_wheel wheel;
+  bool has_offloads;
+  cutting_sink cutter;
+  joining_input joiner{memory};
   std::unique_ptr<stack> tcp;
   std::vector<std::unique_ptr<talker>> talkers;
   std::function<std::unique_ptr<talker>(const endpoint& remote)> accepts;
@@ -61,6 +66,8 @@ struct simulation_totals {
   std::uint64_t cookies = 0;
   std::uint64_t path_mtu_lowered = 0;
   std::uint64_t time_wait_reused = 0;
+  std::uint64_t cut = 0;
+  std::uint64_t joined = 0;
 };
 
 /// Runs one simulation. returns: what went wrong, empty if nothing. Deterministic.

@@ -37,6 +37,8 @@ TEST(simulation, streams_arrive_whole_whatever_the_wire_does) {
   EXPECT_GT(totals.cookies, 10U);
   EXPECT_GT(totals.path_mtu_lowered, 10U);
   EXPECT_GT(totals.time_wait_reused, 0U);
+  EXPECT_GT(totals.cut, 100U);
+  EXPECT_GT(totals.joined, 100U);
 }
 
 // WIREBIRD_SOAK plays a day.

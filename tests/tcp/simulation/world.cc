@@ -42,7 +42,9 @@ sim::faults some_wan_faults(random& dice) {
   }
   if (dice.chance(1, 4)) {
     how.dark_every = std::chrono::milliseconds(100 + dice.below(10'000));
-    how.dark_for = std::chrono::milliseconds(dice.below(1000));
+    // A cable that is mostly dark may lose every attempt to end a handshake, which rightly fails.
+    how.dark_for =
+        std::min<duration>(std::chrono::milliseconds(dice.below(1000)), how.dark_every / 2);
   }
   return how;
 }
@@ -219,7 +221,7 @@ void world::step() {
   for (unsigned side = 0; side < 2; ++side) {
     host& at = *hosts_[side];
     cable_.deliver(side, at.frames, now,
-                   [&](datagram&& packet) { at.tcp->on_datagram(std::move(packet), now); });
+                   [&](datagram&& packet) { at.receive(std::move(packet), now); });
     at.iterate(now);
     for (const auto& each : at.talkers) note(each->wrong());
   }
@@ -356,6 +358,8 @@ void world::add_totals() {
     totals_.cookies += counts.syn_cookies_accepted.value();
     totals_.path_mtu_lowered += counts.path_mtu_lowered.value();
     totals_.time_wait_reused += counts.time_wait_reused.value();
+    totals_.cut += each->cutter.large;
+    totals_.joined += each->joiner.joined;
   }
 }
 

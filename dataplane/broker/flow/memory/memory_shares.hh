@@ -17,7 +17,7 @@ struct memory_shares {
 /// - output, 1/2: 512 MiB. Eight clients that are max_pending (64 MiB) behind at the same time, or
 ///   260,000 clients with one block of 2 KiB each. Beyond, clients are closed (eviction.hh).
 ///   Bytes that kernel sockets have received and sessions have not read count here too, 1/32 of the
-///   arena at most. The TCP stack has memory of its own for them.
+///   arena at most. The TCP stack has memory of its own for them, and leaves as much here.
 /// - messages, 3/8: 384 unfinished messages of max_payload (1 MiB). The room of one is reserved, so
 ///   that one can be finished; the others wait (memory_budget.hh).
 /// - lines, 1/16: 16,384 unfinished control lines of max_control_line (4 KiB); more of them wait.

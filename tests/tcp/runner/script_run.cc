@@ -1,4 +1,4 @@
-#include "tests/tcp/script_run.hh"
+#include "tests/tcp/runner/script_run.hh"
 
 #include <algorithm>
 #include <fstream>

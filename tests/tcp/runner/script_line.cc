@@ -1,4 +1,4 @@
-#include "tests/tcp/script_line.hh"
+#include "tests/tcp/runner/script_line.hh"
 
 #include <algorithm>
 #include <charconv>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tests/tcp/script_line.hh"
+#include "tests/tcp/runner/script_line.hh"
 
 #include <filesystem>
 #include <map>
