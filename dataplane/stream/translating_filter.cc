@@ -65,7 +65,9 @@ bool translating_filter::decode_and_offer(slice_queue& wire, instant now) {
   if (is_open() && !is_paused_ && std::exchange(is_offer_due_, false) && !decoded_.empty())
     user().on_bytes(decoded_, now);
   const bool is_short = memory_.used_bytes() > memory_.limit_bytes() / 4;
-  const std::uint32_t block_bytes = is_short ? arena::block_bytes_min : input_block_bytes;
+  const std::uint32_t room_min = is_short ? 1 : room_wanted();
+  const std::uint32_t block_bytes =
+      is_short ? arena::block_bytes_min : std::max(input_block_bytes, 4 * room_min);
   for (std::size_t total = 0; may_decode(); total += block_bytes) {
     if (total >= turn_bytes_max) {
       take_turn_at(at_once);
@@ -78,7 +80,7 @@ bool translating_filter::decode_and_offer(slice_queue& wire, instant now) {
     }
     slice piece(*block, block->bytes, 0);
     mutable_bytes room(block->bytes, block_bytes);
-    while (!room.empty() && may_decode()) {
+    while (room.size() >= room_min && may_decode()) {
       const std::size_t count = decode(wire, room, now);
       if (count == 0) break;
       piece.extend(static_cast<std::uint32_t>(count));
@@ -87,7 +89,7 @@ bool translating_filter::decode_and_offer(slice_queue& wire, instant now) {
     if (piece.empty()) return true;
     decoded_.push_back(std::move(piece));
     if (is_open() && !is_paused_) user().on_bytes(decoded_, now);
-    if (!room.empty()) return true;
+    if (room.size() >= room_min) return true;
   }
   return false;
 }

@@ -26,9 +26,9 @@ class translating_filter : public filter {
   static constexpr std::size_t ahead_bytes_max = 128 * 1024;
   /// The same while more than half of the arena is in use: one TLS record.
   static constexpr std::size_t ahead_bytes_min = 16 * 1024;
-  /// Input is decoded into blocks of this size. A paused session holds at most two. While more than
-  /// a quarter of the arena is in use, blocks are the smallest, so that paused sessions do not
-  /// displace output.
+  /// Input is decoded into blocks of this size, or of four times room_wanted(). A paused session
+  /// holds at most two. While more than a quarter of the arena is in use, blocks are the smallest,
+  /// so that paused sessions do not displace output.
   static constexpr std::uint32_t input_block_bytes = 32 * 1024;
   /// Bytes decoded or encoded before other connections have their turn.
   static constexpr std::size_t turn_bytes_max = 256 * 1024;
@@ -58,6 +58,8 @@ class translating_filter : public filter {
   /// needs more input. What it leaves in `wire` comes again with the next bytes or after wake().
   /// requires: 0 before attach().
   [[nodiscard]] virtual std::size_t decode(slice_queue& wire, mutable_bytes room, instant now) = 0;
+  /// With less room than this left in a block, decode() gets a new one. 1 byte to 16 KiB.
+  [[nodiscard]] virtual std::uint32_t room_wanted() const noexcept { return 1; }
   /// Appends to below().output() the encoded form of up to `count` bytes (> 0) of output() from
   /// `position` on. returns: bytes of output() encoded; 0: none until wake() or retry_later().
   [[nodiscard]] virtual std::size_t encode(std::uint64_t position, std::size_t count,

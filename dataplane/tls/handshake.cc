@@ -38,25 +38,14 @@ void handshake::step(instant now) {
   context_->tickets().rotate(now);
   last_.ended = engine_.shake_hands(*context_, server_names_, *this);
   if (last_.ended == outcome::done)
-    last_.facts = engine_.facts();
+    last_.facts = engine_.finish_handshake();
   else if (last_.ended != outcome::needs_input)
     last_.error = last_.ended == outcome::closed ? "EOF" : engine_.take_error();
 }
 
-std::size_t handshake::take_unused(mutable_bytes room) noexcept {
-  const std::size_t count = std::min(room.size(), unused());
-  std::copy_n(input_.data() + taken_, count, room.data());
-  taken_ += count;
-  return count;
-}
-
-std::size_t handshake::take(mutable_bytes room) {
-  return take_unused(room.first(std::min(room.size(), whole_ - taken_)));
-}
-
-bool handshake::put(byte_view bytes) {
-  last_.answer.insert(last_.answer.end(), bytes.begin(), bytes.end());
-  return true;
+mutable_bytes handshake::append(std::size_t count) {
+  last_.answer.resize(last_.answer.size() + count);
+  return mutable_bytes(last_.answer).last(count);
 }
 
 }  // namespace wirebird::tls

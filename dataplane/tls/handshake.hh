@@ -45,16 +45,17 @@ class handshake final : private wire {
   [[nodiscard]] result& last() noexcept { return last_; }
 
   /// Input that no step has used: after the last one, the beginning of the data.
-  [[nodiscard]] std::size_t unused() const noexcept { return input_.size() - taken_; }
-  [[nodiscard]] std::size_t take_unused(mutable_bytes room) noexcept;
+  [[nodiscard]] byte_view unused() const noexcept { return byte_view(input_).subspan(taken_); }
+  void consume(std::size_t count) noexcept override { taken_ += count; }
 
   // Constant, and so for both threads.
   [[nodiscard]] tls_connection& owner() const noexcept { return owner_; }
   [[nodiscard]] const context& terms() const noexcept { return *context_; }
 
  private:
-  [[nodiscard]] std::size_t take(mutable_bytes room) override;
-  [[nodiscard]] bool put(byte_view) override;
+  [[nodiscard]] std::size_t unread() const noexcept override { return whole_ - taken_; }
+  [[nodiscard]] byte_view front() const noexcept override { return unused().first(unread()); }
+  [[nodiscard]] mutable_bytes append(std::size_t count) override;
 
   tls_connection& owner_;
   engine& engine_;

@@ -13,6 +13,8 @@ inline constexpr std::uint32_t record_body_bytes_max = record_text_bytes_max + 2
 /// What one write adds to its text at most: 85 bytes with CBC and SHA-256; with TLS 1.3, 22 bytes
 /// and a KeyUpdate of 27 that the peer has asked for.
 inline constexpr std::uint32_t record_overhead_max = 96;
+/// Text in more runs is copied together first: the cipher is slow on short ones.
+inline constexpr std::size_t record_runs_max = 6;
 
 /// What a peer may send in one handshake, as in Go. A chain of certificates has about 5 KiB.
 inline constexpr std::size_t handshake_bytes_max = 64 * 1024;

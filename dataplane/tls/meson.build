@@ -1,13 +1,20 @@
+# Only for x86-64, where Debian's DPDK brings it along.
+ipsec_mb_dep = meson.get_compiler('cpp').find_library('IPSec_MB',
+  has_headers: 'intel-ipsec-mb.h', required: false)
 tls_crypto_sources = files('names.cc', 'crypto/certificates.cc', 'crypto/context.cc',
-  'crypto/engine.cc', 'crypto/library.cc', 'crypto/ticket_keys.cc')
+  'crypto/engine.cc', 'crypto/library.cc', 'crypto/ticket_keys.cc',
+  'crypto/records/aead_openssl.cc', 'crypto/records/record_layer.cc',
+  'crypto/records/record_reader.cc', 'crypto/records/traffic_key.cc',
+  (ipsec_mb_dep.found() ? 'crypto/records/aead_ipsec_mb.cc'
+    : 'crypto/records/aead_ipsec_mb_missing.cc'))
 tls_sources = files('admission.cc', 'handshake.cc', 'records.cc', 'tls_connection.cc',
   'tls_stage.cc')
 # What includes OpenSSL; the configuration needs only this.
 tls_crypto_lib = static_library('tls_crypto', tls_crypto_sources,
   include_directories: root_include, cpp_args: packet_path_args,
-  dependencies: [base_dep, openssl_dep], override_options: in_groups)
+  dependencies: [base_dep, openssl_dep, ipsec_mb_dep], override_options: in_groups)
 tls_crypto_dep = declare_dependency(link_with: tls_crypto_lib,
-  dependencies: [base_dep, openssl_dep])
+  dependencies: [base_dep, openssl_dep, ipsec_mb_dep])
 tls_lib = static_library('tls', tls_sources,
   include_directories: root_include, cpp_args: packet_path_args,
   dependencies: [tls_crypto_dep, auth_dep, stream_dep], override_options: in_groups)

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 #include <array>
-#include <cstring>
+#include <span>
 
 namespace wirebird::tls {
 
@@ -17,24 +17,43 @@ class queue_wire final : public wire {
                       handshake* early = nullptr) noexcept
       : output_(output), input_(input), early_(early) {}
 
-  std::size_t take(mutable_bytes room) override {
-    std::size_t taken = early_ == nullptr ? 0 : early_->take_unused(room);
-    while (input_ != nullptr && !input_->empty() && taken < room.size()) {
-      const std::size_t count = std::min<std::size_t>(input_->front().size(), room.size() - taken);
-      std::memcpy(room.data() + taken, input_->front().data(), count);
-      input_->consume(count);
-      taken += count;
-    }
-    return taken;
+  std::size_t unread() const noexcept override {
+    return early().size() + (input_ == nullptr ? 0 : input_->size());
+  }
+  byte_view front() const noexcept override {
+    return early().empty() ? input_->front().bytes() : early();
+  }
+  void consume(std::size_t count) noexcept override {
+    if (early().empty()) return input_->consume(count);
+    early_->consume(count);
+  }
+  mutable_bytes append(std::size_t count) override {
+    const auto size = static_cast<std::uint32_t>(count);
+    const mutable_bytes room = output_.reserve(size);
+    if (room.empty()) return {};
+    output_.commit(size);
+    return room.first(size);
   }
 
-  bool put(byte_view bytes) override { return output_.append_copy(bytes); }
-
  private:
+  byte_view early() const noexcept { return early_ == nullptr ? byte_view() : early_->unused(); }
+
   stream::send_queue& output_;
   slice_queue* input_;
   handshake* early_;
 };
+
+/// returns: the runs of `size` bytes from `position` on; none if `room` has too few places.
+std::span<const byte_view> runs_of(stream::send_queue& queue, std::uint64_t position,
+                                   std::size_t size, std::span<byte_view> room) noexcept {
+  const std::size_t count = queue.gather(position, room);
+  for (std::size_t i = 0; i < count; size -= room[i++].size()) {
+    if (room[i].size() < size) continue;
+    room[i] = room[i].first(size);
+    return room.first(i + 1);
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -49,7 +68,7 @@ std::size_t tls_connection::decode(slice_queue& input, mutable_bytes room, insta
 }
 
 std::size_t tls_connection::decrypt(slice_queue& input, mutable_bytes room, instant now) {
-  if (handshake_ != nullptr && handshake_->unused() == 0) handshake_.reset();
+  if (handshake_ != nullptr && handshake_->unused().empty()) handshake_.reset();
   const bool has_input = !input.empty();
   if (!has_input && handshake_ == nullptr && !engine_.has_text()) return 0;
   if (has_input && records_in_turn_ >= records_per_turn) {
@@ -101,13 +120,15 @@ std::size_t tls_connection::encrypt(std::uint64_t position, std::size_t count, i
     return 0;
   }
   std::array<std::uint8_t, record_text_bytes_max> joined;
-  byte_view text;
-  if (output().gather(position, {&text, 1}) == 0 || text.size() < size) {
+  std::array<byte_view, record_runs_max> runs;
+  std::span<const byte_view> text = runs_of(output(), position, size, runs);
+  if (text.empty()) {
     output().read(position, {joined.data(), size});
-    text = joined;
+    runs.front() = {joined.data(), size};
+    text = std::span(runs).first(1);
   }
   queue_wire over(below().output());
-  if (engine_.write(over, text.first(size)))
+  if (engine_.write(over, text))
     counts().records_out.add();
   else
     fail(counts().bad_records, stream::end_reason::bad_record, "TLS error: cannot write a record",

@@ -96,7 +96,7 @@ void tls_connection::stay_plain(instant now) {
 void tls_connection::gather(slice_queue& input, instant now) {
   if (const std::string_view fault = handshake_->gather(input); !fault.empty())
     return fail_handshake(counts().handshake_failures, fault, now);
-  if (!has_begun_ && handshake_->unused() > hello_bytes_in_shortage_max &&
+  if (!has_begun_ && handshake_->unused().size() > hello_bytes_in_shortage_max &&
       stage_.around_.is_heap_full())
     return fail_handshake(counts().handshake_failures, "no memory for so long a hello", now);
   if (!handshake_->has_whole_record()) return;

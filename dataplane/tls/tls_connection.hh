@@ -72,6 +72,9 @@ class tls_connection final : public stream::translating_filter,
 
   // records.cc
   [[nodiscard]] std::size_t decode(slice_queue& input, mutable_bytes room, instant now) override;
+  [[nodiscard]] std::uint32_t room_wanted() const noexcept override {
+    return record_text_bytes_max;
+  }
   [[nodiscard]] std::size_t decrypt(slice_queue& input, mutable_bytes room, instant now);
   void end_reading(outcome, instant now);
   [[nodiscard]] std::size_t encode(std::uint64_t position, std::size_t count, instant now) override;

@@ -14,6 +14,7 @@ fuzz_seeds = {
   'proxy_fuzz': ['line', 'binary'],
   'route_fuzz': ['handshake', 'messages', 'odd'],
   'tls_fuzz': ['upgrade', 'first', 'plain'],
+  'tls_records_fuzz': ['conversation'],
 }
 # What the targets read, with the fuzzer's eyes in it: text, and all between a frame and a stream.
 fuzz_lib_args = ['-fsanitize=fuzzer-no-link,address,undefined', '-fno-sanitize=vptr',
@@ -34,6 +35,9 @@ fuzz_text_lib = static_library('fuzz_text',
 fuzz_path_lib = static_library('fuzz_path', base_sources, stream_sources, net_sources, tcp_sources,
   include_directories: root_include, cpp_args: packet_path_args + fuzz_lib_args,
   override_options: in_groups)
+fuzz_tap_lib = static_library('fuzz_tap', tap_queue_sources,
+  include_directories: root_include, cpp_args: packet_path_args + fuzz_lib_args,
+  override_options: in_groups)
 fuzz_tls_lib = static_library('fuzz_tls', tls_crypto_sources, tls_sources, tls_world,
   files('../../dataplane/base/heap.cc'),
   include_directories: root_include, cpp_args: test_args + ['-fno-rtti'] + fuzz_lib_args,
@@ -46,8 +50,9 @@ fuzz_websocket_lib = static_library('fuzz_websocket', websocket_sources, upgrade
 fuzz_path_seeds = {
   'tcp_options_fuzz': ['syn', 'sack'],
   'tcp_segments_fuzz': ['passive', 'active', 'blocked_open', 'close',
-    'late_syn'],
+    'late_syn', 'unsent_syn'],
   'frames_fuzz': ['arp', 'handshake', 'icmp', 'ipv6', 'fragments'],
+  'tap_fuzz': ['ipv4', 'tagged_ipv6'],
   'websocket_fuzz': ['request', 'frames', 'compressed'],
 }
 
@@ -55,8 +60,8 @@ foreach name, seeds : fuzz_seeds + fuzz_path_seeds
   target = executable(name, name + '.cc',
     include_directories: root_include, cpp_args: test_args + fuzz_args + version_args,
     link_args: fuzz_args, link_with: [fuzz_text_lib, fuzz_rows_lib, fuzz_tls_lib,
-      fuzz_websocket_lib, fuzz_path_lib],
-    dependencies: [boost_json_dep, openssl_dep, zlib_dep])
+      fuzz_websocket_lib, fuzz_tap_lib, fuzz_path_lib],
+    dependencies: [boost_json_dep, openssl_dep, ipsec_mb_dep, zlib_dep])
   paths = []
   foreach seed : seeds
     paths += meson.current_source_dir() / 'corpus' / name.replace('_fuzz', '') / seed

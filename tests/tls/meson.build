@@ -1,5 +1,5 @@
 tls_world = files('world.cc')
-test('tls', executable('tls_test', 'stage_test.cc', tls_world,
+test('tls', executable('tls_test', 'records_test.cc', 'stage_test.cc', tls_world,
   cpp_args: test_args, dependencies: [tls_dep, gtest_dep],
   override_options: in_test_groups),
   timeout: 120)

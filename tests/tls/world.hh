@@ -36,6 +36,7 @@ class client {
   /// A key update that asks for the peer's, or with TLS 1.2 a renegotiation.
   [[nodiscard]] std::string rekey();
   [[nodiscard]] std::string leave();
+  [[nodiscard]] ssl_st* handle() const noexcept { return handle_.get(); }
   [[nodiscard]] bool is_ready() const;
   [[nodiscard]] bool has_close_notify() const;
 

@@ -1,5 +1,6 @@
 #include "dataplane/tls/crypto/context.hh"
 
+#include "dataplane/tls/crypto/engine.hh"
 #include "dataplane/tls/limits.hh"
 #include "dataplane/tls/names.hh"
 
@@ -101,6 +102,7 @@ std::string context::set_protocol() {
                                     SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
   SSL_CTX_set_mode(handle(), SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_max_cert_list(handle(), handshake_bytes_max);
+  engine::prepare(handle());
   use_tickets(handle(), tickets_);
   const std::string older = suites_of_1_2(rules_);
   const long lowest = rules_.needs_1_3 || older.empty() ? TLS1_3_VERSION : TLS1_2_VERSION;

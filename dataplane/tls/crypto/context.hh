@@ -23,7 +23,7 @@ struct credentials {
     std::string chain;  ///< our certificate, then its issuers
     auth::secret key;
   };
-  std::vector<pair> own;                   ///< at least one; the first is the usual one
+  std::vector<pair> own;                   ///< the first is the usual one; a listener needs it
   std::optional<std::string> authorities;  ///< of peers; nothing: those of the system
 };
 

@@ -3,10 +3,12 @@
 #include "dataplane/base/address.hh"
 #include "dataplane/base/check.hh"
 #include "dataplane/tls/crypto/context.hh"
+#include "dataplane/tls/crypto/records/record_layer.hh"
 #include "dataplane/tls/limits.hh"
 #include "dataplane/tls/names.hh"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <memory>
 #include <string_view>
@@ -29,7 +31,10 @@ struct engine::callbacks {
   static int write(BIO* bio, const char* from, std::size_t size, std::size_t* written) {
     const engine& self = *static_cast<engine*>(BIO_get_data(bio));
     BIO_clear_retry_flags(bio);
-    *written = self.wire_->put(as_bytes(std::string_view(from, size))) ? size : 0;
+    const mutable_bytes room =
+        self.wire_->append(std::min<std::size_t>(size, record_body_bytes_max));
+    std::copy_n(reinterpret_cast<const std::uint8_t*>(from), room.size(), room.data());
+    *written = room.size();
     return *written > 0;
   }
 
@@ -59,6 +64,26 @@ struct engine::callbacks {
     return 0;
   }
 
+  /// OpenSSL tells each secret when it begins to use it: `LABEL CLIENT_RANDOM SECRET` (RFC 9850).
+  static void on_secret(const SSL* ssl, const char* text) {
+    engine& self = *static_cast<engine*>(BIO_get_data(SSL_get_rbio(ssl)));
+    const std::string_view line = text;
+    const bool is_servers = line.starts_with("SERVER_TRAFFIC_SECRET_0 ");
+    if (!is_servers && !line.starts_with("CLIENT_TRAFFIC_SECRET_0 ")) return;
+    const bool is_server = SSL_is_server(ssl) == 1;
+    if (!self.layer_) self.layer_ = std::make_unique<record_layer>(is_server);
+    traffic_key& key = is_servers == is_server ? self.layer_->outgoing() : self.layer_->incoming();
+    key.set_secret(text + line.rfind(' ') + 1);
+  }
+
+  /// A ticket leaves under the traffic secret, and its nonce must not be used again.
+  static void on_handshake_message(int is_ours, int, int type, const void*, std::size_t, SSL*,
+                                   void* of) {
+    const engine& self = *static_cast<engine*>(of);
+    if (is_ours != 0 && type == SSL3_RT_HEADER && self.layer_)
+      self.layer_->outgoing().count_record();
+  }
+
   /// Sees every header and every message but data. OpenSSL would serve any number of them.
   static void on_message(int is_ours, int, int type, const void* bytes, std::size_t size, SSL*,
                          void* of) {
@@ -76,6 +101,14 @@ struct engine::callbacks {
   }
 };
 
+engine::engine() = default;
+engine::~engine() = default;
+
+void engine::prepare(SSL_CTX* shared) noexcept {
+  SSL_CTX_set_keylog_callback(shared, callbacks::on_secret);
+  SSL_CTX_set_msg_callback(shared, callbacks::on_handshake_message);
+}
+
 bool engine::open(const context& by) {
   handle_.reset(SSL_new(by.handle()));
   SSL* const ssl = handle_.get();
@@ -84,6 +117,7 @@ bool engine::open(const context& by) {
   BIO_set_data(bio, this);
   BIO_set_init(bio, 1);
   SSL_set_bio(ssl, bio, bio);
+  SSL_set_msg_callback_arg(ssl, this);
   if (server_names_.empty()) {
     SSL_set_accept_state(ssl);
     if (by.rules().verifies_clients)
@@ -112,14 +146,31 @@ outcome engine::shake_hands(const context& by, std::span<const std::string> serv
   wire_ = &over;
   server_names_ = server_names;
   if (!handle_ && !open(by)) return outcome::failed;
-  const outcome ended = outcome_of(SSL_do_handshake(handle_.get()));
-  if (ended != outcome::done) return ended;
-  SSL_set_msg_callback(handle_.get(), callbacks::on_message);
-  SSL_set_msg_callback_arg(handle_.get(), this);
-  return ended;
+  return outcome_of(SSL_do_handshake(handle_.get()));
+}
+
+stream::tls_facts engine::finish_handshake() {
+  SSL* const ssl = handle_.get();
+  stream::tls_facts made = facts();
+  is_resumed_ = SSL_session_reused(ssl) == 1;
+  // A peer that asks for short records (RFC 6066 4) stays with OpenSSL.
+  const unsigned fragments = SSL_SESSION_get_max_fragment_length(SSL_get_session(ssl));
+  const bool has_short_records =
+      fragments >= TLSEXT_max_fragment_length_512 && fragments <= TLSEXT_max_fragment_length_4096;
+  const SSL_CIPHER& used = *SSL_get_current_cipher(ssl);
+  if (layer_ && !has_short_records && SSL_has_pending(ssl) == 0 && layer_->incoming().start(used) &&
+      layer_->outgoing().start(used)) {
+    handle_.reset();
+  } else {
+    layer_.reset();
+    ERR_clear_error();
+    SSL_set_msg_callback(ssl, callbacks::on_message);
+  }
+  return made;
 }
 
 std::string engine::take_error() const {
+  if (layer_ && !handle_) return layer_->error();
   const bool is_unverified =
       ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_CERTIFICATE_VERIFY_FAILED;
   std::string text = take_library_error();
@@ -140,15 +191,12 @@ stream::tls_facts engine::facts() const {
   return made;
 }
 
-bool engine::is_resumed() const noexcept {
-  return SSL_session_reused(handle_.get()) == 1;
-}
-
 engine::reading engine::read(wire& over, mutable_bytes room, instant now) {
   if (now >= second_ends_) {
     second_ends_ = now + std::chrono::seconds(1);
     control_records_ = 0;
   }
+  if (layer_) return read_by_layer(over, room);
   wire_ = &over;
   records_ = 0;
   std::size_t bytes = 0;
@@ -158,16 +206,35 @@ engine::reading engine::read(wire& over, mutable_bytes room, instant now) {
   return {ended, ended == outcome::done ? bytes : 0, records_};
 }
 
+engine::reading engine::read_by_layer(wire& over, mutable_bytes room) {
+  for (std::size_t records = layer_->has_text() ? 0 : 1;; ++records) {
+    const record_layer::reading got = layer_->read(over, room);
+    if (got.ended == outcome::needs_input) return {got.ended, 0, records - 1};
+    if (got.ended != outcome::done || got.bytes > 0) return {got.ended, got.bytes, records};
+    if (got.is_control && ++control_records_ > control_records_max)
+      return {outcome::flood, 0, records};
+  }
+}
+
 bool engine::has_text() const noexcept {
-  return SSL_pending(handle_.get()) > 0;
+  return layer_ ? layer_->has_text() : SSL_pending(handle_.get()) > 0;
 }
 
 bool engine::is_within_record() const noexcept {
+  if (layer_) return layer_->is_within_record();
   return SSL_has_pending(handle_.get()) == 1 ||
          std::string_view(SSL_rstate_string(handle_.get())) == "RB";  // "read body"
 }
 
-bool engine::write(wire& over, byte_view text) {
+bool engine::write(wire& over, std::span<const byte_view> runs) {
+  if (layer_) return layer_->write(over, runs);
+  std::array<std::uint8_t, record_text_bytes_max> joined;
+  byte_view text = runs.front();
+  if (runs.size() > 1) {
+    std::uint8_t* end = joined.data();
+    for (const byte_view run : runs) end = std::ranges::copy(run, end).out;
+    text = {joined.data(), end};
+  }
   wire_ = &over;
   std::size_t written = 0;
   if (SSL_write_ex(handle_.get(), text.data(), text.size(), &written) == 1) return true;
@@ -176,6 +243,7 @@ bool engine::write(wire& over, byte_view text) {
 }
 
 void engine::close(wire& over) {
+  if (layer_) return layer_->close(over);
   wire_ = &over;
   SSL_shutdown(handle_.get());
   ERR_clear_error();

@@ -35,6 +35,9 @@ void* reallocate(void* block, std::size_t size, const char* file, int line) {
 void library_deleter::operator()(BIO* one) const noexcept {
   BIO_free(one);
 }
+void library_deleter::operator()(EVP_CIPHER_CTX* one) const noexcept {
+  EVP_CIPHER_CTX_free(one);
+}
 void library_deleter::operator()(EVP_CIPHER* one) const noexcept {
   EVP_CIPHER_free(one);
 }

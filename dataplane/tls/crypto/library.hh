@@ -9,6 +9,7 @@ struct evp_cipher_ctx_st;
 struct evp_cipher_st;
 struct evp_mac_ctx_st;
 struct evp_pkey_st;
+struct ssl_cipher_st;
 struct ssl_ctx_st;
 struct ssl_st;
 struct stack_st_X509;
@@ -18,6 +19,7 @@ namespace wirebird::tls {
 
 struct library_deleter {
   void operator()(bio_st*) const noexcept;
+  void operator()(evp_cipher_ctx_st*) const noexcept;
   void operator()(evp_cipher_st*) const noexcept;
   void operator()(evp_pkey_st*) const noexcept;
   void operator()(ssl_ctx_st*) const noexcept;

@@ -1,0 +1,47 @@
+#pragma once
+
+#include "dataplane/base/bytes.hh"
+#include "dataplane/tls/crypto/library.hh"
+#include "dataplane/tls/crypto/records/aead.hh"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+namespace wirebird::tls {
+
+/// Protects the records of one direction of a TLS 1.3 connection (RFC 8446 5.2, 5.3, 7.3). OpenSSL
+/// derives the keys; this class counts the records. One thread at a time.
+class traffic_key {
+ public:
+  explicit traffic_key(bool encrypts) noexcept : encrypts_(encrypts) {}
+  ~traffic_key();
+
+  /// The traffic secret, in hex. Its first record has the number 0.
+  void set_secret(const char* hex) noexcept;
+  /// OpenSSL has made a record with this secret.
+  void count_record() noexcept { ++number_; }
+  /// returns: false without a secret that fits the suite, or without memory.
+  [[nodiscard]] bool start(const ssl_cipher_st& suite);
+  /// Changes to the next secret (7.2). returns: false without memory; then the key is of no use.
+  [[nodiscard]] bool update();
+
+  /// returns: the cipher, which has begun the next record.
+  [[nodiscard]] aead& begin(byte_view header) noexcept;
+
+ private:
+  [[nodiscard]] bool expand(const char* label, mutable_bytes out);
+  [[nodiscard]] bool install();
+
+  std::unique_ptr<aead> cipher_;
+  const evp_cipher_st* kind_ = nullptr;
+  const char* digest_ = nullptr;
+  std::uint64_t number_ = 0;  ///< of the next record
+  std::size_t secret_bytes_ = 0;
+  std::array<std::uint8_t, 48> secret_{};
+  std::array<std::uint8_t, aead::nonce_bytes> iv_{};
+  bool encrypts_;
+};
+
+}  // namespace wirebird::tls
