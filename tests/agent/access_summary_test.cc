@@ -14,6 +14,29 @@ auth::user known(std::string name, std::string password) {
   return made;
 }
 
+TEST(access_summary, names_tls_and_its_absence_on_each_listener) {
+  config::options options;
+  options.tls.emplace().rules.allows_plain = true;
+  options.cluster.port = 6222;
+  options.websocket.port = 443;
+  options.monitor.http_port = 8222;
+  const auto listeners = [&options] {
+    const std::string all = access_summary(options, "h:1");
+    return all.substr(all.find("TLS"));
+  };
+  EXPECT_EQ(listeners(),
+            "TLS is optional; routes: no TLS; WebSocket clients (no TLS) from any web page: as "
+            "other clients; monitoring pages: every address may read them");
+  options.cluster.tls.emplace().rules.verifies_clients = true;
+  options.websocket.tls.emplace();
+  options.websocket.same_origin = true;
+  options.monitor.tls.emplace();
+  EXPECT_EQ(listeners(),
+            "TLS is optional; routes: TLS is required, with a certificate; WebSocket clients (TLS "
+            "is required) from pages of the same origin: as other clients; monitoring pages over "
+            "HTTPS: every address may read them");
+}
+
 TEST(access_summary, names_clients_and_credentials) {
   config::options options;
   EXPECT_EQ(access_summary(options, "0.0.0.0:4222"),

@@ -113,6 +113,12 @@ def newer_oracle():
     return str(found[0])
 
 
+def newest_oracle():
+    """A nats-server from 2.12 on; None where tools/setup could not fetch one."""
+    found = pathlib.Path(os.environ['WIREBIRD_PEERS']).glob('nats-server-2.*')
+    return next((str(each) for each in found if int(each.name.split('.')[1]) >= 12), None)
+
+
 class Client(server.Client):
     """Connects, and then does only what it is told."""
 

@@ -9,11 +9,11 @@ import sys
 
 import lab
 
-SUITES = ('client_options', 'drop_in', 'login', 'node_client', 'node_client_of_a_lame_duck',
-          'node_login', 'queue_group', 'request', 'token_login')
+SUITES = ('client_options', 'delivery', 'drop_in', 'login', 'node_client',
+          'node_client_of_a_lame_duck', 'node_login', 'queue_group', 'request', 'token_login')
 # These have a client without a library, too, which speaks no TLS.
 IN_CLEAR = ('a_repeated_connect', 'client_that_answers_no_ping', 'nonce_is_valid',
-            'wrong_credentials')
+            'one_publisher_reaches', 'wrong_credentials')
 
 
 def with_tls(binary, name):

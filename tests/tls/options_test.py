@@ -244,9 +244,11 @@ def test_handshake_first(binary):
             plain = Client(one)
             plain.send('CONNECT {}\r\n')
             found += [about_tls(client.info), about_tls(one.row(client)), plain.rest()]
-    with Server(binary, block('handshake_first: auto')) as one:
-        client = one.client()
-        return found, about_tls(client.info), about_tls(one.row(client))
+    for form in ('auto', '"100ms"'):
+        with Server(binary, block('handshake_first: ' + form)) as one:
+            client = one.client()
+            found += [about_tls(client.info), about_tls(one.row(client))]
+    return found
 
 
 @beside(lab.newer_oracle)
@@ -256,6 +258,15 @@ def test_min_version_and_several_certificates(binary):
         assert is_refused(one.client, terms(version='1.2'))
         return [Client(one).greeted().secured(host=host).logged_in().server_name()
                 for host in ('localhost', 'a.example.org', '127.0.0.1')]
+
+
+def test_insecure_suites_can_be_forbidden():
+    texts = [block('cipher_suites: [TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256]',
+                   'allow_insecure_cipher_suites: ' + value) for value in ('true', 'false')]
+    for binary in filter(None, (lab.ours(), lab.newest_oracle())):
+        allowed, forbidden = complaints(binary, texts)
+        expect((allowed[1], forbidden[1]), (0, 1))
+        assert b"without 'allow_insecure_cipher_suites' option set" in forbidden[2], forbidden
 
 
 def test_reload_opens_nothing_because_something_is_missing():

@@ -68,6 +68,13 @@ def test_own_tcp_accepts_and_dials():
             exchange_messages(one, other)
 
 
+def test_insecure_dials_a_server_of_any_name():
+    for binary in (lab.oracle(), lab.ours()):
+        with (Node(lab.oracle(), block(name='elsewhere')) as other,
+              Node(binary, block('insecure: true'), other.at()) as one):
+            one.has_routes(1)
+
+
 def test_a_dialled_server_needs_a_trusted_certificate_for_its_name():
     for name, error in (('stranger', 'unable to get local issuer'),
                         ('elsewhere', 'hostname mismatch')):

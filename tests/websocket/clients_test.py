@@ -46,6 +46,11 @@ def play_all(judge, block, tap):
         for scenario in UNATTENDED.split(','):
             judge.play(scenario, one.url)
         judge.play('reconnect', one.url, until='ready')
+        one.child.send_signal(signal.SIGSTOP)  # the connection goes stale
+        judge.expect('disconnect')
+        one.child.send_signal(signal.SIGCONT)
+        judge.expect('done')
+        judge.play('reconnect', one.url, until='ready')
     with serving(block, LEAVES_SOON, tap=tap, port=one.address[1]) as one:
         judge.expect('done')
         judge.play('lame_duck', one.url, until='ready')

@@ -26,12 +26,6 @@ USERS = '''authorization {timeout: 30, users: [
   {user: guest, password: p, permissions: {publish: open}}]}\n'''
 
 
-def newer_server():
-    """A nats-server from 2.12 on; None where tools/setup could not fetch one."""
-    found = pathlib.Path(os.environ['WIREBIRD_PEERS']).glob('nats-server-2.*')
-    return next((str(each) for each in found if int(each.name.split('.')[1]) >= 12), None)
-
-
 def same_as(oracle):
     def compared(observe):
         def test():
@@ -256,7 +250,7 @@ def test_clients_learn_the_websocket_ports_of_the_cluster(binary):
         server.wait_for('its end', lambda: client.next_info().get('connect_urls') == ['first:1'])
 
 
-@same_as(newer_server())
+@same_as(peer.lab.newest_oracle())
 def test_options_of_newer_servers(binary):
     block = 'user_cookie: u, pass_cookie: w, headers {X-Frame-Options: DENY}'
     with serving(block, USERS, binary) as one:
