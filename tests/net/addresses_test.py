@@ -161,6 +161,18 @@ def test_far_clients_come_through_a_balancer_and_a_router_with_a_small_mtu():
             assert not re.search(r'^\S+[.:]99 ', shell('ip neighbour show dev wire'), re.M)
 
 
+def test_a_route_is_dialled_over_ipv6():
+    flags = ('--cluster', 'nats://[::]:6222', '--cluster_name', 'birds',
+             '--routes', 'nats://[fd00:222::1]:6222')
+    with site('tap', ALL + flags), socket.create_server(('::', 6222),
+                                                        family=socket.AF_INET6) as listener:
+        listener.settimeout(server.PATIENCE)
+        route, source = listener.accept()
+        with route:
+            route.settimeout(server.PATIENCE)
+            assert source[0] == SIX and route.recv(8) == b'CONNECT '
+
+
 def test_af_xdp_takes_the_address_and_the_gateway_of_its_interface():
     with site('af_xdp', flags=()) as (one, far), far:
         echo(FIRST)
