@@ -46,8 +46,8 @@ def play_all(judge, block, tap):
         for scenario in UNATTENDED.split(','):
             judge.play(scenario, one.url)
         judge.play('reconnect', one.url, until='ready')
-        one.child.send_signal(signal.SIGSTOP)  # the connection goes stale
-        judge.expect('disconnect')
+        one.child.send_signal(signal.SIGSTOP)
+        judge.expect('staleConnection')
         one.child.send_signal(signal.SIGCONT)
         judge.expect('done')
         judge.play('reconnect', one.url, until='ready')
