@@ -38,12 +38,12 @@ simulated_workers::simulated_workers(const options& how, const sim::clock& clock
     else
       queue = without_queue_.emplace_back(std::make_unique<testing::memory_queue>(pool, server_mac))
                   .get();
-    views_.push_back(std::make_unique<steering::steered_queue>(number, *queue, frames_between_,
-                                                               between_, director_));
     const worker_options own{std::size_t{64} << 20, {how.seed, number}, how.seed * 10 + number,
                              clock.now(),           &between_,          number};
     worker& made = *workers_.emplace_back(
         std::make_unique<worker>(own, rules_, identity_, ids_, events_of_log_));
+    views_.push_back(std::make_unique<steering::steered_queue>(
+        number, *queue, made.memory, frames_between_, between_, director_));
     auto& path = made.port.emplace(
         net::link_options{
             .address = {server_ipv4, 24}, .gateway = {}, .more_addresses = {{server_ipv6, 24}}},
