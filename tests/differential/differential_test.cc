@@ -130,7 +130,7 @@ class random_conversations : public on_transport {
       : on_transport(where), count_(count), with_users_(with_users) {}
 
   void TestBody() override {
-    const std::uint64_t first = support::new_seed();
+    const std::uint64_t first = support::seeds_up_to(1).first;
     std::map<std::string, int> covered;
     for (int i = 0; i < count_; ++i) {
       const std::uint64_t seed = first + static_cast<std::uint64_t>(i);

@@ -71,6 +71,8 @@ struct client {
   bool headers = false;
   bool is_open = true;
   bool has_connected = false;
+  bool may_get_503 = false;
+  bool has_set_maximum = false;
   std::set<std::pair<string, string>> plain;  ///< sid and subject of every one ever asked for
   std::set<string> in_groups;                 ///< sids of queue subscriptions ever asked for
 };
@@ -124,7 +126,10 @@ class conversation {
     if (!chance(3)) {
       from.headers = !chance(5);
       say("headers", yes_or_no(from.headers));
-      if (chance(2)) say("no_responders", yes_or_no(from.headers && !chance(6)));
+      if (chance(2)) {
+        from.may_get_503 = from.headers && !chance(6);
+        say("no_responders", yes_or_no(from.may_get_503));
+      }
     }
     if (chance(3)) say("protocol", chance(3) ? "0" : "1");
     if (chance(6)) say("name", R"("n\u00e9 \"x\"")");
@@ -243,10 +248,12 @@ class conversation {
   string unsubscribe(client& from) {
     const string id = chance(20) ? "77" : sid();
     string line = verb("UNSUB") + blank() + id;
-    if (!from.in_groups.contains(id) && !chance(3))
+    if (!from.in_groups.contains(id) && !chance(3)) {
+      from.has_set_maximum = true;
       line +=
           blank() + (chance(10) ? pick(std::array<string_view, 4>{"x", "-1", "0", "00000000001"})
                                 : number(1 + choices_.below(5)));
+    }
     return line + line_end();
   }
 
@@ -281,12 +288,23 @@ class conversation {
     return fitting.size() > 1 ? "" : inbox + blank();
   }
 
+  // A subscription on another worker may reach its maximum while a request is on its way. The 503
+  // then comes as late as a reply would, and only a PING puts later operations behind it.
+  [[nodiscard]] string wait_for_503(const client& from, string_view inbox) const {
+    const bool may_be_late = from.may_get_503 && !inbox.empty() &&
+                             std::ranges::any_of(people_, [&](const client& other) {
+                               return other.name != from.name && other.has_set_maximum;
+                             });
+    return may_be_late ? "PING\r\n" : "";
+  }
+
   string publish(client& from) {
     const string bytes = payload(from);
     const bool odd = !from.pedantic && chance(12);
     const string to = odd ? pick(odd_subjects) : chance(40) ? "_GR_.x" : subject();
-    return verb("PUB") + blank() + to + blank() + reply(from) + number(bytes.size()) + line_end() +
-           bytes + "\r\n";
+    const string inbox = reply(from);
+    return verb("PUB") + blank() + to + blank() + inbox + number(bytes.size()) + line_end() +
+           bytes + "\r\n" + wait_for_503(from, inbox);
   }
 
   string publish_with_headers(client& from) {
@@ -294,8 +312,10 @@ class conversation {
                          : chance(2) ? "NATS/1.0\r\nA: b\r\nA:  c\r\n\r\n"
                                      : "NATS/1.0\r\n\r\n";
     const string bytes = payload(from);
-    return verb("HPUB") + blank() + subject() + blank() + reply(from) + number(block.size()) +
-           blank() + number(block.size() + bytes.size()) + line_end() + block + bytes + "\r\n";
+    const string inbox = reply(from);
+    return verb("HPUB") + blank() + subject() + blank() + inbox + number(block.size()) + blank() +
+           number(block.size() + bytes.size()) + line_end() + block + bytes + "\r\n" +
+           wait_for_503(from, inbox);
   }
 
   // Some operations with a few bytes changed, on a connection of their own that ends with them. A

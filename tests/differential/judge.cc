@@ -74,11 +74,12 @@ verdict judge(broker_pair& brokers, const dialogue& script, const std::vector<sp
 }
 
 std::string explained(const dialogue& script, const verdict& what) {
-  std::string text = script.place + "\n" + text_of(script);
-  if (!what.unexplained) return text;
-  return text + "sent      " + what.unexplained->input.substr(0, 1000) + "\noracle    " +
-         what.unexplained->oracle + "\nwirebird  " + what.unexplained->wirebird +
-         "\nsent to wirebird " + name_of(what.how) + "\n";
+  std::string dialogue_text = script.place + "\n" + text_of(script);
+  if (!what.unexplained) return dialogue_text;
+  // The difference comes first: a dialogue can be long, and logs get cut.
+  return "oracle    " + what.unexplained->oracle + "\nwirebird  " + what.unexplained->wirebird +
+         "\nsent      " + what.unexplained->input.substr(0, 1000) + "\nsent to wirebird " +
+         name_of(what.how) + "\n" + dialogue_text;
 }
 
 dialogue shrunk(broker_pair& brokers, const dialogue& failing, splitting how,

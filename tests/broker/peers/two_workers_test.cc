@@ -59,6 +59,20 @@ TEST_F(two_workers, pong_follows_the_503) {
   EXPECT_EQ(taker.take(), "MSG service 1 inbox 1\r\n1\r\n");
 }
 
+TEST_F(two_workers, late_503_meets_later_subscriptions_unless_a_ping_is_between) {
+  for (const bool pings : {false, true}) {
+    client taker = there.connect_quiet();
+    client asker = here.connect_quiet();
+    taker.send("SUB service 1\r\nUNSUB 1 1\r\n");
+    settle();
+    asker.on_wire().send("PUB service 0\r\n\r\nPUB service inbox 0\r\n\r\n" +
+                         std::string(pings ? "PING\r\n" : "") + "SUB inbox 9\r\n");
+    here.settle();
+    settle();
+    EXPECT_EQ(asker.take(), pings ? "PONG\r\n" : no_responders);
+  }
+}
+
 TEST_F(two_workers, request_with_a_remaining_member_gets_no_503) {
   client taker = there.connect_quiet();
   client stays = there.connect_quiet();
