@@ -153,15 +153,16 @@ void byte_among_gaps(segment_path& path, const workload&) {
 
 // The ACK number creeps on, so that the full scoreboard takes new records all the time.
 void ack_with_holes(segment_path& path, const workload&) {
-  constexpr std::uint32_t span = 2 * limits::flight_runs_max;
-  if (bytes_between(path.acknowledged, path.received) < 2 * span)
+  constexpr std::uint32_t islands = limits::flight_runs_max;
+  constexpr std::uint32_t step = limits::sack_island_min + 1;
+  if (bytes_between(path.acknowledged, path.received) < islands * step)
     path.write(segment_path::full);
   else
-    path.acknowledged = path.acknowledged + 2;
+    path.acknowledged = path.acknowledged + step;
   segment made = path.next();
   while (made.sack_count < 3) {
-    const sequence at = made.ack + odd_place(path, span / 2);
-    made.sack[made.sack_count++] = {at, at + 1};
+    const sequence at = made.ack + 1 + step * static_cast<std::uint32_t>(path.dice.below(islands));
+    made.sack[made.sack_count++] = {at, at + limits::sack_island_min};
   }
   path.arrive(made, 0);
 }
@@ -174,7 +175,7 @@ constexpr workload workloads[] = {
     {"out, 32 in a burst, checksum by us", text_out, 32, segment_path::full, false},
     {"out, 64 B, alone", text_out, 1, 64},
     {"hostile: 1 B among 256 gaps, alone", byte_among_gaps},
-    {"hostile: three SACK blocks of 1 B for a full scoreboard, alone", ack_with_holes},
+    {"hostile: three SACK blocks that leave holes of 1 B, alone", ack_with_holes},
 };
 constexpr std::uint32_t segments = 2048;
 

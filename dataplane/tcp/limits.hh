@@ -55,6 +55,9 @@ inline constexpr unsigned duplicates_counted_max = 1U << 16;
 /// Records of what is in flight: a window of 1 MB with every 20th segment lost takes 64.
 inline constexpr std::size_t flight_runs_max = 512;
 inline constexpr std::size_t flight_runs_kept_idle = 16;
+/// A shorter SACK block does not split what left together. Each hole costs a retransmission, and
+/// the congestion window counts bytes: holes of one byte would buy hundreds of packets a window.
+inline constexpr std::uint32_t sack_island_min = 128;
 /// What left within this part of a round trip may share a record: little beside the reordering
 /// window, which is a quarter of one.
 inline constexpr unsigned flight_grain_fraction = 64;

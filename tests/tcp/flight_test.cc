@@ -42,6 +42,11 @@ class plain_flight {
     }
     return news;
   }
+  /// Whether a SACK block for these bytes may be forgotten.
+  bool is_tiny_island(std::size_t from, std::size_t end) const {
+    return from > una && end < bytes.size() && end - from < limits::sack_island_min &&
+           bytes[from - 1].is == bytes[end].is && bytes[from - 1].at == bytes[end].at;
+  }
   void turn(char from, char to) {
     for (std::size_t i = una; i < bytes.size(); ++i)
       if (bytes[i].is == from) bytes[i].is = to;
@@ -90,6 +95,7 @@ void happen(random& dice, flight& one, plain_flight& plain, instant now) {
       break;
     case 3:
       arrive(one, {number(from), number(end)}, news);
+      if (news.bytes == 0 && plain.is_tiny_island(from, end)) break;
       EXPECT_EQ(news.bytes, from > plain.una && end > from ? plain.arrive(from, end) : 0);
       break;
     case 4: {
@@ -152,17 +158,27 @@ TEST(flight, believes_nothing_about_what_is_not_in_flight) {
   EXPECT_FALSE(one.is_troubled());
 }
 
-// A peer that acknowledges every second byte costs a bounded number of records.
 TEST(flight, forgets_ranges_that_find_no_record) {
   flight one;
   one.start(start);
-  one.on_sent(number(0), number(100000), began, 0ns);
+  one.on_sent(number(0), number(1'000'000), began, 0ns);
   arrivals news;
-  for (std::uint32_t i = 1; i < 10000; ++i) arrive(one, {number(10 * i), number(10 * i + 5)}, news);
-  EXPECT_LE(news.bytes, 5 * limits::flight_runs_max / 2);
-  const std::uint32_t before = news.bytes;
-  arrive(one, {number(1), number(99999)}, news);
-  EXPECT_EQ(news.bytes, 99998U) << "what joins them fits, " << before << " were known";
+  for (std::uint32_t at = 400; at < 1'000'000; at += 400)
+    arrive(one, {number(at), number(at + 200)}, news);
+  EXPECT_EQ(news.bytes, 200 * limits::flight_runs_max / 2);
+  arrive(one, {number(1), number(999'999)}, news);
+  EXPECT_EQ(news.bytes, 999'998U) << "what joins them fits";
+}
+
+TEST(flight, tiny_range_counts_only_at_the_edge_of_a_record) {
+  flight one;
+  one.start(start);
+  one.on_sent(number(0), number(60), began, 0ns);
+  arrivals news;
+  arrive(one, {number(20), number(40)}, news);
+  EXPECT_EQ(news.bytes, 0U);
+  arrive(one, {number(20), number(60)}, news);
+  EXPECT_EQ(news.bytes, 40U);
 }
 
 TEST(flight, later_text_has_overtaken_what_left_before) {

@@ -35,6 +35,20 @@ class sack : public dialogue {
 
 using segments = std::vector<std::uint32_t>;
 
+/// The parameter: bytes of each SACK block. One byte is missing between two of them.
+class sack_holes : public sack, public ::testing::WithParamInterface<std::uint32_t> {};
+INSTANTIATE_TEST_SUITE_P(between, sack_holes, ::testing::Values(1U, 7U, 40U, 127U, 128U, 300U));
+
+TEST_P(sack_holes, buy_few_retransmissions) {
+  constexpr std::uint32_t text_bytes = 10'000;
+  begin(text_bytes);
+  for (std::uint32_t at = 2; at + GetParam() < text_bytes; at += GetParam() + 1)
+    acknowledge(1, {{at, at + GetParam()}});
+  clock_.advance(100ms);
+  acknowledge(1);
+  EXPECT_LE(sent().size(), text_bytes / limits::sack_island_min + 2);
+}
+
 TEST_F(sack, losses_of_one_window_are_repaired_within_a_round_trip) {
   begin(10000);  // 1, 3001 and 5001 are lost
   acknowledge(1, {{1001, 2001}});

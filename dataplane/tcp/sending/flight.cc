@@ -110,14 +110,17 @@ void flight::acknowledge(sequence una, arrivals& news) noexcept {
   repetitions_.clear(0);
 }
 
-/// Whether the records that the block needs are there: those that it unites make place.
+/// Whether the block is worth the records that it needs, and they are there. Those that it unites
+/// make place.
 bool flight::has_room_for(const sack_block& block) const noexcept {
-  if (runs_.size() < limits::flight_runs_max) return true;
+  const bool is_full = runs_.size() >= limits::flight_runs_max;
+  if (!is_full && bytes_between(block.begin, block.end) >= limits::sack_island_min) return true;
   const std::size_t first = find(block.begin);
   const std::size_t last = find(block.end - 1);
   const bool is_cut_before = runs_[first].begin != block.begin && runs_[first].is != state::arrived;
   const bool is_cut_behind = end_of(last) != block.end && runs_[last].is != state::arrived;
-  return last - first >= (is_cut_before ? 1U : 0U) + (is_cut_behind ? 1U : 0U);
+  const std::size_t cuts = (is_cut_before ? 1U : 0U) + (is_cut_behind ? 1U : 0U);
+  return cuts <= last - first + (is_full ? 0U : 1U);
 }
 
 // What an ACK tells of at once is in no order: only what had arrived before can have overtaken it.

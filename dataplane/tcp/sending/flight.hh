@@ -50,7 +50,8 @@ class flight {
   /// Everything in front of `una` has arrived.
   void acknowledge(sequence una, arrivals&) noexcept;
   /// The blocks of one ACK have arrived. One that tells of more than is in flight is not believed,
-  /// and one that finds no record is forgotten.
+  /// and one that finds no record is forgotten, as is one below limits::sack_island_min that lies
+  /// in the middle of a record.
   void arrive(std::span<const sack_block> blocks, arrivals&);
   /// On its way no more: `size` bytes at the front.
   void lose_first(std::uint32_t size);
