@@ -39,6 +39,7 @@ std::atomic<std::int64_t> told{0};
 /// What a thread has taken and given back since it last told; it tells the rest at its end.
 struct thread_account {
   std::int64_t untold = 0;
+  unsigned surplus_frees = 0;  ///< beyond its allocations, since sort_freed_blocks()
   bool has_ended = false;
 
   constexpr thread_account() noexcept = default;
@@ -60,6 +61,18 @@ void note(std::int64_t change) noexcept {
   if (own.untold >= step || own.untold <= -step || own.has_ended) own.tell();
 }
 
+/// glibc sorts freed blocks into its bins at the next allocation that its caches cannot serve, up
+/// to 10,000 at once. While a million subjects end, that stops a worker for a millisecond again and
+/// again. So such an allocation follows every few frees.
+void sort_freed_blocks() noexcept {
+  constexpr unsigned unsorted_max = 32;
+  constexpr std::size_t uncached_bytes = 1064;
+  if (++own.surplus_frees < unsorted_max) return;
+  own.surplus_frees = 0;
+  void* volatile const block = std::malloc(uncached_bytes);
+  std::free(block);
+}
+
 }  // namespace
 
 std::size_t wirebird::heap_bytes() noexcept {
@@ -72,6 +85,7 @@ void* operator new(std::size_t size) {
   for (;;) {
     if (void* const block = std::malloc(std::max<std::size_t>(size, 1))) {
       note(bytes_of(block));
+      if (own.surplus_frees > 0) --own.surplus_frees;
       return block;
     }
     const std::new_handler handler = std::get_new_handler();
@@ -84,6 +98,7 @@ void operator delete(void* block) noexcept {
   if (block == nullptr) return;
   note(-bytes_of(block));
   std::free(block);
+  sort_freed_blocks();
 }
 
 void operator delete(void* block, std::size_t) noexcept {

@@ -293,7 +293,7 @@ class hash_index {
     segment& other = segment_at(begin);
     if (other.depth != one.depth || one.size + other.size > segment_slots / 4) return;
     if (one.depth == depth_) deepest_ -= 2;
-    one.resize(segment_slots);  // it may have grown beyond
+    if (one.capacity != segment_slots) one.resize(segment_slots);
     one.put_all(other);
     --one.depth;
     name({begin, entries.count}, &one);
@@ -312,8 +312,8 @@ class hash_index {
     std::vector<segment*> narrower(std::size_t{1} << depth_);
     for (std::size_t i = 0; i < narrower.size(); ++i) narrower[i] = directory_[2 * i];
     directory_ = std::move(narrower);
-    for (std::size_t i = 0; i < directory_.size(); ++i)
-      if (directory_[i]->depth == depth_) ++deepest_;
+    for (std::size_t i = 0; i < directory_.size(); i += 2)  // reads no segment
+      if (directory_[i] != directory_[i + 1]) deepest_ += 2;
   }
 
   void clear() noexcept {
