@@ -42,9 +42,8 @@ bool may_publish(const permissions& of, std::string_view subject) noexcept {
          std::ranges::none_of(rules.deny, matches);
 }
 
-subscribe_verdict may_subscribe(const permissions& of, std::string_view subject,
+subscribe_verdict may_subscribe(const permission& rules, std::string_view subject,
                                 std::string_view queue) noexcept {
-  const permission& rules = of.subscribe;
   if (!is_allowed(rules, subject, queue)) return subscribe_verdict::refused;
   bool touched = false;
   for (const subject_rule& one : rules.deny) {
@@ -55,8 +54,9 @@ subscribe_verdict may_subscribe(const permissions& of, std::string_view subject,
   return touched ? subscribe_verdict::filtered : subscribe_verdict::allowed;
 }
 
-bool may_deliver(const permissions& of, std::string_view subject, std::string_view queue) noexcept {
-  return std::ranges::none_of(of.subscribe.deny, [&](const subject_rule& one) {
+bool may_deliver(const permission& rules, std::string_view subject,
+                 std::string_view queue) noexcept {
+  return std::ranges::none_of(rules.deny, [&](const subject_rule& one) {
     return concerns(one, queue) && protocol::matches(one.subject, subject);
   });
 }

@@ -23,11 +23,20 @@ enum class subscribe_verdict : std::uint8_t {
 /// whole, so `foo.*` does not permit `foo.>`. Refused as well when a rule of `deny` includes it
 /// whole. `queue`: empty for a plain subscription, which needs a rule without a queue group; a
 /// queue subscription must be of a group named where rules that name groups speak of its subject.
-[[nodiscard]] subscribe_verdict may_subscribe(const permissions&, std::string_view subject,
+[[nodiscard]] subscribe_verdict may_subscribe(const permission&, std::string_view subject,
                                               std::string_view queue) noexcept;
+[[nodiscard]] inline subscribe_verdict may_subscribe(const permissions& of,
+                                                     std::string_view subject,
+                                                     std::string_view queue) noexcept {
+  return may_subscribe(of.subscribe, subject, queue);
+}
 
 /// Whether a message on this literal subject may go to a subscription that was allowed.
-[[nodiscard]] bool may_deliver(const permissions&, std::string_view subject,
+[[nodiscard]] bool may_deliver(const permission&, std::string_view subject,
                                std::string_view queue) noexcept;
+[[nodiscard]] inline bool may_deliver(const permissions& of, std::string_view subject,
+                                      std::string_view queue) noexcept {
+  return may_deliver(of.subscribe, subject, queue);
+}
 
 }  // namespace wirebird::auth

@@ -16,6 +16,7 @@ broker_state::broker_state(const options& rules_, arena& memory_, timer_wheel& t
       fanouts(*this) {
   elsewhere = &peers;
   progress = &peers.barriers();
+  interest.limit_exports(rules.route.exports);
   if (!peers.alone()) interest.listen(peers);
 }
 

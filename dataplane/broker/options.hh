@@ -28,8 +28,8 @@ struct route_rules {
   duration login_timeout = std::chrono::seconds(2);
   /// A peer that acknowledges nothing for so long loses its route; 0: as the transport decides.
   std::chrono::seconds user_timeout{};
-  auth::permission imports;  ///< subjects whose interest peers learn, in the common account
-  auth::permission exports;  ///< subjects whose interest is taken from peers, likewise
+  auth::permission imports;  ///< subjects whose interest peers learn
+  auth::permission exports;  ///< subjects whose messages may go to peers
 };
 
 /// The names of both accounts, as all servers of a cluster know them.

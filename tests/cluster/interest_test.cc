@@ -133,6 +133,15 @@ TEST_P(interest, interest_of_a_peer_ends_with_its_route) {
   EXPECT_TRUE(eventually([&] { return ask(requester, request) == no_responders; }));
 }
 
+TEST_P(interest, denied_export_stays_here_whatever_the_peer_wants) {
+  start({.name = "n1", .in_cluster = R"(permissions { export { deny: "a.secret" } })"});
+  route_peer peer = join();
+  apply(peer, "RS+ $G a.secret\r\nRS+ $G a.*\r\nRS+ $G a.> q 1\r\n");
+  raw_client publisher = client();
+  ask(publisher, "PUB a.secret 1\r\na\r\nPUB a.open 1\r\nb\r\n");
+  EXPECT_EQ(peer.skip_to("RMSG"), "RMSG $G a.open | q 1\r\nb\r\n");
+}
+
 WIREBIRD_ON_NODES(interest);
 
 }  // namespace

@@ -20,10 +20,7 @@ void append(std::string& lines, const Op& op) {
 }  // namespace
 
 bool may_cross(const auth::permission& rules, std::string_view subject) {
-  if ((rules.allow.empty() && rules.deny.empty()) || is_of_system(subject)) return true;
-  auth::permissions may;
-  may.subscribe = rules;
-  return auth::may_subscribe(may, subject, {}) != auth::subscribe_verdict::refused;
+  return auth::may_subscribe(rules, plain_subject(subject), {}) != auth::subscribe_verdict::refused;
 }
 
 void append_interest_line(std::string& lines, const options& rules,

@@ -27,7 +27,8 @@ void match_result::add(const subject_entry& matching) {
   found_groups_.insert(found_groups_.end(), groups.begin(), groups.end());
 }
 
-void match_result::finish() {
+void match_result::finish(bool with_cluster) {
+  if (!with_cluster) routes_ = route_workers_ = 0;
   plain_ = targets_.size();
   is_plain_here_ = found_groups_.empty() && (workers_ | routes_ | route_workers_) == 0;
   if (found_groups_.empty()) return;
@@ -39,12 +40,12 @@ void match_result::finish() {
     std::size_t end = i + 1;
     while (end < found_groups_.size() && found_groups_[end]->text() == found_groups_[i]->text())
       ++end;
-    add_groups(std::span(found_groups_).subspan(i, end - i));
+    add_groups(std::span(found_groups_).subspan(i, end - i), with_cluster);
     i = end;
   }
 }
 
-void match_result::add_groups(std::span<queue_group* const> of_one_name) {
+void match_result::add_groups(std::span<queue_group* const> of_one_name, bool with_cluster) {
   group_end made;
   const auto add_remotes = [&](bool of_workers) {
     for (const queue_group* const group : of_one_name)
@@ -55,7 +56,7 @@ void match_result::add_groups(std::span<queue_group* const> of_one_name) {
         made.weight += remote->weight;
       }
   };
-  add_remotes(false);
+  if (with_cluster) add_remotes(false);
   made.routes = made.remotes;
   made.route_weight = made.weight;
   add_remotes(true);
@@ -64,6 +65,7 @@ void match_result::add_groups(std::span<queue_group* const> of_one_name) {
     targets_.insert(targets_.end(), members.begin(), members.end());
     made.weight += members.size();
   }
+  if (made.weight == 0) return;
   made.end = targets_.size();
   group_ends_.push_back(made);
   has_remote_members_ = has_remote_members_ || made.remotes > 0;

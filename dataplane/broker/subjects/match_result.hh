@@ -91,7 +91,8 @@ class match_result {
   // Filling, in this order.
   void clear() noexcept;
   void add(const subject_entry& matching);
-  void finish();
+  /// `with_cluster`: false leaves out what the peers of routes want.
+  void finish(bool with_cluster);
 
  private:
   friend class match_ref;
@@ -104,7 +105,7 @@ class match_result {
     std::size_t routes = 0;
     std::uint64_t route_weight = 0;
   };
-  void add_groups(std::span<queue_group* const> of_one_name);
+  void add_groups(std::span<queue_group* const> of_one_name, bool with_cluster);
 
   std::vector<subscription*> targets_;
   std::vector<group_end> group_ends_;

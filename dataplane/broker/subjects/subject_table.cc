@@ -186,13 +186,14 @@ void subject_table::drop_if_empty(subject_entry& entry) {
   }
 }
 
-void subject_table::match(std::string_view subject, std::uint64_t hash, match_result& result) {
+void subject_table::match(std::string_view subject, std::uint64_t hash, match_result& result,
+                          bool with_cluster) {
   result.clear();
   if (protocol::is_well_formed(subject)) {
     if (const subject_entry* const entry = literal(subject, hash)) result.add(*entry);
     patterns_.match(subject, result);
   }
-  result.finish();
+  result.finish(with_cluster);
 }
 
 }  // namespace wirebird::broker

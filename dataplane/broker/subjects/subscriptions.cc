@@ -1,5 +1,6 @@
 #include "dataplane/broker/subjects/subscriptions.hh"
 
+#include "dataplane/auth/permission.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -202,7 +203,8 @@ void subscriptions::set_group(subscriber_kind kind, unsigned number, const inter
 match_ref subscriptions::match_anew(std::string_view subject, std::uint64_t hash) {
   counts_.match_cache_misses.add();
   match_ref fresh = pool_.take();
-  table_.match(subject, hash, *fresh);
+  table_.match(subject, hash, *fresh,
+               exports_ == nullptr || auth::may_deliver(*exports_, plain_subject(subject), {}));
   cache_.offer(subject, hash, fresh);
   return fresh;
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/auth/rules.hh"
 #include "dataplane/base/ring_queue.hh"
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/subjects/account.hh"
@@ -47,6 +48,9 @@ class subscriptions {
   void listen(interest_listener& others) noexcept { others_ = &others; }
   /// `cluster` hears what the clients of all workers together want; null: none does.
   void tell_cluster(interest_listener* cluster) noexcept { cluster_ = cluster; }
+  /// A subject that these rules deny matches no interest of the cluster, however wide its pattern.
+  /// They outlive this. When they change, all routes must close: that renews the cache.
+  void limit_exports(const auth::permission& rules) noexcept { exports_ = &rules; }
 
   /// requires: a subject that SUB accepts.
   void add(subscription&, std::string_view subject, std::string_view queue);
@@ -124,6 +128,7 @@ class subscriptions {
   std::vector<subscription*> remotes_;  ///< stand for members elsewhere
   interest_listener* others_ = nullptr;
   interest_listener* cluster_ = nullptr;
+  const auth::permission* exports_ = nullptr;
   std::uint64_t walks_ = 0;
 };
 
