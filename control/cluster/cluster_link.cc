@@ -158,7 +158,6 @@ void cluster_link::register_route(std::uint64_t route, const protocol::route_inf
                                            .peer_id = peer.server_id,
                                            .peer_name = peer.server_name,
                                            .has_headers = peer.headers,
-                                           .takes_leaf_lines = peer.lnoc,
                                            .takes_back = connect == nullptr || connect->echo}));
 }
 

@@ -56,7 +56,6 @@ struct order_visitor {
                           {.id = order.peer_id,
                            .name = order.peer_name,
                            .has_headers = order.has_headers,
-                           .takes_leaf_lines = order.takes_leaf_lines,
                            .takes_back_messages = order.takes_back},
                           now);
   }

@@ -90,7 +90,7 @@ enum class field_tag : std::uint16_t {
   peer_id = 18,
   peer_name = 19,
   has_headers = 20,
-  takes_leaf_lines = 21,
+  // 21 is not to be used again: older releases send it.
   is_registered = 22,
   takes_back = 23,
   own_urls = 24,

@@ -72,15 +72,13 @@ struct register_route {
   std::uint64_t route = 0;
   std::string_view peer_id{};
   std::string_view peer_name{};
-  bool has_headers = false;       ///< the peer takes HMSG
-  bool takes_leaf_lines = false;  ///< and LS+, LS- and LMSG
-  bool takes_back = false;        ///< and a message that it sent itself (`echo` of its CONNECT)
+  bool has_headers = false;  ///< the peer takes HMSG
+  bool takes_back = false;   ///< and a message that it sent itself (`echo` of its CONNECT)
   static void fields(auto& self, auto& of) {
     of.needs(field_tag::route, self.route);
     of.needs(field_tag::peer_id, self.peer_id, reason_bytes_max);
     of.may_have(field_tag::peer_name, self.peer_name, reason_bytes_max);
     of.may_have(field_tag::has_headers, self.has_headers);
-    of.may_have(field_tag::takes_leaf_lines, self.takes_leaf_lines);
     of.may_have(field_tag::takes_back, self.takes_back);
   }
 };

@@ -28,7 +28,6 @@ struct route_peer {
   std::string_view id;              ///< server id
   std::string_view name;            ///< server name
   bool has_headers = true;          ///< takes HMSG
-  bool takes_leaf_lines = false;    ///< takes LS+, LS- and LMSG
   bool takes_back_messages = true;  ///< `echo` of its CONNECT: takes a message that it sent itself
 };
 

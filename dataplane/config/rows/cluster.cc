@@ -310,7 +310,7 @@ constexpr std::array cluster_table{
             current<&options::cluster, &cluster_options::user_timeout>},
            applied_to_cluster,
            "Close a route that leaves bytes unacknowledged so long (0: as TCP decides)"},
-    option{"pool_size accounts compression ping_interval",
+    option{"pool_size accounts compression ping_interval ping_max write_deadline write_timeout",
            "",
            "",
            {"any", flag_kind::text, pass_over},
