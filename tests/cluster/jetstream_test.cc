@@ -19,10 +19,16 @@ class jetstream : public testing::TestWithParam<transport> {
   void SetUp() override {
     for (const transport each : {transport::oracle, GetParam()})
       if (const auto why = why_not(each)) GTEST_SKIP() << "important: " << *why;
-    nodes_.add_group(transport::oracle, 3, [&](std::size_t index) {
-      return "jetstream { store_dir: \"" + (folder_.path() / std::to_string(index)).string() +
-             "\", max_mem: 64M, max_file: 64M }\n";
-    });
+  }
+  /// `binary`: of the three neighbours.
+  void start(const std::string& binary) {
+    nodes_.add_group(
+        transport::oracle, 3,
+        [&](std::size_t index) {
+          return "jetstream { store_dir: \"" + (folder_.path() / std::to_string(index)).string() +
+                 "\", max_mem: 64M, max_file: 64M }\n";
+        },
+        {}, binary);
     nodes_.add(GetParam());
     nodes_.settle();
     client_ = std::make_unique<nats_client>(nodes_.url_of(3));
@@ -71,12 +77,43 @@ class jetstream : public testing::TestWithParam<transport> {
     jsCtx_Destroy(context);
   }
 
+  /// An object is chunks and a description that replaces the one before. libnats 3.4 has no calls
+  /// for it.
+  void use_object_store() {
+    ask_api("STREAM.CREATE.OBJ_b", R"({"name":"OBJ_b","subjects":["$O.b.C.>","$O.b.M.>"],)"
+                                   R"("storage":"memory","allow_rollup_hdrs":true})");
+    EXPECT_TRUE(eventually([&] { return !ask("$O.b.M.name", "old").empty(); }));
+    constexpr std::size_t chunk_bytes = 128 * 1024;
+    for (const char letter : {'a', 'b', 'c'})
+      client_->publish("$O.b.C.id", std::string(chunk_bytes, letter));
+    natsMsg* made = nullptr;
+    require_ok(natsMsg_Create(&made, "$O.b.M.name", nullptr, "new", 3), "a message");
+    const message_pointer description(made);
+    require_ok(natsMsgHeader_Set(made, "Nats-Rollup", "sub"), "a header");
+    require_ok(natsConnection_PublishMsg(client_->handle(), made), "publish");
+    require_eventually("the new description alone", [&] {
+      const std::string state = ask_api("STREAM.INFO.OBJ_b");
+      return state.find("\"messages\":4,") != std::string::npos &&
+             state.find("\"first_seq\":1,") == std::string::npos;
+    });
+
+    subscription reader(*client_, "object");
+    nodes_.settle();
+    ask_api("CONSUMER.DURABLE.CREATE.OBJ_b.r",
+            R"({"stream_name":"OBJ_b","config":{"durable_name":"r","deliver_subject":"object"}})");
+    for (const char letter : {'a', 'b', 'c'})
+      EXPECT_TRUE(data_of(reader.next().get()) == std::string(chunk_bytes, letter));
+    EXPECT_EQ(data_of(reader.next().get()), "new");
+  }
+  void use_stream();
+
   scratch_folder folder_;
   mesh nodes_;
   std::unique_ptr<nats_client> client_;
 };
 
-TEST_P(jetstream, stream_is_created_filled_consumed_and_purged) {
+/// Creates, fills, consumes and purges one.
+void jetstream::use_stream() {
   ask_api("INFO");
   ask_api("STREAM.CREATE.orders", R"({"name":"orders","subjects":["orders.>"],"storage":"memory",)"
                                   R"("retention":"limits","num_replicas":1})");
@@ -101,7 +138,20 @@ TEST_P(jetstream, stream_is_created_filled_consumed_and_purged) {
     return ask_api("CONSUMER.INFO.orders.c").find("\"num_ack_pending\":0") != std::string::npos;
   }));
   EXPECT_THAT(ask_api("STREAM.PURGE.orders"), HasSubstr("\"purged\":"));
+}
+
+TEST_P(jetstream, of_the_oldest_release_serves_streams_and_stores) {
+  start(peer_binaries().front());
+  use_stream();
   use_key_value_store();
+  use_object_store();
+}
+
+TEST_P(jetstream, of_the_newest_release_serves_streams_and_stores) {
+  start(peer_binaries().back());
+  use_stream();
+  use_key_value_store();
+  use_object_store();
 }
 
 INSTANTIATE_TEST_SUITE_P(on, jetstream, testing::Values(transport::kernel, transport::oracle),

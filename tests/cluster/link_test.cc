@@ -23,7 +23,7 @@ class link : public testing::TestWithParam<transport> {
   void start(const std::array<int, 2>& ping_seconds) {
     nodes_.add_group(GetParam(), 2, [&](std::size_t index) {
       return "ping_interval: \"" + std::to_string(ping_seconds[index]) +
-             "s\"\nping_max: 2\nhttp: \"127.0.0.1:" + std::to_string(monitors_[index]) + "\"\n";
+             "s\"\nping_max: 2\nhttp_port: " + std::to_string(monitors_[index]) + "\n";
     });
     ports_ = std::to_string(nodes_[0].route_port()) + ", " + std::to_string(nodes_[1].route_port());
     expect_one_route();
@@ -47,8 +47,8 @@ class link : public testing::TestWithParam<transport> {
     EXPECT_TRUE(eventually([&] { return routes(0) == 1 && routes(1) == 1; }))
         << routes(0) << " and " << routes(1);
   }
-  [[nodiscard]] std::uint64_t routes(std::size_t of) const {
-    return number_in(http_get("127.0.0.1", monitors_[of], "/routez").body, "num_routes")
+  [[nodiscard]] std::uint64_t routes(std::size_t of) {
+    return number_in(http_get(nodes_[of].host(), monitors_[of], "/routez").body, "num_routes")
         .value_or(0);
   }
 
@@ -88,7 +88,9 @@ TEST_P(link, route_comes_back_after_silence_that_one_node_has_noticed) {
   expect_one_route();
 }
 
-INSTANTIATE_TEST_SUITE_P(on, link, testing::Values(transport::kernel, transport::oracle), name_of);
+INSTANTIATE_TEST_SUITE_P(on, link,
+                         testing::Values(transport::kernel, transport::tap, transport::oracle),
+                         name_of);
 
 }  // namespace
 }  // namespace wirebird::cluster_tests

@@ -62,20 +62,26 @@ node& mesh::add(transport where, const std::string& binary, const std::string& i
 
 void mesh::add_group(transport where, std::size_t count,
                      const std::function<std::string(std::size_t)>& in_file,
-                     const std::string& in_cluster) {
-  std::vector<std::uint16_t> ports(count);
+                     const std::string& in_cluster, const std::string& binary) {
+  const auto is_beside_tap = [where](std::size_t i) { return where == transport::tap && i > 0; };
+  std::vector<std::uint16_t> ports;
+  std::vector<std::string> hosts;
   std::vector<std::string> routes;
-  for (std::uint16_t& port : ports) {
-    port = free_port();
-    routes.push_back("nats-route://" + setting_for(where).host + ":" + std::to_string(port));
-  }
   for (std::size_t i = 0; i < count; ++i) {
-    node_settings settings{
-        .name = "n" + std::to_string(nodes_.size()), .routes = routes, .in_cluster = in_cluster};
-    settings.in_file = in_file(i);
-    settings.route_port = ports[i];
-    nodes_.push_back(std::make_unique<node>(where, std::move(settings)));
+    ports.push_back(free_port());
+    hosts.push_back(is_beside_tap(i) ? host_address(where) : setting_for(where).host);
+    routes.push_back("nats-route://" + host_and_port(hosts[i], ports[i]));
   }
+  for (std::size_t i = 0; i < count; ++i)
+    nodes_.push_back(std::make_unique<node>(
+        is_beside_tap(i) ? transport::kernel : where,
+        node_settings{.name = "n" + std::to_string(size()),
+                      .routes = routes,
+                      .in_cluster = in_cluster,
+                      .in_file = in_file(i),
+                      .binary = binary,
+                      .route_port = ports[i],
+                      .route_host = is_beside_tap(i) ? "0.0.0.0" : hosts[i]}));
 }
 
 void mesh::settle() {

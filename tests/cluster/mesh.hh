@@ -25,10 +25,11 @@ class mesh {
   /// Adds a node; an empty `binary` is that of the transport.
   node& add(transport where, const std::string& binary = {}, const std::string& in_file = {});
 
-  /// Adds nodes that each have routes to all of them; `in_file(index)` is for each.
+  /// Adds nodes that each have routes to all of them; `in_file(index)` is for each. There is one
+  /// TAP device: the first node takes it, and the others use the kernel's sockets.
   void add_group(transport where, std::size_t count,
                  const std::function<std::string(std::size_t)>& in_file,
-                 const std::string& in_cluster = {});
+                 const std::string& in_cluster = {}, const std::string& binary = {});
 
   /// Waits until a message from each node reaches a new subscriber on each node: all interest that
   /// clients had before has then arrived everywhere, too.

@@ -40,6 +40,7 @@ class node {
   void replace_by(transport where) {
     where_ = where;
     setting_ = setting_for(where, setting_.port);
+    if (where == transport::oracle && !settings_.binary.empty()) setting_.binary = settings_.binary;
   }
   /// Sends the signal that `--signal COMMAND=PID` of this server sends.
   void command(const std::string& which);

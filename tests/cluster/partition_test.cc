@@ -31,7 +31,7 @@ class partition : public testing::TestWithParam<transport> {
         GetParam(), node_count,
         [&](std::size_t) {
           monitors_.push_back(free_port());
-          return "http: \"127.0.0.1:" + std::to_string(monitors_.back()) + "\"\n" +
+          return "http_port: " + std::to_string(monitors_.back()) + "\n" +
                  (is_oracle ? "ping_interval: \"1s\"\nping_max: 2\n" : "");
         },
         is_oracle   ? ""
@@ -42,11 +42,12 @@ class partition : public testing::TestWithParam<transport> {
 
   /// Closes the route ports of some nodes: to and from them, or only towards them. returns: how.
   std::string cut() {
-    std::string ports;
-    while (ports.empty())
+    closed_.clear();
+    while (closed_.empty())
       for (std::size_t each = 0; each < node_count; ++each)
-        if (choices_() % 2 == 0)
-          ports += (ports.empty() ? "" : ", ") + std::to_string(nodes_[each].route_port());
+        if (choices_() % 2 == 0) closed_.push_back(std::to_string(nodes_[each].route_port()));
+    std::string ports;
+    for (const std::string& port : closed_) ports += (ports.empty() ? "" : ", ") + port;
     constexpr std::array ways = {"resets", "silence", "silence one way"};
     const std::size_t way = choices_() % ways.size();
     const bool is_closed =
@@ -56,16 +57,29 @@ class partition : public testing::TestWithParam<transport> {
     return ways[way];
   }
 
+  /// Opens the ports one by one, in any order, while the clients go on.
+  void heal(random_interest& clients) {
+    std::ranges::shuffle(closed_, choices_);
+    for (const std::string& port : closed_) {
+      clients.step();
+      EXPECT_TRUE(firewall::open(port));
+    }
+    firewall::open();
+  }
+
   /// Whether each node has one route to each other one.
-  [[nodiscard]] bool is_full_mesh() const {
-    return std::ranges::all_of(monitors_, [](std::uint16_t port) {
-      return number_in(http_get("127.0.0.1", port, "/routez").body, "num_routes") == node_count - 1;
-    });
+  [[nodiscard]] bool is_full_mesh() {
+    for (std::size_t i = 0; i < node_count; ++i) {
+      const std::string page = http_get(nodes_[i].host(), monitors_[i], "/routez").body;
+      if (number_in(page, "num_routes") != node_count - 1) return false;
+    }
+    return true;
   }
 
   const std::uint64_t seed_ = new_seed();
   std::mt19937_64 choices_{seed_};
   firewall network_;
+  std::vector<std::string> closed_;  ///< ports
   std::vector<std::uint16_t> monitors_;
   mesh nodes_;
 };
@@ -87,7 +101,7 @@ TEST_P(partition, cluster_is_whole_again_after_random_cuts) {
           return false;
         },
         span));
-    firewall::open();
+    heal(clients);
     const auto healed = clock::now();
     require_eventually(
         "the full mesh", [&] { return is_full_mesh(); }, seconds(60));
@@ -107,7 +121,8 @@ TEST_P(partition, cluster_is_whole_again_after_random_cuts) {
   for (const std::string& each : clients.repeated()) std::cout << "twice: message " << each << '\n';
 }
 
-INSTANTIATE_TEST_SUITE_P(on, partition, testing::Values(transport::kernel, transport::oracle),
+INSTANTIATE_TEST_SUITE_P(on, partition,
+                         testing::Values(transport::kernel, transport::tap, transport::oracle),
                          name_of);
 
 }  // namespace

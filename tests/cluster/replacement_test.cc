@@ -136,7 +136,9 @@ class replacement : public testing::TestWithParam<transport> {
     for (const transport each : {transport::oracle, GetParam()})
       if (const auto why = why_not(each)) GTEST_SKIP() << "important: " << *why;
     // The publisher stays on the first node, so that all that is missing is missing at a reader.
-    for (int i = 0; i < 4; ++i) nodes_.add(transport::oracle, {}, lame_duck);
+    const std::vector<std::string> releases = peer_binaries();
+    for (std::size_t i = 0; i < 4; ++i)
+      nodes_.add(transport::oracle, releases[i % releases.size()], lame_duck);
     nodes_.settle();
   }
 
@@ -198,14 +200,18 @@ class replacement_of_all : public replacement {
   }
 };
 
-// nats-server closes the clients of a lame duck one by one, up to a second apart.
-TEST_P(replacement_of_all, clients_go_on_while_lame_ducks_are_replaced) {
-  replace_all(GetParam(), is_soak() ? 50 : 6, true);
-  replace(1, transport::oracle, true);
-}
-
 // What is missing was published between a client's last read and its new SUB. As a number it says
 // how fast the clients came back, so only a quiet machine compares it with that of nats-servers.
+// Those close the clients of a lame duck one by one, up to a second apart, so CI has few clients.
+TEST_P(replacement_of_all, clients_go_on_while_lame_ducks_are_replaced) {
+  const std::size_t readers = is_soak() ? 50 : 6;
+  const std::uint64_t usual = is_soak() ? replace_all(transport::oracle, readers, true) : 0;
+  const std::uint64_t missing = replace_all(GetParam(), readers, true);
+  const std::uint64_t missing_back = replace_all(transport::oracle, readers, true);
+  if (!is_soak()) return;
+  EXPECT_LE(std::max(missing, missing_back), 2 * usual);
+}
+
 TEST_P(replacement_of_all, fifty_clients_go_on_while_nodes_stop_at_once) {
   constexpr std::size_t readers = 50;
   const std::uint64_t usual = is_soak() ? replace_all(transport::oracle, readers, false) : 0;
