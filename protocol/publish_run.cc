@@ -121,7 +121,10 @@ routed_run publish_reader::read_routed(std::string_view input, const limits& all
     if (i == 0) return {};
     found.keep(i);
   }
-  return {{account, account_end}, found};
+  if (found.empty()) return {};
+  return {.account = {account, account_end},
+          .messages = found,
+          .head_bytes = subject + found.subject().size() + 1};
 }
 
 /// What all messages of a run begin with is `source::head_bytes` long: `PUB subject ` or `RMSG

@@ -83,6 +83,12 @@ class publish_run {
   void keep(std::size_t count) noexcept {
     if (count < size()) *this = {text_, messages_.first(count)};
   }
+  /// returns: a run of the message at `index` alone. `place` outlives it.
+  [[nodiscard]] publish_run only(std::size_t index, message& place) const noexcept {
+    place = messages_[index];
+    place.tail = messages_.front().tail;
+    return {text_ + (messages_[index].tail - place.tail), {&place, 1}};
+  }
 
  private:
   friend class publish_reader;
@@ -105,7 +111,16 @@ class publish_run {
 /// A run of messages that came over a route, all of one account.
 struct routed_run {
   std::string_view account;
-  publish_run messages;  ///< the input goes on behind their text
+  publish_run messages;
+  std::string_view queues{};   ///< names of the groups that each of them is for
+  std::size_t head_bytes = 0;  ///< of each message in the input, besides its tail
+
+  /// returns: bytes of the input that `part` of the messages has taken. requires: it is not empty.
+  [[nodiscard]] std::size_t input_bytes(const publish_run& part) const noexcept {
+    const std::size_t between = part.size() == 1 ? 0 : part[1].tail - part[0].end();
+    const std::size_t tails = part.text_bytes() - part[0].tail - (part.size() - 1) * between;
+    return tails + part.size() * head_bytes;
+  }
 };
 
 /// Reads runs: what nearly all input of a busy broker consists of, in one pass without a state.
@@ -116,8 +131,8 @@ class publish_reader {
   /// limits; an empty run for everything else, errors included: then the parser has to look. Valid
   /// until the next call.
   [[nodiscard]] publish_run read(std::string_view input, const limits&, std::size_t most) noexcept;
-  /// The same with RMSG and HMSG. Leaves to the parser also what names queue groups, and what gives
-  /// the subscriber another subject (route/ack_reply.hh).
+  /// The same with RMSG and HMSG. Leaves out also what names queue groups (route/queue_run.hh), and
+  /// what gives the subscriber another subject (route/ack_reply.hh).
   [[nodiscard]] routed_run read_routed(std::string_view input, const limits&,
                                        std::size_t most) noexcept;
   /// returns: what the last run, or rest of it, has behind its first `count` messages.

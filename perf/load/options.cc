@@ -155,6 +155,8 @@ class command_line {
                "each publisher goes through all subjects, message by message; each subscriber "
                "gets all of them",
                result_.in_turn);
+    add_switch("in-groups", publishing, "each subscriber is the only member of a queue group",
+               result_.in_groups);
     add_number("requesters", requesting, "default 1000", result_.requesters, 1U, connections_max);
     add_number("responders", requesting, "default 4", result_.responders, 1U, connections_max);
     add_number("size", sending,

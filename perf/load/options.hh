@@ -29,6 +29,7 @@ struct options {
   // subscriber gets all.
   std::uint32_t subjects = 1;
   bool in_turn = false;
+  bool in_groups = false;  // each subscriber is the only member of a queue group
   std::uint32_t requesters = 1000;
   std::uint32_t responders = 4;
   std::size_t size_bytes = 128;

@@ -55,24 +55,22 @@ char* write(char* out, const route_unsubscribe_op& op) noexcept {
 
 std::size_t size_of_front(const route_message_op& op) noexcept {
   return 4 + size_of_argument(op.origin) + size_of_argument(op.account) +
-         size_of_argument(op.subject) + size_of_argument(mark_of(op)) +
+         size_of_argument(op.subject) + size_of_argument(mark_of(op)) + size_of_argument(op.reply) +
          size_of_argument(op.queues) + 1;
 }
 
 char* write_front(char* out, const route_message_op& op) noexcept {
   out = put_argument(put_argument(put(out, verb_of(op)), op.origin), op.account);
-  out = put_argument(put_argument(put_argument(out, op.subject), mark_of(op)), op.queues);
-  return put(out, ' ');
+  out = put_argument(put_argument(put_argument(out, op.subject), mark_of(op)), op.reply);
+  return put(put_argument(out, op.queues), ' ');
 }
 
 std::size_t size_of(const route_message_op& op) noexcept {
-  return size_of_front(op) - 1 + size_of_argument(op.reply) + size_of_sizes(with_sizes(op)) + 2;
+  return size_of_front(op) - 1 + size_of_sizes(with_sizes(op)) + 2;
 }
 
 char* write(char* out, const route_message_op& op) noexcept {
-  out = put_argument(put_argument(put(out, verb_of(op)), op.origin), op.account);
-  out = put_argument(put_argument(put_argument(out, op.subject), mark_of(op)), op.reply);
-  return put_sizes(put_argument(out, op.queues), with_sizes(op));
+  return put_sizes(write_front(out, op) - 1, with_sizes(op));
 }
 
 std::string err_line(std::string_view text) {

@@ -18,10 +18,9 @@ char* write(char* out, const route_subscribe_op&) noexcept;
 char* write(char* out, const route_unsubscribe_op&) noexcept;
 char* write(char* out, const route_message_op&) noexcept;
 
-/// What stands before the sizes in the control line of a message without reply, its blank included:
-/// `RMSG account subject ` or `HMSG account subject | queue... `. Behind it goes the tail of any
-/// message of a publish_run, the same for each of them. Without queue groups that tail may have a
-/// reply. requires: no reply.
+/// What stands before the sizes in the control line of a message, its blank included. Without a
+/// reply and queue groups that is `RMSG account subject `, behind which goes the tail of any
+/// message of a publish_run.
 [[nodiscard]] std::size_t size_of_front(const route_message_op&) noexcept;
 char* write_front(char* out, const route_message_op&) noexcept;
 

@@ -3,6 +3,7 @@
 #include "protocol/route/connect.hh"
 #include "protocol/route/info.hh"
 #include "protocol/route/parser.hh"
+#include "protocol/route/queue_run.hh"
 #include "protocol/route/writer.hh"
 
 #include <algorithm>
@@ -91,20 +92,21 @@ void read_run(std::string_view bytes) {
   const auto memory = std::make_unique<char[]>(bytes.size());
   bytes.copy(memory.get(), bytes.size());
   publish_reader reader;
-  const publish_run run =
-      reader.read_routed({memory.get(), bytes.size()}, small_limits, publish_run::messages_max)
-          .messages;
+  queue_run_reader for_groups;
+  std::string_view input(memory.get(), bytes.size());
+  routed_run found = reader.read_routed(input, small_limits, publish_run::messages_max);
+  if (found.messages.empty()) found = for_groups.read(input, small_limits, reader);
+  const publish_run& run = found.messages;
   if (run.empty()) return;
   route_parser parser(small_limits);
-  std::string_view input(memory.get(), bytes.size());
   for (std::size_t i = 0; i < run.size(); ++i) {
     if (parser.next(input) != route_event::message) std::abort();
     if (parser.message().subject != run.subject() || parser.message().reply != run.reply(i) ||
-        parser.message().total_size != run[i].total_size || !parser.message().queues.empty())
+        parser.message().total_size != run[i].total_size || parser.message().queues != found.queues)
       std::abort();
     while (parser.next(input) == route_event::payload && !parser.payload_complete()) continue;
   }
-  if (input.data() != run.text() + run.text_bytes()) std::abort();
+  if (input.data() != memory.get() + found.input_bytes(run)) std::abort();
 }
 
 }  // namespace

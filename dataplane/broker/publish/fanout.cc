@@ -34,8 +34,8 @@ std::size_t fanout::count_of_many(const match_result& targets, const publication
                                   bool with_groups) const {
   const protocol::publish_run& run = message.run;
   std::size_t count = run.size();
-  if (with_groups &&
-      (targets.has_remote_members() || (targets.groups() > 0 && targets.size() > narrow_steps)))
+  if (with_groups && (targets.has_members_on_other_workers() ||
+                      (targets.groups() > 0 && targets.size() > narrow_steps)))
     return 1;
   std::size_t bytes_max = new_budget() / narrow() * copied_bytes_per_step;
   if ((targets.workers() | targets.route_workers()) != 0) {
@@ -44,6 +44,13 @@ std::size_t fanout::count_of_many(const match_result& targets, const publication
   }
   while (count > 1 && run.text_bytes(0, count) > bytes_max) --count;
   for (const subscription* const one : with_groups ? targets.all() : targets.plain()) {
+    if (one->kind == subscriber_kind::route) {
+      // A run may choose every entry, and all their names must fit.
+      constexpr std::size_t name_bytes_max =
+          peer_targets::cluster_names_bytes_max / narrow_steps / 2;
+      if (one->group->text().size() > name_bytes_max) return 1;
+      continue;
+    }
     const subscriber& target = *one->owner;
     const std::size_t more_each = one->sid().size() + 1;
     while (count > 1 && target.is_open() &&
@@ -121,12 +128,6 @@ inline bool fanout::advance(cursor& at, publication& message, peer_targets& remo
 
 void fanout::serve_groups(cursor& at, delivery& next, peer_targets& remote, std::size_t messages,
                           std::size_t end) {
-  const auto forward = [&](const subscription& elsewhere) {
-    if (elsewhere.retired || !is_reachable(elsewhere)) return false;
-    if (!remote.choose(elsewhere)) return false;
-    (elsewhere.filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
-    return true;
-  };
   const std::size_t first = at.targets->plain().size();
   for (; at.done < end; ++at.done) {
     const group_members members = at.targets->group(at.done - first);
@@ -135,6 +136,12 @@ void fanout::serve_groups(cursor& at, delivery& next, peer_targets& remote, std:
         const message_set taken = next.to(one, i, i + 1);
         at.taken |= taken;
         return taken != 0;
+      };
+      const auto forward = [&](const subscription& elsewhere) {
+        if (elsewhere.retired || !is_reachable(elsewhere)) return false;
+        if (!remote.choose(elsewhere, i)) return false;
+        (elsewhere.filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
+        return true;
       };
       static_cast<void>(serve_one(members, state_.choices, deliver, forward));
     }
@@ -153,7 +160,7 @@ bool fanout::serve_group(publication& message, std::string_view group, instant n
 bool fanout::hand_over(cursor& at, publication& message, peer_targets& remote, instant now) {
   if (remote.empty()) return true;
   if (!at.is_handed_over) {
-    if (send_to_routes(message, remote, now)) at.taken = first_messages(message.run.size());
+    at.taken |= send_to_routes(message, remote, now);
     if (remote.empty()) return true;
     // Only clients of other workers can answer, and they may be gone when the message arrives.
     const bool has_asker = message.from.here != nullptr && !message.from.has_responder &&

@@ -73,11 +73,11 @@ class fanout {
   // The cluster (fanout_cluster.cc).
   /// Publishes messages that came over a route: to plain subscriptions of all workers, and to one
   /// member of each group in `queues` (protocol::queue_names). Never to other routes, except that a
-  /// group without a member here is passed on. returns: as publish(). requires: a single message if
-  /// there are `queues`.
+  /// group without a member here is passed on. returns: as publish(). requires: no more messages
+  /// than go together.
   [[nodiscard]] bool publish_from_route(publication&, std::string_view queues, instant now);
   /// returns: the number of messages of a run from a route that go together; at least 1.
-  [[nodiscard]] std::size_t count_from_route(const publication&);
+  [[nodiscard]] std::size_t count_from_route(const publication&, bool for_groups);
   /// Sends a message from another worker to this worker's routes: to peers with plain subscriptions
   /// if `plain`, and to one peer for each of `groups` (crossing::take_name), of which it leaves
   /// those without a peer. returns: whether a peer has it for plain subscriptions.
@@ -156,17 +156,18 @@ class fanout {
   [[nodiscard]] bool is_reachable(const subscription& remote) const noexcept;
   /// Routes of this worker that get messages, a bit each.
   [[nodiscard]] std::uint64_t open_routes() const noexcept;
-  /// Delivers a message from a route to one member of each group in `queues`. `shown`: the same as
-  /// its subscribers see it.
+  /// Delivers each message from a route to one member of each group in `queues`. `shown`: the same
+  /// as its subscribers see it.
   void serve_from_route(publication&, publication& shown, const match_result&,
                         std::string_view queues, instant now);
+  void pass_one_to_cluster(publication&, std::size_t index, std::string_view group, instant now);
   /// For messages whose subscribers see another subject: to this worker's plain subscriptions, at
   /// once.
   void deliver_renamed(const publication&, const match_result&, instant now);
   void deliver_at_once(publication&, const match_result&, instant now);
-  /// Sends it to routes of this worker and takes them out of the targets. returns: whether one has
-  /// it.
-  bool send_to_routes(publication&, peer_targets&, instant now);
+  /// Sends it to routes of this worker and takes them out of the targets. returns: the messages
+  /// that one of them has got.
+  message_set send_to_routes(publication&, peer_targets&, instant now);
   void finish(const cursor&, const publication&, instant now);
   void defer(const cursor&, publication&);
   void recycle(unfinished&) noexcept;
@@ -179,12 +180,12 @@ class fanout {
   bool was_cut_ = false;
   intrusive_list<unfinished, unfinished_tag> unfinished_;  ///< oldest first
   std::vector<std::unique_ptr<unfinished>> idle_;          ///< for reuse
-  peer_targets remote_;             ///< of the messages that are being published
-  peer_targets routes_;             ///< of a message for routes alone
-  std::vector<named_group> named_;  ///< for reuse
-  std::string names_;               ///< for reuse
-  std::string queues_;              ///< for reuse
-  std::string no_responders_;       ///< for reuse
+  peer_targets remote_;               ///< of the messages that are being published
+  peer_targets routes_;               ///< of a message for routes alone
+  std::vector<named_group> named_;    ///< for reuse
+  std::vector<chosen_group> chosen_;  ///< for reuse
+  std::string queues_;                ///< for reuse
+  std::string no_responders_;         ///< for reuse
   bool waiting_for_budget_ = false;
 };
 

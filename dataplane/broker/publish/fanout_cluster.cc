@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <limits>
 #include <string>
 #include <utility>
 
@@ -26,10 +25,10 @@ bool is_for_groups_only(std::string_view queues) noexcept {
 
 }  // namespace
 
-std::size_t fanout::count_from_route(const publication& message) {
+std::size_t fanout::count_from_route(const publication& message, bool for_groups) {
   if (message.run.size() == 1) return 1;
   return count_of_many(*state_.interest.match(message.run.subject(), message.from.is_system),
-                       message, false);
+                       message, for_groups);
 }
 
 void fanout::deliver_renamed(const publication& message, const match_result& targets, instant now) {
@@ -69,7 +68,6 @@ bool fanout::publish_from_route(publication& message, std::string_view queues, i
 void fanout::serve_from_route(publication& message, publication& shown, const match_result& targets,
                               std::string_view queues, instant now) {
   delivery next(state_, shown, 1, false, now);
-  const auto deliver = [&](subscription& one) { return next.to(one) != 0; };
   const auto forward = [&](const subscription& elsewhere) {
     return !elsewhere.retired && remote_.choose(elsewhere);  // never a route
   };
@@ -79,13 +77,25 @@ void fanout::serve_from_route(publication& message, publication& shown, const ma
   std::ranges::sort(named_, {}, &named_group::name);
   const auto twice = std::ranges::unique(named_, {}, &named_group::name);
   named_.erase(twice.begin(), twice.end());
-  budget_ -= std::min(budget_, named_.size());
+  budget_ -= std::min(budget_, named_.size() * message.run.size());
   // All groups are looked up first: a member that takes its last message ends, maybe with its
   // group.
   for (named_group& each : named_) each.members = targets.group_named(each.name).clients();
-  for (const named_group& each : named_)
-    if (!serve_one(each.members, state_.choices, deliver, forward))
-      static_cast<void>(pass_to_cluster(message, each.name, now));
+  for (const named_group& each : named_) {
+    for (std::size_t i = 0; i < message.run.size(); ++i) {
+      const auto deliver = [&](subscription& one) { return next.to(one, i, i + 1) != 0; };
+      if (!serve_one(each.members, state_.choices, deliver, forward))
+        pass_one_to_cluster(message, i, each.name, now);
+    }
+  }
+}
+
+void fanout::pass_one_to_cluster(publication& all, std::size_t index, std::string_view group,
+                                 instant now) {
+  protocol::publish_run::message place;
+  publication one{all.run.only(index, place), {}, all.from, all.received};
+  // A message that came alone may be stored in pieces.
+  static_cast<void>(pass_to_cluster(all.run.size() == 1 ? all : one, group, now));
 }
 
 bool fanout::pass_to_cluster(publication& message, std::string_view group, instant now) {
@@ -102,7 +112,7 @@ bool fanout::pass_to_cluster(publication& message, std::string_view group, insta
   // Twice: plain subscriptions there have the message from the publisher's server, also those that
   // this one does not know of yet.
   if (chosen == nullptr || !routes_.choose(*chosen) || !routes_.choose(*chosen)) return false;
-  if (chosen->kind == subscriber_kind::route) return send_to_routes(message, routes_, now);
+  if (chosen->kind == subscriber_kind::route) return send_to_routes(message, routes_, now) != 0;
   const std::uint64_t publisher_id = from == nullptr ? 0 : from->id();
   return state_.peers.send(message, routes_, {state_.peers.self(), publisher_id, 0, 0});
 }
@@ -168,23 +178,19 @@ bool fanout::answer_service(const publication& sent, instant now) {
   return publish_from_route(answer, {}, now);
 }
 
-bool fanout::send_to_routes(publication& message, peer_targets& remote, instant now) {
+message_set fanout::send_to_routes(publication& message, peer_targets& remote, instant now) {
   std::uint64_t left = remote.routes();
-  if (left == 0) return false;
+  if (left == 0) return 0;
   route_delivery next(state_, message, static_cast<std::size_t>(std::popcount(left)), now);
-  bool any = false;
+  message_set taken = 0;
   for (; left != 0; left &= left - 1) {
     const peer at{subscriber_kind::route, static_cast<unsigned>(std::countr_zero(left))};
-    const std::size_t groups =
-        remote.groups_of(at, std::numeric_limits<std::size_t>::max(), names_);
-    queues_.clear();
-    for (std::string_view names = names_; !names.empty();)
-      queues_.append(queues_.empty() ? "" : " ").append(crossing::take_name(names));
-    subscriber* const route = state_.routes[at.number];
-    any = (route != nullptr && next.to(*route, queues_)) || any;
-    remote.mark_sent(at, groups);
+    remote.groups_of(at, chosen_);
+    if (subscriber* const route = state_.routes[at.number])
+      taken |= next.to(*route, remote.wants_plain(at), chosen_, queues_);
+    remote.mark_sent(at, chosen_.size());
   }
-  return any;
+  return taken;
 }
 
 }  // namespace wirebird::broker

@@ -14,6 +14,19 @@ bool peer_targets::choose(peer at, std::string_view group) {
   return true;
 }
 
+bool peer_targets::choose(const subscription& remote, std::size_t message) {
+  const message_set added = message_set{1} << message;
+  for (auto known = chosen_.rbegin(); message > 0 && known != chosen_.rend(); ++known) {
+    if (known->remote != &remote) continue;
+    known->messages |= added;
+    return true;
+  }
+  if (!choose({remote.kind, remote.number}, remote.group->text())) return false;
+  chosen_.back().messages = added;
+  chosen_.back().remote = &remote;
+  return true;
+}
+
 void peer_targets::clear() noexcept {
   plain_ = {};
   chosen_.clear();
@@ -44,6 +57,14 @@ std::size_t peer_targets::groups_of(peer at, std::size_t bytes_max, std::string&
     ++count;
   }
   return count;
+}
+
+void peer_targets::groups_of(peer at, std::vector<chosen_group>& groups) const {
+  groups.clear();
+  for (const choice& one : chosen_) {
+    std::string_view name(names_.data() + one.begin, one.size);
+    if (one.at == at) groups.push_back({crossing::take_name(name), one.messages});
+  }
 }
 
 void peer_targets::mark_sent(peer at, std::size_t groups) {

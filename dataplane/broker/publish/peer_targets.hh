@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/publish/publication.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 #include "dataplane/crossing/records.hh"
 
@@ -33,9 +34,8 @@ class peer_targets {
   }
   /// `remote`: stands for the members of a peer. returns: false when too many groups are chosen in
   /// the cluster for one message.
-  [[nodiscard]] bool choose(const subscription& remote) {
-    return choose({remote.kind, remote.number}, remote.group->text());
-  }
+  /// `message`: which one of a run, in rising order; above 0 only for routes of this worker.
+  [[nodiscard]] bool choose(const subscription& remote, std::size_t message = 0);
   [[nodiscard]] bool choose(peer, std::string_view group);
   void clear() noexcept;
 
@@ -53,6 +53,8 @@ class peer_targets {
   /// Puts the names of groups chosen at this peer into `names`, up to `bytes_max` but at least one.
   /// returns: their number; 0: none is left.
   std::size_t groups_of(peer, std::size_t bytes_max, std::string& names) const;
+  /// The same with all of them, and their messages. The names are valid until the next change.
+  void groups_of(peer, std::vector<chosen_group>& groups) const;
   /// The peer has got the message for its plain subscriptions and its first `groups` groups.
   void mark_sent(peer, std::size_t groups);
 
@@ -65,6 +67,8 @@ class peer_targets {
     peer at;
     std::size_t begin = 0;  ///< in names_
     std::size_t size = 0;
+    message_set messages = 1;
+    const subscription* remote = nullptr;  ///< only compared
   };
   [[nodiscard]] static constexpr std::size_t index_of(subscriber_kind kind) noexcept {
     return static_cast<std::size_t>(kind) - 1;  // a client is no peer

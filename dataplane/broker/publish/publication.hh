@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 namespace wirebird::broker {
 
@@ -30,5 +31,11 @@ static_assert(protocol::publish_run::messages_max <= 64);
 [[nodiscard]] constexpr message_set first_messages(std::size_t count) noexcept {
   return count == 0 ? 0 : ~message_set{0} >> (64 - count);
 }
+
+/// A queue group whose member at a peer is to get some messages of a run.
+struct chosen_group {
+  std::string_view name;
+  message_set messages = 0;
+};
 
 }  // namespace wirebird::broker

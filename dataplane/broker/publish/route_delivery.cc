@@ -5,9 +5,27 @@
 #include "protocol/route/writer.hh"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 
 namespace wirebird::broker {
+
+namespace {
+
+/// returns: the groups that a message is for, with a blank between two.
+std::string_view names_for(std::size_t message, std::span<const chosen_group> groups,
+                           std::string& joined) {
+  const auto has_it = [message](const chosen_group& one) {
+    return (one.messages >> message & 1) != 0;
+  };
+  if (groups.size() == 1) return has_it(groups.front()) ? groups.front().name : std::string_view();
+  joined.clear();
+  for (const chosen_group& one : groups)
+    if (has_it(one)) joined.append(joined.empty() ? "" : " ").append(one.name);
+  return joined;
+}
+
+}  // namespace
 
 route_delivery::route_delivery(flow_state& shared, publication& message, std::size_t routes,
                                instant now)
@@ -17,29 +35,59 @@ route_delivery::route_delivery(flow_state& shared, publication& message, std::si
       shares_(message.run.is_large() &&
               (message.stored != nullptr || (routes > 1 && message.store(shared)))) {}
 
-bool route_delivery::to(subscriber& route, std::string_view queues) {
-  if (!route.is_open()) return false;
+message_set route_delivery::to(subscriber& route, bool plain, std::span<const chosen_group> groups,
+                               std::string& names) {
+  if (!make_room(route)) return 0;
   const protocol::publish_run& run = message_.run;
-  const bool strips = run.has_headers() && !route.terms().headers;
-  const bool is_plain = queues.empty() && !strips && !shares_;
+  // The names would stand within a tail that has a reply.
+  const auto fits_the_front = [&run](const chosen_group& one) {
+    return !run.has_reply() && one.messages == first_messages(run.size());
+  };
+  if (keeps_tails(route) && std::ranges::all_of(groups, fits_the_front)) {
+    const std::size_t done = write_all(route, names_for(0, groups, names));
+    finish(route, first_messages(done), run.total_size(0, done), done == run.size());
+    return first_messages(done);
+  }
+  message_set written = 0;
+  std::size_t bytes = 0;
+  std::size_t done = 0;
+  for (; done < run.size(); ++done) {
+    const std::string_view queues = names_for(done, groups, names);
+    if (queues.empty() && !plain) continue;
+    const run_message& next = run[done];
+    if (keeps_tails(route) ? !write_with_tail(route, queues, next)
+                           : !write_one(route, queues, next))
+      break;
+    written |= message_set{1} << done;
+    bytes += run[done].total_size;
+  }
+  finish(route, written, bytes, done == run.size());
+  return written;
+}
+
+bool route_delivery::make_room(subscriber& route) {
+  if (!route.is_open()) return false;
   const bool has_room = !flow_.memory_use.output_is_full() || flow_.eviction.make_room(now_);
   if (!route.is_open()) return false;
-  bool is_done = has_room;
-  if (is_plain) is_done = is_done && write_all(route);
-  for (std::size_t i = 0; !is_plain && is_done && i < run.size(); ++i)
-    is_done = write_one(route, queues, run[i]);
-  if (!is_done) {
-    route.on_delivery_failed(now_);
-    return false;
-  }
-  flow_.counts.out_msgs.add(run.size());
-  flow_.counts.out_bytes.add(run.total_size());
-  route.on_delivered(run.size(), run.total_size(), false, message_.received, now_);
+  if (!has_room) route.on_delivery_failed(now_);
+  return has_room;
+}
+
+bool route_delivery::keeps_tails(const subscriber& route) const noexcept {
+  return !shares_ && (route.terms().headers || !message_.run.has_headers());
+}
+
+void route_delivery::finish(subscriber& route, message_set written, std::size_t bytes,
+                            bool is_all) {
+  const auto count = static_cast<std::size_t>(std::popcount(written));
+  flow_.counts.out_msgs.add(count);
+  flow_.counts.out_bytes.add(bytes);
+  if (count > 0) route.on_delivered(count, bytes, false, message_.received, now_);
+  if (!is_all) return route.on_delivery_failed(now_);
   if (route.lags()) [[unlikely]]
     route.throttle_publisher(message_.from, now_);
   if (message_.from.is_watched) [[unlikely]]
     route.show_pace(message_.from, now_);
-  return true;
 }
 
 protocol::route_message_op route_delivery::line_of(const run_message& next, std::string_view queues,
@@ -57,8 +105,8 @@ protocol::route_message_op route_delivery::line_of(const run_message& next, std:
 }
 
 /// The front is the same for all messages, and the run has the rest of each line.
-bool route_delivery::write_all(subscriber& route) {
-  protocol::route_message_op front = line_of(message_.run[0], {}, false);
+std::size_t route_delivery::write_all(subscriber& route, std::string_view queues) {
+  protocol::route_message_op front = line_of(message_.run[0], queues, false);
   front.reply = {};
   const std::size_t front_bytes = protocol::size_of_front(front);
   const std::size_t count = message_.run.size();
@@ -66,9 +114,23 @@ bool route_delivery::write_all(subscriber& route) {
   const std::size_t done =
       write_run(route.output(), message_.run, 0, count, front_bytes, bytes,
                 [&front](char* at) { return protocol::write_front(at, front); });
-  if (done == count) return true;
+  if (done == count || count > 1) return done;
   // A line and a payload that fill more than a block: a large message is the only one of its run.
-  return count == 1 && write_one(route, {}, message_.run[0]);
+  return write_one(route, queues, message_.run[0]) ? 1 : 0;
+}
+
+bool route_delivery::write_with_tail(subscriber& route, std::string_view queues,
+                                     const run_message& next) {
+  const protocol::route_message_op line = line_of(next, queues, false);
+  const std::uint32_t sizes = next.tail + (next.reply_bytes > 0 ? next.reply_bytes + 1 : 0);
+  const std::size_t size = protocol::size_of_front(line) + next.end() - sizes;
+  if (size > arena::block_bytes_max) return write_one(route, queues, next);
+  const mutable_bytes room = route.output().reserve(static_cast<std::uint32_t>(size));
+  if (room.empty()) return false;
+  char* const end = protocol::write_front(reinterpret_cast<char*>(room.data()), line);
+  protocol::copy_short(end, message_.run.text() + sizes, next.end() - sizes);
+  route.output().commit(static_cast<std::uint32_t>(size));
+  return true;
 }
 
 bool route_delivery::write_one(subscriber& route, std::string_view queues,

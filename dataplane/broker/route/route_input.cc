@@ -1,6 +1,7 @@
 #include "dataplane/broker/route/route_input.hh"
 
 #include "dataplane/broker/route/route_session.hh"
+#include "dataplane/broker/route/routes.hh"
 
 #include <utility>
 
@@ -22,19 +23,22 @@ void route_input::parse(route_session& owner, const slice& piece, std::string_vi
 
 bool route_input::take_run(route_session& owner, std::string_view& input, instant now) {
   if (!owner.is_registered()) return false;
-  protocol::publish_reader& reader = owner.reader();
-  const protocol::routed_run found = reader.read_routed(
-      input.substr(0, arena::block_bytes_max), run_limits_, protocol::publish_run::messages_max);
+  protocol::publish_reader& reader = owner.all_routes().reader();
+  const std::string_view front = input.substr(0, arena::block_bytes_max);
+  protocol::routed_run found =
+      reader.read_routed(front, run_limits_, protocol::publish_run::messages_max);
+  if (found.messages.empty())
+    found = owner.all_routes().queue_reader().read(front, run_limits_, reader);
   for (protocol::publish_run left = found.messages; !left.empty();) {
     publication next;
     next.run = left;
     next.from = {.here = &owner, .is_system = owner.is_system(found.account)};
+    const bool is_served = owner.serves(found.account);
     const std::size_t count =
-        owner.serves(found.account) ? owner.count_together(next) : left.size();
+        is_served ? owner.count_together(next, !found.queues.empty()) : left.size();
     next.run.keep(count);
-    const char* const end = next.run.text() + next.run.text_bytes();
-    if (owner.serves(found.account)) owner.publish(next, {}, now);
-    input.remove_prefix(static_cast<std::size_t>(end - input.data()));
+    input.remove_prefix(found.input_bytes(next.run));
+    if (is_served) owner.publish(next, found.queues, now);
     if (!owner.may_read()) return true;
     left = reader.rest_of(left, count);
   }

@@ -28,7 +28,7 @@ class route_input {
   void release(publisher& owner) noexcept { input_.release(owner); }
 
  private:
-  /// Publishes the messages at the front that lie whole in this input and name no queue groups.
+  /// Publishes the messages at the front that lie whole in this input.
   /// returns: whether there was one. If not, the parser must read.
   [[nodiscard]] bool take_run(route_session&, std::string_view& input, instant now);
   /// returns: whether to continue with this input.

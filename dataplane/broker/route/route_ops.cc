@@ -12,10 +12,6 @@
 
 namespace wirebird::broker {
 
-protocol::publish_reader& route_session::reader() noexcept {
-  return routes_.reader();
-}
-
 void route_session::on_bytes(slice_queue& unread, instant now) {
   while (!unread.empty() && may_read()) {
     const slice& piece = unread.front();

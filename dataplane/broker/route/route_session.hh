@@ -79,7 +79,7 @@ class route_session final : public publisher {
   void on_greeting_timeout(instant now);
 
   // For route_input.
-  [[nodiscard]] protocol::publish_reader& reader() noexcept;
+  [[nodiscard]] routes& all_routes() noexcept { return routes_; }
   /// A line of the peer is longer than what clients may get: closes the route. returns: whether it
   /// was.
   bool refuse_long(std::size_t line_bytes, instant now);
@@ -90,8 +90,8 @@ class route_session final : public publisher {
   [[nodiscard]] bool is_system(std::string_view account) const noexcept {
     return account == state_.rules.accounts.system;
   }
-  [[nodiscard]] std::size_t count_together(const publication& message) const {
-    return message.from.is_system ? 1 : state_.fanouts.count_from_route(message);
+  [[nodiscard]] std::size_t count_together(const publication& message, bool for_groups) const {
+    return message.from.is_system ? 1 : state_.fanouts.count_from_route(message, for_groups);
   }
   /// Delivers the answer to a service request from here. returns: false if the message is none.
   [[nodiscard]] bool answer_service(const publication&, instant now);

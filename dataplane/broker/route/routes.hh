@@ -8,6 +8,7 @@
 #include "dataplane/stream/dialer.hh"
 #include "protocol/limits.hh"
 #include "protocol/publish_run.hh"
+#include "protocol/route/queue_run.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -91,6 +92,7 @@ class routes final : public stream::acceptor, public stream::dial_user, private 
   void on_closed(const route_session&, std::string_view reason) noexcept;
   void on_ended() noexcept { --connected_; }
   [[nodiscard]] protocol::publish_reader& reader() noexcept { return reader_; }
+  [[nodiscard]] protocol::queue_run_reader& queue_reader() noexcept { return queue_reader_; }
   /// A peer has changed its interest. returns: whether others may follow in this iteration.
   [[nodiscard]] bool take_change() noexcept {
     return ++changes_ < interest_changes_per_turn / share_;
@@ -113,6 +115,7 @@ class routes final : public stream::acceptor, public stream::dial_user, private 
   broker_state& state_;
   protocol::limits limits_;
   protocol::publish_reader reader_;
+  protocol::queue_run_reader queue_reader_;
   route_sink* sink_ = nullptr;                                ///< null: this server has no cluster
   std::string info_line_;                                     ///< empty: not known yet
   std::string interest_line_;                                 ///< for reuse

@@ -13,7 +13,7 @@ void match_result::clear() noexcept {
   sure_workers_ = 0;
   routes_ = 0;
   route_workers_ = 0;
-  has_remote_members_ = false;
+  has_members_on_other_workers_ = false;
 }
 
 void match_result::add(const subject_entry& matching) {
@@ -52,6 +52,7 @@ void match_result::add_groups(std::span<queue_group* const> of_one_name, bool wi
       for (subscription* const remote : group->remotes.items()) {
         if ((remote->kind == subscriber_kind::worker) != of_workers) continue;
         targets_.push_back(remote);
+        if (remote->kind != subscriber_kind::route) has_members_on_other_workers_ = true;
         ++made.remotes;
         made.weight += remote->weight;
       }
@@ -68,7 +69,6 @@ void match_result::add_groups(std::span<queue_group* const> of_one_name, bool wi
   if (made.weight == 0) return;
   made.end = targets_.size();
   group_ends_.push_back(made);
-  has_remote_members_ = has_remote_members_ || made.remotes > 0;
 }
 
 group_members match_result::group_named(std::string_view name) const noexcept {

@@ -74,8 +74,10 @@ class match_result {
   /// The plain ones and all members of all groups.
   [[nodiscard]] std::span<subscription* const> all() const noexcept { return targets_; }
   [[nodiscard]] std::size_t size() const noexcept { return targets_.size(); }
-  /// Another worker, or the rest of the cluster, has members of a group.
-  [[nodiscard]] bool has_remote_members() const noexcept { return has_remote_members_; }
+  /// Clients of another worker, or peers of its routes, are members of a group.
+  [[nodiscard]] bool has_members_on_other_workers() const noexcept {
+    return has_members_on_other_workers_;
+  }
   /// There are only plain subscriptions of this worker's clients, or none.
   [[nodiscard]] bool is_plain_here() const noexcept { return is_plain_here_; }
 
@@ -115,7 +117,7 @@ class match_result {
   std::uint64_t sure_workers_ = 0;
   std::uint64_t routes_ = 0;
   std::uint64_t route_workers_ = 0;
-  bool has_remote_members_ = false;
+  bool has_members_on_other_workers_ = false;
   bool is_plain_here_ = false;
   std::uint32_t references_ = 0;
   class match_pool* home_ = nullptr;

@@ -1,5 +1,6 @@
 #include "protocol/publish_run.hh"
 #include "protocol/route/ack_reply.hh"
+#include "protocol/route/queue_run.hh"
 #include "tests/protocol/route/transcript.hh"
 
 #include <memory>
@@ -18,6 +19,9 @@ class routed_reading {
     text.copy(memory_.get(), text.size());
     run = reader.read_routed({memory_.get(), text.size()}, allowed, publish_run::messages_max);
   }
+  void read_for_groups(const limits& allowed = route_limits) {
+    run = groups_.read({memory_.get(), size_}, allowed, reader);
+  }
   /// The input behind the run, or behind a part of it.
   [[nodiscard]] std::string_view behind(const publish_run& read) const {
     const char* const end = read.text() + read.text_bytes();
@@ -27,6 +31,7 @@ class routed_reading {
  private:
   std::size_t size_;
   std::unique_ptr<char[]> memory_;
+  queue_run_reader groups_;
 
  public:
   publish_reader reader;
@@ -34,13 +39,15 @@ class routed_reading {
 };
 
 /// What transcribe_route() says of the same messages.
-std::string transcript_of(std::string_view account, const publish_run& run) {
+std::string transcript_of(std::string_view account, const publish_run& run,
+                          std::string_view queues = {}) {
   std::string out;
   for (std::size_t i = 0; i < run.size(); ++i) {
     const publish_run::message& each = run[i];
     const route_message_op op{.account = account,
                               .subject = run.subject(),
                               .reply = run.reply(i),
+                              .queues = queues,
                               .header_size = each.header_size,
                               .total_size = each.total_size,
                               .has_headers = run.has_headers()};
@@ -136,10 +143,45 @@ TEST(routed_run, reads_the_same_messages_as_the_parser) {
     if (run.empty()) continue;
     messages += run.size();
     const std::string_view taken(text.data(), text.size() - one.behind(run).size());
+    ASSERT_EQ(one.run.input_bytes(run), taken.size());
     ASSERT_EQ(transcript_of(one.run.account, run), transcribe_route(route_limits, {taken}))
         << "round " << round;
   }
   EXPECT_GT(messages, 3000U);
+}
+
+TEST(queue_run, takes_messages_for_the_same_groups_together) {
+  const std::string same = "RMSG $G a | q p 1\r\nx\r\nRMSG $G a + r q p 2\r\nyy\r\n";
+  for (const char* other : {"| q 0", "| q p 7 0", "+ $JS.ACK.S@b q p 0", "0"}) {
+    routed_reading one(same + "RMSG $G a " + other + "\r\n\r\n");
+    one.read_for_groups();
+    const publish_run& run = one.run.messages;
+    EXPECT_EQ(std::string_view(run.text(), run.text_bytes()),
+              "PUB a 1\r\nx\r\nPUB a r 2\r\nyy\r\n");
+    EXPECT_EQ(one.run.queues, "q p");
+    EXPECT_EQ(one.run.input_bytes(run), same.size());
+  }
+}
+
+TEST(queue_run, reads_the_same_messages_as_the_parser_whatever_byte_is_wrong) {
+  for (const std::string whole :
+       {"RMSG $G a | q 1\r\nx\r\nRMSG $G a + 12 q 2\r\nyy\r\nRMSG $G a | q 0\r\n\r\n",
+        "HMSG $G a + r 7 q 1 1\r\nx\r\nHMSG $G a | 7 q 1 2\r\nyy\r\n"}) {
+    for (std::size_t at = 0; at < whole.size(); ++at) {
+      for (const char byte : std::string_view(" \t\r\n+|01q\1")) {
+        for (const std::size_t replaced : {std::size_t{0}, std::size_t{1}, whole.size()}) {
+          const std::string text = std::string(whole).replace(at, replaced, 1, byte);
+          routed_reading one(text);
+          one.read_for_groups();
+          const routed_run& found = one.run;
+          if (found.messages.empty()) continue;
+          const std::string taken = text.substr(0, found.input_bytes(found.messages));
+          ASSERT_EQ(transcript_of(found.account, found.messages, found.queues),
+                    transcribe_route(route_limits, {taken}));
+        }
+      }
+    }
+  }
 }
 
 }  // namespace
