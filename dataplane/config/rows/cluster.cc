@@ -295,7 +295,7 @@ constexpr std::array cluster_table{
         "",
         {"block: import, export", flag_kind::text, read_cluster_permissions, subject_permissions},
         applied_to_cluster,
-        "Subjects whose interest crosses routes"},
+        "Subjects that cross routes; requests to servers need $SYS.> and _R_.>"},
     option{"connect_backoff",
            "",
            "",
