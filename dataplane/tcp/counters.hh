@@ -6,8 +6,8 @@ namespace wirebird::tcp {
 
 /// What one stack did and dropped. Written by its worker, read by any thread.
 struct counters {
-  counter segments_in;           ///< segments received
-  counter segments_out;          ///< segments sent
+  counter segments_in;           ///< segments received; a large one counts once
+  counter segments_out;          ///< segments sent; a large one counts as those it is cut into
   counter received_bytes;        ///< payload bytes received in order
   counter sent_bytes;            ///< payload bytes sent, retransmissions included
   counter checksum_wrong;        ///< segments dropped: wrong checksum

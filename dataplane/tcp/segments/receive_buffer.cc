@@ -17,8 +17,7 @@ receive_buffer::taken receive_buffer::take(sequence seq, sequence nxt, slice byt
   taken result;
   if (seq != nxt) {
     // A reserve is left for the text in order that closes the gap, or nothing ever would.
-    const std::size_t others =
-        unread_.footprint() + tail_.footprint() + limits::footprint_slack / 2;
+    const std::size_t others = unread_.footprint() + tail_.footprint() + limits::footprint_slack;
     const std::size_t budget = footprint_max() > others ? footprint_max() - others : 0;
     result.refused = !out_of_order_.insert(seq, std::move(bytes), how == keeping::copy, budget);
     return result;
@@ -98,27 +97,27 @@ std::uint32_t receive_buffer::compact() {
   slice_queue packed;
   std::size_t left = unread_.size();
   const auto total = static_cast<std::uint32_t>(left);
-  slice_queue source = std::exchange(unread_, slice_queue());
   while (left > 0) {
     const auto size =
         static_cast<std::uint32_t>(std::min<std::size_t>(left, arena::block_bytes_max));
     buffer* block = memory_.take(size);
+    if (block == nullptr && packed.empty()) return 0;  // no walk for each segment that follows
     if (block == nullptr) break;
     slice piece(*block, block->bytes, 0);
     while (piece.size() < size) {
-      const slice& front = source.front();
+      const slice& front = unread_.front();
       const std::uint32_t count = std::min(front.size(), size - piece.size());
       std::memcpy(block->bytes + piece.size(), front.data(), count);
       piece.extend(count);
-      source.consume(count);
+      unread_.consume(count);
     }
     left -= size;
     packed.push_back(std::move(piece));
   }
-  const bool moved_all = source.empty();
-  while (!source.empty()) {
-    slice rest = source.front();
-    source.consume(rest.size());
+  const bool moved_all = unread_.empty();
+  while (!unread_.empty()) {
+    slice rest = unread_.front();
+    unread_.consume(rest.size());
     packed.push_back(std::move(rest));
   }
   unread_ = std::move(packed);
