@@ -73,6 +73,8 @@ inline constexpr duration tail_probe_slack = 5ms;
 inline constexpr unsigned backoff_max = 16;  ///< doublings: any rto_min reaches any rto_max
 /// See options::steady_timeouts.
 inline constexpr duration steady_pause_min = 1s;
+/// Nor is it longer than this, or on a very long path than two round trips.
+inline constexpr duration steady_pause_max = 3s;
 /// An active open goes on for at least this long (RFC 9293 3.8.3, MUST-23).
 inline constexpr duration syn_time_min = std::chrono::minutes(3);
 /// After a SYN-ACK that had to be repeated the network is taken to be slow (RFC 6298 5.7).

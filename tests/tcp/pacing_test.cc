@@ -41,6 +41,27 @@ TEST_F(pacing, a_large_flush_is_spread_over_half_a_round_trip) {
   EXPECT_EQ(stack_->counts().sent_bytes.value(), sent + 160000U);
 }
 
+TEST_F(pacing, large_segments_keep_the_same_pace) {
+  device.sends_attached_text = true;
+  begin(100ms);
+  write(std::string(160000, 'x'));
+  ASSERT_EQ(said.size(), 1U);
+  EXPECT_GT(said.front().text.size(), 10000U);
+  EXPECT_LT(said.front().text.size(), 40000U);
+  skip_for(55ms);
+  EXPECT_EQ(stack_->counts().sent_bytes.value(), sent + 160000U);
+}
+
+TEST_F(pacing, ends_with_the_first_short_round_trip_after_long_ones) {
+  begin(100ms);
+  write(std::string(1000, 'x'));
+  skip_for(1ms);
+  send({.seq = 1, .ack = 1 + sent + 1000});
+  write(std::string(160000, 'x'));
+  EXPECT_EQ(said.size(), 160U);
+  said.clear();
+}
+
 TEST_F(pacing, a_window_that_closes_meanwhile_leaves_no_timer_that_ticks) {
   begin(100ms);
   write(std::string(160000, 'x'));

@@ -18,6 +18,7 @@ class rtt_estimator {
   void sample(duration rtt) noexcept {
     rtt = std::max(rtt, duration(1));
     shortest_ = has_sample() ? std::min(shortest_, rtt) : rtt;
+    latest_ = rtt;
     if (!has_sample()) {
       smoothed_ = rtt;
       variation_ = rtt / 2;
@@ -44,6 +45,9 @@ class rtt_estimator {
   }
   [[nodiscard]] bool has_sample() const noexcept { return smoothed_ != duration::zero(); }
   [[nodiscard]] duration smoothed() const noexcept { return smoothed_; }
+  /// As smoothed(), but it follows at once when a clog of the path is over. SRTT takes dozens of
+  /// samples for that.
+  [[nodiscard]] duration recent() const noexcept { return std::min(smoothed_, 2 * latest_); }
   [[nodiscard]] duration shortest() const noexcept { return shortest_; }
   [[nodiscard]] duration variation() const noexcept { return variation_; }
 
@@ -51,6 +55,7 @@ class rtt_estimator {
   duration smoothed_{};   ///< SRTT; zero before the first sample
   duration variation_{};  ///< RTTVAR
   duration shortest_{};   ///< zero before the first sample
+  duration latest_{};
   duration rto_;
   duration rto_min_;
   duration rto_max_;

@@ -76,7 +76,7 @@ class loss_recovery {
   }
   [[nodiscard]] pacer::path pace() const noexcept {
     // Not the window of fast recovery, which is as small as what happens to be in flight.
-    return {congestion_.window(), snd_.mss, rtt_.smoothed(), congestion_.is_in_slow_start()};
+    return {congestion_.window(), snd_.mss, rtt_.recent(), congestion_.is_in_slow_start()};
   }
   /// Something is in the network whose ACK will tell more.
   [[nodiscard]] bool has_in_flight() const noexcept { return flight_.in_network() > 0; }

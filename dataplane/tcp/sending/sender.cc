@@ -273,6 +273,12 @@ void sender::take_window(const segment& arrived, instant now) noexcept {
   probes_ = 0;
 }
 
+// Without timestamps only the back-off finds a round trip that has grown (Karn).
+duration sender::timeout() const noexcept {
+  if (!is_open_ || !agreed_.stamps || timeouts_ >= env_.settings.steady_timeouts) return rtt_.rto();
+  return std::min(rtt_.rto(), std::max(limits::steady_pause_max, 2 * rtt_.recent()));
+}
+
 void sender::on_timeout(instant now) noexcept {
   // The first one always doubles, or a round trip that has grown would never be measured (Karn).
   const bool is_steady = is_open_ && timeouts_ > 0 && timeouts_ < env_.settings.steady_timeouts &&
@@ -306,7 +312,7 @@ stream::path_facts sender::facts() const noexcept {
       snd_.closed_at < last_sent_at_ ? last_sent_at_ - snd_.closed_at : duration::zero();
   return {.round_trip = rtt_.smoothed(),
           .variation = rtt_.variation(),
-          .timeout = rtt_.rto(),
+          .timeout = timeout(),
           .congestion_window = losses_.window(),
           .peer_window = snd_.wnd,
           .in_flight = static_cast<std::uint32_t>(snd_.nxt - snd_.una),

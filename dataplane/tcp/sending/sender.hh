@@ -106,7 +106,7 @@ class sender {
   /// The persist timer expired: one more probe of the peer's window.
   void on_probe_due() noexcept;
   void restart_probes() noexcept { probes_ = 0; }
-  [[nodiscard]] duration timeout() const noexcept { return rtt_.rto(); }
+  [[nodiscard]] duration timeout() const noexcept;
   /// Until the next probe of the peer's window.
   [[nodiscard]] duration probe_pause() const noexcept;
 

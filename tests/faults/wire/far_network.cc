@@ -5,6 +5,7 @@
 #include <array>
 #include <chrono>
 #include <cstring>
+#include <fstream>
 #include <stdexcept>
 #include <tuple>
 
@@ -44,6 +45,11 @@ far_network::far_network(const std::string& broker, std::uint64_t seed)
       throw std::runtime_error("no TAP device");
     run_command("ip link set dev far up address " + to_string(station::mac));
     run_command("ip address add " + neighbour_of(broker, 77) + "/24 dev far");
+    // The broker's recovery is judged. After a clog, Linux waits up to two minutes by default, and
+    // BBR crawls. Kernels before 6.15 lack the limit.
+    run_command("ip route add " + broker + " dev far congctl cubic");
+    std::ofstream("/proc/sys/net/ipv4/tcp_rto_max_ms") << 3000;
+    std::ofstream("/proc/sys/net/ipv4/tcp_retries2") << 100;
   });
   thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
 }
