@@ -18,6 +18,7 @@ struct counters {
   counter certificates_refused;  ///< connections closed: key not pinned, or name not expected
   counter bad_records;  ///< connections closed: a TLS record was forged, malformed or a fatal alert
   counter renegotiations;        ///< connections closed: the peer began a second handshake
+  counter records_no_memory;     ///< new peers closed: a part of a record while the heap was full
   counter control_floods;        ///< connections closed: too many TLS records without data
   counter truncated;             ///< connections that the peer closed in the middle of a TLS record
   counter closed_without_alert;  ///< connections that the peer closed without close_notify
@@ -39,6 +40,7 @@ struct counters {
     visit("certificates_refused", certificates_refused);
     visit("bad_records", bad_records);
     visit("renegotiations", renegotiations);
+    visit("records_no_memory", records_no_memory);
     visit("control_floods", control_floods);
     visit("truncated", truncated);
     visit("closed_without_alert", closed_without_alert);

@@ -32,6 +32,9 @@ inline constexpr std::size_t begun_handshakes_max = 2048;
 /// The same, 3 MiB, once three quarters of the heap are in use: the rest is for sessions.
 inline constexpr std::size_t begun_handshakes_in_shortage_max = 64;
 
+/// A peer that has sent more text is past its login, and may keep a part of a record in the heap
+/// even while that is full.
+inline constexpr std::size_t stranger_bytes_max = 16 * 1024;
 /// What a handshake may gather for its first step while the heap is full. Browsers send 2 KiB.
 inline constexpr std::size_t hello_bytes_in_shortage_max = 4096;
 

@@ -81,6 +81,7 @@ std::size_t tls_connection::decrypt(slice_queue& input, mutable_bytes room, inst
   if (has_input) has_input_left_ = !input.empty();
   records_in_turn_ = has_input_left_ ? records_in_turn_ + got.records : 0;
   counts().records_in.add(got.records);
+  decrypted_bytes_ += got.bytes;
   if (got.ended != outcome::done) end_reading(got.ended, now);
   if (is_end_deferred_ && !engine_.has_text()) on_end_of_stream(now);
   return got.bytes;
@@ -89,8 +90,13 @@ std::size_t tls_connection::decrypt(slice_queue& input, mutable_bytes room, inst
 void tls_connection::end_reading(outcome ended, instant now) {
   constexpr auto reason = stream::end_reason::bad_record;
   switch (ended) {
-    case outcome::done:
-    case outcome::needs_input: return;
+    case outcome::done: return;
+    case outcome::needs_input:
+      // Six bytes of a stranger make the engine hold memory for a whole record.
+      if (decrypted_bytes_ < stranger_bytes_max && engine_.is_within_record() &&
+          stage_.around_.is_heap_full())
+        fail(counts().records_no_memory, reason, "TLS error: no memory for a record", now);
+      return;
     case outcome::closed: has_peer_ended_ = true; return end_input(stream::end_reason::peer_closed);
     case outcome::failed:
       return fail(counts().bad_records, reason, "TLS error: " + engine_.take_error(), now);

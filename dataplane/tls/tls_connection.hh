@@ -90,6 +90,7 @@ class tls_connection final : public stream::translating_filter,
   stream::dial_user* dial_user_ = nullptr;  ///< until it has heard of dial_
   std::uint64_t dial_ = 0;
   std::size_t records_in_turn_ = 0;
+  std::uint64_t decrypted_bytes_ = 0;
   state state_ = state::silent;
   bool was_dialled_ = false;
   bool greets_later_ = false;  ///< the timer runs for greeting_delay

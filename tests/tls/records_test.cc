@@ -35,6 +35,20 @@ void expect_conversation(world& here, client& peer) {
   EXPECT_TRUE(peer.text == all);
 }
 
+TEST(tls_records, worn_key_is_replaced_before_more_data) {
+  record_pair writer;
+  record_pair reader;
+  for (std::uint64_t i = 1; i < traffic_key::records_max; ++i) {
+    writer.layer.outgoing().count_record();
+    reader.layer.incoming().count_record();
+  }
+  for (const std::string_view text : {"a", "b", "c"})
+    ASSERT_TRUE(writer.layer.write(writer, std::array{as_bytes(text)}));
+  EXPECT_EQ(writer.sent.size(), 4U) << "one key update";
+  for (const auto& record : writer.sent) reader.receive(as_text(record));
+  EXPECT_EQ(reader.text, "abc");
+}
+
 TEST(tls_records, agree_with_openssl_in_each_suite_also_after_a_resumption) {
   for (const char* suite :
        {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"}) {

@@ -70,6 +70,22 @@ TEST_F(tls_listener, half_handshakes_are_bounded_and_make_room_by_their_timeout)
   EXPECT_EQ(here.help(), 1U);
 }
 
+TEST_F(tls_listener, full_heap_keeps_parts_of_records_only_for_known_peers) {
+  const std::vector<char> used(1024 * 1024);
+  line& known = here.connect(peer);
+  known.receive(peer.say(std::string(stranger_bytes_max, 'x')));
+  here.converse(known, peer);
+  std::array<client, 2> strangers{client(true), client(false)};
+  for (client& each : strangers) here.connect(each);
+  here.around.heap_bytes_max = 0;
+  known.receive(peer.say("more").substr(0, 6));
+  auto next = here.lines.begin();
+  for (client& each : strangers) (++next)->receive(each.say("CONNECT").substr(0, 6));
+  here.turn();
+  EXPECT_FALSE(known.above.end);
+  EXPECT_EQ(counts.records_no_memory.value(), strangers.size());
+}
+
 TEST_F(tls_listener, the_timeout_is_for_all_steps_together) {
   line& one = here.connect();
   pass(1500ms);

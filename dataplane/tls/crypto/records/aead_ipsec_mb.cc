@@ -15,8 +15,12 @@ namespace {
 const IMB_MGR* choose_functions() noexcept {
   IMB_MGR* const manager = alloc_mb_mgr(0);
   if (manager == nullptr) return nullptr;
+  // The library asks the processor alone, but the kernel may have turned wide registers off.
+  const auto has = [manager](std::uint64_t feature) { return (manager->features & feature) != 0; };
+  const bool is_mistaken = (has(IMB_FEATURE_AVX) && !__builtin_cpu_supports("avx")) ||
+                           (has(IMB_FEATURE_AVX512F) && !__builtin_cpu_supports("avx512f"));
   IMB_ARCH chosen = IMB_ARCH_NONE;
-  init_mb_mgr_auto(manager, &chosen);
+  if (!is_mistaken) init_mb_mgr_auto(manager, &chosen);
   // Zen 1 multiplies slowly, and runs the older code a tenth faster.
   if (chosen == IMB_ARCH_AVX2 && __builtin_cpu_is("znver1")) init_mb_mgr_avx(manager);
   if (chosen >= IMB_ARCH_SSE && imb_get_errno(manager) == 0) return manager;

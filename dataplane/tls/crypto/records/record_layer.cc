@@ -108,7 +108,7 @@ void record_layer::send_alert(wire& to, alert which) {
 // All requests for a key update share one answer, which waits for data (4.6.3). So a peer that does
 // not read cannot fill our output with them.
 bool record_layer::write(wire& to, std::span<const byte_view> text) {
-  if (std::exchange(owes_key_update_, false)) {
+  if (std::exchange(owes_key_update_, false) || outgoing_.is_worn()) {
     constexpr std::array<std::uint8_t, 5> answer{key_update, 0, 0, 1, 0};
     may_write_ =
         send(to, content_type::handshake, std::array{byte_view(answer)}) && outgoing_.update();

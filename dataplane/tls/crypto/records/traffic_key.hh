@@ -27,6 +27,10 @@ class traffic_key {
   /// Changes to the next secret (7.2). returns: false without memory; then the key is of no use.
   [[nodiscard]] bool update();
 
+  /// Whether update() is due: AES-GCM keeps its safety margin for 2^24.5 full records (5.5).
+  [[nodiscard]] bool is_worn() const noexcept { return number_ >= records_max; }
+  static constexpr std::uint64_t records_max = std::uint64_t{1} << 24U;
+
   /// returns: the cipher, which has begun the next record.
   [[nodiscard]] aead& begin(byte_view header) noexcept;
 
