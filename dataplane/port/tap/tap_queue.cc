@@ -82,9 +82,11 @@ bool tap_queue::read_packet(counters& counts) noexcept {
     to_attach_ = tcp_layout_of(packet_.subspan(vlan_tag::bytes_in(packet_))).value_or(tcp_layout{});
     return true;
   }
+  // The sender chooses the size: with one byte, a packet would become 65,000 frames.
+  constexpr std::uint16_t cut_bytes_min = 536;
   // The cutter may need the packet beyond this burst.
   if (!block_.empty()) packet_ = {input_.data(), std::ranges::copy(packet_, input_.data()).out};
-  large_ = segment_cutter(packet_, header.segment_bytes);
+  large_ = segment_cutter(packet_, std::max(header.segment_bytes, cut_bytes_min));
   return true;
 }
 
