@@ -70,7 +70,7 @@ class segment_path final : datagram_sink, stream::acceptor, stream::handler {
     in_.clear();
     for (const datagram& each : out_) {
       const segment sent = *parse(each.payload.bytes());
-      const sequence end = sent.seq + sent.length();
+      const sequence end = sent.seq + sent.length() + each.payload.attached_bytes();
       received = sent.has(flag::syn) ? end : later(received, end);
       echo_ = sent.stamps->value;
     }
@@ -125,6 +125,7 @@ struct workload {
   std::uint32_t burst = 1;  ///< segments in a turn
   std::uint32_t size = segment_path::full;
   bool offloads = true;
+  bool is_large = false;  ///< the port cuts segments
 };
 
 void text_in(segment_path& path, const workload& how) {
@@ -173,6 +174,7 @@ constexpr workload workloads[] = {
     {"in, 64 B, alone", text_in, 1, 64},
     {"out, 32 in a burst", text_out, 32},
     {"out, 32 in a burst, checksum by us", text_out, 32, segment_path::full, false},
+    {"out, 32 as one large segment", text_out, 32, segment_path::full, true, true},
     {"out, 64 B, alone", text_out, 1, 64},
     {"hostile: 1 B among 256 gaps, alone", byte_among_gaps},
     {"hostile: three SACK blocks that leave holes of 1 B, alone", ack_with_holes},
@@ -182,6 +184,7 @@ constexpr std::uint32_t segments = 2048;
 void play(const workload& how, std::uint32_t count) {
   port_capabilities card;
   card.verifies_checksums = card.fills_checksums = how.offloads;
+  card.sends_attached_text = how.is_large;
   segment_path path(card);
   for (std::uint32_t done = 0; done < count; done += how.burst) {
     how.prepare_turn(path, how);

@@ -19,8 +19,10 @@ batch::batch(std::string_view subject, std::string_view reply, std::size_t size,
   for (std::size_t i = 0; i < size; ++i) frame += static_cast<char>('a' + i % 26);
   frame += "\r\n";
   frame_size_ = frame.size();
-  bytes_.reserve(frame_size_ * frames);
+  constexpr std::string_view pong = "PONG\r\n";
+  bytes_.reserve(frame_size_ * frames + pong.size());
   for (std::size_t i = 0; i < frames; ++i) bytes_.insert(bytes_.end(), frame.begin(), frame.end());
+  bytes_.insert(bytes_.end(), pong.begin(), pong.end());
 }
 
 void batch::vary_subject(std::size_t digits, std::uint32_t count) {

@@ -56,6 +56,12 @@ class batch {
   template <typename Due>
   void stamp_next(std::size_t count, const Due& due);
 
+  // A PONG is what is unsent, so that no message can come within it. requires: is_empty().
+  void queue_pong() {
+    begin_ = frames_ * frame_size_;
+    end_ = bytes_.size();
+  }
+
   enum class send_outcome { all, some, failed };
   // Sends what is unsent; `some`: the socket takes no more now. `failed`: errno says why.
   send_outcome send(int socket);
@@ -65,7 +71,7 @@ class batch {
     return bytes_.data() + frame * frame_size_ + payload_offset_;
   }
 
-  std::vector<char> bytes_;
+  std::vector<char> bytes_;  // the frames, then a PONG
   std::size_t frames_;
   std::size_t frame_size_ = 0;
   std::size_t payload_offset_ = 0;

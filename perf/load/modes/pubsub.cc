@@ -120,7 +120,8 @@ pubsub::subscriber::subscriber(const options& settings, const subjects& names, s
     : link(settings.host, settings.port), checks(settings.publishers) {
   reader.expect(names.of_publisher(number), "1", settings.size_bytes,
                 names.in_turn() ? names.digits() : 0);
-  link.set_up("SUB " + names.of_subscriber(number) + " 1\r\n");
+  const std::string queue = settings.in_groups ? " q" + std::to_string(number) : "";
+  link.set_up("SUB " + names.of_subscriber(number) + queue + " 1\r\n");
   link.start();
 }
 
@@ -173,8 +174,9 @@ void pubsub::send(publisher& from) {
     // What the server said before it closed is the better explanation.
     read_publisher(from);
     note_broken("a publisher", std::string("sending: ") + std::strerror(errno));
-  } else if (from.pong_owed) {
-    from.pong_owed = the_wire().send(from.link.number(), "PONG\r\n") != 6;
+  } else if (std::exchange(from.pong_owed, false)) {
+    from.frames.queue_pong();
+    send(from);
   }
 }
 

@@ -169,7 +169,8 @@ void conversation::begin(std::uint64_t limit) {
 void conversation::ask(requester& from, nanoseconds now) {
   from.ask(now);
   ++asked_;
-  if (from.request.send(from.link.number()) == batch::send_outcome::failed) {
+  // The server has read the last request, so there is room for the rest of a PONG.
+  if (!from.flush() || from.request.send(from.link.number()) == batch::send_outcome::failed) {
     note_broken("a requester", std::string("sending: ") + std::strerror(errno));
   }
 }
