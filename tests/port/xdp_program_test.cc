@@ -22,22 +22,23 @@ constexpr std::uint32_t other = 0x0ADE0003;
 constexpr std::uint8_t tcp = 6;
 constexpr std::uint8_t icmp = 1;
 
-using packet = std::vector<std::uint8_t>;
+using packet_bytes = std::vector<std::uint8_t>;
 
-packet operator+(packet front, const packet& back) {
+packet_bytes operator+(packet_bytes front, const packet_bytes& back) {
   front.insert(front.end(), back.begin(), back.end());
   return front;
 }
 
-packet in_ethernet(std::uint16_t type, const packet& inside) {
-  packet made(14);
+packet_bytes in_ethernet(std::uint16_t type, const packet_bytes& inside) {
+  packet_bytes made(14);
   store_be16(made.data() + 12, type);
   return made + inside;
 }
 
-packet in_ip(std::uint8_t protocol, std::uint32_t from, std::uint32_t to, const packet& inside,
-             std::size_t options = 0, std::uint16_t fragment = 0) {
-  packet made(20 + options);
+packet_bytes in_ip(std::uint8_t protocol, std::uint32_t from, std::uint32_t to,
+                   const packet_bytes& inside, std::size_t options = 0,
+                   std::uint16_t fragment = 0) {
+  packet_bytes made(20 + options);
   made[0] = static_cast<std::uint8_t>(0x40 + made.size() / 4);
   store_be16(made.data() + 2, static_cast<std::uint16_t>(made.size() + inside.size()));
   store_be16(made.data() + 6, fragment);
@@ -47,20 +48,20 @@ packet in_ip(std::uint8_t protocol, std::uint32_t from, std::uint32_t to, const 
   return made + inside;
 }
 
-packet segment(std::uint16_t from, std::uint16_t to) {
-  packet made(20);
+packet_bytes segment(std::uint16_t from, std::uint16_t to) {
+  packet_bytes made(20);
   store_be16(made.data(), from);
   store_be16(made.data() + 2, to);
   return made;
 }
 
-packet to_us(std::uint8_t protocol, const packet& inside, std::size_t options = 0,
-             std::uint16_t fragment = 0) {
+packet_bytes to_us(std::uint8_t protocol, const packet_bytes& inside, std::size_t options = 0,
+                   std::uint16_t fragment = 0) {
   return in_ethernet(0x0800, in_ip(protocol, other, ours, inside, options, fragment));
 }
 
-packet icmp_about(int type, const packet& quoted) {
-  packet made(8);
+packet_bytes icmp_about(int type, const packet_bytes& quoted) {
+  packet_bytes made(8);
   made[0] = static_cast<std::uint8_t>(type);
   return made + quoted;
 }
@@ -84,11 +85,11 @@ class xdp_program_test : public tap_test {
   }
 
   /// Without a socket, a packet of ours is dropped; others go on to the kernel.
-  [[nodiscard]] bool is_ours(packet bytes) const {
+  [[nodiscard]] bool is_ours(packet_bytes bytes) const {
     bytes.resize(std::max<std::size_t>(bytes.size(), 60));
     return is_ours_as_it_is(bytes);
   }
-  [[nodiscard]] bool is_ours_as_it_is(const packet& bytes) const {
+  [[nodiscard]] bool is_ours_as_it_is(const packet_bytes& bytes) const {
     bpf_attr arguments = no_bpf_arguments();
     arguments.test.prog_fd = static_cast<std::uint32_t>(program_->descriptor());
     arguments.test.data_in = reinterpret_cast<std::uintptr_t>(bytes.data());
@@ -112,7 +113,7 @@ TEST_F(xdp_program_test, address_of_our_own_brings_every_packet_to_it) {
   EXPECT_TRUE(is_ours(to_us(17, segment(1, 53))));
   EXPECT_TRUE(is_ours(to_us(icmp, icmp_about(8, {}))));
   EXPECT_FALSE(is_ours(in_ethernet(0x0800, in_ip(tcp, ours, other, segment(1, 4222)))));
-  EXPECT_FALSE(is_ours(in_ethernet(0x0806, packet(28))));
+  EXPECT_FALSE(is_ours(in_ethernet(0x0806, packet_bytes(28))));
   EXPECT_FALSE(is_ours(in_ethernet(0x86DD, in_ip(tcp, other, ours, segment(1, 4222)))));
 }
 
@@ -121,14 +122,15 @@ TEST_F(xdp_program_test, more_addresses_of_both_families_bring_every_packet_to_t
   for (const bool is_shared : {false, true}) {
     open(is_shared);
     for (const ip_address& address : traffic_.more_addresses) {
-      const packet whole = address.is_v4()
-                               ? in_ethernet(0x0800, in_ip(17, other, address.v4(), {}))
-                               : in_ethernet(0x86DD, packet(24) + packet(address.octets.begin(),
-                                                                         address.octets.end()));
+      const packet_bytes whole =
+          address.is_v4()
+              ? in_ethernet(0x0800, in_ip(17, other, address.v4(), {}))
+              : in_ethernet(0x86DD, packet_bytes(24) +
+                                        packet_bytes(address.octets.begin(), address.octets.end()));
       EXPECT_TRUE(is_ours(whole));
       EXPECT_FALSE(is_ours_as_it_is({whole.begin(), whole.end() - 1}));
       for (std::size_t back = 1; back <= (address.is_v4() ? 4U : 16U); ++back) {
-        packet elsewhere = whole;
+        packet_bytes elsewhere = whole;
         elsewhere[whole.size() - back] ^= 0x40;
         EXPECT_FALSE(is_ours(elsewhere)) << back;
       }
@@ -154,14 +156,14 @@ TEST_F(xdp_program_test, shared_address_brings_segments_to_our_ports_only) {
 TEST_F(xdp_program_test, shared_address_brings_icmp_errors_about_our_segments_only) {
   open(true);
   program_->ports().add(4222, 4222);
-  const packet sent = in_ip(tcp, ours, other, segment(4222, 999));
+  const packet_bytes sent = in_ip(tcp, ours, other, segment(4222, 999));
   for (const int type : {3, 11, 12})
     EXPECT_TRUE(is_ours(to_us(icmp, icmp_about(type, sent)))) << type;
   for (const int type : {0, 8, 5, 67})
     EXPECT_FALSE(is_ours(to_us(icmp, icmp_about(type, sent)))) << type;
-  const packet hosts = in_ip(tcp, ours, other, segment(22, 4222));
+  const packet_bytes hosts = in_ip(tcp, ours, other, segment(22, 4222));
   EXPECT_FALSE(is_ours(to_us(icmp, icmp_about(3, hosts))));
-  const packet datagram = in_ip(17, ours, other, segment(4222, 999));
+  const packet_bytes datagram = in_ip(17, ours, other, segment(4222, 999));
   EXPECT_FALSE(is_ours(to_us(icmp, icmp_about(3, datagram))));
 }
 
@@ -171,11 +173,11 @@ TEST_F(xdp_program_test, kernel_gets_what_has_no_port) {
   constexpr std::uint16_t more_follows = 0x2000;
   EXPECT_TRUE(is_ours(to_us(tcp, segment(1, 2), 0, more_follows)));
   EXPECT_FALSE(is_ours(to_us(tcp, segment(1, 2), 0, 185)));
-  const packet whole = to_us(icmp, icmp_about(3, in_ip(tcp, ours, other, {0, 1})));
+  const packet_bytes whole = to_us(icmp, icmp_about(3, in_ip(tcp, ours, other, {0, 1})));
   for (std::size_t size = 14; size < whole.size(); ++size)
     EXPECT_FALSE(is_ours_as_it_is({whole.begin(), whole.begin() + static_cast<long>(size)}))
         << size;
-  packet short_header = to_us(tcp, segment(1, 2));
+  packet_bytes short_header = to_us(tcp, segment(1, 2));
   short_header[14] = 0x44;
   EXPECT_FALSE(is_ours(short_header));
 }
@@ -184,13 +186,13 @@ TEST_F(xdp_program_test, kernel_gets_what_has_no_port) {
 TEST_F(xdp_program_test, damaged_packets_are_judged_alike_in_the_kernel_and_here) {
   open(true);
   program_->ports().add(4096, 32'767);
-  const packet sent = in_ip(tcp, ours, other, segment(4222, 999));
-  const std::array<packet, 3> whole{to_us(tcp, segment(1, 4222), 8),
-                                    to_us(icmp, icmp_about(3, sent)), to_us(17, segment(1, 2))};
+  const packet_bytes sent = in_ip(tcp, ours, other, segment(4222, 999));
+  const std::array<packet_bytes, 3> whole{
+      to_us(tcp, segment(1, 4222), 8), to_us(icmp, icmp_about(3, sent)), to_us(17, segment(1, 2))};
   random dice(7);
   unsigned taken = 0;
   for (unsigned i = 0; i < 3000; ++i) {
-    packet damaged = whole[i % whole.size()];
+    packet_bytes damaged = whole[i % whole.size()];
     damaged[12 + dice.below(damaged.size() - 12)] = static_cast<std::uint8_t>(dice.next());
     damaged.resize(14 + dice.below(damaged.size() - 13));
     taken += is_ours_as_it_is(damaged) ? 1U : 0U;
