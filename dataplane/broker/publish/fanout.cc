@@ -126,8 +126,8 @@ inline bool fanout::advance(cursor& at, publication& message, peer_targets& remo
   return at.done == total;
 }
 
-void fanout::serve_groups(cursor& at, delivery& next, peer_targets& remote, std::size_t messages,
-                          std::size_t end) {
+[[gnu::flatten]] void fanout::serve_groups(cursor& at, delivery& next, peer_targets& remote,
+                                           std::size_t messages, std::size_t end) {
   const std::size_t first = at.targets->plain().size();
   for (; at.done < end; ++at.done) {
     const group_members members = at.targets->group(at.done - first);
