@@ -72,7 +72,7 @@ struct backpressure {
   std::uint64_t subscriber = 0;
   std::uint64_t rate = 0;         ///< what it takes; 0: too early to say
   std::uint64_t offered = 0;      ///< what publishers sent before any of them waited
-  std::uint64_t nanoseconds = 0;  ///< it counts as stopped after so long
+  std::uint64_t nanoseconds = 0;  ///< the longest wait
 };
 
 struct resume {

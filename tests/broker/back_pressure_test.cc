@@ -64,6 +64,22 @@ class back_pressure : public two_workers, public testing::WithParamInterface<boo
     from.on_wire().send(text);
     settle();
   }
+  /// The burst gives the reader a backlog, too, so it shows nothing when the publisher decides.
+  void expect_delivery_after_a_burst(client& reader, client& stopped) {
+    stopped.on_wire().stalled = true;
+    publish(writer, messages(30));
+    reader.on_wire().stalled = true;
+    for (const int count : {15, 5, 5, 145}) {
+      publish(writer, messages(count));
+      pass(2ms);
+    }
+    ASSERT_TRUE(writer.on_wire().paused);
+    reader.on_wire().stalled = false;
+    reader.on_wire().drain();
+    pass(shared_wait_max + 10ms);
+    EXPECT_EQ(count_in(reader.take()), 200U);
+    EXPECT_TRUE(stopped.on_wire().aborted);
+  }
 
   client writer = here.connect_quiet();
 };
@@ -121,6 +137,36 @@ TEST_P(back_pressure, slow_reader_beside_fast_ones_is_closed_at_its_limit) {
   EXPECT_TRUE(reader.on_wire().aborted);
   EXPECT_EQ(readers_side().events.last_slow.limit_bytes, pending_max);
   EXPECT_EQ(count_in(fast.take()), 1000U);
+}
+
+TEST_P(back_pressure, reader_that_catches_up_ends_the_wait_for_an_earlier_stopped_one) {
+  client stopped = subscriber();
+  client reader = subscriber();
+  expect_delivery_after_a_burst(reader, stopped);
+}
+
+TEST_P(back_pressure, reader_that_catches_up_ends_the_wait_for_a_later_stopped_one) {
+  client reader = subscriber();
+  client stopped = subscriber();
+  expect_delivery_after_a_burst(reader, stopped);
+}
+
+TEST_P(back_pressure, messages_from_before_the_first_wait_cause_no_long_one) {
+  client stopped = subscriber();
+  client fast = subscriber();
+  stopped.on_wire().stalled = true;
+  publish(writer, messages(45));
+  writer.send(messages(5));
+  there.settle();
+  writer.on_wire().send(messages(5));
+  writer.on_wire().poll(here.now);  // before its worker reads the request to wait
+  here.settle();
+  here.advance(2ms);
+  there.advance(2ms);
+  settle();
+  publish(writer, messages(145));
+  pass(5ms);
+  EXPECT_EQ(count_in(fast.take()), 200U);
 }
 
 TEST_P(back_pressure, two_equally_slow_readers_get_everything) {

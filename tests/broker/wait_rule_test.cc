@@ -20,14 +20,8 @@ constexpr std::uint64_t other = 8;
 
 class wait_rules : public testing::Test {
  protected:
-  /// The second call, when the rule could know which subscribers keep up.
   duration wait_for(std::uint64_t rate, std::uint64_t offered = backlog_pace::unlimited) {
     return rule.wait_for({slow_one, rate, offered, 5s}, now) - now;
-  }
-  void SetUp() override {
-    EXPECT_EQ(wait_for(20 * mb), first_wait_max) << "no subscriber is known to keep up yet";
-    now += first_wait_max;
-    rule.on_resumed(now - first_wait_max, now);
   }
   instant now = instant{} + 1h;
   wait_rule rule;

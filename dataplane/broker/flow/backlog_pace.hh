@@ -2,6 +2,7 @@
 
 #include "dataplane/base/time.hh"
 
+#include <array>
 #include <cstdint>
 #include <limits>
 
@@ -48,8 +49,23 @@ class backlog_pace {
 
 /// State of a subscriber that has had a backlog.
 struct subscriber_backlog {
+  struct remote_publisher {
+    std::uint64_t id = 0;  ///< 0: none
+    unsigned worker = 0;
+  };
+
+  /// The publisher hears when the backlog has gone, unless a later one takes its place.
+  void owe_pace_to(remote_publisher one) noexcept {
+    uninformed[one.id % uninformed.size()] = one;
+    owes_pace = true;
+  }
+
   backlog_pace pace;
   std::uint64_t stopped_workers = 0;  ///< workers with publishers that wait for it, a bit each
+  /// Publishers that asked for its pace during the backlog. A few are enough: one that reads on
+  /// takes a stopped subscriber to its limit, which ends the wait of all.
+  std::array<remote_publisher, 8> uninformed{};
+  bool owes_pace = false;  ///< `uninformed` has one
 };
 
 }  // namespace wirebird::broker

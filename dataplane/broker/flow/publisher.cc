@@ -121,7 +121,13 @@ bool publisher::wait_for(const laggard& behind, instant now) {
 void publisher::on_delivered_to(std::uint64_t to, std::uint64_t rate, instant now) {
   if (paced_ == nullptr) return;
   paced_->rule.on_delivered(to, rate, now);
-  if (paced_->is_stopped() && paced_->rule.gives_up(paced_->waits_for, now)) paced_->resume(now);
+  if (!paced_->is_stopped()) return;
+  // The wait began with the first subscriber of a message, and the others show only now.
+  const instant until = paced_->since + paced_->rule.length_of_wait(paced_->waits_for, now);
+  if (paced_->rule.gives_up(paced_->waits_for, now) || until <= now)
+    paced_->resume(now);
+  else if (until < paced_->deadline())
+    flow_.timers.arm(*paced_, until);
 }
 
 bool publisher::send_ping(instant now) {

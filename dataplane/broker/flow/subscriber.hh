@@ -145,6 +145,9 @@ class subscriber : public stream::handler,
 
   // subscriber_pace.cc
   [[nodiscard]] subscriber_backlog& note_backlog(instant now);
+  /// returns: bytes a second that it can take; 0: it does not keep up.
+  [[nodiscard]] std::uint64_t shown_rate() const noexcept;
+  void show_owed_pace(instant now);
   void on_backlog_progress(instant now);
   void release_publishers();
   /// returns: time until it counts as stopped if it takes nothing; 0 or less: it has stopped.

@@ -3,6 +3,7 @@
 #include "dataplane/broker/flow/subscriber.hh"
 #include "dataplane/broker/limits.hh"
 
+#include <algorithm>
 #include <utility>
 
 namespace wirebird::broker {
@@ -22,7 +23,9 @@ void subscriber::throttle_publisher(const publisher_ref& from, instant now) {
   backlog_pace& pace = note_backlog(now).pace;
   pace.on_lag(output_->end_position(), now);
   const duration alive = alive_for(now);
-  const laggard self{id_, pace.rate(output_->begin_position(), now), pace.offered(), alive};
+  // Only a watched message shows its publisher which other subscribers a long wait would starve.
+  const laggard self{id_, pace.rate(output_->begin_position(), now), pace.offered(),
+                     from.is_watched ? alive : std::min(alive, first_wait_max)};
   // Output that its transport was not offered yet does not show a slow subscriber.
   const bool is_prompt = waiting_bytes() <= flow_.marks.backlog;
   is_waited_for_ = alive > duration::zero() &&
@@ -40,25 +43,38 @@ bool subscriber::is_waited_for(const publisher_ref& from, const laggard& self, i
   return true;
 }
 
-void subscriber::show_pace(const publisher_ref& from, instant now) {
-  if (from.here == this || !is_open()) return;
+std::uint64_t subscriber::shown_rate() const noexcept {
+  if (lags()) return 0;
   // If the publisher sends more than any subscriber can take, a backlog does not show a slow
   // subscriber: the rate known from before counts until it lags.
-  std::uint64_t rate = backlog_ != nullptr ? backlog_->pace.known_rate() : 0;
-  if (rate == 0 && waiting_bytes() <= flow_.marks.backlog) rate = backlog_pace::unlimited;
-  if (lags()) rate = 0;
-  if (from.here != nullptr)
-    from.here->on_delivered_to(id_, rate, now);
-  else if (from.remote != 0)
-    flow_.elsewhere->show_pace(from.worker, from.remote, id_, rate, now);
+  const std::uint64_t known = backlog_ != nullptr ? backlog_->pace.known_rate() : 0;
+  return known == 0 && waiting_bytes() <= flow_.marks.backlog ? backlog_pace::unlimited : known;
+}
+
+void subscriber::show_pace(const publisher_ref& from, instant now) {
+  if (from.here == this || !is_open()) return;
+  const std::uint64_t rate = shown_rate();
+  if (from.here != nullptr) return from.here->on_delivered_to(id_, rate, now);
+  if (from.remote == 0) return;
+  flow_.elsewhere->show_pace(from.worker, from.remote, id_, rate, now);
+  if (rate == 0) note_backlog(now).owe_pace_to({from.remote, from.worker});
+}
+
+/// These publishers may wait for another subscriber by now, and then send nothing that would ask.
+void subscriber::show_owed_pace(instant now) {
+  if (!std::exchange(backlog_->owes_pace, false)) return;
+  for (const auto& [publisher, worker] : std::exchange(backlog_->uninformed, {}))
+    if (publisher != 0) flow_.elsewhere->show_pace(worker, publisher, id_, shown_rate(), now);
 }
 
 void subscriber::on_backlog_progress(instant now) {
   const std::uint64_t taken = output_->begin_position();
-  if (output_->size() > flow_.marks.backlog)
+  if (output_->size() > flow_.marks.backlog) {
     backlog_->pace.on_progress(taken, now);
-  else
+  } else {
     backlog_->pace.on_caught_up(taken, now);
+    show_owed_pace(now);
+  }
   if (lags()) return;
   is_waited_for_ = false;
   release_publishers();

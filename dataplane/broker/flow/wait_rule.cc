@@ -9,13 +9,13 @@
 namespace wirebird::broker {
 
 instant wait_rule::wait_for(const laggard& behind, instant now) noexcept {
-  const bool is_first = !is_watching(now);
   lagged_at_ = now;
-  if (gives_up(behind, now)) return now;
-  duration most = behind.alive_for;
-  if (is_first) most = std::min(most, first_wait_max);
-  if (has_others(behind.subscriber, now)) most = std::min(most, shared_wait_max);
-  return now + most;
+  return gives_up(behind, now) ? now : now + length_of_wait(behind, now);
+}
+
+duration wait_rule::length_of_wait(const laggard& behind, instant now) const noexcept {
+  return has_others(behind.subscriber, now) ? std::min(behind.wait_max, shared_wait_max)
+                                            : behind.wait_max;
 }
 
 bool wait_rule::gives_up(const laggard& behind, instant now) noexcept {

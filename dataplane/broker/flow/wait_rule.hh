@@ -11,7 +11,7 @@ struct laggard {
   std::uint64_t subscriber = 0;  ///< client id
   std::uint64_t rate = 0;        ///< what it takes; 0: not known yet
   std::uint64_t offered = 0;     ///< what publishers sent before any of them waited
-  duration alive_for{};          ///< after that it counts as stopped, unless it takes something
+  duration wait_max{};           ///< the publisher decides again after this time at the latest
 };
 
 /// Decides whether one publisher waits for a subscriber that lags. It waits as long as the
@@ -30,6 +30,8 @@ class wait_rule {
   /// A subscriber has got a message from this publisher and lags. returns: the time at which to ask
   /// again; `now`: the publisher does not wait.
   [[nodiscard]] instant wait_for(const laggard&, instant now) noexcept;
+  /// returns: how long a wait for this subscriber lasts, by what is known of the others now.
+  [[nodiscard]] duration length_of_wait(const laggard&, instant now) const noexcept;
   /// The publisher has waited since `since` and reads again.
   void on_resumed(instant since, instant now) noexcept;
 

@@ -25,7 +25,7 @@ void worker_links::stop_publisher(unsigned worker, std::uint64_t publisher, cons
   worker_link::paced_publisher& known = told(home, publisher);
   if (now - known.stopped_at < first_wait_max) return;
   const crossing::backpressure record{publisher, behind.subscriber, behind.rate, behind.offered,
-                                      static_cast<std::uint64_t>(behind.alive_for.count())};
+                                      static_cast<std::uint64_t>(behind.wait_max.count())};
   if (!push(home, record)) {
     state_.counts.worker_notices_lost.add();
     return;
@@ -66,8 +66,8 @@ void worker_links::on_backpressure(const crossing::backpressure& told, instant n
   state_.stopped.on_lag(told.subscriber);
   publisher* const from = state_.find_publisher(told.publisher);
   if (from == nullptr) return;
-  const duration alive_for(static_cast<duration::rep>(told.nanoseconds));
-  static_cast<void>(from->wait_for({told.subscriber, told.rate, told.offered, alive_for}, now));
+  const duration wait_max(static_cast<duration::rep>(told.nanoseconds));
+  static_cast<void>(from->wait_for({told.subscriber, told.rate, told.offered, wait_max}, now));
 }
 
 void worker_links::on_pace(const crossing::pace& shown, instant now) {
