@@ -170,9 +170,10 @@ class vlan : public card {
     raw_client client = machine::running().shell();
     client.send(
         "ip link set eth1 up; vconfig add eth1 5; ip link set eth1.5 up; "
-        "ip address add 10.227.0.1/24 dev eth1.5; "
-        "until ping -c 1 -W 1 10.227.0.2; do :; done; "
-        "arping -D -c 1 -w 1 -I eth1 10.227.0.2; exec nc 10.227.0.2 4222\n");
+        "ip address add 10.227.0.1/24 dev eth1.5; ip address add 10.227.0.9/32 dev eth1; "
+        // The broker also announces itself, and eth1 sees that: only an answer to .9 counts.
+        "until arping -q -c 1 -w 1 -I eth1.5 10.227.0.2; do :; done; "
+        "arping -c 1 -w 1 -s 10.227.0.9 -I eth1 10.227.0.2; exec nc 10.227.0.2 4222\n");
     EXPECT_THAT(client.read_through("INFO"), HasSubstr("Received 0 ")) << "without a tag";
     client.connect(R"({"verbose":false})");
     client.send("SUB news 1\r\n");
