@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -99,32 +100,34 @@ class worker_client {
 
   [[nodiscard]] std::uint64_t last() const { return last_; }
   [[nodiscard]] std::uint64_t missing() const { return missing_; }
+  [[nodiscard]] std::uint64_t repeated() const { return repeated_; }
 
-  /// No number came twice, and some are missing only where the client has changed its node.
+  /// Each number follows the one before, except where the client has changed its node. There some
+  /// are missing; or the route to the new node is late, and brings some that the old one had.
   void judge() const {
-    EXPECT_EQ(repeated_, 0);
-    EXPECT_LE(gaps_, news_.reconnected) << "numbers are missing without a close";
+    EXPECT_LE(jumps_, news_.reconnected)
+        << "without a close: " << missing_ << " numbers missing, " << repeated_ << " twice";
   }
 
  private:
   void on_tick(natsMsg* message) {
     const std::uint64_t number = std::stoull(std::string(data_of(message)));
+    const std::uint64_t before = std::exchange(previous_, number);
+    if (before != 0 && number != before + 1) ++jumps_;
     if (number <= last_) {
       ++repeated_;
       return;
     }
-    if (last_ != 0 && number != last_ + 1) {
-      ++gaps_;
-      missing_ += number - last_ - 1;
-    }
+    if (last_ != 0) missing_ += number - last_ - 1;
     last_ = number;
   }
 
   connection_news& news_ = new_connection_news();
   std::atomic<std::uint64_t> last_{0};
   std::atomic<std::uint64_t> missing_{0};
-  std::atomic<int> gaps_{0};
-  std::atomic<int> repeated_{0};
+  std::atomic<std::uint64_t> repeated_{0};
+  std::atomic<int> jumps_{0};
+  std::uint64_t previous_ = 0;  ///< of the subscription's thread
   nats_client client_;
   subscription ticks_;
   subscription requests_;
@@ -189,13 +192,15 @@ class replacement_of_all : public replacement {
         warns ? patience : seconds(2));
     EXPECT_TRUE(is_complete || !warns || !is_judged) << "readers hear nothing more";
     std::uint64_t missing = 0;
+    std::uint64_t twice = 0;
     for (const auto& each : clients) {
       if (is_judged) each->judge();
       missing += each->missing() + (last - each->last());
+      twice += each->repeated();
     }
     std::cout << "by " << name_of({by, 0}) << ": " << missing << " of " << last * readers
-              << " deliveries missing, " << asks.repeated() << " of " << asks.answered()
-              << " requests repeated\n";
+              << " deliveries missing, " << twice << " from two nodes, " << asks.repeated()
+              << " of " << asks.answered() << " requests repeated\n";
     return missing;
   }
 };
