@@ -1,7 +1,7 @@
-#include "control/own_log.hh"
-#include "control/sandbox.hh"
+#include "control/process/own_log.hh"
+#include "control/process/sandbox.hh"
+#include "control/process/shortage.hh"
 #include "control/service.hh"
-#include "control/shortage.hh"
 
 #include <charconv>
 #include <csignal>

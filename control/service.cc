@@ -1,7 +1,7 @@
 #include "control/service.hh"
 
-#include "control/sandbox.hh"
-#include "control/shortage.hh"
+#include "control/process/sandbox.hh"
+#include "control/process/shortage.hh"
 
 #include <algorithm>
 #include <chrono>

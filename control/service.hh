@@ -6,13 +6,13 @@
 #include "control/monitor/http/router.hh"
 #include "control/orders/operator_orders.hh"
 #include "control/orders/order_sender.hh"
-#include "control/own_log.hh"
 #include "control/plane/events.hh"
 #include "control/plane/link.hh"
 #include "control/plane/memory_view.hh"
 #include "control/plane/refresher.hh"
 #include "control/plane/usage.hh"
-#include "control/services/services_link.hh"
+#include "control/process/own_log.hh"
+#include "control/services_process/services_link.hh"
 #include "control/system/system_service.hh"
 
 #include <memory>

@@ -4,7 +4,7 @@
 #include "control/cluster/client_urls.hh"
 #include "control/cluster/dial_plan.hh"
 #include "control/cluster/types.hh"
-#include "control/cluster/view.hh"
+#include "control/plane/cluster_view.hh"
 #include "protocol/route/connect.hh"
 #include "protocol/route/info.hh"
 

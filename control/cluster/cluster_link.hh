@@ -2,9 +2,9 @@
 
 #include "control/cluster/actions.hh"
 #include "control/cluster/cluster.hh"
-#include "control/cluster/resolver.hh"
-#include "control/own_log.hh"
+#include "control/common/resolver.hh"
 #include "control/plane/link.hh"
+#include "control/process/own_log.hh"
 #include "protocol/plane/messages.hh"
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 #include "control/discovery/etcd.hh"
 
-#include "control/discovery/base64.hh"
+#include "control/common/base64.hh"
 
 #include <stdexcept>
 #include <string_view>

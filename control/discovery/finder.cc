@@ -1,7 +1,7 @@
 #include "control/discovery/finder.hh"
 
 #include "control/discovery/search.hh"
-#include "control/helper_process.hh"
+#include "control/process/helper_process.hh"
 
 #include <string>
 #include <utility>

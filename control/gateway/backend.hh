@@ -1,9 +1,9 @@
 #pragma once
 
+#include "control/common/networks.hh"
 #include "control/gateway/limits.hh"
 #include "control/gateway/message.hh"
 #include "control/gateway/socket.hh"
-#include "control/monitor/http/networks.hh"
 #include "control/services/instance.hh"
 
 #include <array>

@@ -1,7 +1,7 @@
 #include "control/gateway/routing.hh"
 
+#include "control/common/query.hh"
 #include "control/gateway/limits.hh"
-#include "control/monitor/http/query.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "control/gateway/server.hh"
 
-#include "control/monitor/text/go_text.hh"
+#include "control/common/go_text.hh"
 
 #include <algorithm>
 #include <chrono>

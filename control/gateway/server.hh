@@ -1,10 +1,10 @@
 #pragma once
 
+#include "control/common/connection_source.hh"
+#include "control/common/random_words.hh"
 #include "control/gateway/backend.hh"
 #include "control/gateway/client.hh"
-#include "control/monitor/http/connection_source.hh"
 #include "control/services/catalogue.hh"
-#include "control/services/random_words.hh"
 #include "control/services/settings.hh"
 
 #include <array>

@@ -1,8 +1,8 @@
 // /accountz and /accstatz.
+#include "control/common/go_text.hh"
+#include "control/common/json_text.hh"
 #include "control/monitor/http/page.hh"
 #include "control/monitor/text/account_text.hh"
-#include "control/monitor/text/go_text.hh"
-#include "control/monitor/text/json_text.hh"
 #include "control/monitor/text/page_head.hh"
 #include "control/monitor/text/sublist_text.hh"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/monitor/http/networks.hh"
+#include "control/common/networks.hh"
 #include "control/plane/memory_view.hh"
 
 #include <cstdint>

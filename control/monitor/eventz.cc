@@ -1,6 +1,6 @@
+#include "control/common/go_text.hh"
+#include "control/common/json_text.hh"
 #include "control/monitor/http/page.hh"
-#include "control/monitor/text/go_text.hh"
-#include "control/monitor/text/json_text.hh"
 #include "control/monitor/text/page_head.hh"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
+#include "control/common/go_text.hh"
 #include "control/monitor/counter_help.hh"
 #include "control/monitor/drops.hh"
 #include "control/monitor/http/page.hh"
 #include "control/monitor/servicez.hh"
-#include "control/monitor/text/go_text.hh"
 #include "control/monitor/text/metrics_text.hh"
 #include "control/monitor/text/path_metrics.hh"
 

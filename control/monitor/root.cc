@@ -1,5 +1,5 @@
+#include "control/common/go_text.hh"
 #include "control/monitor/http/page.hh"
-#include "control/monitor/text/go_text.hh"
 #include "control/page/files.hh"
 
 #include <algorithm>

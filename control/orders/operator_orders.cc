@@ -1,6 +1,6 @@
 #include "control/orders/operator_orders.hh"
 
-#include "control/monitor/text/json_text.hh"
+#include "control/common/json_text.hh"
 
 #include <algorithm>
 #include <string>

@@ -1,6 +1,6 @@
 #include "control/orders/order_request.hh"
 
-#include "control/monitor/http/query.hh"
+#include "control/common/query.hh"
 #include "protocol/plane/route_messages.hh"
 
 #include <algorithm>

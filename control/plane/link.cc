@@ -1,6 +1,6 @@
 #include "control/plane/link.hh"
 
-#include "control/plane/packet.hh"
+#include "control/process/packet.hh"
 
 #include <algorithm>
 #include <array>

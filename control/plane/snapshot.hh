@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/cluster/view.hh"
+#include "control/plane/cluster_view.hh"
 #include "control/plane/events.hh"
 #include "control/plane/latency.hh"
 #include "control/plane/memory_view.hh"

@@ -1,7 +1,7 @@
 #include "control/services/requester.hh"
 
 #include "control/discovery/registry.hh"
-#include "control/own_log.hh"
+#include "control/process/own_log.hh"
 #include "protocol/headers.hh"
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"

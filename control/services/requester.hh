@@ -1,8 +1,8 @@
 #pragma once
 
-#include "control/services/random_words.hh"
+#include "control/common/broker_client.hh"
+#include "control/common/random_words.hh"
 #include "control/services/settings.hh"
-#include "control/system/broker_client.hh"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,9 +1,9 @@
 #include "control/system/client_events.hh"
 
+#include "control/common/go_text.hh"
+#include "control/common/json_text.hh"
 #include "control/monitor/text/account_text.hh"
 #include "control/monitor/text/connection_text.hh"
-#include "control/monitor/text/go_text.hh"
-#include "control/monitor/text/json_text.hh"
 #include "control/system/server_text.hh"
 
 #include <set>

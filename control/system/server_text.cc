@@ -1,7 +1,7 @@
 #include "control/system/server_text.hh"
 
+#include "control/common/go_text.hh"
 #include "control/monitor/text/account_text.hh"
-#include "control/monitor/text/go_text.hh"
 
 #include <set>
 #include <string_view>

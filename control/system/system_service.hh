@@ -1,8 +1,8 @@
 #pragma once
 
+#include "control/common/broker_client.hh"
 #include "control/monitor/http/page.hh"
 #include "control/system/active_servers.hh"
-#include "control/system/broker_client.hh"
 #include "control/system/client_events.hh"
 #include "control/system/requests.hh"
 

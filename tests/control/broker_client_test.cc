@@ -1,4 +1,4 @@
-#include "control/system/broker_client.hh"
+#include "control/common/broker_client.hh"
 
 #include "control/system/active_servers.hh"
 #include "control/system/system_service.hh"

@@ -1,4 +1,4 @@
-#include "control/monitor/text/go_text.hh"
+#include "control/common/go_text.hh"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "control/own_log.hh"
+#include "control/process/own_log.hh"
 
 #include <string>
 

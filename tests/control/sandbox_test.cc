@@ -1,4 +1,4 @@
-#include "control/sandbox.hh"
+#include "control/process/sandbox.hh"
 
 #include <cerrno>
 #include <cstdio>

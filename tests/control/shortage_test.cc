@@ -1,6 +1,6 @@
-#include "control/shortage.hh"
+#include "control/process/shortage.hh"
 
-#include "control/monitor/http/connection_source.hh"
+#include "control/common/connection_source.hh"
 
 #include <chrono>
 #include <cstddef>

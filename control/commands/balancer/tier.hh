@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/discovery/http_client.hh"
+#include "control/common/http_client.hh"
 #include "control/discovery/registry.hh"
 
 #include <map>

@@ -1,7 +1,7 @@
 // wirebird services
 #include "control/commands/commands.hh"
 #include "control/commands/messages/text.hh"
-#include "control/discovery/http_client.hh"
+#include "control/common/http_client.hh"
 #include "control/services/instance.hh"
 
 #include <algorithm>

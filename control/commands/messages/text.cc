@@ -1,6 +1,6 @@
 #include "control/commands/messages/text.hh"
 
-#include "control/discovery/base64.hh"
+#include "control/common/base64.hh"
 #include "protocol/headers.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/utf8.hh"

@@ -5,7 +5,7 @@
 #include "control/commands/register/child.hh"
 #include "control/commands/register/options.hh"
 #include "control/commands/register/presence.hh"
-#include "control/discovery/http_client.hh"
+#include "control/common/http_client.hh"
 #include "protocol/json_writer.hh"
 
 #include <algorithm>

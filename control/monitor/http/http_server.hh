@@ -1,7 +1,7 @@
 #pragma once
 
+#include "control/common/connection_source.hh"
 #include "control/monitor/admission.hh"
-#include "control/monitor/http/connection_source.hh"
 #include "control/monitor/http/page.hh"
 #include "control/monitor/http/request.hh"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/monitor/http/query.hh"
+#include "control/common/query.hh"
 #include "control/plane/snapshot.hh"
 
 #include <functional>

@@ -1,6 +1,6 @@
 #include "control/monitor/text/connection_text.hh"
 
-#include "control/monitor/text/go_text.hh"
+#include "control/common/go_text.hh"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/monitor/text/json_text.hh"
+#include "control/common/json_text.hh"
 #include "control/monitor/text/subscription_text.hh"
 #include "control/plane/snapshot.hh"
 #include "protocol/plane/memory_layout.hh"

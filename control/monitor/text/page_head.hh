@@ -1,7 +1,7 @@
 #pragma once
 
-#include "control/monitor/text/go_text.hh"
-#include "control/monitor/text/json_text.hh"
+#include "control/common/go_text.hh"
+#include "control/common/json_text.hh"
 #include "control/plane/snapshot.hh"
 
 namespace wirebird::control {

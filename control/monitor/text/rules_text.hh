@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/monitor/text/json_text.hh"
+#include "control/common/json_text.hh"
 #include "protocol/route/info.hh"
 
 #include <string_view>

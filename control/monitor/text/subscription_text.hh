@@ -1,7 +1,7 @@
 #pragma once
 
-#include "control/monitor/http/query.hh"
-#include "control/monitor/text/json_text.hh"
+#include "control/common/json_text.hh"
+#include "control/common/query.hh"
 #include "control/plane/snapshot.hh"
 
 #include <span>

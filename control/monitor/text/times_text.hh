@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/monitor/text/json_text.hh"
+#include "control/common/json_text.hh"
 #include "control/plane/latency.hh"
 
 #include <string_view>

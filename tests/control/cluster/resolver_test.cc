@@ -1,4 +1,4 @@
-#include "control/cluster/resolver.hh"
+#include "control/common/resolver.hh"
 
 #include <chrono>
 #include <map>

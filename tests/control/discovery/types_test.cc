@@ -1,6 +1,6 @@
 #include "control/discovery/types.hh"
 
-#include "control/discovery/base64.hh"
+#include "control/common/base64.hh"
 #include "control/discovery/registry.hh"
 
 #include <fstream>

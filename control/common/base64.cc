@@ -1,4 +1,4 @@
-#include "control/discovery/base64.hh"
+#include "control/common/base64.hh"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
-#include "control/monitor/http/connection_source.hh"
+#include "control/common/connection_source.hh"
 
-#include "control/own_log.hh"
-#include "control/plane/packet.hh"
+#include "control/process/own_log.hh"
+#include "control/process/packet.hh"
 #include "protocol/plane/messages.hh"
 
 #include <algorithm>

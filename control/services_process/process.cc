@@ -1,11 +1,11 @@
-#include "control/services/process.hh"
+#include "control/services_process/process.hh"
 
 #include "control/gateway/server.hh"
-#include "control/own_log.hh"
-#include "control/plane/packet.hh"
-#include "control/sandbox.hh"
+#include "control/process/own_log.hh"
+#include "control/process/packet.hh"
+#include "control/process/sandbox.hh"
+#include "control/process/shortage.hh"
 #include "control/services/catalogue.hh"
-#include "control/shortage.hh"
 #include "protocol/plane/messages.hh"
 
 #include <algorithm>

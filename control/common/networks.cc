@@ -1,4 +1,4 @@
-#include "control/monitor/http/networks.hh"
+#include "control/common/networks.hh"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
-#include "control/cluster/resolver.hh"
+#include "control/common/resolver.hh"
 
-#include "control/helper_process.hh"
+#include "control/process/helper_process.hh"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "control/helper_process.hh"
+#include "control/process/helper_process.hh"
 
 #include <array>
 

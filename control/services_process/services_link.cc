@@ -1,8 +1,8 @@
-#include "control/services/services_link.hh"
+#include "control/services_process/services_link.hh"
 
-#include "control/helper_process.hh"
-#include "control/plane/packet.hh"
-#include "control/services/process.hh"
+#include "control/process/helper_process.hh"
+#include "control/process/packet.hh"
+#include "control/services_process/process.hh"
 
 #include <array>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "control/system/broker_client.hh"
+#include "control/common/broker_client.hh"
 
 #include "protocol/plane/messages.hh"
 #include "protocol/writer.hh"

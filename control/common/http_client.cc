@@ -1,4 +1,4 @@
-#include "control/discovery/http_client.hh"
+#include "control/common/http_client.hh"
 
 #include <system_error>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "control/plane/packet.hh"
+#include "control/process/packet.hh"
 
 #include <array>
 #include <cstring>

@@ -1,6 +1,6 @@
-#include "control/sandbox.hh"
+#include "control/process/sandbox.hh"
 
-#include "control/system_calls.hh"
+#include "control/process/system_calls.hh"
 
 #include <array>
 #include <atomic>

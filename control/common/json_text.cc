@@ -1,6 +1,6 @@
-#include "control/monitor/text/json_text.hh"
+#include "control/common/json_text.hh"
 
-#include "control/monitor/text/go_text.hh"
+#include "control/common/go_text.hh"
 #include "protocol/json_writer.hh"
 
 namespace wirebird::control {

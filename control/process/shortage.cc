@@ -1,4 +1,4 @@
-#include "control/shortage.hh"
+#include "control/process/shortage.hh"
 
 #include <algorithm>
 #include <fstream>
