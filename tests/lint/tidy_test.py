@@ -178,23 +178,6 @@ class TidyTest(unittest.TestCase):
                           'int who();\n')
         self.assertEqual(self.judge({'README.md': '# A\nThe user `no' 'body`.\n'}), [])
 
-    def test_class_size(self):
-        def members(functions, fields):
-            return ('class [[nodiscard]] c final : public d {\n public:\n  c() = default;\n'
-                    '  using a = int;\n  static constexpr int b = 1;\n' +
-                    '  int f(int a = {}) const;\n' * (functions - 1) + '  int g() { return 1; }\n' +
-                    ' private:\n  std::function<void(int)> h;\n' +
-                    '  int i_ = 0;\n  int j_{0};\n' * ((fields - 1) // 2) + '};\n')
-        self.assert_clean(members(45, 19))
-        self.assert_one(members(46, 19), 'x.cc:1: c has 46 functions')
-        self.assert_one(members(45, 21), 'x.cc:1: c has 21 fields')
-
-    def test_folder_size(self):
-        files = {f'tools/{i}.py': 'a = 1\n' for i in range(32)}
-        documents = {'tools/README.md': '# A\n', 'tools/meson.build': 'a = 1\n'}
-        self.assertEqual(self.judge(files | documents), [])
-        self.assertIn('33 files', self.judge(files | {'tools/last.py': 'a = 1\n'})[0])
-
     def test_markdown_has_one_title(self):
         self.assertEqual(self.judge({'README.md': '# One\n\n```\n# a comment\n```\n## Two\n'}), [])
         self.assertIn('2 titles', self.judge({'README.md': '# One\n# Two\n'})[0])

@@ -29,7 +29,6 @@ NO_VARIABLE = re.compile(
 class Shape:
     functions: list = field(default_factory=list)  # (first line, last line, name)
     mutable_statics: list = field(default_factory=list)  # (line, name)
-    classes: list = field(default_factory=list)  # (line, name, functions, fields), not structs
 
 
 @dataclass
@@ -38,8 +37,6 @@ class Brace:
     start: int  # offset at which the statement with this brace begins
     head: str
     parens: int
-    functions: int = 0  # of a class
-    fields: int = 0
 
 
 def blank_comments_and_literals(text):
@@ -162,27 +159,14 @@ class Reader:
         self.braces.append(Brace(kind, start, self.head, self.parens))
         self.head, self.parens = '', 0
 
-    def class_inside(self):
-        """The brace of the class whose members come now, or None."""
-        brace = self.braces[-1] if self.braces else None
-        is_class = brace and re.match(r'class\b', without_attributes(brace.head))
-        return brace if is_class else None
-
     def close(self, offset):
         if not self.braces:
             return
-        owner = self.class_inside()
         brace = self.braces.pop()
         self.head, self.parens = '', 0
-        if owner:
-            name = re.match(r'class\s+(\w+)', without_attributes(owner.head)).group(1)
-            self.shape.classes.append(
-                (self.line(owner.start), name, owner.functions, owner.fields))
         if brace.kind == 'function':
             name = name_of_function(without_attributes(brace.head))
             self.shape.functions.append((self.line(brace.start), self.line(offset), name))
-            if self.class_inside():
-                self.class_inside().functions += 1
         elif brace.kind == 'value' or self.inside() in ('function', 'block') and \
                 re.search(r'\b(?:static|thread_local)\b', brace.head):
             self.head, self.head_start = brace.head + '{}', brace.start
@@ -195,17 +179,7 @@ class Reader:
         name = mutable_static_name(head, at_namespace) if head else None
         if name:
             self.shape.mutable_statics.append((self.line(self.head_start), name))
-        self.count_member(head)
         self.head, self.parens = '', 0
-
-    def count_member(self, head):
-        owner = self.class_inside()
-        if not owner or not head or NO_VARIABLE.match(head) or ' constexpr ' in f' {head} ':
-            return
-        if '(' in re.split(r'[={]', re.sub(r'<.*>', '', head))[0]:
-            owner.functions += '= delete' not in head and '= default' not in head
-        else:
-            owner.fields += 1
 
 
 def read_shape(code):
