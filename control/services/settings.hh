@@ -6,7 +6,7 @@
 
 namespace wirebird::control {
 
-/// The block `services` of the configuration: see dataplane/config/OPTIONS.md.
+/// The block `services` of the configuration: see docs/options.md.
 struct services_settings {
   bool is_on = false;  ///< the catalogue runs
   bool has_gateway = false;

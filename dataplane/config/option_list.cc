@@ -51,8 +51,10 @@ std::string_view reload_of(const option& row) {
 
 std::string option_list() {
   std::string text =
-      "# Options\n\nMade from the rows in `rows/`; `tests/config/option_list_test.cc` says how to "
-      "renew it.\nA reload (SIGHUP) that changes a refused option changes nothing and says so.\n";
+      "# Options\n\nThis page is generated from the tables in `dataplane/config/rows/`. To "
+      "regenerate it, run\n`WIREBIRD_WRITE_OPTIONS=1 meson test -C BUILD config`, where `BUILD` is "
+      "your build directory.\n\nA reload (SIGHUP) that changes a refused option changes nothing "
+      "and says so.\n";
   for (const option_table& table : all_options()) {
     text += "\n## " + std::string(table.title) + "\n";
     if (!table.block.empty()) text += "\nIn the block " + code(table.block) + " of a file.\n";

@@ -4,7 +4,7 @@
 
 namespace wirebird::config {
 
-/// The page OPTIONS.md of this folder, in Markdown: one line for each option.
+/// The page docs/options.md, in Markdown: one line for each option.
 [[nodiscard]] std::string option_list();
 
 }  // namespace wirebird::config

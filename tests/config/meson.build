@@ -1,6 +1,6 @@
 config_test_environment = environment()
 config_test_environment.set('WIREBIRD_OPTIONS_PAGE',
-  meson.project_source_root() / 'dataplane/config/OPTIONS.md')
+  meson.project_source_root() / 'docs/options.md')
 test('config', executable('config_test', 'accounts_test.cc', 'cluster_test.cc',
   'command_line_test.cc', 'cpu_list_test.cc',
   'duration_test.cc', 'effective_test.cc', 'file_reader_test.cc', 'host_port_test.cc',
