@@ -128,6 +128,12 @@ struct services_options {
   std::uint32_t max_requests = 1024;            ///< that wait for one service
   std::uint64_t max_memory = 64 * 1024 * 1024;  ///< bytes of all requests and responses
   std::vector<std::string> proxy_allow;         ///< networks of plain HTTP services; empty: any
+  std::vector<std::string> cors_origins;        ///< whose web pages may call subjects; `*`: all
+  std::string prefix = "$SRV";                  ///< of the discovery subjects (NATS ADR-32)
+  std::string header_names = "both";            ///< or `canonical`, or `original`
+  bool utf8_headers = false;
+  bool route_prereleases = false;
+  bool keep_cookie_paths = false;
 
   [[nodiscard]] bool is_on() const { return catalogue || gateway; }
 };
