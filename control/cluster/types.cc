@@ -1,6 +1,6 @@
 #include "control/cluster/types.hh"
 
-#include "protocol/json_reader.hh"
+#include "protocol/plane/settings.hh"
 
 #include <algorithm>
 #include <array>
@@ -44,37 +44,40 @@ bool host_port::is_unspecified() const {
 cluster_settings cluster_settings::parse(const std::string& json) {
   cluster_settings made;
   std::uint64_t port = 0;
+  std::uint64_t max_payload = 0;
   std::uint64_t backoff_max_ns = 0;
   std::vector<std::string> routes;
-  const std::array<protocol::json_member, 25> members{{
-      {"server_id", &made.server_id},
-      {"server_name", &made.server_name},
-      {"version", &made.version},
-      {"go", &made.go},
-      {"wirebird", &made.wirebird},
-      {"max_payload", &made.max_payload},
-      {"cluster_name", &made.name},
-      {"cluster_dynamic", &made.is_dynamic},
-      {"cluster_host", &made.listen.host},
-      {"cluster_port", &port},
-      {"cluster_advertise", &made.advertise},
-      {"cluster_routes", &routes},
-      {"cluster_auth_required", &made.auth_required},
-      {"cluster_tls", &made.has_tls},
-      {"cluster_no_advertise", &made.no_advertise},
-      {"cluster_connect_retries", &made.connect_retries},
-      {"cluster_connect_reports", &made.connect_reports},
-      {"cluster_reconnect_reports", &made.reconnect_reports},
-      {"cluster_backoff_max", &backoff_max_ns},
-      {"cluster_import_allow", &made.import_allow},
-      {"cluster_import_deny", &made.import_deny},
-      {"cluster_export_allow", &made.export_allow},
-      {"cluster_export_deny", &made.export_deny},
-      {"client_urls", &made.client_urls},
-      {"websocket_urls", &made.websocket_urls},
-  }};
-  static_cast<void>(protocol::read_json_object(json, members));
+  namespace keys = protocol::plane::keys;
+  const auto wanted = {
+      keys::server_id.into(made.server_id),
+      keys::server_name.into(made.server_name),
+      keys::version.into(made.version),
+      keys::go.into(made.go),
+      keys::wirebird.into(made.wirebird),
+      keys::max_payload.into(max_payload),
+      keys::cluster_name.into(made.name),
+      keys::cluster_dynamic.into(made.is_dynamic),
+      keys::cluster_host.into(made.listen.host),
+      keys::cluster_port.into(port),
+      keys::cluster_advertise.into(made.advertise),
+      keys::cluster_routes.into(routes),
+      keys::cluster_auth_required.into(made.auth_required),
+      keys::cluster_tls.into(made.has_tls),
+      keys::cluster_no_advertise.into(made.no_advertise),
+      keys::cluster_connect_retries.into(made.connect_retries),
+      keys::cluster_connect_reports.into(made.connect_reports),
+      keys::cluster_reconnect_reports.into(made.reconnect_reports),
+      keys::cluster_backoff_max.into(backoff_max_ns),
+      keys::cluster_import_allow.into(made.import_allow),
+      keys::cluster_import_deny.into(made.import_deny),
+      keys::cluster_export_allow.into(made.export_allow),
+      keys::cluster_export_deny.into(made.export_deny),
+      keys::client_urls.into(made.client_urls),
+      keys::websocket_urls.into(made.websocket_urls),
+  };
+  protocol::plane::read_settings(json, wanted);
   made.listen.port = static_cast<std::uint16_t>(std::min<std::uint64_t>(port, UINT16_MAX));
+  made.max_payload = static_cast<std::int64_t>(max_payload);
   made.backoff_max = std::chrono::nanoseconds(backoff_max_ns);
   for (const std::string& each : routes) made.routes.push_back(host_port::parse(each));
   return made;

@@ -2,6 +2,7 @@
 
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
+#include "protocol/plane/settings.hh"
 
 #include <array>
 #include <cstdint>
@@ -52,31 +53,32 @@ discovery_settings discovery_settings::parse(const std::string& json) {
   std::uint64_t pid = 0, ttl_ns = 0, route_port = 0, client_port = 0, http_port = 0;
   std::string route_host, route_advertise, client_host, http_host;
   std::vector<std::string> etcd, consul, client_urls;
-  const std::array<protocol::json_member, 22> members{{
-      {"discovery_dns", &made.dns},
-      {"discovery_dns_server", &made.dns_server},
-      {"discovery_etcd", &etcd},
-      {"discovery_etcd_user", &made.etcd_user},
-      {"discovery_etcd_password_file", &made.etcd_password_file},
-      {"discovery_consul", &consul},
-      {"discovery_consul_token_file", &made.consul_token_file},
-      {"discovery_service", &made.service},
-      {"discovery_ttl", &ttl_ns},
-      {"pid", &pid},
-      {"server_id", &made.self.id},
-      {"server_name", &made.self.name},
-      {"wirebird", &made.self.version},
-      {"tags", &made.self.tags},
-      {"cluster_host", &route_host},
-      {"cluster_port", &route_port},
-      {"cluster_advertise", &route_advertise},
-      {"discovery_client_host", &client_host},
-      {"discovery_client_port", &client_port},
-      {"http_host", &http_host},
-      {"http_port", &http_port},
-      {"client_urls", &client_urls},
-  }};
-  static_cast<void>(protocol::read_json_object(json, members));
+  namespace keys = protocol::plane::keys;
+  const auto wanted = {
+      keys::discovery_dns.into(made.dns),
+      keys::discovery_dns_server.into(made.dns_server),
+      keys::discovery_etcd.into(etcd),
+      keys::discovery_etcd_user.into(made.etcd_user),
+      keys::discovery_etcd_password_file.into(made.etcd_password_file),
+      keys::discovery_consul.into(consul),
+      keys::discovery_consul_token_file.into(made.consul_token_file),
+      keys::discovery_service.into(made.service),
+      keys::discovery_ttl.into(ttl_ns),
+      keys::pid.into(pid),
+      keys::server_id.into(made.self.id),
+      keys::server_name.into(made.self.name),
+      keys::wirebird.into(made.self.version),
+      keys::tags.into(made.self.tags),
+      keys::cluster_host.into(route_host),
+      keys::cluster_port.into(route_port),
+      keys::cluster_advertise.into(route_advertise),
+      keys::discovery_client_host.into(client_host),
+      keys::discovery_client_port.into(client_port),
+      keys::http_host.into(http_host),
+      keys::http_port.into(http_port),
+      keys::client_urls.into(client_urls),
+  };
+  protocol::plane::read_settings(json, wanted);
   for (const std::string& each : etcd) made.etcd.push_back(host_port::parse(each));
   for (const std::string& each : consul) made.consul.push_back(host_port::parse(each));
   for (const std::string& each : client_urls) made.own_hosts.push_back(host_port::parse(each).host);

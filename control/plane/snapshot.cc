@@ -1,9 +1,8 @@
 #include "control/plane/snapshot.hh"
 
-#include "protocol/json_reader.hh"
+#include "protocol/plane/settings.hh"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdlib>
 #include <cstring>
@@ -69,15 +68,13 @@ subscription_lists in_order(std::vector<std::string> texts) {
 
 tls_settings parse_tls(const std::string& json) {
   tls_settings made;
-  const std::array<protocol::json_member, 6> members{{
-      {"tls_required", &made.is_required},
-      {"tls_verify", &made.verifies},
-      {"tls_timeout", &made.timeout},
-      {"https_port", &made.https_port},
-      {"cluster_tls", &made.is_on_routes},
-      {"cluster_tls_timeout", &made.route_timeout},
-  }};
-  static_cast<void>(protocol::read_json_object(json, members));
+  namespace keys = protocol::plane::keys;
+  const auto wanted = {
+      keys::tls_required.into(made.is_required), keys::tls_verify.into(made.verifies),
+      keys::tls_timeout.into(made.timeout),      keys::https_port.into(made.https_port),
+      keys::cluster_tls.into(made.is_on_routes), keys::cluster_tls_timeout.into(made.route_timeout),
+  };
+  protocol::plane::read_settings(json, wanted);
   return made;
 }
 
@@ -85,45 +82,45 @@ tls_settings parse_tls(const std::string& json) {
 
 settings settings::parse(const std::string& json) {
   settings made;
-  const std::array<protocol::json_member, 31> members{{
-      {"server_id", &made.server_id},
-      {"server_name", &made.server_name},
-      {"version", &made.version},
-      {"wirebird", &made.wirebird},
-      {"go", &made.go},
-      {"host", &made.host},
-      {"http_host", &made.http_host},
-      {"http_base_path", &made.http_base_path},
-      {"transport", &made.transport},
-      {"account", &made.account},
-      {"system_account", &made.system_account},
-      {"proto", &made.proto},
-      {"port", &made.port},
-      {"http_port", &made.http_port},
-      {"workers", &made.workers},
-      {"pid", &made.pid},
-      {"start_ns", &made.start_ns},
-      {"start_wall_ns", &made.start_wall_ns},
-      {"load_ns", &made.load_ns},
-      {"max_connections", &made.max_connections},
-      {"max_subscriptions", &made.max_subscriptions},
-      {"ping_interval", &made.ping_interval},
-      {"ping_max", &made.ping_max},
-      {"max_control_line", &made.max_control_line},
-      {"max_payload", &made.max_payload},
-      {"max_pending", &made.max_pending},
-      {"write_deadline", &made.write_deadline},
-      {"auth_required", &made.auth_required},
-      {"auth_timeout", &made.auth_timeout},
-      {"cluster_auth_timeout", &made.cluster_auth_timeout},
-      {"lame_duck", &made.lame_duck},
-  }};
-  static_cast<void>(protocol::read_json_object(json, members));
+  namespace keys = protocol::plane::keys;
+  const auto wanted = {
+      keys::server_id.into(made.server_id),
+      keys::server_name.into(made.server_name),
+      keys::version.into(made.version),
+      keys::wirebird.into(made.wirebird),
+      keys::go.into(made.go),
+      keys::host.into(made.host),
+      keys::http_host.into(made.http_host),
+      keys::http_base_path.into(made.http_base_path),
+      keys::transport.into(made.transport),
+      keys::account.into(made.account),
+      keys::system_account.into(made.system_account),
+      keys::proto.into(made.proto),
+      keys::port.into(made.port),
+      keys::http_port.into(made.http_port),
+      keys::workers.into(made.workers),
+      keys::pid.into(made.pid),
+      keys::start_ns.into(made.start_ns),
+      keys::start_wall_ns.into(made.start_wall_ns),
+      keys::load_ns.into(made.load_ns),
+      keys::max_connections.into(made.max_connections),
+      keys::max_subscriptions.into(made.max_subscriptions),
+      keys::ping_interval.into(made.ping_interval),
+      keys::ping_max.into(made.ping_max),
+      keys::max_control_line.into(made.max_control_line),
+      keys::max_payload.into(made.max_payload),
+      keys::max_pending.into(made.max_pending),
+      keys::write_deadline.into(made.write_deadline),
+      keys::auth_required.into(made.auth_required),
+      keys::auth_timeout.into(made.auth_timeout),
+      keys::cluster_auth_timeout.into(made.cluster_auth_timeout),
+      keys::lame_duck.into(made.lame_duck),
+      keys::connect_urls.into(made.connect_urls),
+      keys::monitor_allow.into(made.monitor_allow),
+      keys::tags.into(made.tags),
+  };
+  protocol::plane::read_settings(json, wanted);
   made.tls = parse_tls(json);
-  const std::array<protocol::json_member, 3> lists{{{"connect_urls", &made.connect_urls},
-                                                    {"monitor_allow", &made.monitor_allow},
-                                                    {"tags", &made.tags}}};
-  static_cast<void>(protocol::read_json_object(json, lists));
   made.websocket = websocket_settings::parse(json);
   return made;
 }

@@ -1,31 +1,30 @@
 #include "control/plane/websocket_settings.hh"
 
-#include "protocol/json_reader.hh"
-
-#include <array>
+#include "protocol/plane/settings.hh"
 
 namespace wirebird::control {
 
 websocket_settings websocket_settings::parse(const std::string& json) {
   websocket_settings made;
-  const auto members = std::to_array<protocol::json_member>({
-      {"websocket_port", &made.port},
-      {"websocket_told_port", &made.told_port},
-      {"websocket_handshake_timeout", &made.handshake_timeout},
-      {"websocket_auth_timeout", &made.auth_timeout},
-      {"websocket_host", &made.host},
-      {"websocket_advertise", &made.advertise},
-      {"websocket_no_auth_user", &made.no_auth_user},
-      {"websocket_told_host", &made.told_host},
-      {"websocket_is_secure", &made.is_secure},
-      {"websocket_no_tls", &made.no_tls},
-      {"websocket_tls_map", &made.tls_map},
-      {"websocket_pins", &made.pins},
-      {"websocket_same_origin", &made.same_origin},
-      {"websocket_compression", &made.compression},
-      {"websocket_allowed_origins", &made.allowed_origins},
-  });
-  static_cast<void>(protocol::read_json_object(json, members));
+  namespace keys = protocol::plane::keys;
+  const auto wanted = {
+      keys::websocket_port.into(made.port),
+      keys::websocket_told_port.into(made.told_port),
+      keys::websocket_handshake_timeout.into(made.handshake_timeout),
+      keys::websocket_auth_timeout.into(made.auth_timeout),
+      keys::websocket_host.into(made.host),
+      keys::websocket_advertise.into(made.advertise),
+      keys::websocket_no_auth_user.into(made.no_auth_user),
+      keys::websocket_told_host.into(made.told_host),
+      keys::websocket_is_secure.into(made.is_secure),
+      keys::websocket_no_tls.into(made.no_tls),
+      keys::websocket_tls_map.into(made.tls_map),
+      keys::websocket_pins.into(made.pins),
+      keys::websocket_same_origin.into(made.same_origin),
+      keys::websocket_compression.into(made.compression),
+      keys::websocket_allowed_origins.into(made.allowed_origins),
+  };
+  protocol::plane::read_settings(json, wanted);
   return made;
 }
 

@@ -1,29 +1,29 @@
 #include "control/services/settings.hh"
 
-#include "protocol/json_reader.hh"
+#include "protocol/plane/settings.hh"
 
 #include <algorithm>
-#include <array>
 
 namespace wirebird::control {
 
 services_settings services_settings::parse(const std::string& json) {
   services_settings made;
-  const std::array<protocol::json_member, 12> members{{
-      {"services", &made.is_on},
-      {"services_gateway", &made.has_gateway},
-      {"services_user", &made.user},
-      {"services_password_file", &made.password_file},
-      {"services_token_file", &made.token_file},
-      {"services_timeout", &made.timeout_ns},
-      {"services_max_body", &made.max_body},
-      {"services_max_memory", &made.max_memory},
-      {"services_max_connections", &made.max_connections},
-      {"services_max_requests", &made.max_requests},
-      {"services_proxy_allow", &made.proxy_allow},
-      {"max_control_line", &made.max_control_line},
-  }};
-  static_cast<void>(protocol::read_json_object(json, members));
+  namespace keys = protocol::plane::keys;
+  const auto wanted = {
+      keys::services.into(made.is_on),
+      keys::services_gateway.into(made.has_gateway),
+      keys::services_user.into(made.user),
+      keys::services_password_file.into(made.password_file),
+      keys::services_token_file.into(made.token_file),
+      keys::services_timeout.into(made.timeout_ns),
+      keys::services_max_body.into(made.max_body),
+      keys::services_max_memory.into(made.max_memory),
+      keys::services_max_connections.into(made.max_connections),
+      keys::services_max_requests.into(made.max_requests),
+      keys::services_proxy_allow.into(made.proxy_allow),
+      keys::max_control_line.into(made.max_control_line),
+  };
+  protocol::plane::read_settings(json, wanted);
   made.timeout_ns = std::min<std::uint64_t>(made.timeout_ns, INT64_MAX / 2);  // the time is added
   return made;
 }

@@ -1,0 +1,170 @@
+#pragma once
+
+// The settings that wirebird passes to wirebird-control, as one JSON object in the shared memory.
+// Both processes name a setting by its constant below, so a wrong name or type does not compile.
+// JSON lets the two processes be of different versions: a reader ignores keys that it does not
+// know, and keeps its default for a key that is absent. Durations are in nanoseconds, and sizes
+// are in bytes. No setting holds a secret.
+
+#include "protocol/json_reader.hh"
+#include "protocol/json_writer.hh"
+
+#include <cstdint>
+#include <initializer_list>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+namespace wirebird::protocol::plane {
+
+/// The key and the type of one setting.
+template <typename Value>
+struct setting {
+  std::string_view key;
+
+  /// Binds the setting to the variable that read_settings() stores it in.
+  [[nodiscard]] json_member into(Value& target) const noexcept { return {key, &target}; }
+};
+
+class settings_writer {
+ public:
+  template <typename Value>
+  void set(setting<Value> which, const std::type_identity_t<Value>& value) {
+    text_.add(which.key, value);
+  }
+
+  [[nodiscard]] std::string finish() && { return std::move(text_).finish(); }
+
+ private:
+  json_object_writer text_;
+};
+
+/// Stores the wanted settings in their variables. Reading stops at malformed text.
+inline void read_settings(std::string_view json, std::initializer_list<json_member> wanted) {
+  static_cast<void>(read_json_object(json, {wanted.begin(), wanted.size()}));
+}
+
+namespace keys {
+
+using text_list = std::vector<std::string>;
+
+// The server's identity.
+inline constexpr setting<std::string> server_id{"server_id"};
+inline constexpr setting<std::string> server_name{"server_name"};
+inline constexpr setting<std::string> version{
+    "version"};  ///< of nats-server, whose protocol the server speaks
+inline constexpr setting<std::string> wirebird{"wirebird"};  ///< Wirebird's own version
+inline constexpr setting<std::int64_t> proto{"proto"};
+inline constexpr setting<std::string> go{"go"};
+inline constexpr setting<text_list> tags{"tags"};
+inline constexpr setting<std::uint64_t> pid{"pid"};
+inline constexpr setting<std::uint64_t> workers{"workers"};
+inline constexpr setting<std::string> transport{"transport"};  ///< `kernel` or `dpdk`
+inline constexpr setting<std::uint64_t> start_ns{"start_ns"};  ///< monotonic time of the start
+inline constexpr setting<std::uint64_t> start_wall_ns{
+    "start_wall_ns"};                                        ///< the same instant since 1970
+inline constexpr setting<std::uint64_t> load_ns{"load_ns"};  ///< monotonic time of the last reload
+inline constexpr setting<bool> lame_duck{"lame_duck"};
+
+// The client listener and its limits.
+inline constexpr setting<std::string> host{"host"};
+inline constexpr setting<std::uint64_t> port{"port"};
+inline constexpr setting<std::string> client_advertise{"client_advertise"};
+inline constexpr setting<text_list> connect_urls{"connect_urls"};
+inline constexpr setting<text_list> client_urls{"client_urls"};
+inline constexpr setting<std::string> account{"account"};
+inline constexpr setting<std::string> system_account{"system_account"};
+inline constexpr setting<bool> auth_required{"auth_required"};
+inline constexpr setting<std::uint64_t> auth_timeout{"auth_timeout"};
+inline constexpr setting<bool> tls_required{"tls_required"};
+inline constexpr setting<bool> tls_verify{"tls_verify"};
+inline constexpr setting<std::uint64_t> tls_timeout{"tls_timeout"};
+inline constexpr setting<bool> headers{"headers"};
+inline constexpr setting<std::uint64_t> max_connections{"max_connections"};
+inline constexpr setting<std::uint64_t> max_subscriptions{
+    "max_subscriptions"};  ///< 0 means no limit
+inline constexpr setting<std::uint64_t> max_control_line{"max_control_line"};
+inline constexpr setting<std::uint64_t> max_payload{"max_payload"};
+inline constexpr setting<std::uint64_t> max_pending{"max_pending"};
+inline constexpr setting<std::uint64_t> ping_interval{"ping_interval"};
+inline constexpr setting<std::uint64_t> ping_max{"ping_max"};
+inline constexpr setting<std::uint64_t> write_deadline{"write_deadline"};
+
+// Monitoring.
+inline constexpr setting<std::string> http_host{"http_host"};
+inline constexpr setting<std::uint64_t> http_port{"http_port"};
+inline constexpr setting<std::uint64_t> https_port{"https_port"};
+inline constexpr setting<std::string> http_base_path{"http_base_path"};
+inline constexpr setting<text_list> monitor_allow{"monitor_allow"};
+
+// The cluster; absent without a route listener.
+inline constexpr setting<std::string> cluster_name{"cluster_name"};
+inline constexpr setting<bool> cluster_dynamic{
+    "cluster_dynamic"};  ///< the name is random, not configured
+inline constexpr setting<std::string> cluster_host{"cluster_host"};
+inline constexpr setting<std::uint64_t> cluster_port{"cluster_port"};
+inline constexpr setting<std::string> cluster_advertise{"cluster_advertise"};
+inline constexpr setting<text_list> cluster_routes{"cluster_routes"};
+inline constexpr setting<bool> cluster_auth_required{"cluster_auth_required"};
+inline constexpr setting<std::uint64_t> cluster_auth_timeout{"cluster_auth_timeout"};
+inline constexpr setting<bool> cluster_tls{"cluster_tls"};
+inline constexpr setting<std::uint64_t> cluster_tls_timeout{"cluster_tls_timeout"};
+inline constexpr setting<text_list> cluster_import_allow{"cluster_import_allow"};
+inline constexpr setting<text_list> cluster_import_deny{"cluster_import_deny"};
+inline constexpr setting<text_list> cluster_export_allow{"cluster_export_allow"};
+inline constexpr setting<text_list> cluster_export_deny{"cluster_export_deny"};
+inline constexpr setting<bool> cluster_no_advertise{"cluster_no_advertise"};
+inline constexpr setting<std::uint64_t> cluster_connect_retries{"cluster_connect_retries"};
+inline constexpr setting<std::uint64_t> cluster_connect_reports{"cluster_connect_reports"};
+inline constexpr setting<std::uint64_t> cluster_reconnect_reports{"cluster_reconnect_reports"};
+inline constexpr setting<std::uint64_t> cluster_backoff_max{"cluster_backoff_max"};
+
+// The WebSocket listener; absent without one.
+inline constexpr setting<std::string> websocket_host{"websocket_host"};
+inline constexpr setting<std::uint64_t> websocket_port{"websocket_port"};
+inline constexpr setting<std::string> websocket_advertise{"websocket_advertise"};
+inline constexpr setting<std::string> websocket_told_host{"websocket_told_host"};    ///< as in INFO
+inline constexpr setting<std::uint64_t> websocket_told_port{"websocket_told_port"};  ///< as in INFO
+inline constexpr setting<text_list> websocket_urls{"websocket_urls"};
+inline constexpr setting<std::string> websocket_no_auth_user{"websocket_no_auth_user"};
+inline constexpr setting<std::uint64_t> websocket_handshake_timeout{"websocket_handshake_timeout"};
+inline constexpr setting<std::uint64_t> websocket_auth_timeout{"websocket_auth_timeout"};
+inline constexpr setting<bool> websocket_is_secure{"websocket_is_secure"};
+inline constexpr setting<bool> websocket_no_tls{"websocket_no_tls"};
+inline constexpr setting<bool> websocket_same_origin{"websocket_same_origin"};
+inline constexpr setting<text_list> websocket_allowed_origins{"websocket_allowed_origins"};
+inline constexpr setting<bool> websocket_compression{"websocket_compression"};
+inline constexpr setting<bool> websocket_tls_map{"websocket_tls_map"};
+inline constexpr setting<text_list> websocket_pins{"websocket_pins"};
+
+// Discovery; absent when it is off.
+inline constexpr setting<text_list> discovery_dns{"discovery_dns"};
+inline constexpr setting<std::string> discovery_dns_server{"discovery_dns_server"};
+inline constexpr setting<text_list> discovery_etcd{"discovery_etcd"};
+inline constexpr setting<std::string> discovery_etcd_user{"discovery_etcd_user"};
+inline constexpr setting<std::string> discovery_etcd_password_file{"discovery_etcd_password_file"};
+inline constexpr setting<text_list> discovery_consul{"discovery_consul"};
+inline constexpr setting<std::string> discovery_consul_token_file{"discovery_consul_token_file"};
+inline constexpr setting<std::string> discovery_service{"discovery_service"};
+inline constexpr setting<std::uint64_t> discovery_ttl{"discovery_ttl"};
+inline constexpr setting<std::string> discovery_client_host{"discovery_client_host"};
+inline constexpr setting<std::uint64_t> discovery_client_port{"discovery_client_port"};
+
+// The service catalogue and the HTTP gateway; absent when they are off.
+inline constexpr setting<bool> services{"services"};
+inline constexpr setting<bool> services_gateway{"services_gateway"};
+inline constexpr setting<std::string> services_user{"services_user"};
+inline constexpr setting<std::string> services_password_file{"services_password_file"};
+inline constexpr setting<std::string> services_token_file{"services_token_file"};
+inline constexpr setting<std::uint64_t> services_timeout{"services_timeout"};
+inline constexpr setting<std::uint64_t> services_max_body{"services_max_body"};
+inline constexpr setting<std::uint64_t> services_max_connections{"services_max_connections"};
+inline constexpr setting<std::uint64_t> services_max_requests{"services_max_requests"};
+inline constexpr setting<std::uint64_t> services_max_memory{"services_max_memory"};
+inline constexpr setting<text_list> services_proxy_allow{"services_proxy_allow"};
+
+}  // namespace keys
+
+}  // namespace wirebird::protocol::plane
