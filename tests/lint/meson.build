@@ -2,6 +2,11 @@
 foreach lint : ['format', 'rooms', 'tidy']
   test(lint, find_program('../../tools' / lint), suite: 'lint')
 endforeach
+foreach linter : ['flake8', 'mypy', 'shellcheck', 'eslint']
+  test(linter, find_program('../../tools/lint'), args: linter, suite: 'lint', timeout: 120)
+endforeach
+test('lint_judges', find_program('python3'), args: files('lint_test.py'), suite: 'lint',
+  timeout: 120)
 foreach judge : ['rooms', 'tidy', 'summary', 'passed', 'advisories', 'compatibility']
   test(judge + '_judges', find_program('python3'), args: files(judge + '_test.py'), suite: 'lint')
 endforeach

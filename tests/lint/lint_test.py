@@ -1,0 +1,77 @@
+"""Shows that each linter of tools/lint fails on a new file and ignores exempt files."""
+
+import json
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+UNTYPED = 'def twice(value):\n    return 2 * value\n'
+NULL_AS_ZERO = 'inline int* nothing() { return 0; }\n'
+
+
+class LintTest(unittest.TestCase):
+    def lint(self, linter, files, exempt=()):
+        """Returns the exit code and the output for a repository without history."""
+        with tempfile.TemporaryDirectory() as folder:
+            root = pathlib.Path(folder).resolve()
+            commands = [{'file': '../../a/main.cc',
+                         'command': 'clang++ -I../.. -std=gnu++20 -c ../../a/main.cc'}]
+            for path, text in {'tools/lib/unlinted.txt': '\n'.join(['tools/lint', *exempt]),
+                               'build/test/compile_commands.json': json.dumps(commands),
+                               **files}.items():
+                (root / path).parent.mkdir(parents=True, exist_ok=True)
+                (root / path).write_text(text)
+            for path in ('tools/lint', '.clang-tidy', '.eslintrc.json'):
+                shutil.copy(ROOT / path, root / path)
+            subprocess.run(['git', 'init', '-q', folder], check=True)
+            done = subprocess.run([root / 'tools/lint', linter], check=False, text=True,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+            return done.returncode, done.stdout
+
+    def test_each_linter_reports_a_new_file(self):
+        for linter, path, text, finding in (
+                ('flake8', 'tests/a.py', 'import os\n', 'F401'),
+                ('mypy', 'tools/a', '#!/usr/bin/env python3\n' + UNTYPED, 'no-untyped-def'),
+                ('shellcheck', 'tools/a', '#!/usr/bin/env bash\nrm $1\n', 'SC2086'),
+                ('eslint', 'a.js', 'export const a = missing?.b;\n', 'no-undef'),
+                ('clang-tidy', 'a/main.cc', NULL_AS_ZERO, 'modernize-use-nullptr'),
+                ('clang-tidy', 'a/new.hh', 'inline int CamelCase;\n', 'identifier-naming')):
+            with self.subTest(linter=linter, path=path):
+                code, output = self.lint(linter, {path: text})
+                self.assertEqual(code, 1, output)
+                self.assertIn(finding, output)
+
+    def test_exempt_files_stay_exempt_when_they_move(self):
+        files = {'a/old.py': 'import os\n', 'b/moved.py': 'import os\n'}
+        self.assertEqual(self.lint('flake8', files, ['a/old.py', 'a/moved.py']),
+                         (0, 'flake8: 0 files, clean\n'))
+
+    def test_new_file_with_the_name_of_an_exempt_one_is_linted(self):
+        code, output = self.lint('flake8', {'a/x.py': '', 'b/x.py': 'import os\n'}, ['a/x.py'])
+        self.assertEqual(code, 1)
+        self.assertIn('b/x.py:1', output)
+
+    def test_exempt_header_of_a_new_file_is_not_reported(self):
+        files = {'a/old.hh': NULL_AS_ZERO, 'a/main.cc': '#include "a/old.hh"\n'}
+        self.assertEqual(self.lint('clang-tidy', files, ['a/old.hh']),
+                         (0, 'clang-tidy: 1 files, clean\n'))
+
+    def test_file_that_does_not_compile_fails(self):
+        code, output = self.lint('clang-tidy', {'a/main.cc': '#include "a/missing.hh"\n'})
+        self.assertEqual(code, 1)
+        self.assertIn('file not found', output)
+
+    def test_mypy_leaves_out_tests(self):
+        self.assertEqual(self.lint('mypy', {'tests/a.py': UNTYPED}), (0, 'mypy: 0 files, clean\n'))
+
+    def test_unknown_linter_is_an_error(self):
+        code, output = self.lint('flake', {})
+        self.assertEqual(code, 2)
+        self.assertIn('unknown linter flake', output)
+
+
+if __name__ == '__main__':
+    unittest.main()
