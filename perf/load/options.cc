@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <functional>
 #include <limits>
 #include <sstream>
@@ -45,7 +46,11 @@ void read_server(std::string_view address, const char* option, std::string& into
                  std::string& into_port) {
   const std::string_view given = address;
   if (address.starts_with("nats://")) address.remove_prefix(7);
-  const std::size_t colon = address.rfind(':');
+  // The error must not repeat a password.
+  if (address.find('@') != address.npos) refuse(option, "", "credentials are not supported");
+  if (address.find("://") != address.npos) refuse(option, given, "the only scheme is nats://");
+  if (address.ends_with('/')) address.remove_suffix(1);
+  const std::size_t colon = address.ends_with(']') ? address.npos : address.rfind(':');
   std::string_view host = address.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   if (host.empty()) refuse(option, given, "HOST:PORT is wanted");
@@ -85,6 +90,7 @@ class command_line {
       if (found.count("help") > 0) return false;
       refuse_what_means_nothing(found);
       po::notify(found);
+      if (found.count("server") == 0 && (with_server & bit(result_.mode)) != 0) read_environment();
     } catch (const po::error& error) {
       throw start_error(std::string(error.what()) + "; see wirebird-bench --help");
     }
@@ -124,7 +130,8 @@ class command_line {
 
   void add_where_and_what() {
     open_group("where");
-    add("server", "HOST:PORT", with_server, "default 127.0.0.1:4222; nats://HOST:PORT works too",
+    add("server", "HOST:PORT", with_server,
+        "default $NATS_URL, or 127.0.0.1:4222; nats://HOST:PORT works too",
         [this](auto text, auto) { read_server(text, "--server", result_.host, result_.port); });
     add("publish-to", "HOST:PORT", publishing,
         "publishers connect to this server instead, which has a route to the other",
@@ -217,6 +224,14 @@ class command_line {
   }
 
   // An option that would be ignored is refused: the user expects something of it.
+  // Of a list of URLs, the first one gets the load.
+  void read_environment() {
+    const char* const value = std::getenv("NATS_URL");
+    if (value == nullptr || *value == '\0') return;
+    const std::string_view urls = value;
+    read_server(urls.substr(0, urls.find(',')), "NATS_URL", result_.host, result_.port);
+  }
+
   void refuse_what_means_nothing(const po::variables_map& found) const {
     for (const auto& [name, meaning] : meaning_) {
       if (found.count(name) > 0 && (meaning & bit(result_.mode)) == 0) {

@@ -1,5 +1,6 @@
 #include "perf/load/options.hh"
 
+#include <cstdlib>
 #include <initializer_list>
 #include <string>
 #include <vector>
@@ -25,6 +26,20 @@ std::string refusal_of(std::initializer_list<std::string> words) {
   } catch (const start_error& error) {
     return error.what();
   }
+}
+
+TEST(load_options, the_environment_names_the_server_unless_the_command_line_does) {
+  setenv("NATS_URL", "nats://[::1]:4333/,nats://127.0.0.3", 1);
+  EXPECT_EQ(parse({"throughput"})->host, "::1");
+  EXPECT_EQ(parse({"throughput"})->port, "4333");
+  EXPECT_EQ(parse({"throughput", "--server", "127.0.0.2"})->host, "127.0.0.2");
+  EXPECT_EQ(parse({"throughput", "--server", "127.0.0.2"})->port, "4222");
+  setenv("NATS_URL", "nats://user:sesame@127.0.0.1", 1);
+  EXPECT_NE(refusal_of({"throughput"}).find("NATS_URL"), std::string::npos);
+  EXPECT_EQ(refusal_of({"throughput"}).find("sesame"), std::string::npos);
+  EXPECT_EQ(refusal_of({"jitter"}), "accepted");
+  unsetenv("NATS_URL");
+  EXPECT_EQ(parse({"throughput"})->host, "127.0.0.1");
 }
 
 TEST(load_options, modes_have_their_defaults) {
