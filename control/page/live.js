@@ -24,6 +24,12 @@ function time(ns) {
   return ns < 1e9 ? (ns / 1e6).toPrecision(3) + ' ms' : (ns / 1e9).toPrecision(3) + ' s';
 }
 
+// The server's own processes connect through a socket pair, which has no address.
+function peer_address({ip, port}) {
+  if (!port) return 'internal';
+  return (ip.includes(':') ? `[${ip}]` : ip) + ':' + port;
+}
+
 // Bucket by bucket what was added between two answers, as [ns, count], shortest first.
 function added(now, before) {
   return Object.entries(now).map(([ns, count]) => [Number(ns), count - (before[ns] || 0)])
@@ -140,7 +146,7 @@ function show_clients(answer) {
   const rows = document.createElement('tbody');
   for (const one of answer.connections) {
     const row = rows.insertRow();
-    cell(row, one.name || one.ip + ':' + one.port);
+    cell(row, one.name || peer_address(one));
     cell(row, one.cid);
     cell(row, short(one.pending_bytes, 'B'));
     cell(row, short(one.out_msgs));
@@ -209,7 +215,7 @@ function show_events(answer) {
     const row = rows.insertRow();
     cell(row, new Date(one.time).toLocaleTimeString());
     cell(row, words[one.type] || one.type);
-    cell(row, one.cid ? one.cid + ', ' + one.ip + ':' + one.port : '–');
+    cell(row, one.cid ? one.cid + ', ' + peer_address(one) : '–');
     cell(row, one.reason || one.changes || (one.lost ? one.lost + ' or more' : ''));
   }
   element('events').replaceChild(rows, element('events').tBodies[0]);

@@ -198,6 +198,7 @@ def test_live_page_works_in_a_browser(under_test):
     assert 'reader &lt;b&gt;1' in clients, clients
     events = re.search(r'id="events">.*?<tbody>(.*?)</tbody>', page, re.S).group(1)
     assert events.count('connected') == 3, events
+    assert 'undefined' not in events + clients and '127.0.0.1:' in events, events + clients
 
 
 @with_load
