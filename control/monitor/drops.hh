@@ -9,6 +9,8 @@ struct drop {
   std::string_view counter;  ///< `room.name`
   std::string_view what;     ///< message, client (closed), segment or frame
   std::string_view reason;
+  /// The counted event causes no drop. The released label value stays, with the value 0.
+  bool is_retired = false;
 };
 
 inline constexpr drop drops[] = {
@@ -37,9 +39,10 @@ inline constexpr drop drops[] = {
     {"tcp.malformed", "segment", "malformed"},
     {"tcp.out_of_window", "segment", "out_of_window"},
     {"tcp.paws_dropped", "segment", "old_timestamp"},
+    {"tcp.timestamps_missing", "segment", "no_timestamp", true},
     {"tcp.reassembly_dropped", "segment", "reassembly_limit"},
     {"tcp.receive_dropped", "segment", "no_memory"},
-    {"net.ipv4_fragments", "frame", "fragment"},
+    {"net.fragments_refused", "frame", "fragment"},
     {"net.ipv4_malformed", "frame", "malformed"},
     {"net.ipv4_checksum_wrong", "frame", "checksum"},
     {"net.ethernet_vlan_tagged", "frame", "vlan"},

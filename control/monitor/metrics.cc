@@ -1,5 +1,6 @@
 #include "control/common/go_text.hh"
 #include "control/monitor/counter_help.hh"
+#include "control/monitor/deprecated_metrics.hh"
 #include "control/monitor/drops.hh"
 #include "control/monitor/http/page.hh"
 #include "control/monitor/servicez.hh"
@@ -61,7 +62,7 @@ void add_drops(metrics_text& out, const snapshot& from) {
     if (std::ranges::find(from.counter_names, each.counter) == from.counter_names.end()) continue;
     for (std::size_t i = 0; i < from.workers.size(); ++i)
       out.add({{"worker", std::to_string(i)}, {"what", each.what}, {"reason", each.reason}},
-              from.counter(each.counter, i));
+              each.is_retired ? 0 : from.counter(each.counter, i));
   }
 }
 
@@ -168,6 +169,7 @@ page render_metrics(const snapshot& from, std::uint64_t paths_max) {
   add_path_metrics(out, from.connections, paths_max);
   add_drops(out, from);
   add_counters(out, from);
+  add_deprecated_metrics(out, from);
   return {.content_type = "text/plain; version=0.0.4; charset=utf-8",
           .body = std::move(out).take()};
 }

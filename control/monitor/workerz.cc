@@ -15,9 +15,11 @@ constexpr std::int64_t ns_per_ms = 1'000'000;
 
 void add_drops(json_text& out, const snapshot& from, std::size_t worker) {
   out.begin_object("drops");
-  for (const drop& each : drops)
+  for (const drop& each : drops) {
+    if (each.is_retired) continue;
     out.add_unless_zero(std::string(each.what) + "." + std::string(each.reason),
                         from.counter(each.counter, worker));
+  }
   out.end_object();
 }
 
@@ -54,10 +56,12 @@ void add_worker(json_text& out, const snapshot& from, std::size_t worker, bool w
   out.add("misses", count("broker.match_cache_misses"));
   out.end_object();
   add_memory(out, from, worker);
-  out.begin_object("worker_messages");
-  out.add("sent", count("broker.worker_messages_sent"));
-  out.add("received", count("broker.worker_messages_received"));
-  out.end_object();
+  for (const char* key : {"worker_messages", "crossings"}) {  // the second is a deprecated alias
+    out.begin_object(key);
+    out.add("sent", count("broker.worker_messages_sent"));
+    out.add("received", count("broker.worker_messages_received"));
+    out.end_object();
+  }
   out.add("tcp_retransmitted", count("tcp.retransmitted"));
   add_drops(out, from, worker);
   out.end_object();
