@@ -3,7 +3,9 @@
 #include "protocol/utf8.hh"
 
 #include <algorithm>
-#include <utility>
+#include <array>
+#include <charconv>
+#include <cmath>
 
 namespace wirebird::protocol {
 namespace {
@@ -64,58 +66,94 @@ void append_json_string(std::string& out, std::string_view value) {
   out += '"';
 }
 
-void json_object_writer::begin_member(std::string_view key) {
-  text_ += text_.empty() ? '{' : ',';
-  append_json_string(text_, key);
-  text_ += ':';
+std::string json_number(double value) {
+  if (!std::isfinite(value)) return "0";
+  std::array<char, 32> text{};
+  const auto end = std::to_chars(text.data(), text.data() + text.size(), value).ptr;
+  return {text.data(), end};
 }
 
-void json_object_writer::add(std::string_view key, std::string_view value) {
+void json_text::new_line() {
+  if (indent_ == 0) return;
+  text_ += '\n';
+  text_.append(indent_ * depth_, ' ');
+}
+
+void json_text::begin_value() {
+  if (depth_ == 0) return;
+  if (!is_empty_) text_ += ',';
+  is_empty_ = false;
+  new_line();
+}
+
+void json_text::begin_member(std::string_view key) {
+  begin_value();
+  append_json_string(text_, key);
+  text_ += indent_ == 0 ? ":" : ": ";
+}
+
+void json_text::begin(char bracket) {
+  text_ += bracket;
+  ++depth_;
+  is_empty_ = true;
+}
+
+void json_text::end(char bracket) {
+  --depth_;
+  if (!is_empty_) new_line();
+  is_empty_ = false;
+  text_ += bracket;
+}
+
+void json_text::begin_object() {
+  begin_value();
+  begin('{');
+}
+
+void json_text::begin_object(std::string_view key) {
+  begin_member(key);
+  begin('{');
+}
+
+void json_text::begin_array(std::string_view key) {
+  begin_member(key);
+  begin('[');
+}
+
+void json_text::add(std::string_view key, std::string_view value) {
   begin_member(key);
   append_json_string(text_, value);
 }
 
-void json_object_writer::add(std::string_view key, bool value) {
+void json_text::add(std::string_view key, bool value) {
   begin_member(key);
   text_ += value ? "true" : "false";
 }
 
-void json_object_writer::add(std::string_view key, std::int64_t value) {
+void json_text::add(std::string_view key, double value) {
   begin_member(key);
-  text_ += std::to_string(value);
+  text_ += json_number(value);
 }
 
-void json_object_writer::add(std::string_view key, std::uint64_t value) {
+void json_text::add(std::string_view key, std::span<const std::string> values) {
+  begin_array(key);
+  for (const std::string& value : values) element(value);
+  end_array();
+}
+
+void json_text::add_json(std::string_view key, std::string_view json) {
   begin_member(key);
-  text_ += std::to_string(value);
+  text_ += json;
 }
 
-void json_object_writer::add(std::string_view key, std::span<const std::string> values) {
+void json_text::add_null(std::string_view key) {
   begin_member(key);
-  char before = '[';
-  for (const std::string& value : values) {
-    text_ += std::exchange(before, ',');
-    append_json_string(text_, value);
-  }
-  text_ += values.empty() ? "[]" : "]";
+  text_ += "null";
 }
 
-void json_object_writer::add(std::string_view key, json_object_writer&& object) {
-  begin_member(key);
-  text_ += std::move(object).finish();
-}
-
-void json_object_writer::add_if_set(std::string_view key, std::string_view value) {
-  if (!value.empty()) add(key, value);
-}
-
-void json_object_writer::add_if_set(std::string_view key, std::span<const std::string> values) {
-  if (!values.empty()) add(key, values);
-}
-
-std::string json_object_writer::finish() && {
-  text_ += text_.empty() ? "{}" : "}";
-  return std::move(text_);
+void json_text::element(std::string_view value) {
+  begin_value();
+  append_json_string(text_, value);
 }
 
 }  // namespace wirebird::protocol

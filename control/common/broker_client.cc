@@ -12,36 +12,24 @@ namespace wirebird::control {
 
 namespace {
 
-/// What clients may send each other, whatever the configuration says.
-constexpr protocol::limits broker_limits{.max_control_line = 64 * 1024, .max_payload = 999'999'999};
 constexpr std::size_t broker_input_bytes = 64 * 1024;
-
-template <typename Op>
-void append_line(std::string& text, const Op& op) {
-  const std::size_t begin = text.size();
-  text.resize(begin + protocol::size_of(op));
-  protocol::write(text.data() + begin, op);
-}
 
 }  // namespace
 
 broker_client::broker_client(socket connected, receiver receive)
-    : socket_(std::move(connected)),
-      receive_(std::move(receive)),
-      parser_(protocol::role::reads_server, broker_limits),
-      input_(broker_input_bytes) {}
+    : socket_(std::move(connected)), receive_(std::move(receive)), input_(broker_input_bytes) {
+  reader_.limit_messages_to(request_bytes_max);
+}
 
 void broker_client::log_in(std::string_view json, user_events events) {
   user_ = std::move(events);
+  reader_.limit_messages_to(SIZE_MAX);
   waiting_.append("CONNECT ").append(json).append("\r\n");
 }
 
 void broker_client::start(const std::vector<std::string>& subjects) {
   std::string lines;
-  for (std::size_t i = 0; i < subjects.size(); ++i) {
-    const std::string sid = std::to_string(i + 1);
-    append_line(lines, protocol::subscribe_op{.subject = subjects[i], .sid = sid});
-  }
+  for (std::size_t i = 0; i < subjects.size(); ++i) append_subscribe(lines, subjects[i], "", i + 1);
   write(std::move(lines));
   read();
 }
@@ -58,45 +46,21 @@ void broker_client::read() {
 
 void broker_client::take(std::string_view input) {
   while (socket_.is_open()) {
-    switch (parser_.next(input)) {
+    switch (reader_.next(input)) {
       case protocol::event::need_more: return;
-      case protocol::event::need_line_buffer:
-        line_.resize(broker_limits.max_control_line);
-        parser_.lend_line_buffer(line_);
-        break;
-      case protocol::event::message: {
-        const protocol::message_op& op = parser_.message();
-        subject_ = op.subject;
-        reply_ = op.reply;
-        header_bytes_ = op.header_size;
-        total_bytes_ = op.total_size;
-        payload_.clear();
-        break;
-      }
-      case protocol::event::payload: take_payload(); break;
+      case protocol::event::message: receive_(reader_.message()); break;
       case protocol::event::pong: confirm(); break;
       case protocol::event::error: return end();
       case protocol::event::ping: write(std::string(protocol::pong_line)); break;
       case protocol::event::info:
-        if (user_) user_->on_info(parser_.json().json);
+        if (user_) user_->on_info(reader_.parser().json().json);
         break;
       case protocol::event::err:
-        if (user_) user_->on_error(parser_.err().text);
+        if (user_) user_->on_error(reader_.parser().err().text);
         break;
       default: break;
     }
   }
-}
-
-void broker_client::take_payload() {
-  if (!user_ && total_bytes_ > request_bytes_max) return;
-  payload_.append(parser_.payload());
-  if (!parser_.payload_complete()) return;
-  const std::string_view all = payload_;
-  receive_({.subject = subject_,
-            .reply = reply_,
-            .headers = all.substr(0, header_bytes_),
-            .body = all.substr(header_bytes_)});
 }
 
 bool broker_client::publish(std::string_view subject, std::string_view headers,
@@ -105,14 +69,8 @@ bool broker_client::publish(std::string_view subject, std::string_view headers,
   const bool has_room = waiting_.size() + being_written_.size() + total <= waiting_bytes_max;
   const bool fits = user_ || total <= protocol::plane::broker_message_bytes_max;
   if (!socket_.is_open() || !has_room || !fits) return false;
-  append_line(waiting_,
-              protocol::publish_op{.subject = subject,
-                                   .reply = reply,
-                                   .header_size = static_cast<std::uint32_t>(headers.size()),
-                                   .total_size = static_cast<std::uint32_t>(total),
-                                   .has_headers = !headers.empty()});
-  waiting_.append(headers).append(body);
-  write("\r\n");
+  append_publish(waiting_, {.subject = subject, .reply = reply, .headers = headers, .body = body});
+  if (being_written_.empty()) write_waiting();
   return true;
 }
 

@@ -1,7 +1,6 @@
 #pragma once
 
-#include "protocol/ops.hh"
-#include "protocol/parser.hh"
+#include "control/common/client_protocol.hh"
 
 #include <cstddef>
 #include <functional>
@@ -22,12 +21,7 @@ class broker_client : public std::enable_shared_from_this<broker_client> {
  public:
   using socket = boost::asio::generic::stream_protocol::socket;
   /// Views are valid during the call.
-  struct message {
-    std::string_view subject;
-    std::string_view reply;    ///< empty: none
-    std::string_view headers;  ///< the whole block; empty: none
-    std::string_view body;
-  };
+  using message = message_view;
   using receiver = std::function<void(const message&)>;
   struct user_events {
     std::function<void(std::string_view json)> on_info;
@@ -61,7 +55,6 @@ class broker_client : public std::enable_shared_from_this<broker_client> {
  private:
   void read();
   void take(std::string_view input);
-  void take_payload();
   void write(std::string text);
   void write_waiting();
   void confirm();
@@ -69,14 +62,8 @@ class broker_client : public std::enable_shared_from_this<broker_client> {
   socket socket_;
   receiver receive_;
   std::optional<user_events> user_;  ///< absent in the system account
-  protocol::parser parser_;
+  server_reader reader_;
   std::vector<char> input_;
-  std::vector<char> line_;  ///< a control line that came in pieces
-  std::string subject_;     ///< of the message whose payload comes
-  std::string reply_;
-  std::size_t header_bytes_ = 0;
-  std::size_t total_bytes_ = 0;
-  std::string payload_;
   std::string waiting_;
   std::string being_written_;
   std::function<void()> when_taken_;  ///< waits for PONG

@@ -1,5 +1,7 @@
 #include "control/common/go_text.hh"
 
+#include "protocol/json_writer.hh"
+
 #include <array>
 #include <charconv>
 #include <chrono>
@@ -83,10 +85,7 @@ std::string uptime(std::int64_t ns) {
 }
 
 std::string go_number(double value) {
-  if (!std::isfinite(value)) return "0";
-  std::array<char, 32> text{};
-  const auto end = std::to_chars(text.data(), text.data() + text.size(), value).ptr;
-  return {text.data(), end};
+  return protocol::json_number(value);
 }
 
 std::string go_quoted(std::string_view text) {

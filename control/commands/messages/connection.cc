@@ -26,17 +26,7 @@ namespace wirebird::commands {
 
 namespace {
 
-/// What a server may send, whatever its configuration says.
-constexpr protocol::limits connection_limits{.max_control_line = 64 * 1024,
-                                             .max_payload = 999'999'999};
 constexpr std::size_t out_bytes_max = 64 * 1024;
-
-template <typename Op>
-void append_operation(std::string& text, const Op& op) {
-  const std::size_t begin = text.size();
-  text.resize(begin + protocol::size_of(op));
-  protocol::write(text.data() + begin, op);
-}
 
 /// Replaces %XX.
 std::string decoded(std::string_view text) {
@@ -89,8 +79,7 @@ server_url server_url::parse(std::string_view text) {
           has_port ? std::string(rest.substr(colon + 1)) : "4222"};
 }
 
-connection::connection(const server_url& to, std::chrono::seconds patience)
-    : patience_(patience), parser_(protocol::role::reads_server, connection_limits) {
+connection::connection(const server_url& to, std::chrono::seconds patience) : patience_(patience) {
   open(to.host, to.port);
   try {
     log_in(to.user_info);
@@ -151,22 +140,15 @@ void connection::log_in(std::string_view user_info) {
 void connection::publish(std::string_view subject, std::string_view reply, std::string_view headers,
                          std::string_view body) {
   require_word("subject", subject);
-  const auto total = static_cast<std::uint32_t>(headers.size() + body.size());
-  append_operation(out_,
-                   protocol::publish_op{.subject = subject,
-                                        .reply = reply,
-                                        .header_size = static_cast<std::uint32_t>(headers.size()),
-                                        .total_size = total,
-                                        .has_headers = !headers.empty()});
-  out_.append(headers).append(body).append("\r\n");
+  control::append_publish(out_,
+                          {.subject = subject, .reply = reply, .headers = headers, .body = body});
   if (out_.size() > out_bytes_max) send_all();
 }
 
 void connection::subscribe(std::string_view subject, std::string_view queue) {
   require_word("subject", subject);
   require_word("queue group", queue);
-  const std::string sid = std::to_string(++subscriptions_);
-  append_operation(out_, protocol::subscribe_op{.subject = subject, .queue = queue, .sid = sid});
+  control::append_subscribe(out_, subject, queue, ++subscriptions_);
 }
 
 void connection::send_all() {
@@ -217,15 +199,11 @@ bool connection::receive(clock::time_point end) {
 
 void connection::take(std::string_view input) {
   for (;;) {
-    switch (parser_.next(input)) {
+    switch (reader_.next(input)) {
       case protocol::event::need_more: return;
-      case protocol::event::need_line_buffer:
-        line_.resize(connection_limits.max_control_line);
-        parser_.lend_line_buffer(line_);
-        break;
       case protocol::event::info:
         info_ = {};
-        static_cast<void>(protocol::read_info(parser_.json().json, info_));
+        static_cast<void>(protocol::read_info(reader_.parser().json().json, info_));
         is_greeted_ = true;
         break;
       case protocol::event::ping:
@@ -234,20 +212,15 @@ void connection::take(std::string_view input) {
         break;
       case protocol::event::pong: pongs_missing_ -= pongs_missing_ > 0 ? 1 : 0; break;
       case protocol::event::message: {
-        const protocol::message_op& op = parser_.message();
-        coming_ = {.subject = std::string(op.subject), .reply = std::string(op.reply)};
-        header_bytes_ = op.header_size;
+        const control::message_view whole = reader_.message();
+        received_.push_back({.subject = std::string(whole.subject),
+                             .reply = std::string(whole.reply),
+                             .headers = std::string(whole.headers),
+                             .body = std::string(whole.body)});
         break;
       }
-      case protocol::event::payload:
-        coming_.body.append(parser_.payload());
-        if (!parser_.payload_complete()) break;
-        coming_.headers = coming_.body.substr(0, header_bytes_);
-        coming_.body.erase(0, header_bytes_);
-        received_.push_back(std::move(coming_));
-        break;
       case protocol::event::err:
-        throw failure("the server says: " + std::string(parser_.err().text));
+        throw failure("the server says: " + std::string(reader_.parser().err().text));
       case protocol::event::error: throw failure("the server does not speak NATS");
       default: break;
     }

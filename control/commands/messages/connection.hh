@@ -1,6 +1,6 @@
 #pragma once
 
-#include "protocol/parser.hh"
+#include "control/common/client_protocol.hh"
 #include "protocol/server_info.hh"
 
 #include <chrono>
@@ -9,7 +9,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace wirebird::commands {
 
@@ -72,10 +71,7 @@ class connection {
   protocol::server_info info_;
   int socket_ = -1;
   std::string out_;
-  protocol::parser parser_;
-  std::vector<char> line_;  ///< a control line that came in pieces
-  message coming_;
-  std::size_t header_bytes_ = 0;
+  control::server_reader reader_;
   std::deque<message> received_;
   std::size_t pongs_missing_ = 0;
   bool is_greeted_ = false;
