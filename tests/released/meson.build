@@ -1,0 +1,3 @@
+test('released_names', find_program('python3'), args: files('names_test.py'),
+  env: pages_environment, depends: [wirebird_exe, control_exe, client_exe, wirebird_bench],
+  suite: ['system', 'control'], timeout: 300)

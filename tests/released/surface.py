@@ -1,0 +1,155 @@
+"""Lists the names that users' programs can depend on, as the server under test offers them.
+
+Each name is one line of text, in the format of the lists beside this file."""
+
+import http.client
+import json
+import os
+import pathlib
+import re
+import socket
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'control'))
+import server  # noqa: E402
+
+ENDPOINTS = ('varz', 'connz', 'connz?subs=detail&auth=1', 'connz?state=closed', 'routez?subs=1',
+             'subsz?subs=1', 'accountz', 'accstatz', 'healthz', 'gatewayz', 'leafz', 'jsz',
+             'workerz', 'eventz', 'servicez')
+# The values of the other labels name workers, peers, connections and services.
+ENUMERATED_LABELS = ('what', 'reason', 'result', 'transport')
+COMMANDS = ('pub', 'sub', 'req', 'reply', 'services', 'register', 'top', 'lb', 'bench')
+TAP_ADDRESS = '10.222.0.2'
+
+
+def run_program(*arguments):
+    return subprocess.run([os.environ['WIREBIRD_BINARY'], *arguments], capture_output=True,
+                          text=True, timeout=server.PATIENCE, check=False)
+
+
+def flags_in(usage):
+    return re.findall(r'(?:^\s+|, ?|\[ )--?([A-Za-z][\w-]*)', usage.stdout + usage.stderr, re.M)
+
+
+def command_line_names():
+    names = {'flag ' + flag for flag in flags_in(run_program('--help'))}
+    for command in COMMANDS:
+        usage = run_program(command, '--help')
+        if usage.returncode == 0:
+            names.add('command ' + command)
+            names |= {f'command {command} {flag}' for flag in flags_in(usage)}
+    return names
+
+
+def knows_option(path):
+    """Whether the configuration reader knows a field such as `authorization.users[].user`."""
+    *blocks, field = path.split('.')
+    text = f'{field}: true'
+    for block in reversed(blocks):
+        text = f'{block[:-2]}: [ {{ {text} }} ]' if '[]' in block else f'{block} {{ {text} }}'
+    with tempfile.NamedTemporaryFile('w', suffix='.conf') as file:
+        file.write(text + '\n')
+        file.flush()
+        return not re.search('unknown field', run_program('-t', '-c', file.name).stderr, re.I)
+
+
+def json_keys(value, path):
+    if isinstance(value, dict):
+        for key, inner in value.items():
+            yield f'{path}.{key}'
+            yield from json_keys(inner, f'{path}.{key}')
+    elif isinstance(value, list):
+        for inner in value:
+            yield from json_keys(inner, path + '[]')
+
+
+def metric_names(text):
+    names = {'metric ' + name for name in re.findall(r'^# TYPE (\S+)', text, re.M)}
+    for name, labels in re.findall(r'^(\w+)\{(.*)\} ', text, re.M):
+        pairs = re.findall(r'(\w+)="([^"]*)"', labels)
+        values = [f'{key}="{value}"' for key, value in pairs if key in ENUMERATED_LABELS]
+        if values:
+            names.add(f'label {name} {",".join(values)}')
+    return names
+
+
+class Node:
+    """A server with two workers, and one closed and one open client."""
+
+    def __init__(self, cleanup, host, configuration, *flags):
+        self.host, self.port, self.http_port = host, server.free_port(), server.free_port()
+        self.cleanup = cleanup
+        file = cleanup.enter_context(tempfile.NamedTemporaryFile('w', suffix='.conf'))
+        file.write(configuration)
+        file.flush()
+        self.process = subprocess.Popen(
+            [os.environ['WIREBIRD_BINARY'], '-c', file.name, '-p', str(self.port),
+             '-m', str(self.http_port), '--workers', '2', *flags])
+        cleanup.callback(self.process.wait)
+        cleanup.callback(self.process.kill)
+
+    def get(self, target):
+        connection = http.client.HTTPConnection(self.host, self.http_port, timeout=server.PATIENCE)
+        return server.ask(connection, 'GET', '/' + target)
+
+    def is_healthy(self):
+        assert self.process.poll() is None, 'the server has exited'
+        try:
+            return self.get('healthz')[0] == 200
+        except (OSError, http.client.HTTPException):
+            return False
+
+    def connect_clients(self, preamble=b''):
+        server.wait_for('the server', self.is_healthy)
+        for stays in (False, True):
+            client = socket.create_connection((self.host, self.port), server.PATIENCE)
+            client.sendall(preamble + b'CONNECT {"verbose":false,"name":"n","lang":"l",'
+                           b'"version":"1"}\r\nSUB a 1\r\nSUB a g 2\r\nPUB a 1\r\nx\r\nPING\r\n')
+            with client.makefile('rb') as lines:
+                assert b'PONG\r\n' in lines
+            if stays:
+                self.cleanup.callback(client.close)
+            else:
+                client.close()
+
+    def metrics(self):
+        return self.get('metrics?tcp=1')[1]
+
+    def names(self):
+        names = metric_names(self.metrics())
+        for endpoint in ENDPOINTS:
+            status, body = self.get(endpoint)
+            if status == 200:
+                names |= set(json_keys(json.loads(body), '/' + endpoint.split('?')[0] + ' '))
+        return names
+
+
+def start_nodes(cleanup):
+    """Starts servers that between them use every transport and every feature with metrics."""
+    route = f'127.0.0.1:{server.free_port()}'
+    gateway = f'127.0.0.1:{server.free_port()}'
+    first = Node(cleanup, '127.0.0.1', f'cluster {{ name: c, listen: "{route}" }}\n'
+                 f'services {{ gateway: "{gateway}" }}\n', '-a', '127.0.0.1')
+    second = Node(cleanup, '127.0.0.1', 'proxy_protocol: true\ncluster { name: c, listen: '
+                  f'"127.0.0.1:{server.free_port()}", routes: ["nats://{route}"] }}\n',
+                  '-a', '127.0.0.1')
+    tap = Node(cleanup, TAP_ADDRESS, '', '--nic', 'tap:wbnames', '--ip', TAP_ADDRESS + '/24',
+               '--no-huge')
+    server.wait_for('the TAP device', lambda: 'wbnames' in dict(socket.if_nameindex()).values())
+    subprocess.run(['ip', 'address', 'add', '10.222.0.1/24', 'dev', 'wbnames'], check=True)
+    subprocess.run(['ip', 'link', 'set', 'wbnames', 'up'], check=True)
+    first.connect_clients()
+    second.connect_clients(b'PROXY TCP4 127.0.0.9 127.0.0.1 1000 4222\r\n')
+    tap.connect_clients()
+    stats = {'name': 'echo', 'id': 'one', 'version': '1.0.0',
+             'endpoints': [{'name': 'say', 'subject': 'echo.say'}]}
+    service = subprocess.Popen([os.environ['WIREBIRD_BINARY'], 'reply', '-s',
+                                f'127.0.0.1:{first.port}', '$SRV.>', json.dumps(stats)],
+                               stdout=subprocess.DEVNULL)
+    cleanup.callback(service.wait)
+    cleanup.callback(service.kill)
+    for name in ('route_in_msgs_total', 'service_instances', 'http_gateway_connections'):
+        server.wait_for(name, lambda name=name: '# TYPE wirebird_' + name in first.metrics())
+    return first, second, tap
