@@ -111,6 +111,10 @@ struct discovery_options {
   std::string consul_token_file;
   std::string service = "nats";             ///< what registries call the servers
   duration ttl = std::chrono::seconds(10);  ///< after which registries forget a silent server
+  std::string advertise;  ///< host that registries get for listeners on every address
+  /// PEM files for `https://` URLs, which wirebird-control reads.
+  std::string etcd_ca_file, etcd_cert_file, etcd_key_file;
+  std::string consul_ca_file, consul_cert_file, consul_key_file;
 
   [[nodiscard]] bool is_on() const { return !dns.empty() || !etcd.empty() || !consul.empty(); }
 };
