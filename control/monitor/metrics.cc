@@ -107,7 +107,7 @@ void add_workers(metrics_text& out, const snapshot& from) {
             });
   add_histogram(out, "worker_iteration_seconds", "duration of iterations with work", from.loops);
   add_histogram(out, "worker_listing_seconds",
-                "duration of steps that copy figures for monitoring pages", from.listing);
+                "duration of steps that copy statistics for monitoring", from.listing);
   add_histogram(out, "message_latency_seconds",
                 "time from the arrival of a message until its output is flushed", from.latency);
 }
