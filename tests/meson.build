@@ -38,6 +38,7 @@ subdir('faults')
 subdir('cluster')
 subdir('tls')
 subdir('examples')
+subdir('docs')
 
 subdir('lint')
 if get_option('fuzzers')

@@ -29,7 +29,7 @@ using http_addresses = std::vector<std::string_view>;
 /// Where a request goes: nowhere for this reason, to a subject, or to one of the addresses.
 using destination = std::variant<result, std::string, http_addresses>;
 
-/// Applies the rules of README.md. `instances`: all that have the path's name. Any thread.
+/// Applies the rules of docs/services.md. `instances`: all with the path's name. Any thread.
 [[nodiscard]] destination find_destination(const service_path&,
                                            std::span<const service_instance* const> instances);
 

@@ -108,7 +108,7 @@ std::string transport::open_port(const config::options& options, const sockets::
   auto made = std::make_shared<shared_port>(std::move(opened.value), wanted.key, ours.all, workers);
   port_of_our_own_ = made;
   tcp::options settings;
-  settings.steady_timeouts = 10;  // longer than the usual write deadline: see tcp/DECISIONS.md
+  settings.steady_timeouts = 10;  // longer than the usual write deadline: see tcp/README.md
   // Large segments bring a usual window in one burst. The peer sends the next while that is read.
   if (made->queue_of(0).capabilities().sends_attached_text) settings.receive_buffer_bytes *= 2;
   // More than max_connections, so that clients cannot use up the connections for monitoring.

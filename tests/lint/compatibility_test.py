@@ -1,4 +1,4 @@
-"""Every difference that the differential tests permit stands in protocol/COMPATIBILITY.md."""
+"""Every difference that the differential tests permit stands in docs/compatibility.md."""
 
 import pathlib
 import re
@@ -6,7 +6,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 INTENDED = ROOT / 'tests/differential/intended.txt'
-PAGE = ROOT / 'protocol/COMPATIBILITY.md'
+PAGE = ROOT / 'docs/compatibility.md'
 
 
 class CompatibilityTest(unittest.TestCase):

@@ -163,7 +163,7 @@ class TidyTest(unittest.TestCase):
         self.assertIn('61 lines', self.judge({'a/README.md': '# One\n' + 'x\n' * 60})[0])
         self.assertEqual(self.judge({'README.md': '# One\n' + 'x\n' * 60}), [])
         dated = '# One\n**20' '26-01-02, this changed.**\n'
-        self.assertIn('a date', self.judge({'a/DECISIONS.md': dated})[0])
+        self.assertIn('a date', self.judge({'docs/a.md': dated})[0])
 
     def test_things_are_not_called_persons(self):
         for word in ('who', 'Whoever', 'nobody', 'somebody', 'anybody', 'whom'):

@@ -31,7 +31,7 @@ tcp_wan_sim_test = executable('tcp_wan_sim_test', path_trials, 'simulation/wan_t
   dependencies: [tcp_dep, sim_dep, gtest_dep],
   override_options: in_test_groups)
 test('tcp_wan_sim_test', tcp_wan_sim_test, protocol: 'gtest', timeout: 180)
-# Prints perf/results/tcp_paths.md.
+# Prints the goodput and latency of the stack on simulated paths.
 executable('tcp_path_table', path_trials, 'simulation/path_table.cc',
   include_directories: root_include, cpp_args: test_args,
   dependencies: [tcp_dep, sim_dep, gtest_dep], build_by_default: false,

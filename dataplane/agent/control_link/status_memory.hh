@@ -36,7 +36,7 @@ class status_memory {
   [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
   /// requires: no error; worker < shape.workers.
   [[nodiscard]] worker::status_area share(std::size_t worker) const noexcept;
-  /// JSON that describes the server; see the room's README. At most settings_bytes_max.
+  /// JSON that describes the server (protocol/plane/settings.hh). At most settings_bytes_max.
   void write_settings(std::string_view json) noexcept;
 
   static constexpr std::size_t settings_bytes_max = 64 * 1024;

@@ -23,7 +23,7 @@ namespace wirebird::broker {
 /// Nearly every subscriber takes all messages of a run in the same way. It is checked once and gets
 /// them together; only that path is in this file. For all other subscribers each message is checked
 /// (delivery.cc). Subscribers share one copy of a large payload in the arena; below
-/// publish_run::large_size a copy costs less than sharing (DECISIONS.md).
+/// publish_run::large_size a copy costs less than sharing.
 class delivery {
  public:
   /// `subscribers`: their number at most; a large payload for a single one is not shared.

@@ -29,7 +29,7 @@ struct read_result {
 };
 
 /// Reads a configuration file and what it includes into a tree; variables are replaced. Knows no
-/// option. The grammar is nats-server 2.9.10's, quirks included; see the room's README for where
+/// option. The grammar is nats-server 2.9.10's, quirks included; docs/compatibility.md says where
 /// this reader is stricter.
 [[nodiscard]] read_result read_configuration(const std::string& path, const sources&);
 

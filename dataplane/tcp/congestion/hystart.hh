@@ -56,7 +56,7 @@ class hystart {
     samples_ = risen_ = 0;
   }
   void begin_round(sequence nxt) noexcept {
-    // A second rise, over a whole round, is no jitter: see DECISIONS.md.
+    // A second rise, over a whole round, is no jitter: see tcp/README.md.
     const bool is_confirmed = samples_ >= samples_min && is_rise(baseline_, shortest_);
     if (phase_ == phase::conservative && (--rounds_left_ == 0 || is_confirmed))
       phase_ = phase::done;

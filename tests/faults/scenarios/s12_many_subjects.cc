@@ -11,7 +11,7 @@ namespace wirebird::faults {
 
 namespace {
 
-// What match caches hold is bounded whatever a client publishes; the README of the broker says
+// What match caches hold is bounded whatever a client publishes; docs/limits.md says
 // 512 KiB of slots and 8 MiB of pointers. The rest is room for the heap and the send queues.
 constexpr std::size_t growth_s12_bytes_max = 48 * 1024 * 1024;
 

@@ -2,8 +2,7 @@
 
 #include <cstdio>
 
-// Prints what the stack reaches on many paths: build/release/tests/tcp/tcp_path_table >
-// perf/results/tcp_paths.md
+// Prints what the stack reaches on many paths, as Markdown tables.
 namespace {
 
 using namespace std::chrono_literals;

@@ -1,0 +1,65 @@
+"""Links and anchors resolve, and the README leads to every page."""
+
+import pathlib
+import tempfile
+import unittest
+
+import manual
+
+# What a newcomer must find within two clicks: a page that the README links, and its section.
+TASKS = {
+    'docs/running.md': 'run-on-a-nic',
+    'docs/security.md': 'enable-mutual-tls',
+    'docs/clustering.md': 'join-an-existing-cluster',
+    'docs/monitoring.md': 'alert-on-slow-consumers',
+    'docs/contributing.md': 'add-an-option replay-a-failed-simulation',
+}
+
+
+def targets(page):
+    return [((page.parent / path).resolve() if path else page, anchor)
+            for path, anchor in manual.links(page.read_text())]
+
+
+def broken_links(page):
+    return [f'{target}#{anchor}' for target, anchor in targets(page)
+            if not target.exists() or anchor and anchor not in manual.anchors(target.read_text())]
+
+
+def reachable_from(start):
+    found, waiting = {start}, [start]
+    while waiting:
+        for target, _ in targets(waiting.pop()):
+            if target.suffix == '.md' and target.exists() and target not in found:
+                found.add(target)
+                waiting.append(target)
+    return found
+
+
+class LinksTest(unittest.TestCase):
+    def test_every_link_resolves(self):
+        for page in manual.pages():
+            with self.subTest(page=page):
+                self.assertEqual(broken_links(page), [])
+
+    def test_every_page_is_reachable_from_the_readme(self):
+        self.assertEqual(reachable_from(manual.README), set(manual.pages()))
+
+    def test_the_readme_links_every_page_of_the_manual(self):
+        linked = {target for target, _ in targets(manual.README)}
+        self.assertEqual(set((manual.ROOT / 'docs').glob('*.md')) - linked, set())
+
+    def test_common_tasks_have_a_section(self):
+        for path, sections in TASKS.items():
+            found = manual.anchors((manual.ROOT / path).read_text())
+            self.assertLessEqual(set(sections.split()), found, path)
+
+    def test_a_missing_file_and_a_missing_anchor_are_found(self):
+        with tempfile.TemporaryDirectory() as folder:
+            page = pathlib.Path(folder).resolve() / 'a.md'
+            page.write_text("# A `b`'s c\n[1](#a-bs-c) [2](#d) [3](e.md)\n```sh\n# d\n```\n")
+            self.assertEqual(broken_links(page), [f'{page}#d', f'{page.parent}/e.md#'])
+
+
+if __name__ == '__main__':
+    unittest.main()
