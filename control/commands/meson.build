@@ -5,6 +5,7 @@ balancer_templates = custom_target('balancer_templates', output: 'templates.cc',
   command: [find_program('../page/embed.py'), 'control/commands/balancer/templates.hh',
     'wirebird::commands', '@OUTPUT@', '@INPUT@'])
 commands_lib = static_library('commands', 'balancer/balance.cc', 'balancer/render.cc',
+  'balancer/settings.cc',
   'balancer/template.cc', 'balancer/tier.cc', 'bench.cc', 'command_line.cc',
   'messages/connection.cc', 'messages/publish.cc', 'messages/request.cc', 'messages/services.cc',
   'messages/text.cc', 'top.cc', 'registry_options.cc', 'register/announcer.cc',

@@ -13,7 +13,9 @@
 #include <fstream>
 #include <iterator>
 #include <memory>
+#include <optional>
 #include <thread>
+#include <utility>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -31,6 +33,7 @@ struct balance_options {
   registry_options registry;
   balancer_settings balancer;
   std::string template_file, output, command;
+  std::optional<int> min_servers;
   bool watches = false, as_json = false;
 };
 
@@ -72,8 +75,18 @@ std::unique_ptr<tier> tier_of(balance_options& from, bool needs_services) {
 }
 
 std::string render_now(tier& from, const std::string& text, const balance_options& options) {
-  return options.as_json ? render_json(from.look())
-                         : render_balancer(text, options.balancer, from.look());
+  std::vector<server_entry> entries = from.look();
+  // A registry that has lost its data, or that hides entries from our token, answers with none.
+  const int min_servers =
+      options.min_servers.value_or(options.watches && shows_nodes(text) ? 1 : 0);
+  const std::size_t count = count_nodes(entries);
+  if (std::cmp_less(count, min_servers))
+    throw failure("nothing is written: " + std::to_string(count) +
+                  " servers are listed, and --min_servers is " + std::to_string(min_servers));
+  if (count == 0 && !options.watches && shows_nodes(text))
+    std::fputs("wirebird lb: warning: no server is listed\n", stderr);
+  return options.as_json ? render_json(std::move(entries))
+                         : render_balancer(text, options.balancer, std::move(entries));
 }
 
 /// Readers see the old file or the new one, never a part, also after a crash of the machine.
@@ -132,25 +145,15 @@ command_line line_of(balance_options& into) {
            "monitoring port of a server, which names the others (default: 127.0.0.1:8222)");
   into.registry.add_to(line);
   line.add("node", many(into.nodes, "HOST:PORT"), "take these servers without asking");
-  line.add("bind", value_of(into.balancer.bind, "ADDRESS"),
-           "the balancer's address (default: all)");
-  line.add("port", value_of(into.balancer.port, "PORT"), "for clients (default: 4222)");
-  line.add("http_port", value_of(into.balancer.http_port, "PORT"),
-           "for monitoring pages (default: 8222; 0: none)");
-  line.add("gateway_port", value_of(into.balancer.gateway_port, "PORT"),
-           "balance the HTTP gateways, too, which all have this port");
-  line.add("check", value_of(into.balancer.check, "PAGE"),
-           "what HAProxy asks of each server (default: /healthz; /varz misses lame duck mode)");
-  line.add("round_robin", into.balancer.round_robin, "servers in turn, not by least connections");
-  line.add("proxy_protocol", into.balancer.proxy_protocol,
-           "tell the servers the addresses of clients; they need the same option");
-  line.add("advertise", value_of(into.balancer.advertise, "HOST[:PORT]"),
-           "where clients reach the balancer: the file says what servers need for that");
+  into.balancer.add_to(line);
   line.add("template", value_of(into.template_file, "FILE"),
            "a template of your own, in the language of mustache(5)");
   line.add("json", into.as_json, "no configuration: servers and HTTP services as a JSON object");
   line.add("output,o", value_of(into.output, "FILE"), "write this file, not standard output");
   line.add("watch", into.watches, "go on, and replace the file whenever the tier changes");
+  line.add("min_servers", optional_value_of(into.min_servers, "N"),
+           "write nothing while fewer servers are listed (default: 1 with --watch and a template "
+           "that lists servers, else 0)");
   line.add("exec", value_of(into.command, "COMMAND"),
            "run this after each replacement, such as 'systemctl reload haproxy'");
   return line;
@@ -173,6 +176,9 @@ int balance(const std::vector<std::string>& arguments) {
     throw failure("--watch needs --output FILE, and does not go with --node", exit_usage);
   if (!options.command.empty() && !options.watches)
     throw failure("--exec is for --watch", exit_usage);
+  if (options.min_servers.value_or(0) < 0)
+    throw failure("--min_servers takes 0 or more", exit_usage);
+  options.balancer.complete(program);
   static_cast<void>(render_balancer(text, options.balancer, {}));  // a wrong template ends it now
   const std::unique_ptr<tier> from = tier_of(options, shows_services(text));
   if (options.watches) watch(*from, text, options);

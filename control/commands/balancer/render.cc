@@ -36,6 +36,50 @@ std::string port_text(std::uint16_t port) {
   return port == 0 ? "" : std::to_string(port);
 }
 
+std::string flag_text(bool is_set) {
+  return is_set ? "yes" : "";
+}
+
+template_data settings_data(const balancer_settings& from) {
+  const bool is_bare_ipv6 = from.bind.find(':') != std::string::npos && !from.bind.starts_with('[');
+  const auto has = [](const std::vector<std::string>& listeners, std::string_view name) {
+    return flag_text(std::ranges::find(listeners, name) != listeners.end());
+  };
+  template_data made{
+      .texts = {{"bind", from.bind},
+                {"bind_host", is_bare_ipv6 ? "[" + from.bind + "]" : from.bind},
+                {"is_dual_stack", flag_text(from.bind == "::")},
+                {"port", port_text(from.port)},
+                {"http_port", port_text(from.http_port.value_or(0))},
+                {"gateway_port", port_text(from.gateway_port)},
+                {"websocket_port", port_text(from.websocket_port)},
+                {"check", from.check},
+                {"round_robin", flag_text(from.round_robin)},
+                {"proxy_protocol", flag_text(from.proxy_protocol)},
+                {"websocket_proxy_protocol", has(from.proxy_protocol_for, "websocket")},
+                {"gateway_proxy_protocol", has(from.proxy_protocol_for, "gateway")},
+                {"monitoring_proxy_protocol", has(from.proxy_protocol_for, "monitoring")},
+                {"needs_trust", flag_text(!from.proxy_protocol_for.empty())},
+                {"advertise", from.advertise},
+                {"limits_monitoring", flag_text(!from.monitor_allow.empty())},
+                {"tls_cert", from.tls_cert},
+                {"tls_key", from.tls_key.empty() ? from.tls_cert : from.tls_key},
+                {"drain", from.drain_seconds > 0 ? std::to_string(*from.drain_seconds) : ""},
+                {"limits_reloads", flag_text(!from.drain_seconds)},
+                {"user", from.user.value_or("")},
+                {"group", from.group},
+                {"section", from.section},
+                {"is_http_section", flag_text(from.section == "http")}},
+      .lists = {{"monitor_allow", {}}, {"nginx_modules", {}}}};
+  for (const std::string_view each : balancer_listeners)
+    made.texts[std::string(each) + "_tls"] = has(from.tls, each);
+  for (const std::string& each : from.monitor_allow)
+    made.lists["monitor_allow"].push_back({.texts = {{"network", each}}});
+  for (const std::string& each : from.nginx_modules)
+    made.lists["nginx_modules"].push_back({.texts = {{"path", each}}});
+  return made;
+}
+
 std::vector<template_data> tags_data(const server_entry& of) {
   std::vector<template_data> tags;
   for (const std::string& each : of.tags) tags.push_back({.texts = {{"tag", harmless(each)}}});
@@ -92,6 +136,15 @@ bool shows_services(std::string_view text) {
   return text.find("{{/service") != text.npos;
 }
 
+bool shows_nodes(std::string_view text) {
+  return text.find("{{#nodes}}") != text.npos;
+}
+
+std::size_t count_nodes(const std::vector<server_entry>& entries) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      entries, [](const server_entry& one) { return harmless_address(one.client).port != 0; }));
+}
+
 std::string_view template_for(std::string_view program) {
   return program == "haproxy" ? haproxy_template : program == "nginx" ? nginx_template : "";
 }
@@ -99,7 +152,7 @@ std::string_view template_for(std::string_view program) {
 std::string render_balancer(std::string_view text, const balancer_settings& settings,
                             std::vector<server_entry> servers) {
   sort_entries(servers);
-  template_data all;
+  template_data all = settings_data(settings);
   add_services(servers, all);
   std::vector<template_data>& nodes = all.lists["nodes"];
   std::set<std::string> names;
@@ -112,20 +165,15 @@ std::string render_balancer(std::string_view text, const balancer_settings& sett
     for (int number = 2; !names.insert(name).second; ++number)
       name = wanted + "_" + std::to_string(number);
     nodes.push_back(node_data(each, client, std::move(name)));
-    nodes.back().texts["gateway"] =
-        settings.gateway_port == 0 ? "" : host_port{client.host, settings.gateway_port}.text();
+    const auto address_with = [&client](std::uint16_t port) {
+      return port == 0 ? "" : host_port{client.host, port}.text();
+    };
+    nodes.back().texts["gateway"] = address_with(settings.gateway_port);
+    nodes.back().texts["websocket"] = address_with(settings.websocket_port);
     are_monitored = are_monitored && !nodes.back().texts["monitor"].empty();
   }
-  all.texts = {{"count", std::to_string(nodes.size())},
-               {"are_monitored", are_monitored && !nodes.empty() ? "yes" : ""},
-               {"bind", settings.bind},
-               {"port", port_text(settings.port)},
-               {"http_port", port_text(settings.http_port)},
-               {"gateway_port", port_text(settings.gateway_port)},
-               {"check", settings.check},
-               {"round_robin", settings.round_robin ? "yes" : ""},
-               {"proxy_protocol", settings.proxy_protocol ? "yes" : ""},
-               {"advertise", settings.advertise}};
+  all.texts["count"] = std::to_string(nodes.size());
+  all.texts["are_monitored"] = flag_text(are_monitored && !nodes.empty());
   return fill_in(text, all);
 }
 

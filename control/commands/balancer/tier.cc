@@ -35,7 +35,9 @@ bool flag_in(const boost::json::value& page, std::string_view key) {
 
 /// Adds the HTTP services of the server's catalogue. returns: whether it keeps one.
 bool add_instances(control::http_client& server, std::vector<server_entry>& to) {
-  const auto answer = server.ask(boost::beast::http::verb::get, "/servicez");
+  // Older servers ignore `kind`. The limit is above what a catalogue can hold.
+  const auto answer =
+      server.ask(boost::beast::http::verb::get, "/servicez?kind=http&limit=1000000");
   if (answer.status == 404) return false;
   if (answer.status != 200) throw failure("/servicez: status " + std::to_string(answer.status));
   const boost::json::value page = boost::json::parse(answer.body);

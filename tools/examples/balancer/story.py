@@ -32,7 +32,7 @@ def wait_for_loads(balancer, count):
 def play(lab):
     nodes, balancer = lab.hosts('node', 3), lab.host('lb', 2)
     render = (f'wirebird lb render haproxy -s {nodes[0].address}:8222 --round_robin --check /varz '
-              '-o haproxy.cfg')
+              '--monitor_allow 10.99.0.0/24 -o haproxy.cfg')
     responders = []
 
     def add_responder():

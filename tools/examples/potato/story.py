@@ -48,7 +48,7 @@ def play(lab):
         each.start_node('-c node.conf', shown=each is nodes[0])
     wait_for_mesh(nodes)
     balancer.run(f'wirebird lb render haproxy -s {nodes[0].address}:8222 --gateway_port 8080 '
-                 '-o haproxy.cfg')
+                 '--monitor_allow 10.99.0.0/24 -o haproxy.cfg')
     balancer.start('haproxy -db -f haproxy.cfg')
     for number, each in enumerate(players):
         each.start(f'player {nodes[number % 3].address}', shown=number == 0)
