@@ -1,5 +1,6 @@
 #include "control/gateway/client.hh"
 
+#include "control/gateway/cors.hh"
 #include "control/gateway/server.hh"
 
 #include <charconv>
@@ -74,6 +75,7 @@ void client::take(std::string_view bytes) {
       call_ = server_.dispatch(*this);
       break;
     case progress::malformed: return reject(result::malformed);
+    case progress::unknown_coding: return reject(result::unknown_coding);
     case progress::long_head: return reject(result::long_head);
     case progress::long_body: return reject(result::long_body);
   }
@@ -85,6 +87,10 @@ void client::await_body() {
   if (!std::exchange(request().expects_continue, false)) return read();
   output_ = "HTTP/1.1 100 Continue\r\n\r\n";
   write(&client::read);
+}
+
+const services_settings& client::settings() const noexcept {
+  return server_.settings();
 }
 
 void client::append_passed_fields(std::string& to) {
@@ -104,16 +110,22 @@ void client::respond(result why) {
   const result_text& text = result_texts[static_cast<std::size_t>(why)];
   std::string body = R"({"result":")";
   body.append(text.name).append(R"(","message":")").append(text.message).append("\"}\n");
-  std::string fields = server_.date_field() + "Content-Type: application/json\r\n";
-  if (why == result::bad_method) append_field(fields, "Allow", "GET, HEAD, POST");
+  std::string fields = "Content-Type: application/json\r\n";
+  if (why == result::bad_method || why == result::options)
+    append_field(fields, "Allow", "GET, HEAD, POST, OPTIONS");
   if (why == result::busy) append_field(fields, "Retry-After", "1");
+  // An HTTP service that cannot be asked has not agreed to the request that a preflight announces.
+  if (request().method != "OPTIONS" || why == result::options)
+    append_cors_fields(fields, request(), settings().cors_origins);
   server_.on_result(*this, why);
   write_head(text.status, fields, body.size());
   send(body, true);
 }
 
 void client::respond(unsigned status, std::string_view fields, std::string_view body) {
-  begin_response(status, std::string(fields) + server_.date_field(), body.size());
+  std::string all(fields);
+  append_cors_fields(all, request(), settings().cors_origins);
+  begin_response(status, all, body.size());
   send(body, true);
 }
 
@@ -129,6 +141,7 @@ void client::write_head(unsigned status, std::string_view fields,
   message& asked = request();
   output_.append("HTTP/1.1 ").append(std::to_string(status)).append(" ");
   output_.append(reason_of(status)).append("\r\n").append(fields);
+  if (!find_field(fields, "Date")) output_ += server_.date_field();  // RFC 9110, section 6.6.1
   if (!asked.traceparent.empty()) append_field(output_, "traceparent", asked.traceparent);
   const bool has_content = status != 204 && status != 304;
   if (length && has_content) append_field(output_, "Content-Length", std::to_string(*length));

@@ -4,6 +4,7 @@
 #include "control/gateway/message.hh"
 #include "control/gateway/results.hh"
 #include "control/gateway/socket.hh"
+#include "control/services/settings.hh"
 
 #include <array>
 #include <cstddef>
@@ -39,6 +40,7 @@ class client : public std::enable_shared_from_this<client> {
 
   // For calls.
   [[nodiscard]] message& request() noexcept { return reader_.get(); }
+  [[nodiscard]] const services_settings& settings() const noexcept;
   /// Appends the request's fields as a service gets them.
   void append_passed_fields(std::string& to);
   /// Sends the gateway's own response.

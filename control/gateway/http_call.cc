@@ -2,6 +2,7 @@
 #include "control/gateway/backend.hh"
 #include "control/gateway/call.hh"
 #include "control/gateway/client.hh"
+#include "control/gateway/outer_paths.hh"
 
 #include <algorithm>
 #include <cstddef>
@@ -30,13 +31,6 @@ bool may_have_left_body(const message& asked, unsigned status) {
   return !asked.body.empty() && (!expects_body || status >= 300);
 }
 
-/// A path of the service as its clients have to ask for it, unless the service has seen to that.
-std::string outer_location(const std::string& inner, std::string_view prefix) {
-  const bool is_path = inner.starts_with('/') && !inner.starts_with("//");
-  const bool has_prefix = inner.substr(0, inner.find_first_of("/?#", 1)) == prefix;
-  return is_path && !has_prefix ? std::string(prefix) + inner : inner;
-}
-
 std::string request_head(client& from, const service_path& path) {
   const message& asked = from.request();
   constexpr std::size_t usual_additions = 256;
@@ -47,6 +41,7 @@ std::string request_head(client& from, const service_path& path) {
   if (!asked.has_host) append_field(head, "Host", path.name);
   from.append_passed_fields(head);
   append_field(head, "X-Forwarded-Prefix", path.prefix);
+  append_field(head, "Via", asked.is_http_1_1 ? "1.1 wirebird" : "1.0 wirebird");
   if (asked.content_length || !asked.body.empty())
     append_field(head, "Content-Length", std::to_string(asked.body.size()));
   head += "\r\n";
@@ -61,7 +56,7 @@ class http_call final : public call, private backend_connection::user {
       : client_(from),
         pool_(pool),
         candidates_(std::move(candidates)),
-        prefix_(path.prefix),
+        path_(path),
         head_(request_head(from, path)) {
     attempt();
   }
@@ -123,9 +118,24 @@ class http_call final : public call, private backend_connection::user {
 
   void pass_head(message& response) {
     if (response.status >= 500) ++backend_->errors;
-    if (!response.location.empty())
-      append_field(response.fields, "Location", outer_location(response.location, prefix_));
-    client_.begin_response(response.status, response.fields, response.content_length);
+    std::string fields;
+    for_each_field(response.fields, [&](std::string_view name, std::string_view value) {
+      if (is_same_name(name, "Set-Cookie") && !client_.settings().keep_cookie_paths)
+        append_field(fields, name, outer_cookie(value, path_.prefix));
+      else
+        append_field(fields, name, value);
+    });
+    if (!response.location.empty()) {
+      const std::string instance_host = backend_->address.address().to_string();
+      const proxied_request asked{
+          .prefix = path_.prefix,
+          .path = path_.rest,
+          .host = find_field(client_.request().fields, "Host").value_or(path_.name),
+          .instance_host = instance_host,
+          .instance_port = backend_->address.port()};
+      append_field(fields, "Location", outer_location(response.location, asked));
+    }
+    client_.begin_response(response.status, fields, response.content_length);
   }
 
   void on_end(bool is_orderly) override {
@@ -177,7 +187,7 @@ class http_call final : public call, private backend_connection::user {
   client& client_;
   backend_pool& pool_;
   std::vector<std::shared_ptr<backend>> candidates_;  ///< that have not failed this request
-  std::string_view prefix_;                           ///< in the client's request
+  service_path path_;                                 ///< in the client's request
   std::string head_;
   std::shared_ptr<backend> backend_;
   std::shared_ptr<backend_connection> connection_;  ///< null: the call is over

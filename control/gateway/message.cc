@@ -1,5 +1,6 @@
 #include "control/gateway/message.hh"
 
+#include "control/common/query.hh"
 #include "control/gateway/limits.hh"
 
 #include <algorithm>
@@ -36,12 +37,23 @@ bool is_reserved(std::string_view name) {
 
 void remove_field(std::string& fields, std::string_view name) {
   std::string kept;
-  for (std::string_view rest = fields; !rest.empty();) {
-    const std::string_view line = rest.substr(0, rest.find('\n') + 1);
-    if (!is_same_name(line.substr(0, line.find(':')), name)) kept += line;
-    rest.remove_prefix(line.size());
-  }
+  for_each_field(fields, [&](std::string_view each, std::string_view value) {
+    if (!is_same_name(each, name)) append_field(kept, each, value);
+  });
   fields = std::move(kept);
+}
+
+/// A target in absolute form replaces `Host` (RFC 9112, section 3.2.2).
+/// returns: false if it has no host, or has a user (RFC 9110, section 4.2).
+bool take_host_from_target(message& request) {
+  std::string_view host = request.target;
+  if (without_host(host).size() == host.size()) return true;
+  host.remove_prefix(host.find("//") + 2);
+  host = host.substr(0, host.find_first_of("/?"));
+  remove_field(request.fields, "Host");
+  append_field(request.fields, "Host", host);
+  request.has_host = true;
+  return !host.empty() && host.find('@') == host.npos;
 }
 
 }  // namespace
@@ -52,6 +64,7 @@ class message_reader<IsRequest>::parser final : public http::basic_parser<IsRequ
   explicit parser(message& into) : into_(into) {}
 
   [[nodiscard]] bool awaits_first_chunk() const { return this->chunked() && !has_chunk_; }
+  [[nodiscard]] bool has_unknown_coding() const { return has_unknown_coding_; }
 
  private:
   static constexpr std::size_t hop_names_max = 8;
@@ -78,8 +91,11 @@ class message_reader<IsRequest>::parser final : public http::basic_parser<IsRequ
   /// (RFC 9112, sections 3.2 and 6.1).
   bool note(http::field known, beast_text value) {
     if (known == http::field::host) return !std::exchange(into_.has_host, true);
-    if (known == http::field::transfer_encoding)
+    if (known == http::field::transfer_encoding) {
+      for (const beast_text each : http::token_list(value))
+        if (into_.is_http_1_1 && !is_same_name(each, "chunked")) has_unknown_coding_ = true;
       return into_.is_http_1_1 && is_same_name(value, "chunked");
+    }
     if (known == http::field::expect)
       into_.expects_continue = into_.is_http_1_1 && is_same_name(value, "100-continue");
     if (known == http::field::connection)
@@ -106,6 +122,7 @@ class message_reader<IsRequest>::parser final : public http::basic_parser<IsRequ
   void on_header_impl(error_code& error) override {
     if (IsRequest && into_.is_http_1_1 && !into_.has_host) error = http::error::bad_field;
     for (const std::string& each : std::exchange(hop_names_, {})) remove_field(into_.fields, each);
+    if (IsRequest && !take_host_from_target(into_)) error = http::error::bad_target;
     if (const auto length = this->content_length()) into_.content_length = *length;
     into_.keeps_alive = this->keep_alive();
   }
@@ -124,6 +141,7 @@ class message_reader<IsRequest>::parser final : public http::basic_parser<IsRequ
   message& into_;
   std::vector<std::string> hop_names_;  ///< fields that `Connection` names
   bool has_chunk_ = false;
+  bool has_unknown_coding_ = false;
 };
 
 template <bool IsRequest>
@@ -178,6 +196,7 @@ auto message_reader<IsRequest>::parse(std::string_view& input) -> progress {
     input.remove_prefix(parser_->put(boost::asio::const_buffer(input.data(), input.size()), error));
     if (error == http::error::need_more && parser_->is_header_done())
       return input.size() < head_bytes_max ? progress::in_body : progress::malformed;
+    if (parser_->has_unknown_coding()) return progress::unknown_coding;
     if (error) return error == http::error::body_limit ? progress::long_body : progress::malformed;
   }
   return parser_->is_done() ? progress::done : progress::in_body;
@@ -208,6 +227,14 @@ void recycle(std::string& buffer) {
 
 void append_field(std::string& fields, std::string_view name, std::string_view value) {
   fields.append(name).append(": ").append(value).append("\r\n");
+}
+
+std::optional<std::string_view> find_field(std::string_view fields, std::string_view name) {
+  std::optional<std::string_view> found;
+  for_each_field(fields, [&](std::string_view each, std::string_view value) {
+    if (!found && is_same_name(each, name)) found = value;
+  });
+  return found;
 }
 
 bool is_same_name(std::string_view one, std::string_view other) {

@@ -28,7 +28,15 @@ struct message {
 template <bool IsRequest>
 class message_reader {
  public:
-  enum class progress : std::uint8_t { in_head, in_body, done, malformed, long_head, long_body };
+  enum class progress : std::uint8_t {
+    in_head,
+    in_body,
+    done,
+    malformed,
+    unknown_coding,
+    long_head,
+    long_body
+  };
 
   message_reader();
   ~message_reader();
@@ -62,6 +70,18 @@ using response_reader = message_reader<false>;
 /// Empties a buffer, and frees it if it is large.
 void recycle(std::string& buffer);
 void append_field(std::string& fields, std::string_view name, std::string_view value);
+/// Calls `visit` with the name and the value of each line that append_field() has written.
+template <typename Visitor>
+void for_each_field(std::string_view fields, Visitor visit) {
+  while (!fields.empty()) {
+    const std::size_t colon = fields.find(':'), end = fields.find("\r\n");
+    visit(fields.substr(0, colon), fields.substr(colon + 2, end - colon - 2));
+    fields.remove_prefix(end + 2);
+  }
+}
+/// returns: the value of the first such line with this name.
+[[nodiscard]] std::optional<std::string_view> find_field(std::string_view fields,
+                                                         std::string_view name);
 /// Compares names of fields, in which the case of letters means nothing.
 [[nodiscard]] bool is_same_name(std::string_view, std::string_view);
 /// returns: whether a header of a NATS message may become a field of a response: HTTP can carry it,

@@ -8,6 +8,7 @@
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 namespace wirebird::control::gateway {
 
@@ -26,10 +27,25 @@ std::uint64_t major_of(const service_instance& one) {
   return number;
 }
 
-/// `1.2` stands for 1.2 and 1.2.7, but not for 1.20.
+/// SemVer: `2.0.0-alpha.1`, but not `2.0.0+build-7`.
+bool is_prerelease(const service_instance& one) {
+  return one.version.find('-') < one.version.find('+');
+}
+
+/// returns: the newest major version that has a release, or else the newest of all.
+std::uint64_t default_major(std::span<const service_instance* const> instances,
+                            bool counts_prereleases) {
+  std::pair<bool, std::uint64_t> best{false, 0};
+  for (const service_instance* const each : instances)
+    best = std::max(best, std::pair(counts_prereleases || !is_prerelease(*each), major_of(*each)));
+  return best.second;
+}
+
+/// `1.2` stands for 1.2, 1.2.7 and 1.2.7+build, but not for 1.20.
 bool has_version(const service_instance& one, std::string_view wanted) {
-  return one.version.starts_with(wanted) &&
-         (one.version.size() == wanted.size() || one.version[wanted.size()] == '.');
+  if (!one.version.starts_with(wanted)) return false;
+  const std::string_view rest = std::string_view(one.version).substr(wanted.size());
+  return rest.empty() || rest.starts_with('.') || rest.starts_with('+');
 }
 
 /// Subjects with `$` or `_` in front belong to servers and to inboxes.
@@ -42,13 +58,13 @@ bool may_be_called(std::string_view subject) {
          std::ranges::all_of(subject, is_plain);
 }
 
-/// returns: `a.b` for `/a/b` and `/a/b/`; nothing if a segment is not exactly one token.
+/// returns: `a.b` for `/a/b`, `/a/b/` and `/a.b`; nothing if a segment has an empty token.
 std::optional<std::string> tokens_of(std::string_view path) {
   if (path.ends_with('/')) path.remove_suffix(1);
   std::string tokens;
   while (!path.empty()) {
     const auto token = percent_decoded(take_until(path, '/', 1).substr(1), false);
-    if (!token || token->empty() || token->find('.') != std::string::npos) return std::nullopt;
+    if (!token || ("." + *token + ".").find("..") != std::string::npos) return std::nullopt;
     tokens.append(tokens.empty() ? "" : ".").append(*token);
   }
   return tokens;
@@ -86,9 +102,9 @@ std::optional<service_path> service_path::parse(std::string_view target) {
 }
 
 destination find_destination(const service_path& path,
-                             std::span<const service_instance* const> instances) {
-  std::uint64_t newest = 0;
-  for (const service_instance* const each : instances) newest = std::max(newest, major_of(*each));
+                             std::span<const service_instance* const> instances,
+                             const services_settings& settings) {
+  const std::uint64_t newest = default_major(instances, settings.route_prereleases);
   const bool names_version = !path.version.empty();
   const auto is_wanted = [&](const service_instance* one) {
     return names_version ? has_version(*one, path.version) : major_of(*one) == newest;
@@ -106,7 +122,8 @@ destination find_destination(const service_path& path,
   for (const service_instance* const each : instances)
     if (subject.empty() && is_wanted(each)) subject = endpoint_subject(*each, *tokens);
   if (subject.empty()) subject.append(path.name).append(tokens->empty() ? "" : ".").append(*tokens);
-  if (!may_be_called(subject)) return result::bad_path;
+  if (!may_be_called(subject) || subject.starts_with(settings.prefix + '.'))
+    return result::bad_path;
   for (const service_instance* const each : instances)
     if (names_version && !is_wanted(each) && answers(*each, subject)) return result::shared_subject;
   return subject;

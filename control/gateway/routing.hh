@@ -2,6 +2,7 @@
 
 #include "control/gateway/results.hh"
 #include "control/services/instance.hh"
+#include "control/services/settings.hh"
 
 #include <optional>
 #include <span>
@@ -31,6 +32,7 @@ using destination = std::variant<result, std::string, http_addresses>;
 
 /// Applies the rules of docs/services.md. `instances`: all with the path's name. Any thread.
 [[nodiscard]] destination find_destination(const service_path&,
-                                           std::span<const service_instance* const> instances);
+                                           std::span<const service_instance* const> instances,
+                                           const services_settings&);
 
 }  // namespace wirebird::control::gateway

@@ -124,7 +124,7 @@ std::unique_ptr<call> server::dispatch(client& from) {
 destination server::destination_of(const service_path& path) const {
   if (!catalogue_.is_complete()) return result::unavailable;
   if (path.name == health_name) return is_leaving() ? result::unavailable : result::healthy;
-  return find_destination(path, catalogue_.confirmed(path.name));
+  return find_destination(path, catalogue_.confirmed(path.name), settings_);
 }
 
 /// The gateway records no span, so a valid value passes as it is. A new trace is marked as sampled:

@@ -1,12 +1,11 @@
 // An HTTP request as a NATS request, and its answer as the response.
 #include "control/gateway/call.hh"
 #include "control/gateway/client.hh"
+#include "control/gateway/nats_headers.hh"
 #include "control/services/requester.hh"
 #include "protocol/headers.hh"
-#include "protocol/utf8.hh"
 
 #include <charconv>
-#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,17 +14,6 @@
 namespace wirebird::control::gateway {
 
 namespace {
-
-/// HTTP allows any bytes in a field. Clients of NATS take headers for text, and some fail on
-/// others.
-bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const std::size_t length = (text.front() & 0x80) == 0 ? 1 : protocol::utf8_length(text);
-    if (length == 0) return false;
-    text.remove_prefix(length);
-  }
-  return true;
-}
 
 /// returns: the number if it is a status from `lowest` on, else 500.
 unsigned status_in(std::string_view text, unsigned lowest) {
@@ -88,19 +76,21 @@ class subject_call final : public call {
 std::unique_ptr<call> call_subject(client& from, const service_path& path, requester& broker,
                                    std::string_view subject) {
   message& asked = from.request();
-  std::string headers = "NATS/1.0\r\n";
-  from.append_passed_fields(headers);
-  append_field(headers, "Http-Method", asked.method);
-  if (!path.query.empty()) append_field(headers, "Http-Query", path.query.substr(1));
-  headers += "\r\n";
+  std::string fields;
+  from.append_passed_fields(fields);
+  append_field(fields, "Http-Method", asked.method);
+  if (!path.query.empty()) append_field(fields, "Http-Query", path.query.substr(1));
+  const std::optional<std::string> headers = nats_headers_of(fields, from.settings());
   auto made = std::make_unique<subject_call>(from, broker);
-  if (asked.method != "GET" && asked.method != "POST" && asked.method != "HEAD") {
+  if (asked.method == "OPTIONS") {  // few services look at the method, so they would act on it
+    from.respond(result::options);
+  } else if (asked.method != "GET" && asked.method != "POST" && asked.method != "HEAD") {
     from.respond(result::bad_method);
-  } else if (!is_utf8(headers)) {
+  } else if (!headers) {
     from.respond(result::malformed);
-  } else if (!broker.fits(subject, headers.size() + asked.body.size())) {
+  } else if (!broker.fits(subject, headers->size() + asked.body.size())) {
     from.respond(result::long_body);
-  } else if (!made->send(subject, headers)) {
+  } else if (!made->send(subject, *headers)) {
     from.respond(result::busy);
   } else {
     recycle(asked.body);

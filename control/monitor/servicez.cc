@@ -36,10 +36,11 @@ std::string_view node_of(const snapshot& from, const listed_subscription& one) {
 /// An instance is where the subscription of its own subject is.
 void add_announced(service_table& all, const snapshot& from, const services_report& report) {
   std::map<std::string_view, std::string_view> nodes;
+  const std::string stats = stats_subject(report.prefix);
   for (const listed_subscription& each : from.listed())
-    if (each.subject.starts_with(stats_subject)) nodes[each.subject] = node_of(from, each);
+    if (each.subject.starts_with(stats)) nodes[each.subject] = node_of(from, each);
   for (const service_instance& each : report.instances) {
-    const auto node = nodes.find(each.own_subject());
+    const auto node = nodes.find(each.own_subject(report.prefix));
     all[{each.name, each.http.empty() ? "nats" : "http"}].push_back(
         {each, node != nodes.end() ? node->second : std::string_view()});
   }
@@ -102,7 +103,8 @@ void add_service(json_text& out, const service_table::value_type& one) {
   out.end_object();
 }
 
-page render_servicez(const snapshot& from, const std::string& name, std::uint64_t limit) {
+page render_servicez(const snapshot& from, const std::string& name, const std::string& kind,
+                     std::uint64_t limit) {
   const auto report = from.services ? services_report::parse(*from.services) : services_report();
   // A balancer must not take a catalogue that has not asked yet for an empty one.
   if (from.services && !report.is_complete)
@@ -111,6 +113,7 @@ page render_servicez(const snapshot& from, const std::string& name, std::uint64_
   add_announced(all, from, report);
   add_queue_members(all, from, report);
   if (!name.empty()) std::erase_if(all, [&](const auto& one) { return one.first.first != name; });
+  if (!kind.empty()) std::erase_if(all, [&](const auto& one) { return one.first.second != kind; });
   json_text out;
   out.begin_object();
   add_page_head(out, from);
@@ -128,8 +131,9 @@ page render_servicez(const snapshot& from, const std::string& name, std::uint64_
 page_plan plan_servicez(const query& asked) {
   const std::uint64_t limit = asked.unsigned_integer("limit");
   return {{.open = true, .subscriptions = true},
-          [name = std::string(asked.text("name")), limit](const snapshot& from) {
-            return render_servicez(from, name, limit != 0 ? limit : services_shown);
+          [name = std::string(asked.text("name")), kind = std::string(asked.text("kind")),
+           limit](const snapshot& from) {
+            return render_servicez(from, name, kind, limit != 0 ? limit : services_shown);
           }};
 }
 

@@ -64,9 +64,9 @@ bool catalogue::is_complete() const noexcept {
 void catalogue::ask_all() {
   last_round_ = now_;
   next_round_ = now_ + round_interval;
-  rounds_.push_back(broker_.ask(stats_subject, "", "", [this, at = clock::now()](const auto& one) {
-    on_answer_to_all(one, at);
-  }));
+  rounds_.push_back(
+      broker_.ask(stats_subject(prefix_), "", "",
+                  [this, at = clock::now()](const auto& one) { on_answer_to_all(one, at); }));
   if (rounds_.size() <= silence_max / round_interval) return;
   broker_.forget(rounds_.front());
   rounds_.pop_front();
@@ -94,7 +94,7 @@ void catalogue::check(table::iterator which) {
   broker_.forget(one.check);
   one.check_at = now_ + check_interval;
   one.check = broker_.ask(
-      one.said.own_subject(), "", "",
+      one.said.own_subject(prefix_), "", "",
       [this, which, at = clock::now()](const auto& answer) { on_checked(which, answer, at); });
 }
 

@@ -11,6 +11,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace wirebird::control {
@@ -21,8 +22,8 @@ class catalogue {
  public:
   static constexpr std::chrono::milliseconds tick_time{200};
 
-  /// `broker` outlives this.
-  explicit catalogue(requester& broker) : broker_(broker) {}
+  /// `broker` outlives this. `prefix`: of the discovery subjects.
+  catalogue(requester& broker, std::string prefix) : broker_(broker), prefix_(std::move(prefix)) {}
 
   /// Asks, and drops silent instances. Call it each tick_time.
   void tick();
@@ -60,6 +61,7 @@ class catalogue {
   table::iterator drop(table::iterator);
 
   requester& broker_;
+  std::string prefix_;
   table entries_;
   std::size_t bytes_ = 0;
   std::deque<requester::ticket> rounds_;  ///< requests to all whose answers still count

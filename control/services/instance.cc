@@ -1,5 +1,8 @@
 #include "control/services/instance.hh"
 
+#include "control/cluster/types.hh"
+#include "protocol/subject.hh"
+
 #include <algorithm>
 #include <cstddef>
 #include <span>
@@ -46,6 +49,13 @@ services_report::figures figures_of(const json::value& one) {
   return made;
 }
 
+/// Metadata are free text (ADR-32), so `http` may mean something else to a service. One that has
+/// endpoints is called by them, unless the gateway can connect to the value.
+bool is_http_service(const service_instance& one) {
+  const host_port said = host_port::parse(one.http);
+  return said.port != 0 && (one.endpoints.empty() || (said.is_address() && !said.is_unspecified()));
+}
+
 std::optional<service_instance> instance_of(const json::value& stats) {
   service_instance made{.name = text_of(member(stats, "name")),
                         .id = text_of(member(stats, "id")),
@@ -63,6 +73,7 @@ std::optional<service_instance> instance_of(const json::value& stats) {
     if (std::string subject = text_of(member(each, "subject")); !subject.empty())
       made.endpoints.push_back({text_of(member(each, "name")), std::move(subject)});
   }
+  if (!is_http_service(made)) made.http.clear();
   return made;
 }
 
@@ -83,6 +94,14 @@ json::object stats_of(const service_instance& one) {
 
 }  // namespace
 
+bool is_service_prefix(std::string_view text) noexcept {
+  return protocol::is_literal(text) && text.find_first_of(" \t\r\n") == text.npos;
+}
+
+std::string stats_subject(std::string_view prefix) {
+  return std::string(prefix) + ".STATS";
+}
+
 bool is_service_word(std::string_view text) noexcept {
   const auto is_plain = [](char one) {
     return (one >= 'a' && one <= 'z') || (one >= 'A' && one <= 'Z') || (one >= '0' && one <= '9') ||
@@ -95,14 +114,15 @@ std::optional<service_instance> service_instance::parse(std::string_view answer)
   return instance_of(parsed(answer));
 }
 
-std::string service_instance::own_subject() const {
-  return std::string(stats_subject) + "." + name + "." + id;
+std::string service_instance::own_subject(std::string_view prefix) const {
+  return stats_subject(prefix) + "." + name + "." + id;
 }
 
 std::string services_report::to_json() const {
   json::array all;
   for (const service_instance& each : instances) all.push_back(stats_of(each));
   return json::serialize(json::object{{"complete", is_complete},
+                                      {"prefix", prefix},
                                       {"instances", std::move(all)},
                                       {"results", json::object(results.begin(), results.end())},
                                       {"cuts", json::object(cuts.begin(), cuts.end())},
@@ -114,6 +134,7 @@ services_report services_report::parse(std::string_view text) {
   const json::value read = parsed(text);
   services_report made;
   made.is_complete = member(read, "complete") == json::value(true);
+  made.prefix = text_of(member(read, "prefix"));
   for (const json::value& each : elements_of(member(read, "instances")))
     if (auto one = instance_of(each)) made.instances.push_back(std::move(*one));
   made.results = figures_of(member(read, "results"));

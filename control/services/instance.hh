@@ -9,8 +9,14 @@
 
 namespace wirebird::control {
 
-/// Services answer this subject, and the same with `.NAME` and `.NAME.ID` (NATS ADR-32).
-inline constexpr std::string_view stats_subject = "$SRV.STATS";
+/// Of the discovery subjects, unless the services have been given another one (NATS ADR-32).
+inline constexpr std::string_view default_service_prefix = "$SRV";
+
+/// returns: whether the text is a subject without wildcards and white space.
+[[nodiscard]] bool is_service_prefix(std::string_view) noexcept;
+
+/// Services answer this subject, and the same with `.NAME` and `.NAME.ID`.
+[[nodiscard]] std::string stats_subject(std::string_view prefix);
 
 /// returns: whether the text is 1 to 128 letters, digits, `-` and `_`, as names and ids are.
 [[nodiscard]] bool is_service_word(std::string_view) noexcept;
@@ -31,7 +37,7 @@ struct service_instance {
   /// returns: nothing for an answer that no service gives.
   [[nodiscard]] static std::optional<service_instance> parse(std::string_view answer);
   /// The subject that only this instance answers.
-  [[nodiscard]] std::string own_subject() const;
+  [[nodiscard]] std::string own_subject(std::string_view prefix) const;
 };
 
 /// What the services process tells control for the pages.
@@ -39,6 +45,7 @@ struct services_report {
   using figures = std::map<std::string, std::uint64_t>;
 
   bool is_complete = false;                 ///< the catalogue has logged in and asked
+  std::string prefix;                       ///< of the discovery subjects
   std::vector<service_instance> instances;  ///< by name and id
   figures results;                          ///< requests to the gateway; empty without a gateway
   figures cuts;                             ///< connections that the gateway has cut, by reason

@@ -21,6 +21,12 @@ services_settings services_settings::parse(const std::string& json) {
       keys::services_max_connections.into(made.max_connections),
       keys::services_max_requests.into(made.max_requests),
       keys::services_proxy_allow.into(made.proxy_allow),
+      keys::services_cors_origins.into(made.cors_origins),
+      keys::services_prefix.into(made.prefix),
+      keys::services_header_names.into(made.header_names),
+      keys::services_utf8_headers.into(made.utf8_headers),
+      keys::services_route_prereleases.into(made.route_prereleases),
+      keys::services_keep_cookie_paths.into(made.keep_cookie_paths),
       keys::max_control_line.into(made.max_control_line),
   };
   protocol::plane::read_settings(json, wanted);

@@ -16,6 +16,10 @@ struct services_settings {
   std::uint64_t max_connections = 0, max_requests = 0;
   std::uint64_t max_control_line = 0;  ///< the broker's, in bytes
   std::vector<std::string> proxy_allow;
+  std::vector<std::string> cors_origins;
+  std::string prefix = "$SRV";
+  std::string header_names = "both";
+  bool utf8_headers = false, route_prereleases = false, keep_cookie_paths = false;
 
   /// `json`: the settings in the shared memory.
   [[nodiscard]] static services_settings parse(const std::string& json);

@@ -113,6 +113,7 @@ class services_process {
   void report() {
     services_report made;
     made.is_complete = catalogue_.is_complete();
+    made.prefix = settings_.prefix;
     made.instances = catalogue_.all();
     if (gateway_) gateway_->add_figures(made);
     report_ = made.to_json();
@@ -143,7 +144,7 @@ class services_process {
   descriptor control_;
   boost::asio::steady_timer timer_{loop_};
   requester broker_;
-  catalogue catalogue_{broker_};
+  catalogue catalogue_{broker_, settings_.prefix};
   std::optional<gateway::server> gateway_;
   clock::time_point login_at_{};  ///< of the next attempt
   bool had_login_ = false;        ///< the last connection that has ended

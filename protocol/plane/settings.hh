@@ -164,6 +164,12 @@ inline constexpr setting<std::uint64_t> services_max_connections{"services_max_c
 inline constexpr setting<std::uint64_t> services_max_requests{"services_max_requests"};
 inline constexpr setting<std::uint64_t> services_max_memory{"services_max_memory"};
 inline constexpr setting<text_list> services_proxy_allow{"services_proxy_allow"};
+inline constexpr setting<text_list> services_cors_origins{"services_cors_origins"};
+inline constexpr setting<std::string> services_prefix{"services_prefix"};
+inline constexpr setting<std::string> services_header_names{"services_header_names"};
+inline constexpr setting<bool> services_utf8_headers{"services_utf8_headers"};
+inline constexpr setting<bool> services_route_prereleases{"services_route_prereleases"};
+inline constexpr setting<bool> services_keep_cookie_paths{"services_keep_cookie_paths"};
 
 }  // namespace keys
 

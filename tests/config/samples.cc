@@ -124,6 +124,12 @@ const std::map<std::string_view, std::string> samples{
     {"services.max_requests", "10"},
     {"services.max_memory", "8MB"},
     {"services.proxy_allow", "[\"10.0.0.0/8\"]"},
+    {"services.cors_origins", "[\"https://a.example\"]"},
+    {"services.prefix", "\"acme.srv\""},
+    {"services.header_names", "canonical"},
+    {"services.utf8_headers", "true"},
+    {"services.route_prereleases", "true"},
+    {"services.keep_cookie_paths", "true"},
 };
 
 }  // namespace

@@ -24,6 +24,7 @@ if get_option('b_sanitize').contains('thread')
 endif
 foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages',
   'commands/register', 'discovery',
+  'commands/balancer_options', 'services/contracts',
   'faults', 'load', 'metrics', 'operators', 'pages', 'port', 'requests', 'rights', 'routes',
   'secrets', 'services/abuse', 'services/catalogue', 'services/gateway', 'settings', 'skew',
   'start']

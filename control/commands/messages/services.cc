@@ -21,14 +21,14 @@ namespace {
 /// An instance of /servicez with the name of its service. Only a catalogue knows `kind` and `node`.
 using instance_row = json::object;
 
-std::vector<instance_row> ask_services(const std::string& server, const std::string& name,
-                                       double seconds) {
+std::vector<instance_row> ask_services(const std::string& server, const std::string& prefix,
+                                       const std::string& name, double seconds) {
   connection to(server);
   const std::string inbox = new_inbox();
   to.subscribe(inbox, "");
   to.flush();
   const auto begin = connection::clock::now();
-  to.publish(std::string(control::stats_subject) + (name.empty() ? "" : "." + name), inbox, "", "");
+  to.publish(control::stats_subject(prefix) + (name.empty() ? "" : "." + name), inbox, "", "");
   std::vector<instance_row> found;
   const auto end = end_after(seconds);
   while (const std::optional<message> answer = to.next(end)) {
@@ -87,7 +87,7 @@ void print_instances(const std::vector<instance_row>& all) {
 }  // namespace
 
 int services(const std::vector<std::string>& arguments) {
-  std::string server, monitor;
+  std::string server, monitor, prefix(control::default_service_prefix);
   double seconds = 1;
   bool as_json = false;
   command_line line("services [NAME]",
@@ -97,11 +97,14 @@ int services(const std::vector<std::string>& arguments) {
   line.add("monitor,m", value_of(monitor, "HOST:PORT"),
            "read the catalogue at this monitoring port instead: with nodes and queue groups");
   line.add("timeout,t", value_of(seconds, "SECONDS"), "how long to wait for answers (default: 1)");
+  line.add("prefix", value_of(prefix, "SUBJECT"), "of the discovery subjects (default: $SRV)");
   line.add("json", as_json, "a JSON object for each instance");
   const std::vector<std::string> words = line.parse(arguments, 0, 1);
+  if (!control::is_service_prefix(prefix))
+    throw failure("--prefix takes a subject without wildcards", exit_usage);
   const std::string name = words.empty() ? "" : words[0];
   std::vector<instance_row> found =
-      monitor.empty() ? ask_services(server, name, seconds) : ask_catalogue(monitor, name);
+      monitor.empty() ? ask_services(server, prefix, name, seconds) : ask_catalogue(monitor, name);
   std::ranges::sort(found, {}, [](const instance_row& one) {
     return std::tuple(cell_of(one, "name"), cell_of(one, "id"));
   });

@@ -104,6 +104,7 @@ register_options register_options::parse(const std::vector<std::string>& argumen
   line.add("server,s", value_of(urls, "URL")->composing(),
            "a server of the tier; may be repeated (default: $NATS_URL, or without a registry "
            "127.0.0.1:4222)");
+  line.add("prefix", value_of(made.prefix, "SUBJECT"), "of the discovery subjects (default: $SRV)");
   registry.add_to(line);
   line.add("tag", value_of(self.tags, "TEXT")->composing(), "tag in etcd and Consul");
   line.add("ttl", value_of(ttl, "SECONDS"), "time to live in etcd and Consul (default: 10)");
@@ -115,6 +116,8 @@ register_options register_options::parse(const std::vector<std::string>& argumen
   require_usage(control::is_service_name(self.name),
                 "NAME takes up to 64 letters, digits, - and _");
   require_usage(self.name != made.registries.service, "NAME is that of the tier's servers");
+  require_usage(control::is_service_prefix(made.prefix),
+                "--prefix takes a subject without wildcards");
   require_usage(port > 0 && port <= UINT16_MAX, "--port takes 1 to 65535");
   require_usage(ttl >= 3 && ttl <= 3600, "--ttl takes 3 to 3600");
   require_usage(

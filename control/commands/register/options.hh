@@ -2,6 +2,7 @@
 
 #include "control/commands/messages/connection.hh"
 #include "control/discovery/types.hh"
+#include "control/services/instance.hh"
 
 #include <string>
 #include <vector>
@@ -15,6 +16,7 @@ struct register_options {
   std::vector<std::string> program;        ///< empty: the HTTP server runs by other means
   /// Where the HTTP server may be, the best place last. The first check that passes decides.
   std::vector<control::host_port> places;
+  std::string prefix{control::default_service_prefix};  ///< of the discovery subjects
   std::string check = "/";
   double interval = 1;
   int failures = 2;  ///< checks in a row that withdraw the instance

@@ -28,10 +28,12 @@ std::string time_now() {
 
 }  // namespace
 
-presence::presence(std::vector<server_url> servers, control::server_entry instance)
+presence::presence(std::vector<server_url> servers, control::server_entry instance,
+                   std::string prefix)
     : servers_(std::move(servers)),
       given_(servers_.size()),
       instance_(std::move(instance)),
+      prefix_(std::move(prefix)),
       started_(time_now()) {}
 
 void presence::announce() {
@@ -48,8 +50,8 @@ void presence::announce() {
 void presence::move_on() {
   const server_url& where = servers_[attempts_++ % servers_.size()];
   auto next = std::make_unique<connection>(where, server_silence_max);
-  for (const char* const verb : {"$SRV.PING", "$SRV.INFO", "$SRV.STATS"}) {
-    const std::string by_name = std::string(verb) + '.' + instance_.name;
+  for (const std::string& verb : {prefix_ + ".PING", prefix_ + ".INFO", prefix_ + ".STATS"}) {
+    const std::string by_name = verb + '.' + instance_.name;
     next->subscribe(verb, "");
     next->subscribe(by_name, "");
     next->subscribe(by_name + '.' + instance_.id, "");
@@ -87,11 +89,11 @@ void presence::answer(const message& question) {
                            {"id", instance_.id},
                            {"version", instance_.version}};
   said["metadata"].emplace_object()["http"] = instance_.http;
-  if (question.subject.starts_with("$SRV.INFO")) {
+  if (question.subject.starts_with(prefix_ + ".INFO")) {
     said["type"] = "io.nats.micro.v1.info_response";
     said["description"] = "HTTP server at " + instance_.http;
     said["endpoints"].emplace_array();
-  } else if (question.subject.starts_with("$SRV.STATS")) {
+  } else if (question.subject.starts_with(prefix_ + ".STATS")) {
     said["type"] = "io.nats.micro.v1.stats_response";
     said["started"] = started_;
     said["endpoints"].emplace_array();

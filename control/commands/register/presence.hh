@@ -15,8 +15,8 @@ namespace wirebird::commands {
 /// enters lame duck mode, it moves to another one, given or learnt.
 class presence final : public control::directory {
  public:
-  /// `servers`: at least one.
-  presence(std::vector<server_url> servers, control::server_entry instance);
+  /// `servers`: at least one. `prefix`: stands in place of `$SRV`.
+  presence(std::vector<server_url> servers, control::server_entry instance, std::string prefix);
 
   [[nodiscard]] std::string name() const override { return "nats"; }
   /// Answers for a tenth of a second; to be called without a pause.
@@ -35,6 +35,7 @@ class presence final : public control::directory {
   std::size_t attempts_ = 0;
   std::string user_info_;  ///< of the last login that succeeded
   const control::server_entry instance_;
+  const std::string prefix_;
   const std::string started_;
   std::unique_ptr<connection> link_;
   connection::clock::time_point next_ping_{};

@@ -94,8 +94,9 @@ class supervisor {
     for (auto& each : control::make_registries(settings))
       announcers_.emplace_back(std::move(each), std::chrono::milliseconds(settings.ttl) / 4, tell);
     if (!options_.servers.empty())
-      announcers_.emplace_back(std::make_unique<presence>(options_.servers, settings.self),
-                               std::chrono::milliseconds(0), tell);
+      announcers_.emplace_back(
+          std::make_unique<presence>(options_.servers, settings.self, options_.prefix),
+          std::chrono::milliseconds(0), tell);
   }
 
   void check(bool is_starting) {

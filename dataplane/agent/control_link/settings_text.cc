@@ -100,6 +100,12 @@ void add_services(protocol::plane::settings_writer& text, const config::services
   text.set(keys::services_max_requests, std::uint64_t{from.max_requests});
   text.set(keys::services_max_memory, from.max_memory);
   text.set(keys::services_proxy_allow, from.proxy_allow);
+  text.set(keys::services_cors_origins, from.cors_origins);
+  text.set(keys::services_prefix, from.prefix);
+  text.set(keys::services_header_names, from.header_names);
+  text.set(keys::services_utf8_headers, from.utf8_headers);
+  text.set(keys::services_route_prereleases, from.route_prereleases);
+  text.set(keys::services_keep_cookie_paths, from.keep_cookie_paths);
 }
 
 }  // namespace

@@ -108,7 +108,7 @@ def test_oversized_and_ambiguous_requests():
             (400, CHUNKED + b'0\r\n' + b'A: b\r\n' * 9000),
             (400, POST + b'Content-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n'),
             (400, POST + b'Content-Length: 1\r\nContent-Length: 2\r\n\r\nab'),
-            (400, POST + b'Transfer-Encoding: gzip\r\n\r\n'), (400, POST + b'Host: i\r\n\r\n'),
+            (501, POST + b'Transfer-Encoding: gzip\r\n\r\n'), (400, POST + b'Host: i\r\n\r\n'),
             (400, POST + b'A: b\nNats-Forged: c\r\n\r\n'), (400, b'GET /echo HTTP/1.1\r\n\r\n')):
         got = rest_of(node.open(text + b'GET /echo HTTP/1.0\r\n\r\n'))
         assert re.findall(rb'HTTP/1.1 (\d+)', got) == [b'%d' % status], (text[:80], got)

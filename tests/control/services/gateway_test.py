@@ -39,7 +39,7 @@ def test_a_request_becomes_a_message():
     assert refusal(node.call('/echo/a', Name=b'\xff')) == (400, 'malformed')
     assert refusal(node.call('/absent')) == (503, 'no_responders')
     for path in ('/', '/$SYS/REQ', '/_INBOX/x', '/echo/*', '/echo/%3E', '/echo/a%20b', '/echo//a',
-                 '/echo/a%0D%0APUB', '/echo/a.b', '/echo/%', '/echo/' + 'a' * 300, '*'):
+                 '/echo/a%0D%0APUB', '/echo/a..b', '/echo/%', '/echo/' + 'a' * 300, '*'):
         assert refusal(node.call(path)) == (404, 'bad_path'), path
     server.wait_for('the count',
                     lambda: node.metric('http_gateway_requests_total{result="answered"}') == 2)
