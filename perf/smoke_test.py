@@ -146,7 +146,7 @@ class WorksTest(unittest.TestCase):
         with reference_broker() as server:
             self.run_all_modes(server)
 
-    @unittest.skipUnless(shutil.which('nats-server'), 'nats-server is not installed')
+    @unittest.skipUnless(shutil.which('nats-server'), 'important: no nats-server')
     def test_every_mode_with_nats_server(self):
         port = free_port()
         with Server(['nats-server', '-a', '127.0.0.1', '-p', str(port)], port) as server:
@@ -293,4 +293,4 @@ class SeesFaultsTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

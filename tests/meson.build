@@ -1,4 +1,3 @@
-gtest_dep = dependency('gtest', main: true)
 gmock_dep = dependency('gmock')
 # Tests may throw and may use RTTI; they keep our -march so that inline code agrees with the rooms.
 # They wait more than they compute: -O1 takes half of -O3's time to compile.
@@ -9,6 +8,13 @@ if cpp.get_id() == 'clang'
 endif
 # Smaller groups than a room's, so that a change of one test compiles soon.
 in_test_groups = get_option('group_size') == 1 ? [] : ['unity=on', 'unity_size=4']
+
+# GoogleTest with a main() that fails if a filter selects nothing.
+gtest_without_main_dep = dependency('gtest', main: false)
+gtest_dep = declare_dependency(dependencies: gtest_without_main_dep,
+  link_with: static_library('test_main', 'support/test_main.cc', include_directories: root_include,
+    cpp_args: test_args, dependencies: gtest_without_main_dep,
+    override_options: 'b_sanitize=none'))
 
 subdir('sim')
 subdir('support')

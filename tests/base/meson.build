@@ -6,3 +6,8 @@ base_test = executable('base_test',
   dependencies: [base_dep, gtest_dep, threads_dep],
   override_options: in_test_groups)
 test('base_test', base_test, protocol: 'gtest')
+# The main() of all GoogleTest programs refuses these filters.
+foreach name, filter : {'unknown_pattern': 'arena.*:no_such.*', 'empty_selection': '*-*'}
+  test('gtest_filter_' + name, find_program('env'), should_fail: true,
+    args: ['-u', 'GTEST_OUTPUT', base_test, '--gtest_filter=' + filter])
+endforeach

@@ -97,10 +97,9 @@ class Consul(Tool):
     programs = sorted(pathlib.Path(os.environ.get('WIREBIRD_PEERS', '')).glob('consul-*'))
 
     @classmethod
-    def is_missing(cls):
+    def require(cls):
         if not cls.programs:
-            print('        no Consul: tools/setup peers fetches it')
-        return not cls.programs
+            raise server.Skipped('important: no Consul; tools/setup peers fetches it')
 
     def __init__(self):
         program = str(self.programs[-1])
@@ -291,8 +290,7 @@ def test_etcd_with_a_password_may_fail_and_come_back():
 
 
 def test_servers_find_each_other_in_consul():
-    if Consul.is_missing():
-        return
+    Consul.require()
     servers = []
     with tempfile.TemporaryDirectory() as folder, Consul() as consul:
         os.chmod(folder, 0o755)

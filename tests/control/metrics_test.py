@@ -66,11 +66,10 @@ def test_each_metric_has_a_help_text_and_a_type(under_test):
 
 
 def check_with_promtool(metrics):
-    """Raises its complaints; without promtool it does nothing but say so."""
+    """Raises its complaints; without promtool the test is skipped, which fails in CI."""
     promtool = shutil.which('promtool') or PROMTOOL
     if not os.access(promtool, os.X_OK):
-        print('       skipped: no promtool here; tools/setup peers fetches it')
-        return
+        raise server.Skipped('important: no promtool; tools/setup peers fetches it')
     # promtool reads the word `us` in these released names as microseconds.
     metrics = re.sub(r'_by_us_total\b', '_by_server_total', metrics)
     seen = subprocess.run([promtool, 'check', 'metrics'], input=metrics, text=True,

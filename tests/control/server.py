@@ -12,7 +12,9 @@ import signal
 import socket
 import subprocess
 import sys
+import textwrap
 import time
+import traceback
 
 PATIENCE = 30.0
 given_ports = set()
@@ -20,6 +22,10 @@ given_ports = set()
 
 class Failure(Exception):
     """What a test reports."""
+
+
+class Skipped(Exception):
+    """The test cannot run here. In CI it fails if the reason begins with `important:`."""
 
 
 def enter_own_network():
@@ -207,21 +213,36 @@ class Server:
             self.read_log()
 
 
+def run_one(name, test):
+    """Runs one test and prints its result in the form that tools/summary counts.
+
+    Returns False if it failed."""
+    Server.started.clear()
+    try:
+        test()
+    except Skipped as reason:
+        print(f'skip   {name}: {reason}', flush=True)
+    except Exception:
+        print('FAILED', name)
+        print(textwrap.indent(traceback.format_exc(), '    '), end='')
+        for line in '\n'.join(each.log for each in Server.started).splitlines():
+            if not re.search(r'\[(INF|DBG)\]', line):
+                print('       logged:', line)
+        sys.stdout.flush()
+        return False
+    else:
+        print('ok    ', name, flush=True)
+    return True
+
+
 def run(tests, arguments):
     """Runs the functions named test_*, all or those named; returns the exit code."""
+    known = [name for name in tests if name.startswith('test_')]
+    unknown = [name for name in arguments if name not in known]
+    if unknown or not known:
+        print(f'no such test: {", ".join(unknown) or "test_*"}; this script has:', *known,
+              sep='\n    ', file=sys.stderr)
+        return 2
     enter_own_network()
-    failed = 0
-    for name, test in list(tests.items()):
-        if not name.startswith('test_') or arguments and name not in arguments:
-            continue
-        Server.started.clear()
-        try:
-            test()
-            print('ok    ', name)
-        except (Failure, AssertionError, OSError, http.client.HTTPException) as wrong:
-            failed += 1
-            print('FAILED', name, '\n   ', wrong)
-            for line in '\n'.join(each.log for each in Server.started).splitlines():
-                if not re.search(r'\[(INF|DBG)\]', line):
-                    print('       logged:', line)
-    return 1 if failed else 0
+    passed = [run_one(name, tests[name]) for name in known if not arguments or name in arguments]
+    return 0 if all(passed) else 1

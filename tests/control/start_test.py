@@ -44,10 +44,12 @@ def ports_file_of(binary, *flags):
 
 def test_ports_file_is_the_same_as_nats_servers():
     oracle = os.environ.get('WIREBIRD_ORACLE')
+    if not oracle:
+        raise server.Skipped('important: no nats-server to compare with')
     for flags in (['-a', '127.0.0.1', '-p', '-1', '-m', '-1'], ['-p', '-1', '-m', '-1'],
                   ['-a', '127.0.0.1', '-p', '-1']):
         found = []
-        for binary in filter(None, (BINARY, oracle)):
+        for binary in (BINARY, oracle):
             names = ports_file_of(binary, *flags)
             found.append({kind: sorted(url.rsplit(':', 1)[0] for url in urls)
                           for kind, urls in names.items()})
@@ -163,7 +165,7 @@ def test_server_works_with_any_inherited_state():
 
 def test_failure_to_start_a_thread_is_logged():
     if os.geteuid() != 0:
-        return
+        raise server.Skipped('important: only root can start a process as another user')
     with tempfile.TemporaryDirectory() as folder:
         seen = subprocess.run(
             [copy_of_programs(folder), '-a', '127.0.0.1', '-p', '-1'], capture_output=True,

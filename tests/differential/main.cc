@@ -1,5 +1,6 @@
 #include "tests/differential/differential_test.hh"
 #include "tests/support/own_report.hh"
+#include "tests/support/selected_tests.hh"
 #include "tests/support/transport.hh"
 
 #include <fstream>
@@ -16,5 +17,5 @@ int main(int argc, char** argv) {
   support::name_own_report("differential_test");
   testing::InitGoogleTest(&argc, argv);
   differential::register_tests(differential::options_from(argc, argv));
-  return RUN_ALL_TESTS();
+  return support::run_selected_tests();
 }

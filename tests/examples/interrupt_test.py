@@ -28,5 +28,6 @@ def main(runner):
 
 if __name__ == '__main__':
     if os.geteuid() != 0:
+        print('important: the examples need root')
         sys.exit(77)  # skipped
     main(sys.argv[1])

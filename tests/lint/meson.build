@@ -7,6 +7,7 @@ foreach linter : ['flake8', 'mypy', 'shellcheck', 'eslint']
 endforeach
 test('lint_judges', find_program('python3'), args: files('lint_test.py'), suite: 'lint',
   timeout: 120)
-foreach judge : ['rooms', 'tidy', 'summary', 'passed', 'advisories', 'compatibility']
+foreach judge : ['rooms', 'tidy', 'summary', 'passed', 'harness',
+  'advisories', 'compatibility']
   test(judge + '_judges', find_program('python3'), args: files(judge + '_test.py'), suite: 'lint')
 endforeach

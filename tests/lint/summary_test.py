@@ -20,7 +20,7 @@ SKIPPED = '''<testcase name="c" status="run" result="skipped">
 
 
 class SummaryTest(unittest.TestCase):
-    def sum_up(self, tests, reports=None, steps=None, ci='false'):
+    def sum_up(self, tests, reports=None, steps=None, ci='false', stdout='why', stderr=''):
         """(last line, exit code, whole output) for one run with the tests {name: result}."""
         with tempfile.TemporaryDirectory() as folder:
             root = pathlib.Path(folder)
@@ -28,7 +28,8 @@ class SummaryTest(unittest.TestCase):
             run.mkdir()
             if tests is not None:
                 (run / 'testlog.json').write_text('\n'.join(
-                    json.dumps({'name': name, 'result': result, 'stdout': 'why',
+                    json.dumps({'name': name, 'result': result, 'stdout': stdout,
+                                'stderr': stderr,
                                 'command': ['/b/' + name.replace('unit / ', 'program_of_')]})
                     for name, result in tests))
             for name, text in (reports or {}).items():
@@ -83,6 +84,28 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual(self.sum_up([('t', 'OK')], steps='a build\tok\nb build\tfailed\n')[:2],
                          ('1 passed, 1 failed', 1))
         self.assertEqual(self.sum_up(None)[:2], ('0 passed, 1 failed', 1))
+
+    def test_a_report_without_cases_fails(self):
+        self.assertEqual(self.sum_up([('t', 'OK'), ('u', 'OK')], {'t.xml': '<testsuites/>'})[:2],
+                         ('1 passed, 1 failed', 1))
+
+    def test_each_test_of_a_script_counts(self):
+        passed = 'ok     test_a\nok     test_b\n'
+        for result, stdout, expected in (
+                ('OK', passed, '2 passed, 0 failed'),
+                ('FAIL', passed + 'FAILED test_c\n    why\n', '2 passed, 1 failed'),
+                ('FAIL', passed, '2 passed, 1 failed'),
+                ('TIMEOUT', passed + 'FAILED test_c\n', '2 passed, 2 failed'),
+                ('OK', passed + 'skip   test_c: optional\n', '2 passed, 0 failed, 1 skipped'),
+                ('OK', passed + 'skip   test_c: important: no tool\n', '2 passed, 1 failed')):
+            self.assertEqual(self.sum_up([('t', result)], stdout=stdout, ci='true')[0], expected)
+
+    def test_each_test_of_unittest_counts_and_none_is_a_failure(self):
+        skipped = "test_a (A.test_a) ... skipped 'important: no tool'\n"
+        for stderr, expected in (('Ran 3 tests in 0.1s\n', '3 passed, 0 failed'),
+                                 (skipped + 'Ran 3 tests in 0.1s\n', '2 passed, 1 failed'),
+                                 ('Ran 0 tests in 0.0s\n', '0 passed, 1 failed')):
+            self.assertEqual(self.sum_up([('t', 'OK')], stderr=stderr, ci='true')[0], expected)
 
     def test_nothing_at_all_is_no_success(self):
         self.assertEqual(self.sum_up([])[:2], ('0 passed, 0 failed', 1))

@@ -104,6 +104,11 @@ class TidyTest(unittest.TestCase):
         complaints = self.judge({'dataplane/tcp/dead.cc': 'int a();\n', **BUILD})
         self.assertTrue(any('dead.cc:1: no meson.build' in c for c in complaints), complaints)
 
+    def test_test_script_that_never_runs(self):
+        script = {'tests/a/b_test.py': 'a = 1\n'}
+        self.assertIn('no meson.build', self.judge(script)[0])
+        self.assertEqual(self.judge(script | {'tests/a/meson.build': "a = ['b']\n"}), [])
+
     def test_names_made_in_a_loop_of_meson_are_alive(self):
         self.assertEqual(self.judge({
             'tests/tcp/isn_test.cc': 'int a();\n',

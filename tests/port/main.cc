@@ -1,4 +1,5 @@
 #include "tests/port/kernel_side.hh"
+#include "tests/support/selected_tests.hh"
 
 #include <iostream>
 
@@ -8,5 +9,5 @@ int main(int count, char** arguments) {
   ::testing::InitGoogleTest(&count, arguments);
   if (const auto reason = wirebird::port::testing::enter_own_network())
     std::cout << "tests that need a TAP device are skipped: " << *reason << std::endl;
-  return RUN_ALL_TESTS();
+  return wirebird::support::run_selected_tests();
 }

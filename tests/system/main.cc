@@ -1,4 +1,5 @@
 #include "tests/support/own_report.hh"
+#include "tests/support/selected_tests.hh"
 #include "tests/support/transport.hh"
 #include "tests/system/child_publisher.hh"
 
@@ -15,5 +16,5 @@ int main(int argc, char** argv) {
   support::enter_own_network();  // before any thread starts
   support::name_own_report("system_test");
   testing::InitGoogleTest(&argc, argv);
-  return RUN_ALL_TESTS();
+  return support::run_selected_tests();
 }

@@ -206,8 +206,7 @@ def test_templates_follow_services_in_etcd():
 
 
 def test_templates_follow_services_in_consul():
-    if Consul.is_missing():
-        return
+    Consul.require()
     with tempfile.NamedTemporaryFile('w') as token, Consul() as consul:
         print('secret', file=token, flush=True)
         follow_services(('--consul', f'127.0.0.1:{consul.port}', '--consul_token_file', token.name))
