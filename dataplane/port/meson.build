@@ -12,8 +12,8 @@ if have_port
     'device/pci_device.cc', 'device/removal_watch.cc', 'device/interface_setter.cc',
     'host/frame_sorter.cc', 'host/host_interface.cc', 'host/host_queue.cc', 'xdp/arp_copies.cc',
     'xdp/bpf.cc', 'xdp/xdp_claim.cc', 'xdp/xdp_library.cc', 'xdp/xdp_link.cc',
-    'xdp/xdp_program.cc', 'xdp/xdp_sockets.cc', 'ethdev/ethdev_queue.cc', 'ethdev/nic.cc',
-    'tap/tap_device.cc', tap_queue_sources,
+    'xdp/xdp_program.cc', 'xdp/xdp_rights.cc', 'xdp/xdp_sockets.cc', 'ethdev/ethdev_queue.cc',
+    'ethdev/nic.cc', 'tap/tap_device.cc', tap_queue_sources,
     include_directories: root_include, cpp_args: packet_path_args,
     dependencies: [base_dep, dpdk_dep],
   override_options: in_groups)

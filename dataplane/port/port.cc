@@ -12,6 +12,7 @@
 #include "dataplane/port/port_queue.hh"
 #include "dataplane/port/tap/tap_device.hh"
 #include "dataplane/port/xdp/xdp_claim.hh"
+#include "dataplane/port/xdp/xdp_rights.hh"
 
 #include <algorithm>
 #include <array>
@@ -108,6 +109,7 @@ std::string port::claim(const port_options& options, parts& made) {
   if (spec.kind != nic_kind::af_xdp) return {};
   const unsigned there = receive_queues_of(spec.name);
   if (there > spec.first_queue) made.queues = std::min(made.queues, there - spec.first_queue);
+  allow_locked_memory();
   auto taken = xdp_claim::take(spec, made.queues);
   made.xdp = std::move(taken.value);
   return taken.error;
@@ -149,6 +151,12 @@ std::string port::open_device(const port_options& options, parts& made) {
   }
   std::string fault =
       made.device->start(std::span(made.pools).first(made.queues), options.key, made.eal->log());
+  // The AF_XDP driver does not say why the kernel has refused its frames (the UMEM).
+  if (!fault.empty() && made.eal->log().last_after("Failed to create ").starts_with("umem")) {
+    const std::string remedy = locked_memory_remedy(
+        made.queues * frame_pool_dpdk::memory_bytes(shape_of_pool(options), std::size_t{4} << 10));
+    if (!remedy.empty()) fault += "; " + remedy;
+  }
   if (!fault.empty()) return fault;
   made.watch = made.device->watch();
   return {};

@@ -27,7 +27,7 @@ foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages',
   'commands/balancer_options', 'services/contracts',
   'faults', 'load', 'metrics', 'operators', 'pages', 'port', 'requests', 'rights', 'routes',
   'secrets', 'services/abuse', 'services/catalogue', 'services/gateway', 'settings', 'skew',
-  'start']
+  'start', 'xdp_rights']
   test('control_' + name.underscorify(), find_program('python3'), args: files(name + '_test.py'),
     env: pages_environment, depends: [wirebird_exe, control_exe, client_exe, wirebird_bench],
     suite: ['system', 'control'], is_parallel: false, timeout: 300)

@@ -1,16 +1,13 @@
 #include "dataplane/port/xdp/xdp_claim.hh"
 
 #include "dataplane/port/device/interface_facts.hh"
+#include "dataplane/port/xdp/xdp_rights.hh"
 
-#include <array>
 #include <cerrno>
 #include <cstddef>
-#include <cstdint>
 #include <cstring>
 
-#include <linux/capability.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -18,34 +15,16 @@ namespace wirebird::port {
 
 namespace {
 
-bool has_capability(unsigned number) {
-  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
-  std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> sets{};
-  if (syscall(SYS_capget, &header, sets.data()) != 0) return false;
-  return (sets[number / 32].effective >> (number % 32) & 1) != 0;
-}
-
-/// What of the rights is missing, or an empty text.
-std::string missing_rights() {
-  std::string missing;
-  const auto want = [&](bool there, const char* name) {
-    if (!there) missing += (missing.empty() ? "" : ", ") + std::string(name);
-  };
-  want(has_capability(CAP_NET_ADMIN), "CAP_NET_ADMIN");
-  want(has_capability(CAP_NET_RAW), "CAP_NET_RAW");
-  want(has_capability(CAP_BPF) || has_capability(CAP_SYS_ADMIN), "CAP_BPF");
-  return missing;
-}
-
 std::string why_no_sockets() {
-  const std::string missing = missing_rights();
-  if (!missing.empty()) return "no right to use AF_XDP: it takes " + missing + "; run as root";
+  if (std::string missing = missing_xdp_capabilities(); !missing.empty()) return missing;
   const int descriptor = socket(AF_XDP, SOCK_RAW | SOCK_CLOEXEC, 0);
   if (descriptor >= 0) {
     close(descriptor);
     return {};
   }
-  if (errno == EAFNOSUPPORT) return "this kernel has no AF_XDP sockets (CONFIG_XDP_SOCKETS)";
+  if (errno == EAFNOSUPPORT)
+    return "this kernel has no AF_XDP sockets (CONFIG_XDP_SOCKETS), or the service manager forbids "
+           "them (systemd: add AF_XDP to RestrictAddressFamilies)";
   return std::string("cannot open an AF_XDP socket: ") + std::strerror(errno);
 }
 

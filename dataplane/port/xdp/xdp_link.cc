@@ -2,13 +2,12 @@
 
 #include "dataplane/port/device/interface_facts.hh"
 #include "dataplane/port/xdp/bpf.hh"
+#include "dataplane/port/xdp/xdp_sockets.hh"
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
-#include <span>
 #include <utility>
 
 #include <linux/if_link.h>
@@ -20,35 +19,6 @@
 namespace wirebird::port {
 
 namespace {
-
-/// returns: a descriptor of the object with this id, or -1 with errno.
-int open_by_id(bpf_cmd command, std::uint32_t id) {
-  bpf_attr arguments = no_bpf_arguments();
-  arguments.prog_id = id;  // of a map likewise: both share their place
-  return bpf(command, arguments);
-}
-
-/// returns: the map in which the driver has entered its sockets, or -1 with errno.
-int open_sockets_map(std::uint32_t program_id) {
-  const int program = open_by_id(BPF_PROG_GET_FD_BY_ID, program_id);
-  if (program < 0) return -1;
-  std::array<std::uint32_t, 8> ids{};
-  bpf_prog_info about{};
-  about.nr_map_ids = ids.size();
-  about.map_ids = reinterpret_cast<std::uintptr_t>(ids.data());
-  const bool is_read = read_bpf_info(program, about);
-  close(program);
-  if (!is_read) return -1;
-  for (const std::uint32_t id :
-       std::span(ids).first(std::min<std::size_t>(about.nr_map_ids, ids.size()))) {
-    const int map = open_by_id(BPF_MAP_GET_FD_BY_ID, id);
-    bpf_map_info its{};
-    if (map >= 0 && read_bpf_info(map, its) && its.type == BPF_MAP_TYPE_XSKMAP) return map;
-    if (map >= 0) close(map);
-  }
-  errno = ENOENT;
-  return -1;
-}
 
 int link_program(int program, unsigned interface_index, std::uint32_t flags) {
   bpf_attr arguments = no_bpf_arguments();
@@ -104,11 +74,9 @@ outcome<xdp_link> xdp_link::take_over(const std::string& interface, const own_tr
   };
   const auto facts = facts_of_interface(interface);
   if (!facts || facts->xdp_program == 0) return failure("the driver's XDP program is gone");
-  const int sockets = open_sockets_map(facts->xdp_program);
-  if (sockets < 0)
-    return failure(std::string("cannot read the driver's XDP program: ") + std::strerror(errno));
+  const int sockets = own_sockets_map();
+  if (sockets < 0) return failure("cannot find the driver's map of sockets: is /proc mounted?");
   auto program = xdp_program::load(sockets, wanted);
-  close(sockets);  // the program holds the map
   if (!program) return failure(program.error);
 
   const bool native = facts->xdp_mode == XDP_ATTACHED_DRV;

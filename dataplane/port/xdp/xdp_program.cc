@@ -1,6 +1,7 @@
 #include "dataplane/port/xdp/xdp_program.hh"
 
 #include "dataplane/port/xdp/bpf.hh"
+#include "dataplane/port/xdp/xdp_rights.hh"
 
 #include <array>
 #include <cerrno>
@@ -105,7 +106,12 @@ void skip_ip_header(bpf_text& text) {
   text.alu(BPF_AND, r7, 0xF);
   text.alu(BPF_LSH, r7, 2);
   text.jump_if(BPF_JLT, r7, ip_header_min, label::kernels);
-  text.alu(BPF_ADD, r2, r7);
+  // In constant steps: without CAP_PERFMON, no register may be added to a packet pointer.
+  constexpr std::uint32_t ip_header_max = 60;
+  for (std::uint32_t size = ip_header_min; size <= ip_header_max; size += 4) {
+    text.skip_unless(r7, size, 1);
+    text.alu(BPF_ADD, r2, static_cast<std::int32_t>(size));
+  }
 }
 
 /// r2 is at the IP header, r3 the packet's end. Leaves the port that decides in r5, in the
@@ -239,10 +245,11 @@ outcome<xdp_program> xdp_program::load(int sockets, const own_traffic& wanted) {
     made->program_ = load_text(text_for(sockets, made->ports_map_, wanted).finish());
     if (made->program_ < 0) error = errno;
   }
-  if (error != 0)
-    return outcome<xdp_program>::failure(std::string("the kernel refuses our XDP program: ") +
-                                         std::strerror(error));
-  return outcome<xdp_program>::of(std::move(made));
+  if (error == 0) return outcome<xdp_program>::of(std::move(made));
+  const std::string remedy = error == EACCES || error == EPERM ? verifier_remedy() : "";
+  return outcome<xdp_program>::failure(std::string("the kernel refuses our XDP program: ") +
+                                       std::strerror(error) +
+                                       (remedy.empty() ? "" : "; " + remedy));
 }
 
 xdp_program::~xdp_program() {

@@ -1,5 +1,7 @@
 #include "dataplane/port/xdp/xdp_sockets.hh"
 
+#include "dataplane/port/xdp/bpf.hh"
+
 #include <algorithm>
 #include <filesystem>
 #include <string>
@@ -18,17 +20,35 @@ bool is_xdp_socket(int descriptor) {
   return getsockopt(descriptor, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_XDP;
 }
 
-}  // namespace
+bool is_sockets_map(int descriptor) {
+  std::error_code ignored;
+  const std::filesystem::path link = "/proc/self/fd/" + std::to_string(descriptor);
+  bpf_map_info info{};
+  return std::filesystem::read_symlink(link, ignored) == "anon_inode:bpf-map" &&
+         read_bpf_info(descriptor, info) && info.type == BPF_MAP_TYPE_XSKMAP;
+}
 
-std::vector<int> own_xdp_sockets() {
+/// returns: the descriptors of this process that pass the test, in ascending order.
+std::vector<int> own_descriptors(bool (*is_wanted)(int)) {
   std::vector<int> found;
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", ignored)) {
     const int descriptor = std::stoi(entry.path().filename());
-    if (is_xdp_socket(descriptor)) found.push_back(descriptor);
+    if (is_wanted(descriptor)) found.push_back(descriptor);
   }
   std::ranges::sort(found);
   return found;
+}
+
+}  // namespace
+
+std::vector<int> own_xdp_sockets() {
+  return own_descriptors(is_xdp_socket);
+}
+
+int own_sockets_map() {
+  const std::vector<int> maps = own_descriptors(is_sockets_map);
+  return maps.empty() ? -1 : maps.back();
 }
 
 bool is_zero_copy(int xdp_socket) noexcept {
