@@ -49,6 +49,7 @@ struct client_identity {
   std::string_view version;  ///< likewise
   bool is_route = false;
   bool is_websocket = false;
+  const ip_address* forwarded_for = nullptr;  ///< X-Forwarded-For of a WebSocket client
 };
 
 /// Why a client was too slow: which limit, and what waited for it.

@@ -1,6 +1,9 @@
 #pragma once
 
+#include "dataplane/base/address.hh"
+
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -28,6 +31,7 @@ enum class close_status : std::uint16_t {
 /// What a session and the WebSocket filter below it tell each other besides bytes.
 struct websocket_link {
   cookie_login cookies;
+  std::optional<ip_address> forwarded_for;  ///< the peer's claim: for the log only
   bool awaits_login = false;  ///< set by the session: the filter does little work for the peer
   /// For the close frame; the session sets both before close().
   close_status status = close_status::normal;

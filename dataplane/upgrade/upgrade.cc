@@ -47,7 +47,17 @@ bool has_token(const request& asked, http::field name, std::string_view token) {
   });
 }
 
-/// RFC 6455 4.2.1. The words are nats-server's. returns: empty if there is no fault.
+/// Whether it is 16 bytes in base64.
+bool is_key(std::string_view text) {
+  constexpr std::string_view alphabet =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  constexpr std::size_t letters = 22;
+  return text.find_first_not_of(alphabet) == letters && text.substr(letters) == "==";
+}
+
+/// RFC 6455 4.2.1. The words are nats-server's where it has the check. returns: empty if there is
+/// no fault.
+/// HTTP/1.0 passes, as in nats-server: nginx sends it unless `proxy_http_version` says otherwise.
 std::string_view header_fault(const request& asked) {
   if (asked[http::field::host].empty()) return "'Host' missing in request";
   if (!has_token(asked, http::field::upgrade, "websocket"))
@@ -55,6 +65,7 @@ std::string_view header_fault(const request& asked) {
   if (!has_token(asked, http::field::connection, "upgrade"))
     return "invalid value for header 'Connection'";
   if (asked[http::field::sec_websocket_key].empty()) return "key missing";
+  if (!is_key(asked[http::field::sec_websocket_key])) return "key is not 16 bytes in base64";
   if (!has_token(asked, http::field::sec_websocket_version, "13")) return "invalid version";
   return {};
 }
@@ -148,6 +159,7 @@ outcome agree(const request& asked, const rules& by) {
   made.compresses = by.compression && offers_deflate(asked);
   made.cookies = {cookie(asked, by.cookie_names.user), cookie(asked, by.cookie_names.password),
                   cookie(asked, by.cookie_names.token)};
+  made.forwarded_for = parse_ip(asked["X-Forwarded-For"]);
   made.response =
       "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
       "Sec-WebSocket-Accept: " +

@@ -3,6 +3,7 @@
 #include "dataplane/stream/websocket_link.hh"
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -30,6 +31,7 @@ struct outcome {
   bool is_forbidden = false;  ///< refused for its origin
   bool compresses = false;    ///< permessage-deflate without context takeover is agreed
   stream::cookie_login cookies;
+  std::optional<ip_address> forwarded_for;  ///< the first X-Forwarded-For, if it is one address
 };
 
 /// `head`: any bytes; a request up to and with its empty line. Uses the heap.

@@ -55,6 +55,7 @@ void connection::answer_request(instant now) {
     return fail(answer.is_forbidden ? counts.forbidden_origins : counts.invalid_handshakes,
                 close_status::none, answer.refusal);
   link_.cookies = std::move(answer.cookies);
+  link_.forwarded_for = answer.forwarded_for;
   is_upgraded_ = true;
   compresses_ = answer.compresses;
   if (compresses_) frames_.allow_compression();

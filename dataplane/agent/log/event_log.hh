@@ -11,6 +11,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -65,6 +66,7 @@ class event_log final : public broker::event_sink {
     std::uint64_t client = 0;
     broker::slow_consumer slow{};
     endpoint remote{};
+    std::optional<ip_address> forwarded_for{};
     kind what{};
     broker::close_reason reason{};
     bool is_route = false;

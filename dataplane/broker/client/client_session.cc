@@ -45,9 +45,16 @@ void client_session::become_control() noexcept {
 }
 
 client_identity client_session::identity() const noexcept {
-  if (connect_ == nullptr) return {id(), remote(), {}, {}, {}, false, terms_.is_websocket};
-  return {id(),  remote(),           connect_->name, connect_->lang, connect_->version,
-          false, terms_.is_websocket};
+  client_identity made{id(), remote(), {}, {}, {}, false, terms_.is_websocket};
+  if (connect_ != nullptr) {
+    made.name = connect_->name;
+    made.lang = connect_->lang;
+    made.version = connect_->version;
+  }
+  if (terms_.is_websocket && has_connection())
+    if (const auto& claimed = connection_->websocket()->forwarded_for)
+      made.forwarded_for = &*claimed;
+  return made;
 }
 
 session_summary client_session::summary() const noexcept {
