@@ -2,8 +2,8 @@ boost_json_dep = cpp.find_library('boost_json')
 
 protocol_sources = files(
   'arguments.cc', 'connect_options.cc', 'headers.cc', 'json_reader.cc', 'json_writer.cc',
-  'line_parser.cc', 'parser.cc', 'protocol_error.cc', 'publish_run.cc', 'server_info.cc',
-  'subject.cc', 'utf8.cc', 'writer.cc', 'plane/packet.cc', 'route/arguments.cc',
+  'line_parser.cc', 'parser.cc', 'protocol_error.cc', 'proxy_header.cc', 'publish_run.cc',
+  'server_info.cc', 'subject.cc', 'utf8.cc', 'writer.cc', 'plane/packet.cc', 'route/arguments.cc',
   'route/connect.cc', 'route/info.cc', 'route/parser.cc', 'route/queue_run.cc',
   'route/writer.cc')
 protocol_lib = static_library('protocol', protocol_sources,

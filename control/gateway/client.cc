@@ -33,6 +33,7 @@ client::client(server& owner, tcp_socket connected)
   boost::system::error_code ignored;  // the first read finds it again
   socket_.set_option(tcp::no_delay(true), ignored);
   address_ = socket_.remote_endpoint(ignored).address().to_string();
+  if (server_.expects_proxy_header(address_)) proxy_header_.emplace();
 }
 
 void client::enter(phase next, clock::duration time_max) {
@@ -58,6 +59,7 @@ void client::read() {
         is_reading_ = false;
         if (error) return end();
         if (phase_ == phase::lingering) return read();
+        if (proxy_header_) return take_proxy_header({input_.data(), size});
         if (phase_ <= phase::body) take({input_.data(), size});
       });
 }
@@ -80,6 +82,23 @@ void client::take(std::string_view bytes) {
     case progress::long_body: return reject(result::long_body);
   }
   count_memory();
+}
+
+void client::take_proxy_header(std::string_view bytes) {
+  using outcome = protocol::proxy_header_reader::outcome;
+  if (phase_ == phase::ended) return;
+  const outcome found = proxy_header_->read(bytes);
+  if (found == outcome::wrong) return cut(cut_reason::proxy_header);
+  if (found == outcome::need_more) return read();
+  if (!proxy_header_->is_local()) {
+    namespace ip = boost::asio::ip;
+    const ip::address_v6 source(proxy_header_->source().address);
+    address_ = source.is_v4_mapped() ? ip::make_address_v4(ip::v4_mapped, source).to_string()
+                                     : source.to_string();
+  }
+  proxy_header_.reset();
+  if (bytes.empty()) return read();
+  take(bytes);
 }
 
 void client::await_body() {

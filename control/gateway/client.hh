@@ -5,6 +5,7 @@
 #include "control/gateway/results.hh"
 #include "control/gateway/socket.hh"
 #include "control/services/settings.hh"
+#include "protocol/proxy_header.hh"
 
 #include <array>
 #include <cstddef>
@@ -63,6 +64,7 @@ class client : public std::enable_shared_from_this<client> {
   void await_request();
   void read();
   void take(std::string_view bytes);
+  void take_proxy_header(std::string_view bytes);
   void await_body();
   /// Responds to a request whose end is unknown, and closes.
   void reject(result);
@@ -76,6 +78,7 @@ class client : public std::enable_shared_from_this<client> {
   server& server_;
   tcp_socket socket_;
   std::string address_;
+  std::optional<protocol::proxy_header_reader> proxy_header_;  ///< until it is complete
   request_reader reader_;
   std::unique_ptr<call> call_;
   std::string output_;                       ///< empty unless it is being written

@@ -68,9 +68,10 @@ enum class cut_reason : std::uint8_t {
   max_memory,
   stalled,
   broken_response,
-  client_gone
+  client_gone,
+  proxy_header
 };
-inline constexpr std::array<std::string_view, 5> cut_names{
-    "max_connections", "max_memory", "stalled", "broken_response", "client_gone"};
+inline constexpr std::array<std::string_view, 6> cut_names{
+    "max_connections", "max_memory", "stalled", "broken_response", "client_gone", "proxy_header"};
 
 }  // namespace wirebird::control::gateway

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/common/connection_source.hh"
+#include "control/common/networks.hh"
 #include "control/common/random_words.hh"
 #include "control/gateway/backend.hh"
 #include "control/gateway/client.hh"
@@ -32,6 +33,9 @@ class server {
   // For clients.
   [[nodiscard]] const services_settings& settings() const noexcept { return settings_; }
   [[nodiscard]] bool is_leaving() const noexcept { return broker_.is_leaving(); }
+  [[nodiscard]] bool expects_proxy_header(const std::string& sender) const {
+    return !settings_.proxy_senders.empty() && proxy_senders_.has(sender);
+  }
   /// The whole line.
   [[nodiscard]] const std::string& date_field() const noexcept { return date_field_; }
   /// The client has a whole request. returns: null if it has got its response already.
@@ -55,6 +59,7 @@ class server {
 
   boost::asio::io_context& loop_;
   const services_settings& settings_;
+  networks proxy_senders_{settings_.proxy_senders};
   requester& broker_;
   const catalogue& catalogue_;
   std::unique_ptr<connection_source> listener_;

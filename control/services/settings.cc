@@ -17,6 +17,7 @@ services_settings services_settings::parse(const std::string& json) {
       keys::services_token_file.into(made.token_file),
       keys::services_timeout.into(made.timeout_ns),
       keys::services_max_body.into(made.max_body),
+      keys::services_proxy_senders.into(made.proxy_senders),
       keys::services_max_memory.into(made.max_memory),
       keys::services_max_connections.into(made.max_connections),
       keys::services_max_requests.into(made.max_requests),

@@ -10,6 +10,7 @@ namespace wirebird::control {
 struct services_settings {
   bool is_on = false;  ///< the catalogue runs
   bool has_gateway = false;
+  std::vector<std::string> proxy_senders;  ///< networks that send PROXY headers; empty: none
   std::string user, password_file, token_file;
   std::uint64_t timeout_ns = 0;
   std::uint64_t max_body = 0, max_memory = 0;  ///< bytes

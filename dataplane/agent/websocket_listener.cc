@@ -47,6 +47,7 @@ std::string open_websocket(const config::options& options, transport& connection
                                                      stage_options(wanted), each->broker,
                                                      each->timers, each->memory, each->refusals));
     each->tls.put_in_front(each->listeners, websocket_kind);
+    each->proxies.put_in_front(each->listeners, websocket_kind);
   }
   const auto bound = connections.bind(websocket_kind, {*address, *wanted.port});
   if (bound.error != 0) return websocket_error(wanted.host, *wanted.port, cause_of(bound.error));

@@ -16,10 +16,18 @@ namespace {
 /// A worker carries out an order within its longest sleep; after this time it counts as hanging.
 constexpr duration obedience_time_max = std::chrono::seconds(2);
 
+worker::proxy_options proxies_of(const config::options& options) {
+  worker::proxy_options made{{}, proxy::trusted_senders(options.proxy_protocol_trusted)};
+  if (options.proxy_protocol) made.listeners.push_back(worker::listener_kind::client);
+  if (options.monitor.proxy_protocol) made.listeners.push_back(worker::listener_kind::monitoring);
+  if (options.websocket.proxy_protocol) made.listeners.push_back(worker::listener_kind::websocket);
+  return made;
+}
+
 worker::worker_options options_of(std::size_t arena_bytes, crossing::mesh* mesh, unsigned number,
-                                  bool proxied, int node) {
-  return {arena_bytes, new_secret(), new_secret()[0], worker::read_clock(),
-          mesh,        number,       proxied,         node};
+                                  const config::options& options, int node) {
+  return {arena_bytes, new_secret(), new_secret()[0],     worker::read_clock(),
+          mesh,        number,       proxies_of(options), node};
 }
 
 }  // namespace
@@ -42,8 +50,7 @@ std::string worker_pool::make(const placement& placed, const worker::snapshot& f
     const int node = placed.pinned ? static_cast<int>(placed.workers[number].node) : -1;
     const on_node here(node);
     workers_.push_back(std::make_unique<member>(
-        *this, options_of(arena_bytes, mesh_.get(), number, options.proxy_protocol, node), first,
-        may_sleep));
+        *this, options_of(arena_bytes, mesh_.get(), number, options, node), first, may_sleep));
   }
   return "";
 }

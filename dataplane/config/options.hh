@@ -57,6 +57,7 @@ struct monitoring {
   std::optional<std::uint16_t> http_port;  ///< 0: any free one; nothing: no monitoring
   std::optional<tls_block> tls;            ///< that port speaks HTTPS
   std::string base_path = "/";
+  bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
 };
 
 /// How wirebird-control is started and reached.
@@ -138,6 +139,7 @@ struct services_options {
   bool utf8_headers = false;
   bool route_prereleases = false;
   bool keep_cookie_paths = false;
+  bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
 
   [[nodiscard]] bool is_on() const { return catalogue || gateway; }
 };
@@ -160,6 +162,7 @@ struct options {
   std::string server_name;       ///< empty: the server id
   std::string client_advertise;  ///< host[:port] that INFO shows; empty: host and port
   bool proxy_protocol = false;   ///< clients come through load balancers that send PROXY headers
+  std::vector<std::string> proxy_protocol_trusted;  ///< networks of those senders; empty: all
   std::vector<std::string> server_tags;
   std::string user;  ///< of the system: a server that root starts becomes this one
   std::string pid_file;

@@ -5,6 +5,7 @@
 #include "dataplane/config/rows/accounts.hh"
 #include "dataplane/config/rows/authorization.hh"
 #include "dataplane/config/rows/option.hh"
+#include "dataplane/config/rows/proxy_protocol.hh"
 #include "dataplane/config/rows/tls.hh"
 #include "dataplane/config/rows/websocket.hh"
 
@@ -173,7 +174,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
   for (std::string conflict :
        {payload_conflict(run.limits), lame_duck_conflict(run.leave),
         no_auth_user_conflict(run.authorization, run.authorization.no_auth_user),
-        websocket_conflict(run),
+        websocket_conflict(run), proxy_protocol_conflict(run),
         no_auth_user_conflict(run.authorization, run.websocket.port
                                                      ? run.authorization.over_websocket.no_auth_user
                                                      : ""),

@@ -17,7 +17,8 @@ struct websocket_options {
   std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no listener
   std::string advertise;              ///< host[:port] that clients are told; empty: ours
   std::optional<tls_block> tls;
-  bool no_tls = false;  ///< the listener may do without TLS
+  bool no_tls = false;          ///< the listener may do without TLS
+  bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
   bool same_origin = false;
   std::vector<std::string> allowed_origins;  ///< URLs; empty: all
   bool compression = false;

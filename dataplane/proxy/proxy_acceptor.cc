@@ -7,12 +7,22 @@
 namespace wirebird::proxy {
 
 proxy_acceptor::proxy_acceptor(stream::acceptor& inside, timer_wheel& timers, arena& memory,
-                               stream::refusal_sink& refusals) noexcept
-    : inside_(inside), timers_(timers), memory_(memory), refusals_(refusals) {}
+                               stream::refusal_sink& refusals, const trusted_senders& trusted,
+                               counters& counts) noexcept
+    : inside_(inside),
+      timers_(timers),
+      memory_(memory),
+      refusals_(refusals),
+      trusted_(trusted),
+      counts_(counts) {}
 
 proxy_acceptor::~proxy_acceptor() = default;
 
 stream::handler* proxy_acceptor::on_accepted(stream::connection& connection, instant now) {
+  if (!trusted_.has(connection.remote().address)) {
+    counts_.direct.add();
+    return inside_.on_accepted(connection, now);
+  }
   return &connections_.add(std::make_unique<proxy_connection>(*this, connection, now));
 }
 

@@ -10,13 +10,14 @@ proxy_connection::proxy_connection(proxy_acceptor& in, stream::connection& below
 }
 
 void proxy_connection::on_bytes(slice_queue& unread, instant now) {
+  using outcome = protocol::proxy_header_reader::outcome;
   while (phase_ == phase::waiting && !unread.empty()) {
     const slice front = unread.front();
     std::string_view input = as_text(front.bytes());
-    const header_reader::outcome found = header_.read(input);
+    const outcome found = header_.read(input);
     unread.consume(front.size() - input.size());
-    if (found == header_reader::outcome::complete) enter(now);
-    if (found == header_reader::outcome::wrong) {
+    if (found == outcome::complete) enter(now);
+    if (found == outcome::wrong) {
       acceptor_.counts_.invalid_headers.add();
       refuse(header_.fault(), now);
     }
@@ -30,7 +31,7 @@ void proxy_connection::enter(instant now) {
     acceptor_.counts_.local_headers.add();
   } else {
     acceptor_.counts_.headers.add();
-    remote_ = header_.source();
+    remote_ = {{header_.source().address}, header_.source().port};
   }
   stream::handler* const user = acceptor_.inside_.on_accepted(*this, now);
   if (user == nullptr) {
@@ -57,7 +58,11 @@ void proxy_connection::give_up(instant now) {
 
 void proxy_connection::on_timer(instant now) {
   acceptor_.counts_.header_timeouts.add();
-  refuse("no PROXY header in time", now);
+  refuse(header_.size() > 0 ? "no PROXY header in time"
+                            : "no PROXY header in time: the load balancer must send it without "
+                              "waiting for the client (AWS NLB: on_first_ack), or clients must "
+                              "speak first (tls handshake_first)",
+         now);
 }
 
 void proxy_connection::on_end_of_stream(instant now) {

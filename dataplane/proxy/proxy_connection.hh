@@ -1,9 +1,9 @@
 #pragma once
 
 #include "dataplane/base/timer_wheel.hh"
-#include "dataplane/proxy/header.hh"
 #include "dataplane/proxy/proxy_acceptor.hh"
 #include "dataplane/stream/filter.hh"
+#include "protocol/proxy_header.hh"
 
 #include <cstdint>
 #include <string_view>
@@ -35,7 +35,7 @@ class proxy_connection final : public stream::filter, public timer, public strea
   void enter(instant now);
 
   proxy_acceptor& acceptor_;
-  header_reader header_;
+  protocol::proxy_header_reader header_;
   endpoint remote_;
   phase phase_ = phase::waiting;
 };

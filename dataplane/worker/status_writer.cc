@@ -57,6 +57,7 @@ void for_each_counter(const worker& self, Visitor&& visit) {
   if (self.http) self.http->counts().for_each(in_room("relay"));
   self.tls.counts().for_each(in_room("tls"));
   value_visitor stages(visit);
+  self.proxies.show_counters(stages);
   self.listeners.show_counters(stages);
 }
 

@@ -3,7 +3,6 @@
 #include "dataplane/worker/limits.hh"
 
 #include <cerrno>
-#include <memory>
 
 namespace wirebird::worker {
 
@@ -44,16 +43,14 @@ worker::worker(const worker_options& options, const broker::options& rules,
              mesh != nullptr ? mesh->peers_of(number) : crossing::peer_workers{}),
       refusals(events),
       rests(events),
-      tls(memory, timers, events) {
+      tls(memory, timers, events),
+      proxies(options.proxies, memory, timers, refusals) {
   listeners.open(listener_kind::client, broker);
   listeners.open(listener_kind::websocket, broker);
   listeners.open(listener_kind::route, broker.cluster_routes());
   tls.put_in_front(listeners, listener_kind::client);
   tls.put_in_front(listeners, listener_kind::route);
-  if (options.expects_balancers)
-    listeners.put_in_front(listener_kind::client,
-                           std::make_unique<proxy::proxy_acceptor>(
-                               listeners.of(listener_kind::client), timers, memory, refusals));
+  proxies.put_in_front(listeners, listener_kind::client);
 }
 
 }  // namespace wirebird::worker

@@ -9,7 +9,6 @@
 #include "dataplane/broker/broker.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "dataplane/net/link.hh"
-#include "dataplane/proxy/proxy_acceptor.hh"
 #include "dataplane/sockets/dialer.hh"
 #include "dataplane/sockets/transport.hh"
 #include "dataplane/tcp/dialer.hh"
@@ -18,6 +17,7 @@
 #include "dataplane/worker/listeners.hh"
 #include "dataplane/worker/load_meter.hh"
 #include "dataplane/worker/monitoring.hh"
+#include "dataplane/worker/proxy_stages.hh"
 #include "dataplane/worker/route_channel.hh"
 #include "dataplane/worker/status_writer.hh"
 #include "dataplane/worker/tls_stages.hh"
@@ -39,7 +39,7 @@ struct worker_options {
   instant start;
   crossing::mesh* mesh = nullptr;  ///< lanes to the other workers; null: there are none
   unsigned number = 0;             ///< this worker's number in the mesh
-  bool expects_balancers = false;  ///< clients' connections begin with a PROXY header
+  proxy_options proxies{};         ///< listeners behind load balancers
   int node = -1;                   ///< NUMA node of its CPU; -1: it may change
 };
 
@@ -108,6 +108,7 @@ struct worker {
   refusal_events refusals;
   rest_events rests;
   tls_stages tls;
+  proxy_stages proxies;
   listener_set listeners;                     ///< for connections of each kind
   std::optional<capture_queue> capture_of;    ///< between the port and its queue
   std::optional<port_path> port;              ///< with --nic

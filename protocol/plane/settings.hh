@@ -162,6 +162,8 @@ inline constexpr setting<std::uint64_t> services_timeout{"services_timeout"};
 inline constexpr setting<std::uint64_t> services_max_body{"services_max_body"};
 inline constexpr setting<std::uint64_t> services_max_connections{"services_max_connections"};
 inline constexpr setting<std::uint64_t> services_max_requests{"services_max_requests"};
+/// The networks whose connections to the gateway begin with a PROXY header; absent: none do.
+inline constexpr setting<text_list> services_proxy_senders{"services_proxy_senders"};
 inline constexpr setting<std::uint64_t> services_max_memory{"services_max_memory"};
 inline constexpr setting<text_list> services_proxy_allow{"services_proxy_allow"};
 inline constexpr setting<text_list> services_cors_origins{"services_cors_origins"};

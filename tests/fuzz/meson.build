@@ -29,7 +29,7 @@ fuzz_text_lib = static_library('fuzz_text',
     '../../control/process/packet.cc', '../../control/plane/snapshot.cc',
     '../../control/plane/websocket_settings.cc',
     '../../dataplane/agent/control_link/control_connection.cc',
-    '../../dataplane/proxy/header.cc', '../../dataplane/sockets/listening/descriptor_message.cc'),
+    '../../dataplane/sockets/listening/descriptor_message.cc'),
   include_directories: root_include, cpp_args: test_args + fuzz_lib_args + version_args,
   override_options: in_groups)
 fuzz_path_lib = static_library('fuzz_path', base_sources, stream_sources, net_sources, tcp_sources,

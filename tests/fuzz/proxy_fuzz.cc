@@ -1,4 +1,4 @@
-#include "dataplane/proxy/header.hh"
+#include "protocol/proxy_header.hh"
 
 #include <algorithm>
 #include <cstdint>
@@ -7,7 +7,7 @@
 
 namespace {
 
-using wirebird::proxy::header_reader;
+using header_reader = wirebird::protocol::proxy_header_reader;
 
 /// Reads in pieces; `left`: what was not taken.
 header_reader::outcome read(header_reader& reader, std::string_view& left,

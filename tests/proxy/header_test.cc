@@ -1,4 +1,5 @@
-#include "dataplane/proxy/header.hh"
+#include "dataplane/base/address.hh"
+#include "protocol/proxy_header.hh"
 
 #include <algorithm>
 #include <string>
@@ -9,6 +10,7 @@
 namespace wirebird::proxy {
 namespace {
 
+using header_reader = protocol::proxy_header_reader;
 using outcome = header_reader::outcome;
 
 /// What a header said, and what it left of the input behind it.
@@ -32,7 +34,7 @@ said read(std::string_view input, std::size_t piece_bytes) {
   result.rest = input;
   if (result.end == outcome::wrong) result.fault = reader.fault();
   if (result.end == outcome::complete && !reader.is_local())
-    result.source = to_string(reader.source());
+    result.source = to_string(endpoint{{reader.source().address}, reader.source().port});
   return result;
 }
 
@@ -121,7 +123,10 @@ TEST(header, additions_are_skipped_up_to_a_limit) {
 
 TEST(header, binary_header_may_name_no_address) {
   for (const std::string& whole :
-       {binary(0x20, 0x00, ""), binary(0x20, 0x11, v4_body), binary(0x21, 0x00, "more")}) {
+       {binary(0x20, 0x00, ""), binary(0x20, 0x11, v4_body), binary(0x21, 0x00, "more"),
+        binary(0x21, 0x12, v4_body), binary(0x21, 0x22, std::string(36, '6')),
+        binary(0x21, 0x31, std::string(216, 'u')), binary(0x21, 0x32, std::string(216, 'u')),
+        binary(0x20, 0xff, "")}) {
     const said found = read(whole + "X");
     EXPECT_EQ(found.end, outcome::complete);
     EXPECT_EQ(found.source, "");
@@ -131,9 +136,9 @@ TEST(header, binary_header_may_name_no_address) {
 
 TEST(header, a_wrong_binary_one_is_refused) {
   for (const std::string& whole :
-       {binary(0x11, 0x11, v4_body), binary(0x22, 0x11, v4_body), binary(0x21, 0x12, v4_body),
-        binary(0x21, 0x31, std::string(216, 'u')), binary(0x21, 0x11, v4_body.substr(1)),
-        binary(0x21, 0x11, ""), binary(0x21, 0x21, v4_body)})
+       {binary(0x11, 0x11, v4_body), binary(0x22, 0x11, v4_body), binary(0x21, 0x13, v4_body),
+        binary(0x21, 0x41, v4_body), binary(0x21, 0x11, v4_body.substr(1)), binary(0x21, 0x11, ""),
+        binary(0x21, 0x21, v4_body)})
     EXPECT_EQ(read(whole).end, outcome::wrong);
 }
 

@@ -53,7 +53,10 @@ class behind_a_balancer : public testing::Test {
 
   broker::world world_;
   recorded_refusals refusals_;
-  proxy_acceptor acceptor_{*world_.broker_, world_.timers, world_.memory, refusals_};
+  trusted_senders trusted_;
+  counters counts_;
+  proxy_acceptor acceptor_{*world_.broker_, world_.timers, world_.memory,
+                           refusals_,       trusted_,      counts_};
 };
 
 TEST_F(behind_a_balancer, the_client_is_greeted_under_its_own_address) {
@@ -63,7 +66,7 @@ TEST_F(behind_a_balancer, the_client_is_greeted_under_its_own_address) {
   EXPECT_THAT(client.received, HasSubstr("\"client_ip\":\"192.0.2.7\""));
   EXPECT_THAT(client.received, testing::EndsWith(" \r\nPONG\r\n"));
   EXPECT_EQ(world_.broker_->summary(0)->remote.port, 5);
-  EXPECT_EQ(acceptor_.counts().headers.value(), 1U);
+  EXPECT_EQ(counts_.headers.value(), 1U);
 }
 
 TEST_F(behind_a_balancer, header_without_address_keeps_the_connection_s_own) {
@@ -78,7 +81,7 @@ TEST_F(behind_a_balancer, connection_without_header_is_closed_and_logged) {
   EXPECT_TRUE(client.ended);
   EXPECT_EQ(client.received, "");
   EXPECT_THAT(refusals_.lines, testing::ElementsAre("10.0.0.2:4711 no PROXY header"));
-  EXPECT_EQ(acceptor_.counts().invalid_headers.value(), 1U);
+  EXPECT_EQ(counts_.invalid_headers.value(), 1U);
 }
 
 TEST_F(behind_a_balancer, a_health_probe_is_only_counted) {
@@ -89,7 +92,7 @@ TEST_F(behind_a_balancer, a_health_probe_is_only_counted) {
   settle();
   EXPECT_TRUE(refusals_.lines.empty());
   EXPECT_TRUE(world_.events.lines.empty());
-  EXPECT_EQ(acceptor_.counts().probes.value(), 2U);
+  EXPECT_EQ(counts_.probes.value(), 2U);
 }
 
 TEST_F(behind_a_balancer, a_header_has_its_time) {
@@ -98,7 +101,33 @@ TEST_F(behind_a_balancer, a_header_has_its_time) {
   world_.advance(proxy_acceptor::header_time_max + 10ms);
   settle();
   EXPECT_TRUE(client.ended);
-  EXPECT_EQ(acceptor_.counts().header_timeouts.value(), 1U);
+  EXPECT_EQ(counts_.header_timeouts.value(), 1U);
+}
+
+TEST_F(behind_a_balancer, header_that_waits_for_the_client_is_logged_with_its_remedies) {
+  const broker::wire& client = connect();
+  world_.advance(proxy_acceptor::header_time_max + 10ms);
+  settle();
+  EXPECT_TRUE(client.ended);
+  EXPECT_THAT(refusals_.lines, testing::ElementsAre(testing::AllOf(HasSubstr("on_first_ack"),
+                                                                   HasSubstr("handshake_first"))));
+}
+
+TEST(trusted_senders, prefixes_of_every_length_and_both_families) {
+  const auto has = [](const std::string& network, const char* address) {
+    return trusted_senders(std::vector{network}).has(*parse_ip(address));
+  };
+  EXPECT_TRUE(has("10.0.0.1", "10.0.0.1"));
+  EXPECT_FALSE(has("10.0.0.1", "10.0.0.0"));
+  EXPECT_TRUE(has("10.0.17.9/20", "10.0.31.255"));
+  EXPECT_FALSE(has("10.0.17.9/20", "10.0.32.0"));
+  EXPECT_FALSE(has("10.0.17.9/20", "10.0.15.255"));
+  EXPECT_TRUE(has("0.0.0.0/0", "192.0.2.1"));
+  EXPECT_FALSE(has("0.0.0.0/0", "2001:db8::1"));
+  EXPECT_FALSE(has("::/0", "192.0.2.1"));
+  EXPECT_TRUE(has("2001:db8::/127", "2001:db8::1"));
+  EXPECT_FALSE(has("2001:db8::", "2001:db8::1"));
+  EXPECT_FALSE(has("invalid", "192.0.2.1"));
 }
 
 TEST_F(behind_a_balancer, the_end_of_either_side_leaves_nothing) {

@@ -109,6 +109,7 @@ std::string control_link::open_relays() {
       return std::string("cannot reach wirebird-control: ") + std::strerror(each->http->error());
     each->listeners.open(worker::listener_kind::monitoring, each->http->acceptor());
     each->tls.put_in_front(each->listeners, worker::listener_kind::monitoring);
+    each->proxies.put_in_front(each->listeners, worker::listener_kind::monitoring);
   }
   workers_.front()->http->connect_to(workers_.front()->broker);
   return "";

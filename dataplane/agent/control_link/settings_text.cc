@@ -155,6 +155,8 @@ std::string settings_text(const config::options& options, const protocol::server
   text.set(keys::pid, number(getpid()));
   text.set(keys::workers, number(workers));
   text.set(keys::monitor_allow, options.control.allow);
+  if (options.services.proxy_protocol)
+    text.set(keys::services_proxy_senders, options.proxy_protocol_trusted);
   text.set(keys::transport, options.nic.empty() ? "kernel" : "dpdk");
   if (listens.route_port != 0) {
     add_cluster(text, options.cluster, listens);

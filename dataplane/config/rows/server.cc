@@ -1,6 +1,7 @@
 // How the server is reached, and what belongs to its process.
 #include "dataplane/config/rows/address.hh"
 #include "dataplane/config/rows/option.hh"
+#include "dataplane/config/rows/proxy_protocol.hh"
 #include "dataplane/config/rows/types.hh"
 
 #include <algorithm>
@@ -195,6 +196,15 @@ constexpr std::array server_table{
     option{"proxy_protocol", "proxy_protocol", "", as_boolean<&options::proxy_protocol>,
            refused_as("ProxyProtocol"),
            "Expect a PROXY protocol header on every client connection: for load balancers"},
+    option{"monitor_proxy_protocol", "monitor_proxy_protocol", "",
+           as_boolean<&options::monitor, &monitoring::proxy_protocol>, refused,
+           "Expect a PROXY protocol header from proxy_protocol_trusted on the monitoring port"},
+    option{"proxy_protocol_trusted",
+           "proxy_protocol_trusted",
+           "networks",
+           {"list of ADDRESS/LENGTH", flag_kind::text, read_trusted_senders, trusted_senders_value},
+           refused,
+           "Load balancers that send PROXY protocol headers; other addresses connect without one"},
     option{"user",
            "run_as",
            "user",

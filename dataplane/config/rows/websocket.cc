@@ -153,6 +153,8 @@ constexpr std::array websocket_table{
     ws_row("tls", {"block: see --help_tls", flag_kind::text, read_ws_tls, ws_tls},
            "TLS on this port", judged_by(judge_ws_tls, "changes, but cannot come or go")),
     ws_row("no_tls", as_boolean<&options::websocket, &ws::no_tls>, "Start without a block tls"),
+    ws_row("proxy_protocol", as_boolean<&options::websocket, &ws::proxy_protocol>,
+           "Expect a PROXY protocol header from proxy_protocol_trusted on this port"),
     ws_row("same_origin", as_boolean<&options::websocket, &ws::same_origin>,
            "A browser's page must come from the host and port that it connects to"),
     ws_row("allowed_origins allowed_origin allow_origins allow_origin origins origin",

@@ -1,30 +1,36 @@
 #pragma once
 
-#include "dataplane/base/address.hh"
-
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
 
-namespace wirebird::proxy {
+namespace wirebird::protocol {
+
+/// The client that a PROXY header names.
+struct proxy_source {
+  std::array<std::uint8_t, 16> address{};  ///< IPv6, or IPv4 in its mapped form ::ffff:a.b.c.d
+  std::uint16_t port = 0;
+
+  friend bool operator==(const proxy_source&, const proxy_source&) = default;
+};
 
 /// Reads the header of the PROXY protocol (HAProxy's proxy-protocol.txt, versions 1 and 2), in
 /// which a load balancer passes on a client's address. It takes pieces of any size and no byte
 /// after the header. The first byte that cannot belong to a header is an error at once. The
 /// additions of version 2 are skipped and not stored.
-class header_reader {
+class proxy_header_reader {
  public:
   enum class outcome : std::uint8_t { need_more, complete, wrong };
 
   /// Takes bytes of the header from the front of `input`. requires: the last outcome was need_more.
   [[nodiscard]] outcome read(std::string_view& input) noexcept;
 
-  /// requires: complete. Whether it names no address (LOCAL, UNKNOWN): the connection's own
-  /// addresses are valid.
+  /// requires: complete. Whether it names no TCP client (LOCAL, UNKNOWN, UDP, UNIX): the
+  /// connection's own addresses are valid.
   [[nodiscard]] bool is_local() const noexcept { return local_; }
   /// requires: complete, and it names addresses.
-  [[nodiscard]] const endpoint& source() const noexcept { return source_; }
+  [[nodiscard]] const proxy_source& source() const noexcept { return source_; }
   /// requires: wrong. The reason, in a few words for the log.
   [[nodiscard]] std::string_view fault() const noexcept { return fault_; }
   /// Number of header bytes read so far.
@@ -48,9 +54,9 @@ class header_reader {
   std::size_t size_ = 0;      ///< used part of bytes_
   std::size_t skipped_ = 0;   ///< bytes to skip after them
   std::size_t expected_ = 0;  ///< total length of version 2, once known
-  endpoint source_;
+  proxy_source source_;
   bool local_ = false;
   std::string_view fault_;
 };
 
-}  // namespace wirebird::proxy
+}  // namespace wirebird::protocol

@@ -1,4 +1,4 @@
-#include "dataplane/proxy/header.hh"
+#include "protocol/proxy_header.hh"
 
 #include <algorithm>
 #include <charconv>
@@ -6,7 +6,9 @@
 #include <optional>
 #include <string>
 
-namespace wirebird::proxy {
+#include <arpa/inet.h>
+
+namespace wirebird::protocol {
 
 namespace {
 
@@ -15,11 +17,30 @@ constexpr std::string_view signature{"\r\n\r\n\0\r\nQUIT\n", 12};
 
 constexpr std::uint8_t command_local = 0x20;
 constexpr std::uint8_t command_proxy = 0x21;
-constexpr std::uint8_t unspecified = 0x00;
 constexpr std::uint8_t tcp_over_v4 = 0x11;
 constexpr std::uint8_t tcp_over_v6 = 0x21;
+constexpr unsigned family_max = 3;     // unspecified, IPv4, IPv6, UNIX
+constexpr unsigned transport_max = 2;  // unspecified, stream, datagram
 constexpr std::size_t v4_bytes = 12;
 constexpr std::size_t v6_bytes = 36;
+
+using address_bytes = decltype(proxy_source::address);
+constexpr address_bytes mapped_v4{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+constexpr std::size_t mapped_v4_at = 12;
+
+bool is_mapped_v4(const address_bytes& address) noexcept {
+  return std::memcmp(address.data(), mapped_v4.data(), mapped_v4_at) == 0;
+}
+
+std::optional<address_bytes> address_of(std::string_view text) {
+  if (text.find('\0') != text.npos) return std::nullopt;
+  const std::string terminated(text);
+  address_bytes address = mapped_v4;
+  if (inet_pton(AF_INET, terminated.c_str(), &address[mapped_v4_at]) == 1 ||
+      inet_pton(AF_INET6, terminated.c_str(), address.data()) == 1)
+    return address;
+  return std::nullopt;
+}
 
 std::uint8_t byte_of(char letter) noexcept {
   return static_cast<std::uint8_t>(letter);
@@ -48,12 +69,12 @@ std::string_view cut_word(std::string_view& line) noexcept {
 
 }  // namespace
 
-header_reader::outcome header_reader::fail(std::string_view fault) noexcept {
+proxy_header_reader::outcome proxy_header_reader::fail(std::string_view fault) noexcept {
   fault_ = fault;
   return outcome::wrong;
 }
 
-header_reader::outcome header_reader::read(std::string_view& input) noexcept {
+proxy_header_reader::outcome proxy_header_reader::read(std::string_view& input) noexcept {
   while (!input.empty()) {
     if (expected_ != 0 && size_ == std::min(expected_, bytes_.size())) {
       const std::size_t step = std::min(expected_ - size_ - skipped_, input.size());
@@ -70,7 +91,7 @@ header_reader::outcome header_reader::read(std::string_view& input) noexcept {
   return outcome::need_more;
 }
 
-header_reader::outcome header_reader::take_line_byte() noexcept {
+proxy_header_reader::outcome proxy_header_reader::take_line_byte() noexcept {
   const std::string_view so_far(bytes_.data(), size_);
   if (!so_far.starts_with(line_start.substr(0, size_))) return fail("no PROXY header");
   if (so_far.back() != '\n')
@@ -79,26 +100,26 @@ header_reader::outcome header_reader::take_line_byte() noexcept {
   return read_line(so_far.substr(line_start.size(), size_ - line_start.size() - 2));
 }
 
-header_reader::outcome header_reader::read_line(std::string_view line) noexcept {
+proxy_header_reader::outcome proxy_header_reader::read_line(std::string_view line) noexcept {
   const std::string_view family = cut_word(line);
   if (family == "UNKNOWN") {  // the rest of the line has no meaning
     local_ = true;
     return outcome::complete;
   }
   if (family != "TCP4" && family != "TCP6") return fail("PROXY line of an unknown family");
-  const auto source = parse_ip(std::string(cut_word(line)));
-  const auto destination = parse_ip(std::string(cut_word(line)));
+  const auto source = address_of(cut_word(line));
+  const auto destination = address_of(cut_word(line));
   const auto source_port = port_of(cut_word(line));
   const auto destination_port = port_of(cut_word(line));
   if (!source || !destination || !source_port || !destination_port || !line.empty())
     return fail("malformed PROXY line");
-  if (family == "TCP4" && !(source->is_v4() && destination->is_v4()))
+  if (family == "TCP4" && !(is_mapped_v4(*source) && is_mapped_v4(*destination)))
     return fail("PROXY line whose addresses are of another family");
   source_ = {*source, *source_port};
   return outcome::complete;
 }
 
-header_reader::outcome header_reader::take_binary_byte() noexcept {
+proxy_header_reader::outcome proxy_header_reader::take_binary_byte() noexcept {
   if (size_ <= signature.size()) {
     const std::string_view so_far(bytes_.data(), size_);
     return so_far == signature.substr(0, size_) ? outcome::need_more : fail("no PROXY header");
@@ -115,24 +136,26 @@ header_reader::outcome header_reader::take_binary_byte() noexcept {
   return size_ == expected_ ? read_binary() : outcome::need_more;
 }
 
-header_reader::outcome header_reader::read_binary() noexcept {
+proxy_header_reader::outcome proxy_header_reader::read_binary() noexcept {
   const std::uint8_t family = byte_of(bytes_[13]);
-  local_ = byte_of(bytes_[12]) == command_local || family == unspecified;
+  const bool is_proxied = byte_of(bytes_[12]) == command_proxy;
+  if (is_proxied && (family / 16U > family_max || family % 16U > transport_max))
+    return fail("PROXY header of an unknown family");
+  // Section 2.2: a receiver treats the valid families that it does not support as unspecified.
+  local_ = !is_proxied || (family != tcp_over_v4 && family != tcp_over_v6);
   if (local_) return outcome::complete;
   const std::size_t length = expected_ - head_bytes;
   const char* const at = &bytes_[head_bytes];
   if (family == tcp_over_v4) {
     if (length < v4_bytes) return fail("PROXY header without its addresses");
-    const auto address = static_cast<std::uint32_t>(number_at(at) << 16 | number_at(at + 2));
-    source_ = {ip_address::from_v4(address), number_at(at + 8)};
+    source_ = {mapped_v4, number_at(at + 8)};
+    std::memcpy(&source_.address[mapped_v4_at], at, sizeof(in_addr));
     return outcome::complete;
   }
-  if (family != tcp_over_v6) return fail("PROXY header of a family other than TCP");
   if (length < v6_bytes) return fail("PROXY header without its addresses");
-  ip_address address;
-  std::memcpy(address.octets.data(), at, address.octets.size());
-  source_ = {address, number_at(at + 32)};
+  std::memcpy(source_.address.data(), at, source_.address.size());
+  source_.port = number_at(at + 32);
   return outcome::complete;
 }
 
-}  // namespace wirebird::proxy
+}  // namespace wirebird::protocol
