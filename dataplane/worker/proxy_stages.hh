@@ -12,7 +12,7 @@
 
 namespace wirebird::worker {
 
-/// Which listeners read PROXY headers, and from whom.
+/// Which listeners read PROXY headers, and from which senders.
 struct proxy_options {
   std::vector<listener_kind> listeners;
   proxy::trusted_senders trusted;
