@@ -30,5 +30,7 @@ foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages',
   'start', 'xdp_rights']
   test('control_' + name.underscorify(), find_program('python3'), args: files(name + '_test.py'),
     env: pages_environment, depends: [wirebird_exe, control_exe, client_exe, wirebird_bench],
-    suite: ['system', 'control'], is_parallel: false, timeout: 300)
+    suite: ['system', 'control'], timeout: 300,
+    # These two judge load and memory figures; each of the others only needs its own network.
+    is_parallel: name not in ['load', 'services/abuse'])
 endforeach

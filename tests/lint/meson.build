@@ -5,8 +5,10 @@ endforeach
 foreach linter : ['flake8', 'mypy', 'shellcheck', 'eslint']
   test(linter, find_program('../../tools/lint'), args: linter, suite: 'lint', timeout: 120)
 endforeach
-test('lint_judges', find_program('python3'), args: files('lint_test.py'), suite: 'lint',
-  timeout: 120)
+foreach slow : ['lint', 'scripts']
+  test(slow + '_judges', find_program('python3'), args: files(slow + '_test.py'), suite: 'lint',
+    timeout: 120)
+endforeach
 foreach judge : ['rooms', 'tidy', 'summary', 'passed', 'harness',
   'advisories', 'compatibility']
   test(judge + '_judges', find_program('python3'), args: files(judge + '_test.py'), suite: 'lint')

@@ -31,8 +31,7 @@ def same_as(oracle):
         def test():
             ours = list(observe(peer.WIREBIRD))
             if oracle is None:
-                print('not compared: there is no newer nats-server')
-                return
+                raise server.Skipped('not compared: there is no nats-server 2.12 or newer')
             # nats-server sometimes closes before it has sent its last frames, so it is enough that
             # it does the same in one of several runs.
             unseen, theirs = range(len(ours)), None

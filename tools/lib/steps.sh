@@ -1,4 +1,5 @@
-# Sourced by tools/check and tools/test: configure, build and test, and note how each step ended.
+# shellcheck shell=bash disable=SC2034,SC2154  # variables are shared with the sourcing script
+# For tools/check, tools/test and .ci/run: configure, build, test, and note how each step ended.
 # All builds lie in build/, all results in $results, which tools/summary adds up.
 
 jobs=$(nproc)
@@ -9,24 +10,62 @@ export CCACHE_BASEDIR CCACHE_NOHASHDIR=1
 # ccache would take a blank in the path for the end of the command.
 [[ $PWD == *' '* ]] || export CCACHE_PREFIX=$PWD/tools/lib/precompile
 
-# The compiler and the options of all builds with sanitizers.
+# The compiler and the options of all builds but the release build.
 clang='ccache clang++-16'
 checking=(-Dbuildtype=debug -Doptimization=1 -Db_lundef=false)
 sanitised=("${checking[@]}" -Db_sanitize=address,undefined)
 # By itself UBSan only reports, and the test passes.
 export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
 
-# step NAME COMMAND...: runs the command quietly; its output is shown when it fails.
-step() {
-  local name=$1 log=$results/${1// /_}.log start=$SECONDS
+# record NAME ok|failed: notes for tools/summary how a step ended.
+record() {
+  printf '%s\t%s\n' "$1" "$2" >>"$results/steps"
+}
+
+# show_progress NAME: of the output of ninja or `meson test`, shows each failed test and a line of
+# progress, which is updated in place on a terminal and printed every 20 s elsewhere.
+show_progress() {
+  local line shown=$SECONDS progress='^ *\[?([0-9]+/[0-9]+)\]? +(.*)' erase=
+  local failure=' (FAIL|TIMEOUT|ERROR) +[0-9.]+s'
+  [[ ! -t 1 ]] || erase=$'\r\e[K'
+  while IFS= read -r line; do
+    if [[ $line =~ $failure ]]; then
+      printf '%s   %s: %s\n' "$erase" "$1" "$line"
+    elif [[ ! $line =~ $progress ]]; then
+      continue
+    elif [[ -n $erase ]]; then
+      printf '%s%.79s' "$erase" "   $1: ${BASH_REMATCH[1]} ${BASH_REMATCH[2]}"
+    elif ((SECONDS - shown >= 20)); then
+      printf '   %s: %s\n' "$1" "${BASH_REMATCH[1]}"
+      shown=$SECONDS
+    fi
+  done
+  printf '%s' "$erase"
+}
+
+# timed NAME COMMAND...: runs the command with its output in a log, and prints how long it took.
+# When it fails, the log is shown without the lines about compiled files and passed tests.
+timed() {
+  local name=$1 log=$results/${1// /_}.log TIMEFORMAT='%0R s (CPU: %0U s user, %0S s system)'
+  local ended=0 result=ok -
+  set -o pipefail
   shift
-  if "$@" >"$log" 2>&1; then
-    printf '%s\tok\n' "$name" >>"$results/steps"
-    printf '== %s: ok, %d s\n' "$name" $((SECONDS - start))
+  { time "$@" 2>&1 | tee "$log" | show_progress "$name"; } 2>"$log.time" || ended=$? result=FAILED
+  printf '== %s: %s, %s\n' "$name" "$result" "$(<"$log.time")"
+  rm "$log.time"
+  if [[ $ended -ne 0 ]]; then
+    grep -avE '^\[[0-9]+/[0-9]+\] | OK +[0-9.]+s|^\[ +(RUN|OK) +\]' "$log" | tail -n 200
+    printf '== %s: the whole log is %s\n' "$name" "$log"
+  fi
+  return "$ended"
+}
+
+# step NAME COMMAND...: the same; a failure counts in the sum.
+step() {
+  if timed "$@"; then
+    record "$1" ok
   else
-    printf '%s\tfailed\n' "$name" >>"$results/steps"
-    printf '== %s: FAILED, %d s\n' "$name" $((SECONDS - start))
-    tail -n 60 "$log"
+    record "$1" failed
     return 1
   fi
 }
@@ -47,50 +86,61 @@ configure() {
 build() {
   local name=$1 dir=$2
   shift 2
-  step "$name build" build_quietly "$dir" "$@"
+  step "$name build" build_all "$dir" "$@"
 }
 
-build_quietly() {
-  configure "$@" && ninja -C "$1" -j "$jobs"
+build_all() {
+  configure "$@" && ninja -C "$1" -j "$jobs" -k 0
 }
 
-# build_tests NAME DIR SUITE OPTION...: the same for what the tests of one suite run, and no more.
-build_tests() {
-  local name=$1 dir=$2 suite=$3
-  shift 3
-  step "$name build" build_tests_quietly "$dir" "$suite" "$@"
+# build_suite DIR SUITE OPTION...: configures, and builds only what the tests of one suite need.
+build_suite() {
+  configure "$1" "${@:3}" && build_listed "$1" tools/lib/test_programs "$1" "$2"
 }
 
-build_tests_quietly() {
-  local dir=$1 suite=$2 needed
-  shift 2
-  configure "$dir" "$@" || return
-  mapfile -t needed < <(tools/lib/test_programs "$dir" "$suite")
-  [[ ${#needed[@]} -eq 0 ]] || ninja -C "$dir" -j "$jobs" "${needed[@]}"
+# build_stage DIR STAGE OPTION...: the same for a stage of tools/lib/schedule.txt.
+build_stage() {
+  configure "$1" "${@:3}" && build_listed "$1" tools/lib/schedule "$1" "$2" --targets
+}
+
+# build_listed DIR COMMAND...: builds the targets that the command prints.
+build_listed() {
+  local listed targets
+  ninja -C "$1" build.ninja && listed=$("${@:2}") || return
+  mapfile -t targets <<<"$listed"
+  ninja -C "$1" -j "$jobs" -k 0 "${targets[@]}"
 }
 
 # run_tests NAME DIR ARGUMENT...: runs `meson test` and keeps its reports in $results/NAME.
 run_tests() {
-  local name=$1 dir=$2 start=$SECONDS ended=0
+  local name=$1 dir=$2 ended=0
   shift 2
   local out
   out=$(mkdir -p "$results/$name" && cd "$results/$name" && pwd)
   rm -f "$dir"/*.xml "$dir/meson-logs/testlog.json"
   # Time limits are for a test that hangs: a busy machine must not reach them.
-  GTEST_OUTPUT="xml:$out/" meson test -C "$dir" --no-rebuild --print-errorlogs \
-    --timeout-multiplier 4 "$@" \
-    >"$results/$name.log" 2>&1 || ended=$?
+  GTEST_OUTPUT="xml:$out/" timed "$name" meson test -C "$dir" --no-rebuild --print-errorlogs \
+    --timeout-multiplier 4 "$@" || ended=$?
   # Tests that are declared as `protocol: 'gtest'` leave their reports in the build directory.
   find "$dir" -maxdepth 1 -name '*.xml' -exec mv {} "$out/" \;
-  cp "$dir/meson-logs/testlog.json" "$out/" 2>/dev/null ||
-    { grep -q '^No .*tests defined' "$results/$name.log" && rm -r "$out"; } || true
-  if [[ $ended -eq 0 ]]; then
-    printf '== %s: ok, %d s\n' "$name" $((SECONDS - start))
-  else
-    printf '== %s: FAILED, %d s\n' "$name" $((SECONDS - start))
-    tail -n 200 "$results/$name.log"
+  # Without this file, as after a selection that matches no test, tools/summary counts a failure.
+  if cp "$dir/meson-logs/testlog.json" "$out/" 2>/dev/null && [[ $ended -ne 0 ]] &&
+    ! grep -qE '"result": "(FAIL|TIMEOUT|ERROR)"' "$out/testlog.json"; then
+    record "$name" failed # Meson itself has failed
   fi
   return $ended
+}
+
+# run_stage STAGE DIR: runs the tests that tools/lib/schedule.txt gives to this stage. Much of their
+# time system tests wait, each in a network of its own: one more runs than there are cores.
+run_stage() {
+  local listed tests
+  if ! listed=$(tools/lib/schedule "$2" "$1"); then
+    record "$1 schedule" failed
+    return 1
+  fi
+  mapfile -t tests <<<"$listed"
+  run_tests "$1" "$2" --num-processes $((jobs + 1)) "${tests[@]}"
 }
 
 # run_changed_tests NAME DIR [--all] SUITE...: runs the tests outside of these suites, but for those

@@ -1,0 +1,75 @@
+"""Runs .ci/run and tools/test on a small Meson project, and shows that no failure gets lost."""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+COPIED = ('.ci/run', 'tools/test', 'tools/summary', 'tools/lib/steps.sh', 'tools/lib/schedule',
+          'tools/lib/test_programs', 'meson_options.txt')
+PROJECT = '''project('small')
+made = custom_target('made', output: 'made',
+  command: get_option('fuzzers') ? ['false'] : ['touch', '@OUTPUT@'])
+foreach name : ['agent', 'load_tool', 'peer', 'everywhere']
+  test(name, find_program('test'), args: ['-f', made], suite: ['tsan', 'fuzz'])
+endforeach
+test('only_good_in_release',
+  find_program(get_option('buildtype') == 'release' ? 'true' : 'false'))
+'''
+SCHEDULE = '''peer oracle
+everywhere test sanitised release
+only_good_in_release sanitised release
+* test
+'''
+
+
+def run_script(script, schedule, failing=()):
+    """Returns the exit code and the lines of output; the tools named in `failing` fail."""
+    with tempfile.TemporaryDirectory() as folder:
+        root = pathlib.Path(folder)
+        for path in COPIED:
+            (root / path).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(ROOT / path, root / path)
+        (root / 'meson.build').write_text(PROJECT)
+        (root / 'tools/lib/schedule.txt').write_text(schedule)
+        (root / 'bin').mkdir()
+        # chrt fails so that nothing is built at idle priority, which a busy machine would starve.
+        for path, body in {'tools/setup': '[ "$1" != peers ]' if 'peers' in failing else 'true',
+                           'tools/lint': 'false' if 'lint' in failing else 'true',
+                           'bin/npm': 'true', 'bin/chrt': 'false'}.items():
+            (root / path).write_text(f'#!/bin/sh\n{body}\n')
+            (root / path).chmod(0o755)
+        done = subprocess.run([root / script], check=False, text=True, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT,
+                              env={**os.environ, 'PATH': f'{root}/bin:{os.environ["PATH"]}'})
+        return done.returncode, done.stdout.splitlines()
+
+
+class ScriptsTest(unittest.TestCase):
+    def test_tools_test_runs_its_stage(self):
+        code, lines = run_script('tools/test', SCHEDULE)
+        self.assertEqual((code, lines[-1]), (0, '3 passed, 0 failed'), lines)
+
+    def test_row_that_matches_no_test_fails(self):
+        code, lines = run_script('tools/test', 'renamed test\n' + SCHEDULE)
+        self.assertEqual((code, lines[-1]), (1, '0 passed, 1 failed'), lines)
+        self.assertIn('schedule.txt: renamed matches no test of build/test', lines)
+
+    def test_ci_goes_on_after_failures_and_has_one_sum(self):
+        code, lines = run_script('.ci/run', SCHEDULE, failing=('peers', 'lint'))
+        self.assertEqual([line for line in lines if line.startswith('FAILED  ')],
+                         ['FAILED  step download peers', 'FAILED  step clang-tidy',
+                          'FAILED  step fuzz build',
+                          'FAILED  sanitised: small / only_good_in_release (fail)'], lines)
+        # The stages test, oracle, release and sanitised, then tsan and no-dpdk.
+        passed = 3 + 1 + 2 + 1 + 4 + 2
+        self.assertEqual([line for line in lines if re.match(r'\d+ passed', line)], lines[-1:])
+        self.assertEqual((code, lines[-1]), (1, f'{passed} passed, 4 failed'))
+
+
+if __name__ == '__main__':
+    unittest.main()
