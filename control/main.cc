@@ -75,6 +75,10 @@ int main(int argc, char** argv) {
         stderr);
     return 2;
   }
+  // A service manager signals all processes of a unit. wirebird decides when this one and its
+  // children end, so that they outlast lame duck mode and can withdraw the server.
+  if (!is_external)
+    for (const int each : {SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2}) std::signal(each, SIG_IGN);
   wirebird::control::raise_limits();
   if (const std::string why = wirebird::control::drop_rights(); !why.empty())
     wirebird::control::own_log().write(why);

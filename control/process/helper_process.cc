@@ -12,7 +12,7 @@ int start_helper(const std::function<void(int socket)>& work) {
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) return -1;
   if (fork() == 0) {
     const int kept = dup2(ends[1], STDERR_FILENO + 1);
-    close_range(STDERR_FILENO + 2, ~0U, 0);
+    closefrom(STDERR_FILENO + 2);  // unlike close_range(), it also works before Linux 5.9
     work(kept);
     _exit(0);
   }

@@ -20,6 +20,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/single_threaded.h>
 #include <sys/socket.h>
 #include <ucontext.h>
 #include <unistd.h>
@@ -73,7 +74,12 @@ constexpr scmp_arg_cmp has_bits(unsigned number, std::uint64_t mask, std::uint64
 
 class filter {
  public:
-  filter() : rules_(seccomp_init(SCMP_ACT_TRAP), &seccomp_release) {
+  filter() {
+    // systemd's SystemCallFilter=@system-service kills a process that calls seccomp(2). At level 1
+    // libseccomp neither probes that call nor uses it, and loads the filter with prctl(2). That
+    // reaches only the calling thread, and those that it starts later.
+    if (is_only_thread_) seccomp_api_set(1);
+    rules_.reset(seccomp_init(SCMP_ACT_TRAP));
     if (!rules_) error_ = ENOMEM;
   }
 
@@ -86,7 +92,8 @@ class filter {
 
   /// returns: errno, or 0 when the filter holds for all threads.
   [[nodiscard]] int load() {
-    if (error_ == 0) error_ = -seccomp_attr_set(rules_.get(), SCMP_FLTATR_CTL_TSYNC, 1);
+    if (error_ == 0 && !is_only_thread_)
+      error_ = -seccomp_attr_set(rules_.get(), SCMP_FLTATR_CTL_TSYNC, 1);
     if (error_ == 0) error_ = -seccomp_load(rules_.get());
     return error_;
   }
@@ -98,7 +105,8 @@ class filter {
                                      when.data());
   }
 
-  std::unique_ptr<void, decltype(&seccomp_release)> rules_;
+  const bool is_only_thread_ = __libc_single_threaded != 0;
+  std::unique_ptr<void, decltype(&seccomp_release)> rules_{nullptr, &seccomp_release};
   int error_ = 0;
 };
 

@@ -42,6 +42,17 @@ std::vector<char*> environment_of_child() {
   return kept;
 }
 
+/// As PID 1 this process inherits the children of each control that ends. The exit status of
+/// `control` stays for the supervisor to report.
+void reap_children_except(pid_t control) {
+  for (;;) {
+    siginfo_t ended{};
+    if (waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) != 0) return;
+    if (ended.si_pid == 0 || ended.si_pid == control) return;
+    waitpid(ended.si_pid, nullptr, 0);
+  }
+}
+
 }  // namespace
 
 control_supervisor::control_supervisor(log& sink, event_feed& events, route_registry* routes,
@@ -95,6 +106,7 @@ void control_supervisor::begin(instant now) {
 }
 
 void control_supervisor::tick(instant now) {
+  reap_children_except(child_);
   std::erase_if(left_alone_, [](pid_t each) { return waitpid(each, nullptr, WNOHANG) != 0; });
   if (link_ && now - link_->heard_at() >= silence_max) end(now, "is silent");
   if (!link_ && now >= start_due_) start(now);
