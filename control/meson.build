@@ -1,7 +1,8 @@
 # One event loop for wirebird and HTTP clients, pages in an arena of threads. No DPDK.
 tbb_dep = dependency('tbb', include_type: 'system')
 seccomp_dep = dependency('libseccomp')
-cares_dep = dependency('libcares')
+resolv_dep = cpp.find_library('resolv')
+curl_dep = dependency('libcurl', version: '>=7.80')
 asio_dep = dependency('boost', version: '>=1.81', include_type: 'system')
 page_files = custom_target('page_files', output: 'page_files.cc',
   input: ['page/root.html', 'page/live.css', 'page/live.js', 'page/services.js',
@@ -25,11 +26,12 @@ registry_lib = static_library('registry',
   'discovery/consul.cc',
   'discovery/etcd.cc',
   'common/http_client.cc',
+  'common/secret_file.cc',
   'discovery/registry.cc',
   'discovery/types.cc',
   'services/instance.cc',
   include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [protocol_dep, asio_dep, threads_dep], override_options: in_groups)
+  dependencies: [protocol_dep, asio_dep, curl_dep, threads_dep], override_options: in_groups)
 control_lib = static_library('control',
   'cluster/client_urls.cc',
   'cluster/cluster.cc',
@@ -37,7 +39,8 @@ control_lib = static_library('control',
   'cluster/cluster_routes.cc',
   'cluster/dial_plan.cc',
   'common/resolver.cc',
-  'discovery/dns.cc',
+  'common/dns.cc',
+  'discovery/name_watch.cc',
   'discovery/finder.cc',
   'discovery/search.cc',
   'process/helper_process.cc',
@@ -94,7 +97,7 @@ control_lib = static_library('control',
   'monitor/text/path_metrics.cc',
   counter_help, page_files,
   include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [protocol_dep, asio_dep, tbb_dep, seccomp_dep, cap_ng_dep, cares_dep, threads_dep],
+  dependencies: [protocol_dep, asio_dep, tbb_dep, seccomp_dep, cap_ng_dep, resolv_dep, threads_dep],
   override_options: in_groups)
 # The child process with the catalogue of services and the HTTP gateway.
 services_lib = static_library('services',
@@ -116,7 +119,7 @@ services_lib = static_library('services',
   include_directories: root_include, cpp_args: off_path_args,
   dependencies: [protocol_dep, asio_dep, threads_dep], override_options: in_groups)
 control_dep = declare_dependency(link_with: [control_lib, services_lib, registry_lib],
-  dependencies: [protocol_dep, asio_dep, tbb_dep, seccomp_dep, cap_ng_dep, cares_dep, threads_dep])
+  dependencies: [protocol_dep, asio_dep, tbb_dep, seccomp_dep, cap_ng_dep, resolv_dep, threads_dep])
 
 control_exe = executable('wirebird-control', 'main.cc',
   cpp_args: off_path_args, dependencies: control_dep, install: true)

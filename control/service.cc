@@ -7,7 +7,6 @@
 #include <chrono>
 #include <cstdint>
 #include <ctime>
-#include <future>
 #include <memory>
 #include <utility>
 #include <variant>
@@ -128,7 +127,7 @@ void service::start_discovery() {
   finder_.emplace(
       loop_, options,
       finder::callbacks{
-          .on_found = [this](const std::set<host_port>& routes) { cluster_->on_found(routes); },
+          .on_found = [this](const found_routes& routes) { cluster_->on_found(routes); },
           .on_log = [this](std::string_view line) { cluster_->log(line); },
           .on_end = [this] { end("discovery has ended", 1); }});
 }
@@ -159,7 +158,11 @@ void service::on_route_event(const plane::from_wirebird& event) {
 }
 
 void service::tell_end() {
-  const auto confirm = [this] { link_.send(plane::encode(plane::end_is_told{})); };
+  // The withdrawal and the system account's event run side by side; the later one confirms.
+  const auto confirm = [this, open = std::make_shared<int>(finder_ ? 2 : 1)] {
+    if (--*open == 0) link_.send(plane::encode(plane::end_is_told{}));
+  };
+  if (finder_) finder_->withdraw_for_end(confirm);
   if (system_)
     system_->tell_end(confirm);
   else
@@ -168,11 +171,10 @@ void service::tell_end() {
 
 /// Comes before the first byte from an HTTP client.
 void service::enter_sandbox() {
-  // Libraries open files when the first thread starts and when the first date is written.
+  // Libraries open files when the arena is set up and when the first date is written. The arena's
+  // threads start later and inherit the filter.
   tzset();
-  std::promise<void> has_started;
-  arena_.enqueue([&has_started] { has_started.set_value(); });
-  has_started.get_future().wait();
+  arena_.initialize();
   if (const std::string error = restrict_system_calls(); !error.empty()) log_.write(error);
 }
 

@@ -1,6 +1,7 @@
 #include "control/cluster/cluster_link.hh"
 
 #include <chrono>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -93,8 +94,11 @@ void cluster_link::on_message(const plane::from_wirebird& message) {
   resume();
 }
 
-void cluster_link::on_found(const std::set<host_port>& routes) {
-  cluster_.on_found(routes, now());
+void cluster_link::on_found(const std::map<host_port, std::string>& routes) {
+  found_ = routes;
+  std::set<host_port> addresses;
+  for (const auto& [where, name] : routes) addresses.insert(where);
+  cluster_.on_found(addresses, now());
   resume();
 }
 
@@ -138,14 +142,17 @@ void cluster_link::set_info(const protocol::route_info& info) {
 
 void cluster_link::dial(const dial_attempt& attempt) {
   const std::string connect = protocol::to_json(attempt.connect);
-  const std::string_view name = attempt.name;
+  const auto found = found_.find(attempt.address);
+  const bool is_found = attempt.name.empty() && found != found_.end();
+  const std::string_view name = is_found ? found->second : attempt.name;
   send(plane::encode(plane::dial_route{.dial = attempt.dial,
                                        .address = attempt.address.host,
                                        .port = attempt.address.port,
                                        .configured_route = attempt.configured_route,
                                        .needs_login = attempt.needs_login,
                                        .connect = connect,
-                                       .server_name = name.substr(0, plane::reason_bytes_max)}));
+                                       .server_name = name.substr(0, plane::reason_bytes_max),
+                                       .is_by_address = is_found}));
 }
 
 void cluster_link::resolve(const std::string& host, bool is_configured) {

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <set>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,8 +34,8 @@ class cluster_link final : private cluster_actions {
   /// After a reload.
   void configure(const cluster_settings&);
   void on_message(const protocol::plane::from_wirebird&);
-  /// Discovery has found routes of these servers and no others.
-  void on_found(const std::set<host_port>& routes);
+  /// Discovery has found routes of these servers and no others, each by a DNS name or by none.
+  void on_found(const std::map<host_port, std::string>& routes);
   /// A line for wirebird's log.
   void log(std::string_view text) override;
 
@@ -67,6 +67,7 @@ class cluster_link final : private cluster_actions {
   std::deque<std::string> waiting_;
   boost::asio::steady_timer send_timer_;
   boost::asio::steady_timer timer_;
+  std::map<host_port, std::string> found_;  ///< by discovery
   resolver resolver_;
   cluster cluster_;
 };

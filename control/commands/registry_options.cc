@@ -4,6 +4,27 @@
 
 namespace wirebird::commands {
 
+namespace {
+
+/// `name`: `etcd` or `consul`, with which the options begin.
+std::vector<control::http_endpoint> registry_endpoints(const std::string& name,
+                                                       const std::vector<std::string>& urls,
+                                                       const control::tls_files& files) {
+  if (!files.key_file.empty() && files.cert_file.empty())
+    throw failure("--" + name + "_key_file needs --" + name + "_cert_file", exit_usage);
+  std::vector<control::http_endpoint> made;
+  for (const std::string& each : urls) {
+    made.push_back(control::http_endpoint::parse(each));
+    if (made.back().port == 0)
+      throw failure(each + " is not of the form [http://|https://]HOST:PORT", exit_usage);
+    if (!made.back().is_secure && files != control::tls_files{})
+      throw failure("TLS files for " + name + " need https:// URLs, not " + each, exit_usage);
+  }
+  return made;
+}
+
+}  // namespace
+
 void registry_options::add_to(command_line& line) {
   others_.service = "nats";
   line.add("etcd", value_of(etcd_, "URL")->composing(), "a member of the tier's etcd");
@@ -15,14 +36,26 @@ void registry_options::add_to(command_line& line) {
            "file with the user's password");
   line.add("consul_token_file", value_of(others_.consul_token_file, "FILE"),
            "file with the token for Consul");
+  line.add("etcd_ca_file", value_of(others_.etcd_tls.ca_file, "FILE"),
+           "authorities that sign etcd's certificate (default: those of the machine)");
+  line.add("etcd_cert_file", value_of(others_.etcd_tls.cert_file, "FILE"),
+           "client certificate for etcd");
+  line.add("etcd_key_file", value_of(others_.etcd_tls.key_file, "FILE"),
+           "its key (default: in the certificate's file)");
+  line.add("consul_ca_file", value_of(others_.consul_tls.ca_file, "FILE"),
+           "authorities that sign Consul's certificate (default: those of the machine)");
+  line.add("consul_cert_file", value_of(others_.consul_tls.cert_file, "FILE"),
+           "client certificate for Consul");
+  line.add("consul_key_file", value_of(others_.consul_tls.key_file, "FILE"),
+           "its key (default: in the certificate's file)");
 }
 
 control::discovery_settings registry_options::settings() const {
   if (!control::is_service_name(others_.service))
     throw failure("--service takes up to 64 letters, digits, - and _", exit_usage);
   control::discovery_settings made = others_;
-  made.etcd = addresses_of(etcd_);
-  made.consul = addresses_of(consul_);
+  made.etcd = registry_endpoints("etcd", etcd_, made.etcd_tls);
+  made.consul = registry_endpoints("consul", consul_, made.consul_tls);
   return made;
 }
 
@@ -30,7 +63,7 @@ std::vector<control::host_port> addresses_of(const std::vector<std::string>& tex
   std::vector<control::host_port> made;
   for (const std::string& each : texts) {
     made.push_back(control::host_port::parse(each));
-    if (made.back().port == 0 || each.starts_with("https:"))
+    if (made.back().port == 0 || control::http_endpoint::parse(each).is_secure)
       throw failure(each + " is not of the form [http://]HOST:PORT", exit_usage);
   }
   return made;

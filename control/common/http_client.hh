@@ -3,65 +3,94 @@
 #include "control/cluster/types.hh"
 
 #include <chrono>
-#include <cstdint>
-#include <optional>
+#include <cstddef>
+#include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include <boost/asio/io_context.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/verb.hpp>
 
 namespace wirebird::control {
 
-/// HTTP/1.1 to one of several equal servers, one request at a time, in the thread that calls. It
-/// keeps the connection. Failures are exceptions derived from std::exception; after one, the next
-/// server is asked.
+/// A server that speaks HTTP or HTTPS.
+struct http_endpoint : host_port {
+  bool is_secure = false;
+
+  /// `text`: `[http://|https://]host:port`. returns: port 0 for malformed text.
+  [[nodiscard]] static http_endpoint parse(std::string_view text);
+  [[nodiscard]] bool operator==(const http_endpoint&) const = default;
+};
+
+/// PEM files for HTTPS. They are read for each request, so renewed files need no restart.
+struct tls_files {
+  std::string ca_file{};    ///< the only trusted authorities; empty: those of the machine
+  std::string cert_file{};  ///< the client certificate; empty: none
+  std::string key_file{};   ///< its key; empty: the key is in `cert_file`
+
+  [[nodiscard]] bool operator==(const tls_files&) const = default;
+};
+
+/// libcurl for one of several equivalent servers: one request at a time, in the calling thread,
+/// over a connection that is kept. It uses no proxy, whatever the environment says, and follows no
+/// redirect. Failures are exceptions derived from std::exception that name the server.
 class http_client {
  public:
   using milliseconds = std::chrono::milliseconds;
+  using verb = boost::beast::http::verb;
 
+  struct request {
+    verb method = verb::get;
+    std::string target{};
+    std::string body{};                  ///< JSON
+    milliseconds limit = usual_limit;    ///< for the whole response, once connected
+    std::vector<std::string> stop_at{};  ///< for a stream: reading ends at one of these texts, and
+                                         ///< reaching `limit` is no failure
+  };
   struct answer {
     unsigned status = 0;
-    std::string body;
-    std::string index;  ///< Consul's X-Consul-Index; empty: none
+    std::string body{};
+    std::map<std::string, std::string> headers{};  ///< names in lower case
+
+    /// returns: the status and an excerpt of the body, as one printable line.
+    [[nodiscard]] std::string summary() const;
   };
 
   /// `servers`: at least one.
-  explicit http_client(std::vector<host_port> servers) : servers_(std::move(servers)) {}
+  explicit http_client(const std::vector<host_port>& servers);
+  http_client(std::vector<http_endpoint> servers, tls_files);
+  ~http_client();
+  http_client(const http_client&) = delete;
+  http_client& operator=(const http_client&) = delete;
 
-  /// A header that every request has from now on.
-  void set_header(std::string name, std::string value);
-  /// `limit`: for the whole answer.
-  [[nodiscard]] answer ask(boost::beast::http::verb, const std::string& target,
-                           const std::string& body = {}, milliseconds limit = usual_limit);
-  /// POSTs, and reads an answer that has no end until `word` is in it or `limit` has passed.
-  /// returns: whether the word came.
-  bool wait_for(std::string_view word, const std::string& target, const std::string& body,
-                milliseconds limit);
-  /// Our address on the connection; empty: there is none.
-  [[nodiscard]] std::string own_address();
-  void disconnect();
+  /// Sets the one additional header of all further requests. An empty value removes it.
+  void set_header(const std::string& name, const std::string& value);
+  /// Asks the server that answered last. If that fails or answers with a status from 500 on, each
+  /// other server is tried once; the outcome is that of the last one tried.
+  [[nodiscard]] answer ask(const request&);
+  [[nodiscard]] answer ask(verb method, const std::string& target, const std::string& body = {},
+                           milliseconds limit = usual_limit) {
+    return ask({method, target, body, limit});
+  }
+  /// Asks only the server with this index.
+  [[nodiscard]] answer ask_server(std::size_t index, const request&);
+  /// returns: the index of the server that ask() tries first.
+  [[nodiscard]] std::size_t current_server() const noexcept { return current_; }
+  /// returns: our address on the last connection; empty if there was none.
+  [[nodiscard]] const std::string& own_address() const noexcept { return own_address_; }
 
   static constexpr milliseconds usual_limit{2000};
 
  private:
-  void connect();
-  void send(boost::beast::http::verb, const std::string& target, const std::string& body);
-  /// Runs one asynchronous operation to its end. Throws if it fails.
-  template <typename Start>
-  void complete(Start start);
+  struct connection_cache;
 
-  std::vector<host_port> servers_;
-  std::size_t next_ = 0;
-  std::string place_;  ///< of the server that is asked, for complaints
-  std::string header_name_, header_value_;
-  boost::asio::io_context loop_{1};
-  std::optional<boost::beast::tcp_stream> stream_;
-  boost::beast::flat_buffer received_;
+  std::vector<http_endpoint> servers_;
+  tls_files tls_;
+  std::size_t current_ = 0;
+  std::string header_;
+  std::string own_address_;
+  std::unique_ptr<connection_cache> connections_;
 };
 
 }  // namespace wirebird::control

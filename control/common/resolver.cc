@@ -1,5 +1,6 @@
 #include "control/common/resolver.hh"
 
+#include "control/common/dns.hh"
 #include "control/process/helper_process.hh"
 
 #include <algorithm>
@@ -23,19 +24,9 @@ namespace {
 constexpr std::size_t packet_bytes_max = 32 * 1024;
 
 std::string look_up(const std::string& host) {
-  addrinfo wanted{};
-  wanted.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
   std::string answer = host;
-  if (getaddrinfo(host.c_str(), nullptr, &wanted, &found) != 0) return answer;
-  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
-    std::array<char, NI_MAXHOST> text{};
-    if (getnameinfo(each->ai_addr, each->ai_addrlen, text.data(), text.size(), nullptr, 0,
-                    NI_NUMERICHOST) != 0)
-      continue;
-    if (answer.size() + text.size() < packet_bytes_max) answer.append("\n").append(text.data());
-  }
-  freeaddrinfo(found);
+  for (const host_port& each : dns::addresses_of(host).found)
+    if (answer.size() + each.host.size() < packet_bytes_max) answer.append("\n").append(each.host);
   return answer;
 }
 

@@ -12,9 +12,8 @@
 
 namespace wirebird::control {
 
-/// Looks up addresses of hosts in a child process, because the sandbox of control forbids sockets
-/// and files. The child uses the C library, so hosts files, DNS and mDNS work as for other
-/// programs. On the loop.
+/// Runs dns::addresses_of() in a child process, because the sandbox of control forbids sockets and
+/// files. On the loop.
 class resolver {
  public:
   /// `addresses`: IPv4 and IPv6, each once; empty if the lookup failed.

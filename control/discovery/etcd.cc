@@ -1,9 +1,11 @@
 #include "control/discovery/etcd.hh"
 
 #include "control/common/base64.hh"
+#include "control/common/secret_file.hh"
 
 #include <stdexcept>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 #include <boost/json/parse.hpp>
@@ -29,48 +31,85 @@ json::value member_of(const json::value& of, std::string_view name) {
   return found != nullptr ? *found : json::value();
 }
 
+json::object keys_with_prefix(const std::string& prefix) {
+  std::string end = prefix;
+  ++end.back();
+  return {{"key", to_base64(prefix)}, {"range_end", to_base64(end)}};
+}
+
+/// The status, and the message of etcd's JSON error or else the body.
+std::string etcd_error(http_client::answer answer) {
+  boost::system::error_code not_json;
+  if (std::string text = member_text(json::parse(answer.body, not_json), "message"); !text.empty())
+    answer.body = std::move(text);
+  return answer.summary();
+}
+
 }  // namespace
 
 etcd::etcd(const discovery_settings& from)
     : settings_(from),
-      http_(from.etcd),
+      http_(from.etcd, from.etcd_tls),
       servers_prefix_("/wirebird/" + from.service + "/"),
       instances_prefix_("/wirebird/" + from.service + ".http/") {}
 
 void etcd::log_in() {
   if (settings_.etcd_user.empty() || is_logged_in_) return;
-  http_.set_header("", "");
+  http_.set_header("Authorization", "");
   const json::value asked{{"name", settings_.etcd_user},
                           {"password", read_secret(settings_.etcd_password_file)}};
   const auto answer =
-      http_.ask(boost::beast::http::verb::post, "/v3/auth/authenticate", json::serialize(asked));
+      http_.ask(http_client::verb::post, "/v3/auth/authenticate", json::serialize(asked));
   const std::string token =
       answer.status == 200 ? member_text(json::parse(answer.body), "token") : "";
-  if (token.empty()) throw std::runtime_error("login refused");
+  // etcd's own client also goes on without a token, so credentials can precede `auth enable`.
+  const bool is_open = answer.body.find("authentication is not enabled") != std::string::npos;
+  if (token.empty() && !is_open) throw std::runtime_error("login refused: " + etcd_error(answer));
   http_.set_header("Authorization", token);
   is_logged_in_ = true;
 }
 
-json::value etcd::call(const std::string& target, json::value asked) {
-  log_in();
-  const auto answer = http_.ask(boost::beast::http::verb::post, target, json::serialize(asked));
-  if (answer.status == 200) return json::parse(answer.body);
-  is_logged_in_ = false;  // the token may have expired
-  throw std::runtime_error(target + ": status " + std::to_string(answer.status));
+http_client::answer etcd::post(const std::string& target, const json::value& asked) {
+  for (bool has_old_login = is_logged_in_;; has_old_login = false) {
+    log_in();
+    auto answer = http_.ask(http_client::verb::post, target, json::serialize(asked));
+    if (answer.status == 200 || !has_old_login) return answer;
+    is_logged_in_ = false;
+  }
+}
+
+json::value etcd::call(const std::string& target, const json::value& asked) {
+  const auto answer = post(target, asked);
+  if (answer.status != 200) throw std::runtime_error(target + ": " + etcd_error(answer));
+  return json::parse(answer.body);
+}
+
+std::string etcd::own_key() const {
+  const std::string& prefix = settings_.self.http.empty() ? servers_prefix_ : instances_prefix_;
+  return to_base64(prefix + settings_.self.id);
 }
 
 void etcd::put() {
   const server_entry self = complete_entry(settings_, http_.own_address());
-  const std::string& prefix = self.http.empty() ? servers_prefix_ : instances_prefix_;
-  static_cast<void>(call("/v3/kv/put", {{"key", to_base64(prefix + self.id)},
-                                        {"value", to_base64(self.to_json())},
-                                        {"lease", lease_}}));
+  static_cast<void>(call(
+      "/v3/kv/put", {{"key", own_key()}, {"value", to_base64(self.to_json())}, {"lease", lease_}}));
+}
+
+bool etcd::is_own_key_missing() {
+  if (!may_read_) return false;
+  const auto answer = post("/v3/kv/range", {{"key", own_key()}, {"count_only", true}});
+  may_read_ = answer.status != 403;
+  // etcd omits a count of zero.
+  return answer.status == 200 && member_text(json::parse(answer.body), "count").empty();
 }
 
 void etcd::announce() {
   if (!lease_.empty()) {
     const json::value kept = call("/v3/lease/keepalive", {{"ID", lease_}});
-    if (!member_text(member_of(kept, "result"), "TTL").empty()) return;
+    if (!member_text(member_of(kept, "result"), "TTL").empty()) {
+      if (is_own_key_missing()) put();
+      return;
+    }
   }
   const json::value granted =
       call("/v3/lease/grant", {{"TTL", std::to_string(settings_.ttl.count())}});
@@ -88,28 +127,44 @@ void etcd::withdraw() {
   static_cast<void>(call("/v3/lease/revoke", {{"ID", std::exchange(lease_, "")}}));
 }
 
-std::vector<server_entry> etcd::next_view() {
-  const std::string& begin = settings_.with_instances ? instances_prefix_ : servers_prefix_;
-  std::string end = servers_prefix_;
-  ++end.back();
-  json::object keys{{"key", to_base64(begin)}, {"range_end", to_base64(end)}};
-  if (!revision_.empty()) {
-    log_in();
-    json::object changes = keys;
-    changes["start_revision"] = std::to_string(std::stoll(revision_) + 1);
-    revision_.clear();  // after a failure the view comes at once
-    http_.wait_for("\"events\"", "/v3/watch",
-                   json::serialize(json::value{{"create_request", changes}}), wait_max);
+void etcd::wait_for_change(const std::vector<std::string>& prefixes) {
+  // After a failure the next view comes at once.
+  const std::string since = std::to_string(std::stoull(std::exchange(revision_, "")) + 1);
+  std::string watches;
+  for (const std::string& each : prefixes) {
+    json::object changes = keys_with_prefix(each);
+    changes["start_revision"] = since;
+    watches += json::serialize(json::value{{"create_request", changes}}) + "\n";
   }
-  const json::value found = call("/v3/kv/range", std::move(keys));
+  log_in();
+  // A watch that etcd cancels, for an expired token or after a compaction, stays open.
+  const std::string changed = "\"events\"", canceled = "\"canceled\"";
+  const auto began = std::chrono::steady_clock::now();
+  const auto answer = http_.ask(http_client::request{
+      http_client::verb::post, "/v3/watch", watches, wait_max, {changed, canceled}});
+  // If every watch fails, the views become a poll, which must not flood etcd.
+  if (answer.body.find(changed) == std::string::npos)
+    std::this_thread::sleep_until(began + std::chrono::seconds(1));
+}
+
+std::vector<server_entry> etcd::next_view() {
+  std::vector<std::string> prefixes{servers_prefix_};
+  if (settings_.with_instances) prefixes.insert(prefixes.begin(), instances_prefix_);
+  if (!revision_.empty()) wait_for_change(prefixes);
   std::vector<server_entry> servers;
-  const json::value list = member_of(found, "kvs");
-  if (const json::array* const all = list.if_array())
-    for (const json::value& each : *all) {
+  std::string oldest_revision;
+  for (const std::string& prefix : prefixes) {
+    const json::value found = call("/v3/kv/range", keys_with_prefix(prefix));
+    if (oldest_revision.empty())
+      oldest_revision = member_text(member_of(found, "header"), "revision");
+    const json::value list = member_of(found, "kvs");
+    if (!list.is_array()) continue;
+    for (const json::value& each : list.get_array()) {
       server_entry one = server_entry::parse(from_base64(member_text(each, "value")));
       if (!one.id.empty()) servers.push_back(std::move(one));
     }
-  revision_ = member_text(member_of(found, "header"), "revision");
+  }
+  revision_ = oldest_revision;
   return servers;
 }
 

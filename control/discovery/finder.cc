@@ -30,6 +30,13 @@ void finder::withdraw() {
   static_cast<void>(send(socket_.native_handle(), &withdraw_order, 1, MSG_NOSIGNAL | MSG_DONTWAIT));
 }
 
+void finder::withdraw_for_end(std::function<void()> done) {
+  if (send(socket_.native_handle(), &end_order, 1, MSG_NOSIGNAL | MSG_DONTWAIT) == 1)
+    on_withdrawn_ = std::move(done);
+  else
+    done();
+}
+
 void finder::receive() {
   socket_.async_wait(
       boost::asio::posix::stream_descriptor::wait_read, [this](boost::system::error_code error) {
@@ -50,12 +57,14 @@ void finder::take(std::string_view packet) {
   const char kind = packet.front();
   packet.remove_prefix(1);
   if (kind == log_packet) callbacks_.on_log(packet);
+  if (kind == withdrawn_packet && on_withdrawn_) std::exchange(on_withdrawn_, {})();
   if (kind != found_packet) return;
-  std::set<host_port> servers;
+  found_routes servers;
   while (!packet.empty()) {
-    const std::size_t end = packet.find('\n');
-    servers.insert(host_port::parse(packet.substr(0, end)));
-    packet.remove_prefix(end + 1);
+    const std::string_view line = packet.substr(0, packet.find('\n'));
+    const std::size_t space = line.find(' ');
+    servers.try_emplace(host_port::parse(line.substr(0, space)), line.substr(space + 1));
+    packet.remove_prefix(line.size() + 1);
   }
   callbacks_.on_found(servers);
 }

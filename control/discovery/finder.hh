@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <set>
 #include <string_view>
 
 #include <boost/asio/io_context.hpp>
@@ -18,7 +17,7 @@ class finder {
  public:
   struct callbacks {
     /// The routes of all servers that are known now, perhaps with our own.
-    std::function<void(const std::set<host_port>&)> on_found;
+    std::function<void(const found_routes&)> on_found;
     std::function<void(std::string_view line)> on_log;
     /// The child has ended, and the sandbox allows no other one.
     std::function<void()> on_end;
@@ -35,6 +34,9 @@ class finder {
   /// Registries forget this server now: it is in lame duck mode. The child does the same by itself
   /// when wirebird ends.
   void withdraw();
+  /// The server is about to end, and as PID 1 it takes the child along. Calls back when all
+  /// registries have answered or failed.
+  void withdraw_for_end(std::function<void()> done);
 
   [[nodiscard]] const discovery_settings& settings() const noexcept { return settings_; }
 
@@ -45,6 +47,7 @@ class finder {
   discovery_settings settings_;
   boost::asio::posix::stream_descriptor socket_;
   callbacks callbacks_;
+  std::function<void()> on_withdrawn_;
   bool is_announced_ = false;
   std::uint64_t heartbeat_ns_ = 0;
 };

@@ -5,9 +5,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <cerrno>
-#include <fstream>
-#include <system_error>
 
 namespace wirebird::control {
 
@@ -33,14 +30,6 @@ bool is_service_name(std::string_view name) {
     return std::isalnum(letter) != 0 || letter == '-' || letter == '_';
   };
   return !name.empty() && name.size() <= 64 && std::ranges::all_of(name, is_fine);
-}
-
-std::string read_secret(const std::string& path) {
-  std::ifstream file(path);
-  std::string line;
-  if (!std::getline(file, line))
-    throw std::system_error(errno, std::generic_category(), "cannot read " + path);
-  return line;
 }
 
 }  // namespace wirebird::control

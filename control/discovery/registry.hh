@@ -43,7 +43,4 @@ class registry : public directory {
 /// URLs.
 [[nodiscard]] bool is_service_name(std::string_view name);
 
-/// The first line of a file with a secret. Throws if it cannot be read.
-[[nodiscard]] std::string read_secret(const std::string& path);
-
 }  // namespace wirebird::control

@@ -1,17 +1,18 @@
 #include "control/discovery/search.hh"
 
-#include "control/discovery/dns.hh"
+#include "control/discovery/name_watch.hh"
 #include "control/discovery/registry.hh"
 
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <cerrno>
+#include <csignal>
 #include <exception>
 #include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <string>
 #include <thread>
 #include <utility>
@@ -35,16 +36,20 @@ class findings {
  public:
   explicit findings(int socket) : socket_(socket) {}
 
-  void set(const std::string& source, std::set<host_port> servers) {
+  void set(const std::string& source, found_routes servers) {
     const std::lock_guard lock(mutex_);
-    std::set<host_port>& known = by_source_[source];
+    found_routes& known = by_source_[source];
     if (known == servers) return;
     known = std::move(servers);
-    std::set<host_port> all;
-    for (const auto& [name, some] : by_source_) all.insert(some.begin(), some.end());
+    found_routes all;
+    for (const auto& [from, some] : by_source_)
+      for (const auto& [where, name] : some)
+        if (std::string& kept = all[where]; kept.empty()) kept = name;
     std::string packet(1, found_packet);
-    for (const host_port& each : all)
-      if (packet.size() < search_packet_max - 512) packet += each.text() + "\n";
+    for (const auto& [where, name] : all) {
+      const std::string line = where.text() + " " + name + "\n";
+      if (packet.size() + line.size() <= search_packet_max) packet += line;
+    }
     send_packet(packet);
   }
 
@@ -53,37 +58,61 @@ class findings {
     send_packet(log_packet + ("discovery: " + source + ": " + text));
   }
 
- private:
   void send_packet(const std::string& packet) const {
     static_cast<void>(send(socket_, packet.data(), packet.size(), MSG_NOSIGNAL));
   }
 
+ private:
   const int socket_;
   std::mutex mutex_;
-  std::map<std::string, std::set<host_port>> by_source_;
+  std::map<std::string, found_routes> by_source_;
 };
 
-/// Repeats `step`, which returns the pause until the next one, for ever. The first failure of each
-/// row of failures is worth a line in the log.
+/// Logs the first of a series of failures, a change of their cause, and the end of the series.
+class failure_log {
+ public:
+  failure_log(findings& into, std::string source) : into_(into), source_(std::move(source)) {}
+
+  /// `error`: empty for a success.
+  void note(const std::string& error) {
+    constexpr seconds change_interval_min{10};
+    const auto now = std::chrono::steady_clock::now();
+    if (error == logged_) return;
+    if (!error.empty() && !logged_.empty() && now - logged_at_ < change_interval_min) return;
+    logged_ = error;
+    logged_at_ = now;
+    into_.log(source_, error.empty() ? "answers again" : error);
+  }
+
+ private:
+  findings& into_;
+  std::string source_;
+  std::string logged_;  ///< the last error; empty after a success
+  std::chrono::steady_clock::time_point logged_at_{};
+};
+
+/// Repeats `step`, which returns the pause until the next one, for ever.
 void repeat(findings& into, const std::string& source, const std::function<milliseconds()>& step) {
-  for (bool has_failed = false;;) {
+  for (failure_log failures(into, source);;) {
     milliseconds pause = pause_after_failure;
     try {
       pause = step();
-      if (std::exchange(has_failed, false)) into.log(source, "answers again");
+      failures.note("");
     } catch (const std::exception& failure) {
-      if (!std::exchange(has_failed, true)) into.log(source, failure.what());
+      failures.note(failure.what());
     }
     std::this_thread::sleep_for(pause);
   }
 }
 
 void follow_name(findings& into, const discovery_settings& settings, const std::string& name) {
-  constexpr seconds often{1}, rarely{60};
+  name_watch watch(name, settings.dns_server);
+  failure_log failures(into, name);
   repeat(into, name, [&]() -> milliseconds {
-    dns::answer found = dns(settings.dns_server).look_up(name);
-    if (!found.servers.empty()) into.set(name, std::move(found.servers));
-    return std::clamp(found.ttl, often, rarely);
+    name_watch::view found = watch.look_up();
+    failures.note(found.error);
+    if (!found.routes.empty()) into.set(name, std::move(found.routes));
+    return found.pause;
   });
 }
 
@@ -91,11 +120,12 @@ void follow_registry(findings& into, registry& in, const std::string& own_id) {
   constexpr milliseconds pause{100};  // a registry that answers at once shall not be flooded
   repeat(into, in.name(), [&] {
     constexpr std::size_t host_bytes_max = 255;
-    std::set<host_port> servers;
+    found_routes servers;
     for (const server_entry& each : in.next_view())
       if (const host_port where = host_port::parse(each.route);
-          where.port != 0 && where.host.size() <= host_bytes_max && each.id != own_id)
-        servers.insert(where);
+          where.port != 0 && where.host.size() <= host_bytes_max &&
+          where.host.find_first_of(" \n") == std::string::npos && each.id != own_id)
+        servers.try_emplace(where);
     into.set(in.name(), std::move(servers));
     return pause;
   });
@@ -120,13 +150,14 @@ class announcement {
     ++signs_of_life_;
     signs_of_life_.notify_one();
   }
-  void withdraw() {
+  void withdraw(findings& into) {
     const std::lock_guard lock(mutex_);
     is_withdrawn_ = true;
     try {
       in_->withdraw();
-    } catch (const std::exception&) {
-      return;  // the time to live ends it
+    } catch (const std::exception& failure) {
+      into.log(in_->name(),
+               std::string("this server stays listed until its ttl ends: ") + failure.what());
     }
   }
 
@@ -138,10 +169,28 @@ class announcement {
 };
 
 /// Withdraws from all registries at once: one that is down must not hold up the others.
-void withdraw_all(std::vector<std::unique_ptr<announcement>>& all) {
+void withdraw_all(findings& into, std::vector<std::unique_ptr<announcement>>& all) {
   std::vector<std::thread> threads;
-  for (const auto& each : all) threads.emplace_back([&one = *each] { one.withdraw(); });
+  for (const auto& each : all) threads.emplace_back([&one = *each, &into] { one.withdraw(into); });
   for (std::thread& each : threads) each.join();
+}
+
+void warn_of_clear_text(findings& into, const std::string& source,
+                        const std::vector<http_endpoint>& servers) {
+  for (const http_endpoint& each : servers) {
+    const bool is_local = each.host == "localhost" || each.host == "::1" ||
+                          (each.is_address() && each.host.starts_with("127."));
+    if (!each.is_secure && !is_local)
+      into.log(source, "the secret travels unencrypted to " + each.text() + ": use https://");
+  }
+}
+
+/// Waits a moment for wirebird to end. `pidfd`: -1 before Linux 5.3.
+bool ends_soon(int pidfd, pid_t server) {
+  constexpr int moment_ms = 100;
+  pollfd waited{pidfd, POLLIN, 0};
+  if (poll(&waited, 1, moment_ms) == 1) return true;
+  return pidfd < 0 && kill(server, 0) != 0 && errno == ESRCH;
 }
 
 }  // namespace
@@ -149,6 +198,8 @@ void withdraw_all(std::vector<std::unique_ptr<announcement>>& all) {
 void search(int socket, const discovery_settings& settings) {
   static findings found(socket);
   std::vector<std::unique_ptr<announcement>> announcements;
+  if (!settings.etcd_user.empty()) warn_of_clear_text(found, "etcd", settings.etcd);
+  if (!settings.consul_token_file.empty()) warn_of_clear_text(found, "consul", settings.consul);
   for (const std::string& name : settings.dns)
     std::thread([&settings, name] { follow_name(found, settings, name); }).detach();
   for (auto& each : make_registries(settings)) {
@@ -169,12 +220,13 @@ void search(int socket, const discovery_settings& settings) {
         std::thread([&one = *each, &settings] { one.keep(found, settings.ttl); }).detach();
     if (order == announce_order)
       for (const auto& each : announcements) each->on_sign_of_life();
-    if (has_server_ended || order == withdraw_order) withdraw_all(announcements);
+    if (has_server_ended || order == withdraw_order || order == end_order)
+      withdraw_all(found, announcements);
+    if (order == end_order) found.send_packet({withdrawn_packet});
     if (has_server_ended) _exit(0);
     if (has_order || waited[0].revents == 0) continue;
     // Control ends with wirebird, but another one may follow and announce this server again.
-    constexpr int moment_ms = 100;
-    if (poll(&waited[1], 1, moment_ms) == 1) withdraw_all(announcements);
+    if (ends_soon(server, settings.server_pid)) withdraw_all(found, announcements);
     _exit(0);
   }
 }

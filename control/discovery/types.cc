@@ -52,7 +52,7 @@ discovery_settings discovery_settings::parse(const std::string& json) {
   discovery_settings made;
   std::uint64_t pid = 0, ttl_ns = 0, route_port = 0, client_port = 0, http_port = 0;
   std::string route_host, route_advertise, client_host, http_host;
-  std::vector<std::string> etcd, consul, client_urls;
+  std::vector<std::string> etcd, consul;
   namespace keys = protocol::plane::keys;
   const auto wanted = {
       keys::discovery_dns.into(made.dns),
@@ -76,12 +76,17 @@ discovery_settings discovery_settings::parse(const std::string& json) {
       keys::discovery_client_port.into(client_port),
       keys::http_host.into(http_host),
       keys::http_port.into(http_port),
-      keys::client_urls.into(client_urls),
+      keys::discovery_hosts.into(made.own_hosts),
+      keys::discovery_etcd_ca_file.into(made.etcd_tls.ca_file),
+      keys::discovery_etcd_cert_file.into(made.etcd_tls.cert_file),
+      keys::discovery_etcd_key_file.into(made.etcd_tls.key_file),
+      keys::discovery_consul_ca_file.into(made.consul_tls.ca_file),
+      keys::discovery_consul_cert_file.into(made.consul_tls.cert_file),
+      keys::discovery_consul_key_file.into(made.consul_tls.key_file),
   };
   protocol::plane::read_settings(json, wanted);
-  for (const std::string& each : etcd) made.etcd.push_back(host_port::parse(each));
-  for (const std::string& each : consul) made.consul.push_back(host_port::parse(each));
-  for (const std::string& each : client_urls) made.own_hosts.push_back(host_port::parse(each).host);
+  for (const std::string& each : etcd) made.etcd.push_back(http_endpoint::parse(each));
+  for (const std::string& each : consul) made.consul.push_back(http_endpoint::parse(each));
   made.ttl = std::chrono::seconds(ttl_ns / 1'000'000'000);
   made.server_pid = static_cast<int>(pid);
   made.self.route = address_text(route_host, route_port);

@@ -1,8 +1,10 @@
 #pragma once
 
 #include "control/cluster/types.hh"
+#include "control/common/http_client.hh"
 
 #include <chrono>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -26,14 +28,20 @@ struct server_entry {
   [[nodiscard]] static server_entry parse(const std::string& json);
 };
 
+/// Where other servers take routes, each with the DNS name that led there (empty: none). Under TLS
+/// the server's certificate may have that name instead of the address.
+using found_routes = std::map<host_port, std::string>;
+
 /// Options of discovery, and what this server says about itself.
 struct discovery_settings {
   std::vector<std::string> dns;  ///< `host:port`, or names of SRV records, which begin with `_`
   std::string dns_server;        ///< `address:port`; empty: those of the machine
-  std::vector<host_port> etcd;
+  std::vector<http_endpoint> etcd;
+  tls_files etcd_tls;
   std::string etcd_user;
   std::string etcd_password_file;
-  std::vector<host_port> consul;
+  std::vector<http_endpoint> consul;
+  tls_files consul_tls;
   std::string consul_token_file;
   std::string service;          ///< what registries call the servers
   std::chrono::seconds ttl{};   ///< after which registries forget a silent server
@@ -42,7 +50,7 @@ struct discovery_settings {
   int server_pid = 0;  ///< of wirebird
   /// Addresses without a host stand for every address of this server.
   server_entry self;
-  std::vector<std::string> own_hosts;  ///< those that clients reach, the best one first
+  std::vector<std::string> own_hosts;  ///< those that others reach, the best one first
 
   [[nodiscard]] bool operator==(const discovery_settings&) const = default;
   [[nodiscard]] bool is_on() const { return !dns.empty() || !etcd.empty() || !consul.empty(); }

@@ -1,6 +1,6 @@
 #include "control/services/requester.hh"
 
-#include "control/discovery/registry.hh"
+#include "control/common/secret_file.hh"
 #include "control/process/own_log.hh"
 #include "protocol/headers.hh"
 #include "protocol/json_reader.hh"
@@ -8,6 +8,7 @@
 
 #include <array>
 #include <charconv>
+#include <stdexcept>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -19,7 +20,7 @@ namespace {
 std::string secret_in(const std::string& file) {
   try {
     return file.empty() ? "" : read_secret(file);
-  } catch (const std::system_error& failure) {
+  } catch (const std::runtime_error& failure) {
     own_log().write(std::string("services: ") + failure.what());
     return "";
   }

@@ -8,6 +8,7 @@
 #include "dataplane/config/rows/proxy_protocol.hh"
 #include "dataplane/config/rows/tls.hh"
 #include "dataplane/config/rows/websocket.hh"
+#include "dataplane/config/url.hh"
 
 #include <algorithm>
 
@@ -67,6 +68,26 @@ std::string cluster_conflict(const reading& read, const cluster_options& cluster
   const std::string fault = address_fault(wanted);
   if (wanted.empty() || fault.empty() || fault.ends_with("missing port in address")) return "";
   return "Error setting route INFO with Cluster.Advertise value of " + wanted + ", err=" + fault;
+}
+
+/// `name`: `etcd` or `consul`, with which the options begin.
+std::string registry_conflict(const std::string& name, const std::vector<std::string>& urls,
+                              const std::string& ca_file, const std::string& cert_file,
+                              const std::string& key_file) {
+  if (!key_file.empty() && cert_file.empty())
+    return "discovery " + name + "_key_file needs " + name + "_cert_file";
+  const auto plain = std::ranges::find_if(
+      urls, [](const std::string& each) { return parse_url(each).scheme != "https"; });
+  if (plain == urls.end() || (ca_file.empty() && cert_file.empty())) return "";
+  return "discovery has TLS files for " + name + ", so it needs https:// URLs, not " + *plain;
+}
+
+std::string discovery_conflict(const discovery_options& of) {
+  const std::string conflict =
+      registry_conflict("etcd", of.etcd, of.etcd_ca_file, of.etcd_cert_file, of.etcd_key_file);
+  return conflict.empty() ? registry_conflict("consul", of.consul, of.consul_ca_file,
+                                              of.consul_cert_file, of.consul_key_file)
+                          : conflict;
 }
 
 std::string gateway_conflict(const options& run, const ip_address& gateway) {
@@ -180,7 +201,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
                                                      : ""),
         open_door_conflict(to), interface_conflict(run), cluster_conflict(to, run.cluster),
         system_account_conflict(to), control_conflict(run), services_conflict(run),
-        place_workers(to, run)})
+        discovery_conflict(run.discovery), place_workers(to, run)})
     if (!conflict.empty()) result.conflicts.push_back(std::move(conflict));
   suit_transport(to, run);
   add_notes(run);

@@ -4,6 +4,7 @@
 #include "dataplane/worker/limits.hh"
 #include "protocol/plane/messages.hh"
 
+#include <algorithm>
 #include <chrono>
 #include <cstring>
 #include <string>
@@ -44,7 +45,10 @@ struct order_visitor {
         order.timeout_ms == 0 ? dial_timeout : std::chrono::milliseconds(order.timeout_ms);
     routes.expect(order.dial, order.connect);
     std::vector<std::string> names;
-    if (!order.server_name.empty()) names.emplace_back(order.server_name);
+    for (std::string_view rest = order.server_name; !rest.empty();) {
+      names.emplace_back(rest.substr(0, rest.find(' ')));
+      rest.remove_prefix(std::min(names.back().size() + 1, rest.size()));
+    }
     if (names.empty() || order.is_by_address) names.emplace_back(order.address);
     stream::dial_user& user = stage.secure(order.dial, std::move(names), routes);
     if (!address || dialer == nullptr ||

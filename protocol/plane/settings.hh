@@ -147,6 +147,14 @@ inline constexpr setting<std::string> discovery_etcd_user{"discovery_etcd_user"}
 inline constexpr setting<std::string> discovery_etcd_password_file{"discovery_etcd_password_file"};
 inline constexpr setting<text_list> discovery_consul{"discovery_consul"};
 inline constexpr setting<std::string> discovery_consul_token_file{"discovery_consul_token_file"};
+inline constexpr setting<std::string> discovery_etcd_ca_file{"discovery_etcd_ca_file"};
+inline constexpr setting<std::string> discovery_etcd_cert_file{"discovery_etcd_cert_file"};
+inline constexpr setting<std::string> discovery_etcd_key_file{"discovery_etcd_key_file"};
+inline constexpr setting<std::string> discovery_consul_ca_file{"discovery_consul_ca_file"};
+inline constexpr setting<std::string> discovery_consul_cert_file{"discovery_consul_cert_file"};
+inline constexpr setting<std::string> discovery_consul_key_file{"discovery_consul_key_file"};
+/// Hosts that registries may get for a listener on every address, the best one first.
+inline constexpr setting<text_list> discovery_hosts{"discovery_hosts"};
 inline constexpr setting<std::string> discovery_service{"discovery_service"};
 inline constexpr setting<std::uint64_t> discovery_ttl{"discovery_ttl"};
 inline constexpr setting<std::string> discovery_client_host{"discovery_client_host"};

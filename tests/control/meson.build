@@ -23,7 +23,7 @@ if get_option('b_sanitize').contains('thread')
     meson.current_source_dir() / 'tsan_suppressions.txt')
 endif
 foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages',
-  'commands/register', 'discovery',
+  'commands/register', 'discovery', 'discovery_dns', 'registry', 'service_manager',
   'commands/balancer_options', 'services/contracts',
   'faults', 'load', 'metrics', 'operators', 'pages', 'port', 'requests', 'rights', 'routes',
   'secrets', 'services/abuse', 'services/catalogue', 'services/gateway', 'settings', 'skew',

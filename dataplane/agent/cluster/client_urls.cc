@@ -5,6 +5,7 @@
 #include "dataplane/agent/process/files.hh"
 #include "dataplane/config/host_port.hh"
 
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <string_view>
@@ -51,6 +52,22 @@ std::vector<std::string> own_client_urls(const config::options& options,
 std::vector<std::string> own_websocket_urls(const config::options& options,
                                             const protocol::websocket_info& told) {
   return urls_at(options, means_any(told.host), told.host, told.port);
+}
+
+std::vector<std::string> registered_hosts(const config::options& options,
+                                          const protocol::server_info& identity) {
+  if (!options.discovery.advertise.empty()) return {options.discovery.advertise};
+  const auto host_of = [](const std::string& url) {
+    const auto parts = config::split_host_port(url);
+    return parts ? std::string(parts->host) : url;
+  };
+  std::vector<std::string> hosts;
+  for (const std::string& each : urls_at(options, means_any(options.host), options.host, 0))
+    hosts.push_back(host_of(each));
+  const bool is_own = identity.host == host_of(options.cluster.advertise) ||
+                      std::ranges::find(hosts, identity.host) != hosts.end();
+  if (!options.client_advertise.empty() && is_own) return {identity.host};
+  return hosts;
 }
 
 std::string new_cluster_name() {

@@ -16,6 +16,10 @@ namespace wirebird::agent {
 /// The same for WebSocket clients. requires: there is such a listener.
 [[nodiscard]] std::vector<std::string> own_websocket_urls(const config::options&,
                                                           const protocol::websocket_info&);
+/// The hosts that etcd and Consul may get for a listener on any address, the best one first.
+/// client_advertise counts only if it is known to lead to this server, and not to a load balancer.
+[[nodiscard]] std::vector<std::string> registered_hosts(const config::options&,
+                                                        const protocol::server_info& identity);
 
 /// A random name for a cluster that has none: 22 letters and digits.
 [[nodiscard]] std::string new_cluster_name();

@@ -140,7 +140,15 @@ void route_registry::obey(const plane::dial_route& order) {
     connect = with_login(connect, url->user, url->password);
   else if (order.needs_login)
     connect = with_login(connect, cluster_.user, cluster_.password);
+  // The name by which discovery found an address is accepted besides those for any address.
+  std::string names(order.is_by_address && url == nullptr ? order.server_name : "");
+  if (!names.empty()) complete.server_name = {};
   set_server_name(complete, url, cluster_);
+  if (!names.empty()) {
+    if (names.size() + complete.server_name.size() < plane::reason_bytes_max)
+      names.append(" ").append(complete.server_name);
+    complete.server_name = names;
+  }
   complete.connect = connect;
   const std::size_t worker = next_worker_++ % workers_.size();
   if (give(worker, plane::encode(complete))) dials_[order.dial] = order.configured_route;

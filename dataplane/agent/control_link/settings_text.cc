@@ -84,6 +84,12 @@ void add_discovery(protocol::plane::settings_writer& text, const config::discove
   text.set(keys::discovery_etcd_password_file, from.etcd_password_file);
   text.set(keys::discovery_consul, from.consul);
   text.set(keys::discovery_consul_token_file, from.consul_token_file);
+  text.set(keys::discovery_etcd_ca_file, from.etcd_ca_file);
+  text.set(keys::discovery_etcd_cert_file, from.etcd_cert_file);
+  text.set(keys::discovery_etcd_key_file, from.etcd_key_file);
+  text.set(keys::discovery_consul_ca_file, from.consul_ca_file);
+  text.set(keys::discovery_consul_cert_file, from.consul_cert_file);
+  text.set(keys::discovery_consul_key_file, from.consul_key_file);
   text.set(keys::discovery_service, from.service);
   text.set(keys::discovery_ttl, static_cast<std::uint64_t>(from.ttl.count()));
 }
@@ -164,6 +170,7 @@ std::string settings_text(const config::options& options, const protocol::server
     if (options.discovery.is_on()) {
       add_discovery(text, options.discovery);
       // Not what clients are told: that may be the address of a load balancer.
+      text.set(keys::discovery_hosts, registered_hosts(options, identity));
       text.set(keys::discovery_client_host, options.host);
       text.set(keys::discovery_client_port,
                number(options.port == 0 ? identity.port : options.port));

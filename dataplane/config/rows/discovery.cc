@@ -30,8 +30,9 @@ bool is_dns_name(const std::string& written) {
 
 bool is_http_url(const std::string& written) {
   const url read = parse_url(written);
-  return read.error.empty() && !read.has_user && read.scheme == "http" &&
-         is_host_and_port(read.host) && written.ends_with(read.host);
+  return read.error.empty() && !read.has_user &&
+         (read.scheme == "http" || read.scheme == "https") && is_host_and_port(read.host) &&
+         written.ends_with(read.host);
 }
 
 /// A list, or text with commas, as a flag has it. Each part must pass `fits`.
@@ -55,10 +56,12 @@ void read_dns(reading& to, const entry& one) {
   read_places(to, one, to.into.discovery.dns, is_dns_name, "HOST:PORT or _SERVICE._PROTOCOL.NAME");
 }
 void read_etcd(reading& to, const entry& one) {
-  read_places(to, one, to.into.discovery.etcd, is_http_url, "http://HOST:PORT");
+  read_places(to, one, to.into.discovery.etcd, is_http_url,
+              "http://HOST:PORT or https://HOST:PORT");
 }
 void read_consul(reading& to, const entry& one) {
-  read_places(to, one, to.into.discovery.consul, is_http_url, "http://HOST:PORT");
+  read_places(to, one, to.into.discovery.consul, is_http_url,
+              "http://HOST:PORT or https://HOST:PORT");
 }
 
 void read_dns_server(reading& to, const entry& one) {
@@ -67,6 +70,16 @@ void read_dns_server(reading& to, const entry& one) {
   const auto parts = split_host_port(field);
   if (!field.empty() && (!is_host_and_port(field) || !parse_ip(parts->host)))
     to.error(one.content.where, "dns_server " + quoted(field) + " is not of the form ADDRESS:PORT");
+}
+
+void read_registered_host(reading& to, const entry& one) {
+  constexpr std::string_view allowed =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+  std::string& field = to.into.discovery.advertise;
+  read_text(to, one, field);
+  if (!parse_ip(field) && field.find_first_not_of(allowed) != field.npos)
+    to.error(one.content.where, "discovery advertise " + quoted(field) +
+                                    " is not a name or an address without a port");
 }
 
 /// Part of a key and of a URL.
@@ -106,7 +119,7 @@ constexpr std::array discovery_table{
     option{"etcd",
            "discovery_etcd",
            "urls",
-           {"list of http://HOST:PORT", flag_kind::text, read_etcd,
+           {"list of http(s)://HOST:PORT", flag_kind::text, read_etcd,
             current<&options::discovery, &discovery_options::etcd>},
            applied_to_discovery,
            "etcd (version 3) in which servers announce themselves"},
@@ -115,16 +128,40 @@ constexpr std::array discovery_table{
     option{"etcd_password_file", "", "",
            as_text<&options::discovery, &discovery_options::etcd_password_file>,
            applied_to_discovery, "File with the user's password, which wirebird-control reads"},
+    option{"etcd_ca_file", "", "", as_text<&options::discovery, &discovery_options::etcd_ca_file>,
+           applied_to_discovery,
+           "Authorities for the certificate of etcd (default: those of the machine)"},
+    option{"etcd_cert_file", "", "",
+           as_text<&options::discovery, &discovery_options::etcd_cert_file>, applied_to_discovery,
+           "Client certificate for etcd"},
+    option{"etcd_key_file", "", "", as_text<&options::discovery, &discovery_options::etcd_key_file>,
+           applied_to_discovery, "Key of that certificate (default: in etcd_cert_file)"},
     option{"consul",
            "discovery_consul",
            "urls",
-           {"list of http://HOST:PORT", flag_kind::text, read_consul,
+           {"list of http(s)://HOST:PORT", flag_kind::text, read_consul,
             current<&options::discovery, &discovery_options::consul>},
            applied_to_discovery,
            "Consul agent at which this server announces itself"},
     option{"consul_token_file", "", "",
            as_text<&options::discovery, &discovery_options::consul_token_file>,
            applied_to_discovery, "File with the token for Consul, which wirebird-control reads"},
+    option{"consul_ca_file", "", "",
+           as_text<&options::discovery, &discovery_options::consul_ca_file>, applied_to_discovery,
+           "Authorities for the certificate of Consul (default: those of the machine)"},
+    option{"consul_cert_file", "", "",
+           as_text<&options::discovery, &discovery_options::consul_cert_file>, applied_to_discovery,
+           "Client certificate for Consul"},
+    option{"consul_key_file", "", "",
+           as_text<&options::discovery, &discovery_options::consul_key_file>, applied_to_discovery,
+           "Key of that certificate (default: in consul_cert_file)"},
+    option{"advertise",
+           "",
+           "",
+           {"host", flag_kind::text, read_registered_host,
+            current<&options::discovery, &discovery_options::advertise>},
+           applied_to_discovery,
+           "Host that etcd and Consul get for listeners on 0.0.0.0 (default: an own address)"},
     option{"service",
            "discovery_service",
            "name",

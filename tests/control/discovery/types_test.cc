@@ -1,6 +1,7 @@
 #include "control/discovery/types.hh"
 
 #include "control/common/base64.hh"
+#include "control/common/secret_file.hh"
 #include "control/discovery/registry.hh"
 
 #include <fstream>
@@ -36,10 +37,10 @@ TEST(discovery_settings, own_addresses_are_those_that_others_reach) {
   discovery_settings made = discovery_settings::parse(
       R"({"server_id":"ID","cluster_host":"0.0.0.0","cluster_port":6222,"http_port":8222,)"
       R"("discovery_client_host":"10.0.0.9","discovery_client_port":4222,)"
-      R"("client_urls":["10.0.0.1:4222","10.0.0.2:4222"],"discovery_ttl":5000000000,)"
+      R"("discovery_hosts":["10.0.0.1","10.0.0.2"],"discovery_ttl":5000000000,)"
       R"("discovery_etcd":["http://10.0.0.3:2379"]})");
   EXPECT_EQ(made.ttl, std::chrono::seconds(5));
-  EXPECT_EQ(made.etcd, (std::vector<host_port>{{"10.0.0.3", 2379}}));
+  EXPECT_EQ(made.etcd, (std::vector<http_endpoint>{{{"10.0.0.3", 2379}, false}}));
   const server_entry seen = complete_entry(made, "10.0.0.2");
   EXPECT_EQ(seen.route, "10.0.0.2:6222") << "the address that the registry sees";
   EXPECT_EQ(seen.client, "10.0.0.9:4222") << "the configured one";

@@ -1,0 +1,19 @@
+#pragma once
+
+// Readers of files with passwords, tokens, keys and certificates. They accept LF, CR LF and CR as
+// line ends, a UTF-8 byte order mark, and blank lines. They throw a std::runtime_error that names
+// the file and the cause, and never quote the content. A file may have up to 1 MiB.
+
+#include <string>
+#include <string_view>
+
+namespace wirebird::control {
+
+/// returns: the first line that is not blank. Spaces in that line are part of the secret.
+[[nodiscard]] std::string read_secret(const std::string& path);
+
+/// returns: the text in the form that OpenSSL reads. It must have an unencrypted block whose label
+/// ends with `label`, such as `CERTIFICATE` or `PRIVATE KEY`.
+[[nodiscard]] std::string read_pem(const std::string& path, std::string_view label);
+
+}  // namespace wirebird::control
