@@ -1,7 +1,7 @@
 #include "control/discovery/etcd.hh"
 
-#include "control/common/base64.hh"
 #include "control/common/secret_file.hh"
+#include "protocol/base64.hh"
 
 #include <stdexcept>
 #include <string_view>
@@ -34,7 +34,7 @@ json::value member_of(const json::value& of, std::string_view name) {
 json::object keys_with_prefix(const std::string& prefix) {
   std::string end = prefix;
   ++end.back();
-  return {{"key", to_base64(prefix)}, {"range_end", to_base64(end)}};
+  return {{"key", protocol::to_base64(prefix)}, {"range_end", protocol::to_base64(end)}};
 }
 
 /// The status, and the message of etcd's JSON error or else the body.
@@ -86,13 +86,14 @@ json::value etcd::call(const std::string& target, const json::value& asked) {
 
 std::string etcd::own_key() const {
   const std::string& prefix = settings_.self.http.empty() ? servers_prefix_ : instances_prefix_;
-  return to_base64(prefix + settings_.self.id);
+  return protocol::to_base64(prefix + settings_.self.id);
 }
 
 void etcd::put() {
   const server_entry self = complete_entry(settings_, http_.own_address());
   static_cast<void>(call(
-      "/v3/kv/put", {{"key", own_key()}, {"value", to_base64(self.to_json())}, {"lease", lease_}}));
+      "/v3/kv/put",
+      {{"key", own_key()}, {"value", protocol::to_base64(self.to_json())}, {"lease", lease_}}));
 }
 
 bool etcd::is_own_key_missing() {
@@ -160,7 +161,7 @@ std::vector<server_entry> etcd::next_view() {
     const json::value list = member_of(found, "kvs");
     if (!list.is_array()) continue;
     for (const json::value& each : list.get_array()) {
-      server_entry one = server_entry::parse(from_base64(member_text(each, "value")));
+      server_entry one = server_entry::parse(protocol::from_base64(member_text(each, "value")));
       if (!one.id.empty()) servers.push_back(std::move(one));
     }
   }

@@ -1,6 +1,6 @@
 #include "control/commands/messages/text.hh"
 
-#include "control/common/base64.hh"
+#include "protocol/base64.hh"
 #include "protocol/headers.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/utf8.hh"
@@ -67,7 +67,7 @@ void print(const message& one, bool as_json, bool with_subject) {
     if (is_utf8(one.body))
       text.add("data", std::string_view(one.body));
     else
-      text.add("base64", std::string_view(control::to_base64(one.body)));
+      text.add("base64", std::string_view(protocol::to_base64(one.body)));
     line = std::move(text).finish();
   }
   line += '\n';

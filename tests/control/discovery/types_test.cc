@@ -1,8 +1,8 @@
 #include "control/discovery/types.hh"
 
-#include "control/common/base64.hh"
 #include "control/common/secret_file.hh"
 #include "control/discovery/registry.hh"
+#include "protocol/base64.hh"
 
 #include <fstream>
 
@@ -20,10 +20,10 @@ TEST(base64, test_vectors_of_rfc_4648_go_both_ways) {
                                     {"fooba", "Zm9vYmE="},
                                     {"foobar", "Zm9vYmFy"},
                                     {"\xff\xfe\xfd", "//79"}}) {
-    EXPECT_EQ(to_base64(bytes), text);
-    EXPECT_EQ(from_base64(text), bytes);
+    EXPECT_EQ(protocol::to_base64(bytes), text);
+    EXPECT_EQ(protocol::from_base64(text), bytes);
   }
-  EXPECT_EQ(from_base64("Zm9v*!"), "foo");
+  EXPECT_EQ(protocol::from_base64("Zm9v*!"), "foo");
 }
 
 TEST(server_entry, survives_a_registry) {

@@ -1,14 +1,16 @@
-#include "control/common/base64.hh"
+#include "protocol/base64.hh"
 
 #include <cstddef>
 #include <cstdint>
 
-namespace wirebird::control {
+namespace wirebird::protocol {
 
 namespace {
 
 constexpr std::string_view base64_letters =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+constexpr std::string_view base64_url_letters =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 }  // namespace
 
@@ -24,13 +26,14 @@ std::string to_base64(std::string_view bytes) {
   return text;
 }
 
-std::string from_base64(std::string_view text) {
+std::string from_base64(std::string_view text, base64_alphabet alphabet) {
+  const auto letters = alphabet == base64_alphabet::url ? base64_url_letters : base64_letters;
   std::string bytes;
   std::uint32_t group = 0;
   unsigned bits = 0;
   for (const char letter : text) {
-    const std::size_t value = base64_letters.find(letter);
-    if (value == base64_letters.npos) break;
+    const std::size_t value = letters.find(letter);
+    if (value == letters.npos) break;
     group = group << 6 | static_cast<std::uint32_t>(value);
     bits += 6;
     if (bits < 8) continue;
@@ -40,4 +43,4 @@ std::string from_base64(std::string_view text) {
   return bytes;
 }
 
-}  // namespace wirebird::control
+}  // namespace wirebird::protocol
