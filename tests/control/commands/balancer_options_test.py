@@ -157,6 +157,34 @@ def test_tls_and_websocket():
             assert got['Host'] == 'h', got  # HAProxy sends `host`
 
 
+def test_proxy_headers_reach_each_listener():
+    port, websocket, pages = (server.free_port() for _ in range(3))
+    # Both balancers connect from 127.0.0.1. The test reaches monitoring through them only.
+    file = stage.folder() / 'conf'
+    own_port, own_pages, gateway = (server.free_port() for _ in range(3))
+    file.write_text(f'''listen: "127.0.0.1:{own_port}", http: "127.0.0.1:{own_pages}"
+        proxy_protocol: true, monitor_proxy_protocol: true, proxy_protocol_trusted: "127.0.0.1"
+        monitor_allow: ["127.0.0.1", "{CLIENT}"]
+        websocket {{ listen: "127.0.0.1:{websocket}", no_tls: true, proxy_protocol: true }}
+        services {{ gateway: "127.0.0.1:{gateway}", proxy_protocol: true }}''')
+    with Etcd(str(file.parent)) as etcd, Tool(BINARY, '-c', file):
+        announce(etcd, 1, client=f'127.0.0.1:{own_port}', monitor=f'127.0.0.1:{own_pages}')
+        for program in PROGRAMS:
+            text = render(program, '--etcd', etcd.url, '--bind', FRONT, '--proxy_protocol',
+                          '--proxy_protocol_for', 'websocket,gateway,monitoring',
+                          f'--port={port}', f'--http_port={pages}', f'--gateway_port={gateway}',
+                          f'--websocket_port={websocket}')
+            with running(program, text, port, websocket, pages, gateway):
+                server.wait_for('/_health', lambda: get(connect(gateway), '/_health'))
+                server.wait_for('/varz', lambda: get(connect(pages, source=CLIENT), '/varz'))
+                assert get(connect(pages, source='127.0.0.8'), '/varz') is None
+                greeting = server.wait_for('INFO',
+                                           lambda: answer_to(connect(port, source=CLIENT), b''))
+                assert json.loads(greeting[5:])['client_ip'] == CLIENT, greeting
+                assert b' 101 ' in server.wait_for(
+                    '101', lambda: answer_to(connect(websocket), UPGRADE))
+
+
 def test_sections_fit_into_existing_files():
     node, port, own = Node(), server.free_port(), server.free_port()
     echo_headers(node)
