@@ -167,21 +167,34 @@ const user* authenticator::signer_of(const login_question& asked) const {
   return good ? &one : nullptr;
 }
 
-const user* authenticator::holder_of(const certified_names& shown) const {
-  const auto with_name = [this](std::string_view name) {
+/// A user that may not use this kind of connection is passed over, as by nats-server.
+const user* authenticator::holder_of(const certified_names& shown, connection_kind kind) const {
+  const auto with_name = [this, kind](std::string_view name) -> const user* {
     const auto known = by_name_.find(name);
-    return name.empty() || known == by_name_.end() ? nullptr : known->second;
+    if (name.empty() || known == by_name_.end()) return nullptr;
+    return (known->second->connection_kinds & kind) != 0 ? known->second : nullptr;
   };
   for (const std::string& name : shown.alternatives)
     if (const user* const one = with_name(name)) return one;
   if (const user* const one = with_name(shown.subject)) return one;
-  const auto alike = by_subject_.find(read_distinguished_name(shown.subject));
-  return alike == by_subject_.end() ? nullptr : alike->second;
+  const name_attributes in_order = read_attributes_in_order(shown.subject);
+  const user* reordered = nullptr;
+  const auto [first, end] = by_subject_.equal_range(read_distinguished_name(shown.subject));
+  for (auto each = first; each != end; ++each) {
+    const user* const one = each->second;
+    if ((one->connection_kinds & kind) == 0) continue;
+    if (read_attributes_in_order(one->name) == in_order) return one;
+    if (reordered == nullptr) reordered = one;
+  }
+  if (reordered != nullptr) return reordered;
+  for (const std::string& name : short_forms_of(shown.subject))
+    if (const user* const one = with_name(name)) return one;
+  return nullptr;
 }
 
 /// The name in CONNECT does not count, but the password must be the user's: usually none.
 authenticator::finding authenticator::certified(const login_question& asked) const {
-  const user* const one = holder_of(asked.certificate);
+  const user* const one = holder_of(asked.certificate, asked.kind);
   if (one == nullptr || (one->password.empty() && asked.said.password.empty())) return {one};
   return compare(*one, one->password, asked.said.password);
 }

@@ -49,7 +49,7 @@ class authenticator {
   [[nodiscard]] finding client_of(const login_question&) const;
   [[nodiscard]] finding own_login(const listener_logins&, const credentials&) const;
   [[nodiscard]] const user* signer_of(const login_question&) const;
-  [[nodiscard]] const user* holder_of(const certified_names&) const;
+  [[nodiscard]] const user* holder_of(const certified_names&, connection_kind) const;
   [[nodiscard]] finding certified(const login_question&) const;
   [[nodiscard]] finding named(const credentials&) const;
   [[nodiscard]] finding compare(const user&, const secret& kept, const secret& said) const;
@@ -62,9 +62,9 @@ class authenticator {
   std::uint64_t generation_;
   std::unordered_map<std::string_view, const user*> by_name_;  ///< with passwords
   std::unordered_map<std::string_view, const user*> by_key_;   ///< by the nkey's text
-  std::map<name_attributes, const user*> by_subject_;  ///< whose name is a distinguished one
-  const user* anonymous_ = nullptr;                    ///< clients without credentials
-  const user* websocket_anonymous_ = nullptr;          ///< the same over WebSocket
+  std::multimap<name_attributes, const user*> by_subject_;  ///< whose name is a distinguished one
+  const user* anonymous_ = nullptr;                         ///< clients without credentials
+  const user* websocket_anonymous_ = nullptr;               ///< the same over WebSocket
   std::shared_ptr<const user> token_holder_;  ///< clients with the token, or without credentials
   secret usual_hash_;  ///< of the cost that most users have; empty: no password is a hash
   mutable proven_passwords proven_;

@@ -1,6 +1,7 @@
 #include "dataplane/tls/admission.hh"
 
 #include "dataplane/auth/distinguished_name.hh"
+#include "dataplane/tls/host_name.hh"
 
 #include <algorithm>
 #include <cstdint>
@@ -17,22 +18,13 @@ std::string in_hex(const stream::sha256& digest) {
   return text;
 }
 
-/// A wildcard stands for the whole first label, and letter case does not count (RFC 9525 6.3).
-bool covers(std::string_view name, std::string_view host) noexcept {
-  if (name.starts_with("*.")) {
-    name.remove_prefix(1);
-    host.remove_prefix(std::min(host.find('.'), host.size()));
-  }
-  const auto lower = [](char one) { return one >= 'A' && one <= 'Z' ? one - 'A' + 'a' : one; };
-  return !name.empty() && std::ranges::equal(name, host, {}, lower, lower);
-}
-
 bool is_expected(const stream::peer_certificate& shown, const settings& rules) {
   for (const std::string& name : shown.hosts)
     for (const std::string& host : rules.peer_hosts)
       if (covers(name, host)) return true;
   if (rules.peer_user.empty()) return false;
   if (std::ranges::count(shown.names(), rules.peer_user) > 0) return true;
+  if (std::ranges::count(auth::short_forms_of(shown.subject), rules.peer_user) > 0) return true;
   const auth::name_attributes wanted = auth::read_distinguished_name(rules.peer_user);
   return !wanted.empty() && wanted == auth::read_distinguished_name(shown.subject);
 }

@@ -1,7 +1,8 @@
 # Only for x86-64, where Debian's DPDK brings it along.
 ipsec_mb_dep = meson.get_compiler('cpp').find_library('IPSec_MB',
   has_headers: 'intel-ipsec-mb.h', required: false)
-tls_crypto_sources = files('names.cc', 'crypto/certificates.cc', 'crypto/context.cc',
+tls_crypto_sources = files('host_name.cc', 'names.cc', 'crypto/chain_rules.cc', 'crypto/pem.cc',
+  'crypto/certificates.cc', 'crypto/context.cc',
   'crypto/engine.cc', 'crypto/library.cc', 'crypto/ticket_keys.cc',
   'crypto/records/aead_openssl.cc', 'crypto/records/record_layer.cc',
   'crypto/records/record_reader.cc', 'crypto/records/traffic_key.cc',

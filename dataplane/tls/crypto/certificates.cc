@@ -1,6 +1,11 @@
 #include "dataplane/tls/crypto/certificates.hh"
 
+#include "dataplane/tls/crypto/pem.hh"
+#include "dataplane/tls/host_name.hh"
+
+#include <algorithm>
 #include <cstddef>
+#include <vector>
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -53,20 +58,31 @@ void add_alternative_names(const X509& certificate, stream::peer_certificate& in
 
 owned<stack_st_X509> read_certificates(std::string_view text) {
   owned<stack_st_X509> all(sk_X509_new_null());
-  const owned<BIO> in = reader_of(text);
-  while (X509* const next = PEM_read_bio_X509(in.get(), nullptr, no_password, nullptr))
-    if (sk_X509_push(all.get(), next) <= 0) X509_free(next);
-  ERR_clear_error();  // the end of the text is one
+  for (const pem_block& block : read_pem_blocks(text)) {
+    X509* const next =
+        PEM_read_bio_X509(reader_of(block.text).get(), nullptr, no_password, nullptr);
+    if (next != nullptr && sk_X509_push(all.get(), next) <= 0) X509_free(next);
+  }
+  ERR_clear_error();  // as in Go, damaged blocks and those of other types are passed over
   return all;
 }
 
 std::string read_identity(std::string_view chain, std::string_view key, identity& into) {
   into.issuers = read_certificates(chain);
   into.certificate.reset(sk_X509_shift(into.issuers.get()));
+  if (!into.certificate && chain.find("-----BEGIN CERTIFICATE") != std::string_view::npos)
+    return "tls: the certificate is damaged, cut short or indented";
   if (!into.certificate) return "tls: failed to find any PEM data in certificate input";
-  if (key.find("-----BEGIN") == std::string_view::npos)
-    return "tls: failed to find any PEM data in key input";
-  into.key.reset(PEM_read_bio_PrivateKey(reader_of(key).get(), nullptr, no_password, nullptr));
+  const std::vector<pem_block> blocks = read_pem_blocks(key);
+  if (blocks.empty()) return "tls: failed to find any PEM data in key input";
+  for (const pem_block& block : blocks) {
+    if (block.is_encrypted)
+      return "tls: failed to parse private key: it is protected by a passphrase; remove that with "
+             "openssl pkey";
+    into.key.reset(
+        PEM_read_bio_PrivateKey(reader_of(block.text).get(), nullptr, no_password, nullptr));
+    if (into.key) break;
+  }
   const bool fits = into.key && X509_check_private_key(into.certificate.get(), into.key.get()) == 1;
   ERR_clear_error();
   if (!into.key) return "tls: failed to parse private key";
@@ -75,12 +91,12 @@ std::string read_identity(std::string_view chain, std::string_view key, identity
 
 bool is_for_host(X509& certificate, const std::string& host) {
   constexpr int no_address = -2;
-  constexpr unsigned rules =
-      X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
   if (const int found = X509_check_ip_asc(&certificate, host.c_str(), 0); found != no_address)
     return found == 1;
-  const std::size_t size = host.size() - (host.ends_with('.') ? 1 : 0);
-  return X509_check_host(&certificate, host.c_str(), size, rules, nullptr) == 1;
+  stream::peer_certificate names;
+  add_alternative_names(certificate, names);
+  return std::ranges::any_of(names.hosts,
+                             [&host](const std::string& name) { return covers(name, host); });
 }
 
 stream::peer_certificate describe(const X509& certificate) {

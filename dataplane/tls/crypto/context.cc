@@ -1,5 +1,6 @@
 #include "dataplane/tls/crypto/context.hh"
 
+#include "dataplane/tls/crypto/chain_rules.hh"
 #include "dataplane/tls/crypto/engine.hh"
 #include "dataplane/tls/limits.hh"
 #include "dataplane/tls/names.hh"
@@ -144,6 +145,7 @@ bool context::choose_identities(SSL* ssl) const {
 }
 
 std::string context::set_authorities(const credentials& files) {
+  use_chain_rules(handle());
   if (!files.authorities) {
     const bool is_set = !rules_.verifies_clients || SSL_CTX_set_default_verify_paths(handle()) == 1;
     return is_set ? "" : take_library_error();
@@ -151,7 +153,6 @@ std::string context::set_authorities(const credentials& files) {
   const owned<stack_st_X509> all = read_certificates(*files.authorities);
   if (sk_X509_num(all.get()) <= 0) return "failed to parse root ca certificate";
   X509_STORE* const store = SSL_CTX_get_cert_store(handle());
-  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // as in Go, each of them is an anchor
   for (int i = 0; i < sk_X509_num(all.get()); ++i) {
     X509* const one = sk_X509_value(all.get(), i);
     if (X509_STORE_add_cert(store, one) != 1 || SSL_CTX_add_client_CA(handle(), one) != 1)

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/address.hh"
 #include "dataplane/base/check.hh"
+#include "dataplane/tls/crypto/chain_rules.hh"
 #include "dataplane/tls/crypto/context.hh"
 #include "dataplane/tls/crypto/records/record_layer.hh"
 #include "dataplane/tls/limits.hh"
@@ -54,7 +55,8 @@ struct engine::callbacks {
 
   /// Adds the check of the server's name to OpenSSL's check of its chain.
   static int verify_server(int is_good, X509_STORE_CTX* chain) {
-    if (is_good == 0 || X509_STORE_CTX_get_error_depth(chain) > 0) return is_good;
+    if (review_chain(is_good, chain) == 0) return 0;
+    if (X509_STORE_CTX_get_error_depth(chain) > 0) return 1;
     const auto* const ssl =
         static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
     const engine& self = *static_cast<engine*>(BIO_get_data(SSL_get_rbio(ssl)));
@@ -121,7 +123,7 @@ bool engine::open(const context& by) {
   if (server_names_.empty()) {
     SSL_set_accept_state(ssl);
     if (by.rules().verifies_clients)
-      SSL_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+      SSL_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, review_chain);
     return true;
   }
   SSL_set_connect_state(ssl);

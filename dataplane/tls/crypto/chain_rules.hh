@@ -1,0 +1,18 @@
+#pragma once
+
+struct ssl_ctx_st;
+struct x509_store_ctx_st;
+
+/// Makes OpenSSL accept the certificate chains that Go's crypto/x509, and so nats-server, accepts.
+/// OpenSSL stays stricter where Go is unsafe: it refuses RSA keys below 2048 bits, and applies an
+/// authority's name constraints to the directory name and the e-mail address in a subject.
+namespace wirebird::tls {
+
+/// Call it before the context is shared.
+void use_chain_rules(ssl_ctx_st*);
+
+/// The callback for SSL_set_verify(): withdraws the objections that Go does not have. Any thread.
+/// returns: 1 if the verification goes on, else 0.
+[[nodiscard]] int review_chain(int is_good, x509_store_ctx_st*);
+
+}  // namespace wirebird::tls
