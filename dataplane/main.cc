@@ -1,3 +1,4 @@
+#include "dataplane/agent/check_options.hh"
 #include "dataplane/agent/process/inherited_state.hh"
 #include "dataplane/agent/process/other_programs.hh"
 #include "dataplane/agent/process/send_signal.hh"
@@ -24,7 +25,8 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "%s: %s\n", argv[0], wirebird::agent::become_client(argv).c_str());
     return 1;
   }
-  const wirebird::config::command command = wirebird::config::read_command_line(argc, argv);
+  const wirebird::config::command command = wirebird::config::read_command_line(
+      argc, argv, wirebird::config::system_sources(), wirebird::agent::check_options);
   std::fputs(command.error.c_str(), stderr);
   std::fputs(command.out.c_str(), stdout);
   if (!command.signal.empty()) {

@@ -9,7 +9,10 @@ namespace {
 
 broker::login_rules with_own(broker::login_rules rules, const auth::listener_logins& own) {
   if (own.has_credentials()) rules.required = true;
-  if (!own.no_auth_user.empty()) rules.without_connect = true;
+  if (!own.no_auth_user.empty()) {
+    rules.without_connect = true;
+    rules.is_announced = false;
+  }
   if (own.timeout != duration::zero()) rules.timeout = own.timeout;
   return rules;
 }
@@ -35,6 +38,8 @@ broker::options rules_of(const config::options& options) {
   const auth::rules& logins = options.authorization;
   rules.login.required = logins.required();
   rules.login.without_connect = !logins.no_auth_user.empty() || logins.admits_anonymous;
+  // Some clients send the password of a system user only if INFO asks for a login.
+  rules.login.is_announced = logins.admits_anonymous;
   rules.login.challenges =
       std::ranges::any_of(logins.users, [](const auth::user& one) { return one.key.has_value(); });
   if (logins.timeout != duration::zero()) rules.login.timeout = logins.timeout;

@@ -108,7 +108,9 @@ class server {
     if (const std::string why_not = transport_.listen_for_clients(); !why_not.empty())
       return fail(why_not);
     log_.info("Listening for client connections on " + transport_.listens_on());
-    if (options_.tls) log_.info("TLS required for client connections");
+    if (options_.tls)
+      log_.info(options_.tls->rules.allows_plain ? "TLS available for client connections"
+                                                 : "TLS required for client connections");
     if (!unadvertised.empty()) return fail(unadvertised);
     if (const std::string why_not = cluster_.listen(transport_); !why_not.empty())
       return fail(why_not);
@@ -262,6 +264,7 @@ class server {
     const bool tells_clients = says_else(snapshots_.now(), *made);
     snapshots_.publish(std::move(made), workers_, {.tells_clients = tells_clients});
     for (const std::string& change : plan.changes) log_.info(change);
+    for (const std::string& warning : plan.warnings) log_.warning(warning);
     if (next.ports_file_dir != options_.ports_file_dir) {
       ports_file_.emplace(next.ports_file_dir);
       write_ports_file();

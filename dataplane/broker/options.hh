@@ -16,6 +16,7 @@ namespace wirebird::broker {
 struct login_rules {
   bool required = false;
   bool without_connect = false;  ///< a client without CONNECT is judged too (`no_auth_user`)
+  bool is_announced = false;     ///< INFO has `auth_required` in spite of `without_connect`
   bool challenges = false;       ///< INFO has a nonce
   /// From the greeting until the verdict.
   duration timeout = std::chrono::seconds(2);

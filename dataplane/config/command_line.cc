@@ -72,12 +72,12 @@ std::optional<command> judge(const resolved& result, const std::string& program,
   const bool warned = is_check && !result.warnings.empty();
   if (!result.errors.empty() || warned)
     return fail(program, lines_of(result.warnings) + lines_of(result.errors));
-  if (!is_check && !result.conflicts.empty()) return fail(program, result.conflicts.front());
+  if (!result.conflicts.empty()) return fail(program, result.conflicts.front());
   return std::nullopt;
 }
 
-command read_options_of(const parsed_flags& flags, const std::string& program,
-                        const sources& from) {
+command read_options_of(const parsed_flags& flags, const std::string& program, const sources& from,
+                        further_check check) {
   const std::string file = text_of(flags, "config");
   const bool is_check = is_on(flags, "t");
   if (is_check && file.empty())
@@ -87,8 +87,11 @@ command read_options_of(const parsed_flags& flags, const std::string& program,
   if (!read.error.empty()) return fail(program, read.error);
   resolved result = resolve(read.content, flags.given);
   result.run.config_file = file;
+  result.run.notes.insert(result.run.notes.end(), read.notes.begin(), read.notes.end());
   if (result.errors.empty()) result.errors = load_certificates(result.run, from);
   if (auto refusal = judge(result, program, is_check)) return *std::move(refusal);
+  if (is_check && check != nullptr)
+    if (const std::string fault = check(result.run); !fault.empty()) return fail(program, fault);
   if (is_check) return {{}, "", 0, "", program + ": configuration file " + file + " is valid\n"};
   result.run.show_topology = is_on(flags, "topology");
   if (last_of(flags, "pass") != nullptr || last_of(flags, "auth") != nullptr)
@@ -101,7 +104,8 @@ command read_options_of(const parsed_flags& flags, const std::string& program,
 
 }  // namespace
 
-command read_command_line(int argc, const char* const* argv, const sources& from) {
+command read_command_line(int argc, const char* const* argv, const sources& from,
+                          further_check check) {
   const std::string program(argc > 0 ? base_name(argv[0]) : "wirebird");
   const std::span all(argv, static_cast<std::size_t>(argc));
   const parsed_flags flags = parse_flags(all.subspan(all.empty() ? 0 : 1));
@@ -109,7 +113,7 @@ command read_command_line(int argc, const char* const* argv, const sources& from
   if (auto asked = asked_to_print(flags, program)) return *std::move(asked);
   if (std::string signal = text_of(flags, "signal"); !signal.empty())
     return {{}, std::move(signal), 0, "", ""};
-  return read_options_of(flags, program, from);
+  return read_options_of(flags, program, from, check);
 }
 
 }  // namespace wirebird::config

@@ -20,10 +20,13 @@ struct command {
       {};  ///< `error` without the program's name, where a file or its values are wrong
 };
 
+/// What `-t` checks beyond this module. returns: why a start would fail, or an empty text.
+using further_check = std::string (*)(const options&);
+
 /// Reads flags and the configuration file they name. Texts and exit codes are nats-server 2.9.10's:
 /// bad flags print usage and exit 0; a bad file or values that make no sense together exit 1. Main
 /// thread, before anything else; allocates.
 [[nodiscard]] command read_command_line(int argc, const char* const* argv,
-                                        const sources& = system_sources());
+                                        const sources& = system_sources(), further_check = nullptr);
 
 }  // namespace wirebird::config

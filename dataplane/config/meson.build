@@ -4,6 +4,7 @@ config_rows = files('rows/accounts.cc', 'rows/address.cc',
   'rows/authorization.cc', 'rows/authorization_value.cc', 'rows/cluster.cc', 'rows/commands.cc',
   'rows/control.cc', 'rows/dataplane.cc', 'rows/discovery.cc', 'rows/limits.cc',
   'rows/logging.cc', 'rows/logins.cc', 'rows/missing.cc', 'rows/proxy_protocol.cc',
+  'rows/nested_blocks.cc',
   'rows/option.cc', 'rows/permissions.cc', 'rows/reading.cc', 'rows/server.cc', 'rows/types.cc',
   'rows/services.cc', 'rows/tls.cc', 'rows/tls_fields.cc', 'rows/websocket.cc')
 config_sources = files('command_line.cc', 'cpu_list.cc', 'duration.cc', 'effective.cc',

@@ -1,5 +1,6 @@
 #include "dataplane/config/option_list.hh"
 
+#include "dataplane/config/rows/nested_blocks.hh"
 #include "dataplane/config/rows/option.hh"
 
 #include <algorithm>
@@ -34,7 +35,8 @@ std::string plain(std::string_view text) {
 std::string default_of(const option& row) {
   if (row.type.current == nullptr) return "";
   const auto content = row.type.current(options());
-  return content ? code(printed(*content)) : "";
+  // The defaults of a block are listed with its fields.
+  return content && content->as<map>() == nullptr ? code(printed(*content)) : "";
 }
 
 std::string_view reload_of(const option& row) {
@@ -45,6 +47,15 @@ std::string_view reload_of(const option& row) {
     case reload_rule::action::none: break;
   }
   return "";
+}
+
+std::string section_of(const nested_block& block) {
+  std::string text = "\n### " + std::string(block.title) + "\n\n" + std::string(block.place) +
+                     "\n\n| Field | Value | Default | Meaning |\n|---|---|---|---|\n";
+  for (const nested_field& one : block.fields)
+    text += "| " + codes(one.names) + " | " + std::string(one.type) + " | " + code(one.usual) +
+            " | " + plain(one.help) + " |\n";
+  return text;
 }
 
 }  // namespace
@@ -66,6 +77,10 @@ std::string option_list() {
               std::string(row.type.name) + " | " + default_of(row) + " | " +
               std::string(reload_of(row)) + " | " + plain(row.help) + " |\n";
   }
+  text +=
+      "\n## Nested Blocks\n\nA reload treats these fields like the option that holds their "
+      "block.\n";
+  for (const nested_block& block : nested_blocks()) text += section_of(block);
   return text;
 }
 

@@ -49,6 +49,8 @@ reload_plan plan_reload(const options& now, const options& next) {
   for (const option_table& table : all_options())
     for (const option& row : table.rows) compare(row, plan, now, next);
   if (plan.refusal.empty()) plan.refusal = opened_by_absence(now, next);
+  for (const std::string& note : next.notes)
+    if (std::ranges::find(now.notes, note) == now.notes.end()) plan.warnings.push_back(note);
   return plan;
 }
 

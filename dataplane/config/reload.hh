@@ -9,9 +9,10 @@ namespace wirebird::config {
 
 /// What a reload would change.
 struct reload_plan {
-  std::string refusal;               ///< not empty: nothing changes, for this reason
-  std::vector<std::string> changes;  ///< one line for the log each, in nats-server's words
-  bool logins_change = false;        ///< other users, credentials, permissions or TLS
+  std::string refusal;                ///< not empty: nothing changes, for this reason
+  std::vector<std::string> changes;   ///< one line for the log each, in nats-server's words
+  std::vector<std::string> warnings;  ///< that a start would log, unless they apply already
+  bool logins_change = false;         ///< other users, credentials, permissions or TLS
 
   /// Adds a line for the log unless it is there.
   void add_change(const std::string& line);

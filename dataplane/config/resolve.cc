@@ -188,7 +188,8 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
   to.judge_unsupported();
   options& run = result.run;
   // `listen: ":4222"` and `-a ""` name no host, which means every address.
-  if (run.host.empty()) run.host = options().host;
+  for (std::string* const host : {&run.host, &run.cluster.host, &run.websocket.host})
+    if (host->empty()) *host = options().host;
   run.log.trace = run.log.trace || run.log.trace_verbose;
   if (std::string conflict = settle_tls(to); !conflict.empty())
     result.conflicts.push_back(std::move(conflict));

@@ -12,7 +12,7 @@ namespace {
 struct memory {
   std::map<std::string, std::string> files;
   std::map<std::string, std::string> variables;
-  bounds most;
+  bounds most{1'000'000, 64U << 20U};  // lower than the real ones, to keep the tests small
 
   [[nodiscard]] read_result read(const std::string& text) {
     files["main.conf"] = text;

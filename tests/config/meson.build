@@ -21,3 +21,6 @@ endif
 test('config_oracle', executable('config_oracle_test', 'oracle_test.cc',
   cpp_args: test_args, dependencies: [config_dep, base_dep, gtest_dep]),
   env: config_environment, timeout: 300)
+
+test('config_files', find_program('python3'), args: files('files_test.py'),
+  env: pages_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 600)

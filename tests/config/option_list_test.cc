@@ -2,12 +2,16 @@
 //   WIREBIRD_WRITE_OPTIONS=1 meson test -C BUILD config
 #include "dataplane/config/option_list.hh"
 
+#include "dataplane/config/file/file_reader.hh"
+#include "dataplane/config/resolve.hh"
+#include "dataplane/config/rows/nested_blocks.hh"
 #include "dataplane/config/rows/option.hh"
 
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
 #include <set>
+#include <sstream>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -44,6 +48,32 @@ TEST(option_list, each_row_is_complete_and_each_name_is_there_once) {
           rest.remove_prefix(std::min(blank + 1, rest.size()));
         }
     }
+}
+
+bool is_unknown_field(const nested_block& block, const std::string& name) {
+  std::string text(block.example);
+  text.replace(text.find('@'), 1, name + ": 1");
+  const auto open = [&text](const std::string&) { return sources::file{text, ""}; };
+  const read_result file = read_configuration("f", {open, {}});
+  EXPECT_EQ(file.error, "") << text;
+  for (const std::string& error : resolve(file.content).errors)
+    if (error.find("nknown field") != std::string::npos) return true;
+  return false;
+}
+
+TEST(option_list, the_readers_know_each_field_of_a_nested_block) {
+  for (const nested_block& block : nested_blocks()) {
+    EXPECT_TRUE(is_unknown_field(block, "misspelt")) << block.title;
+    for (const nested_field& one : block.fields) {
+      std::istringstream names{std::string(one.names)};
+      for (std::string name; names >> name;)
+        EXPECT_FALSE(is_unknown_field(block, name)) << block.title << ": " << name;
+    }
+  }
+}
+
+TEST(option_list, has_no_value_in_the_notation_of_go) {
+  EXPECT_EQ(option_list().find("map["), std::string::npos);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // What `-t -c FILE` says, against nats-server itself: a table of small files.
 #include "dataplane/config/command_line.hh"
+#include "dataplane/config/resolve.hh"
 #include "tests/support/scratch_folder.hh"
 
 #include <algorithm>
@@ -122,7 +123,14 @@ class oracle : public testing::Test {
     write("c.conf", text);
     std::vector<std::string> words{"-c", (folder_ / "c.conf").string()};
     if (is_check) words.insert(words.begin(), "-t");
-    compare(words, text);
+    if (!is_check || !has_only_conflicts(words.back())) return compare(words, text);
+    // nats-server 2.9.10 looks for contradictions only at the start; we do so in a check, too.
+    EXPECT_EQ(theirs(words).code, 0) << text;
+    EXPECT_EQ(ours(words).code, 1) << text;
+  }
+  [[nodiscard]] static bool has_only_conflicts(const std::string& path) {
+    const resolved made = resolve(read_configuration(path, system_sources()).content);
+    return made.errors.empty() && made.warnings.empty() && !made.conflicts.empty();
   }
 
   std::string binary_;
@@ -227,12 +235,13 @@ TEST_F(oracle, refuses_the_same_cluster_flags) {
   }
 }
 
-TEST_F(oracle, refuses_the_same_contradictions_at_the_start_and_not_in_a_check) {
+TEST_F(oracle, refuses_the_same_contradictions_at_the_start_and_also_in_a_check) {
   for (const std::string_view text :
        {"no_auth_user: bob\n", "max_pending: 1000\n",
         "lame_duck_duration: \"30s\"\nlame_duck_grace_period: \"30s\"\n"}) {
-    compare_file(text);
     compare_file(text, false);
+    const std::string file = (folder_ / "c.conf").string();
+    EXPECT_EQ(ours({"-t", "-c", file}).text, ours({"-c", file}).text);
   }
 }
 

@@ -142,7 +142,8 @@ TEST(resolve, options_of_missing_features_that_ask_for_nothing_are_accepted) {
         "ocsp: false", "store_dir: x"}) {
     const command result = read(off, {});
     ASSERT_TRUE(result.run) << off << result.error;
-    EXPECT_TRUE(result.run->notes.empty()) << off;
+    EXPECT_EQ(result.run->notes.size(), std::string_view(off).starts_with("store_dir") ? 1U : 0U)
+        << off;
   }
   for (const std::vector<const char*>& off :
        std::vector<std::vector<const char*>>{{"--js=false"}, {"-sd", "x"}})

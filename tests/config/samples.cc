@@ -54,6 +54,7 @@ const std::map<std::string_view, std::string> samples{
     {"trace", "true"},
     {"trace_verbose", "true"},
     {"logtime", "false"},
+    {"logtime_utc", "true"},
     {"log_file", "a.log"},
     {"log_size_limit", "5000"},
     {"logfile_max_num", "5"},

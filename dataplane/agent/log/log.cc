@@ -119,8 +119,8 @@ void log::write(log_level level, std::string_view text, bool is_about_client) {
 }
 
 void log::push(log_level level, std::string text, bool is_about_client) {
-  log_record record{level, settings_.times, std::chrono::system_clock::now(), std::move(text),
-                    is_about_client};
+  log_record record{level,           settings_.times, std::chrono::system_clock::now(),
+                    std::move(text), is_about_client, settings_.times_in_utc};
   if (writer_ != nullptr)
     writer_->push(std::move(record));
   else

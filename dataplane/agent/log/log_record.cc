@@ -41,10 +41,13 @@ std::string microseconds_of(std::chrono::system_clock::time_point at) {
 
 }  // namespace
 
-std::string local_time(std::chrono::system_clock::time_point at, const char* format) {
+std::string local_time(std::chrono::system_clock::time_point at, const char* format, bool is_utc) {
   const std::time_t seconds = std::chrono::system_clock::to_time_t(at);
   std::tm parts{};
-  localtime_r(&seconds, &parts);
+  if (is_utc)
+    gmtime_r(&seconds, &parts);
+  else
+    localtime_r(&seconds, &parts);
   std::array<char, 64> text{};
   return {text.data(), std::strftime(text.data(), text.size(), format, &parts)};
 }
@@ -52,7 +55,8 @@ std::string local_time(std::chrono::system_clock::time_point at, const char* for
 std::string line_of(const log_record& record, bool coloured) {
   std::string line = "[" + std::to_string(::getpid()) + "] ";
   if (record.shows_time)
-    line += local_time(record.at, "%Y/%m/%d %H:%M:%S") + microseconds_of(record.at) + " ";
+    line += local_time(record.at, "%Y/%m/%d %H:%M:%S", record.is_utc) + microseconds_of(record.at) +
+            " ";
   const level_names& level = names_of(record.level);
   line += '[';
   if (coloured) line.append("\x1b[").append(level.colour).append("m");

@@ -15,6 +15,7 @@ struct log_record {
   std::chrono::system_clock::time_point at;
   std::string text;              ///< one line, printable
   bool is_about_client = false;  ///< clients can cause any number of such lines
+  bool is_utc = false;           ///< line_of() shows the time in UTC
 };
 
 /// nats-server's format: `[pid] YYYY/MM/DD HH:MM:SS.ffffff [LVL] text`, the time only if
@@ -25,7 +26,8 @@ struct log_record {
 /// host name, with an RFC 3339 time, for a remote syslog; empty for the local one.
 [[nodiscard]] std::string syslog_line_of(const log_record&, const std::string& host);
 
-/// `format` as strftime has it, in local time.
-[[nodiscard]] std::string local_time(std::chrono::system_clock::time_point, const char* format);
+/// `format` as strftime has it, in local time or in UTC.
+[[nodiscard]] std::string local_time(std::chrono::system_clock::time_point, const char* format,
+                                     bool is_utc = false);
 
 }  // namespace wirebird::agent

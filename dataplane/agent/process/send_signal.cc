@@ -67,8 +67,10 @@ std::string send_signal(const std::string& program, const std::string& request) 
     return "invalid signal parameters: [" + target.substr(more + 1) + "]";
   std::optional<pid_t> pid;
   if (!target.empty()) {
-    if (std::error_code none; std::filesystem::is_regular_file(target, none))
+    if (std::error_code none; std::filesystem::is_regular_file(target, none)) {
       target = content_of(target);
+      target.erase(target.find_last_not_of(" \t\r\n") + 1);  // as `echo $! >FILE` leaves it
+    }
     pid = pid_in(target);
     if (!pid) return "invalid pid: " + target;
   } else {

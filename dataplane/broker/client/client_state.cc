@@ -45,7 +45,7 @@ std::string client_state::info_line(const client_session& client) const {
   protocol::server_info info = *identity;
   info.headers = rules.headers;
   info.max_payload = limits.max_payload;
-  info.auth_required = login.required && !login.without_connect;
+  info.auth_required = login.required && (!login.without_connect || login.is_announced);
   if (login.challenges) info.nonce = logins.nonce_of(client.id());
   info.client_id = client.id();
   info.client_ip = to_string(client.remote().address);

@@ -12,12 +12,12 @@ namespace wirebird::config {
 /// What bounds the work and the memory that a configuration can ask for, with everything that it
 /// includes and each place where a variable stands.
 struct bounds {
-  std::size_t values = 1'000'000;             ///< some 100 MiB
-  std::size_t text_bytes = 64 * 1024 * 1024;  ///< read or repeated
+  std::size_t values = 10'000'000;             ///< about 1 GiB; 100,000 users with 90 subjects each
+  std::size_t text_bytes = 512 * 1024 * 1024;  ///< read or repeated
 };
-inline constexpr std::size_t file_bytes_max = 16 * 1024 * 1024;
+inline constexpr std::size_t file_bytes_max = 256 * 1024 * 1024;
 inline constexpr int includes_nested_max = 16;
-inline constexpr int includes_max = 1024;  ///< in all
+inline constexpr int includes_max = 20'000;  ///< in all
 inline constexpr int values_nested_max = 64;
 
 /// What a value comes to with all that it holds.

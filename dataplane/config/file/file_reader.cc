@@ -41,6 +41,7 @@ class reader {
   struct shared {
     const sources& from;
     expansion used;
+    std::vector<std::string> notes{};
   };
   /// How deep this text stands in others, and in their maps and arrays.
   struct depth {
@@ -60,9 +61,9 @@ class reader {
   map read() {
     growing_map content;
     scopes_.push_back(&content);
-    at_.skip_between();
+    at_.skip_to_key();
     if (at_.peek() == '{') at_.take();
-    for (at_.skip_between(); !at_.at_end(); at_.skip_between()) {
+    for (at_.skip_to_key(); !at_.at_end(); at_.skip_to_key()) {
       read_entry(content, false);
       end_top_value();
     }
@@ -101,7 +102,12 @@ class reader {
         return;
       }
     }
-    if (!skip_to_value(in_map)) return;
+    if (!skip_to_value(in_map)) {
+      if (key != "}" && all_.notes.empty())
+        all_.notes.push_back(
+            placed(where, "the last word has no value and is ignored: is the file cut short?"));
+      return;
+    }
     if (in_map && (at_.peek() == ',' || at_.peek() == '}')) {
       const std::string terminator(1, at_.take());
       at_.fail("Unexpected map value terminator \"" + terminator + "\".");
@@ -113,31 +119,26 @@ class reader {
 
   std::string read_bare_key() {
     std::string key;
-    while (!at_.at_end() && !at_.at_blank() && at_.peek() != '\n' && at_.peek() != '=' &&
-           at_.peek() != ':')
+    while (!at_.at_end() && at_.space_size() == 0 && at_.peek() != '=' && at_.peek() != ':')
       key += at_.take();
     return key;
   }
 
   /// returns: whether there is a value. A key without one ends a file without complaint.
   bool skip_to_value(bool in_map) {
-    skip_space();
+    at_.skip_space();
     if (at_.peek() != '=' && at_.peek() != ':') {
       if (at_.at_end() && in_map) fail_in_map();
       return !at_.at_end();
     }
     at_.take();
     at_.skip_blanks();
-    if (in_map) skip_space();
+    while (in_map && (at_.at_blank() || at_.peek() == '\n')) at_.take();
     if (at_.peek() == '\n') {
       at_.take();
       at_.fail("Expected value but found new line");
     }
     return true;
-  }
-
-  void skip_space() {
-    while (at_.at_blank() || at_.peek() == '\n') at_.take();
   }
 
   value read_value() {
@@ -196,7 +197,9 @@ class reader {
     const auto text = all_.from.environment(name);
     if (!text) throw syntax_error(start + "can not be found");
     try {
-      if (depth_ >= includes_nested_max) throw syntax_error("variables are nested too deeply");
+      if (depth_ >= includes_nested_max)
+        throw syntax_error("variables are nested too deeply: the limit is " +
+                           std::to_string(includes_nested_max));
       return reader(all_, path_, *text, {depth_ + 1, nested_}).read_alone(scopes_);
     } catch (const syntax_error& error) {
       throw syntax_error(start + "could not be parsed: " + error.what());
@@ -210,7 +213,7 @@ class reader {
     growing_map content;
     scopes_.push_back(&content);
     for (;;) {
-      at_.skip_between();
+      at_.skip_to_key();
       if (at_.peek() == '}') break;
       if (at_.at_end()) fail_in_map();
       if (content.empty()) result.where = at_.here();
@@ -246,17 +249,20 @@ class reader {
   }
 
   void enter() {
-    if (++nested_ > values_nested_max) fail_of_size("values are nested too deeply");
+    if (++nested_ > values_nested_max) fail_of_depth();
   }
 
   /// Ends a configuration that comes to more than it may.
   void take(const extent& more) {
-    if (more.nesting > values_nested_max) fail_of_size("values are nested too deeply");
+    if (more.nesting > values_nested_max) fail_of_depth();
     if (!all_.used.take(more))
       fail_of_size("the configuration comes to more than " +
                    std::to_string(all_.used.most().values) + " values or " +
                    std::to_string(all_.used.most().text_bytes >> 20) +
                    " MiB of text here: does a variable or a file repeat itself?");
+  }
+  [[noreturn]] void fail_of_depth() {
+    fail_of_size("values are nested too deeply: the limit is " + std::to_string(values_nested_max));
   }
   [[noreturn]] void fail_of_size(const std::string& what) {
     throw syntax_error(placed(at_.here(), what));
@@ -301,7 +307,10 @@ class reader {
     const std::string path = (folder / ("./" + name)).lexically_normal().string();
     const std::string fault = "error parsing include file '" + name + "', ";
     if (depth_ >= includes_nested_max || !all_.used.take_include())
-      throw syntax_error(placed(at_.here(), fault + "too many files include each other"));
+      throw syntax_error(
+          placed(at_.here(), fault + "too many files include each other: the limits are " +
+                                 std::to_string(includes_nested_max) + " levels and " +
+                                 std::to_string(includes_max) + " files"));
     sources::file file = all_.from.open(path);
     if (!file.error.empty()) throw syntax_error(fault + "open " + path + ": " + file.error);
     try {
@@ -329,6 +338,14 @@ class reader {
   std::vector<growing_map*> scopes_;  ///< the maps being read, the innermost last
 };
 
+sources::file without_byte_order_mark(std::string text) {
+  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
+    return {"", "the file is encoded in UTF-16 or UTF-32: save it as UTF-8"};
+  if (constexpr std::string_view mark = "\xef\xbb\xbf"; text.starts_with(mark))
+    text.erase(0, mark.size());
+  return {std::move(text), ""};
+}
+
 }  // namespace
 
 sources system_sources(bool may_wait) {
@@ -346,8 +363,10 @@ sources system_sources(bool may_wait) {
               stream.read(piece.data(), piece.size());
               text.append(piece.data(), static_cast<std::size_t>(stream.gcount()));
             }
-            if (text.size() > file_bytes_max) return {"", "file too large"};
-            return {std::move(text), ""};
+            if (text.size() > file_bytes_max)
+              return {"", "file too large: the limit is " + std::to_string(file_bytes_max >> 20) +
+                              " MiB"};
+            return without_byte_order_mark(std::move(text));
           },
           [](const std::string& name) -> std::optional<std::string> {
             const char* const text = std::getenv(name.c_str());
@@ -356,11 +375,12 @@ sources system_sources(bool may_wait) {
 }
 
 read_result read_configuration(const std::string& path, const sources& from) {
-  sources::file file = from.open(path);
-  if (!file.error.empty()) return {{}, "open " + path + ": " + file.error};
   reader::shared all{from, expansion(from.most)};
   try {
-    return {reader(all, path, file.text, {}).read(), ""};
+    const sources::file file = from.open(path);
+    if (!file.error.empty()) return {{}, "open " + path + ": " + file.error};
+    map content = reader(all, path, file.text, {}).read();
+    return {std::move(content), "", std::move(all.notes)};
   } catch (const syntax_error& error) {
     return {{}, error.what()};
   } catch (const std::bad_alloc&) {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace wirebird::config {
 
@@ -25,7 +26,8 @@ struct sources {
 
 struct read_result {
   map content;
-  std::string error;  ///< nats-server's words for the first fault; else empty
+  std::string error;                 ///< nats-server's words for the first fault; else empty
+  std::vector<std::string> notes{};  ///< warnings for the log
 };
 
 /// Reads a configuration file and what it includes into a tree; variables are replaced. Knows no

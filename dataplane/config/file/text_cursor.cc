@@ -5,10 +5,10 @@
 namespace wirebird::config {
 
 char text_cursor::take() noexcept {
-  const char taken = peek();
-  if (at_end()) return taken;
-  ++next_;
-  if (taken == '\n') {
+  if (at_end()) return '\0';
+  const bool ends_line = peek() == '\n';
+  const char taken = text_[next_++];
+  if (ends_line) {
     ++line_;
     line_start_ = next_;
   }
@@ -40,6 +40,26 @@ void text_cursor::skip_between() noexcept {
     else
       return;
   }
+}
+
+std::size_t text_cursor::space_size() const noexcept {
+  const char first = peek();
+  if (first == ' ' || (first >= '\t' && first <= '\r')) return 1;
+  if (static_cast<unsigned char>(first) < 0x80U) return 0;
+  for (const std::string_view space :
+       {"\u0085", "\u00a0", "\u1680", "\u2028", "\u2029", "\u202f", "\u205f", "\u3000"})
+    if (starts_with(space)) return space.size();
+  const std::string_view three = ahead(3);
+  return three.size() == 3 && three >= "\u2000" && three <= "\u200a" ? 3 : 0;
+}
+
+void text_cursor::skip_space() noexcept {
+  while (const std::size_t size = space_size())
+    for (std::size_t i = 0; i < size; ++i) take();
+}
+
+void text_cursor::skip_to_key() noexcept {
+  for (skip_space(); at_comment(); skip_space()) skip_comment();
 }
 
 position text_cursor::here() const {

@@ -16,14 +16,17 @@ struct syntax_error : std::runtime_error {
 };
 
 /// Where a reader of configuration text stands. Beyond the end every character is a NUL.
+/// A line ends with LF, CR LF or a lone CR; peek() shows a lone CR as LF, take() returns it as it
+/// is.
 class text_cursor {
  public:
   text_cursor(std::string_view text, std::shared_ptr<const std::string> file) noexcept
       : text_(text), file_(std::move(file)) {}
 
   [[nodiscard]] bool at_end() const noexcept { return next_ >= text_.size(); }
-  [[nodiscard]] char peek(std::size_t ahead = 0) const noexcept {
-    return next_ + ahead < text_.size() ? text_[next_ + ahead] : '\0';
+  [[nodiscard]] char peek() const noexcept {
+    if (at_end()) return '\0';
+    return text_[next_] == '\r' && !starts_with("\r\n") ? '\n' : text_[next_];
   }
   char take() noexcept;
   [[nodiscard]] bool starts_with(std::string_view what) const noexcept {
@@ -38,6 +41,11 @@ class text_cursor {
   /// Blanks, line ends and comments.
   void skip_between() noexcept;
   void skip_comment() noexcept;
+  /// Like skip_between(), and also the other white space of Unicode, which may surround a key.
+  void skip_to_key() noexcept;
+  /// returns: the bytes of the white space character that stands here; 0: there is none.
+  [[nodiscard]] std::size_t space_size() const noexcept;
+  void skip_space() noexcept;
   [[nodiscard]] bool at_blank() const noexcept;
   [[nodiscard]] bool at_comment() const noexcept;
 

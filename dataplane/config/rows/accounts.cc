@@ -30,6 +30,8 @@ void read_account(reading& to, const entry& one) {
       usual = read_permissions(to, field.content);
     } else if (is_named("exports imports mappings maps limits jetstream nkey", field.key)) {
       to.unsupported(field);
+    } else if (is_named("msg_trace trace_dest", field.key)) {
+      to.without_effect(field, "message tracing is not supported");
     } else {
       to.unknown(field);
     }
@@ -42,11 +44,10 @@ void read_account(reading& to, const entry& one) {
 /// Adds the users of an account to the rules, where each name may stand once.
 void add_users(reading& to, const account_block& from, auth::account in) {
   std::vector<user>& all = to.into.authorization.users;
+  std::set<std::pair<bool, std::string>> known;
+  for (const user& other : all) known.emplace(other.key.has_value(), other.name);
   for (user each : from.users) {
-    const bool is_known = std::ranges::any_of(all, [&each](const user& other) {
-      return other.name == each.name && other.key.has_value() == each.key.has_value();
-    });
-    if (is_known)
+    if (!known.emplace(each.key.has_value(), each.name).second)
       to.error(from.where, std::string("Duplicate ") + (each.key ? "nkey " : "user ") +
                                quoted(each.name) + " detected");
     each.account = in;
@@ -93,10 +94,12 @@ void place_accounts(reading& to) {
       continue;
     }
     only_system = false;
-    if (has_others || run.account != global_account)
+    if (has_others || run.account != global_account) {
       to.error(each.where, "account " + quoted(each.name) +
                                " is not supported: beside the system account, the users of all "
                                "clients have to be in one account");
+      if (to.errors.size() > complaints_max) return;
+    }
     run.account = each.name;
     add_users(to, each, auth::account::common);
   }

@@ -83,6 +83,8 @@ std::optional<user> read_user(reading& to, const value& from) {
       made.may = read_permissions(to, one.content);
     } else if (is_named("allowed_connection_types connection_types clients", one.key)) {
       made.connection_kinds = read_connection_kinds(to, one);
+    } else if (is_named("proxy_required", one.key)) {
+      refuse_guard_unless_variable(to, one);
     } else {
       to.unknown(one);
     }
@@ -166,6 +168,8 @@ login_block read_login_block(reading& to, const map& fields) {
       found.users = read_users(to, one);
     else if (is_named("default_permissions default_permission permissions", one.key))
       found.usual = read_permissions(to, one.content);
+    else if (is_named("auth_callout auth_hook proxy_required", one.key))
+      refuse_guard_unless_variable(to, one);
     else
       to.unknown(one);
   }

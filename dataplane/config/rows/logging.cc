@@ -14,11 +14,24 @@ void read_debug_verbose_trace(reading& to, const entry& one) {
   if (to.boolean(one.content) == true) to.into.log.debug = to.into.log.trace_verbose = true;
 }
 
+/// A file may use this name for a variable of another type.
+void read_utc(reading& to, const entry& one) {
+  if (one.content.is_variable && one.content.as<bool>() == nullptr) return;
+  read_boolean(to, one, to.into.log.times_in_utc);
+}
+
 constexpr std::array logging_table{
     option{"log_file logfile", "l log", "file", as_text<&options::log, &logging::file>, applied,
            "File to redirect log output"},
     option{"logtime", "T logtime", "", as_boolean<&options::log, &logging::times>, applied,
            "Timestamp log entries (default: true)"},
+    option{
+        "logtime_utc",
+        "logtime_utc",
+        "",
+        {"boolean", flag_kind::boolean, read_utc, current<&options::log, &logging::times_in_utc>},
+        applied,
+        "Timestamps in UTC instead of local time"},
     option{"syslog", "s syslog", "", as_boolean<&options::log, &logging::syslog>, applied,
            "Log to syslog"},
     option{"remote_syslog", "r remote_syslog", "addr",

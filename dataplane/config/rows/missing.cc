@@ -62,7 +62,12 @@ void read_profiling(reading& to, const entry& one) {
 }
 
 /// Details of a feature that another option would have to ask for.
-void read_detail(reading&, const entry&) {}
+void read_detail(reading& to, const entry& one) {
+  if (!is_nothing(one.content)) to.without_effect(one, "JetStream is not supported");
+}
+void read_proxies(reading& to, const entry& one) {
+  if (!one.content.is_variable && !is_nothing(one.content)) to.unsupported(one);
+}
 void read_feature(reading& to, const entry& one) {
   if (!is_nothing(one.content)) to.unsupported(one);
 }
@@ -99,6 +104,10 @@ constexpr std::array other_rows{
            stateless, "Operators that sign accounts"},
     option{"resolver resolver_preload resolver_tls resolver_pinned_accounts default_sentinel", "",
            "", missing(refuse_guard), stateless, "Where signed accounts come from"},
+    option{"root_operator root_operators account_resolver accounts_resolver", "", "",
+           missing(refuse_guard_unless_variable), stateless,
+           "Other names of operator and resolver"},
+    option{"proxies", "", "", missing(read_proxies), stateless, "Proxies that sign connections"},
     option{"ocsp ocsp_cache", "", "", missing(read_feature), stateless,
            "Revocation of certificates"},
     option{"leafnodes leaf", "", "", missing(read_leafnodes), stateless, "Leaf nodes"},
@@ -107,6 +116,31 @@ constexpr std::array other_rows{
     option{"mappings maps", "", "", missing(read_feature), stateless, "Other names for subjects"},
 };
 
+/// The log gives the help text of the row as the reason.
+void read_without_effect(reading&, const entry&);
+constexpr value_type any_value{"any", flag_kind::text, read_without_effect};
+
+constexpr std::array rows_without_effect{
+    option{"max_closed_clients", "", "", any_value, stateless,
+           "/connz keeps up to 10,000 closed connections"},
+    option{"server_metadata", "", "", any_value, stateless,
+           "Metadata is not published; server_tags is"},
+    option{"no_fast_producer_stall", "", "", any_value, stateless,
+           "Publishers are slowed down for a subscriber that lags; its messages are not dropped"},
+    option{"write_timeout", "", "", any_value, stateless,
+           "A client that exceeds write_deadline is always closed"},
+    option{"trace_headers", "", "", any_value, stateless,
+           "Headers are not traced on their own; trace logs whole messages"},
+    option{"prof_block_rate", "", "", any_value, stateless, "There is no Go profiler"},
+    option{"feature_flags", "", "", any_value, stateless,
+           "The flags switch features of nats-server"},
+};
+
+void read_without_effect(reading& to, const entry& one) {
+  for (const option& row : rows_without_effect)
+    if (is_named(row.names, one.key)) to.without_effect(one, row.help);
+}
+
 }  // namespace
 
 void refuse_guard(reading& to, const entry& one) {
@@ -114,8 +148,12 @@ void refuse_guard(reading& to, const entry& one) {
   if (truth == nullptr || *truth) to.unsupported_guard(one);
 }
 
+void refuse_guard_unless_variable(reading& to, const entry& one) {
+  if (!one.content.is_variable) refuse_guard(to, one);
+}
+
 missing_tables missing_rows() noexcept {
-  return {jetstream_rows, profiling_rows, other_rows};
+  return {jetstream_rows, profiling_rows, other_rows, rows_without_effect};
 }
 
 }  // namespace wirebird::config

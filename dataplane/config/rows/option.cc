@@ -24,6 +24,7 @@ std::span<const option_table> all_options() noexcept {
       option_table{"WebSocket Options", "websocket", websocket_rows(), "ws"},
       option_table{"Profiling Options", "", missing.profiling},
       option_table{"Other Features", "", missing.others},
+      option_table{"Options Without Effect", "", missing.without_effect},
       option_table{"Common Options", "", command_rows()},
   };
   return tables;

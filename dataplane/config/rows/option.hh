@@ -104,12 +104,15 @@ void read_block(reading&, const map&, std::string_view block);
 /// Refuses an option that may keep clients out, also where it is empty: it may have lost its
 /// content.
 void refuse_guard(reading&, const entry&);
+/// Likewise, but an entry that the file uses as a variable is accepted.
+void refuse_guard_unless_variable(reading&, const entry&);
 
 /// Features of nats-server that we lack, in the order of its --help.
 struct missing_tables {
   std::span<const option> jetstream;
   std::span<const option> profiling;
   std::span<const option> others;
+  std::span<const option> without_effect;
 };
 [[nodiscard]] missing_tables missing_rows() noexcept;
 

@@ -14,12 +14,19 @@ bool is_same(std::string_view lowered, std::string_view name) noexcept {
   return std::ranges::equal(lowered, name, {}, {}, lower);
 }
 
+/// Text that was copied from a web page may have a space that does not separate.
+std::string hint_about(const value& of) {
+  const auto* const text = of.as<std::string>();
+  const bool has_one = text != nullptr && text->find("\u00a0") != std::string::npos;
+  return has_one ? ": the value contains a no-break space (U+00A0)" : "";
+}
+
 template <typename T>
 const T* expect(reading& to, const value& from, std::string_view wanted) {
   const T* const found = from.as<T>();
   if (found == nullptr)
     to.error(from.where, "interface conversion: interface {} is " + std::string(type_name(from)) +
-                             ", not " + std::string(wanted));
+                             ", not " + std::string(wanted) + hint_about(from));
   return found;
 }
 
@@ -57,6 +64,10 @@ void reading::unsupported_guard(const entry& one) {
   error(one.content.where, one.key +
                                " is not supported: without it, more clients could connect "
                                "than you mean to let in");
+}
+
+void reading::without_effect(const entry& one, std::string_view reason) {
+  if (!one.content.is_variable) note(one.key + " has no effect: " + std::string(reason));
 }
 
 void reading::judge_unsupported() {

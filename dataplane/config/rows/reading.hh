@@ -40,6 +40,8 @@ class reading {
   /// Likewise, but always an error: without it the server would be more open than its operator
   /// thinks.
   void unsupported_guard(const entry&);
+  /// Logs that an option of nats-server changes nothing here, and why.
+  void without_effect(const entry&, std::string_view reason);
   void note(std::string text) { into.notes.push_back(std::move(text)); }
 
   // The value where it has the type, or nothing and a complaint.

@@ -97,6 +97,11 @@ void judge_client_advertise(reload_plan& plan, const options& now, const options
     plan.changes.push_back("Reload: client_advertise = " + next.client_advertise);
 }
 
+void read_no_cache(reading& to, const entry& one) {
+  if (to.boolean(one.content) == true)
+    to.without_effect(one, "the cache of subject matches is always on");
+}
+
 void read_lame_duck_duration(reading& to, const entry& one) {
   constexpr duration least = std::chrono::seconds(30);
   const auto length = to.length(one);
@@ -227,8 +232,12 @@ constexpr std::array server_table{
            "Time before lame duck mode closes the first client"},
     option{"ignore_unsupported", "ignore_unsupported", "", as_boolean<&options::ignore_unsupported>,
            stateless, "Start although options ask for what is not supported"},
-    option{"disable_sublist_cache no_sublist_cache", "", "", ignored_boolean, stateless,
-           "There is no such cache to switch off"},
+    option{"disable_sublist_cache no_sublist_cache",
+           "",
+           "",
+           {"boolean; no effect", flag_kind::boolean, read_no_cache},
+           stateless,
+           "The cache of subject matches has a fixed size and is always on"},
     option{"no_system_account no_system no_sys_acc", "", "", ignored_boolean, stateless,
            "The system account is always there"},
     option{"connect_error_reports", "", "", as_report_number<&cluster_options::connect_reports>,

@@ -93,11 +93,13 @@ duration login_time_after(const tls_block& block) {
 }
 
 void settle_clients(reading& to, tls_block& block) {
-  if (block.certificates.empty() || block.certificates.front().cert_file.empty())
+  block.rules.allows_plain = to.into.allow_non_tls && block.rules.greeting_delay != duration::max();
+  if (block.certificates.empty() && block.rules.allows_plain)
+    to.note("tls has no certificate: INFO offers TLS, which a proxy in front has to terminate");
+  else if (block.certificates.empty() || block.certificates.front().cert_file.empty())
     to.error(block.place + "TLS Server certificate must be present and valid");
   else if (block.certificates.front().key_file.empty())
     to.error("TLS Server private key must be present and valid");
-  block.rules.allows_plain = to.into.allow_non_tls && block.rules.greeting_delay != duration::max();
   auth::rules& logins = to.into.authorization;
   if (block.maps_users) logins.kinds_by_certificate |= auth::standard;
   if (logins.timeout == duration::zero()) logins.timeout = login_time_after(block);
@@ -156,7 +158,7 @@ std::string settle_tls(reading& to) {
   if (run.monitor.http_port)
     return "can't specify both HTTP (" + std::to_string(*run.monitor.http_port) + ") and HTTPs (" +
            std::to_string(*to.https_port) + ") ports";
-  if (!run.tls) return "TLS cert and key required for HTTPS";
+  if (!run.tls || run.tls->certificates.empty()) return "TLS cert and key required for HTTPS";
   run.monitor.http_port = to.https_port;
   run.monitor.tls = block_of_pages(*run.tls);
   return "";
@@ -172,6 +174,10 @@ void judge_tls_block(reload_plan& plan, const std::string& name,
   if (!next)
     plan.refusal = "connections would be in clear, because " + name +
                    " is missing: is an included file empty? To turn TLS off, restart the server";
+  else if (next->certificates.empty() && !now->certificates.empty())
+    plan.refusal = name +
+                   " would have no certificate: is an included file empty? To leave TLS to a "
+                   "proxy, restart the server";
   else if (const char* const way = way_to_open(*now, *next))
     plan.refusal = name +
                    " would admit more peers, because a field is missing: is an included "

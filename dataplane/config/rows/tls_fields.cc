@@ -144,13 +144,21 @@ class tls_reader {
   }
 
   void read_curves(const entry& one) {
+    std::string hybrid;  // post-quantum key exchange, which OpenSSL 3.0 lacks
     for (const value& each : list_of(one)) {
       const auto name = to_.text(each);
       if (!name) return;
-      if (tls::find_curve(*name) == nullptr)
+      if (is_named("x25519mlkem768 secp256r1mlkem768 secp384r1mlkem1024", *name)) {
+        to_.note("curve " + *name + " is not supported, and not offered");
+        hybrid = *name;
+      } else if (tls::find_curve(*name) == nullptr) {
         return to_.error(each.where, "unrecognized curve preference " + *name);
-      made_.rules.curves.push_back(*name);
+      } else {
+        made_.rules.curves.push_back(*name);
+      }
     }
+    if (!hybrid.empty() && made_.rules.curves.empty())
+      to_.error(one.content.where, "curve " + hybrid + " is not supported: add another one");
   }
 
   void read_version(const entry& one) {
@@ -259,7 +267,9 @@ std::optional<value> tls_value(const std::optional<tls_block>& block) {
   if (!block) return std::nullopt;
   array pairs;
   for (const auto& each : block->certificates) pairs.push_back({pair_fields(each), {}, false});
-  map fields = pairs.size() == 1 ? *pairs.front().as<map>() : map{{"certs", {pairs, {}, false}}};
+  map fields;
+  if (pairs.size() == 1) fields = *pairs.front().as<map>();
+  if (pairs.size() > 1) fields.push_back({"certs", {pairs, {}, false}});
   const auto add = [&fields](const char* key, const auto& content) {
     fields.push_back({key, *as_value(content)});
   };

@@ -1,0 +1,152 @@
+// The descriptions of nested fields. tests/config/option_list_test.cc checks that the readers know
+// each name.
+#include "dataplane/config/rows/nested_blocks.hh"
+
+#include <array>
+
+namespace wirebird::config {
+
+namespace {
+
+constexpr std::array fields_of_tls{
+    nested_field{"cert_file", "path", "",
+                 "PEM file with the server's certificate, then its issuers; optional for clients "
+                 "with allow_non_tls"},
+    nested_field{"key_file", "path", "", "PEM file with its private key, without a passphrase"},
+    nested_field{"certs certificates", "list of blocks: cert_file, key_file", "",
+                 "Several certificates; the name that a client asks for (SNI) chooses one"},
+    nested_field{"ca_file", "path", "",
+                 "PEM file with the authorities of peers (default: those of the system)"},
+    nested_field{"verify", "boolean", "false", "Clients need a certificate; routes always do"},
+    nested_field{"verify_and_map", "boolean", "false",
+                 "Clients need a certificate, and it names the user"},
+    nested_field{"verify_cert_and_check_known_urls", "boolean", "false",
+                 "Routes only: a peer's certificate has to name a host of routes"},
+    nested_field{"insecure", "boolean", "false",
+                 "Routes only: do not verify servers that this one dials"},
+    nested_field{"pinned_certs", "list of SHA-256 digests in hex", "",
+                 "Public keys that peers may have (default: any)"},
+    nested_field{"timeout", "seconds or duration", "2s",
+                 "Time that a handshake waits for the peer"},
+    nested_field{"connection_rate_limit", "number; 0: no limit", "0", "Handshakes per second"},
+    nested_field{"handshake_first first immediate", "boolean, auto or duration", "false",
+                 "Clients only: handshake before INFO, always or if the client begins within that "
+                 "time (auto: 50ms)"},
+    nested_field{"min_version", R"("1.2" or "1.3")", R"("1.2")", "Oldest version of TLS"},
+    nested_field{"cipher_suites", "list; see --help_tls", "",
+                 "Cipher suites for TLS 1.2 (default: ECDHE with GCM or ChaCha20)"},
+    nested_field{"allow_insecure_cipher_suites", "boolean", "true",
+                 "Accept weak suites in cipher_suites"},
+    nested_field{"curve_preferences", "list; see --help_tls", "",
+                 "Curves for the key exchange (default: all); those with ML-KEM are left out"},
+    nested_field{"ocsp_peer", "not supported", "", "Revocation of peers' certificates"},
+    nested_field{"cert_store cert_match cert_match_by cert_match_skip_invalid ca_certs_match",
+                 "not supported", "", "The certificate store of Windows"},
+};
+
+constexpr nested_field user_field{"user username", "text", "", "Name of the user"};
+constexpr nested_field password_field{"password pass", "text", "",
+                                      "Password, in clear or as a bcrypt hash"};
+constexpr nested_field token_field{"token", "text", "",
+                                   "Token in place of a user, in clear or as a bcrypt hash"};
+constexpr nested_field timeout_field{
+    "timeout", "seconds or duration", "2s",
+    "Time to log in; with TLS the default is the TLS timeout plus 1s"};
+constexpr nested_field proxy_field{"proxy_required", "not supported", "",
+                                   "Admit only connections that a proxy has signed"};
+
+constexpr std::array fields_of_authorization{
+    user_field,
+    password_field,
+    token_field,
+    nested_field{"users", "list of blocks: see User", "",
+                 "Several users, in place of user or token"},
+    nested_field{"default_permissions default_permission permissions", "block: see Permissions", "",
+                 "Permissions of clients that have none of their own"},
+    timeout_field,
+    nested_field{"auth_callout auth_hook", "not supported", "", "Logins that a service decides"},
+    proxy_field,
+};
+
+constexpr std::array fields_of_user{
+    user_field,
+    password_field,
+    nested_field{"nkey", "text", "", "Public key of the user, in place of name and password"},
+    nested_field{"permissions permission authorization", "block: see Permissions", "",
+                 "What the user may do (default: default_permissions, or everything)"},
+    nested_field{"allowed_connection_types connection_types clients",
+                 "STANDARD, WEBSOCKET or a list", "",
+                 "Kinds of connections that the user may use (default: all)"},
+    proxy_field,
+};
+
+constexpr std::array fields_of_permissions{
+    nested_field{"publish pub import", "subject, list, or block: see Subjects", "",
+                 "Subjects to publish to; of a cluster: subjects that it imports (default: all)"},
+    nested_field{"subscribe sub export", "subject, list, or block: see Subjects", "",
+                 "Subjects to subscribe to; of a cluster: subjects that it exports (default: all)"},
+    nested_field{"allow_responses publish_allow_responses", "boolean, or block: see Responses",
+                 "false",
+                 "Allow replies to received requests; without an allow list for publish, nothing "
+                 "else. Not for a cluster"},
+};
+
+constexpr std::array fields_of_subjects{
+    nested_field{"allow", "subject or list", "",
+                 R"(Allowed subjects (default: all); "SUBJECT QUEUE" names a queue group)"},
+    nested_field{"deny", "subject or list", "", "Denied subjects, even if allow covers them"},
+};
+
+constexpr std::array fields_of_responses{
+    nested_field{"max max_msgs max_messages max_responses", "number; negative: no limit", "1",
+                 "Replies to one request"},
+    nested_field{"expires expiration ttl", "duration; negative: no limit", "2m",
+                 "Time for these replies"},
+};
+
+constexpr std::array fields_of_account{
+    nested_field{"users", "list of blocks: see User", "", "Users of the account"},
+    nested_field{"default_permissions", "block: see Permissions", "",
+                 "Permissions of its users that have none of their own"},
+    nested_field{"exports imports mappings maps limits jetstream nkey", "not supported", "",
+                 "Sharing between accounts, and other features of an account"},
+    nested_field{"msg_trace trace_dest", "any; no effect", "", "Message tracing"},
+};
+
+constexpr std::array fields_of_route_login{user_field, password_field, timeout_field};
+
+constexpr std::array fields_of_websocket_login{
+    user_field, password_field, token_field,
+    nested_field{"timeout", "seconds or duration", "",
+                 "Time to log in (default: as for other clients)"}};
+
+constexpr std::array all_nested_blocks{
+    nested_block{"TLS", "The block `tls` at the top of a file, in `cluster` and in `websocket`.",
+                 "tls {@}", fields_of_tls},
+    nested_block{"Authorization", "The block `authorization` at the top of a file.",
+                 "authorization {@}", fields_of_authorization},
+    nested_block{"User", "One element of `users`, in `authorization` or in an account.",
+                 "authorization {users: [{@}]}", fields_of_user},
+    nested_block{
+        "Permissions",
+        "The blocks `permissions` and `default_permissions`, and `permissions` in `cluster`.",
+        "authorization {permissions {@}}", fields_of_permissions},
+    nested_block{"Subjects", "The blocks `publish` and `subscribe` of permissions.",
+                 "authorization {permissions {publish {@}}}", fields_of_subjects},
+    nested_block{"Responses", "The block `allow_responses` of permissions.",
+                 "authorization {permissions {allow_responses {@}}}", fields_of_responses},
+    nested_block{"Account", "One entry of `accounts`; its key is the name of the account.",
+                 "accounts {A {@}}", fields_of_account},
+    nested_block{"Cluster Authorization", "The block `authorization` in `cluster`.",
+                 "cluster {authorization {@}}", fields_of_route_login},
+    nested_block{"WebSocket Authorization", "The block `authorization` in `websocket`.",
+                 "websocket {authorization {@}}", fields_of_websocket_login},
+};
+
+}  // namespace
+
+std::span<const nested_block> nested_blocks() noexcept {
+  return all_nested_blocks;
+}
+
+}  // namespace wirebird::config
