@@ -1,9 +1,10 @@
 #pragma once
 
+#include "control/common/host_port.hh"
+
 #include <chrono>
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace wirebird::control {
@@ -11,22 +12,6 @@ namespace wirebird::control {
 /// Times that the state machine of the cluster gets; it reads no clock.
 using instant = std::chrono::steady_clock::time_point;
 using duration = std::chrono::steady_clock::duration;
-
-/// A host and a port; as text `host:port`, an IPv6 address in brackets.
-struct host_port {
-  std::string host;  ///< a name, or an address without brackets
-  std::uint16_t port = 0;
-
-  /// `text`: `host:port`, perhaps as a URL with a scheme, user and path, which are ignored.
-  /// returns: port 0 for malformed text.
-  [[nodiscard]] static host_port parse(std::string_view text);
-  [[nodiscard]] std::string text() const;
-  /// returns: whether `host` is an IPv4 or IPv6 address.
-  [[nodiscard]] bool is_address() const;
-  /// returns: whether `host` is an address that means every interface: 0.0.0.0 or ::.
-  [[nodiscard]] bool is_unspecified() const;
-  [[nodiscard]] auto operator<=>(const host_port&) const = default;
-};
 
 /// Options of the cluster, and what the server says about itself to other servers.
 struct cluster_settings {

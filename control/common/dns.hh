@@ -3,7 +3,7 @@
 // All name lookups of control, by the resolver of the C library. Calls wait for the answer, and
 // need files and sockets, so they run in a child process outside the sandbox. Any thread.
 
-#include "control/cluster/types.hh"
+#include "control/common/host_port.hh"
 
 #include <chrono>
 #include <optional>

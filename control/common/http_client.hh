@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/cluster/types.hh"
+#include "control/common/host_port.hh"
 
 #include <chrono>
 #include <cstddef>

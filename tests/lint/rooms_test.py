@@ -53,6 +53,12 @@ class RoomsTest(unittest.TestCase):
                          'dataplane/tcp/stack.cc': '\n#include "dataplane/net/formats/arp.hh"\n'},
                         'dataplane/tcp/stack.cc:2: room tcp must not include room net')
 
+    def test_folders_of_control_form_no_cycle(self):
+        self.assert_one({'control/services/catalogue.hh': '#include "control/gateway/server.hh"\n',
+                         'control/gateway/server.hh': '#include "control/services/catalogue.hh"\n'},
+                        'control/services/catalogue.hh:1: "control/gateway/server.hh" lies in a '
+                        'higher layer')
+
     def test_broker_must_not_know_tcp(self):
         self.assert_one({'dataplane/tcp/segments/seq.hh': '',
                          'dataplane/broker/client/session.cc':

@@ -1,0 +1,41 @@
+#include "control/common/host_port.hh"
+
+#include <array>
+#include <charconv>
+
+#include <arpa/inet.h>
+
+namespace wirebird::control {
+
+host_port host_port::parse(std::string_view text) {
+  if (const std::size_t scheme = text.find("://"); scheme != text.npos)
+    text.remove_prefix(scheme + 3);
+  text = text.substr(0, text.find('/'));
+  if (const std::size_t user = text.rfind('@'); user != text.npos) text.remove_prefix(user + 1);
+  const std::size_t colon = text.rfind(':');
+  if (colon == text.npos) return {};
+  std::string_view host = text.substr(0, colon);
+  const std::string_view digits = text.substr(colon + 1);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  host_port made{.host = std::string(host)};
+  const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), made.port);
+  if (parsed.ec != std::errc{} || parsed.ptr != digits.data() + digits.size()) return {};
+  return made;
+}
+
+std::string host_port::text() const {
+  const bool is_v6 = host.find(':') != host.npos;
+  return (is_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
+}
+
+bool host_port::is_address() const {
+  std::array<unsigned char, sizeof(in6_addr)> octets{};
+  return inet_pton(AF_INET, host.c_str(), octets.data()) == 1 ||
+         inet_pton(AF_INET6, host.c_str(), octets.data()) == 1;
+}
+
+bool host_port::is_unspecified() const {
+  return host.empty() || host == "0.0.0.0" || host == "::";
+}
+
+}  // namespace wirebird::control
