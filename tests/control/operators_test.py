@@ -248,7 +248,8 @@ def test_contradictory_options_are_refused():
     for more in (['--control', 'external'], ['--control_link', '/tmp/x'], ['--control', 'maybe'],
                  ['--control_listen', 'localhost:1'], ['--control_listen', '127.0.0.1'],
                  ['--monitor_allow', '10.0.0.0/33'], ['--monitor_allow', 'all']):
-        seen = subprocess.run([BINARY, '-t', '-m', '8222', *more], capture_output=True, text=True,
+        seen = subprocess.run([BINARY, '-t', '-c', '/dev/null', '-m', '8222', *more],
+                              capture_output=True, text=True,
                               timeout=server.PATIENCE, check=False)
         assert seen.returncode == 1 and (seen.stderr + seen.stdout).strip(), (more, seen)
 
