@@ -26,7 +26,7 @@ def all_tests():
         for suite, name in re.findall(r'^TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\)', text, re.M):
             found.add(f'{suite}.{name}')
         found.update(re.findall(r'\.name = "(S\d+)"', text))
-    for path in (ROOT / 'tests/control').glob('*.py'):
+    for path in (ROOT / 'tests').rglob('*_test.py'):
         found.update(re.findall(r'^def (test_\w+)', path.read_text(encoding='utf-8'), re.M))
     return found
 
