@@ -86,6 +86,23 @@ std::string subject_from_hex(std::string_view hex) {
   return subject;
 }
 
+/// Returns a client's header block without its final empty line and without any line that mentions
+/// Nats-Request-Info. JetStream takes the account from that header, and nats-server 2.9 finds the
+/// name anywhere in the block. The block is rebuilt so that the next header starts a line.
+std::string without_identity(std::string_view block) {
+  constexpr std::string_view identity = "nats-request-info";
+  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; };
+  std::string kept(header_begin);
+  for (std::size_t end = block.find(header_end); end != std::string_view::npos;) {
+    block.remove_prefix(end + header_end.size());
+    end = block.find(header_end);
+    const std::string_view line = block.substr(0, end);
+    if (!line.empty() && std::ranges::search(line, identity, {}, lower).empty())
+      kept.append(line).append(header_end);
+  }
+  return kept;
+}
+
 }  // namespace
 
 bool is_renamed(const publication& message) noexcept {
@@ -104,10 +121,7 @@ bool make_service_request(const publication& asked, std::string_view service,
   if (service.size() + reply_bytes > control_line_bytes_max) return false;
   const std::string content = content_of(asked);
   const std::size_t old_size = asked.run[0].header_size;
-  std::string headers(content, 0, old_size);
-  if (headers.size() < header_begin.size() + header_end.size())
-    headers = std::string(header_begin).append(header_end);
-  headers.resize(headers.size() - header_end.size());
+  std::string headers = without_identity(std::string_view(content).substr(0, old_size));
   headers.append(from.headers).append(header_end);
   const std::string reply = std::string(from.replies) + to_hex(asked.run.reply(0));
   const std::size_t header_size = headers.size();
