@@ -21,7 +21,7 @@ namespace {
 
 TEST(option_list, page_in_the_repository_is_up_to_date) {
   const char* const path = std::getenv("WIREBIRD_OPTIONS_PAGE");
-  if (path == nullptr) GTEST_SKIP() << "WIREBIRD_OPTIONS_PAGE names no page";
+  if (path == nullptr) GTEST_SKIP() << "important: WIREBIRD_OPTIONS_PAGE names no page";
   if (std::getenv("WIREBIRD_WRITE_OPTIONS") != nullptr) std::ofstream(path) << option_list();
   std::ifstream file(path);
   EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), option_list())

@@ -150,7 +150,8 @@ def test_run_as_keeps_the_device():
                 assert int(values['CapPrm'], 16) in (0, 1 << NET_ADMIN), status
             child.send_signal(signal.SIGINT)
             assert child.wait(server.PATIENCE) == 0
-            assert not os.path.exists('/sys/class/net/rights0')
+            # /sys/class/net would list the devices of the namespace that mounted it.
+            assert 'rights0' not in pathlib.Path('/proc/net/dev').read_text(encoding='ascii')
             assert '[ERR]' not in log.read_text(encoding='utf-8')
         finally:
             child.kill()

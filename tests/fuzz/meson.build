@@ -12,7 +12,7 @@ fuzz_seeds = {
   'plane_link_fuzz': ['usual', 'odd', 'orders'],
   'plane_memory_fuzz': ['usual', 'wide'],
   'proxy_fuzz': ['line', 'binary'],
-  'route_fuzz': ['handshake', 'messages', 'odd'],
+  'route_fuzz': ['handshake', 'messages', 'queues', 'odd'],
   'tls_fuzz': ['upgrade', 'first', 'plain'],
   'tls_records_fuzz': ['conversation'],
 }
