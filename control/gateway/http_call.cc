@@ -41,7 +41,8 @@ std::string request_head(client& from, const service_path& path) {
   if (!asked.has_host) append_field(head, "Host", path.name);
   from.append_passed_fields(head);
   append_field(head, "X-Forwarded-Prefix", path.prefix);
-  append_field(head, "Via", asked.is_http_1_1 ? "1.1 wirebird" : "1.0 wirebird");
+  if (!from.settings().no_via)
+    append_field(head, "Via", asked.is_http_1_1 ? "1.1 wirebird" : "1.0 wirebird");
   if (asked.content_length || !asked.body.empty())
     append_field(head, "Content-Length", std::to_string(asked.body.size()));
   head += "\r\n";
@@ -132,7 +133,8 @@ class http_call final : public call, private backend_connection::user {
           .path = path_.rest,
           .host = find_field(client_.request().fields, "Host").value_or(path_.name),
           .instance_host = instance_host,
-          .instance_port = backend_->address.port()};
+          .instance_port = backend_->address.port(),
+          .keeps_urls = client_.settings().keep_redirect_urls};
       append_field(fields, "Location", outer_location(response.location, asked));
     }
     client_.begin_response(response.status, fields, response.content_length);

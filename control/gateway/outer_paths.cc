@@ -33,7 +33,7 @@ std::string outer_location(std::string_view location, const proxied_request& of)
     return with_prefix(location, of.prefix);
   std::string_view rest = location;
   if (is_same_name(rest.substr(0, 5), "http:")) rest.remove_prefix(5);
-  if (!rest.starts_with("//")) return std::string(location);
+  if (of.keeps_urls || !rest.starts_with("//")) return std::string(location);
   rest.remove_prefix(2);
   const std::string_view authority = rest.substr(0, rest.find_first_of("/?#"));
   rest.remove_prefix(authority.size());

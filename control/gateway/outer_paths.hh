@@ -15,6 +15,7 @@ struct proxied_request {
   std::string_view host;    ///< the value of `Host` that the service got
   std::string_view instance_host;
   std::uint16_t instance_port = 0;
+  bool keeps_urls = false;  ///< only a `Location` that is a path changes
 };
 
 /// Translates a `Location` (RFC 9110, section 10.2.2) that is a path, or a URI of the instance. A

@@ -28,6 +28,8 @@ services_settings services_settings::parse(const std::string& json) {
       keys::services_utf8_headers.into(made.utf8_headers),
       keys::services_route_prereleases.into(made.route_prereleases),
       keys::services_keep_cookie_paths.into(made.keep_cookie_paths),
+      keys::services_keep_redirect_urls.into(made.keep_redirect_urls),
+      keys::services_no_via.into(made.no_via),
       keys::max_control_line.into(made.max_control_line),
   };
   protocol::plane::read_settings(json, wanted);

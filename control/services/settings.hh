@@ -21,6 +21,7 @@ struct services_settings {
   std::string prefix = "$SRV";
   std::string header_names = "both";
   bool utf8_headers = false, route_prereleases = false, keep_cookie_paths = false;
+  bool keep_redirect_urls = false, no_via = false;
 
   /// `json`: the settings in the shared memory.
   [[nodiscard]] static services_settings parse(const std::string& json);

@@ -140,6 +140,8 @@ struct services_options {
   bool utf8_headers = false;
   bool route_prereleases = false;
   bool keep_cookie_paths = false;
+  bool keep_redirect_urls = false;
+  bool no_via = false;
   bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
 
   [[nodiscard]] bool is_on() const { return catalogue || gateway; }

@@ -180,6 +180,8 @@ inline constexpr setting<std::string> services_header_names{"services_header_nam
 inline constexpr setting<bool> services_utf8_headers{"services_utf8_headers"};
 inline constexpr setting<bool> services_route_prereleases{"services_route_prereleases"};
 inline constexpr setting<bool> services_keep_cookie_paths{"services_keep_cookie_paths"};
+inline constexpr setting<bool> services_keep_redirect_urls{"services_keep_redirect_urls"};
+inline constexpr setting<bool> services_no_via{"services_no_via"};
 
 }  // namespace keys
 

@@ -142,6 +142,8 @@ const std::map<std::string_view, std::string> samples{
     {"services.utf8_headers", "true"},
     {"services.route_prereleases", "true"},
     {"services.keep_cookie_paths", "true"},
+    {"services.keep_redirect_urls", "true"},
+    {"services.no_via", "true"},
 };
 
 }  // namespace

@@ -112,6 +112,8 @@ void add_services(protocol::plane::settings_writer& text, const config::services
   text.set(keys::services_utf8_headers, from.utf8_headers);
   text.set(keys::services_route_prereleases, from.route_prereleases);
   text.set(keys::services_keep_cookie_paths, from.keep_cookie_paths);
+  text.set(keys::services_keep_redirect_urls, from.keep_redirect_urls);
+  text.set(keys::services_no_via, from.no_via);
 }
 
 }  // namespace

@@ -143,6 +143,11 @@ constexpr std::array services_table{
     option{"keep_cookie_paths", "", "",
            as_boolean<&options::services, &services_options::keep_cookie_paths>,
            applied_to_services, "Do not put /NAME in front of the cookie paths of HTTP services"},
+    option{"keep_redirect_urls", "", "",
+           as_boolean<&options::services, &services_options::keep_redirect_urls>,
+           applied_to_services, "Pass on redirects of HTTP services unchanged if they name a host"},
+    option{"no_via", "", "", as_boolean<&options::services, &services_options::no_via>,
+           applied_to_services, "Do not add a Via header to requests for HTTP services"},
 };
 
 }  // namespace

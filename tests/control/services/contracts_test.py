@@ -85,6 +85,18 @@ def test_redirects_and_cookies_get_the_prefix():
     assert field(keeping, 'Set-Cookie', 'a=b; Path=/x') == 'a=b; Path=/x'
 
 
+def test_options_restore_direct_redirects_and_requests_without_via():
+    node = Node('keep_redirect_urls: true, no_via: true')
+    address = http_service(lambda asked: asked.wfile.write(asked.body) and None)
+    announce(node, 'web', 'A', address=address)
+    for inner, outer in (f'http://{address}/a', f'http://{address}/a'), ('/a', '/web/a'):
+        moved = node.call('/web/a', f'HTTP/1.0 301 Moved\r\nLocation: {inner}\r\n\r\n')
+        assert moved.headers['Location'] == outer, inner
+    announce(node, 'via', 'A', address=http_service(
+        lambda asked: json.dumps(asked.headers.get_all('Via')).encode()))
+    assert body_of(node, 'GET /via HTTP/1.0\r\nVia: 1.1 a\r\n\r\n') == ['1.1 a']
+
+
 def test_duties_of_an_http_intermediary():
     node = Node()
     announce(node, 'web', 'A', address=http_service(lambda asked: json.dumps(
