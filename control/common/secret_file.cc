@@ -55,6 +55,12 @@ std::string read_secret(const std::string& path) {
   return lines.empty() ? "" : lines.front();
 }
 
+std::string note_on_spaces(const std::string& path, std::string_view secret) {
+  const auto is_blank = [](char each) { return blanks.find(each) != blanks.npos; };
+  if (secret.empty() || (!is_blank(secret.front()) && !is_blank(secret.back()))) return "";
+  return "the secret in " + path + " begins or ends with a space, which counts as part of it";
+}
+
 std::string read_pem(const std::string& path, std::string_view label) {
   const std::string ending = std::string(label) + "-----";
   std::string text;

@@ -12,6 +12,10 @@ namespace wirebird::control {
 /// returns: the first line that is not blank. Spaces in that line are part of the secret.
 [[nodiscard]] std::string read_secret(const std::string& path);
 
+/// Such spaces are invisible and rarely meant. returns: a sentence on them for a message, or an
+/// empty text if `secret`, from the file `path`, neither begins nor ends with a space or tab.
+[[nodiscard]] std::string note_on_spaces(const std::string& path, std::string_view secret);
+
 /// returns: the text in the form that OpenSSL reads. It must have an unencrypted block whose label
 /// ends with `label`, such as `CERTIFICATE` or `PRIVATE KEY`.
 [[nodiscard]] std::string read_pem(const std::string& path, std::string_view label);

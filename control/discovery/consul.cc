@@ -104,7 +104,9 @@ void consul::add_service() {
                                       {"DeregisterCriticalServiceAfter", "1m"}}}};
   const std::string target = "/v1/agent/service/register";
   agent_ = http_.current_server();
-  require_success(target, put(target, boost::json::serialize(service)));
+  const auto answer = put(target, boost::json::serialize(service));
+  if (answer.status != 200) agent_.reset();  // there is nothing to withdraw
+  require_success(target, answer);
 }
 
 void consul::announce() {

@@ -56,15 +56,19 @@ etcd::etcd(const discovery_settings& from)
 void etcd::log_in() {
   if (settings_.etcd_user.empty() || is_logged_in_) return;
   http_.set_header("Authorization", "");
-  const json::value asked{{"name", settings_.etcd_user},
-                          {"password", read_secret(settings_.etcd_password_file)}};
+  const std::string password = read_secret(settings_.etcd_password_file);
+  const json::value asked{{"name", settings_.etcd_user}, {"password", password}};
   const auto answer =
       http_.ask(http_client::verb::post, "/v3/auth/authenticate", json::serialize(asked));
   const std::string token =
       answer.status == 200 ? member_text(json::parse(answer.body), "token") : "";
   // etcd's own client also goes on without a token, so credentials can precede `auth enable`.
   const bool is_open = answer.body.find("authentication is not enabled") != std::string::npos;
-  if (token.empty() && !is_open) throw std::runtime_error("login refused: " + etcd_error(answer));
+  if (token.empty() && !is_open) {
+    const std::string note = note_on_spaces(settings_.etcd_password_file, password);
+    throw std::runtime_error("login refused: " + etcd_error(answer) +
+                             (note.empty() ? "" : "; " + note));
+  }
   http_.set_header("Authorization", token);
   is_logged_in_ = true;
 }

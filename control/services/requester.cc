@@ -19,7 +19,10 @@ namespace {
 
 std::string secret_in(const std::string& file) {
   try {
-    return file.empty() ? "" : read_secret(file);
+    std::string secret = file.empty() ? "" : read_secret(file);
+    if (const std::string note = note_on_spaces(file, secret); !note.empty())
+      own_log().write("services: " + note);
+    return secret;
   } catch (const std::runtime_error& failure) {
     own_log().write(std::string("services: ") + failure.what());
     return "";

@@ -2,6 +2,8 @@
 """etcd and Consul as they are deployed: with TLS, permissions, expiring tokens and dead members."""
 
 import base64
+import contextlib
+import http.server
 import json
 import os
 import pathlib
@@ -10,6 +12,7 @@ import socket
 import ssl
 import subprocess
 import sys
+import threading
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
@@ -206,6 +209,7 @@ def test_etcd_login_precedes_authentication_and_outlasts_its_token():
         wait_for_mesh(early, late)
         server.wait_for('both', lambda: len(nodes(*flags)) == 2)
         assert 'invalid user ID or password' in refusal(*flags[:-1], saved(folder, 'bad', b'x'))
+        assert 'ends with a space' in refusal(*flags[:-1], saved(folder, 'bad', b'sesame \r\n'))
         # A new password for the same user ends all of its tokens.
         login = {'name': 'root', 'password': 'sesame'}
         server.wait_for('a change of the password', lambda: ask(
@@ -233,6 +237,45 @@ def test_watch_follows_both_prefixes():
                     server.wait_for(prefix, lambda: 'new_' + kind in output.read_text(), 15)
             finally:
                 watcher.kill()
+
+
+@contextlib.contextmanager
+def stand_in(bodies):
+    """A server that sends `bodies[path]`, and ends the response only if that is a JSON object on
+    its own. Yields its URL and the paths that were asked for."""
+    asked = []
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            self.rfile.read(int(self.headers['Content-Length']))
+            asked.append(self.path)
+            with contextlib.suppress(ConnectionError):
+                self.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n' + bodies[self.path])
+                if not bodies[self.path].endswith(b'}'):
+                    self.rfile.read()
+
+    with http.server.ThreadingHTTPServer(('127.0.0.1', 0), Handler) as listener:
+        threading.Thread(target=listener.serve_forever).start()
+        try:
+            yield f'http://127.0.0.1:{listener.server_port}', asked
+        finally:
+            listener.shutdown()
+
+
+def test_cancelled_watch_is_replaced():
+    bodies = {'/v3/kv/range': b'{"header":{"revision":"1"}}', '/v3/lease/grant': b'{}',
+              '/v3/kv/put': b'{}',
+              '/v3/watch': b'{"result":{"canceled":true,"compact_revision":"5"}}\n'}
+    with stand_in(bodies) as (url, asked), scene():
+        start(2, '--discovery_etcd', url)
+        # A watch that is taken for a live one lasts 20 s.
+        server.wait_for('further watches', lambda: asked.count('/v3/watch') >= 3)
+
+
+def test_response_has_limits():
+    for body, said in (b'{', 'no response within'), (b' ' * (9 << 20), 'larger than 8 MiB'):
+        with stand_in({'/v3/kv/range': body}) as (url, _):
+            server.wait_for(said, lambda: said in refusal('--etcd', url))
 
 
 def consul_token(consul, folder, name, rules):
