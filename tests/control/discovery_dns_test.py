@@ -85,10 +85,9 @@ def wrapper(folder, command):
     return str(path)
 
 
-def lacks_root():
+def require_root():
     if os.geteuid() != 0:
-        print('        needs root for a namespace')
-    return os.geteuid() != 0
+        raise server.Skipped('namespaces need root')
 
 
 def start_with_tls(folder, number, names, more=''):
@@ -139,8 +138,7 @@ def test_bad_srv_targets_hide_no_good_one():
 
 
 def test_search_list_applies_to_names_and_not_to_targets():
-    if lacks_root():
-        return
+    require_root()
     records = {'_route._tcp.nats.svc.test': ['pod.test'], 'pod.test': ['127.0.0.2'],
                'nats.svc.test': ['127.0.0.2']}
     for entry in '_route._tcp.nats', f'nats:{ROUTE_PORT}':

@@ -17,7 +17,7 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 import server  # noqa: E402
-from discovery_dns_test import lab, lacks_root, scene  # noqa: E402
+from discovery_dns_test import lab, require_root, scene  # noqa: E402
 from discovery_test import (  # noqa: E402
     BINARY, ROUTE_PORT, Consul, Etcd, Tool, options_file, start, wait_for_mesh)
 
@@ -121,8 +121,7 @@ def test_etcd_with_tls_and_client_certificates():
 
 
 def test_consul_with_tls_and_client_certificates():
-    if Consul.is_missing():
-        return
+    Consul.require()
     (cert, key), port = lab.pair('named'), server.free_port()
     options = (f'ports {{ https = {port} }}, verify_incoming_https = true, cert_file = "{cert}", '
                f'key_file = "{key}", ca_file = "{lab.pair("ca")[0]}"')
@@ -157,8 +156,7 @@ def test_proxy_variables_redirect_nothing():
 
 
 def test_client_advertise_is_not_registered():
-    if lacks_root():  # the listeners are on every address
-        return
+    require_root()  # the listeners are on every address
     for more, host in (('', '127.0.0.1'), (', advertise: "127.0.0.9"', '127.0.0.9')):
         with scene() as folder, Etcd(str(folder)) as etcd:
             one = server.Server(
@@ -289,8 +287,7 @@ def consul_token(consul, folder, name, rules):
 
 
 def test_consul_token_that_sees_nothing_is_reported():
-    if Consul.is_missing():
-        return
+    Consul.require()
     service, node = 'service "nats" { policy = "write" }', 'node_prefix "" { policy = "read" }'
     with scene() as folder, Consul() as consul:
         url = f'http://127.0.0.1:{consul.port}'
@@ -310,8 +307,7 @@ def test_consul_token_that_sees_nothing_is_reported():
 
 
 def test_consul_agent_without_servers_is_passed_over():
-    if Consul.is_missing():
-        return
+    Consul.require()
     port = server.free_port()
     with scene() as folder, Consul() as consul, \
             start_consul(f'-data-dir={folder}/consul', f'-http-port={port}'):
@@ -324,8 +320,7 @@ def test_consul_agent_without_servers_is_passed_over():
 
 
 def test_checks_of_other_services_are_not_fetched():
-    if Consul.is_missing():
-        return
+    Consul.require()
     port = server.free_port()
     with scene(), start_consul('-dev', f'-http-port={port}'):
         url = f'http://127.0.0.1:{port}'

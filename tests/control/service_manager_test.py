@@ -10,7 +10,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 import server  # noqa: E402
-from discovery_dns_test import lacks_root, scene, wrapper  # noqa: E402
+from discovery_dns_test import require_root, scene, wrapper  # noqa: E402
 from discovery_test import BINARY, ROUTE_PORT, Etcd, page, start  # noqa: E402
 
 ALLOW, KILL_PROCESS, ENOSYS = 0x7fff0000, 0x80000000, 0x00050000 | errno.ENOSYS
@@ -62,8 +62,7 @@ def start_as_pid_1(folder, etcd):
 
 
 def test_pid_1_withdraws_before_it_exits():
-    if lacks_root():
-        return
+    require_root()
     for sent in signal.SIGTERM, signal.SIGUSR2:
         with scene() as folder, Etcd(str(folder)) as etcd:
             one, process = start_as_pid_1(folder, etcd)
@@ -73,8 +72,7 @@ def test_pid_1_withdraws_before_it_exits():
 
 
 def test_pid_1_reaps_the_children_of_control():
-    if lacks_root():
-        return
+    require_root()
     with scene() as folder, Etcd(str(folder)) as etcd:
         _, process = start_as_pid_1(folder, etcd)
         control, *helpers = family(process)[1:]
