@@ -2,14 +2,20 @@
 
 #include "dataplane/base/counter.hh"
 
+#include <cstdint>
+
 namespace wirebird::broker {
 
 /// What one broker has done and refused. Raised by its worker, read by any thread.
 struct counters {
-  counter in_msgs;    ///< messages that clients published, refused ones too
-  counter in_bytes;   ///< headers and payload of those messages
-  counter out_msgs;   ///< messages written for subscribers
-  counter out_bytes;  ///< headers and payload of those messages, without stripped headers
+  counter in_msgs;           ///< messages that clients published, refused ones too
+  counter in_bytes;          ///< headers and payload of those messages
+  counter out_msgs;          ///< messages written for subscribers
+  counter out_bytes;         ///< headers and payload of those messages, without stripped headers
+  counter system_in_msgs;    ///< published messages that belong to the system account
+  counter system_in_bytes;   ///< headers and payload of messages published in the system account
+  counter system_out_msgs;   ///< written messages that belong to the system account
+  counter system_out_bytes;  ///< headers and payload of messages written in the system account
 
   counter connections;            ///< client connections accepted
   counter connections_exceeded;   ///< connections refused: max_connections
@@ -71,6 +77,25 @@ struct counters {
   counter fanouts_split;       ///< messages whose delivery took several iterations
   counter no_responders;       ///< 503s sent: a request without a subscriber
 
+  /// Counts messages that were read from clients or routes. `is_system`: their account.
+  void count_in(std::uint64_t messages, std::uint64_t bytes, bool is_system) noexcept {
+    in_msgs.add(messages);
+    in_bytes.add(bytes);
+    if (!is_system) [[likely]]
+      return;
+    system_in_msgs.add(messages);
+    system_in_bytes.add(bytes);
+  }
+  /// The same for messages that were written.
+  void count_out(std::uint64_t messages, std::uint64_t bytes, bool is_system) noexcept {
+    out_msgs.add(messages);
+    out_bytes.add(bytes);
+    if (!is_system) [[likely]]
+      return;
+    system_out_msgs.add(messages);
+    system_out_bytes.add(bytes);
+  }
+
   /// Calls `visit(name, counter)` for each.
   template <typename Visitor>
   void for_each(Visitor&& visit) const {
@@ -78,6 +103,10 @@ struct counters {
     visit("in_bytes", in_bytes);
     visit("out_msgs", out_msgs);
     visit("out_bytes", out_bytes);
+    visit("system_in_msgs", system_in_msgs);
+    visit("system_in_bytes", system_in_bytes);
+    visit("system_out_msgs", system_out_msgs);
+    visit("system_out_bytes", system_out_bytes);
     visit("connections", connections);
     visit("connections_exceeded", connections_exceeded);
     visit("connections_no_memory", connections_no_memory);

@@ -35,8 +35,8 @@ struct route_rules {
 
 /// The names of both accounts, as all servers of a cluster know them.
 struct account_names {
-  std::string common = "$G";  ///< of all clients that are not in the system account
-  std::string system = "$SYS";
+  std::string common = "$G";    ///< of all clients that are not in the system account
+  std::string system = "$SYS";  ///< empty: there is no system account
 };
 
 /// The configuration of a broker: one immutable, numbered snapshot that all workers share and that

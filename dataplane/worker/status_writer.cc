@@ -273,10 +273,14 @@ bool status_writer::step(const worker& self, instant now) noexcept {
 void status_writer::copy_routes(const worker& self) noexcept {
   const broker::routes& all = self.broker.cluster_routes();
   std::size_t written = 0;
+  std::uint64_t of_system = 0;
   for (std::size_t place = 0; place < all.places() && written < share_.route_count; ++place) {
     const auto summary = all.summary(place);
-    if (summary) write_row(share_.routes, written++, row_of(*summary));
+    if (!summary) continue;
+    write_row(share_.routes, written++, row_of(*summary));
+    of_system += summary->system_subscriptions;
   }
+  store(offsetof(worker_record, route_subscriptions_of_system), of_system);
   store(offsetof(worker_record, route_rows), written);
 }
 

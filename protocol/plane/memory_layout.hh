@@ -80,6 +80,8 @@ struct worker_record {
   std::uint64_t cache_fan_out;      ///< of all of them: clients, queue groups and other workers
   std::uint64_t cache_fan_out_max;  ///< of one of them
   std::uint64_t route_rows;         ///< rows of routes that are valid since the last refresh
+  /// The part of the subscriptions in those rows that belongs to the system account.
+  std::uint64_t route_subscriptions_of_system;
 };
 
 /// A list_record is a sequence and then entries one behind the other, each this head, subject,

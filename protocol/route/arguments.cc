@@ -61,8 +61,9 @@ bool read_arguments(std::string_view line, bool has_origin, route_subscribe_op& 
   return op.queue.empty() == weight.empty() && line.empty();
 }
 
-bool read_arguments(std::string_view line, route_unsubscribe_op& op) noexcept {
+bool read_arguments(std::string_view line, bool has_origin, route_unsubscribe_op& op) noexcept {
   if (has_cr(line)) return false;
+  if (has_origin) op.origin = take_argument(line);
   op.account = take_argument(line);
   op.subject = take_argument(line);
   op.queue = take_argument(line);

@@ -47,7 +47,8 @@ class queue_names {
                                   route_subscribe_op& op) noexcept;
 
 /// RS- and LS-.
-[[nodiscard]] bool read_arguments(std::string_view line, route_unsubscribe_op& op) noexcept;
+[[nodiscard]] bool read_arguments(std::string_view line, bool has_origin,
+                                  route_unsubscribe_op& op) noexcept;
 
 /// RMSG, HMSG (`has_header_size`), LMSG (`has_origin` too).
 [[nodiscard]] bool read_arguments(std::string_view line, bool has_origin, bool has_header_size,

@@ -19,6 +19,8 @@ struct route_connect {
   std::string cluster;
   bool cluster_dynamic = false;  ///< `cluster` was drawn, not configured
   bool lnoc = false;             ///< takes LS+, LS- and LMSG
+  bool lnocu = false;            ///< this and the next: as in route_info
+  bool ln = false;
 
   // Only read: each shows that the connection is for another port.
   std::string lang;     ///< a client's
@@ -37,6 +39,8 @@ struct route_connect {
     of.add("cluster", self.cluster);
     of.add_if_set("cluster_dynamic", self.cluster_dynamic);
     of.add_if_set("lnoc", self.lnoc);
+    of.add_if_set("lnocu", self.lnocu);
+    of.add_if_set("ln", self.ln);
     of.read_only("lang", self.lang);
     of.read_only("gateway", self.gateway);
     of.read_only("account", self.account);

@@ -50,10 +50,13 @@ struct route_info {
   subject_rules import_rules;
   subject_rules export_rules;
   bool lnoc = false;     ///< takes LS+, LS- and LMSG
+  bool lnocu = false;    ///< takes the origin in LS-, and sends it to a peer that does
+  bool ln = false;       ///< takes the origin `_` for leaf nodes that name no cluster
   std::string wirebird;  ///< our own version; nats-server has no such field
 
   // Only read: what newer servers and gateways add, and we never pass on.
   std::string gateway;
+  std::string gateway_url;           ///< the sender has gateways to other clusters
   std::string route_account;         ///< the connection is for this account alone
   std::int64_t route_pool_size = 0;  ///< connections that the sender would open to each peer
 
@@ -72,8 +75,11 @@ struct route_info {
     of.add_if_set("import", self.import_rules);
     of.add_if_set("export", self.export_rules);
     of.add_if_set("lnoc", self.lnoc);
+    of.add_if_set("lnocu", self.lnocu);
+    of.add_if_set("ln", self.ln);
     of.add_if_set("wirebird", self.wirebird);
     of.read_only("gateway", self.gateway);
+    of.read_only("gateway_url", self.gateway_url);
     of.read_only("route_account", self.route_account);
     of.read_only("route_pool_size", self.route_pool_size);
   }

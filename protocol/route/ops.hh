@@ -22,11 +22,13 @@ struct route_subscribe_op {
   std::uint32_t weight = 0;
 };
 
-/// RS- account subject [queue], and LS- with the same arguments.
+/// RS- account subject [queue]
+/// LS- [origin] account subject [queue]
 struct route_unsubscribe_op {
   std::string_view account{};
   std::string_view subject{};
-  std::string_view queue{};  ///< empty: the plain subscriptions
+  std::string_view queue{};   ///< empty: the plain subscriptions
+  std::string_view origin{};  ///< LS- between servers that both announce `lnocu`
 };
 
 /// RMSG account subject [reply | + reply queue... | '|' queue...] size

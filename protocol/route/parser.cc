@@ -28,7 +28,8 @@ route_event route_parser::on_line(verb name, std::string_view arguments) noexcep
     case verb::lsub: return on_subscribe(name, arguments);
     case verb::runsub:
     case verb::lunsub:
-      return read_arguments(arguments, *std::construct_at(&operation_.unsubscribe))
+      return read_arguments(arguments, name == verb::lunsub && has_unsubscribe_origins_,
+                            *std::construct_at(&operation_.unsubscribe))
                  ? route_event::unsubscribe
                  : refuse_arguments();
     case verb::ping: return route_event::ping;

@@ -40,6 +40,10 @@ class route_parser : public line_parser {
   /// Takes at most one event from the front of `input` and advances `input` past it.
   [[nodiscard]] route_event next(std::string_view& input) noexcept;
 
+  /// The peer has announced `lnocu`: its LS- begins with the origin. The line does not show that.
+  void expect_unsubscribe_origins() noexcept { has_unsubscribe_origins_ = true; }
+  [[nodiscard]] bool has_unsubscribe_origins() const noexcept { return has_unsubscribe_origins_; }
+
   // What the last event carried; valid until the next call of next().
   [[nodiscard]] std::string_view json() const noexcept { return arguments(); }
   [[nodiscard]] const route_subscribe_op& subscribe() const noexcept {
@@ -67,6 +71,7 @@ class route_parser : public line_parser {
   [[nodiscard]] route_event refuse_arguments() noexcept;
 
   operation operation_;
+  bool has_unsubscribe_origins_ = false;
 };
 
 }  // namespace wirebird::protocol

@@ -10,7 +10,7 @@ broker_test = executable('broker_test',
   'peers/workers_simulation_judge.cc', 'peers/workers_test.cc', 'route/cluster_test.cc',
   'route/faults_test.cc', 'route/hostile_peers_test.cc', 'route/import_export_test.cc',
   'route/queue_runs_test.cc', 'route/route_test.cc', 'route/servers.cc',
-  'route/request_identity_test.cc',
+  'route/leaf_interest_test.cc', 'route/request_identity_test.cc',
   dialect_table,
   include_directories: root_include, cpp_args: test_args, dependencies: [broker_dep, gtest_dep],
   override_options: in_test_groups)

@@ -23,10 +23,9 @@ void client_session::on_bytes(slice_queue& unread, instant now) {
     caught_up_bytes_ = is_behind_unsubscribe ? static_cast<std::uint32_t>(input.size()) : 0;
     unread.consume(offered - input.size());
   }
-  if (!terms_.is_control) {
-    state_.counts.in_msgs.add(traffic_.in_msgs - before.in_msgs);
-    state_.counts.in_bytes.add(traffic_.in_bytes - before.in_bytes);
-  }
+  if (!terms_.is_control)
+    state_.counts.count_in(traffic_.in_msgs - before.in_msgs, traffic_.in_bytes - before.in_bytes,
+                           terms_.is_system);
   on_read(!unread.empty(), now);
 }
 

@@ -125,8 +125,7 @@ class delivery {
   /// `size`: headers and payload.
   void on_taken(subscription& by, std::size_t count, std::size_t size) {
     by.delivered += count;
-    state_.counts.out_msgs.add(count);
-    state_.counts.out_bytes.add(size);
+    state_.counts.count_out(count, size, message_.from.is_system);
     by.owner->on_delivered(count, size, is_bulk_, message_.received, now_);
   }
 

@@ -80,8 +80,7 @@ bool route_delivery::keeps_tails(const subscriber& route) const noexcept {
 void route_delivery::finish(subscriber& route, message_set written, std::size_t bytes,
                             bool is_all) {
   const auto count = static_cast<std::size_t>(std::popcount(written));
-  flow_.counts.out_msgs.add(count);
-  flow_.counts.out_bytes.add(bytes);
+  flow_.counts.count_out(count, bytes, message_.from.is_system);
   if (count > 0) route.on_delivered(count, bytes, false, message_.received, now_);
   if (!is_all) return route.on_delivery_failed(now_);
   if (route.lags()) [[unlikely]]

@@ -24,6 +24,7 @@ class route_input {
   /// Reads up to the end of the input, or until the session stops reading. `piece`: the memory in
   /// which the input lies.
   void parse(route_session&, const slice& piece, std::string_view& input, instant now);
+  [[nodiscard]] protocol::route_parser& parser() noexcept { return input_.parser(); }
   /// Frees the memory of unfinished input. requires: the session is closed, and not within parse().
   void release(publisher& owner) noexcept { input_.release(owner); }
 

@@ -38,8 +38,9 @@ client_identity route_session::identity() const noexcept {
 }
 
 route_summary route_session::summary() const noexcept {
-  return {name(),         is_registered(),         peer_id_,        peer_name_, start_,
-          last_activity_, keepalive_.round_trip(), output().size(), traffic_,   wanted_};
+  return {name(),           is_registered(),         peer_id_,        peer_name_, start_,
+          last_activity_,   keepalive_.round_trip(), output().size(), traffic_,   wanted_,
+          wanted_of_system_};
 }
 
 void route_session::register_peer(unsigned number, const route_peer& peer, instant now) {
@@ -50,8 +51,9 @@ void route_session::register_peer(unsigned number, const route_peer& peer, insta
   terms_.echo = peer.takes_back_messages;
   to_send_.emplace();
   std::string lines;
-  append_interest_line(lines, state_.rules,
-                       {table_subject(state_.service_replies + ">", true), {}, 1});
+  if (!state_.rules.accounts.system.empty())
+    append_interest_line(lines, state_.rules,
+                         {table_subject(state_.service_replies + ">", true), {}, 1});
   write(lines);
   resume(pause_reason::verdict, now);
 }
@@ -124,7 +126,8 @@ bool route_session::clean_up(std::uint32_t slots) {
   input_.release(*this);
   release_replies();
   if (number_ && !is_forgotten_ && !state_.peers.is_backed_up())
-    is_forgotten_ = state_.interest.forget_some(*number_, to_forget_, slots);
+    is_forgotten_ =
+        leaves_.forget_some(slots) && state_.interest.forget_some(*number_, to_forget_, slots);
   return (!number_ || is_forgotten_) && !has_connection();
 }
 

@@ -5,6 +5,7 @@
 #include "dataplane/broker/broker_state.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/publish/publication.hh"
+#include "dataplane/broker/route/leaf_interest.hh"
 #include "dataplane/broker/route/route_events.hh"
 #include "dataplane/broker/route/route_input.hh"
 #include "protocol/protocol_error.hh"
@@ -30,7 +31,8 @@ inline constexpr duration route_greeting_time_max = std::chrono::seconds(10);
 ///
 ///     greeting --first INFO--> waits for the decision --register_peer()--> registered
 ///
-/// Before it is registered, a peer can only send CONNECT, INFO and PING.
+/// Before it is registered, a peer can only send CONNECT, INFO and PING. If it dialled and goes on
+/// to interest or messages without an INFO, its CONNECT stands for that INFO.
 class route_session final : public publisher {
  public:
   route_session(routes&, broker_state&, const protocol::limits&, stream::connection&,
@@ -99,12 +101,17 @@ class route_session final : public publisher {
   [[nodiscard]] bool expects_connect() const noexcept {
     return dial_ == 0 && !has_sent_connect_ && state_.rules.route.login_required;
   }
-  /// returns: whether an operation may begin with this byte. If not, the route is closed.
+  /// returns: whether an operation may begin with this byte. If not, the route is closed or
+  /// waits for the decision.
   [[nodiscard]] bool may_begin(char first, instant now);
   void on_connect(std::string_view json, instant now);
   void on_info(std::string_view json, instant now);
+  /// Passes an INFO on. After the first one the peer waits for the decision.
+  void tell_info(std::string_view json, instant now);
   void on_subscribe(const protocol::route_subscribe_op&, instant now);
   void on_unsubscribe(const protocol::route_unsubscribe_op&, instant now);
+  /// Applies one line of interest. `origin`: empty for the peer's own clients.
+  void set_interest(std::string_view origin, const interest_change&);
   /// After each change: the peer waits if it may cause no more of them now, because other workers
   /// have to catch up or the iteration would get too long.
   void pace_changes();
@@ -134,6 +141,9 @@ class route_session final : public publisher {
   std::optional<subject_walk> to_send_;  ///< this server's interest; nothing when all is sent
   subject_walk to_forget_;               ///< the peer's interest, after the end
   std::size_t wanted_ = 0;               ///< subjects and queue groups that the peer wants
+  std::size_t wanted_of_system_ = 0;     ///< those of them in the system account
+  leaf_interest leaves_;
+  std::string implied_info_;  ///< what the CONNECT says of the peer, until its first INFO
   bool has_sent_connect_ = false;
   bool has_sent_info_ = false;
   bool has_lost_line_ = false;

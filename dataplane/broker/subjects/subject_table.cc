@@ -128,6 +128,16 @@ std::uint32_t subject_table::count_clients(std::string_view subject,
   return group == nullptr ? 0 : count_clients(*group);
 }
 
+std::uint32_t subject_table::members_on_route(std::string_view subject, std::string_view queue,
+                                              unsigned route) const noexcept {
+  if (queue.empty()) {
+    const subject_entry* const entry = find_entry(subject);
+    return entry != nullptr && (entry->routes >> route & 1) != 0 ? 1 : 0;
+  }
+  const subscription* const remote = find_remote(subject, queue, subscriber_kind::route, route);
+  return remote == nullptr ? 0 : remote->weight;
+}
+
 std::uint32_t subject_table::count_route_members(std::string_view subject,
                                                  std::string_view queue) const noexcept {
   const queue_group* const group = find_group(subject, queue);

@@ -61,6 +61,10 @@ class subject_table {
   /// returns: members of the queue group behind all routes of this worker.
   [[nodiscard]] std::uint32_t count_route_members(std::string_view subject,
                                                   std::string_view queue) const noexcept;
+  /// Members of a group on one route of this worker; for an empty `queue`, 1 if the route has plain
+  /// subscriptions.
+  [[nodiscard]] std::uint32_t members_on_route(std::string_view subject, std::string_view queue,
+                                               unsigned route) const noexcept;
   [[nodiscard]] static std::uint32_t count_clients(const subject_entry&) noexcept;
   [[nodiscard]] static std::uint32_t count_clients(const queue_group&) noexcept;
   /// Calls `visit(const subject_entry&)` for up to about `slots` subjects, or behind the last one

@@ -133,7 +133,8 @@ TEST_F(route, interest_before_registration_closes_the_route) {
   peer.send("RS+ $G a\r\n");
   EXPECT_FALSE(peer.is_open());
   ASSERT_EQ(control.closed.size(), 1U);
-  EXPECT_EQ(control.closed[0].second, "Protocol Violation");
+  EXPECT_EQ(control.closed[0].second,
+            "Protocol Violation: interest or a message before the greeting");
 }
 
 class route_with_small_pending : public route {
