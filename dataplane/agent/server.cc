@@ -119,8 +119,8 @@ class server {
     tls_service_.open(workers_.all(), first);
     workers_.start();
     if (placed.pinned) workers_.pin(placed.workers);
-    log_.info("Server is ready");
-    write_ports_file();
+    announce_readiness();
+    if (!is_ready_) cluster_.log_lack_of_control();
     const int exit_code = wait_for_the_end();
     log_.info("Initiating Shutdown...");
     control_.tell_end();
@@ -182,6 +182,15 @@ class server {
     const int error = stay_on(placed.others);
     if (error != 0)
       log_.warning(std::string("cannot keep off the workers' CPUs: ") + std::strerror(error));
+  }
+
+  /// Only wirebird-control opens routes, so a server in a cluster is not ready before one has
+  /// connected. Routes outlive control, so the server stays ready after that.
+  void announce_readiness() {
+    if (is_ready_ || (cluster_.routes() != nullptr && !control_.is_up())) return;
+    is_ready_ = true;
+    log_.info("Server is ready");
+    write_ports_file();
   }
 
   void log_access() {
@@ -267,7 +276,7 @@ class server {
     for (const std::string& warning : plan.warnings) log_.warning(warning);
     if (next.ports_file_dir != options_.ports_file_dir) {
       ports_file_.emplace(next.ports_file_dir);
-      write_ports_file();
+      if (is_ready_) write_ports_file();
     }
     options_ = std::move(next);
     if (route_registry* const routes = cluster_.routes()) routes->use(options_.cluster);
@@ -326,6 +335,9 @@ class server {
   }
 
   int wait_for_the_end() {
+    // Control may have asked for the state of the routes during the start. Nothing would end the
+    // first poll() for that answer.
+    control_.tell();
     for (;;) {
       std::vector<pollfd> waited{
           control_.watched(), {signals_.descriptor(), POLLIN, 0}, transport_.watched()};
@@ -336,6 +348,7 @@ class server {
       const int patience_ms = is_leaving() ? leaving_look_ms : returns ? quiet_time_ms : -1;
       int ready = poll(waited.data(), waited.size(), control_.patience_ms(patience_ms));
       control_.serve();
+      announce_readiness();
       if (ready > 0 && waited.front().revents != 0) --ready;
       if (ready != 0)
         resources_.on_busy();
@@ -364,6 +377,7 @@ class server {
   budget budget_;
   privileges privileges_;
   snapshots snapshots_;
+  bool is_ready_ = false;
   instant closing_at_ = never;  // end of a lame duck's grace period
   std::optional<ports_file> ports_file_;
   control_link control_{log_};

@@ -14,5 +14,5 @@ if have_port
     env: {'WIREBIRD_BINARY': wirebird_exe.full_path(),
       'LSAN_OPTIONS': 'print_suppressions=0:suppressions='
         + meson.project_source_root() / 'tests/system/leaks.supp'},
-    depends: wirebird_exe, suite: ['system', 'net'], timeout: 300)
+    depends: [wirebird_exe, control_exe], suite: ['system', 'net'], timeout: 300)
 endif

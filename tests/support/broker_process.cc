@@ -35,10 +35,15 @@ broker_process::broker_process(transport where, broker_setting setting,
   child_ = std::make_unique<process>(command, sanitizer_environment(), limits);
   // A virtual machine computes every instruction, and DPDK needs many to start.
   const milliseconds limit = card_of(where) != nullptr ? 5 * patience : patience;
+  const auto has_said = [this](const char* text) {
+    return child_->output().find(text) != std::string::npos;
+  };
   const bool ready = eventually(
-      [this] {
-        return !child_->is_running() ||
-               child_->output().find("Server is ready") != std::string::npos;
+      [&] {
+        // The virtual machine has no wirebird-control, so a node of a cluster never gets ready
+        // there.
+        return !child_->is_running() || has_said("Server is ready") ||
+               (card_of(where) != nullptr && has_said("without wirebird-control"));
       },
       limit);
   if (!ready || !child_->is_running()) {

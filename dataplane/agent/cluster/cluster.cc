@@ -55,6 +55,12 @@ std::string cluster::listen(transport& connections) {
   return "";
 }
 
+void cluster::log_lack_of_control() {
+  log_.error("Cannot join " + (name_.empty() ? "the cluster" : "cluster \"" + name_ + "\"") +
+             " without wirebird-control: this server has no routes and is not ready until control "
+             "connects");
+}
+
 void cluster::set_client_urls(const protocol::plane::client_urls& urls) {
   urls_.set(urls.own, urls.others);
   websocket_urls_.set(urls.own_websocket, urls.others_websocket);

@@ -24,6 +24,8 @@ class cluster {
   [[nodiscard]] std::string open(const config::options&, transport&, std::vector<worker::worker*>);
   /// Peers can connect from now on. returns: likewise.
   [[nodiscard]] std::string listen(transport&);
+  /// The server has started, but no wirebird-control has connected yet.
+  void log_lack_of_control();
   /// null without a cluster port.
   [[nodiscard]] route_registry* routes() noexcept { return port_ == 0 ? nullptr : &routes_; }
   [[nodiscard]] bool has_late_orders() const noexcept { return routes_.has_late_orders(); }

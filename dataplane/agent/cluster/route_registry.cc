@@ -2,10 +2,12 @@
 
 #include "dataplane/auth/password.hh"
 #include "dataplane/config/host_port.hh"
+#include "dataplane/worker/clock.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/route/connect.hh"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <variant>
 
@@ -61,6 +63,20 @@ void set_server_name(plane::dial_route& order, const config::route_url* url,
   order.server_name = order.server_name.substr(0, plane::reason_bytes_max);
 }
 
+/// Ends of an unregistered route that need no line from here. Probes of balancers and second
+/// connections of a peer hang up, and control reports a dial that ends so. The worker logs an -ERR
+/// and bytes that are not the route protocol.
+bool is_quiet_end(std::string_view reason) {
+  constexpr std::array<std::string_view, 5> quiet{"Client Closed", "Read Error", "Write Error",
+                                                  "Server Shutdown", "Protocol Violation"};
+  return std::ranges::find(quiet, reason) != quiet.end();
+}
+
+void wake_for_orders(worker::worker& one) {
+  if (one.sockets) one.sockets->wake();
+  if (one.port) one.port->queue.wake();
+}
+
 }  // namespace
 
 void route_registry::open(std::vector<worker::worker*> workers,
@@ -92,8 +108,7 @@ bool route_registry::give(std::size_t worker, std::string packet) {
   worker::worker& one = *workers_[worker];
   waiting_messages& late = late_orders_[worker];
   const bool is_given = late.empty() && one.routes->give(packet);
-  if (one.sockets) one.sockets->wake();
-  if (one.port) one.port->queue.wake();
+  wake_for_orders(one);
   if (is_given || late.add(std::move(packet))) return true;
   if (follows_ && !std::exchange(repeats_, true))
     log_.error("a worker takes no orders about routes");
@@ -105,9 +120,12 @@ bool route_registry::has_late_orders() const noexcept {
 }
 
 void route_registry::give_late_orders() {
-  for (std::size_t i = 0; i < workers_.size(); ++i)
+  for (std::size_t i = 0; i < workers_.size(); ++i) {
+    if (late_orders_[i].empty()) continue;
     late_orders_[i].flush(
         [&](std::string_view packet) { return workers_[i]->routes->give(packet); });
+    wake_for_orders(*workers_[i]);
+  }
 }
 
 template <typename Order>
@@ -118,6 +136,9 @@ bool route_registry::pass_on(const Order& order) {
 }
 
 void route_registry::refuse(std::uint64_t id, std::string_view error, std::string_view reason) {
+  // Now and not at its end: the peer may hang up first.
+  if (const auto found = routes_.find(id); found != routes_.end() && !found->second.is_registered)
+    explain(found->second, reason);
   pass_on(plane::close_route{.route = id, .error = error, .reason = reason});
 }
 
@@ -166,6 +187,8 @@ void route_registry::obey(const plane::send_to_route& order) {
 }
 
 void route_registry::obey(const plane::close_route& order) {
+  if (const auto found = routes_.find(order.route); found != routes_.end())
+    found->second.is_explained = true;
   pass_on(order);
 }
 
@@ -177,6 +200,16 @@ void route_registry::obey(const plane::log_line& order) {
 void route_registry::note(std::uint64_t id, const route& one, std::string_view text) {
   log_.info(config::join_host_port(one.address, one.port) + " - rid:" + std::to_string(id) + " - " +
             std::string(text));
+}
+
+void route_registry::explain(route& one, std::string_view reason) {
+  if (std::exchange(one.is_explained, true)) return;
+  // The port of a peer that dials differs at every attempt.
+  const std::string peer =
+      one.dial == 0 ? "from " + one.address : "to " + config::join_host_port(one.address, one.port);
+  const std::string text = "Route " + peer + " failed: " + std::string(reason);
+  if (const auto line = failures_.admit(text, worker::read_clock().time_since_epoch()))
+    log_.warning(*line);
 }
 
 void route_registry::on_control_gone() {
@@ -256,12 +289,13 @@ struct route_registry::event_visitor {
   }
   void operator()(const plane::route_closed& event) const {
     self.logins_.forget(event.route);
-    const auto gone = self.routes_.extract(event.route);
+    auto gone = self.routes_.extract(event.route);
     if (!gone) return;
-    // Probes of balancers come every second: they are not worth a line.
     if (gone.mapped().is_registered)
       self.note(event.route, gone.mapped(),
                 "Router connection closed: " + std::string(event.reason));
+    else if (!is_quiet_end(event.reason))
+      self.explain(gone.mapped(), event.reason);
     self.tell(plane::encode(event));
   }
   void operator()(const plane::dial_failed& event) const {

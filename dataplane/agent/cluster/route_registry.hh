@@ -6,6 +6,7 @@
 #include "dataplane/config/options.hh"
 #include "dataplane/worker/worker.hh"
 #include "protocol/plane/messages.hh"
+#include "protocol/plane/repeat_limit.hh"
 
 #include <concepts>
 #include <cstddef>
@@ -73,9 +74,10 @@ class route_registry {
     std::uint32_t configured = 0;  ///< number of the configured route that it is; 0: none
     bool is_registered = false;
     bool is_authorized = false;
-    std::string connect{};  ///< the peer's, without its password
-    std::string info{};     ///< its first, which is about itself
-    std::string leaving{};  ///< the INFO that says it is in lame duck
+    bool is_explained = false;  ///< the cause of its end is logged, here or by control
+    std::string connect{};      ///< the peer's, without its password
+    std::string info{};         ///< its first, which is about itself
+    std::string leaving{};      ///< the INFO that says it is in lame duck
   };
   struct event_visitor;
 
@@ -94,12 +96,15 @@ class route_registry {
   [[nodiscard]] bool may_repeat() const noexcept { return repeats_ && !has_late_orders(); }
   void repeat_state();
   void note(std::uint64_t id, const route&, std::string_view text);
+  /// Logs why a route does not come about, unless the log has said the same lately.
+  void explain(route&, std::string_view reason);
   void take_verdicts();
 
   log& log_;
   std::vector<worker::worker*> workers_;
   config::cluster_options cluster_;
   route_logins logins_;
+  protocol::plane::repeat_limit failures_;
   std::map<std::uint64_t, route> routes_;
   std::map<std::uint64_t, std::uint32_t> dials_;  ///< those under way; value as route::configured
   std::vector<waiting_messages> late_orders_;     ///< for each worker

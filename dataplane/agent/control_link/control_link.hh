@@ -48,6 +48,8 @@ class control_link {
   /// client connects. It waits 2 s at most, and stops when `interrupt` becomes readable. After that
   /// the log says that pages are missing.
   void wait_for_pages(int interrupt);
+  /// Whether a control has connected and is ready now.
+  [[nodiscard]] bool is_up() const noexcept { return address_.up.load(); }
   /// The monitoring port, if there is one.
   [[nodiscard]] std::optional<served_port> monitoring() const;
 

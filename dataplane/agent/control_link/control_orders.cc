@@ -18,6 +18,7 @@ using answer = std::optional<order_outcome>;
 
 void wake(worker::worker& one) {
   if (one.sockets) one.sockets->wake();
+  if (one.port) one.port->queue.wake();
 }
 
 }  // namespace
