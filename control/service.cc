@@ -85,9 +85,10 @@ void service::on_hello(const link::greeting& from) {
   allowed_.emplace(*memory_);
   const std::size_t most =
       connections_each(1 + from.listeners.size(), http_server::connections_max);
-  system_.emplace(loop_, server.server_id, [this](page_plan plan, http_server::respond user) {
-    show(std::move(plan), std::move(user));
-  });
+  if (!server.system_account.empty())
+    system_.emplace(loop_, server.server_id, [this](page_plan plan, http_server::respond user) {
+      show(std::move(plan), std::move(user));
+    });
   serve(
       relayed_connections(loop_, from.relayed,
                           [this](char purpose, auto made) { on_socket(purpose, std::move(made)); }),
@@ -95,7 +96,7 @@ void service::on_hello(const link::greeting& from) {
   for (const int each : from.listeners) serve_at(each, most);
   enter_sandbox();
   link_.send(plane::encode(plane::ready{}));
-  link_.send(plane::encode(plane::serve_requests{}));
+  if (system_) link_.send(plane::encode(plane::serve_requests{}));
   link_.send(plane::encode(plane::watch{}));
   if (cluster_) cluster_->start();
   send_heartbeat();
@@ -144,10 +145,11 @@ void service::start_services() {
 }
 
 void service::on_socket(char purpose, connection_source::socket given) {
-  if (purpose == plane::connection_to_broker)
+  if (purpose != plane::connection_to_broker) {
+    if (services_) services_->pass(purpose, given.native_handle());
+  } else if (system_) {
     system_->connect(std::move(given));
-  else if (services_)
-    services_->pass(purpose, given.native_handle());
+  }
 }
 
 void service::on_route_event(const plane::from_wirebird& event) {

@@ -3,15 +3,32 @@
 #include "control/cluster/duplicates.hh"
 
 #include <algorithm>
+#include <random>
 #include <utility>
 
 namespace wirebird::control {
+
+namespace {
+
+/// As in nats-server: 15 characters of base64url.
+std::string draw_nonce(std::uint64_t seed) {
+  constexpr std::string_view letters =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+  constexpr std::size_t length = 15;
+  std::mt19937_64 random(seed);
+  std::string nonce(length, ' ');
+  for (char& each : nonce) each = letters[random() % letters.size()];
+  return nonce;
+}
+
+}  // namespace
 
 cluster::cluster(cluster_actions& orders, cluster_settings settings, std::uint64_t seed,
                  std::uint64_t first_dial)
     : orders_(orders),
       settings_(std::move(settings)),
       plan_(seed, first_dial),
+      nonce_(draw_nonce(seed)),
       has_drawn_name_(settings_.is_dynamic) {}
 
 void cluster::start(instant now) {
@@ -81,12 +98,15 @@ void cluster::on_connect(std::uint64_t id, protocol::route_connect connect, inst
   if (found == routes_.end() || found->second.now == route::state::closing) return;
   route& one = found->second;
   if (!connect.lang.empty()) {
+    warn(one, "is refused: a client has connected to the port for routes", now);
     close(id, one, "attempted to connect to route port", "Incorrect Port");
   } else if (!connect.gateway.empty()) {
+    warn(one, "is refused: a gateway has connected to the port for routes", now);
     close(id, one,
           "Rejecting connection from gateway \"" + connect.gateway + "\" on the Route port",
           "Wrong Gateway");
   } else if (!connect.account.empty()) {
+    warn(one, "is refused: its CONNECT asks for an account, as only clients do", now);
     close(id, one, "Authorization Violation", "Authentication Failure");
   } else if (one.now == route::state::registered ||
              accept_name(id, one, connect.cluster, connect.cluster_dynamic, true, now)) {
@@ -106,6 +126,13 @@ void cluster::on_info(std::uint64_t id, protocol::route_info info, instant now) 
   } else {
     on_gossip(std::move(info), now);
   }
+}
+
+void cluster::on_malformed(std::uint64_t id, std::string_view verb, instant now) {
+  // The state of the route stays, so that on_closed() treats a registered peer as lost.
+  if (const auto found = routes_.find(id); found != routes_.end())
+    warn(found->second, "is closed: its " + std::string(verb) + " is malformed", now);
+  orders_.close_route(id, "", "Protocol Violation");
 }
 
 void cluster::on_gossip(protocol::route_info info, instant now) {
@@ -233,6 +260,7 @@ cluster_view cluster::view() const {
                     .port = settings_.listen.port,
                     .import_rules = {settings_.import_allow, settings_.import_deny},
                     .export_rules = {settings_.export_allow, settings_.export_deny}};
+  if (std::string text = gateway_warning(); !text.empty()) made.warnings.push_back(std::move(text));
   for (const host_port& each : settings_.routes) made.urls.push_back(each.text());
   const std::vector<std::string> none;
   made.client_urls = urls_.behind(is_leaving_ ? none : settings_.client_urls);

@@ -5,6 +5,7 @@
 #include "control/cluster/dial_plan.hh"
 #include "control/cluster/types.hh"
 #include "control/plane/cluster_view.hh"
+#include "protocol/plane/repeat_limit.hh"
 #include "protocol/route/connect.hh"
 #include "protocol/route/info.hh"
 
@@ -65,6 +66,8 @@ class cluster {
                  bool is_registered, bool is_configured, instant now);
   void on_connect(std::uint64_t route, protocol::route_connect, instant now);
   void on_info(std::uint64_t route, protocol::route_info, instant now);
+  /// `verb`: INFO or CONNECT, whose JSON cannot be read.
+  void on_malformed(std::uint64_t route, std::string_view verb, instant now);
   void on_closed(std::uint64_t route, std::uint64_t dial, instant now);
   void on_dial_failed(std::uint64_t dial, std::string_view reason, instant now);
   /// Events were lost: wirebird repeats its state.
@@ -100,6 +103,12 @@ class cluster {
   void tell_clients();
   [[nodiscard]] routes_map::iterator find_registered(std::string_view peer);
   void close(std::uint64_t id, route&, std::string_view error, std::string_view reason);
+  /// Logs what is wrong with a route, unless the log has said the same lately.
+  void warn(const route&, const std::string& text, instant now);
+  /// Logs faults of the set-up that the INFO of a new peer shows.
+  void warn_of_peer(const route&, instant now);
+  /// returns: the warning about peers with gateways; empty if there is none.
+  [[nodiscard]] std::string gateway_warning() const;
   /// returns: false if the route was closed.
   [[nodiscard]] bool accept_name(std::uint64_t id, route&, std::string_view name, bool is_drawn,
                                  bool is_connect, instant now);
@@ -135,6 +144,8 @@ class cluster {
   cluster_actions& orders_;
   cluster_settings settings_;
   dial_plan plan_;
+  std::string nonce_;  ///< of the first INFO on a route; nothing is signed with it
+  protocol::plane::repeat_limit warnings_;
   client_urls urls_;
   client_urls websocket_urls_;
   bool has_drawn_name_;  ///< before the cluster's name was learnt

@@ -66,14 +66,14 @@ void cluster_link::on_message(const plane::from_wirebird& message) {
     if (protocol::read_info(one.info, info))
       cluster_.on_info(one.route, std::move(info), at);
     else
-      close_route(one.route, "", "Protocol Violation");
+      cluster_.on_malformed(one.route, "INFO", at);
   };
   const auto on_connect = [&](const plane::route_connect& one) {
     protocol::route_connect connect;
     if (protocol::read_connect(one.connect, connect))
       cluster_.on_connect(one.route, std::move(connect), at);
     else
-      close_route(one.route, "", "Protocol Violation");
+      cluster_.on_malformed(one.route, "CONNECT", at);
   };
   std::visit(
       plane::overloaded{
@@ -161,9 +161,11 @@ void cluster_link::resolve(const std::string& host, bool is_configured) {
 
 void cluster_link::register_route(std::uint64_t route, const protocol::route_info& peer,
                                   const protocol::route_connect* connect) {
+  const std::string_view id = peer.server_id;
+  const std::string_view name = peer.server_name;
   send(plane::encode(plane::register_route{.route = route,
-                                           .peer_id = peer.server_id,
-                                           .peer_name = peer.server_name,
+                                           .peer_id = id.substr(0, plane::reason_bytes_max),
+                                           .peer_name = name.substr(0, plane::reason_bytes_max),
                                            .has_headers = peer.headers,
                                            .takes_back = connect == nullptr || connect->echo}));
 }
@@ -178,11 +180,12 @@ void cluster_link::send_info(std::uint64_t route, const protocol::route_info& in
 
 void cluster_link::close_route(std::uint64_t route, std::string_view error,
                                std::string_view reason) {
-  send(plane::encode(plane::close_route{route, error, reason}));
+  // The error may quote the peer, and wirebird ignores an order with a text that is too long.
+  send(plane::encode(plane::close_route{route, error.substr(0, plane::reason_bytes_max), reason}));
 }
 
 void cluster_link::log(std::string_view text) {
-  send(plane::encode(plane::log_line{text}));
+  send(plane::encode(plane::log_line{text.substr(0, plane::log_line_bytes_max)}));
 }
 
 void cluster_link::set_client_urls(const std::string& cluster, const url_lists& plain,

@@ -17,6 +17,12 @@ std::string route_url(const host_port& where) {
   return "nats-route://" + where.text() + "/";
 }
 
+/// A name that a peer has sent, short enough for a line of the log.
+std::string quoted_name(std::string_view name) {
+  constexpr std::size_t bytes_max = 80;
+  return "\"" + std::string(name.substr(0, bytes_max)) + (name.size() > bytes_max ? "...\"" : "\"");
+}
+
 }  // namespace
 
 protocol::route_info cluster::own_info() const {
@@ -48,6 +54,8 @@ protocol::route_info cluster::own_info() const {
   own.ldm = is_leaving_;
   own.import_rules = {settings_.import_allow, settings_.import_deny};
   own.export_rules = {settings_.export_allow, settings_.export_deny};
+  // Without these, a newer peer withdraws the interest of its clients with that of a leaf node.
+  own.lnoc = own.lnocu = own.ln = true;
   own.wirebird = settings_.wirebird;
   return own;
 }
@@ -59,6 +67,7 @@ protocol::route_connect cluster::own_connect() const {
   own.name = settings_.server_id;
   own.cluster = settings_.name;
   own.cluster_dynamic = has_drawn_name_;
+  own.lnoc = own.lnocu = own.ln = true;
   return own;
 }
 
@@ -69,7 +78,9 @@ host_port cluster::dial_address(const route& one) {
 }
 
 void cluster::announce_self() {
-  orders_.set_info(own_info());
+  protocol::route_info first = own_info();
+  first.nonce = nonce_;
+  orders_.set_info(first);
 }
 
 // Clients keep what an earlier control has told them until all peers are known again.
@@ -95,6 +106,32 @@ void cluster::close(std::uint64_t id, route& one, std::string_view error, std::s
   orders_.close_route(id, error, reason);
 }
 
+void cluster::warn(const route& one, const std::string& text, instant now) {
+  // The port of a peer that dials differs at every attempt.
+  const std::string peer = one.dial == 0 ? "from " + one.remote.host : "to " + one.remote.text();
+  if (const auto line = warnings_.admit("Route " + peer + " " + text, now.time_since_epoch()))
+    orders_.log(*line);
+}
+
+void cluster::warn_of_peer(const route& one, instant now) {
+  if (one.peer->server_name == settings_.server_name)
+    warn(one, "may be refused: another server has our name: " + quoted_name(settings_.server_name),
+         now);
+  if (!one.peer->gateway_url.empty()) warn(one, "loses messages: " + gateway_warning(), now);
+}
+
+std::string cluster::gateway_warning() const {
+  const auto found = std::ranges::find_if(routes_, [](const auto& entry) {
+    const route& one = entry.second;
+    return one.now == route::state::registered && one.peer != nullptr &&
+           !one.peer->gateway_url.empty();
+  });
+  if (found == routes_.end()) return {};
+  return "server " + quoted_name(found->second.peer->server_name) +
+         " has gateways, which this server does not support. Messages and replies from clients of "
+         "this server do not reach other clusters, although requests from there arrive here";
+}
+
 bool cluster::accept_name(std::uint64_t id, route& one, std::string_view name, bool is_drawn,
                           bool is_connect, instant now) {
   constexpr std::string_view reason = "Cluster Name Conflict";
@@ -102,6 +139,11 @@ bool cluster::accept_name(std::uint64_t id, route& one, std::string_view name, b
   switch (compare_names(settings_.name, settings_.is_dynamic, name, is_drawn)) {
     case name_verdict::same: return true;
     case name_verdict::reject:
+      warn(one,
+           "is refused: cluster name " + quoted_name(name) + " does not match " +
+               quoted_name(settings_.name) +
+               (is_drawn ? "; the other server takes ours and dials again" : ""),
+           now);
       close(id, one,
             is_connect ? "Rejecting connection, cluster name \"" + std::string(name) +
                              "\" does not match \"" + settings_.name + "\""
@@ -143,6 +185,8 @@ void cluster::on_first_info(std::uint64_t id, route& one, instant now) {
   // A newer server opens a second connection for one account. Without it, that account's messages
   // come through the first one.
   if (peer.server_id.empty() || !peer.gateway.empty() || !peer.route_account.empty()) {
+    if (peer.server_id.empty()) warn(one, "is refused: the other server has no id", now);
+    if (!peer.gateway.empty()) warn(one, "is refused: the other end is a gateway", now);
     close(id, one, "", "Protocol Violation");
     return;
   }
@@ -150,7 +194,7 @@ void cluster::on_first_info(std::uint64_t id, route& one, instant now) {
   if (peer.server_id == settings_.server_id) {
     close(id, one, "", "Duplicate Route");
   } else if (one.dial == 0 && peer.server_name == settings_.server_name) {
-    orders_.log("another server has our name: " + peer.server_name);
+    warn(one, "is refused: another server has our name: " + quoted_name(peer.server_name), now);
     close(id, one, "", "Duplicate Server Name");
   } else if (const auto old = find_registered(peer.server_id); old != routes_.end()) {
     on_duplicate(id, one, old, now);
@@ -195,6 +239,7 @@ void cluster::register_peer(std::uint64_t id, route& one, instant now) {
   one.is_on_trial = one.dial != 0 && one.peer->auth_required;
   orders_.register_route(id, *one.peer, one.connect ? &*one.connect : nullptr);
   if (is_leaving_) orders_.send_info(id, own_info(), false);
+  warn_of_peer(one, now);
   welcome(one);
   tell_others(id, one);
 }
@@ -237,6 +282,7 @@ void cluster::lose(const route& one, instant now) {
 }
 
 void cluster::tell_others(std::uint64_t id, const route& newcomer) {
+  if (dial_address(newcomer).port == 0) return;  // it has sent no INFO
   protocol::route_info gossip = *newcomer.peer;
   if (gossip.ip.empty()) gossip.ip = route_url(dial_address(newcomer));
   for (const auto& [other, one] : routes_)

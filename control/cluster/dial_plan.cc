@@ -6,7 +6,12 @@
 namespace wirebird::control {
 
 bool dial_plan::is_idle(const target& one) const {
-  return !one.peer.empty() && (one.peer == own_id_ || connected_.contains(one.peer));
+  if (one.peer.empty() || may_be_balanced(one)) return false;
+  return one.peer == own_id_ || connected_.contains(one.peer);
+}
+
+bool dial_plan::may_be_balanced(const target& one) const {
+  return one.peer == own_id_ && is_lasting(one) && !one.is_own_listener;
 }
 
 duration dial_plan::random_up_to(duration most) {
@@ -34,6 +39,7 @@ dial_plan::target* dial_plan::add(const host_port& where, target made) {
 
 void dial_plan::configure(const cluster_settings& settings, instant now) {
   own_id_ = settings.server_id;
+  listen_ = settings.listen;
   connect_retries_ = settings.connect_retries;
   connect_reports_ = std::max<std::uint64_t>(settings.connect_reports, 1);
   reconnect_reports_ = std::max<std::uint64_t>(settings.reconnect_reports, 1);
@@ -92,7 +98,17 @@ void dial_plan::on_announced(const std::string& peer, const host_port& where, bo
 }
 
 void dial_plan::on_identified(std::uint64_t dial, const std::string& peer) {
-  if (const auto found = find(dial); found != targets_.end()) found->second.peer = peer;
+  const auto found = find(dial);
+  if (found == targets_.end()) return;
+  auto& [where, one] = *found;
+  one.peer = peer;
+  const bool is_loopback = where.host.starts_with("127.") || where.host == "::1";
+  one.is_own_listener = where.port == listen_.port &&
+                        (where.host == listen_.host || (listen_.is_unspecified() && is_loopback));
+  if (peer != own_id_)
+    one.self_answers = 0;
+  else
+    ++one.self_answers;
 }
 
 void dial_plan::on_connected(const std::string& peer, const host_port& where) {
@@ -143,7 +159,12 @@ dial_plan::targets::iterator dial_plan::retry(targets::iterator which, instant n
                        now >= one.expires || (!is_lasting(one) && is_idle(one));
   if (is_over) return targets_.erase(which);
   if (one.from == origin::announced) --one.tries_left;
-  one.next = now + pause(one.failures);
+  if (may_be_balanced(one)) {
+    const bool is_quick = connected_.empty() && one.self_answers <= quick_tries_after_self;
+    one.next = now + (is_quick ? pause(1) : pause_after_self);
+  } else {
+    one.next = now + pause(one.failures);
+  }
   return std::next(which);
 }
 
@@ -155,7 +176,8 @@ std::optional<dial_plan::report> dial_plan::report_of(const host_port& where,
                               : one.was_connected      ? reconnect_reports_
                                                        : connect_reports_;
   const report made{where, one.failures + 1};
-  const bool is_shown = !is_idle(one) && (made.attempt == 1 || made.attempt % every == 0);
+  const bool is_shown =
+      !is_idle(one) && !may_be_balanced(one) && (made.attempt == 1 || made.attempt % every == 0);
   return is_shown ? std::optional(made) : std::nullopt;
 }
 
@@ -192,7 +214,7 @@ std::optional<dial_plan::report> dial_plan::on_resolved(const std::string& host,
                   .name = host};
       if (made.from == origin::lost) made.from = origin::announced;
       target* const one = add({address, name.port}, std::move(made));
-      are_idle = are_idle && one != nullptr && is_idle(*one);
+      are_idle = are_idle && one != nullptr && (is_idle(*one) || may_be_balanced(*one));
       if (one == nullptr || !is_lasting(looked_up)) continue;
       if (one->from == origin::configured && looked_up.from == origin::found) continue;
       one->from = looked_up.from;
@@ -217,6 +239,10 @@ dial_plan::due dial_plan::take_due(instant now) {
     if (!where.is_address()) {
       found.lookups[where.host] |= one.from == origin::configured;
       continue;
+    }
+    if (may_be_balanced(one)) {  // the outcome of this attempt is open
+      one.peer.clear();
+      one.failures = 0;
     }
     one.dial = ++last_dial_;
     found.dials.push_back({one.dial, where, one.configured_route, one.needs_login, one.name});

@@ -27,6 +27,11 @@ class dial_plan {
   static constexpr duration lost_time = std::chrono::minutes(10);
   /// How often the addresses of a name are looked up while all of them are connected.
   static constexpr duration lookup_interval = std::chrono::seconds(30);
+  /// An address that has led to this server may be a load balancer's, which leads to another server
+  /// next time. A server without routes dials it so often at the usual pace...
+  static constexpr std::uint64_t quick_tries_after_self = 10;
+  /// ...and otherwise at this one.
+  static constexpr duration pause_after_self = std::chrono::seconds(30);
   /// Addresses and names that may wait at a time; further announcements are ignored.
   static constexpr std::size_t targets_max = 4096;
 
@@ -85,9 +90,11 @@ class dial_plan {
     bool needs_login = false;
     bool is_busy = false;  ///< an attempt or a lookup is under way
     bool was_connected = false;
-    std::uint64_t dial = 0;        ///< the last attempt
-    std::uint64_t failures = 0;    ///< since the last success
-    std::uint64_t tries_left = 0;  ///< of an announced server
+    bool is_own_listener = false;    ///< the address can lead to no other server
+    std::uint64_t dial = 0;          ///< the last attempt
+    std::uint64_t failures = 0;      ///< since the last success
+    std::uint64_t self_answers = 0;  ///< attempts in a row that led to this server
+    std::uint64_t tries_left = 0;    ///< of an announced server
     instant next{};
     instant expires = instant::max();  ///< of a lost server
     std::string peer{};                ///< the server that answered last, or that was announced
@@ -96,6 +103,8 @@ class dial_plan {
   using targets = std::map<host_port, target>;
 
   [[nodiscard]] bool is_idle(const target&) const;
+  /// returns: whether this server answered the last attempt, and another one may answer the next.
+  [[nodiscard]] bool may_be_balanced(const target&) const;
   /// returns: whether the target stays while its server is connected.
   [[nodiscard]] static bool is_lasting(const target& one) noexcept {
     return one.from == origin::configured || one.from == origin::found;
@@ -113,6 +122,7 @@ class dial_plan {
   std::mt19937_64 random_;
   std::uint64_t last_dial_;
   std::string own_id_;
+  host_port listen_;
   std::uint64_t connect_retries_ = 0;
   std::uint64_t connect_reports_ = 1;
   std::uint64_t reconnect_reports_ = 1;

@@ -21,7 +21,7 @@ namespace {
 std::vector<std::string_view> accounts_of(const settings& server) {
   std::vector<std::string_view> names{global_account};
   if (server.account != global_account) names.push_back(server.account);
-  names.push_back(server.system_account);
+  if (!server.system_account.empty()) names.push_back(server.system_account);
   return names;
 }
 
@@ -39,7 +39,7 @@ void add_detail(json_text& out, const snapshot& from, const std::string& account
   out.begin_object("sublist_stats");
   // Both accounts share one table, of which the system account uses next to nothing.
   if (account == from.server.account)
-    add_sublist_stats(out, from);
+    add_sublist_stats(out, from, clients.subscriptions);
   else
     add_no_sublist_stats(out);
   out.end_object();
@@ -54,7 +54,7 @@ page render_accountz(const snapshot& from, const std::string& account) {
   json_text out;
   out.begin_object();
   add_page_head(out, from);
-  out.add("system_account", from.server.system_account);
+  out.add_unless_empty("system_account", from.server.system_account);
   if (account.empty()) {
     out.begin_array("accounts");
     for (const std::string_view name : accounts_of(from.server)) out.element(name);

@@ -31,16 +31,35 @@ void add_empty_object(json_text& out, std::string_view key) {
   out.end_object();
 }
 
-page render_healthz(const snapshot& from) {
+/// `with_code`: the status is part of the text, because the answer does not travel over HTTP.
+page render_healthz(const snapshot& from, bool with_code) {
   const bool is_alive = std::ranges::all_of(from.workers, [&](const auto& worker) {
     return from.monotonic_now_ns - static_cast<std::int64_t>(worker.heartbeat_ns) <
            heartbeat_age_max_ns;
   });
-  if (is_alive && !from.server.lame_duck) return {.body = R"({"status":"ok"})"};
-  return {.status = 503,
-          .content_type = "text/plain; charset=utf-8",
-          .body = R"({"status":"error","error":"failed to be ready for connections after 1ms: )"
-                  R"(server"})"};
+  const bool is_healthy = is_alive && !from.server.lame_duck;
+  page made =
+      is_healthy ? page{} : page{.status = 503, .content_type = "text/plain; charset=utf-8"};
+  json_text out(0);
+  out.begin_object();
+  out.add("status", is_healthy ? "ok" : "error");
+  if (with_code) out.add("status_code", made.status);
+  if (!is_healthy) out.add("error", "failed to be ready for connections after 1ms: server");
+  // Warnings leave the status alone: it drives restarts, which would not help.
+  if (!from.cluster.warnings.empty()) {
+    out.begin_array("warnings");
+    for (const std::string& each : from.cluster.warnings) out.element(each);
+    out.end_array();
+  }
+  out.end_object();
+  made.body = std::move(out).take();
+  return made;
+}
+
+page_plan plan_health(const query& asked, bool with_code) {
+  for (const char* name : {"js-enabled", "js-enabled-only", "js-server-only"})
+    static_cast<void>(asked.boolean(name));
+  return {{}, [with_code](const snapshot& from) { return render_healthz(from, with_code); }, true};
 }
 
 }  // namespace
@@ -90,9 +109,11 @@ page_plan plan_ipqueuesz(const query& asked) {
 }
 
 page_plan plan_healthz(const query& asked) {
-  for (const char* name : {"js-enabled", "js-enabled-only", "js-server-only"})
-    static_cast<void>(asked.boolean(name));
-  return {{}, render_healthz, true};
+  return plan_health(asked, false);
+}
+
+page_plan plan_healthz_with_code(const query& asked) {
+  return plan_health(asked, true);
 }
 
 }  // namespace wirebird::control

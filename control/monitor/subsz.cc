@@ -65,7 +65,9 @@ page render_subsz(const snapshot& from, const subsz_options& options) {
   out.begin_object();
   if (options.has_head || !chosen.empty()) add_page_head(out, from);
   if (is_ours)
-    add_sublist_stats(out, from);
+    add_sublist_stats(out, from,
+                      options.account.empty() ? from.subscriptions()
+                                              : from.figures_of(options.account).subscriptions);
   else
     add_no_sublist_stats(out);
   if (options.has_head || !chosen.empty()) {
@@ -95,7 +97,9 @@ subsz_options read_subsz(const query& asked) {
 }
 
 page_plan plan_subsz_of(subsz_options options) {
-  const rows_wanted wanted{.open = options.lists, .subscriptions = options.lists, .cache = true};
+  const rows_wanted wanted{.open = options.lists || !options.account.empty(),
+                           .subscriptions = options.lists,
+                           .cache = true};
   return {wanted, [options = std::move(options)](const snapshot& from) {
             return render_subsz(from, options);
           }};
@@ -103,10 +107,10 @@ page_plan plan_subsz_of(subsz_options options) {
 
 }  // namespace
 
-void add_sublist_stats(json_text& out, const snapshot& from) {
+void add_sublist_stats(json_text& out, const snapshot& from, std::uint64_t subscriptions) {
   const std::uint64_t hits = from.counter("broker.match_cache_hits");
   const std::uint64_t matches = hits + from.counter("broker.match_cache_misses");
-  out.add("num_subscriptions", from.subscriptions());
+  out.add("num_subscriptions", subscriptions);
   std::uint64_t results = 0;
   std::uint64_t fan_out = 0;
   std::uint64_t widest = 0;

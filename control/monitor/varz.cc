@@ -139,7 +139,7 @@ page render_varz(const snapshot& from) {
   out.end_object();
   out.add("config_load_time", go_time(from.load_ns()));
   add_list(out, "tags", from.server.tags);
-  out.add("system_account", from.server.system_account);
+  out.add_unless_empty("system_account", from.server.system_account);
   out.begin_object("wirebird");
   out.add("version", from.server.wirebird);
   out.add("transport", from.server.transport);

@@ -33,6 +33,7 @@ struct cluster_view {
   protocol::subject_rules import_rules;
   protocol::subject_rules export_rules;
   std::vector<route> routes{};
+  std::vector<std::string> warnings{};  ///< sentences on messages that this cluster loses
 };
 
 }  // namespace wirebird::control

@@ -247,20 +247,28 @@ std::string_view account_of(const protocol::plane::connection_row& client) noexc
 
 account_figures snapshot::figures_of(std::string_view account) const noexcept {
   account_figures clients = sum_of(connections, account);
-  if (account != server.account) return clients;
-  const account_figures others = sum_of(connections, server.system_account);
+  const bool is_system = account == server.system_account;
+  if (account != server.account && !is_system) return clients;
+  account_figures system = sum_of(connections, server.system_account);
+  for (const auto& worker : workers) system.subscriptions += worker.route_subscriptions_of_system;
+  system.out_msgs = counter("broker.system_out_msgs");
+  system.out_bytes = counter("broker.system_out_bytes");
+  system.in_msgs = counter("broker.system_in_msgs");
+  system.in_bytes = counter("broker.system_in_bytes");
+  if (is_system) return system;
   const auto rest = [](std::uint64_t all, std::uint64_t part) { return all - std::min(all, part); };
-  clients.subscriptions = rest(subscriptions(), others.subscriptions);
-  clients.out_msgs = rest(counter("broker.out_msgs"), others.out_msgs);
-  clients.out_bytes = rest(counter("broker.out_bytes"), others.out_bytes);
-  clients.in_msgs = rest(counter("broker.in_msgs"), others.in_msgs);
-  clients.in_bytes = rest(counter("broker.in_bytes"), others.in_bytes);
+  clients.subscriptions = rest(subscriptions(), system.subscriptions);
+  clients.out_msgs = rest(counter("broker.out_msgs"), system.out_msgs);
+  clients.out_bytes = rest(counter("broker.out_bytes"), system.out_bytes);
+  clients.in_msgs = rest(counter("broker.in_msgs"), system.in_msgs);
+  clients.in_bytes = rest(counter("broker.in_bytes"), system.in_bytes);
   return clients;
 }
 
 std::uint64_t snapshot::subscriptions() const noexcept {
   std::uint64_t sum = 0;
   for (const auto& worker : workers) sum += worker.subscriptions;
+  for (const auto& route : routes) sum += route.subscriptions;
   return sum;
 }
 

@@ -129,14 +129,15 @@ struct snapshot {
   [[nodiscard]] std::span<const listed_subscription> listed_of(std::uint64_t cid) const;
   /// Sum over all workers; 0 for an unknown counter. `name`: `room.name`.
   [[nodiscard]] std::uint64_t counter(std::string_view name) const noexcept;
+  /// Of clients and of routes, in all accounts.
   [[nodiscard]] std::uint64_t subscriptions() const noexcept;
   /// Slow consumers closed, for any reason.
   [[nodiscard]] std::uint64_t slow_consumers() const noexcept;
   /// Open client connections of one worker and of all.
   [[nodiscard]] std::uint64_t clients(std::size_t worker) const noexcept;
   [[nodiscard]] std::uint64_t clients() const noexcept;
-  /// returns: what the clients of an account have done; for the common one, also those that have
-  /// gone. requires: rows_wanted had `open`.
+  /// returns: the traffic of an account since the start, and its present clients and
+  /// subscriptions; routes are included. requires: rows_wanted had `open`.
   [[nodiscard]] account_figures figures_of(std::string_view account) const noexcept;
   /// returns: the figures of a route; all zero if it is too new.
   [[nodiscard]] protocol::plane::connection_row route(std::uint64_t id) const noexcept;

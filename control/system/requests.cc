@@ -28,11 +28,15 @@ struct answer_kind {
 };
 
 constexpr std::array of_servers{
-    answer_kind{"VARZ", plan_varz},         answer_kind{"SUBSZ", plan_whole_subsz},
-    answer_kind{"CONNZ", plan_connz},       answer_kind{"ROUTEZ", plan_routez},
-    answer_kind{"GATEWAYZ", plan_gatewayz}, answer_kind{"LEAFZ", plan_leafz},
-    answer_kind{"ACCOUNTZ", plan_accountz}, answer_kind{"JSZ", plan_jsz},
-    answer_kind{"HEALTHZ", plan_healthz},
+    answer_kind{"VARZ", plan_varz},
+    answer_kind{"SUBSZ", plan_whole_subsz},
+    answer_kind{"CONNZ", plan_connz},
+    answer_kind{"ROUTEZ", plan_routez},
+    answer_kind{"GATEWAYZ", plan_gatewayz},
+    answer_kind{"LEAFZ", plan_leafz},
+    answer_kind{"ACCOUNTZ", plan_accountz},
+    answer_kind{"JSZ", plan_jsz},
+    answer_kind{"HEALTHZ", plan_healthz_with_code},
 };
 
 page_plan plan_no_jetstream(const query&) {

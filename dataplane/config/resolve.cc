@@ -204,6 +204,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
         system_account_conflict(to), control_conflict(run), services_conflict(run),
         discovery_conflict(run.discovery), place_workers(to, run)})
     if (!conflict.empty()) result.conflicts.push_back(std::move(conflict));
+  drop_unwanted_system_account(to);
   suit_transport(to, run);
   add_notes(run);
   result.errors = std::move(to.errors);

@@ -134,22 +134,18 @@ TEST_P(routed_messages, headers_from_a_peer_reach_clients) {
   EXPECT_EQ(plain.read_through("hi\r\n"), "MSG a 2 re 2\r\nhi\r\n");
 }
 
-// A peer with leaf nodes names their cluster in LS+ and LMSG where the node announces `lnoc`; to
-// others, and so to Wirebird, it sends RS+ and RMSG.
+// A peer with leaf nodes names their cluster in LS+ and LMSG where the node announces `lnoc`.
 TEST_P(routed_messages, interest_and_messages_of_leaf_clusters_count) {
   start();
-  const bool takes_leaf_lines = dial().next().find("\"lnoc\":true") != std::string::npos;
-  EXPECT_EQ(takes_leaf_lines, GetParam() == transport::oracle);
+  EXPECT_NE(dial().next().find("\"lnoc\":true"), std::string::npos);
   route_peer peer = join({.in_info = ",\"lnoc\":true", .in_connect = ",\"lnoc\":true"});
   raw_client subscriber = client();
   ask(subscriber, "SUB foo 1\r\nSUB foo bar 2\r\n");
-  peer.send(takes_leaf_lines
-                ? "LMSG ln1 $G foo 0 2\r\nok\r\nLMSG ln1 $G foo + reply bar baz 0 2\r\nok\r\n"
-                : "RMSG $G foo 2\r\nok\r\nRMSG $G foo + reply bar baz 2\r\nok\r\n");
+  peer.send("LMSG ln1 $G foo 0 2\r\nok\r\nLMSG ln1 $G foo + reply bar baz 0 2\r\nok\r\n");
   EXPECT_EQ(subscriber.read_through("ok\r\n"), "MSG foo 1 2\r\nok\r\n");
   static_cast<void>(subscriber.read_through("ok\r\n"));
   static_cast<void>(subscriber.read_through("ok\r\n"));
-  apply(peer, takes_leaf_lines ? "LS+ ln1 $G leaf\r\n" : "RS+ $G leaf\r\n");
+  apply(peer, "LS+ ln1 $G leaf\r\n");
   ask(subscriber, "PUB leaf 2\r\nhi\r\n");
   EXPECT_EQ(peer.skip_to("RMSG"), "RMSG $G leaf 2\r\nhi\r\n");
 }

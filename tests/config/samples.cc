@@ -39,6 +39,7 @@ const std::map<std::string_view, std::string> samples{
      "{SYS: {users: [{user: s, password: s}]}, \"a b\": {users: [{user: b, password: b}], "
      "default_permissions: {publish: x}}}, system_account: SYS"},
     {"system_account", "other"},
+    {"no_system_account", "true"},
     {"no_auth_user", "a"},
     {"max_connections", "5"},
     {"max_control_line", "5000"},

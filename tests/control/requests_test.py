@@ -40,8 +40,8 @@ REQUESTS = [('SERVER.PING', '')] + [
         'SUBSZ', 'CONNZ', 'LEAFZ', 'JSZ', 'INFO', 'STATZ', 'CONNS')] + [
     ('ACCOUNT.PING.STATZ', ''), ('ACCOUNT.PING.STATZ', '{"include_unused":true}'),
     ('ACCOUNT.NOPE.INFO', ''), ('ACCOUNT.NOPE.CONNZ', ''), ('ACCOUNT.NOPE.SUBSZ', '')]
-# Members that only wirebird has, and those of features that it lacks.
-LEFT_OUT = {'wirebird', 'imports', 'exports'}
+# Members that only wirebird or newer servers have, and those of features that wirebird lacks.
+LEFT_OUT = {'wirebird', 'status_code', 'imports', 'exports'}
 
 
 class Account(server.Client):

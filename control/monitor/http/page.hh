@@ -41,6 +41,8 @@ struct page_plan {
 [[nodiscard]] page_plan plan_jsz(const query&);
 [[nodiscard]] page_plan plan_ipqueuesz(const query&);
 [[nodiscard]] page_plan plan_healthz(const query&);
+/// For requests in the system account: with `status_code`.
+[[nodiscard]] page_plan plan_healthz_with_code(const query&);
 [[nodiscard]] page_plan plan_metrics(const query&);
 [[nodiscard]] page_plan plan_workerz(const query&);
 [[nodiscard]] page_plan plan_servicez(const query&);

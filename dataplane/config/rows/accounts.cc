@@ -113,12 +113,20 @@ std::string system_account_conflict(const reading& read) {
   return is_there ? "" : "error resolving system account: account missing";
 }
 
+void drop_unwanted_system_account(reading& to) {
+  std::string& name = to.into.system_account;
+  if (to.no_system_account && std::ranges::count(to.accounts, name, &account_block::name) == 0)
+    name.clear();
+}
+
 std::optional<value> accounts_value(const options& of) {
   const auto has = [&of](auth::account in) {
     return std::ranges::count(of.authorization.users, in, &user::account) != 0;
   };
   map accounts;
-  if (has(auth::account::system) || of.system_account != options().system_account)
+  const bool has_own_name =
+      !of.system_account.empty() && of.system_account != options().system_account;
+  if (has(auth::account::system) || has_own_name)
     accounts.push_back({of.system_account, users_of(of, auth::account::system)});
   if (of.account != global_account)
     accounts.push_back({of.account, users_of(of, auth::account::common)});

@@ -14,6 +14,8 @@ void read_accounts(reading&, const entry&);
 void place_accounts(reading&);
 /// returns: nats-server's words where `system_account` names no account; else an empty text.
 [[nodiscard]] std::string system_account_conflict(const reading&);
+/// Applies `no_system_account`: empties the name of the system account, unless `accounts` has it.
+void drop_unwanted_system_account(reading&);
 /// The block as a file has it. Nothing: there is none.
 [[nodiscard]] std::optional<value> accounts_value(const options&);
 

@@ -85,11 +85,19 @@ void judge_authorization(reload_plan& plan, const options& before, const options
 
 /// nats-server shows its default as an empty text.
 std::optional<value> system_account(const options& of) {
-  if (of.system_account == options().system_account) return std::nullopt;
+  if (of.system_account.empty() || of.system_account == options().system_account)
+    return std::nullopt;
   return as_value(of.system_account);
 }
 void read_system_account(reading& to, const entry& one) {
   read_text(to, one, to.into.system_account);
+}
+
+std::optional<value> no_system_account(const options& of) {
+  return as_value(of.system_account.empty());
+}
+void read_no_system_account(reading& to, const entry& one) {
+  read_boolean(to, one, to.no_system_account);
 }
 
 /// Users may change; the account of all clients may not, since routes know it.
@@ -134,6 +142,12 @@ constexpr std::array login_table{
            {"text", flag_kind::text, read_system_account, system_account},
            refused_as("SystemAccount"),
            "Account for requests to servers and their events (default: $SYS)"},
+    option{"no_system_account no_system no_sys_acc",
+           "",
+           "",
+           {"boolean", flag_kind::boolean, read_no_system_account, no_system_account},
+           refused_as("NoSystemAccount"),
+           "Have no system account, unless system_account or accounts names one"},
     option{"",
            "user",
            "user",

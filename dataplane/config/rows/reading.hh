@@ -58,6 +58,7 @@ class reading {
   bool asked_idle = false;                ///< a strategy was given
   bool any_core = false;                  ///< workers may run on any core
   bool has_accounts = false;              ///< there is a block `accounts`, maybe an empty one
+  bool no_system_account = false;         ///< the default system account is not wanted
   std::vector<account_block> accounts;
   position authorization_at;             ///< of the block `authorization`
   bool routes_by_flag = false;           ///< `--routes` names servers

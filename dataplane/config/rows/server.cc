@@ -120,9 +120,6 @@ void read_lame_duck_grace(reading& to, const entry& one) {
     to.error(one.content.where, "invalid lame_duck_grace_period, needs to be positive");
 }
 
-constexpr value_type ignored_boolean{
-    "boolean; no effect", flag_kind::boolean,
-    [](reading& to, const entry& one) { static_cast<void>(to.boolean(one.content)); }};
 /// A number that is not positive is the default.
 template <auto Field>
 inline constexpr value_type as_report_number{"number from 1 on", flag_kind::number,
@@ -238,8 +235,6 @@ constexpr std::array server_table{
            {"boolean; no effect", flag_kind::boolean, read_no_cache},
            stateless,
            "The cache of subject matches has a fixed size and is always on"},
-    option{"no_system_account no_system no_sys_acc", "", "", ignored_boolean, stateless,
-           "The system account is always there"},
     option{"connect_error_reports", "", "", as_report_number<&cluster_options::connect_reports>,
            applied, "Log each Nth failure to connect to a route"},
     option{"reconnect_error_reports", "", "", as_report_number<&cluster_options::reconnect_reports>,

@@ -1,6 +1,7 @@
 #include "control/cluster/dial_plan.hh"
 
 #include <chrono>
+#include <utility>
 
 #include <gtest/gtest.h>
 
@@ -16,6 +17,7 @@ class dialling : public testing::Test {
   void configure(std::vector<host_port> routes, std::uint64_t retries = 0, duration backoff = {}) {
     cluster_settings settings;
     settings.server_id = "us";
+    settings.listen = {"10.0.0.3", 6222};
     settings.routes = std::move(routes);
     settings.connect_retries = retries;
     settings.backoff_max = backoff;
@@ -101,6 +103,25 @@ TEST_F(dialling, connected_server_is_not_dialled_whatever_leads_to_it) {
   plan_.on_identified(due.dials[0].dial, "us");
   static_cast<void>(plan_.on_failed(due.dials[0].dial, now_));
   EXPECT_TRUE(fail_for(seconds(60)).empty()) << "a route to ourselves is dialled once";
+}
+
+TEST_F(dialling, balanced_address_is_dialled_until_another_server_answers) {
+  configure({there_});
+  const auto answer = [this](const std::string& peer) {
+    const instant before = std::exchange(now_, plan_.next_time());
+    const std::uint64_t dial = plan_.take_due(now_).dials.at(0).dial;
+    plan_.on_identified(dial, peer);
+    if (peer == "us") {
+      EXPECT_FALSE(plan_.on_failed(dial, now_)) << "no line in the log";
+    }
+    return now_ - before;
+  };
+  for (std::uint64_t i = 0; i <= dial_plan::quick_tries_after_self; ++i)
+    EXPECT_LE(answer("us"), dial_plan::pause_min + dial_plan::jitter);
+  EXPECT_EQ(answer("us"), dial_plan::pause_after_self);
+  EXPECT_EQ(answer("them"), dial_plan::pause_after_self);
+  plan_.on_connected("them", there_);
+  EXPECT_TRUE(fail_for(seconds(100)).empty());
 }
 
 TEST_F(dialling, every_address_of_a_name_is_dialled_and_changes_are_followed) {
