@@ -28,7 +28,6 @@
 
 #include <chrono>
 #include <csignal>
-#include <cstring>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -93,7 +92,7 @@ class server {
     if (!privileges_.notice().empty()) log_.warning(privileges_.notice());
     for (const std::string& notice : transport_.notices()) log_.warning(notice);
     if (!transport_.path().empty()) log_.info("Packets come through " + transport_.path());
-    leave_to_workers(placed);
+    if (const std::string fault = leave_to_workers(placed); !fault.empty()) log_.warning(fault);
     const std::string unadvertised = advertise(options_, transport_.port(), first.identity);
     if (const std::string why_not = open_control(); !why_not.empty()) return fail(why_not);
     for (worker::worker* const each : workers_.all())
@@ -173,15 +172,6 @@ class server {
                           .route_port = cluster_.port(),
                           .orders = orders(),
                           .list_bytes = budget_.memory.list_bytes(budget_.workers)});
-  }
-
-  /// Keeps this thread off the workers' CPUs. wirebird-control and the helpers start later and
-  /// inherit that.
-  void leave_to_workers(const placement& placed) {
-    if (placed.others.empty()) return;
-    const int error = stay_on(placed.others);
-    if (error != 0)
-      log_.warning(std::string("cannot keep off the workers' CPUs: ") + std::strerror(error));
   }
 
   /// Only wirebird-control opens routes, so a server in a cluster is not ready before one has

@@ -3,6 +3,7 @@
 #include "dataplane/worker/limits.hh"
 
 #include <algorithm>
+#include <cstring>
 #include <functional>
 
 namespace wirebird::agent {
@@ -179,6 +180,12 @@ std::string in_short(const placement& made, config::idle_strategy idle) {
   return text + (idle == config::idle_strategy::spin
                      ? "; " + each + " takes a whole CPU all the time (--idle spin)"
                      : "; " + each + " sleeps while no message is likely (--idle adaptive)");
+}
+
+std::string leave_to_workers(const placement& placed) {
+  const int error = placed.others.empty() ? 0 : stay_on(placed.others);
+  if (error == 0) return "";
+  return std::string("cannot keep off the workers' CPUs: ") + std::strerror(error);
 }
 
 }  // namespace wirebird::agent

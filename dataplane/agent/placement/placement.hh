@@ -42,6 +42,10 @@ struct placement {
 [[nodiscard]] placement plan_shared(const machine&, std::optional<unsigned> workers,
                                     std::optional<double> processors);
 
+/// Keeps the calling thread off the workers' CPUs. wirebird-control and the helpers start later and
+/// inherit that. returns: why not, or an empty text.
+[[nodiscard]] std::string leave_to_workers(const placement&);
+
 /// The output of `--topology`: the machine, the plan, and its reasons.
 [[nodiscard]] std::string describe(const machine&, const placement&);
 
