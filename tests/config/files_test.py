@@ -81,6 +81,14 @@ def test_an_empty_host_means_every_address():
                 one.logs(f'ws://0.0.0.0:{web}')
 
 
+def test_an_empty_host_means_every_address_for_the_listeners_of_control():
+    path = lab.path_of('hosts.conf')
+    path.write_text('control_listen: ":8223"\nservices { gateway: ":8080" }\n')
+    effective = subprocess.run([lab.ours(), '-c', path, '-m', '8222', '--effective'],
+                               check=True, capture_output=True, text=True).stdout
+    assert '"0.0.0.0:8223"' in effective and '"0.0.0.0:8080"' in effective, effective
+
+
 def test_options_without_effect_are_logged():
     text = ''.join(f'{name}: {value}\n' for name, value in WITHOUT_EFFECT.items())
     if lab.newest_oracle():

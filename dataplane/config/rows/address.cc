@@ -63,7 +63,7 @@ void read_endpoint(reading& to, const entry& one, const std::string& name,
   const auto text = to.text(one.content);
   if (!text) return;
   const auto said = split_host_port(*text);
-  const auto address = said ? parse_ip(said->host) : std::nullopt;
+  const auto address = said ? parse_ip(said->host.empty() ? "0.0.0.0" : said->host) : std::nullopt;
   const std::string digits = said ? said->port.value_or("") : "";
   std::uint16_t port = 0;
   const char* const end = digits.data() + digits.size();
