@@ -52,7 +52,9 @@ discovery_settings discovery_settings::parse(const std::string& json) {
   discovery_settings made;
   std::uint64_t pid = 0, ttl_ns = 0, route_port = 0, client_port = 0, http_port = 0;
   std::string route_host, route_advertise, client_host, http_host;
-  std::vector<std::string> etcd, consul;
+  std::vector<std::string> etcd, consul, client_urls;
+  const std::vector<std::string> absent{""};
+  made.own_hosts = absent;
   namespace keys = protocol::plane::keys;
   const auto wanted = {
       keys::discovery_dns.into(made.dns),
@@ -76,6 +78,7 @@ discovery_settings discovery_settings::parse(const std::string& json) {
       keys::discovery_client_port.into(client_port),
       keys::http_host.into(http_host),
       keys::http_port.into(http_port),
+      keys::client_urls.into(client_urls),
       keys::discovery_hosts.into(made.own_hosts),
       keys::discovery_etcd_ca_file.into(made.etcd_tls.ca_file),
       keys::discovery_etcd_cert_file.into(made.etcd_tls.cert_file),
@@ -87,6 +90,11 @@ discovery_settings discovery_settings::parse(const std::string& json) {
   protocol::plane::read_settings(json, wanted);
   for (const std::string& each : etcd) made.etcd.push_back(http_endpoint::parse(each));
   for (const std::string& each : consul) made.consul.push_back(http_endpoint::parse(each));
+  if (made.own_hosts == absent) {  // an older wirebird has its addresses only in these URLs
+    made.own_hosts.clear();
+    for (const std::string& each : client_urls)
+      made.own_hosts.push_back(host_port::parse(each).host);
+  }
   made.ttl = std::chrono::seconds(ttl_ns / 1'000'000'000);
   made.server_pid = static_cast<int>(pid);
   made.self.route = address_text(route_host, route_port);
