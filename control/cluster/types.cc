@@ -29,6 +29,7 @@ cluster_settings cluster_settings::parse(const std::string& json) {
       keys::cluster_auth_required.into(made.auth_required),
       keys::cluster_tls.into(made.has_tls),
       keys::cluster_no_advertise.into(made.no_advertise),
+      keys::cluster_leaf_origins.into(made.has_leaf_origins),
       keys::cluster_connect_retries.into(made.connect_retries),
       keys::cluster_connect_reports.into(made.connect_reports),
       keys::cluster_reconnect_reports.into(made.reconnect_reports),

@@ -30,6 +30,7 @@ struct cluster_settings {
   bool auth_required = false;
   bool has_tls = false;
   bool no_advertise = false;
+  bool has_leaf_origins = false;      ///< wirebird keeps the interest of routes by origin
   std::uint64_t connect_retries = 0;  ///< further attempts for implicit routes
   std::uint64_t connect_reports = 3600;
   std::uint64_t reconnect_reports = 1;

@@ -116,6 +116,8 @@ inline constexpr setting<text_list> cluster_import_deny{"cluster_import_deny"};
 inline constexpr setting<text_list> cluster_export_allow{"cluster_export_allow"};
 inline constexpr setting<text_list> cluster_export_deny{"cluster_export_deny"};
 inline constexpr setting<bool> cluster_no_advertise{"cluster_no_advertise"};
+/// wirebird keeps the interest of routes by origin; an older one cannot read LS- with an origin.
+inline constexpr setting<bool> cluster_leaf_origins{"cluster_leaf_origins"};
 inline constexpr setting<std::uint64_t> cluster_connect_retries{"cluster_connect_retries"};
 inline constexpr setting<std::uint64_t> cluster_connect_reports{"cluster_connect_reports"};
 inline constexpr setting<std::uint64_t> cluster_reconnect_reports{"cluster_reconnect_reports"};

@@ -170,6 +170,18 @@ def test_an_older_wirebird_has_pages():
         assert not told, told  # nor of fewer processors than threads
 
 
+def test_leaf_origins_are_announced_only_for_a_wirebird_that_reads_them():
+    for more in {}, {'cluster_leaf_origins': True}:
+        memory = older_memory()
+        memory.put_text(fake.SETTINGS, json.dumps(
+            {'server_id': 'OLDER', 'pid': os.getpid(), 'cluster_port': 6222, **more}).encode())
+        with real_control(memory) as (wirebird, _):
+            infos = server.wait_for('the INFO for routes', lambda link=wirebird: [
+                json.loads(field) for _, _, fields in link.heard for field in fields.values()
+                if field.startswith(b'{"server_id":"OLDER"')])
+            assert [name in infos[0] for name in ('lnoc', 'lnocu', 'ln')] == [bool(more)] * 3, infos
+
+
 def test_an_older_wirebird_refuses_what_it_does_not_know():
     """Orders of today: the operator hears that there is no such thing, and does not wait."""
     with tempfile.TemporaryDirectory() as folder, socket.socket(socket.AF_UNIX) as operators:

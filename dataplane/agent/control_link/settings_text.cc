@@ -46,6 +46,7 @@ void add_cluster(protocol::plane::settings_writer& text, const config::cluster_o
   text.set(keys::cluster_export_allow, subjects_of(from.exports.allow));
   text.set(keys::cluster_export_deny, subjects_of(from.exports.deny));
   text.set(keys::cluster_no_advertise, from.no_advertise);
+  text.set(keys::cluster_leaf_origins, true);
   text.set(keys::cluster_connect_retries, std::uint64_t{from.connect_retries});
   text.set(keys::cluster_connect_reports, std::uint64_t{from.connect_reports});
   text.set(keys::cluster_reconnect_reports, std::uint64_t{from.reconnect_reports});
