@@ -119,6 +119,7 @@ void connection::log_in(std::string_view user_info) {
   const auto end = clock::now() + patience_;
   while (!is_greeted_)
     if (!receive(end)) throw failure("the server does not speak", exit_timeout);
+  if (info_.tls_required) throw failure("the server requires TLS, which this command cannot use");
   protocol::json_object_writer options;
   options.add("verbose", false);
   options.add("pedantic", false);

@@ -5,6 +5,7 @@ exit codes that scripts rely on."""
 import json
 import os
 import pathlib
+import socket
 import subprocess
 import sys
 
@@ -122,6 +123,18 @@ def test_a_login_comes_from_the_url():
         assert run('pub', 'x', 'y', '-s', url)[0] == FAILED
     finally:
         one.kill()
+
+
+def test_a_server_that_requires_tls_gets_no_password_in_clear():
+    with socket.create_server(('127.0.0.1', 0)) as listener:
+        listener.settimeout(server.PATIENCE)
+        url = f'user:sesame@127.0.0.1:{listener.getsockname()[1]}'
+        with command('pub', '-s', url, 'a', 'b') as child, listener.accept()[0] as peer:
+            peer.settimeout(server.PATIENCE)
+            peer.sendall(b'INFO {"tls_required":true}\r\n')
+            assert peer.recv(4096) == b''
+            assert 'requires TLS' in child.communicate(timeout=server.PATIENCE)[1]
+    assert child.returncode == FAILED
 
 
 def test_wrong_words_and_help():
