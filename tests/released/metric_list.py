@@ -12,6 +12,7 @@ DEPRECATED = """
 ## Deprecated metrics
 
 These names of earlier releases remain available. Use their successors in new alerts.
+`promtool check metrics` mistakes the word `us` in the `*_by_us_total` names for a unit.
 """
 COLUMNS = '\n| Metric | Type | Labels | Meaning |\n|---|---|---|---|\n'
 
