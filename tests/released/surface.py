@@ -84,11 +84,18 @@ class Node:
         file = cleanup.enter_context(tempfile.NamedTemporaryFile('w', suffix='.conf'))
         file.write(configuration)
         file.flush()
+        self.log = cleanup.enter_context(tempfile.NamedTemporaryFile())
         self.process = subprocess.Popen(
             [os.environ['WIREBIRD_BINARY'], '-c', file.name, '-p', str(self.port),
-             '-m', str(self.http_port), '--workers', '2', *flags])
+             '-m', str(self.http_port), '--workers', '2', *flags], stderr=self.log)
         cleanup.callback(self.process.wait)
         cleanup.callback(self.process.kill)
+        server.wait_for('the server to be ready', self.is_ready)
+
+    def is_ready(self):
+        log = pathlib.Path(self.log.name).read_text()
+        assert self.process.poll() is None, log
+        return 'Server is ready' in log
 
     def get(self, target):
         connection = http.client.HTTPConnection(self.host, self.http_port, timeout=server.PATIENCE)
@@ -137,7 +144,6 @@ def start_nodes(cleanup):
                   '-a', '127.0.0.1')
     tap = Node(cleanup, TAP_ADDRESS, '', '--nic', 'tap:wbnames', '--ip', TAP_ADDRESS + '/24',
                '--no-huge')
-    server.wait_for('the TAP device', lambda: 'wbnames' in dict(socket.if_nameindex()).values())
     subprocess.run(['ip', 'address', 'add', '10.222.0.1/24', 'dev', 'wbnames'], check=True)
     subprocess.run(['ip', 'link', 'set', 'wbnames', 'up'], check=True)
     first.connect_clients()
