@@ -234,7 +234,7 @@ def test_pem_files_as_editors_leave_them():
                 expect(one.client(lab.terms('bob')).server_name(), 'localhost')
 
 
-def complaint(text):
+def start_error(text):
     ended = subprocess.run([lab.ours(), '-t', '-c', saved(text)], capture_output=True, text=True)
     expect(ended.returncode, 1)
     return ended.stderr
@@ -244,7 +244,7 @@ def test_a_key_with_a_passphrase_is_named():
     certificate, key = lab.pair('server')
     for form in ([], ['-traditional']):
         locked = lab.openssl('pkey', '-in', key, '-aes128', '-passout', 'pass:word', *form)
-        assert 'passphrase' in complaint(
+        assert 'passphrase' in start_error(
             f'tls {{cert_file: "{certificate}", key_file: "{saved(locked.decode())}"}}')
 
 
@@ -259,15 +259,15 @@ def test_an_empty_block_offers_the_tls_of_a_proxy():
         assert one.reload(block() + 'allow_non_tls: true')
         one.client()
         assert not one.reload(proxied)
-    assert 'certificate must be present' in complaint('tls {}')
-    assert 'required for HTTPS' in complaint(proxied + 'https_port: -1')
+    assert 'certificate must be present' in start_error('tls {}')
+    assert 'required for HTTPS' in start_error(proxied + 'https_port: -1')
 
 
 def test_post_quantum_curves_are_left_out():
     with Server(lab.ours(), block('curve_preferences: [X25519MLKEM768, X25519]')) as one:
         one.logs('X25519MLKEM768 is not supported')
         one.client()
-    assert 'is not supported' in complaint(block('curve_preferences: [X25519MLKEM768]'))
+    assert 'is not supported' in start_error(block('curve_preferences: [X25519MLKEM768]'))
 
 
 def test_a_reload_that_adds_insecure_warns():
