@@ -21,8 +21,12 @@ bool is_valid_subscription(std::string_view subject) noexcept {
 }
 
 bool is_well_formed(std::string_view subject) noexcept {
-  for (const std::string_view token : tokens(subject))
-    if (token.empty()) return false;
+  if (subject.empty() || subject.front() == '.' || subject.back() == '.') return false;
+  std::size_t at = 0;
+  for (; at + 8 < subject.size(); at += 8)
+    if ((dots_in_word(&subject[at]) & dots_in_word(&subject[at + 1])) != 0) return false;
+  for (; at + 1 < subject.size(); ++at)
+    if (subject[at] == '.' && subject[at + 1] == '.') return false;
   return true;
 }
 

@@ -1,6 +1,9 @@
 #pragma once
 
+#include <bit>
 #include <cstddef>
+#include <cstdint>
+#include <cstring>
 #include <string_view>
 
 /// Subject rules. Bytes are raw; only `.`, `*` and `>` mean anything.
@@ -25,6 +28,28 @@ namespace wirebird::protocol {
 /// The plain definition: also the oracle that tests hold the subject table against. requires:
 /// is_valid_subscription(pattern).
 [[nodiscard]] bool matches(std::string_view pattern, std::string_view subject) noexcept;
+
+/// returns: a word with the high bit set in each byte that is a dot, of the 8 bytes at `at`.
+[[nodiscard]] inline std::uint64_t dots_in_word(const char* at) noexcept {
+  constexpr std::uint64_t each_byte = 0x0101010101010101;
+  constexpr std::uint64_t low_bits = each_byte * 0x7f;
+  std::uint64_t word = 0;
+  std::memcpy(&word, at, sizeof word);
+  word ^= each_byte * '.';
+  return ~(((word & low_bits) + low_bits) | word | low_bits);
+}
+
+/// returns: the length of the first token. Tokens are too short for a call of memchr() to pay off.
+[[nodiscard]] inline std::size_t first_token_size(std::string_view subject) noexcept {
+  std::size_t at = 0;
+  if constexpr (std::endian::native == std::endian::little) {
+    for (; at + 8 <= subject.size(); at += 8)
+      if (const std::uint64_t dots = dots_in_word(subject.data() + at))
+        return at + static_cast<std::size_t>(std::countr_zero(dots)) / 8;
+  }
+  while (at < subject.size() && subject[at] != '.') ++at;
+  return at;
+}
 
 /// Walks the tokens of a subject without copying: `for (std::string_view token : tokens(subject))`.
 /// What stands between two dots is a token, also when it is empty; so an empty subject has one,
@@ -56,10 +81,9 @@ class tokens::iterator {
   explicit iterator(std::string_view subject) noexcept : rest_(subject) { take(); }
 
   void take() noexcept {
-    const std::size_t dot = rest_.find('.');
-    more_ = dot != std::string_view::npos;
-    token_ = rest_.substr(0, dot);
-    if (more_) rest_.remove_prefix(dot + 1);
+    token_ = {rest_.data(), first_token_size(rest_)};
+    more_ = token_.size() < rest_.size();
+    if (more_) rest_.remove_prefix(token_.size() + 1);
   }
 
   std::string_view token_;

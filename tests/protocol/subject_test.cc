@@ -66,6 +66,20 @@ TEST(subject, tokens_are_what_stands_between_dots_for_every_short_text) {
   }
 }
 
+// Longer subjects are read in words of 8 bytes. The other bytes differ from a dot in one bit.
+TEST(subject, two_dots_are_found_at_any_places_of_a_long_text) {
+  for (const char other : {'/', ',', '\xae'})
+    for (std::size_t size = 7; size <= 26; ++size)
+      for (std::size_t places = 0; places < size * size; ++places) {
+        std::string text(size, other);
+        text[places / size] = text[places % size] = '.';
+        token_list seen;
+        for (const std::string_view token : tokens(text)) seen.emplace_back(token);
+        ASSERT_EQ(seen, split(text)) << text;
+        ASSERT_EQ(is_well_formed(text), !has_empty(seen)) << text;
+      }
+}
+
 TEST(subject, matching_is_as_defined_for_every_short_pattern_and_subject) {
   const std::vector<std::string> subjects = every_text("ab*.", 5);
   std::size_t matched = 0;

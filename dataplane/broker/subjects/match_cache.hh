@@ -65,7 +65,7 @@ class match_cache {
   static constexpr std::size_t changes_kept = 32;
 
  private:
-  struct slot {
+  struct alignas(64) slot {        // one cache line
     std::uint32_t tag = 0;         ///< of the subject's hash
     std::uint32_t candidate = 0;   ///< tag of the subject that was missed last
     std::uint16_t bucket = 0;      ///< of the subject's first token

@@ -1,8 +1,10 @@
 #include "dataplane/broker/subjects/wildcard_trie.hh"
 
 #include "dataplane/broker/subjects/account.hh"
+#include "protocol/short_text.hh"
 #include "protocol/subject.hh"
 
+#include <algorithm>
 #include <utility>
 
 namespace wirebird::broker {
@@ -17,7 +19,8 @@ wildcard_trie::~wildcard_trie() {
 trie_node* wildcard_trie::child(const trie_node& parent, std::string_view token) const noexcept {
   if (parent.children == 0) return nullptr;
   return edges_.find(hash_(token, parent.id), [&](const trie_node& node) {
-    return node.parent == &parent && node.text() == token;
+    return node.parent == &parent && node.text().size() == token.size() &&
+           protocol::equal_texts(node.text().data(), token.data(), token.size());
   });
 }
 
@@ -88,24 +91,31 @@ void wildcard_trie::prune(trie_node* from) {
 
 void wildcard_trie::match(std::string_view subject, match_result& result) {
   if (!root_.is_needed()) return;
-  fitting_.assign(1, &root_);
+  branch next{&root_, subject};
   if (has_account_token(subject)) {
-    fitting_.front() = child(root_, subject.substr(0, subject.find('.')));
-    if (fitting_.front() == nullptr) return;
-    subject = plain_subject(subject);
+    next = {child(root_, subject.substr(0, subject.find('.'))), plain_subject(subject)};
+    if (next.node == nullptr) return;
   }
-  for (const std::string_view token : protocol::tokens(subject)) {
-    next_.clear();
-    for (trie_node* const node : fitting_) {
-      if (node->more != nullptr) result.add(*node->more);
-      if (node->star != nullptr) next_.push_back(node->star);
-      if (trie_node* const literal = child(*node, token)) next_.push_back(literal);
-    }
-    fitting_.swap(next_);
-    if (fitting_.empty()) return;
+  follow(next, result);
+  while (!branches_.empty()) {
+    next = branches_.back();
+    branches_.pop_back();
+    follow(next, result);
   }
-  for (const trie_node* const node : fitting_)
-    if (node->here != nullptr) result.add(*node->here);
+}
+
+void wildcard_trie::follow(branch from, match_result& result) {
+  auto [node, rest] = from;
+  while (!rest.empty()) {
+    if (node->more != nullptr) result.add(*node->more);
+    const std::string_view token(rest.data(), protocol::first_token_size(rest));
+    rest.remove_prefix(std::min(token.size() + 1, rest.size()));
+    const trie_node* const literal = child(*node, token);
+    if (literal != nullptr && node->star != nullptr) branches_.push_back({literal, rest});
+    node = node->star != nullptr ? node->star : literal;
+    if (node == nullptr) return;
+  }
+  if (node->here != nullptr) result.add(*node->here);
 }
 
 }  // namespace wirebird::broker

@@ -27,8 +27,8 @@ struct trie_node final : with_text<trie_node> {
 };
 
 /// The subscriptions whose subject has a wildcard. Adding and removing cost one probe per token;
-/// matching walks the tokens once with all nodes that still fit, so it visits every node at most
-/// once. Owns its nodes and entries. One worker.
+/// matching searches depth first, and visits every node at most once. Owns its nodes and entries.
+/// One worker.
 class wildcard_trie {
  public:
   explicit wildcard_trie(const subject_hash& hash);
@@ -48,6 +48,13 @@ class wildcard_trie {
   [[nodiscard]] std::size_t nodes() const noexcept { return nodes_; }
 
  private:
+  /// A node that matches the subject so far, and the tokens that remain.
+  struct branch {
+    const trie_node* node = nullptr;
+    std::string_view rest;
+  };
+  /// Follows one path to its end. Where both `*` and a literal match, it postpones the literal.
+  void follow(branch from, match_result&);
   [[nodiscard]] trie_node* child(const trie_node& parent, std::string_view token) const noexcept;
   [[nodiscard]] trie_node& make_child(trie_node& parent, std::string_view token);
   void prune(trie_node* from);
@@ -57,7 +64,7 @@ class wildcard_trie {
   trie_node& root_;
   std::uint64_t last_id_ = 0;
   std::size_t nodes_ = 0;
-  std::vector<trie_node*> fitting_, next_;  ///< while matching
+  std::vector<branch> branches_;  ///< postponed while matching; at most one for each token
 };
 
 }  // namespace wirebird::broker

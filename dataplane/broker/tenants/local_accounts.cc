@@ -179,7 +179,7 @@ void local_accounts::resolve_services(account_state& account) const {
 void local_accounts::find_services(std::string_view subject, match_result& result) {
   const account_state& account = (*this)[result.account()];
   const bool may_be_of_system =
-      subject.starts_with('$') && (&account != system_ || subject == user_info_subject);
+      may_be_system_import(subject) && (&account != system_ || subject == user_info_subject);
   if ((account.services.empty() && !may_be_of_system) || !protocol::is_well_formed(subject)) return;
   const auto add_matching = [&](const auto& candidates) {
     for (const service_target& each : candidates)
@@ -192,7 +192,7 @@ void local_accounts::find_services(std::string_view subject, match_result& resul
     if (size == subject.size()) break;
     size = std::min(subject.find('.', size), subject.size() - 1) + 1;
   }
-  if (may_be_of_system && !is_answered_in_account(subject)) add_matching(system_services_);
+  if (may_be_of_system) add_matching(system_services_);
 }
 
 void local_accounts::copy_system_traffic(counters& counts) noexcept {

@@ -38,9 +38,10 @@ std::span<const system_import> system_imports() {
   return all;
 }
 
-bool is_answered_in_account(std::string_view subject) noexcept {
-  return subject.starts_with("$JS.API.CONSUMER.MSG.NEXT.") ||
-         subject.starts_with("$JS.API.DIRECT.GET.");
+bool may_be_system_import(std::string_view subject) noexcept {
+  if (!subject.starts_with("$JS.API.")) return subject.starts_with("$SYS.REQ.");
+  return !subject.starts_with("$JS.API.CONSUMER.MSG.NEXT.") &&
+         !subject.starts_with("$JS.API.DIRECT.GET.");
 }
 
 }  // namespace wirebird::broker

@@ -17,11 +17,11 @@ struct system_import {
 /// The client's own worker answers this import, also in the system account, and forwards nothing.
 inline constexpr std::string_view user_info_subject = "$SYS.REQ.USER.INFO";
 
-/// All local subjects begin with `$`.
 [[nodiscard]] std::span<const system_import> system_imports();
 
-/// Whether JetStream answers this request of its API within the account. The system account would
-/// never answer it, so its reply mapping would stay open until it expires.
-[[nodiscard]] bool is_answered_in_account(std::string_view subject) noexcept;
+/// Whether the subject has to be matched against these imports. It leaves out the requests that
+/// JetStream answers within the account: the system account would never answer them, so their reply
+/// mappings would stay open until they expire.
+[[nodiscard]] bool may_be_system_import(std::string_view subject) noexcept;
 
 }  // namespace wirebird::broker
