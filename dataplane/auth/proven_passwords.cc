@@ -4,30 +4,24 @@
 
 #include <string_view>
 
-#include <openssl/crypto.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-#include <openssl/rand.h>
+#include <sodium.h>
 
 namespace wirebird::auth {
 
 proven_passwords::proven_passwords() {
-  check(RAND_bytes(key_.data(), static_cast<int>(key_.size())) == 1,
-        "no random bytes from OpenSSL");
+  check(sodium_init() >= 0, "libsodium cannot start");
+  crypto_auth_hmacsha256_keygen(key_.data());
 }
 
 proven_passwords::~proven_passwords() {
-  OPENSSL_cleanse(key_.data(), key_.size());
+  sodium_memzero(key_.data(), key_.size());
 }
 
 proven_passwords::digest proven_passwords::digest_of(const secret& said) const {
   const std::string_view text = said.reveal();
   digest made{};
-  unsigned size = 0;
-  const unsigned char* const done =
-      HMAC(EVP_sha256(), key_.data(), static_cast<int>(key_.size()),
-           reinterpret_cast<const unsigned char*>(text.data()), text.size(), made.data(), &size);
-  check(done != nullptr && size == made.size(), "OpenSSL has no HMAC");
+  crypto_auth_hmacsha256(made.data(), reinterpret_cast<const unsigned char*>(text.data()),
+                         text.size(), key_.data());
   return made;
 }
 
@@ -42,7 +36,7 @@ bool proven_passwords::has(const user& one, const secret& said) const {
   const std::lock_guard guard(reading_);
   const auto found = known_.find(&one);
   return found != known_.end() &&
-         CRYPTO_memcmp(found->second.data(), proof.data(), proof.size()) == 0;
+         sodium_memcmp(found->second.data(), proof.data(), proof.size()) == 0;
 }
 
 }  // namespace wirebird::auth

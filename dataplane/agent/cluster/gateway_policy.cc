@@ -1,23 +1,20 @@
 #include "dataplane/agent/cluster/gateway_policy.hh"
 
 #include "dataplane/agent/cluster/client_urls.hh"
+#include "dataplane/agent/sha256.hh"
 #include "dataplane/config/host_port.hh"
 #include "protocol/route/gateway.hh"
 
 #include <algorithm>
-#include <array>
 #include <span>
 #include <vector>
-
-#include <openssl/sha.h>
 
 namespace wirebird::agent {
 
 std::string routed_reply_hash(std::string_view name) {
   constexpr std::string_view digits =
       "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  SHA256(reinterpret_cast<const unsigned char*>(name.data()), name.size(), digest.data());
+  const sha256_digest digest = sha256(name);
   std::string hash;
   for (const unsigned each : std::span(digest).first(protocol::routed_hash_bytes))
     hash += digits[each % digits.size()];

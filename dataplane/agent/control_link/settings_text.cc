@@ -3,6 +3,7 @@
 #include "dataplane/agent/cluster/client_urls.hh"
 #include "dataplane/agent/cluster/gateway_policy.hh"
 #include "dataplane/agent/cluster/leaf_policy.hh"
+#include "dataplane/agent/sha256.hh"
 #include "dataplane/config/effective.hh"
 #include "dataplane/config/host_port.hh"
 #include "protocol/plane/settings.hh"
@@ -15,7 +16,6 @@
 #include <vector>
 
 #include <malloc.h>
-#include <openssl/sha.h>
 #include <unistd.h>
 
 namespace wirebird::agent {
@@ -33,8 +33,7 @@ std::vector<std::string> subjects_of(const std::vector<auth::subject_rule>& rule
 /// The text of `--effective` has no secrets, so the digest cannot be used to guess one.
 std::string digest_of(const config::options& options) {
   std::string text = config::effective(options);
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
+  const sha256_digest digest = sha256(text);
   // Reading and printing a large configuration take several times the memory that stays in use.
   if (constexpr std::size_t large_bytes = std::size_t{1} << 20; text.size() > large_bytes) {
     std::string().swap(text);

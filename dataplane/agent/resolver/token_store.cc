@@ -1,21 +1,15 @@
 #include "dataplane/agent/resolver/token_store.hh"
 
+#include "dataplane/agent/sha256.hh"
+
 #include <algorithm>
 #include <utility>
-
-#include <openssl/sha.h>
 
 namespace wirebird::agent {
 
 namespace {
 
 constexpr std::uint64_t default_cache_limit = 1000;
-
-token_digest digest_of(std::string_view token) noexcept {
-  token_digest made{};
-  SHA256(reinterpret_cast<const unsigned char*>(token.data()), token.size(), made.data());
-  return made;
-}
 
 std::optional<auth::public_key> account_key_of(std::string_view text) noexcept {
   return auth::read_nkey(auth::key_role::account, text);
@@ -36,7 +30,7 @@ token_store::entry token_store::entry_of(const jwt::account_claims& claims,
                                          std::string_view token) {
   std::size_t revocations = claims.logins->revocations.size();
   for (const jwt::export_claim& each : claims.exports) revocations += each.revocations.size();
-  return {.digest = digest_of(token),
+  return {.digest = sha256(token),
           .issued_at = claims.issued_at,
           .expires = claims.expires,
           .revocations = static_cast<std::uint32_t>(revocations)};
@@ -141,14 +135,14 @@ token_directory::file token_store::read(std::string_view key) const {
   if (found == nullptr || found->is != state::stored) return {};
   if (!directory_) return {*texts_.at(account_key_of(key).value_or(key_bytes{}))};
   token_directory::file made = directory_->read(key);
-  if (made.error.empty() && digest_of(made.token) != found->digest)
+  if (made.error.empty() && sha256(made.token) != found->digest)
     return {.token = "", .error = directory_->path_of(key) + " was changed by another program"};
   return made;
 }
 
 bool token_store::has(std::string_view key, std::string_view token) const {
   const entry* const found = find(key);
-  return found != nullptr && found->is == state::stored && found->digest == digest_of(token);
+  return found != nullptr && found->is == state::stored && found->digest == sha256(token);
 }
 
 bool token_store::knows(std::string_view key) const {
