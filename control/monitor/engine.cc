@@ -64,6 +64,13 @@ std::string engine_json(const boost::json::object& members, std::size_t indent) 
   return std::move(out).take();
 }
 
+/// returns: 0 unless the member is a positive integer.
+std::uint64_t engine_count(const boost::json::object& members, std::string_view key) {
+  const boost::json::value* const member = members.if_contains(key);
+  if (member == nullptr || !member->is_int64()) return 0;
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(member->get_int64(), 0));
+}
+
 const char* engine_silence(const snapshot& from) {
   return from.server.engine.id.empty() ? "the storage engine is not ready"
                                        : "the storage engine does not answer";
@@ -130,6 +137,38 @@ void add_engine_state(json_text& out, const snapshot& from) {
   out.end_object();
 }
 
+void add_engine_metrics(metrics_text& out, const snapshot& from, const engine_query& varz) {
+  const engine_settings& engine = from.server.engine;
+  if (!engine.is_on) return;
+  const auto add = [&out](const char* name, metric_type type, const char* help,
+                          std::uint64_t value) {
+    out.begin(name, type, help);
+    out.add({}, value);
+  };
+  const boost::json::object jetstream = take_engine_member(engine_response(varz), "jetstream");
+  add("engine_up", metric_type::gauge, "1 if the storage engine is ready and answers within 2 s",
+      jetstream.empty() ? 0 : 1);
+  add("engine_restarts_total", metric_type::counter, "restarts of the storage engine",
+      engine.restarts);
+  add("engine_disk_full", metric_type::gauge,
+      "1 while publishes to streams are refused because the disk is full",
+      engine.is_disk_full ? 1 : 0);
+  if (jetstream.empty()) return;
+  const boost::json::object limits = take_engine_member(jetstream, "config");
+  const boost::json::object used = take_engine_member(jetstream, "stats");
+  out.begin("engine_stored_bytes", metric_type::gauge, "size of the streams on this server");
+  out.add({{"storage", "file"}}, engine_count(used, "storage"));
+  out.add({{"storage", "memory"}}, engine_count(used, "memory"));
+  out.begin("engine_store_limit_bytes", metric_type::gauge, "max_file_store and max_memory_store");
+  out.add({{"storage", "file"}}, engine_count(limits, "max_storage"));
+  out.add({{"storage", "memory"}}, engine_count(limits, "max_memory"));
+  const boost::json::object api = take_engine_member(used, "api");
+  add("engine_api_requests_total", metric_type::counter,
+      "JetStream API requests since the engine started", engine_count(api, "total"));
+  add("engine_api_errors_total", metric_type::counter,
+      "JetStream API requests that failed since the engine started", engine_count(api, "errors"));
+}
+
 std::shared_ptr<engine_query> engine_account_query(const std::string& account) {
   protocol::json_object_writer options;
   options.add("account", account);
@@ -169,6 +208,17 @@ mqtt_clients mqtt_clients_in(const engine_query& asked) {
             add_engine_members(out, listed[index]);
             out.end_object();
           }};
+}
+
+std::vector<mqtt_subscriber> mqtt_subscribers_in(const engine_query& connz) {
+  std::vector<mqtt_subscriber> found;
+  boost::json::object data = engine_response(connz);
+  if (!data["connections"].is_array()) return found;
+  for (boost::json::value& each : data["connections"].get_array())
+    if (boost::json::object* const one = each.if_object();
+        one != nullptr && (*one)["type"] == "mqtt")
+      found.push_back({engine_count(*one, "port"), engine_count(*one, "subscriptions")});
+  return found;
 }
 
 std::shared_ptr<engine_query> engine_healthz_query(const query& asked) {

@@ -2,6 +2,7 @@
 
 #include "control/common/json_text.hh"
 #include "control/monitor/http/page.hh"
+#include "control/monitor/text/metrics_text.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -9,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 /// The storage engine's part of the monitoring endpoints. The queries throw bad_query.
 namespace wirebird::control {
@@ -21,6 +23,8 @@ namespace wirebird::control {
 void add_engine_object(json_text&, const char* key, const snapshot&, const engine_query&);
 /// Adds the member `engine` if there is one.
 void add_engine_state(json_text&, const snapshot&);
+/// Adds nothing if there is no engine, and only its state if it has not answered.
+void add_engine_metrics(metrics_text&, const snapshot&, const engine_query& varz);
 
 [[nodiscard]] std::shared_ptr<engine_query> engine_account_query(const std::string& account);
 /// returns: false also if there is no engine, or if it has not answered.
@@ -38,6 +42,12 @@ struct mqtt_clients {
 /// `options`: of nats-server's CONNZ request, as JSON.
 [[nodiscard]] std::shared_ptr<engine_query> engine_connz_query(std::string options);
 [[nodiscard]] mqtt_clients mqtt_clients_in(const engine_query&);
+
+struct mqtt_subscriber {
+  std::uint64_t port = 0;  ///< the source port that the engine sees
+  std::uint64_t subscriptions = 0;
+};
+[[nodiscard]] std::vector<mqtt_subscriber> mqtt_subscribers_in(const engine_query& connz);
 
 [[nodiscard]] std::shared_ptr<engine_query> engine_healthz_query(const query&);
 /// returns: nothing if there is no engine, or if it is healthy. `with_code`: the body has the

@@ -2,6 +2,7 @@
 #include "control/monitor/counter_help.hh"
 #include "control/monitor/deprecated_metrics.hh"
 #include "control/monitor/drops.hh"
+#include "control/monitor/engine.hh"
 #include "control/monitor/gatewayz.hh"
 #include "control/monitor/http/page.hh"
 #include "control/monitor/servicez.hh"
@@ -165,7 +166,7 @@ void add_routes(metrics_text& out, const snapshot& from) {
 }
 
 page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t accounts_max,
-                    std::uint64_t top, bool with_auth) {
+                    std::uint64_t top, bool with_auth, const engine_query& engine) {
   metrics_text out;
   add_server(out, from);
   add_workers(out, from);
@@ -176,6 +177,7 @@ page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t
     out.begin("leafnodes", metric_type::gauge, "leaf connections, accepted and dialled");
     out.add({}, from.leaf_nodes());
   }
+  add_engine_metrics(out, from, engine);
   add_account_metrics(out, from, accounts_max);
   add_service_metrics(out, from);
   add_traffic_metrics(out, from, top, with_auth);
@@ -196,10 +198,14 @@ page_plan plan_metrics(const query& asked) {
       asked.text("accounts").empty() ? accounts_default : asked.unsigned_integer("accounts");
   constexpr std::uint64_t top_default = 10;
   const std::uint64_t top = asked.text("top").empty() ? top_default : asked.unsigned_integer("top");
+  const auto engine = engine_varz_query();
+  const auto render = [=, with_auth = asked.boolean("auth")](const snapshot& from) {
+    return render_metrics(from, paths_max, accounts_max, top, with_auth, *engine);
+  };
   return {{.open = paths_max > 0, .paths = paths_max > 0, .accounts = true, .traffic = true},
-          [paths_max, accounts_max, top, with_auth = asked.boolean("auth")](const snapshot& from) {
-            return render_metrics(from, paths_max, accounts_max, top, with_auth);
-          }};
+          render,
+          false,
+          engine};
 }
 
 }  // namespace wirebird::control

@@ -6,6 +6,7 @@
 #include "control/system/active_servers.hh"
 #include "control/system/connection_limits.hh"
 #include "control/system/engine_requests.hh"
+#include "control/system/mqtt_limits.hh"
 #include "control/system/requests.hh"
 #include "control/system/server_commands.hh"
 
@@ -87,6 +88,7 @@ class system_service {
   account_events events_;
   std::optional<connection_limits> limits_;  ///< absent without a cluster
   std::optional<engine_requests> engine_;
+  std::optional<mqtt_limits> mqtt_limits_;        ///< for a standalone engine with an MQTT port
   std::map<std::string, std::size_t> under_way_;  ///< requests by account
   boost::asio::steady_timer timer_;
   std::chrono::milliseconds pause_;  ///< until the next figures

@@ -11,9 +11,22 @@ stream::handler* passthrough::on_accepted(stream::connection& client, instant no
   made.place = open_.begin();
   made.client.end = &client;
   made.server.end = target_.open(made.server, now);
-  if (made.server.end != nullptr) return &made.client;
-  open_.pop_front();
-  return nullptr;
+  if (made.server.end == nullptr) {
+    open_.pop_front();
+    return nullptr;
+  }
+  made.source_port = made.server.end->local().port;
+  by_source_port_[made.source_port] = &made;
+  return &made.client;
+}
+
+std::optional<endpoint> passthrough::close(std::uint16_t source_port, instant now) {
+  const auto found = by_source_port_.find(source_port);
+  if (found == by_source_port_.end()) return std::nullopt;
+  pair& closing = *found->second;
+  const endpoint remote = closing.client.end->remote();
+  closing.close(now);
+  return remote;
 }
 
 void passthrough::shutdown(instant now) {
@@ -22,6 +35,10 @@ void passthrough::shutdown(instant now) {
 
 void passthrough::pair::close(instant now) {
   is_closing = true;
+  // A later pair may have the same port if the kernel has already dropped this connection.
+  const auto entry = stage.by_source_port_.find(source_port);
+  if (entry != stage.by_source_port_.end() && entry->second == this)
+    stage.by_source_port_.erase(entry);
   for (side* const each : {&client, &server})
     if (each->end != nullptr) each->end->close(now);
 }

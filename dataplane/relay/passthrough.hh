@@ -4,7 +4,10 @@
 #include "dataplane/stream/filter_stage.hh"
 
 #include <cstddef>
+#include <cstdint>
 #include <list>
+#include <optional>
+#include <unordered_map>
 
 namespace wirebird::relay {
 
@@ -20,6 +23,10 @@ class passthrough final : public stream::filter_stage {
   void shutdown(instant now) override;
   [[nodiscard]] std::size_t connections() const noexcept override { return open_.size(); }
   void show_counters(counter_visitor&) const override {}  // the transports count
+
+  /// Closes the client that the other process sees at `source_port`. returns: the client's own
+  /// address, or nothing if this stage has no such client.
+  [[nodiscard]] std::optional<endpoint> close(std::uint16_t source_port, instant now);
 
  private:
   struct pair;
@@ -46,12 +53,14 @@ class passthrough final : public stream::filter_stage {
     std::list<pair>::iterator place;
     side client{*this};
     side server{*this};
+    std::uint16_t source_port = 0;  ///< of the connection to the other process
     bool is_closing = false;
   };
 
   control_dialer& target_;
   std::list<pair> open_;
-  std::list<pair> ended_;  ///< freed at the next flush()
+  std::list<pair> ended_;                                    ///< freed at the next flush()
+  std::unordered_map<std::uint16_t, pair*> by_source_port_;  ///< the pairs that are not closing
 };
 
 }  // namespace wirebird::relay

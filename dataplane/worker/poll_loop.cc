@@ -61,7 +61,7 @@ bool iterate(worker& self, instant now) {
     busy = busy || activity(*self.sockets) != before || self.sockets->has_work();
   }
   if (self.http) busy = self.http->poll(now) || busy;
-  if (self.status) self.status->run_commands(self.broker, now);
+  if (self.status) self.status->run_commands(self, now);
   self.timers.advance(now, timers_max);
   if (self.port) self.port_timers.advance(now, port_timers_max);
   self.broker.flush(now);

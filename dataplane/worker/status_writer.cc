@@ -164,14 +164,6 @@ connection_row row_of(const broker::session_summary& from, const broker::close_r
   return row;
 }
 
-void status_writer::run(client_command next, broker::broker& clients, instant now) {
-  switch (next.what) {
-    case client_command::action::close: clients.kick(next.client, now); break;
-    case client_command::action::ask_to_leave: clients.ask_to_leave(next.client, now); break;
-    case client_command::action::close_account_surplus: clients.close_account_surplus(now); break;
-  }
-}
-
 void status_writer::begin(const worker& self, std::uint64_t number) noexcept {
   // These bits may belong to a later request, which gets a sweep of its own.
   const std::uint64_t wanted = wanted_.load(std::memory_order_relaxed);

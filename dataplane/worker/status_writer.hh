@@ -4,6 +4,7 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/subjects/subject_table.hh"
 #include "dataplane/broker/summaries.hh"
+#include "dataplane/worker/client_command.hh"
 #include "dataplane/worker/token_writer.hh"
 #include "dataplane/worker/traffic_writer.hh"
 #include "protocol/plane/memory_layout.hh"
@@ -13,20 +14,9 @@
 #include <cstdint>
 #include <string>
 
-namespace wirebird::broker {
-class broker;
-}
-
 namespace wirebird::worker {
 
 struct worker;
-
-/// What wirebird-control wants done with a client. A worker that lacks the client ignores it.
-struct client_command {
-  enum class action : std::uint8_t { close, ask_to_leave, close_account_surplus };
-  action what = action::close;
-  std::uint64_t client = 0;
-};
 
 /// One worker's share of each section of the shared memory (protocol/plane/memory_layout.hh).
 struct status_area {
@@ -72,8 +62,8 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
   /// too many commands wait.
   [[nodiscard]] bool command(client_command next) noexcept { return commands_.push(next); }
   /// The worker: carries out the commands that wait.
-  void run_commands(broker::broker& clients, instant now) {
-    for (client_command next; commands_.pop(next);) run(next, clients, now);
+  void run_commands(worker& self, instant now) {
+    for (client_command next; commands_.pop(next);) run_command(next, self, now);
   }
 
   /// Whether there is something to write. Called in every iteration; costs a comparison or two.
@@ -103,7 +93,6 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
   static constexpr duration heartbeat_interval = std::chrono::milliseconds(100);
 
  private:
-  static void run(client_command, broker::broker&, instant now);
   void begin(const worker&, std::uint64_t number) noexcept;
   void store(std::size_t offset, std::uint64_t value) noexcept;
   void beat(const worker&, instant now) noexcept;

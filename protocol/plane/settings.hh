@@ -75,6 +75,7 @@ inline constexpr setting<bool> lame_duck{"lame_duck"};
 inline constexpr setting<std::string> engine_version{"engine_version"};
 inline constexpr setting<std::string> engine_id{"engine_id"};  ///< empty while it is not ready
 inline constexpr setting<std::uint64_t> engine_restarts{"engine_restarts"};
+inline constexpr setting<bool> engine_disk_full{"engine_disk_full"};
 /// Replaces `server_name` on routes and in the system account, where a clustered engine has that
 /// name. It stands behind `server_name`, so both can be read into one variable.
 inline constexpr setting<std::string> peer_name{"peer_name"};

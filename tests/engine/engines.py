@@ -4,6 +4,7 @@ import itertools
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -83,6 +84,11 @@ class Node(nodes.Node):
 
     def state(self):
         return self.get('/varz').json['wirebird']['engine']
+
+    def metrics(self):
+        """The engine's samples, by name and labels."""
+        found = re.findall(r'^wirebird_engine_(\S+) (\d+)$', self.get('/metrics').body, re.M)
+        return {name: int(value) for name, value in found}
 
     def wait_for_restart(self, count=1):
         server.wait_for('the next engine', lambda: (

@@ -7,6 +7,7 @@ import json
 import os
 import signal
 import subprocess
+import types
 
 import engines
 import mqtt
@@ -22,6 +23,11 @@ accounts {
               {user: nats_only, password: nats_only, allowed_connection_types: [STANDARD]}] }
   B { jetstream: true, users: [{user: b, password: b}]
       imports: [{stream: {account: A, subject: "shared.>"}}] }
+}
+'''
+LIMITED = '''max_subscriptions: 3
+accounts { A { jetstream: true, users: [{user: a, password: a}] }
+           B { jetstream: true, users: [{user: b, password: b}], limits { max_subscriptions: %d } }
 }
 '''
 
@@ -97,13 +103,60 @@ def test_messages_near_max_payload_do_not_break_the_engines_link():
     assert 'payload' not in node.read_log().lower(), node.log
 
 
+def topics(count):
+    """The flags for `count` topics beyond the first."""
+    return [word for number in range(count) for word in ('-t', f'more/{number}')]
+
+
+def assert_closed(node, user, count):
+    """A subscriber reconnects whenever it is closed, and its will tells of that."""
+    session, will = Session(node, user), f'will_{count}'
+    session.subscribe(will)
+    child = mqtt.subscriber(node, 'a', *login(user), *topics(count - 1), '--will-topic', will,
+                            '--will-payload', 'closed')
+    assert session.take().body == 'closed'
+    node.wait_for_line('MQTT client closed: Maximum Subscriptions Exceeded')
+    child.kill()
+
+
+def test_a_standalone_server_closes_clients_above_max_subscriptions():
+    node = Node(PORT % '' + LIMITED % 2)
+    for user in 'a', 'b':
+        mqtt.prepare(node, *login(user))
+    # Together they have more than the limit, as has the engine's link.
+    within = [mqtt.subscriber(node, 'kept', *login(user), *topics(count), '-C', '1')
+              for user, count in (('a', 2), ('a', 2), ('b', 1))]
+    for number in range(5):
+        Session(node, 'a').subscribe(f'of.nats.{number}')
+    assert_closed(node, 'a', 4)
+    assert_closed(node, 'b', 3)
+    for user in 'a', 'b':
+        assert mqtt.publish(node, 'kept', 'delivered', *login(user))
+    for child in within:
+        rest = child.stdout.read()
+        assert 'delivered' in rest and 'sending CONNECT' not in rest, rest
+    node.reload(PORT % '' + LIMITED % 1)
+    assert_closed(node, 'b', 2)
+
+
+def test_max_subscriptions_needs_no_monitoring_port_and_no_new_engine():
+    port = server.free_port()
+    text = engines.settings(engines.folder(), OLDEST) + PORT % '' + 'max_subscriptions: 1'
+    log = engines.folder() / 'log'
+    log.touch()
+    child = subprocess.Popen([nodes.BINARY, '-c', nodes.configuration(text), '--workers', '1',
+                              '-a', '127.0.0.1', '-p', str(port), '-l', log])
+    nodes.cleanup.enter_context(child)
+    nodes.cleanup.callback(child.terminate)
+    node = types.SimpleNamespace(read_log=log.read_text)
+    server.wait_for('the server', lambda: 'Server is ready' in node.read_log())
+    mqtt.prepare(node)
+    mqtt.subscriber(node, 'a', *topics(1))
+    server.wait_for('the limit', lambda: 'Maximum Subscriptions Exceeded' in node.read_log())
+
+
 def test_max_subscriptions_holds_in_a_cluster():
-    users = '''max_subscriptions: 3
-        accounts { A { jetstream: true, users: [{user: a, password: a}] }
-                   B { jetstream: true, users: [{user: b, password: b}]
-                       limits { max_subscriptions: 2 } } }'''
-    assert 'only if this server has a cluster' in Node(PORT % '' + users).read_log()
-    node, _ = engines.cluster(2, PORT % '' + users, user='a')
+    node, _ = engines.cluster(2, PORT % '' + LIMITED % 2, user='a')
     for user, granted in ('a', '0, 0, 0, 128'), ('b', '0, 0, 128, 128'):
         mqtt.prepare(node, *login(user))
         asked = mqtt.receive(node, 'a', *login(user), '-q', '0', '-d', '-E', '-t', 'b', '-t', 'c',

@@ -83,6 +83,24 @@ def test_it_looks_like_one_server():
     assert node.get('/healthz?account=$G&stream=MISSING').status == 404
 
 
+def test_metrics_show_its_storage_and_its_api():
+    for engine in OLDEST, NEWEST:
+        node = Node('', engine, inside='max_file_store: 7000000, max_memory_store: 3000000')
+        session = Session(node)
+        add_stream(session, 'F')
+        add_stream(session, 'M', storage='memory')
+        store_message(session, 'F', 'x' * 5000)
+        store_message(session, 'M', 'x' * 1000)
+        assert 'error' in api(session, 'STREAM.INFO.MISSING')
+        shown = server.wait_for('the error', lambda at=node: (
+            (found := at.metrics()).get('api_errors_total') == 1 and found))
+        assert 5000 < shown.pop('stored_bytes{storage="file"}') < 5100
+        assert 1000 < shown.pop('stored_bytes{storage="memory"}') < 1100
+        assert shown == {'up': 1, 'restarts_total': 0, 'disk_full': 0, 'api_requests_total': 3,
+                         'api_errors_total': 1, 'store_limit_bytes{storage="file"}': 7000000,
+                         'store_limit_bytes{storage="memory"}': 3000000}
+
+
 def test_flags_alone_start_it():
     store = folder()
     node = server.Server(nodes.BINARY, '-js', '-sd', str(store), '--workers', '1')

@@ -251,6 +251,7 @@ def test_while_the_engine_is_down_core_traffic_flows_and_calls_fail_at_once():
     for path in '/healthz', '/healthz?js-enabled-only=true', '/jsz':
         answer = node.get(path)
         assert (answer.status, answer.json['error']) == (503, 'the storage engine is not ready')
+    assert node.metrics() == {'up': 0, 'restarts_total': 1, 'disk_full': 0}
     flag.unlink()
     node.wait_for_restart()
     assert store_message(session, 'S') == 1
@@ -276,8 +277,10 @@ def test_a_full_disk_fails_publishes_and_nothing_else():
     assert_core_traffic_flows(session)
     engines.insist(session, 'STREAM.NAMES')
     assert session.request('S', 'x').headers.startswith('NATS/1.0 503')
+    server.wait_for('the metric of a full disk', lambda: node.metrics()['disk_full'] == 1)
     filler.unlink()
     node.wait_for_line('has room again')
+    server.wait_for('the metric of a free disk', lambda: node.metrics()['disk_full'] == 0)
     engines.repeat(session, 'S', lambda answer: '"seq"' in answer.body
                    and '"error"' not in answer.body)
     engines.repeat(session, '$JS.API.STREAM.MSG.GET.S', lambda answer: '"YmVmb3Jl"' in answer.body,

@@ -32,6 +32,56 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations: {summary: "a started 3 times in 15 minutes."}
 
+  # An engine that is back within two minutes, or restarts once, is not reported.
+  - interval: 1m
+    input_series:
+      - series: wirebird_engine_up{instance="a"}
+        values: 1 0x5
+      - series: wirebird_engine_up{instance="b"}
+        values: 1 1 1 0 0 1
+      - series: wirebird_engine_restarts_total{instance="a"}
+        values: 0 1x5
+      - series: wirebird_engine_restarts_total{instance="b"}
+        values: 0+1x5
+    alert_rule_test:
+      - alertname: WirebirdStorageEngineDown
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "The storage engine of a is down or does not answer."}
+      - alertname: WirebirdStorageEngineRestartsRepeatedly
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: b}
+            exp_annotations: {summary: "The storage engine of b restarts repeatedly."}
+
+  # Each kind of storage is compared with its own limit.
+  - interval: 1m
+    input_series:
+      - series: wirebird_engine_disk_full{instance="a"}
+        values: 0 1x6
+      - series: wirebird_engine_disk_full{instance="b"}
+        values: 0x7
+      - series: wirebird_engine_stored_bytes{instance="a",storage="file"}
+        values: 95x7
+      - series: wirebird_engine_store_limit_bytes{instance="a",storage="file"}
+        values: 1000x7
+      - series: wirebird_engine_stored_bytes{instance="a",storage="memory"}
+        values: 95x7
+      - series: wirebird_engine_store_limit_bytes{instance="a",storage="memory"}
+        values: 100x7
+    alert_rule_test:
+      - alertname: WirebirdStoreDiskFull
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "a refuses publishes to streams because its disk is full."}
+      - alertname: WirebirdStoreNearlyFull
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, storage: memory}
+            exp_annotations: {summary: "The memory store of a is over 90 % full."}
+
   # A route that returns within five minutes is not reported.
   - interval: 1m
     input_series:

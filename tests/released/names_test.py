@@ -62,7 +62,11 @@ def test_metrics_labels_and_json_keys_remain():
 
 def test_the_manual_lists_every_metric():
     with contextlib.ExitStack() as cleanup:
-        text = metric_list.render(node.metrics() for node in surface.start_nodes(cleanup))
+        *others, streams = surface.start_nodes(cleanup)
+        # A response lacks most metrics of an engine that needs more than 2 s.
+        of_engine = server.wait_for('the storage engine', lambda: (
+            'wirebird_engine_up 1' in (found := streams.metrics()) and found))
+        text = metric_list.render([of_engine, *(node.metrics() for node in others)])
     if os.environ.get('WIREBIRD_UPDATE'):
         METRIC_LIST.write_text(text)
     difference = set(text.splitlines()) ^ set(METRIC_LIST.read_text().splitlines())

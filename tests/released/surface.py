@@ -150,6 +150,10 @@ def start_nodes(cleanup):
                '--no-huge')
     subprocess.run(['ip', 'address', 'add', '10.222.0.1/24', 'dev', 'wbnames'], check=True)
     subprocess.run(['ip', 'link', 'set', 'wbnames', 'up'], check=True)
+    store = cleanup.enter_context(tempfile.TemporaryDirectory())
+    streams = Node(cleanup, '127.0.0.1', '', '-a', '127.0.0.1', '-js', '-sd', store)
+    cleanup.callback(streams.process.wait)  # the engine ends before its store is removed
+    cleanup.callback(streams.process.terminate)
     first.connect_clients()
     second.connect_clients(b'PROXY TCP4 127.0.0.9 127.0.0.1 1000 4222\r\n')
     tap.connect_clients()
@@ -163,4 +167,4 @@ def start_nodes(cleanup):
     for name in ('route_in_msgs_total', 'service_instances', 'http_gateway_connections',
                  'gateway_up', 'leafnodes'):
         server.wait_for(name, lambda name=name: '# TYPE wirebird_' + name in first.metrics())
-    return first, second, tap
+    return first, second, tap, streams

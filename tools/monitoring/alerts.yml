@@ -36,6 +36,32 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost all its leaf connections."
 
+      - alert: WirebirdStorageEngineDown
+        expr: wirebird_engine_up == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The storage engine of {{ $labels.instance }} is down or does not answer."
+
+      - alert: WirebirdStorageEngineRestartsRepeatedly
+        expr: increase(wirebird_engine_restarts_total[15m]) >= 3
+        labels: {severity: warning}
+        annotations:
+          summary: "The storage engine of {{ $labels.instance }} restarts repeatedly."
+
+      - alert: WirebirdStoreDiskFull
+        expr: wirebird_engine_disk_full == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses publishes to streams because its disk is full."
+
+      - alert: WirebirdStoreNearlyFull
+        expr: wirebird_engine_stored_bytes > 0.9 * wirebird_engine_store_limit_bytes
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.storage }} store of {{ $labels.instance }} is over 90 % full."
+
       - alert: WirebirdMessagesDropped
         expr: >
           sum by (instance, reason) (increase(wirebird_drops_total{what="message",

@@ -52,6 +52,9 @@ struct control_orders::visitor {
   answer operator()(const plane::ask_to_leave& order) const {
     return to_all_workers({worker::client_command::action::ask_to_leave, order.client});
   }
+  answer operator()(const plane::mqtt_limit_exceeded& order) const {
+    return to_all_workers({worker::client_command::action::close_mqtt, order.port});
+  }
 
   answer operator()(const plane::remote_connections& order) const {
     const accounts::account_table& table = self.server_.account_table();

@@ -162,6 +162,7 @@ void add_engine(protocol::plane::settings_writer& text, const engine_status& eng
   text.set(keys::engine_version, engine.version);
   text.set(keys::engine_id, engine.id);
   text.set(keys::engine_restarts, engine.restarts);
+  text.set(keys::engine_disk_full, engine.is_disk_full);
   if (!engine.peer_name.empty()) text.set(keys::peer_name, engine.peer_name);
   text.set(keys::mqtt_host, engine.mqtt_host);
   text.set(keys::mqtt_port, std::uint64_t{engine.mqtt_port});

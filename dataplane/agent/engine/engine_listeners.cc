@@ -5,6 +5,7 @@
 
 #include <cerrno>
 #include <memory>
+#include <utility>
 
 #include <netinet/in.h>
 
@@ -34,9 +35,11 @@ sockets::listen_result engine_listeners::open_mqtt(const config::mqtt_options& w
   constexpr worker::listener_kind kind = worker::listener_kind::mqtt;
   const auto address = listen_address(wanted.host);
   if (!address) return {0, EADDRNOTAVAIL};
-  for (worker::worker* const each : workers)
-    each->listeners.put_in_front(
-        kind, std::make_unique<relay::passthrough>(dialers_.emplace_back(mqtt_target_, *each)));
+  for (worker::worker* const each : workers) {
+    auto stage = std::make_unique<relay::passthrough>(dialers_.emplace_back(mqtt_target_, *each));
+    each->mqtt = stage.get();
+    each->listeners.put_in_front(kind, std::move(stage));
+  }
   sockets::listen_result bound = connections.bind(kind, {*address, wanted.port.value_or(0)});
   if (bound.error == 0) bound.error = connections.listen(kind);
   return bound;

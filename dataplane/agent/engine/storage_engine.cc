@@ -44,12 +44,6 @@ bool serves_several_accounts(const config::options& run) {
   return names.size() > 1;
 }
 
-bool limits_subscriptions(const config::options& run) {
-  return run.limits.max_subscriptions != UINT32_MAX ||
-         std::ranges::any_of(run.accounts,
-                             [](const auto& one) { return one->limits.subscriptions.has_value(); });
-}
-
 }  // namespace
 
 template <typename Condition>
@@ -90,8 +84,6 @@ std::string storage_engine::start(protocol::server_info& identity) {
                  std::string(config::repaired_engines));
   if (options_.jetstream.store_dir.empty())
     log_.warning("Temporary storage directory used, data could be lost on system reboot");
-  if (options_.mqtt.port && !arguments_.is_clustered && limits_subscriptions(options_))
-    log_.warning("max_subscriptions applies to MQTT clients only if this server has a cluster");
   if (!options_.operators.is_on() && config::jetstream_accounts(options_).empty())
     log_.warning("No account may use JetStream: add `jetstream: true` to those that should");
   configure();
@@ -207,7 +199,6 @@ int storage_engine::timeout_ms(int longest) const noexcept {
 bool storage_engine::serve() {
   if (!is_on()) return false;
   const engine_status before = status_;
-  const bool was_full = listeners_.gate.is_full;
   if (worker::read_clock() >= next_keeper_at_) {
     next_keeper_at_ = never;
     listeners_.gate.is_full = false;
@@ -228,7 +219,8 @@ bool storage_engine::serve() {
     status_.id = started_id_;
     log_.info("The storage engine is ready");
   }
-  return status_ != before || listeners_.gate.is_full != was_full;
+  status_.is_disk_full = listeners_.gate.is_full;
+  return status_ != before;
 }
 
 void storage_engine::take_reports() {

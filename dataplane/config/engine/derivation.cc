@@ -115,7 +115,8 @@ map mqtt_block(const options& run, const engine_terms& terms, engine_users& user
 }
 
 /// nats-server exempts a route from this limit, but not the leaf connections of a standalone
-/// engine, which carry the interest of all clients.
+/// engine, which carry the interest of all clients. There, control/system/mqtt_limits.hh applies
+/// it.
 bool may_limit_subscriptions(const options& run) noexcept {
   return run.mqtt.port && has_clustered_engine(run);
 }
@@ -291,6 +292,9 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   put(file, "server_tags", list_of(tags));
   put(file, "logtime", false);
   put(file, "debug", run.log.debug);
+  // Nearly all subjects that the engine matches are unique, such as acknowledgements and inboxes.
+  // For the others, each connection has a cache of its own.
+  put(file, "disable_sublist_cache", true);
   add_engine_limits(file, run);
   map jetstream = run.jetstream.passed;
   put(jetstream, "store_dir", terms.store_dir);

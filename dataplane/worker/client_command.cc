@@ -1,0 +1,21 @@
+#include "dataplane/worker/client_command.hh"
+
+#include "dataplane/worker/worker.hh"
+
+namespace wirebird::worker {
+
+void run_command(client_command next, worker& self, instant now) {
+  broker::broker& clients = self.broker;
+  switch (next.what) {
+    case client_command::action::close: clients.kick(next.client, now); break;
+    case client_command::action::ask_to_leave: clients.ask_to_leave(next.client, now); break;
+    case client_command::action::close_account_surplus: clients.close_account_surplus(now); break;
+    case client_command::action::close_mqtt:
+      if (self.mqtt == nullptr) break;
+      if (const auto remote = self.mqtt->close(static_cast<std::uint16_t>(next.client), now))
+        self.refusals.on_refused(*remote, "MQTT client closed: Maximum Subscriptions Exceeded");
+      break;
+  }
+}
+
+}  // namespace wirebird::worker
