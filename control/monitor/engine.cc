@@ -159,7 +159,8 @@ void add_engine_metrics(metrics_text& out, const snapshot& from, const engine_qu
   out.begin("engine_stored_bytes", metric_type::gauge, "size of the streams on this server");
   out.add({{"storage", "file"}}, engine_count(used, "storage"));
   out.add({{"storage", "memory"}}, engine_count(used, "memory"));
-  out.begin("engine_store_limit_bytes", metric_type::gauge, "max_file_store and max_memory_store");
+  out.begin("engine_store_limit_bytes", metric_type::gauge,
+            "size that the streams may have: max_file_store or max_memory_store");
   out.add({{"storage", "file"}}, engine_count(limits, "max_storage"));
   out.add({{"storage", "memory"}}, engine_count(limits, "max_memory"));
   const boost::json::object api = take_engine_member(used, "api");
@@ -214,10 +215,13 @@ std::vector<mqtt_subscriber> mqtt_subscribers_in(const engine_query& connz) {
   std::vector<mqtt_subscriber> found;
   boost::json::object data = engine_response(connz);
   if (!data["connections"].is_array()) return found;
-  for (boost::json::value& each : data["connections"].get_array())
-    if (boost::json::object* const one = each.if_object();
-        one != nullptr && (*one)["type"] == "mqtt")
-      found.push_back({engine_count(*one, "port"), engine_count(*one, "subscriptions")});
+  for (boost::json::value& each : data["connections"].get_array()) {
+    boost::json::object* const one = each.if_object();
+    if (one == nullptr || (*one)["type"] != "mqtt" || !(*one)["ip"].is_string()) continue;
+    found.push_back({std::string((*one)["ip"].get_string()),
+                     static_cast<std::uint16_t>(engine_count(*one, "port")),
+                     engine_count(*one, "subscriptions")});
+  }
   return found;
 }
 

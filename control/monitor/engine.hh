@@ -44,7 +44,8 @@ struct mqtt_clients {
 [[nodiscard]] mqtt_clients mqtt_clients_in(const engine_query&);
 
 struct mqtt_subscriber {
-  std::uint64_t port = 0;  ///< the source port that the engine sees
+  std::string address;  ///< this and the port: where the engine sees it
+  std::uint16_t port = 0;
   std::uint64_t subscriptions = 0;
 };
 [[nodiscard]] std::vector<mqtt_subscriber> mqtt_subscribers_in(const engine_query& connz);

@@ -55,7 +55,7 @@ void mqtt_limits::check(const scope& of) {
     for (const mqtt_subscriber& each : mqtt_subscribers_in(*asked)) {
       most_ = std::max(most_, each.subscriptions);
       if (each.subscriptions > limit)
-        commands_.send(protocol::plane::mqtt_limit_exceeded{each.port},
+        commands_.send(protocol::plane::mqtt_limit_exceeded{each.address, each.port},
                        [](order_result, std::string_view) {});
     }
     check_next();

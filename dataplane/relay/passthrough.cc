@@ -6,6 +6,15 @@
 
 namespace wirebird::relay {
 
+namespace {
+
+/// The other process is reached over IPv4.
+std::uint64_t key_of(const endpoint& source) noexcept {
+  return source.address.is_v4() ? std::uint64_t{source.address.v4()} << 16 | source.port : 0;
+}
+
+}  // namespace
+
 stream::handler* passthrough::on_accepted(stream::connection& client, instant now) {
   pair& made = open_.emplace_front(*this);
   made.place = open_.begin();
@@ -15,14 +24,14 @@ stream::handler* passthrough::on_accepted(stream::connection& client, instant no
     open_.pop_front();
     return nullptr;
   }
-  made.source_port = made.server.end->local().port;
-  by_source_port_[made.source_port] = &made;
+  made.source = key_of(made.server.end->local());
+  by_source_[made.source] = &made;
   return &made.client;
 }
 
-std::optional<endpoint> passthrough::close(std::uint16_t source_port, instant now) {
-  const auto found = by_source_port_.find(source_port);
-  if (found == by_source_port_.end()) return std::nullopt;
+std::optional<endpoint> passthrough::close(const endpoint& source, instant now) {
+  const auto found = by_source_.find(key_of(source));
+  if (found == by_source_.end()) return std::nullopt;
   pair& closing = *found->second;
   const endpoint remote = closing.client.end->remote();
   closing.close(now);
@@ -35,10 +44,9 @@ void passthrough::shutdown(instant now) {
 
 void passthrough::pair::close(instant now) {
   is_closing = true;
-  // A later pair may have the same port if the kernel has already dropped this connection.
-  const auto entry = stage.by_source_port_.find(source_port);
-  if (entry != stage.by_source_port_.end() && entry->second == this)
-    stage.by_source_port_.erase(entry);
+  // A later pair may have the same source if the kernel has already dropped this connection.
+  const auto entry = stage.by_source_.find(source);
+  if (entry != stage.by_source_.end() && entry->second == this) stage.by_source_.erase(entry);
   for (side* const each : {&client, &server})
     if (each->end != nullptr) each->end->close(now);
 }

@@ -24,9 +24,9 @@ class passthrough final : public stream::filter_stage {
   [[nodiscard]] std::size_t connections() const noexcept override { return open_.size(); }
   void show_counters(counter_visitor&) const override {}  // the transports count
 
-  /// Closes the client that the other process sees at `source_port`. returns: the client's own
+  /// Closes the client that the other process sees at `source`. returns: the client's own
   /// address, or nothing if this stage has no such client.
-  [[nodiscard]] std::optional<endpoint> close(std::uint16_t source_port, instant now);
+  [[nodiscard]] std::optional<endpoint> close(const endpoint& source, instant now);
 
  private:
   struct pair;
@@ -53,14 +53,14 @@ class passthrough final : public stream::filter_stage {
     std::list<pair>::iterator place;
     side client{*this};
     side server{*this};
-    std::uint16_t source_port = 0;  ///< of the connection to the other process
+    std::uint64_t source = 0;  ///< the key of its local endpoint towards the other process
     bool is_closing = false;
   };
 
   control_dialer& target_;
   std::list<pair> open_;
-  std::list<pair> ended_;                                    ///< freed at the next flush()
-  std::unordered_map<std::uint16_t, pair*> by_source_port_;  ///< the pairs that are not closing
+  std::list<pair> ended_;                               ///< freed at the next flush()
+  std::unordered_map<std::uint64_t, pair*> by_source_;  ///< the pairs that are not closing
 };
 
 }  // namespace wirebird::relay

@@ -136,8 +136,9 @@ stream::connection* transport::adopt_connection(int descriptor, precedence which
   return fresh;
 }
 
-stream::connection* transport::connect(const endpoint& remote, stream::handler& user) {
-  const open_result opened = open_connecting(remote, limits_.buffers);
+stream::connection* transport::connect(const endpoint& remote, stream::handler& user,
+                                       const std::optional<ip_address>& source) {
+  const open_result opened = open_connecting(remote, limits_.buffers, source);
   if (opened.descriptor < 0) {
     host_.counts.connects_refused.add();
     return nullptr;
@@ -160,7 +161,8 @@ connection* transport::place_connection(precedence which, int descriptor, const 
   socket_address own;
   const bool named = getsockname(descriptor, own.get(), &own.length) == 0;
   const endpoint local = named ? to_endpoint(own) : endpoint{};
-  if (local.address == remote.address) stop_pacing(descriptor);
+  const bool is_loopback = remote.address.is_v4() && remote.address.v4() >> 24 == 127;
+  if (is_loopback || local.address == remote.address) stop_pacing(descriptor);
   const std::uint32_t slot = free_slot();
   place& at = places_[slot];
   first_free_ = at.next_free;

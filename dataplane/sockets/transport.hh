@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <vector>
 
 namespace wirebird::sockets {
@@ -82,7 +83,9 @@ class transport {
   void admit(stream::acceptor&, precedence, const accepted_socket&, instant now);
   /// Begins to connect. The first on_progress() says that the connection is established, on_ended()
   /// that it never was. returns: null when there is no descriptor or place for it.
-  [[nodiscard]] stream::connection* connect(const endpoint& remote, stream::handler& user);
+  /// `source`: the preferred local address.
+  [[nodiscard]] stream::connection* connect(const endpoint& remote, stream::handler& user,
+                                            const std::optional<ip_address>& source = {});
   /// `sink` hears when accepting stops for want of descriptors or memory; outlives the transport.
   void report_rests_to(rest_sink& sink) noexcept { host_.rests.report_to(sink); }
   /// Closes all listeners; connections stay. Not from within a handler's call.

@@ -12,7 +12,7 @@ void run_command(client_command next, worker& self, instant now) {
     case client_command::action::close_account_surplus: clients.close_account_surplus(now); break;
     case client_command::action::close_mqtt:
       if (self.mqtt == nullptr) break;
-      if (const auto remote = self.mqtt->close(static_cast<std::uint16_t>(next.client), now))
+      if (const auto remote = self.mqtt->close(next.source, now))
         self.refusals.on_refused(*remote, "MQTT client closed: Maximum Subscriptions Exceeded");
       break;
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/address.hh"
 #include "dataplane/base/time.hh"
 
 #include <cstdint>
@@ -12,7 +13,8 @@ struct worker;
 struct client_command {
   enum class action : std::uint8_t { close, ask_to_leave, close_account_surplus, close_mqtt };
   action what = action::close;
-  std::uint64_t client = 0;  ///< its ID; for close_mqtt, the port of relay::passthrough::close()
+  std::uint64_t client = 0;
+  endpoint source{};  ///< for close_mqtt: where the storage engine sees the client
 };
 
 /// On the worker's thread.

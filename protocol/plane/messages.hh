@@ -89,8 +89,12 @@ struct ask_to_leave {
 /// Closes an MQTT client that has more subscriptions than it may have. Answered by `taken`.
 struct mqtt_limit_exceeded {
   static constexpr message_type type = message_type::mqtt_limit_exceeded;
-  std::uint64_t port = 0;  ///< from which wirebird has connected to the storage engine for it
-  static void fields(auto& self, auto& of) { of.needs(field_tag::number, self.port); }
+  std::string_view address{};  ///< this and the port: where the storage engine sees the client
+  std::uint16_t port = 0;
+  static void fields(auto& self, auto& of) {
+    of.may_have(field_tag::address, self.address, address_bytes_max);
+    of.may_have(field_tag::port, self.port);
+  }
 };
 
 /// The number of clients that accounts have on the other servers of the cluster.

@@ -5,7 +5,9 @@ import base64
 import binascii
 import json
 import os
+import pathlib
 import signal
+import socket
 import subprocess
 import types
 
@@ -162,6 +164,21 @@ def test_max_subscriptions_holds_in_a_cluster():
         asked = mqtt.receive(node, 'a', *login(user), '-q', '0', '-d', '-E', '-t', 'b', '-t', 'c',
                              '-t', 'd')
         assert f'Subscribed (mid: 1): {granted}\n' in asked.stdout, asked
+
+
+def test_clients_are_not_limited_by_the_local_ports_of_one_address():
+    engines.require_root()
+    node = Node(PORT % '')
+    mqtt.prepare(node)
+    ports = pathlib.Path('/proc/sys/net/ipv4/ip_local_port_range')  # of this test's own network
+    nodes.cleanup.callback(ports.write_text, ports.read_text())
+    ports.write_text('61000 61015')
+    for number in range(40):
+        own = '127.0.0.1', server.free_port()  # outside that range
+        client = nodes.cleanup.enter_context(socket.create_connection(
+            ('127.0.0.1', int(mqtt.port_of(node))), server.PATIENCE, own))
+        client.sendall(b'\x10\x0e\x00\x04MQTT\x04\x02\x00\x00\x00\x02%02d' % number)  # CONNECT
+        assert client.recv(4) == b'\x20\x02\x00\x00', number  # CONNACK
 
 
 def test_connz_lists_mqtt_clients():

@@ -47,7 +47,11 @@ sockets::listen_result engine_listeners::open_mqtt(const config::mqtt_options& w
 
 stream::connection* engine_listeners::mqtt_dialer::open(stream::handler& user, instant) {
   const std::uint16_t number = port.load(std::memory_order_relaxed);
-  return number != 0 && own.sockets ? own.sockets->connect(on_loopback(number), user) : nullptr;
+  if (number == 0 || !own.sockets) return nullptr;
+  // One source address has ports for only about 28,000 connections to the engine.
+  constexpr std::uint32_t sources = 254;
+  const ip_address source = ip_address::from_v4(INADDR_LOOPBACK + opened++ % sources);
+  return own.sockets->connect(on_loopback(number), user, source);
 }
 
 }  // namespace wirebird::agent

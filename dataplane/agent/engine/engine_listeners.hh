@@ -35,6 +35,7 @@ class engine_listeners {
     [[nodiscard]] stream::connection* open(stream::handler&, instant) override;
     const std::atomic<std::uint16_t>& port;
     worker::worker& own;
+    std::uint32_t opened = 0;
   };
 
   std::atomic<std::uint16_t> mqtt_target_{0};

@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 namespace wirebird::sockets {
 
@@ -38,8 +39,10 @@ struct kernel_buffers {
 [[nodiscard]] int start_listening(int descriptor) noexcept;
 
 /// A socket that connects to `remote`, non-blocking. `error`: errno; with a
-/// descriptor, that of the attempt, which has failed at once.
-[[nodiscard]] open_result open_connecting(const endpoint& remote, const kernel_buffers&) noexcept;
+/// descriptor, that of the attempt, which has failed at once. The kernel chooses the local address
+/// unless `source` is one of this machine.
+[[nodiscard]] open_result open_connecting(const endpoint& remote, const kernel_buffers&,
+                                          const std::optional<ip_address>& source) noexcept;
 
 /// For a peer on this machine. The network is never congested then, and where the machine uses BBR,
 /// its timers take more than a third of the processor time of messages of 1 KiB.
