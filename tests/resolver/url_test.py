@@ -15,8 +15,8 @@ from operators import REFUSED, REVOKED, Operator, lab, minting, now, on_both, se
 class AccountServer(http.server.ThreadingHTTPServer):
     """Serves `tokens` by key. The response for a key in `held` waits for its event."""
 
-    def __init__(self, op, *accounts, context=None):
-        super().__init__(('127.0.0.1', 0), Handler)
+    def __init__(self, op, *accounts, context=None, address=('127.0.0.1', 0)):
+        super().__init__(address, Handler)
         self.tokens = {each.public: each.token for each in (op.system, *accounts)} | {'': 'ok'}
         self.held, self.paths = {}, []
         if context:
@@ -103,6 +103,22 @@ def test_start_needs_the_account_server(binary):
     with Operator() as op:
         assert 'could not fetch' in failed_start(op, binary,
                                                  f'http://127.0.0.1:{server.free_port()}/')
+
+
+def test_account_server_may_be_out_of_reach_until_the_nic_is_up():
+    if os.geteuid() != 0 or not os.path.exists('/dev/net/tun'):
+        raise server.Skipped('important: a TAP device needs root')
+    with Operator() as op:
+        account = op.account()
+        host, port = '10.222.0.1', server.free_port()  # the kernel's end of the TAP device
+        node = op.start(lab.ours(), f'URL(http://{host}:{port}/jwt/accounts)', None, tap=True)
+        node.logs('The account resolver does not answer before the NIC carries traffic')
+        lab.expect(account.attempt(node).outcome, REFUSED)
+        AccountServer(op, account, address=(host, port))
+        client = account.log_in_soon(node)
+        op.administrator(node).result(f'$SYS.ACCOUNT.{account.public}.CLAIMS.UPDATE',
+                                      account.revoke())
+        lab.expect(client.ending(), REVOKED)
 
 
 @on_both

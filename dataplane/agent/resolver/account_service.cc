@@ -45,6 +45,11 @@ std::string account_service::open(const config::options& options) {
   resolver_ = std::make_unique<resolver_thread>(options);
   if (const std::string error = resolver_->open(options); !error.empty())
     return "Can't start the account resolver: " + error;
+  if (const std::string error = resolver_->probe(); !error.empty()) {
+    if (options.nic.empty()) return "Can't start the account resolver: " + error;
+    // The kernel may reach the URL only through the NIC, once the workers serve it.
+    log_.warning("The account resolver does not answer before the NIC carries traffic: " + error);
+  }
   const config::resolver_options& resolver = options.operators.resolver;
   if (resolver.has_directory())
     log_.info(std::string("Managing ") +

@@ -33,6 +33,8 @@ class resolver_thread final : public accounts::account_demand {
   // The main thread's side.
   /// returns: why it failed, or an empty text.
   [[nodiscard]] std::string open(const config::options&);
+  /// Between open() and start(). returns: why a URL resolver does not answer, or an empty text.
+  [[nodiscard]] std::string probe() { return fetcher_ ? fetcher_->probe() : ""; }
   /// Between open() and start().
   [[nodiscard]] const jetstream_accounts& jetstream() const noexcept {
     return resolver_.jetstream();

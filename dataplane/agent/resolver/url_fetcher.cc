@@ -190,8 +190,11 @@ url_fetcher::~url_fetcher() {
 }
 
 std::string url_fetcher::open() {
-  if (!transfers_->load())
-    return std::string("a URL resolver needs ") + curl_library_name + " (apt install libcurl4)";
+  if (transfers_->load()) return "";
+  return std::string("a URL resolver needs ") + curl_library_name + " (apt install libcurl4)";
+}
+
+std::string url_fetcher::probe() {
   transfers_->begin("");
   for (;;)
     if (const std::vector<result> ended = transfers_->run(); !ended.empty())

@@ -28,8 +28,11 @@ class url_fetcher {
   url_fetcher(const url_fetcher&) = delete;
   url_fetcher& operator=(const url_fetcher&) = delete;
 
-  /// Requests the URL itself and waits for the response. returns: why it failed, or an empty text.
+  /// Loads libcurl. returns: why it failed, or an empty text.
   [[nodiscard]] std::string open();
+  /// Requests the URL itself and waits for the response. Between open() and start(). returns: as
+  /// open().
+  [[nodiscard]] std::string probe();
   /// `on_result` is called on the fetcher's thread. requires: open().
   void start(std::function<void(result)> on_result);
   /// Any thread. A result follows within the timeout. `key`: a valid account key.
