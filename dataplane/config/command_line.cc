@@ -10,6 +10,7 @@
 #include "dataplane/config/version.hh"
 
 #include <algorithm>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -90,6 +91,7 @@ command read_options_of(const parsed_flags& flags, const std::string& program, c
   resolved result = resolve(read.content, flags.given);
   result.run.config_file = file;
   result.run.notes.insert(result.run.notes.end(), read.notes.begin(), read.notes.end());
+  const std::size_t notes_of_text = result.run.notes.size();
   if (result.errors.empty()) result.errors = load_certificates(result.run, from);
   if (result.errors.empty())
     if (std::string error = load_operators(result.run, from); !error.empty())
@@ -97,7 +99,13 @@ command read_options_of(const parsed_flags& flags, const std::string& program, c
   if (auto refusal = judge(result, program, is_check)) return *std::move(refusal);
   if (is_check && check != nullptr)
     if (const std::string fault = check(result.run); !fault.empty()) return fail(program, fault);
-  if (is_check) return {{}, "", 0, "", program + ": configuration file " + file + " is valid\n"};
+  if (is_check) {
+    // It warns only of other files. On the text itself, it says the same as nats-server.
+    std::string said;
+    for (const std::string& note : std::span(result.run.notes).subspan(notes_of_text))
+      said.append(program).append(": warning: ").append(note) += '\n';
+    return {{}, "", 0, "", said + program + ": configuration file " + file + " is valid\n"};
+  }
   result.run.show_topology = is_on(flags, "topology");
   if (last_of(flags, "pass") != nullptr || last_of(flags, "auth") != nullptr)
     result.run.notes.emplace_back(

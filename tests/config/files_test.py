@@ -96,6 +96,14 @@ def test_options_without_effect_are_logged():
         expect(set(re.findall(r'(\w+) has no effect', one.log)), set(WITHOUT_EFFECT))
 
 
+def test_the_check_warns_of_missing_leaf_credentials():
+    missing = lab.path_of('missing.creds')
+    text = f'leaf {{ remotes: [{{url: "nats://127.0.0.1:1", creds: "{missing}"}}] }}'
+    code, said = run(text, '-t')
+    assert code == 0 and said.endswith(' is valid\n'), said
+    assert f'warning: cannot read the leafnode credentials {missing}' in said, said
+
+
 def test_unsupported_options_are_refused_by_name():
     for name, text in GUARDS.items():
         code, said = run(text, '-t', '--ignore_unsupported')
