@@ -136,6 +136,8 @@ class http_transfer {
     curl_.easy_getinfo(handle_.get(), CURLINFO_OS_ERRNO, &number);
     if (result == CURLE_COULDNT_CONNECT && number != 0)
       return std::generic_category().message(static_cast<int>(number));
+    if (result == CURLE_UNSUPPORTED_PROTOCOL || result == CURLE_WEIRD_SERVER_REPLY)
+      return "the response is not HTTP; this may be the wrong port";
     if (result == CURLE_OPERATION_TIMEDOUT) return "timeout while connecting";
     return error_.front() != '\0' ? error_.data() : curl_.easy_strerror(result);
   }

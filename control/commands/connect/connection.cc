@@ -43,8 +43,8 @@ connection::connection(const server_url& to, const connect_settings& settings,
   const auto end = clock::now() + timeout_;
   while (!is_greeted_)
     if (!receive(end))
-      throw failure(settings.tls_first ? "the server does not speak"
-                                       : "the server does not speak; it may need --tlsfirst",
+      throw failure(std::string("the server does not speak; this may not be its client port") +
+                        (settings.tls_first ? "" : ", or it may need --tlsfirst"),
                     exit_timeout);
   const bool wants_tls = to.demands_tls || settings.tls != control::tls_files{};
   if (!settings.tls_first && (wants_tls || info_.tls_required)) {

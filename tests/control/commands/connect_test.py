@@ -64,6 +64,14 @@ def test_tls_checks_the_name_and_never_falls_back_to_clear_text():
         assert 'does not offer TLS' in finish(child, FAILED)[1]
 
 
+def test_a_wrong_port_is_pointed_out():
+    node = single('')
+    assert 'is not HTTP' in run('top', '--json', '--count', '1', '-s', url_of(node), code=FAILED)
+    with socket.create_server(('127.0.0.1', 0)) as silent:  # like an HTTP server
+        place = f'127.0.0.1:{silent.getsockname()[1]}'
+        assert 'may not be its client port' in pub('-s', place, code=TIMEOUT)
+
+
 def test_the_handshake_can_come_first_or_be_optional():
     pub('-s', url_of(single(lab.block('handshake_first: true'))), *ca(), '--tlsfirst')
     node = single(lab.block() + 'allow_non_tls: true')
