@@ -173,6 +173,53 @@ TEST_F(match_caching, random_churn_never_gives_a_wrong_result) {
   EXPECT_GT(counts.match_cache_hits.value(), 1000U);
 }
 
+TEST_F(match_caching, acknowledgements_of_one_consumer_share_a_result) {
+  add("$JS.ACK.S.C.*.*");
+  add("$JS.ACK.S.other.*.*");
+  EXPECT_FALSE(hits("$JS.ACK.S.C.1.1"));
+  add("_INBOX.1");
+  EXPECT_TRUE(hits("$JS.ACK.S.C.1.22"));
+  EXPECT_EQ(interest.match("$JS.ACK.S.C.1.3", 7)->size(), 0U);
+  EXPECT_FALSE(hits("$JS.ACK.S.other.1.1"));
+  EXPECT_TRUE(hits("$JS.ACK.S.other.2.2"));
+  interest.clear_cache();
+  EXPECT_FALSE(hits("$JS.ACK.S.other.3.3"));
+}
+
+TEST_F(match_caching, a_subscription_gets_a_single_acknowledgement) {
+  add("$JS.ACK.>");
+  EXPECT_EQ(interest.match("$JS.ACK.1")->size(), 1U);
+  add("$JS.ACK.2");
+  for (const char last : {'2', '3', '2'})
+    EXPECT_EQ(interest.match(std::string("$JS.ACK.") + last)->size(), last == '2' ? 2U : 1U);
+}
+
+TEST_F(match_caching, random_acknowledgements_never_get_a_wrong_result) {
+  random choices(8222);
+  std::vector<subscription*> items;
+  for (int round = 0; round < 30'000 && !HasFailure(); ++round) {
+    const std::string subject = "$JS.ACK." + random_subject(choices, 4, true);
+    if (choices.chance(9, 10)) {
+      const match_ref found = interest.match(subject);
+      std::multiset<const subscription*> wanted;
+      for (const subscription* each : all)
+        if (protocol::matches(each->subject->text(), subject)) wanted.insert(each);
+      EXPECT_EQ(std::multiset<const subscription*>(found->plain().begin(), found->plain().end()),
+                wanted)
+          << subject;
+    } else if (items.size() < 4) {
+      if (protocol::is_valid_subscription(subject) && protocol::has_wildcard(subject))
+        items.push_back(&add(subject));
+    } else {
+      std::swap(items[choices.below(items.size())], items.back());
+      retire(*items.back());
+      items.pop_back();
+      interest.release_all_retired();
+    }
+  }
+  EXPECT_GT(counts.match_cache_hits.value(), 300U);
+}
+
 TEST_F(match_caching, a_client_over_ever_new_subjects_stays_within_the_bytes) {
   for (int i = 0; i < 500; ++i) add("metrics.>");
   warm("probe.one");

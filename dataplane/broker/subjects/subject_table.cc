@@ -217,14 +217,16 @@ void subject_table::drop_if_empty(subject_entry& entry) {
   }
 }
 
-void subject_table::match(std::string_view subject, std::uint64_t hash, match_result& result,
-                          bool with_cluster) {
+std::size_t subject_table::match(std::string_view subject, std::uint64_t hash, match_result& result,
+                                 bool with_cluster) {
   result.clear();
+  std::size_t uncompared = 0;
   if (protocol::is_well_formed(subject)) {
     if (const subject_entry* const entry = literal(subject, hash)) result.add(*entry);
-    patterns_.match(subject, result);
+    uncompared = patterns_.match(subject, result);
   }
   result.finish(with_cluster);
+  return uncompared;
 }
 
 }  // namespace wirebird::broker

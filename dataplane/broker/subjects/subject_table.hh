@@ -84,9 +84,9 @@ class subject_table {
                                 GroupVisitor&& visit_group) const;
   /// Fills `result` with the subscriptions that match `subject`, which is taken literally. An empty
   /// token matches nothing. `hash`: of the subject.
-  /// `with_cluster`: as for match_result::finish().
-  void match(std::string_view subject, std::uint64_t hash, match_result& result,
-             bool with_cluster = true);
+  /// `with_cluster`: as for match_result::finish(). returns: as wildcard_trie::match().
+  std::size_t match(std::string_view subject, std::uint64_t hash, match_result& result,
+                    bool with_cluster = true);
 
   [[nodiscard]] std::size_t size() const noexcept { return subscriptions_; }
   [[nodiscard]] std::size_t literal_subjects() const noexcept { return literals_.size(); }

@@ -35,10 +35,10 @@ subscriptions::~subscriptions() {
 }
 
 void subscriptions::on_change(const subject_entry& entry) {
-  if (entry.place == nullptr && !has_account_token(entry.text()))
-    cache_.on_literal_change(entry.text(), entry.hash);
-  else
-    on_change(entry.text(), entry.place != nullptr);
+  if (entry.place != nullptr || has_account_token(entry.text()))
+    return on_change(entry.text(), entry.place != nullptr);
+  cache_.on_literal_change(entry.text(), entry.hash);
+  acknowledgements_.on_literal_change(entry.text());
 }
 
 void subscriptions::on_change(std::string_view subject) {
@@ -48,10 +48,13 @@ void subscriptions::on_change(std::string_view subject) {
 void subscriptions::on_change(std::string_view table_subject, bool is_pattern) {
   const std::string_view subject = plain_subject(table_subject);
   const account_id account = account_of(table_subject);
-  if (is_pattern)
+  if (is_pattern) {
     cache_.on_pattern_change(subject, account);
-  else
+    acknowledgements_.clear();
+  } else {
     cache_.on_literal_change(subject, hash_(subject, account));
+    acknowledgements_.on_literal_change(subject);
+  }
 }
 
 /// The table has it as if this worker were another one with a client that wants the subject.
@@ -254,15 +257,37 @@ void subscriptions::set_group(subscriber_kind kind, unsigned number, const inter
 match_ref subscriptions::match_anew(std::string_view subject, std::uint64_t hash,
                                     account_id account) {
   if (protocol::is_routed_reply(subject)) return match_routed_reply(subject, account);
-  counts_.match_cache_misses.add();
   match_ref fresh = pool_.take();
-  const std::string_view key = table_subject(subject, account, key_);
-  table_.match(key, key.size() == subject.size() ? hash : hash_(key), *fresh,
-               exports_ == nullptr || auth::may_deliver(*exports_, subject, {}));
-  fresh->set_account(account, own_worker_);
-  if (services_ != nullptr) services_->find_services(subject, *fresh);
+  search(subject, hash, account, *fresh);
   cache_.offer(subject, hash, fresh);
   return fresh;
+}
+
+[[gnu::noinline]] match_ref subscriptions::match_acknowledgement(std::string_view subject,
+                                                                 account_id account) {
+  if (match_result* const kept = acknowledgements_.find(subject, account)) {
+    counts_.match_cache_hits.add();
+    return match_ref(*kept);
+  }
+  match_ref fresh = pool_.take();
+  acknowledgements_.offer(subject, search(subject, hash_(subject, account), account, *fresh),
+                          fresh);
+  return fresh;
+}
+
+std::size_t subscriptions::search(std::string_view subject, std::uint64_t hash, account_id account,
+                                  match_result& result) {
+  counts_.match_cache_misses.add();
+  const std::string_view key = table_subject(subject, account, key_);
+  const bool has_export_rules =
+      exports_ != nullptr && !(exports_->allow.empty() && exports_->deny.empty());
+  const std::size_t uncompared =
+      table_.match(key, key.size() == subject.size() ? hash : hash_(key), result,
+                   exports_ == nullptr || auth::may_deliver(*exports_, subject, {}));
+  result.set_account(account, own_worker_);
+  const bool has_imports = services_ != nullptr && services_->find_services(subject, result);
+  // Rules and imports may look at any token.
+  return has_export_rules || has_imports ? 0 : std::min(uncompared, subject.size());
 }
 
 match_ref subscriptions::match_routed_reply(std::string_view subject, account_id account) {

@@ -5,6 +5,7 @@
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/link_class.hh"
 #include "dataplane/broker/subjects/account.hh"
+#include "dataplane/broker/subjects/acknowledgement_cache.hh"
 #include "dataplane/broker/subjects/match_cache.hh"
 #include "dataplane/broker/subjects/match_result.hh"
 #include "dataplane/broker/subjects/recent_interest.hh"
@@ -63,8 +64,9 @@ class share_listener {
 /// Knows the service imports of all accounts.
 class service_finder {
  public:
-  /// Adds the imports of the result's account that match `subject`.
-  virtual void find_services(std::string_view subject, match_result&) = 0;
+  /// Adds the imports of the result's account that match `subject`. returns: whether the account
+  /// has any imports besides those of every account.
+  virtual bool find_services(std::string_view subject, match_result&) = 0;
 
  protected:
   ~service_finder() = default;
@@ -102,7 +104,10 @@ class subscriptions {
     worker_ = worker;
   }
   /// The service imports have changed.
-  void clear_cache() noexcept { cache_.clear(); }
+  void clear_cache() noexcept {
+    cache_.clear();
+    acknowledgements_.clear();
+  }
 
   /// This worker wants the subject for itself from now on; see match_result::has_responses().
   void add_own_interest(std::string_view subject, account_id);
@@ -133,6 +138,8 @@ class subscriptions {
   /// returns: the subscriptions that match `subject`, with one probe if it is in the cache.
   [[nodiscard]] match_ref match(std::string_view subject,
                                 account_id account = accounts::global_id) {
+    if (acknowledgement_cache::serves(subject)) [[unlikely]]
+      return match_acknowledgement(subject, account);
     const std::uint64_t hash = hash_(subject, account);
     match_result* const kept = cache_.find(subject, hash, account);
     if (kept == nullptr) return match_anew(subject, hash, account);
@@ -155,6 +162,9 @@ class subscriptions {
 
  private:
   [[nodiscard]] match_ref match_anew(std::string_view subject, std::uint64_t hash, account_id);
+  [[nodiscard]] match_ref match_acknowledgement(std::string_view subject, account_id);
+  /// Fills the result without a cache. returns: as acknowledgement_cache::offer() takes it.
+  std::size_t search(std::string_view subject, std::uint64_t hash, account_id, match_result&);
   /// See reply_targets.hh. These results are not cached.
   [[nodiscard]] match_ref match_routed_reply(std::string_view subject, account_id);
 
@@ -184,6 +194,7 @@ class subscriptions {
   subject_table table_;
   match_pool pool_;
   match_cache cache_;
+  acknowledgement_cache acknowledgements_;
   counters& counts_;
   ring_queue<retired_one> retired_;
   std::vector<subscription*> remotes_;  ///< stand for members elsewhere

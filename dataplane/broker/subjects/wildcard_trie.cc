@@ -89,33 +89,37 @@ void wildcard_trie::prune(trie_node* from) {
   }
 }
 
-void wildcard_trie::match(std::string_view subject, match_result& result) {
-  if (!root_.is_needed()) return;
+std::size_t wildcard_trie::match(std::string_view subject, match_result& result) {
+  if (!root_.is_needed()) return subject.size();
   branch next{&root_, subject};
   if (has_account_token(subject)) {
     next = {child(root_, subject.substr(0, subject.find('.'))), plain_subject(subject)};
-    if (next.node == nullptr) return;
+    if (next.node == nullptr) return next.rest.size();
   }
-  follow(next, result);
+  std::size_t uncompared = follow(next, result);
   while (!branches_.empty()) {
     next = branches_.back();
     branches_.pop_back();
-    follow(next, result);
+    uncompared = std::min(uncompared, follow(next, result));
   }
+  return uncompared;
 }
 
-void wildcard_trie::follow(branch from, match_result& result) {
+std::size_t wildcard_trie::follow(branch from, match_result& result) {
   auto [node, rest] = from;
+  std::size_t uncompared = rest.size();
   while (!rest.empty()) {
     if (node->more != nullptr) result.add(*node->more);
     const std::string_view token(rest.data(), protocol::first_token_size(rest));
     rest.remove_prefix(std::min(token.size() + 1, rest.size()));
+    if (node->children > 0) uncompared = rest.size();
     const trie_node* const literal = child(*node, token);
     if (literal != nullptr && node->star != nullptr) branches_.push_back({literal, rest});
     node = node->star != nullptr ? node->star : literal;
-    if (node == nullptr) return;
+    if (node == nullptr) return uncompared;
   }
   if (node->here != nullptr) result.add(*node->here);
+  return uncompared;
 }
 
 }  // namespace wirebird::broker

@@ -43,7 +43,8 @@ class wildcard_trie {
   /// requires: the entry is empty and of this trie.
   void remove(subject_entry&);
   /// Adds every entry that a message to `subject` reaches. requires: no token is empty.
-  void match(std::string_view subject, match_result&);
+  /// returns: the length of the last tokens that no pattern has compared with a literal.
+  std::size_t match(std::string_view subject, match_result&);
   /// Nodes besides the root.
   [[nodiscard]] std::size_t nodes() const noexcept { return nodes_; }
 
@@ -54,7 +55,8 @@ class wildcard_trie {
     std::string_view rest;
   };
   /// Follows one path to its end. Where both `*` and a literal match, it postpones the literal.
-  void follow(branch from, match_result&);
+  /// returns: as match().
+  [[nodiscard]] std::size_t follow(branch from, match_result&);
   [[nodiscard]] trie_node* child(const trie_node& parent, std::string_view token) const noexcept;
   [[nodiscard]] trie_node& make_child(trie_node& parent, std::string_view token);
   void prune(trie_node* from);

@@ -176,23 +176,25 @@ void local_accounts::resolve_services(account_state& account) const {
   std::ranges::stable_sort(account.services, {}, &service_target::prefix);
 }
 
-void local_accounts::find_services(std::string_view subject, match_result& result) {
+bool local_accounts::find_services(std::string_view subject, match_result& result) {
   const account_state& account = (*this)[result.account()];
   const bool may_be_of_system =
       may_be_system_import(subject) && (&account != system_ || subject == user_info_subject);
-  if ((account.services.empty() && !may_be_of_system) || !protocol::is_well_formed(subject)) return;
+  const bool has_imports = !account.services.empty();
+  if ((!has_imports && !may_be_of_system) || !protocol::is_well_formed(subject)) return has_imports;
   const auto add_matching = [&](const auto& candidates) {
     for (const service_target& each : candidates)
       if (protocol::matches(each.rule->local(), subject)) result.add_service(each);
   };
   // One search for each prefix of the subject, however many imports there are.
-  for (std::size_t size = 0; !account.services.empty();) {
+  for (std::size_t size = 0; has_imports;) {
     add_matching(std::ranges::equal_range(account.services, subject.substr(0, size), {},
                                           &service_target::prefix));
     if (size == subject.size()) break;
     size = std::min(subject.find('.', size), subject.size() - 1) + 1;
   }
   if (may_be_of_system) add_matching(system_services_);
+  return has_imports;
 }
 
 void local_accounts::copy_system_traffic(counters& counts) noexcept {

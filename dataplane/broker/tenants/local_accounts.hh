@@ -61,7 +61,7 @@ class local_accounts final : public service_finder {
   /// hold on all workers, or 0 if there is no other client account to leave room for.
   [[nodiscard]] std::size_t charged_heap_bytes(const account_state&) const noexcept;
 
-  void find_services(std::string_view subject, match_result&) override;
+  bool find_services(std::string_view subject, match_result&) override;
 
   /// Whether find() has missed names that the resolver has not taken yet.
   [[nodiscard]] bool has_unsent_demand() const noexcept { return !unsent_.empty(); }
