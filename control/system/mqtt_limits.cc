@@ -17,7 +17,7 @@ constexpr std::chrono::seconds round_pause_max{10};
 /// of the round.
 constexpr int round_pause_factor = 10;
 /// Further clients are closed in the next round. The workers queue 256 commands.
-constexpr int clients_per_answer = 100;
+constexpr std::size_t clients_per_answer = 100;
 
 }  // namespace
 
@@ -45,14 +45,18 @@ void mqtt_limits::begin_round() {
 void mqtt_limits::check(const scope& of) {
   protocol::json_object_writer options;
   options.add("sort", "subs");
-  options.add("limit", clients_per_answer);
+  // Newer releases also list the links, one for each account, and those may come first.
+  const std::size_t links = of.account.empty() ? server_.accounts()->all().size() : 1;
+  options.add("limit", std::uint64_t{clients_per_answer + links});
   options.add_if_set("acc", of.account);
   const auto asked = engine_connz_query(std::move(options).finish());
   asked->timeout = round_pause_max;
   engine_.ask(asked, [this, asked, limit = of.limit] {
     // An engine that does not answer ends the round.
     if (asked->response.empty()) unchecked_.clear();
-    for (const mqtt_subscriber& each : mqtt_subscribers_in(*asked)) {
+    std::vector<mqtt_subscriber> clients = mqtt_subscribers_in(*asked);
+    clients.resize(std::min(clients.size(), clients_per_answer));
+    for (const mqtt_subscriber& each : clients) {
       most_ = std::max(most_, each.subscriptions);
       if (each.subscriptions > limit)
         commands_.send(protocol::plane::mqtt_limit_exceeded{each.address, each.port},

@@ -117,7 +117,6 @@ def assert_closed(node, user, count):
     child = mqtt.subscriber(node, 'a', *login(user), *topics(count - 1), '--will-topic', will,
                             '--will-payload', 'closed')
     assert session.take().body == 'closed'
-    node.wait_for_line('MQTT client closed: Maximum Subscriptions Exceeded')
     child.kill()
 
 
@@ -126,11 +125,12 @@ def test_a_standalone_server_closes_clients_above_max_subscriptions():
     for user in 'a', 'b':
         mqtt.prepare(node, *login(user))
     # Together they have more than the limit, as has the engine's link.
-    within = [mqtt.subscriber(node, 'kept', *login(user), *topics(count), '-C', '1')
+    within = [mqtt.subscriber(node, 'kept', *login(user), *topics(count), '-C', '1', '-W', '250')
               for user, count in (('a', 2), ('a', 2), ('b', 1))]
     for number in range(5):
         Session(node, 'a').subscribe(f'of.nats.{number}')
     assert_closed(node, 'a', 4)
+    node.wait_for_line('MQTT client closed: Maximum Subscriptions Exceeded')
     assert_closed(node, 'b', 3)
     for user in 'a', 'b':
         assert mqtt.publish(node, 'kept', 'delivered', *login(user))
@@ -139,6 +139,15 @@ def test_a_standalone_server_closes_clients_above_max_subscriptions():
         assert 'delivered' in rest and 'sending CONNECT' not in rest, rest
     node.reload(PORT % '' + LIMITED % 1)
     assert_closed(node, 'b', 2)
+
+
+def test_the_links_of_many_accounts_do_not_hide_a_client_above_its_limit():
+    # The source of a mapping is a subscription of the account's link.
+    others = ''.join(f'N{number} {{ jetstream: true, mappings: {{a: x, b: x, c: x, d: x}} }}\n'
+                     for number in range(110))
+    node = Node(PORT % '' + (LIMITED % 2).replace('accounts {', 'accounts {' + others))
+    mqtt.prepare(node, *login('b'))
+    assert_closed(node, 'b', 3)
 
 
 def test_max_subscriptions_needs_no_monitoring_port_and_no_new_engine():

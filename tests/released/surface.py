@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import socket
 import subprocess
 import sys
@@ -139,6 +140,8 @@ class Node:
 
 def start_nodes(cleanup):
     """Starts servers that between them use every transport and every feature with metrics."""
+    if not shutil.which('nats-server', path=os.environ['PATH'] + ':/usr/sbin'):
+        raise server.Skipped('important: the storage engine needs nats-server')
     route = f'127.0.0.1:{server.free_port()}'
     gateway = f'127.0.0.1:{server.free_port()}'
     first = Node(cleanup, '127.0.0.1', f'cluster {{ name: c, listen: "{route}" }}\n'
