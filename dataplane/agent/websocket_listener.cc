@@ -4,8 +4,10 @@
 #include "dataplane/agent/listen_address.hh"
 #include "dataplane/agent/process/files.hh"
 #include "dataplane/config/host_port.hh"
+#include "dataplane/upgrade/upgrade.hh"
 #include "dataplane/websocket/stage.hh"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 
@@ -40,6 +42,8 @@ std::string open_websocket(const config::options& options, transport& connection
                            std::span<worker::worker* const> workers,
                            protocol::websocket_info& made) {
   const config::websocket_options& wanted = options.websocket;
+  if (wanted.port || std::ranges::any_of(options.leaf.remotes, &config::remote_hub::is_websocket))
+    upgrade::prepare_handshakes();
   if (!wanted.port) return "";
   const auto address = listen_address(wanted.host);
   if (!address) return websocket_error(wanted.host, *wanted.port, "no such host");

@@ -186,6 +186,10 @@ outcome agree(const request& asked, const rules& by, bool is_leaf) {
 
 }  // namespace
 
+void prepare_handshakes() {
+  static_cast<void>(accept_key(""));
+}
+
 outcome answer(std::string_view head, const rules& by) noexcept {
   if (head.size() > head_bytes_max)
     return refuse(http::status::request_header_fields_too_large, "request too long");

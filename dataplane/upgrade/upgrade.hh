@@ -39,6 +39,10 @@ struct outcome {
   bool has_no_masking = false;  ///< a leaf node may send frames without a mask
 };
 
+/// The first handshake would load OpenSSL's providers, which takes milliseconds. This does it
+/// ahead.
+void prepare_handshakes();
+
 /// `head`: any bytes; a request up to and with its empty line. Uses the heap.
 [[nodiscard]] outcome answer(std::string_view head, const rules&) noexcept;
 
