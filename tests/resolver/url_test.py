@@ -112,7 +112,7 @@ def test_account_server_may_be_out_of_reach_until_the_nic_is_up():
         account = op.account()
         host, port = '10.222.0.1', server.free_port()  # the kernel's end of the TAP device
         node = op.start(lab.ours(), f'URL(http://{host}:{port}/jwt/accounts)', None, tap=True)
-        node.logs('The account resolver does not answer before the NIC carries traffic')
+        node.logs('The first request to the account resolver has failed')
         lab.expect(account.attempt(node).outcome, REFUSED)
         AccountServer(op, account, address=(host, port))
         client = account.log_in_soon(node)

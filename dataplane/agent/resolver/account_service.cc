@@ -48,7 +48,10 @@ std::string account_service::open(const config::options& options) {
   if (const std::string error = resolver_->probe(); !error.empty()) {
     if (options.nic.empty()) return "Can't start the account resolver: " + error;
     // The kernel may reach the URL only through the NIC, once the workers serve it.
-    log_.warning("The account resolver does not answer before the NIC carries traffic: " + error);
+    log_.warning(
+        "The first request to the account resolver has failed, perhaps because the NIC carries no "
+        "traffic yet: " +
+        error);
   }
   const config::resolver_options& resolver = options.operators.resolver;
   if (resolver.has_directory())
