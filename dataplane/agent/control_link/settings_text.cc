@@ -9,7 +9,6 @@
 #include "protocol/plane/settings.hh"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <string>
 #include <utility>
