@@ -1,4 +1,5 @@
 // Which cached results a change of the table drops: exactly those that it affects.
+#include "dataplane/auth/permission.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 #include "protocol/subject.hh"
 #include "tests/broker/model.hh"
@@ -192,6 +193,27 @@ TEST_F(match_caching, a_subscription_gets_a_single_acknowledgement) {
   add("$JS.ACK.2");
   for (const char last : {'2', '3', '2'})
     EXPECT_EQ(interest.match(std::string("$JS.ACK.") + last)->size(), last == '2' ? 2U : 1U);
+}
+
+TEST_F(match_caching, export_rules_see_each_acknowledgement) {
+  auth::permission rules;
+  rules.deny.push_back({"$JS.ACK.2", ""});
+  interest.limit_exports(rules);
+  ASSERT_TRUE(interest.set_route_interest(0, "$JS.ACK.>", {}, 1));
+  EXPECT_EQ(interest.match("$JS.ACK.1")->routes(), 1U);
+  EXPECT_EQ(interest.match("$JS.ACK.2")->routes(), 0U);
+  EXPECT_TRUE(interest.set_route_interest(0, "$JS.ACK.>", {}, 0));
+}
+
+TEST_F(match_caching, service_imports_see_each_acknowledgement) {
+  struct counting_finder final : service_finder {
+    bool find_services(std::string_view, match_result&) override { return ++calls > 0; }
+    int calls = 0;
+  } imports;
+  interest.use(imports, 0);
+  EXPECT_FALSE(hits("$JS.ACK.1"));
+  EXPECT_FALSE(hits("$JS.ACK.2"));
+  EXPECT_EQ(imports.calls, 2);
 }
 
 TEST_F(match_caching, random_acknowledgements_never_get_a_wrong_result) {
