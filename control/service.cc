@@ -76,6 +76,7 @@ void service::on_hello(const link::greeting& from) {
     return;
   }
   const settings server = settings::parse(memory_->settings());
+  load_ns_ = server.load_ns;
   refresher_.emplace(loop_, link_, *memory_);
   operators_.emplace(orders_, *refresher_, *memory_);
   usage_.emplace(loop_, server.pid, *memory_);
@@ -141,7 +142,10 @@ void service::on_reload() {
   const services_settings wanted = services_settings::parse(memory_->settings());
   if (services_ ? wanted != services_->settings() : wanted.is_on)
     return end("services have other options", 1);
-  if (services_) services_->on_reload();
+  // Each restarted control gets a resync. A services process that has not logged in yet answers a
+  // reload by restarting control, so it must hear only of real ones.
+  const std::uint64_t load_ns = settings::parse(memory_->settings()).load_ns;
+  if (std::exchange(load_ns_, load_ns) != load_ns && services_) services_->on_reload();
   if (!cluster_) return;
   cluster_->configure(memory_->settings());
   const discovery_settings next = discovery_settings::parse(memory_->settings());

@@ -16,6 +16,7 @@
 #include "control/system/system_service.hh"
 #include "control/tier/observer.hh"
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -84,6 +85,7 @@ class service {
   std::vector<std::unique_ptr<http_server>> servers_;
   event_list events_;
   own_log log_;
+  std::uint64_t load_ns_ = 0;  ///< the load time of the last configuration that was seen
   int exit_code_ = 0;
 };
 

@@ -3,6 +3,7 @@
 
 import http.client
 import json
+import os
 import re
 import signal
 import threading
@@ -186,6 +187,20 @@ def test_it_has_the_permissions_of_its_user():
     node.reload(login, users('second', ['open']))
     node.await_status('/open', 403)
     node.await_status('/closed', 200)
+
+
+def test_a_restart_of_control_does_not_count_as_a_reload():
+    secret = stage.folder() / 'password'
+    for password, health in (('right', 200), ('wrong', 503)):
+        secret.write_text(password)
+        node = Node(f'user: gate, password_file: "{secret}"',
+                    'authorization { timeout: 30, user: gate, password: right }', is_healthy=False)
+        node.await_status('/_health', health)
+        control, = node.children()
+        os.kill(control, signal.SIGKILL)
+        server.wait_for('its end', lambda: 'it is started again' in node.read_log())
+        node.await_status('/_health', health)
+        assert 'the services process has ended' not in node.read_log()
 
 
 def test_it_logs_in_by_token_where_other_clients_need_a_proxy_header():
