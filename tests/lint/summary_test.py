@@ -6,6 +6,7 @@ import pathlib
 import subprocess
 import sys
 import tempfile
+import textwrap
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -106,6 +107,21 @@ class SummaryTest(unittest.TestCase):
                                  (skipped + 'Ran 3 tests in 0.1s\n', '2 passed, 1 failed'),
                                  ('Ran 0 tests in 0.0s\n', '0 passed, 1 failed')):
             self.assertEqual(self.sum_up([('t', 'OK')], stderr=stderr, ci='true')[0], expected)
+
+    def test_failures_show_their_cause(self):
+        traceback = ('Traceback (most recent call last):\n'
+                     '  File "/a/b_test.py", line 7, in test_c\n    wait()\n'
+                     '  File "/a/server.py", line 9, in wait\n    raise Failure\n'
+                     'Failure: no answer\n')
+        stdout = ('FAILED test_b\nFAILED test_c\n' + textwrap.indent(traceback, '    ') +
+                  '       logged: text\nok     test_d\n')
+        self.assertEqual(self.sum_up([('t', 'FAIL')], stdout=stdout)[2].splitlines(), [
+            'FAILED  run: t: test_b', 'FAILED  run: t: test_c',
+            '        b_test.py:7: Failure: no answer', '1 passed, 2 failed'])
+        self.assertIn('t (fail)\n        b_test.py:7: Failure: no answer\n',
+                      self.sum_up([('t', 'FAIL')], stderr=traceback)[2])
+        self.assertIn('s.b\n        no\n',
+                      self.sum_up([('t', 'FAIL')], {'t.xml': CASES.format(extra=FAILED)})[2])
 
     def test_nothing_at_all_is_no_success(self):
         self.assertEqual(self.sum_up([])[:2], ('0 passed, 0 failed', 1))
