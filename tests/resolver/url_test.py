@@ -6,6 +6,7 @@ import os
 import ssl
 import subprocess
 import threading
+import time
 import unittest.mock
 
 import operators
@@ -174,6 +175,22 @@ def test_expired_account_is_fetched_again():
         lab.expect(account.attempt(node).outcome, REFUSED)
         source.tokens[account.public] = account.issue()
         account.log_in_soon(node)
+
+
+def test_early_token_with_jetstream_is_fetched_with_pauses():
+    with Operator() as op:
+        early = op.account(top={'nbf': now() + 3600}, limits={'disk_storage': 1 << 20})
+        others = [op.account() for _ in range(20)]
+        source = AccountServer(op, early, *others)
+        node = start(op, lab.ours(), source.url)
+        began = time.monotonic()
+        server.wait_for('a refusal', lambda: early.attempt(node).outcome == REFUSED and
+                        'not yet valid' in node.read_log())
+        before = source.paths.count(f'/jwt/accounts/{early.public}')
+        for each in others:  # a loop has the time of 20 other lookups
+            each.log_in_soon(node)
+        again = source.paths.count(f'/jwt/accounts/{early.public}') - before
+        assert again <= 3 + 2 * (time.monotonic() - began), again  # each pause is 0.5 s or more
 
 
 if __name__ == '__main__':

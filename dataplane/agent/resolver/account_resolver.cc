@@ -64,9 +64,8 @@ std::string account_resolver::open(const preload& tokens) {
 }
 
 void account_resolver::need_at_once(const std::string& key) {
-  if (loaded_.find(key) != nullptr) return;
-  wanted_.try_emplace(key);
-  unresolved_.push_back(key);
+  // An account that is already wanted keeps its back-off: each fetched token leads here again.
+  if (loaded_.find(key) == nullptr && wanted_.try_emplace(key).second) unresolved_.push_back(key);
 }
 
 void account_resolver::apply_preload(const preload& tokens, bool is_start) {
