@@ -7,6 +7,7 @@ import pathlib
 import pwd
 import signal
 import subprocess
+import tempfile
 
 import engines
 from engines import (NEWEST, OLDEST, Node, Session, add_stream, api, call, folder, nodes,
@@ -257,18 +258,24 @@ def test_while_the_engine_is_down_core_traffic_flows_and_calls_fail_at_once():
     assert store_message(session, 'S') == 1
 
 
-def test_a_full_disk_fails_publishes_and_nothing_else():
+def node_on_tmpfs(options):
+    """Returns the node, and the path at which the test reaches its file system."""
     if not engines.is_root():
         raise server.Skipped('important: a small file system needs root')
     store = folder()
     wirebird = engines.script(
-        f'exec unshare -m sh -c \'mount -t tmpfs -o size=1m none {store} && exec "$0" "$@"\' '
+        f'exec unshare -m sh -c \'mount -t tmpfs -o {options} none {store} && exec "$0" "$@"\' '
         f'{nodes.BINARY} "$@"')
     node = Node('', NEWEST, store, 'max_file: 1GB', binary=wirebird)
+    return node, pathlib.Path(f'/proc/{node.child.pid}/root{store}')
+
+
+def test_a_full_disk_fails_publishes_and_nothing_else():
+    node, disk = node_on_tmpfs('size=1m')
     session = Session(node)
     add_stream(session, 'S')
     assert store_message(session, 'S', 'before') == 1
-    filler = pathlib.Path(f'/proc/{node.child.pid}/root{store}/filler')
+    filler = disk / 'filler'
     with contextlib.suppress(OSError):  # no space left
         filler.write_bytes(bytes(2 << 20))
     session.publish('S', 'x' * 100_000)  # fails in the engine, unless it is refused already
@@ -285,6 +292,32 @@ def test_a_full_disk_fails_publishes_and_nothing_else():
                    and '"error"' not in answer.body)
     engines.repeat(session, '$JS.API.STREAM.MSG.GET.S', lambda answer: '"YmVmb3Jl"' in answer.body,
                    '{"seq": 1}')  # the engine's restart may still be ahead
+
+
+def test_a_disk_without_inodes_counts_as_full():
+    node, disk = node_on_tmpfs('size=64m,nr_inodes=100')
+    session = Session(node)
+    add_stream(session, 'KEPT')
+    add_stream(session, 'S', max_bytes=100_000)  # a small stream has small block files
+    assert store_message(session, 'KEPT', 'before') == 1
+    engine = node.engine()
+
+    def is_refused():
+        with contextlib.suppress(OSError):  # no inode is left
+            while True:
+                tempfile.NamedTemporaryFile(dir=disk, prefix='filler', delete=False).close()
+        session.publish('S', 'x' * 30_000)
+        return 'publishes to streams are refused' in node.read_log()
+    server.wait_for('the refusal of publishes', is_refused)
+    engines.repeat(session, 'KEPT', lambda answer: answer.headers.startswith('NATS/1.0 503'))
+    engines.repeat(session, '$JS.API.STREAM.MSG.GET.KEPT',
+                   lambda answer: '"YmVmb3Jl"' in answer.body, '{"seq": 1}')
+    assert node.engine() == engine
+    for each in disk.glob('filler*'):
+        each.unlink()
+    node.wait_for_line('Restarting the storage engine')
+    engines.repeat(session, 'S', lambda answer: '"seq"' in answer.body
+                   and '"error"' not in answer.body)
 
 
 def test_lame_duck_mode_keeps_the_engine_until_the_last_client_has_left():

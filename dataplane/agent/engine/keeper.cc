@@ -213,10 +213,11 @@ class keeper {
 
   void look_at_disk(instant now) {
     look_at_ = now + disk_look_interval;
-    if (is_disk_full(store_, is_full_) != is_full_) {
-      is_full_ = !is_full_;
-      report(keeper_report::disk, is_full_ ? "full" : "free");
-    }
+    // An engine that is restarted too early cannot start, and then serves no consumers either.
+    const bool is_full = is_disk_full(store_, is_full_) ||
+                         ((is_full_ || engine_->has_lacked_space) && refuses_new_files(store_));
+    if (std::exchange(is_full_, is_full) != is_full)
+      report(keeper_report::disk, is_full ? "full" : "free");
     if (!is_full_ && !engine_->is_ending && std::exchange(engine_->has_lacked_space, false))
       engine_->restart_at = now;
   }

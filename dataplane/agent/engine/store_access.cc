@@ -4,6 +4,7 @@
 #include "dataplane/agent/engine/store_directory.hh"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <charconv>
 #include <cstdint>
@@ -18,6 +19,7 @@
 #include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 namespace wirebird::agent {
 
@@ -84,6 +86,17 @@ bool is_disk_full(const store_access& store, bool was_full) noexcept {
   if (fstatvfs(store.lock.get(), &disk) != 0) return was_full;
   const auto reserve = std::min<std::uint64_t>(reserve_max, disk.f_blocks * disk.f_frsize / 20);
   return disk.f_bavail * disk.f_frsize < (was_full ? 2 * reserve : reserve);
+}
+
+bool refuses_new_files(const store_access& store) noexcept {
+  std::array<owned_descriptor, 16> files;
+  for (owned_descriptor& each : files) {
+    const int made = openat(store.lock.get(), ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    if (made < 0) return errno == ENOSPC;
+    each = owned_descriptor(made);
+    if (write(made, "x", 1) < 0) return errno == ENOSPC;
+  }
+  return false;
 }
 
 store_access take_store(const std::string& store_dir, const std::string& user) {

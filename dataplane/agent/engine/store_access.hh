@@ -33,4 +33,8 @@ struct store_access {
 /// stays full until it has twice as much.
 [[nodiscard]] bool is_disk_full(const store_access&, bool was_full) noexcept;
 
+/// Whether a trial with a few unnamed files fails for lack of space. A file system with free blocks
+/// may still be out of inodes or of space for metadata.
+[[nodiscard]] bool refuses_new_files(const store_access&) noexcept;
+
 }  // namespace wirebird::agent
