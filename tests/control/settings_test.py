@@ -142,6 +142,25 @@ def test_reload_changes_load_time_and_not_start():
                 each.kill()
 
 
+def test_refused_reload_keeps_the_load_time():
+    with tempfile.TemporaryDirectory() as folder:
+        file = pathlib.Path(folder, 'conf')
+        file.write_text('lame_duck_grace_period: "100s"\n', encoding='ascii')
+        node = server.Server(os.environ['WIREBIRD_BINARY'], '-c', str(file))
+        try:
+            client = node.client()  # keeps the server in lame duck mode
+            before = node.get('/varz').json['config_load_time']
+            with file.open('a', encoding='ascii') as text:
+                text.write(f'pid_file: "{folder}/absent/pid"\n')
+            node.child.send_signal(signal.SIGHUP)
+            server.wait_for('the refusal', lambda: 'Failed to reload' in node.read_log())
+            node.child.send_signal(signal.SIGUSR2)  # passes the settings to control again
+            client.read_through(b'"ldm":true')
+            same('config_load_time', before, node.get('/varz').json['config_load_time'])
+        finally:
+            node.kill()
+
+
 if __name__ == '__main__':
     if not os.access(os.environ.get('WIREBIRD_ORACLE', ''), os.X_OK):
         print('important: no nats-server to compare with')

@@ -82,7 +82,8 @@ std::string control_link::open(const config::options& options,
   if (std::string why_not = make_memory(around.list_bytes); !why_not.empty()) return why_not;
   const auto now = static_cast<std::uint64_t>(worker::read_clock().time_since_epoch().count());
   times_ = {.start_ns = now, .start_wall_ns = wall_clock_ns(), .load_ns = now};
-  if (std::string why_not = describe(options, identity, rules); !why_not.empty()) return why_not;
+  if (std::string why_not = describe(options, identity, rules, times_); !why_not.empty())
+    return why_not;
   publish(options);
   process_->share(memory_->descriptor(), listeners_.descriptors());
   if (needs_control(options)) process_->begin(worker::read_clock());
@@ -171,17 +172,19 @@ std::string control_link::prepare(const config::options& options,
                                   const protocol::server_info& identity,
                                   const broker::options& rules) {
   if (!memory_) return "";
-  times_.load_ns = static_cast<std::uint64_t>(worker::read_clock().time_since_epoch().count());
-  return describe(options, identity, rules);
+  prepared_times_ = times_;
+  prepared_times_.load_ns =
+      static_cast<std::uint64_t>(worker::read_clock().time_since_epoch().count());
+  return describe(options, identity, rules, prepared_times_);
 }
 
 /// returns: as prepare().
 std::string control_link::describe(const config::options& options,
                                    const protocol::server_info& identity,
-                                   const broker::options& rules) {
+                                   const broker::options& rules, const server_times& times) {
   settings_ =
       settings_text(options, identity, rules, {host_, port_, link_ports_, cluster_name_, *engine_},
-                    times_, workers_.size());
+                    times, workers_.size());
   if (settings_.size() <= status_memory::settings_bytes_max) return "";
   return "monitoring pages cannot take this configuration: what they read of it has " +
          std::to_string(settings_.size()) + " bytes, more than " +
@@ -191,6 +194,7 @@ std::string control_link::describe(const config::options& options,
 
 void control_link::update(const config::options& options) {
   if (!memory_) return;
+  times_ = prepared_times_;
   has_catalogue_ = options.services.is_on();
   captures_->write_to(options.control.capture_dir);
   publish(options);
@@ -209,13 +213,15 @@ void control_link::publish(const config::options& options) {
 
 void control_link::on_engine(const config::options& options, const protocol::server_info& identity,
                              const broker::options& rules) {
-  if (memory_ && describe(options, identity, rules).empty()) memory_->write_settings(settings_);
+  if (memory_ && describe(options, identity, rules, times_).empty())
+    memory_->write_settings(settings_);
 }
 
 void control_link::on_lame_duck(const config::options& options,
                                 const protocol::server_info& identity,
                                 const broker::options& rules) {
-  if (memory_ && describe(options, identity, rules).empty()) memory_->write_settings(settings_);
+  if (memory_ && describe(options, identity, rules, times_).empty())
+    memory_->write_settings(settings_);
   events_.on_lame_duck();
 }
 

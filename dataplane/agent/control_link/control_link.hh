@@ -99,7 +99,7 @@ class control_link {
   void publish(const config::options&);
   [[nodiscard]] std::string listen(const config::options&, transport&);
   [[nodiscard]] std::string describe(const config::options&, const protocol::server_info&,
-                                     const broker::options&);
+                                     const broker::options&, const server_times&);
 
   log& log_;
   event_feed events_;
@@ -114,6 +114,7 @@ class control_link {
   std::function<const accounts::account_table&()> account_table_;
   directory_cache directory_{status_memory::directory_bytes_max};
   server_times times_;
+  server_times prepared_times_;  ///< of a reload that may still be refused
   const engine_status* engine_ = nullptr;
   bool has_catalogue_ = false;
   std::string settings_;    ///< for the plane memory
