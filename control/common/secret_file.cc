@@ -10,6 +10,9 @@
 #include <system_error>
 #include <vector>
 
+#include <fcntl.h>
+#include <sys/stat.h>
+
 namespace wirebird::control {
 
 namespace {
@@ -80,6 +83,13 @@ std::string read_pem(const std::string& path, std::string_view label) {
   }
   if (!has_block) throw std::runtime_error(path + " holds no " + std::string(label) + " in PEM");
   return text;
+}
+
+file_version version_of_file(const std::string& path) noexcept {
+  struct stat status {};
+  if (fstatat(AT_FDCWD, path.c_str(), &status, 0) != 0) return {};
+  return {static_cast<std::int64_t>(status.st_ino), status.st_size, status.st_ctim.tv_sec,
+          status.st_ctim.tv_nsec};
 }
 
 }  // namespace wirebird::control

@@ -4,6 +4,8 @@
 // line ends, a UTF-8 byte order mark, and blank lines. They throw a std::runtime_error that names
 // the file and the cause, and never quote the content. A file may have up to 1 MiB.
 
+#include <array>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -22,5 +24,10 @@ namespace wirebird::control {
 /// returns: the text in the form that OpenSSL reads. It must have an unencrypted block whose label
 /// ends with `label`, such as `CERTIFICATE` or `PRIVATE KEY`.
 [[nodiscard]] std::string read_pem(const std::string& path, std::string_view label);
+
+using file_version = std::array<std::int64_t, 4>;
+/// returns: a value that changes when the file is written, replaced or given another mode; zeros if
+/// there is no such file. It does not open the file, so it works in the sandbox, and never throws.
+[[nodiscard]] file_version version_of_file(const std::string& path) noexcept;
 
 }  // namespace wirebird::control

@@ -1,5 +1,6 @@
 #include "control/services_process/process.hh"
 
+#include "control/common/secret_file.hh"
 #include "control/gateway/server.hh"
 #include "control/process/own_log.hh"
 #include "control/process/packet.hh"
@@ -85,11 +86,14 @@ class services_process {
     catalogue_.clear();
     if (!error.empty() && error != last_error_) log_.write("services: the broker says: " + error);
     last_error_ = error;
-    const bool had_login_before = std::exchange(had_login_, was_logged_in);
     if (was_logged_in)
       login_at_ = {};
-    else if (had_login_before && error == "Authorization Violation")
+    else if (secret_versions() != read_versions_)
       renew_login();
+  }
+
+  [[nodiscard]] std::array<file_version, 2> secret_versions() const noexcept {
+    return {version_of_file(settings_.password_file), version_of_file(settings_.token_file)};
   }
 
   /// The secret may have changed. The sandbox opens no file, so the next process reads it.
@@ -143,11 +147,12 @@ class services_process {
   boost::asio::io_context loop_{BOOST_ASIO_CONCURRENCY_HINT_UNSAFE};  // one thread: no locks
   descriptor control_;
   boost::asio::steady_timer timer_{loop_};
+  /// Taken before `broker_` reads the files, so that no later change is missed.
+  const std::array<file_version, 2> read_versions_ = secret_versions();
   requester broker_;
   catalogue catalogue_{broker_, settings_.prefix};
   std::optional<gateway::server> gateway_;
   clock::time_point login_at_{};  ///< of the next attempt
-  bool had_login_ = false;        ///< the last connection that has ended
   std::string last_error_;
   std::string report_;
   std::string_view unsent_;  ///< the rest of it

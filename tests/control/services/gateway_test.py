@@ -179,7 +179,7 @@ def test_it_has_the_permissions_of_its_user():
     node.await_status('/open', 200)
     assert refusal(node.call('/closed')) == (403, 'forbidden')
     announce(node, 'web', 'A', address=http_service(lambda _: b''), **app)
-    assert node.call('/web').status == 200
+    node.await_status('/web', 200)
     node.reload(login, users('first', ['web', '$SRV.STATS.web.*']))
     node.await_status('/web', 403)
 
@@ -201,6 +201,16 @@ def test_a_restart_of_control_does_not_count_as_a_reload():
         server.wait_for('its end', lambda: 'it is started again' in node.read_log())
         node.await_status('/_health', health)
         assert 'the services process has ended' not in node.read_log()
+
+
+def test_a_corrected_secret_is_read_without_a_reload():
+    secret = stage.folder() / 'password'
+    secret.write_text('wrong')
+    node = Node(f'user: gate, password_file: "{secret}"',
+                'authorization { timeout: 30, user: gate, password: right }', is_healthy=False)
+    server.wait_for('a refused login', lambda: 'Authorization Violation' in node.read_log())
+    secret.write_text('right')
+    node.await_status('/_health', 200)
 
 
 def test_it_logs_in_by_token_where_other_clients_need_a_proxy_header():
