@@ -112,7 +112,9 @@ class SummaryTest(unittest.TestCase):
         traceback = ('Traceback (most recent call last):\n'
                      '  File "/a/b_test.py", line 7, in test_c\n    wait()\n'
                      '  File "/a/server.py", line 9, in wait\n    raise Failure\n'
-                     'Failure: no answer\n')
+                     'Failure: no\nanswer\n\nDuring handling of the above exception:\n\n'
+                     'Traceback (most recent call last):\n  File "/a/stage.py", line 3, in end\n'
+                     'AssertionError\n')
         stdout = ('FAILED test_b\nFAILED test_c\n' + textwrap.indent(traceback, '    ') +
                   '       logged: text\nok     test_d\n')
         self.assertEqual(self.sum_up([('t', 'FAIL')], stdout=stdout)[2].splitlines(), [
