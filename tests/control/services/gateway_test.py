@@ -205,7 +205,7 @@ def test_a_restart_of_control_does_not_count_as_a_reload():
 
 def test_a_corrected_secret_is_read_without_a_reload():
     secret = stage.folder() / 'password'
-    secret.write_text('wrong')
+    secret.write_text('outdated')
     node = Node(f'user: gate, password_file: "{secret}"',
                 'authorization { timeout: 30, user: gate, password: right }', is_healthy=False)
     server.wait_for('a refused login', lambda: 'Authorization Violation' in node.read_log())
