@@ -10,6 +10,7 @@ import re
 import shutil
 import socket
 import subprocess
+import types
 
 import engines
 from engines import (NEWEST, OLDEST, SYSTEM, Node, Session, add_stream, api, call, folder, nodes,
@@ -99,6 +100,38 @@ def test_metrics_show_its_storage_and_its_api():
         assert shown == {'up': 1, 'restarts_total': 0, 'disk_full': 0, 'api_requests_total': 3,
                          'api_errors_total': 1, 'store_limit_bytes{storage="file"}': 7000000,
                          'store_limit_bytes{storage="memory"}': 3000000}
+
+
+def test_it_is_not_ready_before_a_slow_engine_but_serves_core_traffic():
+    gate, log = folder() / 'gate', folder() / 'log'
+    os.mkfifo(gate)
+    log.touch()
+    slow = engines.script(f'[ "$1" != --config ] || read -r _ < {gate}\nexec {NEWEST} "$@"')
+    node = types.SimpleNamespace(port=server.free_port(), http_port=server.free_port())
+    child = subprocess.Popen(
+        [nodes.BINARY, '-c', nodes.configuration(settings(folder(), slow)), '--workers', '1', '-l',
+         log, '-a', '127.0.0.1', '-p', str(node.port), '-m', str(node.http_port)])
+    nodes.cleanup.enter_context(child)
+    nodes.cleanup.callback(child.terminate)
+    server.wait_for('the listener', lambda: 'Listening for client connections' in log.read_text(),
+                    2 * server.PATIENCE)
+    session = Session(node)
+    session.subscribe('core')
+    session.publish('core', 'delivered')
+    assert session.take().body == 'delivered' and api(session, 'INFO') is None
+    assert server.Server.get(node, '/healthz').status == 503
+    assert 'Server is ready' not in log.read_text()
+    gate.write_text('go\n')
+    server.wait_for('readiness', lambda: 'Server is ready' in log.read_text())
+    add_stream(session, 'S')
+
+
+def test_the_helm_charts_probes_pass_without_a_leader():
+    ports = [server.free_port() for _ in range(3)]
+    node = Node(cluster='c', routes=ports, route_port=ports[0], is_healthy=False)
+    for probe in 'js-server-only', 'js-enabled-only':
+        server.wait_for(probe, lambda asked=probe: node.get(f'/healthz?{asked}=true').status == 200)
+    assert node.get('/healthz').status == 503
 
 
 def test_flags_alone_start_it():

@@ -65,6 +65,12 @@ def test_dependencies_exist_and_have_only_our_drivers():
     assert not [name for name in names if re.search('-dev$|^dpdk|crypto-|event|meta', name)]
 
 
+def test_nats_server_is_only_suggested():
+    """Its service would take port 4222."""
+    assert 'nats-server' in output('dpkg-deb', '--field', package(), 'Suggests')
+    assert 'nats-server' not in output('dpkg-deb', '--field', package(), 'Depends', 'Recommends')
+
+
 def test_no_file_is_one_of_nats_server():
     require('/usr/sbin/nats-server')
     ours = {f'/{path.relative_to(files())}' for path in files().rglob('*') if not path.is_dir()}
