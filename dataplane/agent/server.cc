@@ -10,6 +10,7 @@
 #include "dataplane/agent/server_class.hh"
 #include "dataplane/agent/topology.hh"
 #include "dataplane/agent/websocket_listener.hh"
+#include "dataplane/config/engine/mqtt_rates.hh"
 #include "dataplane/worker/worker.hh"
 
 #include <string>
@@ -72,6 +73,9 @@ int server::run() {
   log_access();
   static_cast<void>(auth_service_.judge_by(options_, first.identity));
   tls_service_.open(workers_.all(), first);
+  first.mqtt_rates = config::mqtt_rates_of(options_);
+  for (worker::worker* const each : workers_.all())
+    if (each->mqtt != nullptr) each->mqtt->use(first.mqtt_rates);
   workers_.start();
   if (placed.pinned) workers_.pin(placed.workers);
   accounts_.start();

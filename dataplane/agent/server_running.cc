@@ -4,6 +4,7 @@
 #include "dataplane/agent/log/server_lines.hh"
 #include "dataplane/agent/nic_check.hh"
 #include "dataplane/agent/server_class.hh"
+#include "dataplane/config/engine/mqtt_rates.hh"
 #include "dataplane/worker/clock.hh"
 #include "dataplane/worker/worker.hh"
 
@@ -77,6 +78,7 @@ std::string server::try_reload() {
   for (const std::string& note : fit(budget_, made->rules)) log_.warning(note);
   made->identity.auth_required = next.authorization.required();
   add_tls(next, *made);
+  made->mqtt_rates = config::mqtt_rates_of(next);
   if (std::string why_not = advertise(next, transport_.port(), made->identity); !why_not.empty())
     return why_not;
   if (std::string why_not = control_.prepare(next, made->identity, made->rules); !why_not.empty())

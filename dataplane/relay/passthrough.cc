@@ -24,9 +24,17 @@ stream::handler* passthrough::on_accepted(stream::connection& client, instant no
     open_.pop_front();
     return nullptr;
   }
+  if (!is_encrypted_) made.limiter.emplace(client, timers_);
   made.source = key_of(made.server.end->local());
   by_source_[made.source] = &made;
   return &made.client;
+}
+
+void passthrough::use(const std::shared_ptr<const auth::mqtt_rates>& rates) noexcept {
+  if (rates == rates_) return;
+  rates_ = rates;
+  for (pair& each : open_)
+    if (each.limiter) each.limiter->on_new_rates();
 }
 
 std::optional<endpoint> passthrough::close(const endpoint& source, instant now) {
@@ -44,6 +52,7 @@ void passthrough::shutdown(instant now) {
 
 void passthrough::pair::close(instant now) {
   is_closing = true;
+  limiter.reset();
   // A later pair may have the same source if the kernel has already dropped this connection.
   const auto entry = stage.by_source_.find(source);
   if (entry != stage.by_source_.end() && entry->second == this) stage.by_source_.erase(entry);
@@ -55,18 +64,30 @@ passthrough::side& passthrough::side::other() const noexcept {
   return this == &owner.client ? owner.server : owner.client;
 }
 
+std::optional<std::size_t> passthrough::side::admit(byte_view bytes, instant now) const {
+  if (!owner.limiter) return bytes.size();
+  if (this == &owner.client) return owner.limiter->admit(bytes, owner.stage.rates_.get(), now);
+  owner.limiter->on_engine_bytes(bytes);
+  return bytes.size();
+}
+
 void passthrough::side::on_bytes(slice_queue& unread, instant now) {
   if (owner.is_closing) return unread.consume(unread.size());
   stream::send_queue& out = other().end->output();
-  while (!unread.empty() && out.size() < passed_bytes_max) {
+  bool is_limited = false;
+  while (!unread.empty() && out.size() < passed_bytes_max && !is_limited) {
     const byte_view front = unread.front().bytes();
     const byte_view part = front.first(std::min(front.size(), passed_bytes_max - out.size()));
-    if (!out.append_copy(part)) return owner.close(now);  // the arena is full
-    unread.consume(part.size());
+    const std::optional<std::size_t> count = admit(part, now);
+    if (!count) return owner.close(now);
+    is_limited = *count < part.size();
+    if (*count == 0) continue;
+    if (!out.append_copy(part.first(*count))) return owner.close(now);  // the arena is full
+    unread.consume(*count);
   }
   waits = !unread.empty();
   other().end->flush(now);
-  if (waits && out.size() < passed_bytes_max) end->resume_reading();
+  if (waits && !is_limited && out.size() < passed_bytes_max) end->resume_reading();
   if (has_sent_all && !waits) owner.close(now);
 }
 

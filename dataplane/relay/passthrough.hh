@@ -1,22 +1,31 @@
 #pragma once
 
+#include "dataplane/auth/mqtt_rates.hh"
+#include "dataplane/base/timer_wheel.hh"
+#include "dataplane/relay/mqtt_limiter.hh"
 #include "dataplane/relay/relay.hh"
 #include "dataplane/stream/filter_stage.hh"
 
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <memory>
 #include <optional>
 #include <unordered_map>
 
 namespace wirebird::relay {
 
-/// Passes the bytes of each accepted connection to another process and back, unread and on any
+/// Passes the bytes of each MQTT connection to another process and back, unchanged and on any
 /// transport. When either side ends, the other is closed after its last bytes. Used by one worker.
 class passthrough final : public stream::filter_stage {
  public:
-  /// `target` outlives this. If it opens no connection, the client is refused.
-  explicit passthrough(control_dialer& target) noexcept : target_(target) {}
+  /// `target` and `timers` outlive this. If `target` opens no connection, the client is refused.
+  /// `is_encrypted`: the other process ends TLS, so no rate limit can be applied.
+  passthrough(control_dialer& target, timer_wheel& timers, bool is_encrypted) noexcept
+      : target_(target), timers_(timers), is_encrypted_(is_encrypted) {}
+
+  /// Applies these limits to all clients from now on; null: there are none.
+  void use(const std::shared_ptr<const auth::mqtt_rates>& rates) noexcept;
 
   [[nodiscard]] stream::handler* on_accepted(stream::connection&, instant now) override;
   void flush() override { ended_.clear(); }
@@ -38,10 +47,12 @@ class passthrough final : public stream::filter_stage {
     void on_progress(instant now) override;
     void on_ended(stream::end_reason, instant now) override;
     [[nodiscard]] side& other() const noexcept;
+    /// returns: as mqtt_limiter::admit().
+    [[nodiscard]] std::optional<std::size_t> admit(byte_view, instant now) const;
 
     pair& owner;
     stream::connection* end = nullptr;  ///< null: it has ended
-    bool waits = false;                 ///< has bytes for which the other side had no room
+    bool waits = false;                 ///< has bytes that could not be passed yet
     bool has_sent_all = false;
   };
 
@@ -53,11 +64,15 @@ class passthrough final : public stream::filter_stage {
     std::list<pair>::iterator place;
     side client{*this};
     side server{*this};
+    std::optional<mqtt_limiter> limiter;  ///< absent with TLS, and once the pair is closing
     std::uint64_t source = 0;  ///< the key of its local endpoint towards the other process
     bool is_closing = false;
   };
 
   control_dialer& target_;
+  timer_wheel& timers_;
+  bool is_encrypted_;
+  std::shared_ptr<const auth::mqtt_rates> rates_;
   std::list<pair> open_;
   std::list<pair> ended_;                               ///< freed at the next flush()
   std::unordered_map<std::uint64_t, pair*> by_source_;  ///< the pairs that are not closing

@@ -14,6 +14,7 @@ void orders::obey(worker& self, instant now) {
       self.broker.apply(next.next->rules, next.next->identity, next.tells_clients, now);
       self.tls.use(next.next->tls, next.next->rules.heap_bytes_max);
       self.tls.use(next.next->remote_tls);
+      if (self.mqtt != nullptr) self.mqtt->use(next.next->mqtt_rates);
     }
     if (next.next != nullptr && next.next->successors != nullptr) {
       self.broker.review(*next.next->successors);

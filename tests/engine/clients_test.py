@@ -94,6 +94,12 @@ def test_one_server_on_its_own_stack():
     assert_the_kernel_listens_on_loopback_only()
 
 
+def test_mqtt_has_its_rate_limit_on_its_own_stack():
+    make_bridge()
+    node = TapNode(1, 'rate_limit: {msgs_per_sec: 20}')
+    mqtt.assert_rate_is_20(node, Session(node))
+
+
 def test_a_cluster_on_its_own_stacks():
     make_bridge()
     routes = f'"nats://{NETWORK}.2:6222", "nats://{NETWORK}.3:6222"'

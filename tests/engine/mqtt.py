@@ -1,8 +1,11 @@
-"""Mosquitto's command-line clients."""
+"""MQTT clients: Mosquitto's command-line tools, and plain sockets."""
 
+import contextlib
 import re
 import shutil
+import socket
 import subprocess
+import time
 
 from engines import nodes, server
 
@@ -28,6 +31,39 @@ def publish(node, topic, payload, *flags):
 def prepare(node, *flags, topic='probe'):
     """An account's first MQTT client waits for several new streams, and is refused after 4 s."""
     server.wait_for('MQTT', lambda: publish(node, topic, 'x', *flags), 2 * server.PATIENCE)
+
+
+def packet(header, *strings, front=b'', back=b''):
+    body = front + b''.join(len(each).to_bytes(2, 'big') + each.encode() for each in strings) + back
+    length = [len(body)] if len(body) < 128 else [len(body) & 127 | 128, len(body) >> 7]
+    return bytes([header, *length]) + body
+
+
+def send_at_once(node, name, password, *payloads):
+    """Sends CONNECT and messages without waiting. Returns the socket and the code of CONNACK,
+    which is None if the server has closed the connection without one."""
+    client = nodes.cleanup.enter_context(
+        socket.create_connection(('127.0.0.1', int(port_of(node))), server.PATIENCE))
+    with contextlib.suppress(ConnectionError, IndexError), client.makefile('rb') as answer:
+        client.sendall(packet(0x10, '', name, password, front=b'\0\4MQTT\4\xc2\0\0') +
+                       b''.join(packet(0x30, 'data', back=each.encode()) for each in payloads))
+        return client, answer.read(4)[3]
+    return client, None
+
+
+def assert_rate_is_20(node, listener, *flags):
+    """Sends 30 messages at QoS 0 and disconnects. All must arrive, at no more than 20 a second."""
+    listener.subscribe('data')
+    prepare(node, *flags)
+    server.wait_for('the interest', lambda: publish(node, 'data', 'ready', *flags) and
+                    (listener.flush() or listener.messages))
+    began = time.monotonic()
+    subprocess.run(
+        command('mosquitto_pub', node, ['-t', 'data', '-m', 'x', '--repeat', '30', *flags]),
+        check=True, timeout=2 * server.PATIENCE)
+    for _ in range(30):
+        listener.take(lambda message: message.body == 'x')
+    assert time.monotonic() - began > 1.2
 
 
 def receive(node, topic, *flags):

@@ -36,7 +36,8 @@ sockets::listen_result engine_listeners::open_mqtt(const config::mqtt_options& w
   const auto address = listen_address(wanted.host);
   if (!address) return {0, EADDRNOTAVAIL};
   for (worker::worker* const each : workers) {
-    auto stage = std::make_unique<relay::passthrough>(dialers_.emplace_back(mqtt_target_, *each));
+    auto stage = std::make_unique<relay::passthrough>(dialers_.emplace_back(mqtt_target_, *each),
+                                                      each->timers, wanted.has_tls);
     each->mqtt = stage.get();
     each->listeners.put_in_front(kind, std::move(stage));
   }

@@ -1,6 +1,7 @@
 #include "dataplane/config/engine/mqtt_block.hh"
 
 #include "dataplane/config/engine/fields.hh"
+#include "dataplane/config/engine/mqtt_rates.hh"
 #include "dataplane/config/rows/address.hh"
 #include "dataplane/config/rows/authorization.hh"
 #include "dataplane/config/rows/types.hh"
@@ -113,6 +114,9 @@ std::string mqtt_conflict(const options& run) {
   if ((uses_common_token || !own.token.empty()) &&
       std::ranges::any_of(run.accounts, is_named_account))
     return "mqtt cannot combine a token with accounts: name users instead";
+  if (run.mqtt.has_tls && mqtt_rates_of(run) != nullptr)
+    return "mqtt with tls cannot apply rate_limit, because the storage engine ends TLS: leave MQTT "
+           "out of the allowed_connection_types of the limited users, or end TLS in a proxy";
   return "";
 }
 
