@@ -124,7 +124,10 @@ bool may_limit_subscriptions(const options& run) noexcept {
 /// The limits of an account that concern MQTT clients.
 map mqtt_limits(const accounts::account_limits& limits, const options& run) {
   map fields;
-  if (limits.connections) put(fields, "max_connections", std::int64_t{*limits.connections});
+  // A standalone engine counts the account's link to Wirebird as one of its connections.
+  const std::int64_t links = has_clustered_engine(run) ? 0 : 1;
+  if (limits.connections)
+    put(fields, "max_connections", std::min<std::int64_t>(*limits.connections + links, INT32_MAX));
   if (limits.payload) put(fields, "max_payload", std::int64_t{*limits.payload});
   if (limits.subscriptions && may_limit_subscriptions(run))
     put(fields, "max_subscriptions", std::min<std::int64_t>(*limits.subscriptions, INT32_MAX));
