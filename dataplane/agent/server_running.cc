@@ -78,7 +78,7 @@ std::string server::try_reload() {
   for (const std::string& note : fit(budget_, made->rules)) log_.warning(note);
   made->identity.auth_required = next.authorization.required();
   add_tls(next, *made);
-  made->mqtt_rates = config::mqtt_rates_of(next);
+  made->mqtt_rates = config::mqtt_rates_of(next, made->mqtt_rates != nullptr);
   if (std::string why_not = advertise(next, transport_.port(), made->identity); !why_not.empty())
     return why_not;
   if (std::string why_not = control_.prepare(next, made->identity, made->rules); !why_not.empty())

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,14 +23,16 @@ struct mqtt_rates {
     [[nodiscard]] bool is_set() const noexcept { return of_user.is_set() || of_account.is_set(); }
   };
 
-  [[nodiscard]] const limits& of(std::string_view name) const noexcept {
-    const auto found = by_name.find(name);
-    return found == by_name.end() ? of_others : found->second;
+  /// returns: null if no client may log in with this name.
+  [[nodiscard]] const limits* of(std::string_view name) const noexcept {
+    if (const auto found = by_name.find(name); found != by_name.end()) return &found->second;
+    return of_others ? &*of_others : nullptr;
   }
 
   /// The empty name stands for `no_auth_user`.
   std::map<std::string, limits, std::less<>> by_name{};
-  limits of_others{};  ///< clients with a token, with the listener's own user or without a login
+  /// Of clients with a token, with the listener's own user or without a login, if there can be any.
+  std::optional<limits> of_others{};
 };
 
 }  // namespace wirebird::auth

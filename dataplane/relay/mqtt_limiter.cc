@@ -14,8 +14,10 @@ std::optional<std::size_t> mqtt_limiter::admit(byte_view bytes, const auth::mqtt
   while (passed < bytes.size()) {
     const mqtt_scanner::content next = scanner_.classify(bytes[passed]);
     const bool counts = rates != nullptr && next != mqtt_scanner::content::other;
-    const auth::mqtt_rates::limits* const limits = counts ? &rates->of(scanner_.user()) : nullptr;
-    if (counts && next == mqtt_scanner::content::publish_start && !begin_publish(*limits, now))
+    const auth::mqtt_rates::limits* const limits = counts ? rates->of(scanner_.user()) : nullptr;
+    // A reload has removed the user. The engine learns that later, and would take its backlog.
+    if (counts && limits == nullptr && is_logged_in_) return std::nullopt;
+    if (counts && next == mqtt_scanner::content::publish_start && !begin_publish(limits, now))
       break;
     const std::size_t count = scanner_.read(bytes.subspan(passed));
     if (rates != nullptr && scanner_.has_failed()) return std::nullopt;
@@ -27,19 +29,19 @@ std::optional<std::size_t> mqtt_limiter::admit(byte_view bytes, const auth::mqtt
   return passed;
 }
 
-bool mqtt_limiter::begin_publish(const auth::mqtt_rates::limits& limits, instant now) noexcept {
-  if (!limits.is_set()) return true;
+bool mqtt_limiter::begin_publish(const auth::mqtt_rates::limits* limits, instant now) noexcept {
+  if (limits != nullptr && !limits->is_set()) return true;
   awaits_login_ = !is_logged_in_;
-  if (is_waiting()) return false;
+  if (limits == nullptr || is_waiting()) return false;
   instant due = now;
-  for (const auth::rate_limit* const each : {&limits.of_user, &limits.of_account})
+  for (const auth::rate_limit* const each : {&limits->of_user, &limits->of_account})
     for (const auth::rate_bucket* const bucket : {each->messages.get(), each->bytes.get()})
       if (bucket != nullptr) due = std::max(due, bucket->used_until());
   if (!std::exchange(has_turn_, false) && due > now) {
     timers_.arm(*this, std::max(due, now + rate_wait_min));
     return false;
   }
-  for (const auth::rate_limit* const each : {&limits.of_user, &limits.of_account})
+  for (const auth::rate_limit* const each : {&limits->of_user, &limits->of_account})
     if (each->messages != nullptr) each->messages->take(1, now);
   return true;
 }

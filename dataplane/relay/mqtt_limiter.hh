@@ -34,8 +34,9 @@ class mqtt_limiter final : public timer {
 
  private:
   [[nodiscard]] bool is_waiting() const noexcept { return is_armed() || awaits_login_; }
-  /// returns: false if the PUBLISH has to wait.
-  [[nodiscard]] bool begin_publish(const auth::mqtt_rates::limits&, instant now) noexcept;
+  /// `limits`: null for an unknown name before its login. returns: false if the PUBLISH has to
+  /// wait.
+  [[nodiscard]] bool begin_publish(const auth::mqtt_rates::limits* limits, instant now) noexcept;
   void on_timer(instant now) override;
 
   stream::connection& client_;

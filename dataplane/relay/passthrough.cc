@@ -87,6 +87,8 @@ void passthrough::side::on_bytes(slice_queue& unread, instant now) {
   }
   waits = !unread.empty();
   other().end->flush(now);
+  // Without the pause the transport would read ahead, and waiting clients could fill the arena.
+  if (waits) end->pause_reading();
   if (waits && !is_limited && out.size() < passed_bytes_max) end->resume_reading();
   if (has_sent_all && !waits) owner.close(now);
 }

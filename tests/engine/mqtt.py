@@ -51,6 +51,14 @@ def send_at_once(node, name, password, *payloads):
     return client, None
 
 
+def log_in_soon(node, name):
+    """Returns the socket. The engine may be busy, or still count a client that has left."""
+    def attempt():
+        client, code = send_at_once(node, name, name)
+        return client if code == 0 else client.close()
+    return server.wait_for('a login', attempt)
+
+
 def assert_rate_is_20(node, listener, *flags):
     """Sends 30 messages at QoS 0 and disconnects. All must arrive, at no more than 20 a second."""
     listener.subscribe('data')

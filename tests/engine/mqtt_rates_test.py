@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`rate_limit` on the MQTT port. Times are only lower bounds, which a slow machine cannot miss."""
 
+import re
 import subprocess
 
 import engines
@@ -63,6 +64,30 @@ def test_nats_clients_share_the_limit_and_a_reload_ends_the_wait():
     node.reload(PORT % '' + USERS % ('', ''), 'Reloaded server configuration')
     for body in 'held', 'of NATS':
         listener.take(lambda message, wanted=body: message.body == wanted)
+
+
+def test_waiting_clients_hold_little_memory_and_a_ban_discards_their_backlog():
+    small = 'dataplane { memory_limit: 256MB }\n' + PORT % ''
+    node = Node(small + USERS % ('', TRICKLE), workers=1)
+    mqtt.prepare(node, *login('free'))
+    listener = Session(node, 'free')
+    listener.subscribe('data')
+    server.wait_for('the interest', lambda: mqtt.publish(node, 'data', 'ready', *login('free')) and
+                    (listener.flush() or listener.messages))
+    assert mqtt.publish(node, 'other', 'x' * 1000, *login('slow'))
+    backlog = mqtt.packet(0x30, 'data', back=b'x' * 1000) * 300
+    clients = [mqtt.log_in_soon(node, 'slow') for _ in range(100)]
+    for each in clients:
+        each.setblocking(False)
+        each.send(backlog)  # as much as fits
+    assert mqtt.publish(node, 'data', 'ready', *login('free'))
+    used = re.search(r'^wirebird_arena_used_bytes\S* (\d+)', node.get('/metrics').body, re.M)
+    assert int(used[1]) < 12 << 20, used[0]  # 256 KiB for each would be 25 MiB
+
+    node.reload(small + USERS % ('', 'allowed_connection_types: [STANDARD]'))
+    assert mqtt.publish(node, 'data', 'last', *login('free'))
+    listener.take(lambda message: message.body == 'last')
+    assert {each.body for each in listener.messages} == {'ready'}
 
 
 def test_tls_is_refused_only_if_a_limited_user_may_use_mqtt():

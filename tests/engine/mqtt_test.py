@@ -175,23 +175,15 @@ def test_max_subscriptions_holds_in_a_cluster():
         assert f'Subscribed (mid: 1): {granted}\n' in asked.stdout, asked
 
 
-def log_in_soon(node):
-    """The engine may still count a client that has left."""
-    def attempt():
-        client, code = mqtt.send_at_once(node, 'a', 'a')
-        return client if code == 0 else client.close()
-    return server.wait_for('a login', attempt)
-
-
 def test_max_connections_of_the_server_and_of_an_account():
     text = '%s\naccounts { A { jetstream: true, users: [{user: a, password: a}], %s } }'
     for limits in ('max_connections: 2', ''), ('', 'limits { max_connections: 2 }'):
         node = Node(PORT % '' + text % limits)
         mqtt.prepare(node, *login('a'))
-        clients = [log_in_soon(node) for _ in range(2)]
+        clients = [mqtt.log_in_soon(node, 'a') for _ in range(2)]
         assert mqtt.send_at_once(node, 'a', 'a')[1] != 0
         clients[0].close()
-        log_in_soon(node)
+        mqtt.log_in_soon(node, 'a')
 
 
 def test_clients_are_not_limited_by_the_local_ports_of_one_address():

@@ -140,7 +140,7 @@ TEST_F(mqtt_limiting, a_claimed_name_is_charged_nothing_before_its_login) {
 }
 
 TEST_F(mqtt_limiting, a_user_without_limits_never_waits_and_others_get_the_default) {
-  rates_.of_others.of_account.messages = messages_;
+  rates_.of_others = {.of_account = {.messages = messages_}};
   log_in(limiter_, "free");
   EXPECT_EQ(publish_all(limiter_), 1000);
   mqtt_limiter other(client_, timers_);
@@ -158,6 +158,16 @@ TEST_F(mqtt_limiting, limits_may_arrive_in_the_middle_of_a_packet_and_their_end_
   limiter_.on_new_rates();
   EXPECT_EQ(client_.resumed, 1);
   EXPECT_EQ(publish_all(limiter_), 1000);
+}
+
+TEST_F(mqtt_limiting, the_backlog_of_a_removed_user_is_not_passed) {
+  log_in(limiter_, "slow");
+  EXPECT_EQ(publish_all(limiter_), 11);
+  rates_.by_name.erase("slow");
+  limiter_.on_new_rates();
+  EXPECT_EQ(admit(limiter_, mqtt_publish(0)), std::nullopt);
+  mqtt_limiter next(client_, timers_);
+  EXPECT_EQ(admit(next, mqtt_connect("slow") + mqtt_publish(0)), mqtt_connect("slow").size());
 }
 
 TEST_F(mqtt_limiting, a_length_that_could_hide_a_publish_ends_the_connection) {
@@ -178,6 +188,7 @@ TEST_F(mqtt_limiting, a_length_that_could_hide_a_publish_ends_the_connection) {
 }
 
 TEST_F(mqtt_limiting, the_connect_of_another_version_reaches_the_engine_for_its_refusal) {
+  rates_.by_name[""] = {};
   const std::string of_5 = mqtt_packet(0x10, mqtt_string("MQTT") + "\5\2\0\0\3\x21\0\x14\0\0"s);
   EXPECT_EQ(admit(limiter_, of_5), of_5.size());
   EXPECT_EQ(admit(limiter_, mqtt_publish(0)), std::nullopt);
