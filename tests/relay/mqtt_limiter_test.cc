@@ -115,8 +115,8 @@ TEST_F(mqtt_limiting, only_payloads_are_charged_in_pieces_of_any_size) {
       mqtt_packet(0x82, "\0\1"s + mqtt_string("a") + "\1" + mqtt_string("b/#") + "\0"s) +
       mqtt_packet(0xa2, "\0\2"s + mqtt_string("a") + mqtt_string("")) + "\x40\2\0\1\xc0\0"s;
   log_in(limiter_, "slow");
-  for (const char each : others + mqtt_publish(20'100) + others)
-    ASSERT_EQ(admit(limiter_, {&each, 1}), 1U);
+  const std::string sent = others + mqtt_publish(20'100) + others;
+  for (const char each : sent) ASSERT_EQ(admit(limiter_, {&each, 1}), 1U);
   EXPECT_EQ(bytes_->used_until(), now_ + std::chrono::seconds(20));
   EXPECT_EQ(admit(limiter_, others + mqtt_publish(0)), others.size());
   pass(milliseconds(19'999));
