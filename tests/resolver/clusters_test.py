@@ -256,7 +256,8 @@ def test_accounts_arrive_by_way_of_gateways():
         account = op.account()
         theirs = op.start_with(operators.newest(), 'full', RARELY, [account], gateway('A'))
         far = account.log_in(theirs).subscribe('far')
-        ours = op.start_with(lab.ours(), 'cache', more=gateway('B'))
+        # The first lookup precedes the peer's connection to us, and is repeated after its timeout.
+        ours = op.start_with(lab.ours(), 'cache', more=gateway('B'), timeout=2)
         server.wait_for('the account', lambda: account.public in ours.text_of('/accountz'))
         near = account.log_in(ours).subscribe('near')
         for sender, subject, receiver in (near, 'far', far), (far, 'near', near):
