@@ -148,6 +148,12 @@ TEST_F(mqtt_limiting, a_user_without_limits_never_waits_and_others_get_the_defau
   EXPECT_EQ(publish_all(other), 11);
 }
 
+TEST_F(mqtt_limiting, a_long_name_is_cut_and_keeps_its_limit) {
+  rates_.by_name[std::string(auth::mqtt_rates::name_bytes_max, 'x')] = rates_.by_name["slow"];
+  log_in(limiter_, std::string(60'000, 'x'));
+  EXPECT_EQ(publish_all(limiter_), 11);
+}
+
 TEST_F(mqtt_limiting, limits_may_arrive_in_the_middle_of_a_packet_and_their_end_ends_a_wait) {
   const std::string sent = mqtt_connect("slow") + mqtt_publish(300);
   const std::size_t cut = sent.size() - 200;
