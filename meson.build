@@ -25,7 +25,7 @@ add_project_arguments('-ffile-prefix-map=' + meson.project_build_root() + '/=', 
 
 # A build for checking is compiled often and run shortly. Reports need line tables and nothing else
 # of -g; and only the packet path is optimised, because the simulations run it for long. With full
-# -g and -O1 a sanitised agent/server.cc took 33 s of processor time instead of 5.
+# -g and -O1 a sanitised server/server.cc took 33 s of processor time instead of 5.
 is_checking = get_option('optimization') == '1' or get_option('b_sanitize') != 'none'
 if is_checking
   add_project_arguments('-g1', language: 'cpp')

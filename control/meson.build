@@ -1,175 +1,23 @@
-# One event loop for wirebird and HTTP clients, pages in an arena of threads. No DPDK.
-tbb_dep = dependency('tbb', include_type: 'system')
-seccomp_dep = dependency('libseccomp')
-resolv_dep = cpp.find_library('resolv')
-# wirebird-control loads libcurl only for discovery; see common/curl_library.hh.
-curl_dep = declare_dependency(dependencies: [dependency('dl'),
-  dependency('libcurl', version: '>=7.80').partial_dependency(compile_args: true, includes: true)])
 asio_dep = dependency('boost', version: '>=1.81', include_type: 'system')
-chart_library = '/usr/share/javascript/chart.js/chart.min.js'
-if not import('fs').is_file(chart_library)
-  error('The dashboard needs ' + chart_library + ': install libjs-chart.js, or run tools/setup.')
-endif
-page_files = custom_target('page_files', output: 'page_files.cc',
-  input: [chart_library, 'page/root.html', 'page/live.css', 'page/live.js', 'page/accounts.js',
-    'page/charts.js', 'page/connections.js', 'page/console.js', 'page/dom.js', 'page/events.js',
-    'page/findings.js', 'page/format.js', 'page/node.js', 'page/nodes.js', 'page/overview.js',
-    'page/services.js', 'page/session.js', 'page/subjects.js', 'page/table.js', 'page/tier.js',
-    'page/topology.js', 'page/trace.js', 'page/traffic_tables.js', 'page/tree.js'],
-  command: [find_program('page/embed.py'), '--table=page_files', 'control/page/files.hh',
-    'wirebird::control', '@OUTPUT@', '@INPUT@'])
-# The comment beside each counter of the dataplane is the help text of its metric.
-counter_help = custom_target('counter_help', output: 'counter_help.cc',
-  input: files('../dataplane/broker/counters.hh', '../dataplane/net/counters.hh',
-    '../dataplane/websocket/counters.hh',
-    '../dataplane/port/counters.hh', '../dataplane/proxy/counters.hh',
-    '../dataplane/relay/counters.hh', '../dataplane/sockets/counters.hh',
-    '../dataplane/steering/counters.hh', '../dataplane/tcp/counters.hh',
-    '../dataplane/tls/counters.hh'),
-  command: [find_program('monitor/counter_help.py'), '@OUTPUT@', '@INPUT@'])
-# Servers in etcd and Consul, and what services say of themselves: for control and for commands.
-registry_lib = static_library('registry',
-  'cluster/types.cc',
-  'common/host_port.cc',
-  'discovery/consul.cc',
-  'discovery/etcd.cc',
-  'common/http_client.cc',
-  'common/secret_file.cc',
-  'discovery/registry.cc',
-  'discovery/types.cc',
-  'services/instance.cc',
-  include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [protocol_dep, asio_dep, curl_dep, threads_dep], override_options: in_groups)
-control_lib = static_library('control',
-  'cluster/client_urls.cc',
-  'cluster/cluster.cc',
-  'cluster/cluster_link.cc',
-  'cluster/cluster_routes.cc',
-  'cluster/dial_plan.cc',
-  'cluster/gateways.cc',
-  'cluster/leaf_nodes.cc',
-  'cluster/link_table.cc',
-  'cluster/remote_dialer.cc',
-  'cluster/route_decider.cc',
-  'common/resolver.cc',
-  'common/dns.cc',
-  'discovery/name_watch.cc',
-  'discovery/finder.cc',
-  'discovery/search.cc',
-  'process/helper_process.cc',
-  'monitor/accounts.cc',
-  'monitor/admission.cc',
-  'monitor/connz.cc',
-  'monitor/deprecated_metrics.cc',
-  'monitor/engine.cc',
-  'monitor/eventz.cc',
-  'monitor/gatewayz.cc',
-  'monitor/leafz.cc',
-  'plane/gateway_view.cc',
-  'plane/leaf_settings.cc',
-  'common/connection_source.cc',
-  'monitor/http/http_connection.cc',
-  'monitor/http/http_server.cc',
-  'common/networks.cc',
-  'common/query.cc',
-  'monitor/http/router.cc',
-  'monitor/metrics.cc',
-  'monitor/others.cc',
-  'monitor/root.cc',
-  'monitor/routez.cc',
-  'monitor/subsz.cc',
-  'monitor/text/account_metrics.cc',
-  'monitor/text/account_text.cc',
-  'monitor/text/connection_text.cc',
-  'common/go_text.cc',
-  'monitor/text/metrics_text.cc',
-  'monitor/text/rules_text.cc',
-  'monitor/text/server_fields.cc',
-  'monitor/text/subscription_text.cc',
-  'monitor/text/times_text.cc',
-  'monitor/varz.cc',
-  'monitor/workerz.cc',
-  'orders/operator_orders.cc',
-  'orders/order_request.cc',
-  'orders/order_sender.cc',
-  'process/own_log.cc',
-  'plane/account_directory.cc',
-  'plane/events.cc',
-  'plane/latency.cc',
-  'plane/link.cc',
-  'plane/memory_view.cc',
-  'process/packet.cc',
-  'plane/older_accounts.cc',
-  'plane/refresher.cc',
-  'plane/snapshot.cc',
-  'plane/usage.cc',
-  'process/sandbox.cc',
-  'service.cc',
-  'process/shortage.cc',
-  'system/account_events.cc',
-  'system/active_servers.cc',
-  'common/broker_client.cc',
-  'system/client_events.cc',
-  'system/connection_limits.cc',
-  'system/engine_requests.cc',
-  'system/message_context.cc',
-  'system/mqtt_limits.cc',
-  'system/remote_clients.cc',
-  'system/request_options.cc',
-  'system/requests.cc',
-  'system/server_commands.cc',
-  'system/server_text.cc',
-  'system/subscriber_count.cc',
-  'system/system_service.cc',
-  'monitor/servicez.cc',
-  'plane/websocket_settings.cc',
-  'monitor/text/nic_metrics.cc',
-  'monitor/text/path_metrics.cc',
-  'monitor/text/token_text.cc',
-  counter_help,
-  include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [protocol_dep, asio_dep, tbb_dep, seccomp_dep, cap_ng_dep, resolv_dep, threads_dep],
-  override_options: in_groups)
-# The traffic insight, and the view of the whole tier.
-insight_lib = static_library('insight',
-  'monitor/nodez.cc',
-  'monitor/traffic/history.cc',
-  'monitor/traffic/summary.cc',
-  'monitor/traffic/traffic_metrics.cc',
-  'monitor/traffic/trafficz.cc',
-  'tier/node_request.cc',
-  'tier/observer.cc',
-  'tier/reports.cc',
-  'tier/roster.cc',
-  'tier/tierz.cc',
-  page_files,
-  include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [protocol_dep, asio_dep], override_options: in_groups)
-# The child process with the catalogue of services and the HTTP gateway.
-services_lib = static_library('services',
-  'gateway/backend.cc',
-  'gateway/client.cc',
-  'gateway/cors.cc',
-  'gateway/http_call.cc',
-  'gateway/message.cc',
-  'gateway/nats_headers.cc',
-  'gateway/outer_paths.cc',
-  'gateway/routing.cc',
-  'gateway/server.cc',
-  'gateway/subject_call.cc',
-  'services/catalogue.cc',
-  'services_process/process.cc',
-  'services/requester.cc',
-  'services_process/services_link.cc',
-  'services/settings.cc',
-  include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [protocol_dep, asio_dep, threads_dep], override_options: in_groups)
-control_dep = declare_dependency(link_with: [control_lib, insight_lib, services_lib, registry_lib],
-  dependencies: [protocol_dep, asio_dep, tbb_dep, seccomp_dep, cap_ng_dep, resolv_dep, threads_dep])
+cap_ng_dep = dependency('libcap-ng')
 
-control_exe = executable('wirebird-control', 'main.cc',
-  cpp_args: off_path_args, dependencies: [control_dep, cpu_check_dep], install: true)
-
+# Modules in the order in which they may include each other.
+subdir('os')
+subdir('process')
+subdir('common')
+subdir('registry')
+subdir('jwt')
+subdir('config')
+subdir('keeper')
+subdir('server')
+subdir('daemon')
 subdir('commands')
+
+# The programs are built side by side, as they are installed, because each one looks for the others
+# in its own directory.
+wirebird_exe = executable('wirebird', 'server/main.cc', commit_source,
+  cpp_args: off_path_args, dependencies: [server_dep, cpu_check_dep], install: true)
+control_exe = executable('wirebird-control', 'daemon/main.cc',
+  cpp_args: off_path_args, dependencies: [control_dep, cpu_check_dep], install: true)
 client_exe = executable('wirebird-client', 'commands/main.cc',
   cpp_args: off_path_args, dependencies: [commands_dep, cpu_check_dep], install: true)

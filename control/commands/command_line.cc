@@ -1,6 +1,6 @@
 #include "control/commands/command_line.hh"
 
-#include "dataplane/config/duration.hh"
+#include "control/config/duration.hh"
 #include "protocol/utf8.hh"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 program_options_dep = cpp.find_library('boost_program_options')
 balancer_templates = custom_target('balancer_templates', output: 'templates.cc',
   input: ['balancer/haproxy.template', 'balancer/nginx.template'],
-  command: [find_program('../page/embed.py'), 'control/commands/balancer/templates.hh',
+  command: [find_program('../daemon/page/embed.py'), 'control/commands/balancer/templates.hh',
     'wirebird::commands', '@OUTPUT@', '@INPUT@'])
 commands_lib = static_library('commands', 'balancer/balance.cc', 'balancer/render.cc',
   'balancer/settings.cc',
@@ -33,5 +33,5 @@ host_command_lib = static_library('host_command', 'host/change.cc', 'host/cpu_se
 # The programs load libcurl at run time. This link makes the package and the image include it.
 commands_dep = declare_dependency(
   link_args: '-Wl,--push-state,--no-as-needed,-lcurl,--pop-state',
-  link_with: [host_command_lib, bundle_command_lib, commands_lib, connect_lib, registry_lib],
-  dependencies: [config_dep, jwt_dep, protocol_dep, program_options_dep, threads_dep, zlib_dep])
+  link_with: [host_command_lib, bundle_command_lib, commands_lib, connect_lib],
+  dependencies: [config_dep, jwt_dep, registry_dep, program_options_dep, threads_dep, zlib_dep])

@@ -1,6 +1,6 @@
 #include "control/commands/registry_options.hh"
 
-#include "control/discovery/registry.hh"
+#include "control/registry/registry.hh"
 
 namespace wirebird::commands {
 

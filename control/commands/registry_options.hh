@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/commands/command_line.hh"
-#include "control/discovery/types.hh"
+#include "control/registry/types.hh"
 
 #include <string>
 #include <vector>

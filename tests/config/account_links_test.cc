@@ -1,9 +1,9 @@
 // Exports and imports between accounts: what the reader makes of them, cycles, and reloads.
+#include "control/config/file/file_reader.hh"
+#include "control/config/reload.hh"
+#include "control/config/resolve.hh"
 #include "dataplane/accounts/account.hh"
 #include "dataplane/auth/authenticator.hh"
-#include "dataplane/config/file/file_reader.hh"
-#include "dataplane/config/reload.hh"
-#include "dataplane/config/resolve.hh"
 #include "tests/config/samples.hh"
 
 #include <memory>

@@ -1,8 +1,8 @@
 // The system account, and one account with the users of all clients.
+#include "control/config/command_line.hh"
+#include "control/config/effective.hh"
+#include "control/config/reload.hh"
 #include "dataplane/auth/authenticator.hh"
-#include "dataplane/config/command_line.hh"
-#include "dataplane/config/effective.hh"
-#include "dataplane/config/reload.hh"
 #include "tests/config/samples.hh"
 
 #include <memory>

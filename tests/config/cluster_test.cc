@@ -1,6 +1,6 @@
 // Options of the block `cluster` and their flags.
-#include "dataplane/config/command_line.hh"
-#include "dataplane/config/effective.hh"
+#include "control/config/command_line.hh"
+#include "control/config/effective.hh"
 #include "tests/config/samples.hh"
 
 #include <string>

@@ -1,4 +1,4 @@
-#include "dataplane/config/command_line.hh"
+#include "control/config/command_line.hh"
 
 #include <string>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "dataplane/config/cpu_list.hh"
+#include "control/config/cpu_list.hh"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "dataplane/config/duration.hh"
+#include "control/config/duration.hh"
 
 #include <chrono>
 

@@ -1,5 +1,5 @@
 // What `--effective` prints is a configuration file again.
-#include "dataplane/config/effective.hh"
+#include "control/config/effective.hh"
 
 #include "tests/config/samples.hh"
 

@@ -1,4 +1,4 @@
-#include "dataplane/config/file/file_reader.hh"
+#include "control/config/file/file_reader.hh"
 
 #include <map>
 #include <string>

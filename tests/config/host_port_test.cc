@@ -1,4 +1,4 @@
-#include "dataplane/config/host_port.hh"
+#include "control/config/host_port.hh"
 
 #include <string>
 

@@ -1,8 +1,8 @@
 // S16: files and flags about logins, drawn at random. A client without credentials may connect
 // where the configuration has no option about logins. Where it has one, only `no_auth_user` admits
 // it.
+#include "control/config/command_line.hh"
 #include "dataplane/auth/authenticator.hh"
-#include "dataplane/config/command_line.hh"
 
 #include <cstdint>
 #include <cstdlib>

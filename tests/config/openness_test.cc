@@ -1,6 +1,6 @@
 // A reload opens nothing because something is missing, and says what to write instead.
-#include "dataplane/config/command_line.hh"
-#include "dataplane/config/reload.hh"
+#include "control/config/command_line.hh"
+#include "control/config/reload.hh"
 
 #include <array>
 #include <string>

@@ -1,11 +1,11 @@
 // The page of all options is made from their rows. To renew it:
 //   WIREBIRD_WRITE_OPTIONS=1 meson test -C BUILD config
-#include "dataplane/config/option_list.hh"
+#include "control/config/option_list.hh"
 
-#include "dataplane/config/file/file_reader.hh"
-#include "dataplane/config/resolve.hh"
-#include "dataplane/config/rows/nested_blocks.hh"
-#include "dataplane/config/rows/option.hh"
+#include "control/config/file/file_reader.hh"
+#include "control/config/resolve.hh"
+#include "control/config/rows/nested_blocks.hh"
+#include "control/config/rows/option.hh"
 
 #include <cstdlib>
 #include <fstream>

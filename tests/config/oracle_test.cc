@@ -1,6 +1,6 @@
 // What `-t -c FILE` says, against nats-server itself: a table of small files.
-#include "dataplane/config/command_line.hh"
-#include "dataplane/config/resolve.hh"
+#include "control/config/command_line.hh"
+#include "control/config/resolve.hh"
 #include "tests/support/scratch_folder.hh"
 
 #include <algorithm>

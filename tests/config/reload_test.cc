@@ -1,7 +1,7 @@
 // What a reload does with each option: it changes, or refuses the reload by its name.
-#include "dataplane/config/reload.hh"
+#include "control/config/reload.hh"
 
-#include "dataplane/config/effective.hh"
+#include "control/config/effective.hh"
 #include "tests/config/samples.hh"
 
 #include <string>

@@ -1,5 +1,5 @@
 // From file and flags to one snapshot.
-#include "dataplane/config/command_line.hh"
+#include "control/config/command_line.hh"
 
 #include <string>
 #include <vector>

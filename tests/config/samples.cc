@@ -1,8 +1,8 @@
 #include "tests/config/samples.hh"
 
-#include "dataplane/config/file/file_reader.hh"
-#include "dataplane/config/resolve.hh"
-#include "dataplane/config/rows/option.hh"
+#include "control/config/file/file_reader.hh"
+#include "control/config/resolve.hh"
+#include "control/config/rows/option.hh"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/config/options.hh"
+#include "control/config/options.hh"
 
 #include <map>
 #include <string>

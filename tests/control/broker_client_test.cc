@@ -1,7 +1,7 @@
 #include "control/common/broker_client.hh"
 
-#include "control/system/active_servers.hh"
-#include "control/system/system_service.hh"
+#include "control/daemon/system/active_servers.hh"
+#include "control/daemon/system/system_service.hh"
 
 #include <algorithm>
 #include <chrono>

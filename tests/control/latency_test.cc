@@ -1,4 +1,4 @@
-#include "control/plane/latency.hh"
+#include "control/daemon/plane/latency.hh"
 
 #include "protocol/plane/histogram.hh"
 

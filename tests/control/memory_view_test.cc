@@ -1,6 +1,6 @@
-#include "control/plane/memory_view.hh"
+#include "control/daemon/plane/memory_view.hh"
 
-#include "control/plane/snapshot.hh"
+#include "control/daemon/plane/snapshot.hh"
 #include "tests/control/frozen_memory.hh"
 
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "control/plane/refresher.hh"
+#include "control/daemon/plane/refresher.hh"
 
 #include "tests/control/frozen_memory.hh"
 

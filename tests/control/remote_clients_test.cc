@@ -1,4 +1,4 @@
-#include "control/system/remote_clients.hh"
+#include "control/daemon/system/remote_clients.hh"
 
 #include <vector>
 

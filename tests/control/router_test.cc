@@ -1,4 +1,4 @@
-#include "control/monitor/http/router.hh"
+#include "control/daemon/monitor/http/router.hh"
 
 #include <string>
 #include <variant>

@@ -1,5 +1,5 @@
-#include "dataplane/config/command_line.hh"
-#include "dataplane/config/file/file_reader.hh"
+#include "control/config/command_line.hh"
+#include "control/config/file/file_reader.hh"
 
 #include <array>
 #include <cstdint>

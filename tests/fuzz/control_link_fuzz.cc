@@ -1,4 +1,4 @@
-#include "control/plane/link.hh"
+#include "control/daemon/plane/link.hh"
 #include "tests/fuzz/input.hh"
 
 #include <array>

@@ -1,4 +1,4 @@
-#include "dataplane/agent/control_link/control_connection.hh"
+#include "control/server/control_link/control_connection.hh"
 #include "tests/fuzz/input.hh"
 
 #include <array>

@@ -1,4 +1,4 @@
-#include "control/plane/snapshot.hh"
+#include "control/daemon/plane/snapshot.hh"
 
 #include <array>
 #include <cstdint>

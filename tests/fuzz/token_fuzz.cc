@@ -1,6 +1,6 @@
-#include "dataplane/jwt/account_claims.hh"
-#include "dataplane/jwt/keys.hh"
-#include "dataplane/jwt/user_login.hh"
+#include "control/jwt/account_claims.hh"
+#include "control/jwt/keys.hh"
+#include "control/jwt/user_login.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>

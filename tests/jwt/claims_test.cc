@@ -1,4 +1,4 @@
-#include "dataplane/jwt/account_claims.hh"
+#include "control/jwt/account_claims.hh"
 #include "tests/jwt/issuer.hh"
 
 #include <string>

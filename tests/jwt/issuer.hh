@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/jwt/keys.hh"
+#include "control/jwt/keys.hh"
 
 #include <string>
 #include <string_view>

@@ -1,5 +1,5 @@
-#include "dataplane/jwt/permissions.hh"
-#include "dataplane/jwt/time_windows.hh"
+#include "control/jwt/permissions.hh"
+#include "control/jwt/time_windows.hh"
 
 #include <string>
 #include <vector>

@@ -2,9 +2,11 @@
 
 import importlib.machinery
 import importlib.util
+import itertools
 import pathlib
 import tempfile
 import unittest
+import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 
@@ -40,7 +42,7 @@ class RoomsTest(unittest.TestCase):
             'dataplane/stream/stream.hh': '#include "dataplane/base/frame.hh"\n',
             'dataplane/tcp/stack.cc': '#include "dataplane/stream/stream.hh"\n',
             'dataplane/port/eal.cc': '#include <rte_eal.h>\n',
-            'dataplane/config/flags.cc': '#include "dataplane/base/frame.hh"\n',
+            'control/config/flags.cc': '#include "dataplane/base/frame.hh"\n',
             'protocol/json.cc': '#include <boost/json/basic_parser_impl.hpp>\n',
             'tests/sim/wire.hh': '#include "dataplane/base/frame.hh"\n',
             'tests/tcp/stack_test.cc':
@@ -54,10 +56,29 @@ class RoomsTest(unittest.TestCase):
                         'dataplane/tcp/stack.cc:2: room tcp must not include room net')
 
     def test_folders_of_control_form_no_cycle(self):
-        self.assert_one({'control/services/catalogue.hh': '#include "control/gateway/server.hh"\n',
-                         'control/gateway/server.hh': '#include "control/services/catalogue.hh"\n'},
-                        'control/services/catalogue.hh:1: "control/gateway/server.hh" lies in a '
-                        'higher layer')
+        for low, high in (('daemon/services/catalogue.hh', 'daemon/gateway/server.hh'),
+                          ('server/log/log.hh', 'server/workers/worker_pool.hh'),
+                          ('server/control_link/control_link.hh', 'server/server.hh')):
+            self.assert_one({f'control/{low}': f'#include "control/{high}"\n',
+                             f'control/{high}': f'#include "control/{low}"\n'},
+                            f'control/{low}:1: "control/{high}" lies in a higher layer')
+
+    def test_the_dataplane_must_not_know_control(self):
+        for module in rooms.DATAPLANE:
+            for other in rooms.CONTROL:
+                self.assert_one({f'dataplane/{module}/a.cc': f'#include "control/{other}/b.hh"\n',
+                                 f'control/{other}/b.hh': ''}, f'must not include room {other}')
+
+    def test_programs_must_not_know_each_other(self):
+        for program, other in itertools.permutations(('server', 'daemon', 'commands'), 2):
+            self.assert_one({f'control/{program}/a.cc': f'#include "control/{other}/b.hh"\n',
+                             f'control/{other}/b.hh': ''}, f'must not include room {other}')
+
+    def test_the_server_knows_only_the_interface_of_the_keeper(self):
+        self.assert_one({'control/server/main.cc': '#include "control/keeper/keeper.hh"\n'
+                                                   '#include "control/keeper/store_access.hh"\n',
+                         'control/keeper/keeper.hh': '', 'control/keeper/store_access.hh': ''},
+                        'main.cc:2: "control/keeper/store_access.hh" is not part of the interface')
 
     def test_broker_must_not_know_tcp(self):
         self.assert_one({'dataplane/tcp/segments/seq.hh': '',
@@ -82,11 +103,11 @@ class RoomsTest(unittest.TestCase):
 
     def test_control_must_not_know_the_dataplane(self):
         self.assert_one({'dataplane/base/types.hh': '',
-                         'control/main.cc': '#include "dataplane/base/types.hh"\n'},
-                        'room control must not include room base')
+                         'control/daemon/main.cc': '#include "dataplane/base/types.hh"\n'},
+                        'room daemon must not include room base')
 
     def test_dpdk_stays_in_port_even_in_tests_and_main(self):
-        for path in ('dataplane/worker/poll_loop.cc', 'dataplane/main.cc',
+        for path in ('dataplane/worker/poll_loop.cc', 'control/server/main.cc',
                      'tests/port/nic_test.cc', 'perf/bench_port_burst.cc'):
             self.assert_one({path: '  #  include <rte_mbuf.h>\n'}, 'only dataplane/port')
 
@@ -95,8 +116,8 @@ class RoomsTest(unittest.TestCase):
                         'room protocol must not include boost.json')
 
     def test_other_boost_is_refused_everywhere(self):
-        self.assert_one({'dataplane/agent/log/log.cc': '#include <boost/lexical_cast.hpp>\n'},
-                        'room agent must not include boost')
+        self.assert_one({'control/server/log/log.cc': '#include <boost/lexical_cast.hpp>\n'},
+                        'room server must not include boost')
 
     def test_posix_is_refused_in_the_packet_path(self):
         self.assert_one({'dataplane/net/link.cc': '#include <unistd.h>\n'},
@@ -120,10 +141,11 @@ class RoomsTest(unittest.TestCase):
     def test_unknown_folder_is_refused(self):
         self.assert_one({'dataplane/misc/x.cc': ''}, 'no room')
 
+    @unittest.mock.patch.dict(rooms.ROOMS, worker=(('server',), ()))
     def test_circles_are_refused(self):
         self.assert_one({
-            'dataplane/worker/worker.hh': '#include "dataplane/agent/agent.hh"\n',
-            'dataplane/agent/agent.hh': '#include "dataplane/worker/worker.hh"\n',
+            'dataplane/worker/worker.hh': '#include "control/server/agent.hh"\n',
+            'control/server/agent.hh': '#include "dataplane/worker/worker.hh"\n',
         }, 'in a circle')
 
 

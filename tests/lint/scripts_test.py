@@ -14,7 +14,7 @@ COPIED = ('.ci/run', 'tools/test', 'tools/summary', 'tools/lib/steps.sh', 'tools
 PROJECT = '''project('small')
 made = custom_target('made', output: 'made',
   command: get_option('fuzzers') ? ['false'] : ['touch', '@OUTPUT@'])
-foreach name : ['agent', 'load_tool', 'peer', 'everywhere']
+foreach name : ['server', 'load_tool', 'peer', 'everywhere']
   test(name, find_program('test'), args: ['-f', made], suite: ['tsan', 'fuzz'])
 endforeach
 test('only_good_in_release',

@@ -123,7 +123,7 @@ def test_the_variant_with_an_engine_keeps_a_stream_in_its_volume():
 def test_files_of_the_stack_are_valid():
     shipped.require('/usr/sbin/haproxy')
     output('/usr/sbin/haproxy', '-c', '-f', FILES / 'haproxy.cfg')
-    output(shipped.build() / 'dataplane/wirebird', '-t', '-c', FILES / 'node.conf')
+    output(shipped.build() / 'control/wirebird', '-t', '-c', FILES / 'node.conf')
 
 
 if __name__ == '__main__':

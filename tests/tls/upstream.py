@@ -2,7 +2,7 @@
 """The TLS tests that client libraries bring along, against nats-server and against wirebird under
 that name. Each test must end alike. The arguments are source trees of the libraries.
 
-    tests/tls/upstream.py build/release/dataplane/wirebird --c nats.c-3.4.1 --python nats.py-2.15.0
+    tests/tls/upstream.py build/release/control/wirebird --c nats.c-3.4.1 --python nats.py-2.15.0
 """
 
 import argparse

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/commands/balancer/settings.hh"
-#include "control/discovery/types.hh"
+#include "control/registry/types.hh"
 
 #include <cstddef>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/common/http_client.hh"
-#include "control/discovery/registry.hh"
+#include "control/registry/registry.hh"
 
 #include <map>
 #include <memory>

@@ -2,8 +2,8 @@
 
 #include "control/common/host_port.hh"
 #include "control/common/secret_file.hh"
-#include "dataplane/config/command_line.hh"
-#include "dataplane/config/effective.hh"
+#include "control/config/command_line.hh"
+#include "control/config/effective.hh"
 
 #include <array>
 #include <stdexcept>

@@ -1,7 +1,7 @@
 #include "control/commands/connect/login.hh"
 
 #include "control/common/secret_file.hh"
-#include "dataplane/jwt/keys.hh"
+#include "control/jwt/keys.hh"
 
 #include <charconv>
 #include <stdexcept>

@@ -1,7 +1,7 @@
 #include "control/commands/connect/options.hh"
 
 #include "control/commands/connect/context.hh"
-#include "control/services/instance.hh"
+#include "control/registry/instance.hh"
 
 #include <algorithm>
 #include <iterator>

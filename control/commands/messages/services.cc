@@ -4,7 +4,7 @@
 #include "control/commands/connect/server_pool.hh"
 #include "control/commands/messages/text.hh"
 #include "control/common/http_client.hh"
-#include "control/services/instance.hh"
+#include "control/registry/instance.hh"
 
 #include <algorithm>
 #include <cstdint>

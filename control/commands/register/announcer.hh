@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/discovery/registry.hh"
+#include "control/registry/registry.hh"
 
 #include <chrono>
 #include <condition_variable>

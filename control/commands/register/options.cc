@@ -2,7 +2,7 @@
 
 #include "control/commands/connect/options.hh"
 #include "control/commands/registry_options.hh"
-#include "control/discovery/registry.hh"
+#include "control/registry/registry.hh"
 
 #include <algorithm>
 #include <chrono>

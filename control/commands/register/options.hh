@@ -1,8 +1,8 @@
 #pragma once
 
 #include "control/commands/connect/settings.hh"
-#include "control/discovery/types.hh"
-#include "control/services/instance.hh"
+#include "control/registry/instance.hh"
+#include "control/registry/types.hh"
 
 #include <string>
 #include <vector>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/commands/connect/server_pool.hh"
-#include "control/discovery/registry.hh"
+#include "control/registry/registry.hh"
 
 #include <memory>
 #include <string>

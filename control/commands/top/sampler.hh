@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/common/http_client.hh"
-#include "control/discovery/types.hh"
+#include "control/registry/types.hh"
 
 #include <chrono>
 #include <cstddef>

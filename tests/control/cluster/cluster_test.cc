@@ -1,4 +1,4 @@
-#include "control/cluster/cluster.hh"
+#include "control/daemon/cluster/cluster.hh"
 
 #include <chrono>
 #include <map>

@@ -1,4 +1,4 @@
-#include "control/cluster/dial_plan.hh"
+#include "control/daemon/cluster/dial_plan.hh"
 
 #include <chrono>
 #include <utility>

@@ -1,6 +1,6 @@
-#include "control/cluster/link_table.hh"
+#include "control/daemon/cluster/link_table.hh"
 
-#include "control/cluster/remote_dialer.hh"
+#include "control/daemon/cluster/remote_dialer.hh"
 
 #include <chrono>
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/cluster/types.hh"
+#include "control/registry/cluster_types.hh"
 #include "protocol/route/connect.hh"
 #include "protocol/route/info.hh"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/cluster/cluster.hh"
+#include "control/daemon/cluster/cluster.hh"
 #include "tests/control/cluster/network.hh"
 
 #include <deque>

@@ -1,7 +1,7 @@
-#include "control/discovery/types.hh"
+#include "control/registry/types.hh"
 
 #include "control/common/secret_file.hh"
-#include "control/discovery/registry.hh"
+#include "control/registry/registry.hh"
 #include "protocol/base64.hh"
 
 #include <fstream>

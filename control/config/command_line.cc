@@ -1,0 +1,135 @@
+#include "control/config/command_line.hh"
+
+#include "control/config/certificates.hh"
+#include "control/config/effective.hh"
+#include "control/config/flags/go_flags.hh"
+#include "control/config/flags/usage.hh"
+#include "control/config/operators.hh"
+#include "control/config/resolve.hh"
+#include "control/config/rows/tls.hh"
+#include "control/config/version.hh"
+
+#include <algorithm>
+#include <span>
+#include <string_view>
+#include <utility>
+
+namespace wirebird::config {
+
+namespace {
+
+std::string_view base_name(std::string_view path) {
+  const auto slash = path.rfind('/');
+  return slash == std::string_view::npos ? path : path.substr(slash + 1);
+}
+
+command print(std::string text) {
+  return {{}, "", 0, std::move(text), ""};
+}
+
+command fail(const std::string& program, const std::string& reason) {
+  return {{}, "", 1, "", program + ": " + reason + "\n", reason};
+}
+
+/// returns: the last value of the flag; null where it is not given.
+const value* last_of(const parsed_flags& flags, std::string_view name) {
+  const auto found =
+      std::find_if(flags.given.rbegin(), flags.given.rend(),
+                   [name](const given_flag& one) { return one.which->name() == name; });
+  return found == flags.given.rend() ? nullptr : &found->content;
+}
+
+bool is_on(const parsed_flags& flags, std::string_view name) {
+  const value* const found = last_of(flags, name);
+  return found != nullptr && *found->as<bool>();
+}
+
+/// The flag's text; empty where it is not given.
+std::string text_of(const parsed_flags& flags, std::string_view name) {
+  const value* const found = last_of(flags, name);
+  return found == nullptr ? "" : *found->as<std::string>();
+}
+
+std::optional<command> asked_to_print(const parsed_flags& flags, const std::string& program,
+                                      std::string_view commit) {
+  if (is_on(flags, "version")) return print(version_line(program, commit) + "\n");
+  if (is_on(flags, "help")) return print(usage(program));
+  if (is_on(flags, "help_tls")) return print(tls_help());
+  if (flags.words.empty()) return std::nullopt;
+  std::string word = flags.words.front();
+  for (char& letter : word)
+    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
+  if (word == "help") return print(usage(program));
+  if (word == "version") return print(version_line(program, commit) + "\n");
+  return fail(program, "unrecognized command: " + quoted(flags.words.front()));
+}
+
+std::string lines_of(const std::vector<std::string>& sentences) {
+  std::string text;
+  for (const std::string& one : sentences) text += one + "\n";
+  return text;
+}
+
+/// returns: the complaints that end the start or the check; nothing: there are none.
+std::optional<command> judge(const resolved& result, const std::string& program, bool is_check) {
+  const bool warned = is_check && !result.warnings.empty();
+  if (!result.errors.empty() || warned)
+    return fail(program, lines_of(result.warnings) + lines_of(result.errors));
+  if (!result.conflicts.empty()) return fail(program, result.conflicts.front());
+  return std::nullopt;
+}
+
+command read_options_of(const parsed_flags& flags, const std::string& program, const sources& from,
+                        further_check check) {
+  const std::string file = text_of(flags, "config");
+  const bool is_check = is_on(flags, "t");
+  if (is_check && file.empty())
+    return fail(program, "must specify [-c, --config] option to check configuration file syntax");
+  read_result read;
+  if (!file.empty()) read = read_configuration(file, from);
+  if (!read.error.empty()) return fail(program, read.error);
+  resolved result = resolve(read.content, flags.given);
+  result.run.config_file = file;
+  result.run.notes.insert(result.run.notes.end(), read.notes.begin(), read.notes.end());
+  const std::size_t notes_of_text = result.run.notes.size();
+  if (result.errors.empty()) result.errors = load_certificates(result.run, from);
+  if (result.errors.empty())
+    if (std::string error = load_operators(result.run, from); !error.empty())
+      result.conflicts.insert(result.conflicts.begin(), std::move(error));
+  if (auto refusal = judge(result, program, is_check)) return *std::move(refusal);
+  if (is_check && check != nullptr)
+    if (const std::string fault = check(result.run); !fault.empty()) return fail(program, fault);
+  if (is_check) {
+    // It warns only of other files. On the text itself, it says the same as nats-server.
+    std::string said;
+    for (const std::string& note : std::span(result.run.notes).subspan(notes_of_text))
+      said.append(program).append(": warning: ").append(note) += '\n';
+    return {{}, "", 0, "", said + program + ": configuration file " + file + " is valid\n"};
+  }
+  result.run.show_topology = is_on(flags, "topology");
+  if (last_of(flags, "pass") != nullptr || last_of(flags, "auth") != nullptr)
+    result.run.notes.emplace_back(
+        "other users of this machine can read the password on the command line: a file is a better "
+        "place");
+  if (is_on(flags, "effective")) return print(effective(result.run));
+  if (result.run.log.is_json)
+    for (std::string& warning : std::exchange(result.warnings, {}))
+      result.run.notes.push_back(std::move(warning));
+  return {std::move(result.run), "", 0, "", lines_of(result.warnings)};
+}
+
+}  // namespace
+
+command read_command_line(int argc, const char* const* argv, const sources& from,
+                          further_check check, std::string_view commit) {
+  const std::string program(argc > 0 ? base_name(argv[0]) : "wirebird");
+  const std::span all(argv, static_cast<std::size_t>(argc));
+  const parsed_flags flags = parse_flags(all.subspan(all.empty() ? 0 : 1));
+  if (!flags.error.empty()) return {{}, "", 0, usage(program), flags.error + "\n"};
+  if (auto asked = asked_to_print(flags, program, commit)) return *std::move(asked);
+  if (std::string signal = text_of(flags, "signal"); !signal.empty())
+    return {{}, std::move(signal), 0, "", ""};
+  return read_options_of(flags, program, from, check);
+}
+
+}  // namespace wirebird::config

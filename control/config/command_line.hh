@@ -1,0 +1,34 @@
+#pragma once
+
+#include "control/config/file/file_reader.hh"
+#include "control/config/options.hh"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace wirebird::config {
+
+/// What the command line asks for: a server to run, a signal to send to one, or something to print
+/// and an exit code.
+struct command {
+  std::optional<options> run;
+  std::string signal;  ///< `COMMAND[=PID]`; empty: none
+  int exit_code = 0;
+  std::string out;    ///< for stdout
+  std::string error;  ///< for stderr
+  std::string fault =
+      {};  ///< `error` without the program's name, where a file or its values are wrong
+};
+
+/// What `-t` checks beyond this module. returns: why a start would fail, or an empty text.
+using further_check = std::string (*)(const options&);
+
+/// Reads flags and the configuration file they name. Texts and exit codes are nats-server 2.9.10's:
+/// bad flags print usage and exit 0; a bad file or values that make no sense together exit 1. Main
+/// thread, before anything else; allocates. `commit` is for --version.
+[[nodiscard]] command read_command_line(int argc, const char* const* argv,
+                                        const sources& = system_sources(), further_check = nullptr,
+                                        std::string_view commit = "unknown");
+
+}  // namespace wirebird::config

@@ -1,0 +1,315 @@
+#include "control/config/engine/derivation.hh"
+
+#include "control/config/effective.hh"
+#include "control/config/engine/fields.hh"
+#include "control/config/rows/authorization.hh"
+#include "control/config/rows/jetstream.hh"
+#include "control/config/rows/types.hh"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+#include <variant>
+
+namespace wirebird::config {
+
+namespace {
+
+constexpr const char* any_loopback_port = "127.0.0.1:-1";
+constexpr const char* anonymous_user = "wirebird-anonymous";
+constexpr const char* locked_user = "wirebird-locked";
+/// Wirebird adds a header to requests between accounts, which may then exceed `max_payload`.
+constexpr std::int64_t header_allowance = 64 * 1024;
+/// nats-server refuses a `max_payload` above this.
+constexpr std::int64_t engine_payload_max = INT32_MAX;
+
+/// Users by account; `$G` has the empty name.
+using engine_users = std::map<std::string, array>;
+
+array list_of(const std::vector<std::string>& texts) {
+  array list;
+  for (const std::string& each : texts) list.push_back({each, {}, false});
+  return list;
+}
+
+double in_seconds(duration length) {
+  return std::chrono::duration<double>(length).count();
+}
+
+/// An empty `allow` permits everything here, but nothing in some releases of nats-server.
+void drop_empty_lists(map& fields) {
+  for (entry& each : fields)
+    if (auto* const inner = std::get_if<map>(&each.content.content)) drop_empty_lists(*inner);
+  std::erase_if(fields, [](const entry& each) {
+    return (each.content.as<array>() != nullptr || each.content.as<map>() != nullptr) &&
+           is_nothing(each.content);
+  });
+}
+
+value engine_user(std::string name, std::string password, const char* connection_type,
+                  const std::optional<auth::permissions>& may = {}) {
+  map fields;
+  put(fields, "user", std::move(name));
+  put(fields, "password", std::move(password));
+  put(fields, "allowed_connection_types", list_of({connection_type}));
+  if (may) fields.push_back({"permissions", permissions_value(*may)});
+  drop_empty_lists(fields);
+  return {std::move(fields), {}, false};
+}
+
+/// The token that MQTT clients log in with; null if they log in as users.
+const auth::secret* mqtt_token(const options& run) {
+  if (!run.mqtt.port || !run.mqtt.logins.holder.name.empty()) return nullptr;
+  for (const auth::secret* const each : {&run.mqtt.logins.token, &run.authorization.token})
+    if (!each->empty()) return each;
+  return nullptr;
+}
+
+/// Adds the users that may use MQTT, for that port alone. returns: the user of clients without
+/// credentials, or an empty name.
+std::string add_mqtt_users(const options& run, const engine_terms& terms, engine_users& users) {
+  const auth::rules& rules = run.authorization;
+  const auto add = [&users](const auth::user& one) {
+    users[one.account].push_back(
+        engine_user(one.name, std::string(one.password.reveal()), "MQTT", one.may));
+  };
+  if (!run.mqtt.logins.holder.name.empty()) {
+    add(run.mqtt.logins.holder);
+    return "";
+  }
+  const std::string& wanted =
+      run.mqtt.logins.no_auth_user.empty() ? rules.no_auth_user : run.mqtt.logins.no_auth_user;
+  // A user that a certificate names elsewhere must not get in here by the name alone.
+  const bool needs_password = rules.kinds_by_certificate != 0 && !run.mqtt.maps_certificates;
+  std::string without_login;
+  for (const auth::user& one : rules.users) {
+    if (one.key || (one.connection_kinds & auth::mqtt) == 0) continue;
+    if (one.name == wanted) without_login = wanted;
+    if (one.name == wanted || !needs_password || !one.password.empty()) add(one);
+  }
+  if (!wanted.empty() || !rules.is_open()) return without_login;
+  users[""].push_back(engine_user(anonymous_user, terms.secret, "MQTT"));
+  return anonymous_user;
+}
+
+map mqtt_block(const options& run, const engine_terms& terms, engine_users& users) {
+  map fields = run.mqtt.passed;
+  put(fields, "listen", std::string(any_loopback_port));
+  // Sessions are stored under the domain's name. The empty `default_js_domain` of a standalone
+  // engine would replace it, and hide the sessions that nats-server has stored.
+  if (!has_clustered_engine(run) && !run.jetstream.domain.empty() &&
+      std::ranges::count(fields, "js_domain", &entry::key) == 0)
+    put(fields, "js_domain", run.jetstream.domain);
+  map login;
+  const duration own_timeout = run.mqtt.logins.timeout;
+  const duration timeout =
+      own_timeout != duration::zero() ? own_timeout : run.authorization.timeout;
+  if (timeout != duration::zero()) put(login, "timeout", in_seconds(timeout));
+  if (const auth::secret* const token = mqtt_token(run))
+    put(login, "token", std::string(token->reveal()));
+  else if (std::string name = add_mqtt_users(run, terms, users); !name.empty())
+    put(fields, "no_auth_user", std::move(name));
+  if (!login.empty()) put(fields, "authorization", std::move(login));
+  return fields;
+}
+
+/// nats-server exempts a route from this limit, but not the leaf connections of a standalone
+/// engine, which carry the interest of all clients. There, control/daemon/system/mqtt_limits.hh
+/// applies it.
+bool may_limit_subscriptions(const options& run) noexcept {
+  return run.mqtt.port && has_clustered_engine(run);
+}
+
+/// The limits of an account that concern MQTT clients.
+map mqtt_limits(const accounts::account_limits& limits, const options& run) {
+  map fields;
+  // A standalone engine counts the account's link to Wirebird as one of its connections.
+  const std::int64_t links = has_clustered_engine(run) ? 0 : 1;
+  if (limits.connections)
+    put(fields, "max_connections", std::min<std::int64_t>(*limits.connections + links, INT32_MAX));
+  if (limits.payload) put(fields, "max_payload", std::int64_t{*limits.payload});
+  if (limits.subscriptions && may_limit_subscriptions(run))
+    put(fields, "max_subscriptions", std::min<std::int64_t>(*limits.subscriptions, INT32_MAX));
+  return fields;
+}
+
+map account_blocks(const options& run, const engine_terms& terms, engine_users& users) {
+  std::map<std::string, map> all;
+  for (const std::string& name : terms.former) all.try_emplace(name);
+  for (const auto& one : run.accounts) {
+    map& fields = all[one->name];
+    if (run.mqtt.port && !mqtt_limits(one->limits, run).empty())
+      put(fields, "limits", mqtt_limits(one->limits, run));
+  }
+  for (const engine_account& one : terms.accounts)
+    all[one.name].push_back({"jetstream", limits_value(one.limits)});
+  for (auto& [name, list] : users)
+    if (!name.empty()) put(all[name], "users", std::move(list));
+  all.erase(std::string(accounts::global_name));
+  map blocks;
+  for (auto& [name, fields] : all) put(blocks, name, std::move(fields));
+  return blocks;
+}
+
+/// Adds accounts and users such that the client port admits only the supervisor.
+void add_logins(map& file, const options& run, const engine_terms& terms, engine_users users) {
+  map authorization;
+  if (mqtt_token(run) != nullptr) {  // nats-server allows no users beside it
+    put(authorization, "token", terms.secret);
+    return put(file, "authorization", std::move(authorization));
+  }
+  const auth::permission nothing{.allow = {}, .deny = {{">", ""}}};
+  users[""].push_back(engine_user(locked_user, terms.secret, "WEBSOCKET",
+                                  auth::permissions{nothing, nothing, std::nullopt}));
+  users[run.system_account].push_back(
+      engine_user(std::string(engine_supervisor_user), terms.secret, "STANDARD"));
+  map blocks = account_blocks(run, terms, users);
+  // If there is only the system account, these releases admit everybody to `$G` unless
+  // `no_auth_user` is set (CVE-2023-47090).
+  if (blocks.size() == 1 && terms.version < engine_version{2, 10, 2})
+    put(file, "no_auth_user", std::string(locked_user));
+  put(authorization, "users", std::move(users[""]));
+  put(file, "authorization", std::move(authorization));
+  put(file, "accounts", std::move(blocks));
+  put(file, "system_account", run.system_account);
+}
+
+void add_engine_limits(map& file, const options& run) {
+  const client_limits& limits = run.limits;
+  const std::int64_t payload =
+      std::min(limits.max_payload + (run.mqtt.port ? 0 : header_allowance), engine_payload_max);
+  const auto pending = static_cast<std::int64_t>(
+      std::clamp<std::uint64_t>(limits.max_pending, client_limits().max_pending, INT64_MAX));
+  put(file, "max_payload", payload);
+  put(file, "max_pending", std::max(pending, payload));
+  put(file, "max_control_line", std::min<std::int64_t>(limits.max_control_line, INT32_MAX));
+  put(file, "max_connections", std::min<std::int64_t>(limits.max_connections, INT32_MAX));
+  if (limits.max_subscriptions <= INT32_MAX && may_limit_subscriptions(run))
+    put(file, "max_subscriptions", std::int64_t{limits.max_subscriptions});
+  file.push_back({"write_deadline", *as_value(limits.write_deadline)});
+}
+
+std::string link_url(std::string_view user, const engine_terms& terms) {
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  std::string made = "nats://";
+  for (const char one : user) {
+    const auto code = static_cast<unsigned char>(one);
+    made += {'%', digits[code >> 4], digits[code & 15]};
+  }
+  return made + ":" + terms.secret + "@127.0.0.1:" + std::to_string(terms.link_port);
+}
+
+/// The servers that a new cluster waits for before it elects its first leader.
+std::size_t expected_servers(const options& run) {
+  std::size_t count = run.cluster.routes.size();
+  for (const remote_gateway& each : run.gateways.remotes)
+    if (each.name != run.gateways.name) count += each.urls.size();
+  return std::max<std::size_t>(count, run.discovery.is_on() ? 3 : 1);
+}
+
+map engine_cluster_block(const options& run, const engine_terms& terms) {
+  map login;
+  put(login, "user", std::string(locked_user));
+  put(login, "password", terms.secret);
+  // nats-server takes the size of a new cluster from the number of routes. Port 0 leads nowhere.
+  std::vector<std::string> routes{link_url("engine", terms)};
+  while (routes.size() < expected_servers(run))
+    routes.push_back("nats://peer" + std::to_string(routes.size()) + "@127.0.0.1:0");
+  map fields;
+  put(fields, "name", run.cluster.name);
+  put(fields, "listen", std::string(any_loopback_port));
+  put(fields, "authorization", std::move(login));
+  put(fields, "no_advertise", true);
+  put(fields, "routes", list_of(routes));
+  if (terms.version >= engine_version{2, 10, 0}) {
+    put(fields, "pool_size", std::int64_t{-1});
+    put(fields, "compression", std::string("off"));
+  }
+  return fields;
+}
+
+/// Wirebird answers and publishes in `$SYS` for both. Only requests about JetStream, and those that
+/// name the engine's ID, reach the engine.
+std::vector<std::string> denied_system_imports() {
+  std::vector<std::string> all{"$SYS.REQ.SERVER.PING", "$SYS.SERVER.>", "$SYS.ACCOUNT.>",
+                               "$SYS.DEBUG.>", "$SYS.REQ.USER.>"};
+  for (const char* const name :
+       {"STATSZ", "IDZ", "VARZ", "SUBSZ", "CONNZ", "ROUTEZ", "GATEWAYZ", "LEAFZ", "ACCOUNTZ",
+        "HEALTHZ", "IPQUEUESZ", "EXPVARZ", "PROFILEZ"})
+    all.push_back(std::string("$SYS.REQ.SERVER.PING.") + name);
+  for (const char* const name : {"CONNZ", "SUBSZ", "LEAFZ", "INFO", "STATZ", "CONNS"})
+    all.push_back(std::string("$SYS.REQ.ACCOUNT.*.") + name);
+  return all;
+}
+
+/// In other accounts Wirebird keeps `$SYS` off the link itself. With any permission on a link, the
+/// engine would check and cache the subject of every acknowledgement.
+value leaf_remote(const std::string& account, bool is_system, const engine_terms& terms) {
+  map fields;
+  put(fields, "url", link_url(account, terms));
+  put(fields, "account", account);
+  if (is_system) {
+    put(fields, "deny_imports", list_of(denied_system_imports()));
+    put(fields, "deny_exports", list_of({"$SYS.SERVER.>", "$SYS.ACCOUNT.>", "$SYS.REQ.>"}));
+  }
+  if (terms.version >= engine_version{2, 10, 0}) put(fields, "compression", std::string("off"));
+  return {std::move(fields), {}, false};
+}
+
+map standalone_links(const options& run, const engine_terms& terms) {
+  std::set<std::string> names;
+  for (const engine_account& one : terms.accounts) names.insert(one.name);
+  array remotes{leaf_remote(run.system_account, true, terms)};
+  map domains;  // without an entry here, nats-server keeps the JetStream API off a leaf connection
+  for (const std::string& name : names) {
+    remotes.push_back(leaf_remote(name, false, terms));
+    put(domains, name, std::string());
+  }
+  map leafnodes;
+  put(leafnodes, "remotes", std::move(remotes));
+  map file;
+  put(file, "leafnodes", std::move(leafnodes));
+  put(file, "default_js_domain", std::move(domains));
+  return file;
+}
+
+}  // namespace
+
+std::vector<engine_account> jetstream_accounts(const options& run) {
+  const bool has_others = std::ranges::any_of(run.accounts, [&run](const auto& one) {
+    return one->name != accounts::global_name && one->name != run.system_account;
+  });
+  if (has_others || run.operators.is_on()) return run.jetstream.accounts;
+  return {{std::string(accounts::global_name)}};
+}
+
+engine_configuration derive_engine_configuration(const options& run, const engine_terms& terms) {
+  map file;
+  put(file, "listen", std::string(any_loopback_port));
+  if (!run.server_name.empty()) put(file, "server_name", run.server_name);
+  if (run.server_name.empty() && run.mqtt.port && terms.version < engine_version{2, 10, 0})
+    put(file, "server_name", std::string("wirebird"));  // MQTT needs one in these releases
+  std::vector<std::string> tags = run.server_tags;
+  tags.emplace_back("wirebird-engine");  // the dashboard shows it as a part of its node
+  put(file, "server_tags", list_of(tags));
+  put(file, "logtime", false);
+  put(file, "debug", run.log.debug);
+  // Nearly all subjects that the engine matches are unique, such as acknowledgements and inboxes.
+  // For the others, each connection has a cache of its own.
+  put(file, "disable_sublist_cache", true);
+  add_engine_limits(file, run);
+  map jetstream = run.jetstream.passed;
+  put(jetstream, "store_dir", terms.store_dir);
+  if (!run.jetstream.domain.empty()) put(jetstream, "domain", run.jetstream.domain);
+  put(file, "jetstream", std::move(jetstream));
+  engine_users users;
+  if (run.mqtt.port) put(file, "mqtt", mqtt_block(run, terms, users));
+  add_logins(file, run, terms, std::move(users));
+  if (!has_clustered_engine(run))
+    return {file_text(file), file_text(standalone_links(run, terms)), terms.accounts.size() + 1};
+  put(file, "cluster", engine_cluster_block(run, terms));
+  return {file_text(file), "", 1};
+}
+
+}  // namespace wirebird::config

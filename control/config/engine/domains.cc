@@ -1,0 +1,50 @@
+#include "control/config/engine/domains.hh"
+
+#include "control/config/engine/derivation.hh"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace wirebird::config {
+
+void add_domain_mappings(accounts::account& account, const jetstream_options& jetstream,
+                         bool has_jetstream) {
+  std::string domain = has_jetstream ? jetstream.domain : "";
+  for (const auto& [name, usual] : jetstream.default_domains)
+    if (!has_jetstream && name == account.name) domain = usual;
+  if (domain.empty()) return;
+  std::vector<protocol::subject_mapping> all;
+  for (const std::string_view part : {"INFO", "STREAM.>", "CONSUMER.>", "DIRECT.>", "META.>",
+                                      "SERVER.>", "ACCOUNT.>", "$KV.>", "$OBJ.>"}) {
+    const std::string named = "$JS." + domain + ".API." + std::string(part);
+    const std::string plain = (part.starts_with('$') ? "" : "$JS.API.") + std::string(part);
+    protocol::subject_mapping& added = all.emplace_back(has_jetstream ? named : plain);
+    if (!added.add(has_jetstream ? plain : named, 100, "").empty()) all.pop_back();
+  }
+  all.insert(all.end(), account.mappings.all().begin(), account.mappings.all().end());
+  account.mappings = protocol::subject_mappings(std::move(all));
+}
+
+accounts::account_list with_domain_mappings(const options& run) {
+  accounts::account_list all = run.accounts;
+  if (run.jetstream.domain.empty() && run.jetstream.default_domains.empty()) return all;
+  if (std::ranges::none_of(all, [](const auto& one) { return one->name == accounts::global_name; }))
+    all.insert(all.begin(), std::make_shared<const accounts::account>(
+                                accounts::account{.name = std::string(accounts::global_name)}));
+  std::set<std::string> enabled;
+  if (run.jetstream.is_on)
+    for (const engine_account& one : jetstream_accounts(run)) enabled.insert(one.name);
+  for (auto& one : all) {
+    accounts::account changed = *one;
+    add_domain_mappings(changed, run.jetstream, enabled.contains(one->name));
+    one = std::make_shared<const accounts::account>(std::move(changed));
+  }
+  return all;
+}
+
+}  // namespace wirebird::config

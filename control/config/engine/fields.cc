@@ -1,0 +1,63 @@
+#include "control/config/engine/fields.hh"
+
+#include <algorithm>
+#include <charconv>
+#include <variant>
+
+namespace wirebird::config {
+
+namespace {
+
+/// A value that the file also uses as a variable would be printed as a reference to one.
+value without_variable_marks(value of) {
+  of.is_variable = false;
+  if (auto* const list = std::get_if<array>(&of.content))
+    for (value& each : *list) each = without_variable_marks(std::move(each));
+  if (auto* const fields = std::get_if<map>(&of.content))
+    for (entry& each : *fields) each.content = without_variable_marks(std::move(each.content));
+  return of;
+}
+
+}  // namespace
+
+std::int64_t read_storage_size(reading& to, const entry& one) {
+  if (const auto* const number = one.content.as<std::int64_t>()) return *number;
+  const auto* const text = one.content.as<std::string>();
+  if (text != nullptr && text->empty()) return 0;
+  constexpr std::string_view units = "KMGT";
+  if (const std::size_t unit = text == nullptr ? units.npos : units.find(text->back());
+      unit != units.npos) {
+    const std::size_t shift = 10 * (unit + 1);
+    const char* const end = &text->back();
+    std::int64_t count = 0;
+    const auto parsed = std::from_chars(text->data(), end, count);
+    if (parsed.ec == std::errc{} && parsed.ptr == end && count >= 0 && count <= INT64_MAX >> shift)
+      return count << shift;
+  }
+  to.error(one.content.where, one.key + " must be a number of bytes, such as 10GB or \"10G\"");
+  return -1;
+}
+
+void pass_field(reading& to, const entry& one, std::span<const passed_field> known, map& into) {
+  const auto field = std::ranges::find_if(
+      known, [&one](const passed_field& each) { return is_named(each.names, one.key); });
+  if (field == known.end()) return to.unknown(one);
+  value content = without_variable_marks(one.content);
+  using enum passed_field::type;
+  switch (field->expected) {
+    case size: content.content = read_storage_size(to, one); break;
+    case number: static_cast<void>(to.integer(content)); break;
+    case boolean: static_cast<void>(to.boolean(content)); break;
+    case text: static_cast<void>(to.text(content)); break;
+    case block: static_cast<void>(to.fields(content)); break;
+    case duration:
+      if (content.as<std::int64_t>() == nullptr) static_cast<void>(to.length(one));
+      break;
+    case any: break;
+  }
+  const std::string name(field->names.substr(0, field->names.find(' ')));
+  std::erase_if(into, [&name](const entry& earlier) { return earlier.key == name; });
+  into.push_back({name, std::move(content)});
+}
+
+}  // namespace wirebird::config

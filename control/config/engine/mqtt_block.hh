@@ -1,0 +1,20 @@
+#pragma once
+
+#include "control/config/rows/option.hh"
+
+#include <optional>
+#include <string>
+
+namespace wirebird::config {
+
+/// Whether the block names a port. Without one nats-server ignores it.
+[[nodiscard]] bool asks_for_mqtt(const entry&);
+void read_mqtt_block(reading&, const entry&);
+/// returns: why the listener does not fit the other options, or an empty text.
+[[nodiscard]] std::string mqtt_conflict(const options&);
+
+/// The block as a file has it, but a variable stands for each secret.
+[[nodiscard]] std::optional<value> mqtt_value(const options&);
+void judge_mqtt(reload_plan&, const options& now, const options& next);
+
+}  // namespace wirebird::config

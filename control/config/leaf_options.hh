@@ -1,0 +1,64 @@
+#pragma once
+
+#include "control/config/route_url.hh"
+#include "control/config/tls_block.hh"
+#include "dataplane/auth/rules.hh"
+#include "dataplane/base/time.hh"
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace wirebird::config {
+
+/// One hub that this server dials for one account.
+struct remote_hub {
+  /// Differs between remotes, and stays the same while account, URLs and login do.
+  std::string key;
+  std::string account;  ///< the local one
+  std::vector<route_url> urls;
+  std::vector<std::string> paths;  ///< of each URL, without a slash at the end
+  bool is_websocket = false;
+  bool has_secure_url = false;  ///< `tls://` or `wss://`
+  std::string credentials;      ///< path of a file, which is read for each attempt
+  auth::secret seed;            ///< of a user's nkey
+  std::optional<tls_block> tls;
+  std::vector<std::string> denied_imports;
+  std::vector<std::string> denied_exports;
+  duration first_info_timeout = std::chrono::seconds(1);
+  bool is_hub = false;  ///< the roles are swapped
+  bool is_ordered = false;
+  bool ignores_gossip = false;
+  bool asks_for_no_masking = false;
+  bool is_isolated = false;
+  bool asks_for_isolation = false;
+  bool is_disabled = false;
+};
+
+/// Leaf nodes in both roles; nats-server's defaults.
+struct leaf_options {
+  std::string host = "0.0.0.0";       ///< listen address, as written
+  std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no leaf node is accepted
+  std::string advertise;              ///< host[:port] that leaf nodes dial; empty: ours
+  bool no_advertise = false;
+  std::vector<auth::user> users;  ///< empty: leaf nodes log in as clients do
+  std::string account;            ///< of leaf nodes that need no login; empty: `$G`
+  duration auth_timeout{};        ///< 0: the default, see login_time()
+  std::optional<tls_block> tls;
+  std::string min_version;  ///< empty: any
+  bool isolates = false;
+  duration reconnect = std::chrono::seconds(1);
+  std::vector<remote_hub> remotes;
+  /// For remotes without a block `tls`: it trusts the authorities of the system.
+  std::optional<tls_block> usual_remote_tls;
+
+  [[nodiscard]] bool is_on() const noexcept { return port || !remotes.empty(); }
+  [[nodiscard]] duration login_time() const noexcept {
+    if (auth_timeout != duration::zero()) return auth_timeout;
+    return tls ? tls->rules.timeout + std::chrono::seconds(1) : auth::default_timeout;
+  }
+};
+
+}  // namespace wirebird::config

@@ -1,0 +1,237 @@
+#pragma once
+
+#include "control/config/jetstream_options.hh"
+#include "control/config/leaf_options.hh"
+#include "control/config/operator_options.hh"
+#include "control/config/route_url.hh"
+#include "control/config/tls_block.hh"
+#include "control/config/websocket_options.hh"
+#include "dataplane/accounts/account.hh"
+#include "dataplane/auth/rules.hh"
+#include "dataplane/base/address.hh"
+#include "dataplane/base/time.hh"
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace wirebird::config {
+
+/// What a worker does between messages.
+enum class idle_strategy : std::uint8_t {
+  spin,      ///< polls on: lowest latency, a whole core
+  adaptive,  ///< polls when a message is likely, else sleeps until one comes: for shared cores
+};
+
+/// Limits for clients, with nats-server's defaults. Zero and negative numbers are resolved: a field
+/// without a limit has the greatest value of its type.
+struct client_limits {
+  std::uint32_t max_connections = 64 * 1024;
+  std::uint32_t max_subscriptions = UINT32_MAX;  ///< of one client
+  std::uint32_t max_control_line = 4096;         ///< bytes
+  std::uint32_t max_payload = 1024 * 1024;       ///< bytes
+  std::uint64_t max_pending = 64 * 1024 * 1024;  ///< bytes
+  std::uint32_t max_sub_tokens = 0;              ///< 0: any number
+  duration ping_interval = std::chrono::minutes(2);
+  std::uint32_t ping_max = 2;
+  duration write_deadline = std::chrono::seconds(10);
+  bool headers = true;
+};
+
+struct logging {
+  bool debug = false;
+  bool trace = false;          ///< every operation of every client
+  bool trace_verbose = false;  ///< likewise; nats-server adds the system account
+  bool times = true;
+  bool times_in_utc = false;
+  bool is_json = false;
+  std::string file;                    ///< empty: stderr
+  std::uint64_t size_limit = 0;        ///< bytes of the file; beyond, a new one begins. 0: none
+  std::uint64_t files_max = 0;         ///< with the one that is written; 0: any number
+  bool syslog = false;                 ///< to the local one, instead of to file or stderr
+  std::string remote_syslog;           ///< where else: `udp://`, `tcp://` or `unix://`; empty: none
+  std::uint32_t traced_bytes_max = 0;  ///< of a payload in the trace; 0: all
+};
+
+struct monitoring {
+  std::string host;                        ///< empty: the client listener's
+  std::optional<std::uint16_t> http_port;  ///< 0: any free one; nothing: no monitoring
+  std::optional<tls_block> tls;            ///< that port speaks HTTPS
+  std::string base_path = "/";
+  bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
+};
+
+/// How wirebird-control is started and reached.
+struct control_plane {
+  bool external = false;           ///< a service manager starts it; it connects to `link`
+  std::string link;                ///< path of the socket for that
+  std::string socket;              ///< path of the operators' HTTP socket; empty: none
+  std::optional<endpoint> listen;  ///< HTTP of control's own; none: only on the monitoring port
+  std::string capture_dir;         ///< folder for captured frames; empty: no captures
+  std::vector<std::string> allow;  ///< networks, ADDRESS/LENGTH, that get pages; empty: all
+};
+
+/// Routes to other servers; nats-server's defaults. Without `port` there is no cluster.
+struct cluster_options {
+  std::string name;                   ///< empty: a random one, which gives way to a configured one
+  std::string host = "0.0.0.0";       ///< listen address for routes, as written
+  std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no cluster
+  std::string advertise;              ///< host[:port] that other servers connect to; empty: ours
+  std::vector<route_url> routes;      ///< explicit routes
+  std::string user;                   ///< that a route needs in CONNECT; empty: none
+  auth::secret password;              ///< clear or bcrypt
+  duration auth_timeout = std::chrono::seconds(2);
+  std::optional<tls_block> tls;              ///< in both directions
+  auth::permission imports;                  ///< subjects whose interest other servers learn
+  auth::permission exports;                  ///< subjects whose interest we take from them
+  bool no_advertise = false;                 ///< clients learn no URLs of other servers
+  std::uint32_t connect_retries = 0;         ///< further attempts for implicit routes
+  std::uint32_t connect_reports = 3600;      ///< log each Nth failure before the first connection
+  std::uint32_t reconnect_reports = 1;       ///< likewise after a connection
+  duration backoff_max = duration::zero();   ///< pauses between attempts double up to this; 0: 1 s
+  duration user_timeout = duration::zero();  ///< closes a route that leaves bytes unacknowledged so
+                                             ///< long; 0: TCP's own limit
+};
+
+/// Another cluster that this server dials.
+struct remote_gateway {
+  std::string name;
+  std::vector<route_url> urls;
+  std::optional<tls_block> tls;  ///< nothing: that of the listener, if it has one
+};
+
+/// Gateways to other clusters; nats-server's defaults.
+struct gateway_options {
+  std::string name;                   ///< of this cluster
+  std::string host = "0.0.0.0";       ///< listen address, as written
+  std::optional<std::uint16_t> port;  ///< 0: any free one
+  std::string advertise;              ///< host[:port] that other clusters dial; empty: ours
+  std::string user;                   ///< that a gateway needs in CONNECT; empty: none
+  auth::secret password;              ///< clear or bcrypt
+  duration auth_timeout{};            ///< 0: the default, see login_time()
+  std::optional<tls_block> tls;
+  std::uint32_t connect_retries = 0;  ///< further attempts for clusters that gossip has named
+  duration backoff_max{};             ///< as in cluster_options
+  bool rejects_unknown = false;       ///< only the clusters of `remotes` may connect
+  std::vector<remote_gateway> remotes;
+
+  [[nodiscard]] bool is_on() const noexcept { return port && !name.empty(); }
+  [[nodiscard]] duration login_time() const noexcept {
+    if (auth_timeout != duration::zero()) return auth_timeout;
+    return tls ? tls->rules.timeout + std::chrono::seconds(1) : std::chrono::seconds(2);
+  }
+};
+
+/// How servers of the cluster find each other besides `cluster.routes`.
+struct discovery_options {
+  std::vector<std::string> dns;     ///< `HOST:PORT` of routes, or names of SRV records
+  std::string dns_server;           ///< `ADDRESS:PORT`; empty: those of the machine
+  std::vector<std::string> etcd;    ///< `http://HOST:PORT` of equal servers
+  std::string etcd_user;            ///< empty: no login
+  std::string etcd_password_file;   ///< read by wirebird-control, as the next
+  std::vector<std::string> consul;  ///< `http://HOST:PORT` of the agent
+  std::string consul_token_file;
+  std::string service = "nats";             ///< what registries call the servers
+  duration ttl = std::chrono::seconds(10);  ///< after which registries forget a silent server
+  std::string advertise;  ///< host that registries get for listeners on every address
+  /// PEM files for `https://` URLs, which wirebird-control reads.
+  std::string etcd_ca_file, etcd_cert_file, etcd_key_file;
+  std::string consul_ca_file, consul_cert_file, consul_key_file;
+
+  [[nodiscard]] bool is_on() const { return !dns.empty() || !etcd.empty() || !consul.empty(); }
+};
+
+/// The catalogue of services and the HTTP gateway.
+struct services_options {
+  bool catalogue = false;
+  std::optional<endpoint> gateway;  ///< on the kernel's network; none: no gateway
+  std::string user;                 ///< empty: no login, or one by token
+  std::string password_file;        ///< read by wirebird-control, as the next
+  std::string token_file;
+  duration timeout = std::chrono::seconds(5);  ///< until the response of a service begins
+  std::uint32_t max_body = 1024 * 1024;        ///< bytes of a request
+  std::uint32_t max_connections = 4096;
+  std::uint32_t max_requests = 1024;            ///< that wait for one service
+  std::uint64_t max_memory = 64 * 1024 * 1024;  ///< bytes of all requests and responses
+  std::vector<std::string> proxy_allow;         ///< networks of plain HTTP services; empty: any
+  std::vector<std::string> cors_origins;        ///< whose web pages may call subjects; `*`: all
+  std::string prefix = "$SRV";                  ///< of the discovery subjects (NATS ADR-32)
+  std::string header_names = "both";            ///< or `canonical`, or `original`
+  bool utf8_headers = false;
+  bool route_prereleases = false;
+  bool keep_cookie_paths = false;
+  bool keep_redirect_urls = false;
+  bool no_via = false;
+  bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
+
+  [[nodiscard]] bool is_on() const { return catalogue || gateway; }
+};
+
+struct lame_duck {
+  duration length = std::chrono::minutes(2);
+  duration grace = std::chrono::seconds(10);
+};
+
+/// All options: flags override the file, and the file overrides the defaults. Immutable once made;
+/// any thread reads them.
+struct options {
+  std::uint64_t generation = 1;     ///< counts the snapshots of this process
+  std::string config_file;          ///< empty: none
+  bool ignore_unsupported = false;  ///< start although options ask for missing features
+  std::vector<std::string> notes;   ///< warnings for the log at the start
+
+  std::string host = "0.0.0.0";  ///< client listen address, as written
+  std::uint16_t port = 4222;     ///< 0: any free one
+  std::string server_name;       ///< empty: the server id
+  std::string client_advertise;  ///< host[:port] that INFO shows; empty: host and port
+  bool proxy_protocol = false;   ///< clients come through load balancers that send PROXY headers
+  std::vector<std::string> proxy_protocol_trusted;  ///< networks of those senders; empty: all
+  std::vector<std::string> server_tags;
+  std::vector<std::string> server_metadata;  ///< keys and values in turns, sorted by key
+  std::string reported_version;              ///< of nats-server, in INFO; empty: the default
+  std::string user;  ///< of the system: a server that root starts becomes this one
+  std::string pid_file;
+  std::string ports_file_dir;
+
+  std::optional<tls_block> tls;  ///< for clients
+  bool allow_non_tls = false;
+
+  client_limits limits;
+  auth::rules authorization;
+  std::string system_account = "$SYS";
+  accounts::account_list accounts;
+  operator_options operators;
+  logging log;
+  monitoring monitor;
+  control_plane control;
+  websocket_options websocket;
+  cluster_options cluster;
+  gateway_options gateways;
+  leaf_options leaf;
+  discovery_options discovery;
+  services_options services;
+  jetstream_options jetstream;
+  mqtt_options mqtt;
+  lame_duck leave;
+
+  std::string nic;  ///< port to own, e.g. `tap:wirebird0`; empty: kernel sockets
+  std::optional<interface_address> interface;  ///< our address on that port
+  bool dhcp = false;                  ///< `interface` comes from a lease, once the port is open
+  std::optional<ip_address> gateway;  ///< in a prefix of ours; none: no routing
+  std::vector<interface_address> more_addresses;  ///< ours besides, of either family
+  std::optional<ip_address> other_gateway;        ///< of IPv6, where `gateway` is one of IPv4
+  std::vector<ip_address> virtual_addresses;      ///< of load balancers: served, never announced
+  bool trust_receive_checksums = false;           ///< take TCP's and IP's for good without looking
+  bool no_huge = false;                           ///< do without huge pages
+  std::uint64_t memory_limit = 0;                 ///< bytes to use; 0: by what is free at the start
+  std::optional<unsigned> workers;  ///< worker threads; absent: as many as suit the machine
+  std::vector<unsigned> cores;      ///< CPUs of the workers, one each; empty: as planned
+  bool pin_workers = false;         ///< each has a core of its own; else they run on any
+  bool show_topology = false;       ///< print the plan of workers and end
+  idle_strategy idle = idle_strategy::adaptive;  ///< unless said: as suits the transport
+};
+
+}  // namespace wirebird::config

@@ -1,0 +1,107 @@
+#include "control/config/rows/address.hh"
+
+#include "control/config/host_port.hh"
+#include "control/config/rows/types.hh"
+
+#include <algorithm>
+#include <charconv>
+
+namespace wirebird::config {
+
+std::optional<listen_at> read_address(reading& to, const entry& one) {
+  const position& where = one.content.where;
+  if (const auto* port = one.content.as<std::int64_t>()) return listen_at{std::nullopt, *port};
+  const auto* text = one.content.as<std::string>();
+  if (text == nullptr) {
+    to.error(where, "expected port or host:port, got " + std::string(type_name(one.content)));
+    return std::nullopt;
+  }
+  const auto said = split_host_port(*text);
+  if (!said || !said->port) {
+    to.error(where, "could not parse address string " + quoted(*text));
+    return std::nullopt;
+  }
+  const std::string& port_text = *said->port;
+  std::int64_t port = 0;
+  const char* const end = port_text.data() + port_text.size();
+  const auto parsed = std::from_chars(port_text.data(), end, port);
+  if (parsed.ec != std::errc{} || parsed.ptr != end) {
+    to.error(where, "could not parse port " + quoted(port_text));
+    return std::nullopt;
+  }
+  return listen_at{said->host, port};
+}
+
+void store_optional_port(reading& to, const entry& one, std::int64_t port,
+                         std::optional<std::uint16_t>& field) {
+  field.reset();
+  if (port == 0) return;
+  std::uint16_t number = 0;
+  store_port(to, one, port, number);
+  field = number;
+}
+
+void read_monitor_address(reading& to, const entry& one, std::optional<std::uint16_t>& field) {
+  const auto address = read_address(to, one);
+  if (!address) return;
+  if (address->host) to.into.monitor.host = *address->host;
+  store_optional_port(to, one, address->port, field);
+}
+
+value optional_port_value(std::optional<std::uint16_t> listens) {
+  return value{!listens ? 0 : *listens == 0 ? std::int64_t{-1} : std::int64_t{*listens}, {}, false};
+}
+
+std::string join_address(const std::string& host, std::uint16_t port) {
+  if (port != 0) return join_host_port(host, port);
+  const std::string text = join_host_port(host, 0);
+  return text.substr(0, text.size() - 1) + "-1";
+}
+
+void read_endpoint(reading& to, const entry& one, const std::string& name,
+                   std::optional<endpoint>& into) {
+  const auto text = to.text(one.content);
+  if (!text) return;
+  const auto said = split_host_port(*text);
+  const auto address = said ? parse_ip(said->host.empty() ? "0.0.0.0" : said->host) : std::nullopt;
+  const std::string digits = said ? said->port.value_or("") : "";
+  std::uint16_t port = 0;
+  const char* const end = digits.data() + digits.size();
+  const auto parsed = std::from_chars(digits.data(), end, port);
+  if (address && parsed.ec == std::errc{} && parsed.ptr == end && port != 0)
+    into = endpoint{*address, port};
+  else
+    to.error(one.content.where, name + " " + quoted(*text) + " is not of the form ADDRESS:PORT");
+}
+
+std::vector<std::string> read_networks(reading& to, const entry& one, const std::string& name,
+                                       const std::string& right) {
+  std::vector<std::string> networks;
+  const auto add = [&](const position& where, const std::string& network) {
+    if (parse_interface_address(network) || parse_ip(network))
+      networks.push_back(network);
+    else
+      to.error(where, name + " " + quoted(network) + " is not of the form ADDRESS/LENGTH");
+  };
+  if (const auto* list = one.content.as<array>()) {
+    if (list->empty())
+      to.error(one.content.where, name + " is empty: leave it out to let every address " + right);
+    for (const value& each : *list)
+      if (const auto text = to.text(each)) add(each.where, *text);
+  } else if (const auto text = to.text(one.content)) {
+    for (const std::string& each : split(*text, ',')) add(one.content.where, each);
+  }
+  return networks;
+}
+
+std::vector<std::string> split(std::string_view text, char separator) {
+  std::vector<std::string> parts;
+  for (std::size_t start = 0; start <= text.size();) {
+    const auto end = std::min(text.find(separator, start), text.size());
+    parts.emplace_back(text.substr(start, end - start));
+    start = end + 1;
+  }
+  return parts;
+}
+
+}  // namespace wirebird::config

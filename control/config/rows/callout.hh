@@ -1,0 +1,18 @@
+#pragma once
+
+#include "control/config/rows/reading.hh"
+
+#include <optional>
+#include <string>
+
+/// The options of logins by token: `auth_callout`, `default_sentinel` and `jwt_cookie`.
+namespace wirebird::config {
+
+[[nodiscard]] std::optional<auth::callout_rules> read_callout(reading&, const entry&);
+/// The block as a file has it.
+[[nodiscard]] value callout_value(const auth::callout_rules&);
+
+/// Prepares the other options for these, once all are read. returns: a conflict, or an empty text.
+[[nodiscard]] std::string settle_token_logins(reading&);
+
+}  // namespace wirebird::config

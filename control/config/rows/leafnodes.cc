@@ -1,0 +1,340 @@
+#include "control/config/rows/leafnodes.hh"
+
+#include "control/config/host_port.hh"
+#include "control/config/rows/address.hh"
+#include "control/config/rows/authorization.hh"
+#include "control/config/rows/tls.hh"
+#include "control/config/rows/types.hh"
+#include "dataplane/accounts/account.hh"
+#include "protocol/route/leaf.hh"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <set>
+#include <utility>
+
+namespace wirebird::config {
+
+namespace {
+
+constexpr reload_rule applied_to_leaves = applied_as("Reloaded: LeafNode");
+
+void read_leaf_port(reading& to, const entry& one) {
+  if (const auto number = to.integer(one.content))
+    store_optional_port(to, one, *number, to.into.leaf.port);
+}
+
+void read_leaf_listen(reading& to, const entry& one) {
+  const auto address = read_address(to, one);
+  if (!address) return;
+  if (address->host) to.into.leaf.host = *address->host;
+  store_optional_port(to, one, address->port, to.into.leaf.port);
+}
+
+std::optional<value> leaf_port(const options& of) {
+  return optional_port_value(of.leaf.port);
+}
+
+/// Takes the entries with these names out of `fields`.
+map take_fields(map& fields, std::string_view names) {
+  map taken;
+  const auto is_wanted = [names](const entry& each) { return is_named(names, each.key); };
+  std::ranges::copy_if(fields, std::back_inserter(taken), is_wanted);
+  std::erase_if(fields, is_wanted);
+  return taken;
+}
+
+/// As a user of clients, with `account` besides.
+void read_leaf_user(reading& to, map fields, const position& where) {
+  std::string account;
+  for (const entry& each : take_fields(fields, "account")) read_text(to, each, account);
+  const entry list{"users", {array{value{std::move(fields), where, false}}, where, false}};
+  for (auth::user& one : read_users(to, list)) {
+    one.account = account.empty() ? std::string(accounts::global_name) : account;
+    to.into.leaf.users.push_back(std::move(one));
+  }
+}
+
+void read_leaf_users(reading& to, const entry& one) {
+  const auto* const list = one.content.as<array>();
+  if (list == nullptr) return static_cast<void>(read_users(to, one));  // for its error
+  if (list->empty()) to.error(one.content.where, "authorization names no user: leave the list out");
+  for (const value& each : *list)
+    if (const map* const fields = to.fields(each)) read_leaf_user(to, *fields, each.where);
+  std::set<std::string_view> names;
+  for (const auth::user& each : to.into.leaf.users)
+    if (!names.insert(each.name).second)
+      to.error(one.content.where,
+               "duplicate user " + quoted(each.name) + " detected in leafnode authorization");
+}
+
+void read_leaf_login(reading& to, const entry& one) {
+  const map* const given = to.fields(one.content);
+  if (given == nullptr) return;
+  const position& where = one.content.where;
+  leaf_options& into = to.into.leaf;
+  into.users.clear();
+  map fields = *given;
+  const map lists = take_fields(fields, "users");
+  map single = take_fields(fields, "user username pass password nkey");
+  const map account = take_fields(fields, "account");
+  for (const entry& each : account) read_text(to, each, into.account);
+  into.auth_timeout = read_login_block(to, take_fields(fields, "timeout proxy_required")).timeout;
+  for (const entry& each : fields) to.unknown(each);
+  if (!lists.empty())
+    std::erase_if(single, [](const entry& each) { return each.content.is_variable; });
+  if (!lists.empty() && !single.empty())
+    return to.error(where, "can not have a single user/pass and a users array");
+  for (const entry& each : lists) read_leaf_users(to, each);
+  if (single.empty()) return;
+  single.insert(single.end(), account.begin(), account.end());
+  read_leaf_user(to, std::move(single), where);
+}
+
+std::optional<value> leaf_login(const options& of) {
+  const leaf_options& from = of.leaf;
+  map fields{{"timeout", *as_value(from.login_time())}};
+  if (!from.account.empty()) fields.push_back({"account", *as_value(from.account)});
+  array users;
+  for (const auth::user& one : from.users) {
+    constexpr std::size_t first_number = 1'000'001;  // behind the passwords of clients
+    map said = *user_value(one, first_number + users.size()).as<map>();
+    said.push_back({"account", *as_value(one.account)});
+    users.push_back({std::move(said), {}, false});
+  }
+  if (!users.empty()) fields.push_back({"users", {std::move(users), {}, false}});
+  return value{std::move(fields), {}, false};
+}
+
+void judge_leaf_login(reload_plan& plan, const options& now, const options& next) {
+  if (!now.leaf.users.empty() && next.leaf.users.empty() && plan.refusal.empty())
+    plan.refusal =
+        "leaf nodes would have no users of their own any more: is an included file empty? If you "
+        "mean that, restart the server";
+  const auto has_same_password = [](const auth::user& one, const auth::user& other) {
+    return one.password.reveal() == other.password.reveal();
+  };
+  if (printed(*leaf_login(now)) == printed(*leaf_login(next)) &&
+      std::ranges::equal(now.leaf.users, next.leaf.users, has_same_password))
+    return;
+  plan.add_change("Reloaded: LeafNode authorization");
+  plan.logins_change = true;
+}
+
+void read_leaf_tls(reading& to, const entry& one) {
+  const auto& block = to.into.leaf.tls = read_tls_block(to, one, tls_use::client);
+  if (block && block->certificates.empty())
+    to.error(one.content.where, "tls of leafnodes needs cert_file and key_file");
+}
+
+std::optional<value> leaf_tls(const options& of) {
+  return tls_value(of.leaf.tls);
+}
+
+void judge_leaf_tls(reload_plan& plan, const options& now, const options& next) {
+  judge_tls_block(plan, "LeafNode TLS", now.leaf.tls, next.leaf.tls);
+  if (next.leaf.tls && (!now.leaf.tls || now.leaf.tls->maps_users != next.leaf.tls->maps_users))
+    plan.logins_change = true;
+}
+
+void read_leaf_version(reading& to, const entry& one) {
+  std::string& text = to.into.leaf.min_version;
+  read_text(to, one, text);
+  const auto version = protocol::read_version(text);
+  if (!text.empty() && !version)
+    to.error(one.content.where, "invalid leafnode's minimum version: " + quoted(text));
+  else if (version && *version < std::array{2U, 8U, 0U})  // older ones do not say theirs
+    to.error(one.content.where, "the minimum version should be at least 2.8.0");
+}
+
+void read_leaf_reconnect(reading& to, const entry& one) {
+  duration& pause = to.into.leaf.reconnect;
+  if (const auto* const seconds = one.content.as<std::int64_t>(); seconds && *seconds >= 0)
+    pause = std::chrono::seconds(std::clamp<std::int64_t>(*seconds, 1, 1'000'000));
+  else
+    read_deadline(to, one, pause, leaf_options().reconnect);
+}
+
+void pass_over_leaf_option(reading& to, const entry& one) {
+  to.note("leafnodes " + one.key + " has no effect: the option at the top of the file applies");
+}
+
+constexpr std::array leaf_table{
+    option{"host net", "", "", as_text<&options::leaf, &leaf_options::host>,
+           refused_as("LeafNode host"), "Address for leaf nodes"},
+    option{"port",
+           "",
+           "",
+           {"port; -1: any free one", flag_kind::number, read_leaf_port, leaf_port},
+           refused_as("LeafNode port"),
+           "Port for leaf nodes, usually 7422; the WebSocket listener then accepts them too"},
+    option{"listen",
+           "",
+           "",
+           {"host:port or port", flag_kind::text, read_leaf_listen},
+           stateless,
+           "Host and port in one"},
+    option{"advertise leafnode_advertise", "", "",
+           as_text<&options::leaf, &leaf_options::advertise>, applied_to_leaves,
+           "host[:port] that leaf nodes dial"},
+    option{"no_advertise", "", "", as_boolean<&options::leaf, &leaf_options::no_advertise>,
+           applied_to_leaves, "Do not tell leaf nodes of the other servers of the cluster"},
+    option{"authorization authentication",
+           "",
+           "",
+           {"block: see Leaf Authorization", flag_kind::text, read_leaf_login, leaf_login},
+           judged_by(judge_leaf_login, "changes"),
+           "Users of leaf nodes (default: those of clients)"},
+    option{"tls",
+           "",
+           "",
+           {"block: see --help_tls", flag_kind::text, read_leaf_tls, leaf_tls},
+           judged_by(judge_leaf_tls, "changes"),
+           "TLS on the port for leaf nodes"},
+    option{"min_version minimum_version",
+           "",
+           "",
+           {"text", flag_kind::text, read_leaf_version,
+            current<&options::leaf, &leaf_options::min_version>},
+           applied_to_leaves,
+           "Oldest nats-server release that may connect"},
+    option{"isolate_leafnode_interest isolate", "", "",
+           as_boolean<&options::leaf, &leaf_options::isolates>, applied_to_leaves,
+           "Leaf nodes that connect do not learn each other's subscriptions"},
+    option{
+        "remotes",
+        "",
+        "",
+        {"list of blocks: see Leaf Remote", flag_kind::text, read_leaf_remotes, leaf_remotes_value},
+        judged_by(judge_leaf_remotes, "changes"),
+        "Hubs to connect to"},
+    option{"reconnect reconnect_delay reconnect_interval",
+           "",
+           "",
+           {"seconds or duration", flag_kind::text, read_leaf_reconnect,
+            current<&options::leaf, &leaf_options::reconnect>},
+           applied_to_leaves,
+           "Pause between attempts to connect to a remote"},
+    option{"compression",
+           "",
+           "",
+           {"any", flag_kind::text, read_leaf_compression},
+           stateless,
+           "No effect: both ends agree on no compression"},
+    option{"write_deadline write_timeout dial_timeout",
+           "",
+           "",
+           {"any", flag_kind::text, pass_over_leaf_option},
+           stateless,
+           "Of nats-server from 2.12 on: no effect"},
+};
+
+/// With operators, accounts arrive later.
+std::string leaf_account_conflict(const options& run) {
+  const auto is_unknown = [&run](const std::string& name) {
+    return !name.empty() && name != accounts::global_name && name != run.system_account &&
+           !run.operators.is_on() &&
+           std::ranges::none_of(run.accounts, [&](const auto& one) { return one->name == name; });
+  };
+  for (const remote_hub& each : run.leaf.remotes) {
+    if (is_unknown(each.account))
+      return "cannot find local account " + quoted(each.account) + " specified in leafnode remote";
+    if (run.operators.is_on() && !auth::read_nkey(auth::key_role::account, each.account))
+      return "operator mode requires account nkeys in remotes. Please add an `account` key to "
+             "each remote in your `leafnodes` section";
+  }
+  std::vector<std::string> named{run.leaf.account};
+  for (const auth::user& each : run.leaf.users) named.push_back(each.account);
+  if (const auto lacking = std::ranges::find_if(named, is_unknown); lacking != named.end())
+    return "cannot find account " + quoted(*lacking) + " specified in leafnode authorization";
+  if (run.operators.is_on() && !run.leaf.users.empty())
+    return "operator mode does not allow specifying users in leafnode config";
+  return "";
+}
+
+std::string leaf_conflict(const options& run) {
+  const std::string fault = address_fault(run.leaf.advertise);
+  if (run.leaf.advertise.empty() || fault.empty() || fault.ends_with("missing port in address"))
+    return leaf_account_conflict(run);
+  return "Error setting leafnode INFO with LeafNode.Advertise value of " + run.leaf.advertise +
+         ", err=" + fault;
+}
+
+void settle_leaf_logins(options& run) {
+  std::uint8_t certified = 0;
+  if (run.leaf.tls && run.leaf.tls->maps_users) certified |= auth::leafnode;
+  if (run.websocket.tls && run.websocket.tls->maps_users) certified |= auth::leafnode_websocket;
+  if (run.leaf.users.empty()) {
+    run.authorization.kinds_by_certificate |= certified;
+    if (run.authorization.is_open() && !run.leaf.account.empty())
+      run.notes.push_back("leaf nodes join the account " + run.leaf.account + " without a login");
+    return;
+  }
+  auto own = std::make_shared<auth::rules>();
+  own->users = run.leaf.users;
+  own->kinds_by_certificate = certified;
+  own->timeout = run.leaf.login_time();
+  run.authorization.leaf = std::move(own);
+}
+
+}  // namespace
+
+std::span<const option> leaf_rows() noexcept {
+  return leaf_table;
+}
+
+void read_leaf_compression(reading& to, const entry& one) {
+  const auto* const mode = one.content.as<std::string>();
+  if (!is_nothing(one.content) && (mode == nullptr || !is_named("off disabled false", *mode)))
+    to.without_effect(one, "leaf connections are not compressed");
+}
+
+void read_leaf_block(reading& to, const entry& one) {
+  const map* const fields = one.content.as<map>();
+  if (fields == nullptr) {
+    if (!is_nothing(one.content)) to.unsupported(one);
+    return;
+  }
+  std::swap(to.errors, to.leaf_errors);
+  read_block(to, *fields, "leafnodes");
+  std::swap(to.errors, to.leaf_errors);
+  const auto asks = [](const entry& field) {
+    return is_named("remotes port listen", field.key) && !is_nothing(field.content);
+  };
+  // Without these, nats-server opens no port and no connection, whatever else the block says.
+  if (std::ranges::none_of(*fields, asks)) to.leaf_errors.clear();
+}
+
+bool drop_faulty_leaf_nodes(options& run, const std::string& error) {
+  if (!run.ignore_unsupported) return false;
+  run.notes.push_back("starting without leaf nodes because of ignore_unsupported: " + error);
+  run.leaf = {};
+  run.authorization.leaf = nullptr;
+  return true;
+}
+
+std::string settle_leaf_nodes(reading& to) {
+  options& run = to.into;
+  leaf_options& asked = run.leaf;
+  if (asked.host.empty()) asked.host = leaf_options().host;
+  if (!to.leaf_errors.empty()) {
+    if (!drop_faulty_leaf_nodes(run, to.leaf_errors.front()))
+      to.errors.insert(to.errors.end(), to.leaf_errors.begin(), to.leaf_errors.end());
+    return "";
+  }
+  if (!asked.is_on()) return "";
+  if (std::string conflict = leaf_conflict(run); !conflict.empty())
+    return drop_faulty_leaf_nodes(run, conflict) ? "" : conflict;
+  if (asked.port) settle_leaf_logins(run);
+  for (const remote_hub& each : asked.remotes) {
+    if (!each.tls) asked.usual_remote_tls.emplace();
+    if (each.tls && !each.tls->rules.verifies_servers)  // nats-server's words
+      run.notes.emplace_back(
+          "TLS certificate chain and hostname of solicited leafnodes will not be verified. DO NOT "
+          "USE IN PRODUCTION!");
+  }
+  return "";
+}
+
+}  // namespace wirebird::config

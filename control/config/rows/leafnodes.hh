@@ -1,0 +1,27 @@
+#pragma once
+
+#include "control/config/rows/option.hh"
+
+#include <optional>
+#include <span>
+#include <string>
+
+/// Block `leafnodes`: the listener for leaf nodes, and the hubs that this server dials.
+namespace wirebird::config {
+
+[[nodiscard]] std::span<const option> leaf_rows() noexcept;
+void read_leaf_block(reading&, const entry&);
+/// Once all is read. returns: why the block does not fit the other options, or an empty text.
+[[nodiscard]] std::string settle_leaf_nodes(reading&);
+/// Earlier releases ignored the block under `ignore_unsupported`, so its errors must not stop the
+/// server then. returns: whether that applies; the server then has no leaf nodes.
+[[nodiscard]] bool drop_faulty_leaf_nodes(options&, const std::string& error);
+
+// leaf_remotes.cc
+void read_leaf_remotes(reading&, const entry&);
+[[nodiscard]] std::optional<value> leaf_remotes_value(const options&);
+void judge_leaf_remotes(reload_plan&, const options& now, const options& next);
+/// Checks the value of `compression`, and notes that it has no effect.
+void read_leaf_compression(reading&, const entry&);
+
+}  // namespace wirebird::config

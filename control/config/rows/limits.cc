@@ -1,0 +1,91 @@
+// What clients may use, with nats-server's defaults.
+#include "control/config/rows/types.hh"
+
+#include <array>
+#include <limits>
+
+namespace wirebird::config {
+
+namespace {
+
+constexpr std::int64_t int32_most = std::numeric_limits<std::int32_t>::max();
+constexpr number_rule usual_if_zero{unusual::zero_is_default};
+constexpr number_rule unlimited_below_zero{unusual::negative_has_no_limit};
+
+void read_max_sub_tokens(reading& to, const entry& one) {
+  constexpr std::int64_t most = 255;
+  const auto number = to.integer(one.content);
+  if (!number) return;
+  if (*number > most)
+    to.error(one.content.where, one.key + " value is too big");
+  else if (*number <= 0)
+    to.error(one.content.where, one.key + " value can not be negative");
+  else
+    to.into.limits.max_sub_tokens = static_cast<std::uint32_t>(*number);
+}
+
+std::optional<value> max_sub_tokens(const options& of) {
+  if (of.limits.max_sub_tokens == 0) return std::nullopt;
+  return as_value(of.limits.max_sub_tokens);
+}
+
+void read_no_headers(reading& to, const entry& one) {
+  if (const auto truth = to.boolean(one.content)) to.into.limits.headers = !*truth;
+}
+
+std::optional<value> no_headers(const options& of) {
+  return as_value(!of.limits.headers);
+}
+
+/// nats-server shows no limit as 0.
+void judge_max_sub_tokens(reload_plan& plan, const options& now, const options& next) {
+  plan.refuse_change("MaxSubTokens", std::to_string(now.limits.max_sub_tokens),
+                     std::to_string(next.limits.max_sub_tokens));
+}
+
+constexpr std::array limit_table{
+    option{"max_connections max_conn", "", "",
+           as_number<unlimited_below_zero, &options::limits, &client_limits::max_connections>,
+           applied, "Clients at the same time"},
+    option{"max_subscriptions max_subs", "", "",
+           as_number<number_rule{unusual::both_have_no_limit}, &options::limits,
+                     &client_limits::max_subscriptions>,
+           refused_as("MaxSubs"), "Subscriptions of one client"},
+    option{"max_sub_tokens max_subscription_tokens",
+           "",
+           "",
+           {"1 to 255", flag_kind::number, read_max_sub_tokens, max_sub_tokens},
+           judged_by(judge_max_sub_tokens, "refused"),
+           "Tokens in the subject of a subscription"},
+    option{"max_control_line", "", "",
+           as_number<number_rule{unusual::zero_is_default, int32_most}, &options::limits,
+                     &client_limits::max_control_line>,
+           applied, "Bytes of one protocol line of a client"},
+    option{"max_payload", "", "",
+           as_number<number_rule{unusual::negative_has_no_limit, int32_most}, &options::limits,
+                     &client_limits::max_payload>,
+           applied, "Bytes of one message; max_pending at most"},
+    option{"max_pending", "", "",
+           as_number<usual_if_zero, &options::limits, &client_limits::max_pending>,
+           refused_as("MaxPending"), "Bytes that may wait for one client before it is closed"},
+    option{"ping_interval", "", "", as_deadline<&options::limits, &client_limits::ping_interval>,
+           applied, "Time between two PINGs to a quiet client"},
+    option{"ping_max", "", "", as_number<usual_if_zero, &options::limits, &client_limits::ping_max>,
+           applied, "PINGs without an answer before a client is closed"},
+    option{"write_deadline", "", "", as_deadline<&options::limits, &client_limits::write_deadline>,
+           applied, "Time for a client to take its output before it is closed"},
+    option{"no_header_support",
+           "",
+           "",
+           {"boolean", flag_kind::boolean, read_no_headers, no_headers},
+           refused_as("NoHeaderSupport"),
+           "Refuse messages with headers"},
+};
+
+}  // namespace
+
+std::span<const option> limit_rows() noexcept {
+  return limit_table;
+}
+
+}  // namespace wirebird::config

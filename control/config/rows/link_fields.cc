@@ -1,0 +1,51 @@
+#include "control/config/rows/link_fields.hh"
+
+#include "control/config/host_port.hh"
+#include "control/config/url.hh"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+
+namespace wirebird::config {
+
+std::optional<route_url> read_link_url(reading& to, const position& where, std::string written,
+                                       std::string_view kind) {
+  const auto is_blank = [](char c) { return c == ' ' || (c >= '\t' && c <= '\r'); };
+  written.erase(written.begin(), std::ranges::find_if_not(written, is_blank));
+  while (!written.empty() && is_blank(written.back())) written.pop_back();
+  const url read = parse_url(written);
+  if (!read.error.empty()) {
+    const bool has_scheme = written.find("://") != written.npos;
+    to.error(where, "error parsing " + std::string(kind) + " url [" + quoted(written) + "]" +
+                        (has_scheme || kind == "route" ? "" : ": write nats://HOST:PORT"));
+    return std::nullopt;
+  }
+  route_url made;
+  made.text = read.has_user ? read.scheme + "://" + read.host : written;
+  made.user = read.user;
+  made.password = auth::secret(read.password.value_or(""));
+  const auto parts = split_host_port(read.host);
+  if (!parts) return made;
+  made.host = parts->host;
+  const std::string digits = parts->port.value_or("");
+  const char* const end = digits.data() + digits.size();
+  if (std::from_chars(digits.data(), end, made.port).ec != std::errc{}) made.port = 0;
+  return made;
+}
+
+bool is_same_url(const route_url& one, const route_url& other) {
+  return one.text == other.text && one.user == other.user &&
+         one.password.reveal() == other.password.reveal();
+}
+
+void read_link_backoff(reading& to, const entry& one, duration& longest) {
+  if (const auto* truth = one.content.as<bool>())
+    longest = *truth ? std::chrono::seconds(30) : duration::zero();
+  else if (const auto length = to.length(one))
+    longest = *length;
+  if (longest < duration::zero())
+    to.error(one.content.where, "connect_backoff needs to be positive");
+}
+
+}  // namespace wirebird::config

@@ -1,0 +1,303 @@
+// Operator mode: `operator`, `resolver` and the options beside them. config/operators.hh reads the
+// operator tokens and checks the combination.
+#include "control/config/duration.hh"
+#include "control/config/rows/tls.hh"
+#include "control/config/rows/types.hh"
+#include "control/config/url.hh"
+#include "control/jwt/claims.hh"
+#include "dataplane/auth/nkey.hh"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace wirebird::config {
+
+namespace {
+
+bool is_switched_off(const entry& one) {
+  const auto* const truth = one.content.as<bool>();
+  return truth != nullptr && !*truth;
+}
+
+/// One text or a list of texts. An empty one is an error, because it may have lost its content and
+/// would leave the server more open than intended.
+std::vector<std::string> read_guard_texts(reading& to, const entry& one) {
+  std::vector<std::string> texts;
+  if (is_switched_off(one)) return texts;
+  const auto* const list = one.content.as<array>();
+  if (is_nothing(one.content))
+    to.error(one.content.where, one.key + " is empty: leave it out if it is not wanted");
+  else
+    for (const value& each : list != nullptr ? std::span(*list) : std::span(&one.content, 1))
+      if (auto text = to.text(each)) texts.push_back(std::move(*text));
+  return texts;
+}
+
+std::vector<std::string> read_public_keys(reading& to, const entry& one, auth::key_role role) {
+  std::vector<std::string> keys = read_guard_texts(to, one);
+  for (const std::string& each : keys)
+    if (!auth::read_nkey(role, each))
+      to.error(one.content.where,
+               one.key + ": " + jwt::excerpt(each.substr(0, 8)) + "... is not a valid public " +
+                   (role == auth::key_role::op ? "operator" : "account") + " nkey");
+  std::ranges::sort(keys);
+  return keys;
+}
+
+void read_operators(reading& to, const entry& one) {
+  // Files use these names for variables.
+  if (one.content.is_variable && is_named("root_operator root_operators", one.key)) return;
+  to.into.operators.sources = read_guard_texts(to, one);
+}
+
+void read_trusted_keys(reading& to, const entry& one) {
+  to.into.operators.trusted_keys = read_public_keys(to, one, auth::key_role::op);
+}
+
+void read_pinned_accounts(reading& to, const entry& one) {
+  const auto* const list = one.content.as<array>();
+  if (list != nullptr && list->empty()) return;
+  to.into.operators.pinned_accounts = read_public_keys(to, one, auth::key_role::account);
+}
+
+/// returns: the address in `URL(address)`, which may be quoted; nothing for any other text.
+std::optional<std::string> resolver_url_in(std::string_view text) {
+  constexpr std::string_view padding = " \t\"";
+  constexpr std::size_t word = 3;
+  text = text.substr(0, text.find_last_not_of(" \t") + 1);
+  if (text.size() < word + 2 || !is_named("url", text.substr(0, word)) || text[word] != '(' ||
+      text.back() != ')')
+    return std::nullopt;
+  text = text.substr(word + 1, text.size() - word - 2);
+  text.remove_prefix(std::min(text.find_first_not_of(padding), text.size()));
+  return std::string(text.substr(0, text.find_last_not_of(padding) + 1));
+}
+
+void read_resolver_text(reading& to, const value& from, const std::string& text) {
+  resolver_options& made = to.into.operators.resolver;
+  if (const auto address = resolver_url_in(text)) {
+    const url parsed = parse_url(*address);
+    if (!parsed.error.empty() || parsed.host.empty() || !is_named("http https", parsed.scheme))
+      to.error(from.where, "error parsing account resolver: the URL needs http:// or https://");
+    made.kind = resolver_kind::url;
+    made.url = *address;
+  } else if (is_named("mem memory", text)) {
+    made.kind = resolver_kind::memory;
+  }
+}
+
+/// Zero is the default.
+void read_resolver_duration(reading& to, const entry& field, duration& into) {
+  const auto text = to.text(field.content);
+  if (!text) return;
+  const parsed_duration parsed = parse_duration(*text);
+  if (!parsed.error.empty())
+    to.error(field.content.where, parsed.error);
+  else if (parsed.value < duration::zero())
+    to.error(field.content.where, "resolver " + field.key + " can not be negative");
+  else if (parsed.value > duration::zero())
+    into = std::min<duration>(parsed.value, std::chrono::years(10));
+}
+
+void read_resolver_field(reading& to, const entry& field) {
+  resolver_options& made = to.into.operators.resolver;
+  if (is_named("type", field.key)) {
+    const std::string type = to.text(field.content).value_or("");
+    made.kind = is_named("full", type)         ? resolver_kind::full
+                : is_named("cache", type)      ? resolver_kind::cache
+                : is_named("mem memory", type) ? resolver_kind::memory
+                                               : resolver_kind::none;
+  } else if (is_named("dir", field.key)) {
+    read_text(to, field, made.directory);
+  } else if (is_named("allow_delete", field.key)) {
+    read_boolean(to, field, made.allows_delete);
+  } else if (is_named("hard_delete", field.key)) {
+    read_boolean(to, field, made.deletes_files);
+  } else if (is_named("limit", field.key)) {
+    made.limit = static_cast<std::uint64_t>(
+        std::max<std::int64_t>(to.integer(field.content).value_or(0), 0));
+  } else if (is_named("interval", field.key)) {
+    read_resolver_duration(to, field, made.interval);
+  } else if (is_named("ttl", field.key)) {
+    read_resolver_duration(to, field, made.ttl);
+  } else if (is_named("timeout", field.key)) {
+    read_resolver_duration(to, field, made.timeout);
+  } else if (!field.content.is_variable) {
+    // nats-server accepts any field here.
+    to.note(placed(field.content.where, "resolver: unknown field " + quoted(field.key)));
+  }
+}
+
+std::string_view resolver_block_error(const resolver_options& of) {
+  if (!of.has_directory()) return "";
+  if (of.directory.empty()) return "dir has no value and needs to point to a directory";
+  if (of.kind == resolver_kind::full) {
+    if (of.ttl != duration::zero()) return "FULL does not accept ttl";
+    return of.deletes_files && !of.allows_delete ? "hard_delete has no effect without delete" : "";
+  }
+  if (of.interval != resolver_options().interval) return "CACHE does not accept sync";
+  if (of.allows_delete) return "CACHE does not accept allow_delete";
+  return of.deletes_files ? "CACHE does not accept hard_delete" : "";
+}
+
+void read_resolver(reading& to, const entry& one) {
+  if (is_switched_off(one) || (one.content.is_variable && !is_named("resolver", one.key))) return;
+  resolver_options& made = to.into.operators.resolver = {};
+  if (const auto* const text = one.content.as<std::string>())
+    read_resolver_text(to, one.content, *text);
+  if (const auto* const fields = one.content.as<map>())
+    for (const entry& field : *fields) read_resolver_field(to, field);
+  if (made.kind == resolver_kind::none)
+    to.error(one.content.where,
+             "error parsing account resolver, should be MEM or URL(\"url\") or a map containing "
+             "dir and type state=[FULL|CACHE]");
+  else if (const std::string_view error = resolver_block_error(made); !error.empty())
+    to.error(one.content.where, std::string(error));
+}
+
+void read_resolver_tls(reading& to, const entry& one) {
+  if (is_switched_off(one)) return;
+  const std::optional<tls_block> block = read_tls_block(to, one, tls_use::client);
+  if (!block) return;
+  resolver_tls& made = to.into.operators.tls;
+  made.ca_file = block->ca_file;
+  made.is_insecure = !block->rules.verifies_servers;
+  if (block->certificates.empty()) return;
+  made.cert_file = block->certificates.front().cert_file;
+  made.key_file = block->certificates.front().key_file;
+}
+
+void read_preload(reading& to, const entry& one) {
+  if (is_switched_off(one)) return;
+  const auto* const entries = one.content.as<map>();
+  if (entries == nullptr)
+    return to.error(one.content.where, "preload should be a map of account_public_key:account_jwt");
+  std::vector<preloaded_token> all;
+  all.reserve(entries->size());
+  for (const entry& each : *entries) {
+    const auto* const token = each.content.as<std::string>();
+    if (token == nullptr)
+      to.error(each.content.where, "preload map value should be a string JWT");
+    else if (const auto claims = jwt::decode_generic(*token); !claims)
+      to.error(each.content.where, "invalid account JWT: " + claims.error);
+    else if (claims->type != "account")
+      to.error(each.content.where,
+               "invalid account JWT: its type is " + jwt::excerpt(claims->type));
+    else
+      all.push_back({each.key, std::make_shared<const std::string>(*token)});
+  }
+  std::ranges::sort(all, {}, &preloaded_token::key);
+  to.into.operators.preloaded =
+      std::make_shared<const std::vector<preloaded_token>>(std::move(all));
+}
+
+void add_if_set(map& block, const char* key, std::optional<value> content) {
+  if (content && !is_nothing(*content)) block.push_back({key, std::move(*content)});
+}
+
+/// An empty list is not printed, because it could not be read again.
+template <auto List>
+std::optional<value> operator_list(const options& of) {
+  return (of.operators.*List).empty() ? std::nullopt : as_value(of.operators.*List);
+}
+
+std::optional<value> resolver_value(const options& of) {
+  const resolver_options& resolver = of.operators.resolver;
+  if (resolver.kind == resolver_kind::none) return std::nullopt;
+  if (resolver.kind == resolver_kind::memory) return as_value(std::string("MEMORY"));
+  if (resolver.kind == resolver_kind::url)
+    return as_value("URL(" + without_credentials(resolver.url) + ")");
+  const bool is_full = resolver.kind == resolver_kind::full;
+  map block;
+  add_if_set(block, "type", as_value(std::string(is_full ? "full" : "cache")));
+  add_if_set(block, "dir", as_value(resolver.directory));
+  add_if_set(block, "allow_delete", as_value(resolver.allows_delete));
+  add_if_set(block, "hard_delete", as_value(resolver.deletes_files));
+  add_if_set(block, "limit", as_value(resolver.limit));
+  if (is_full) add_if_set(block, "interval", as_value(resolver.interval));
+  if (resolver.ttl != duration::zero()) add_if_set(block, "ttl", as_value(resolver.ttl));
+  add_if_set(block, "timeout", as_value(resolver.timeout));
+  return value{std::move(block), {}, false};
+}
+
+std::optional<value> resolver_tls_value(const options& of) {
+  const resolver_tls& files = of.operators.tls;
+  map block;
+  add_if_set(block, "ca_file", as_value(files.ca_file));
+  add_if_set(block, "cert_file", as_value(files.cert_file));
+  add_if_set(block, "key_file", as_value(files.key_file));
+  add_if_set(block, "insecure", as_value(files.is_insecure));
+  if (block.empty()) return std::nullopt;
+  return value{std::move(block), {}, false};
+}
+
+std::optional<value> preload_value(const options& of) {
+  if (of.operators.preloaded == nullptr) return std::nullopt;
+  map block;
+  for (const preloaded_token& each : *of.operators.preloaded)
+    block.push_back({each.key, {*each.token, {}, false}});
+  return value{std::move(block), {}, false};
+}
+
+void judge_operators(reload_plan& plan, const options& now, const options& next) {
+  if (now.operators.trusted != next.operators.trusted && plan.refusal.empty())
+    plan.refusal = "config reload not supported for TrustedOperators: restart the server";
+}
+
+void judge_preload(reload_plan& plan, const options& now, const options& next) {
+  const auto& before = now.operators.preloaded;
+  const auto& after = next.operators.preloaded;
+  if (before == nullptr || after == nullptr ? before != after : *before != *after)
+    plan.add_change("Reloaded: resolver_preload");
+}
+
+constexpr std::array operator_table{
+    option{"operator operators root roots root_operator root_operators",
+           "",
+           "",
+           {"file or token, or a list of them", flag_kind::text, read_operators,
+            operator_list<&operator_options::sources>},
+           judged_by(judge_operators, "refused"),
+           "Operators whose keys sign accounts; turns operator mode on"},
+    option{"trusted trusted_keys",
+           "",
+           "",
+           {"key, or a list of keys", flag_kind::text, read_trusted_keys,
+            operator_list<&operator_options::trusted_keys>},
+           refused_as("TrustedKeys"),
+           "Public keys that sign accounts, in place of operator tokens"},
+    option{"resolver account_resolver accounts_resolver",
+           "",
+           "",
+           {"MEMORY, URL(address) or a block", flag_kind::text, read_resolver, resolver_value},
+           refused,
+           "Where account tokens come from (default: the operator's account_server_url)"},
+    option{"resolver_preload",
+           "",
+           "",
+           {"block of keys and tokens", flag_kind::text, read_preload, preload_value},
+           judged_by(judge_preload, "changes"),
+           "Account tokens that the resolver has from the start"},
+    option{"resolver_tls",
+           "",
+           "",
+           {"block", flag_kind::text, read_resolver_tls, resolver_tls_value},
+           refused,
+           "ca_file, cert_file, key_file and insecure for a resolver with an https URL"},
+    option{"resolver_pinned_accounts",
+           "",
+           "",
+           {"key, or a list of keys", flag_kind::text, read_pinned_accounts,
+            operator_list<&operator_options::pinned_accounts>},
+           applied,
+           "The only accounts whose users may log in, besides the system account"},
+};
+
+}  // namespace
+
+std::span<const option> operator_rows() noexcept {
+  return operator_table;
+}
+
+}  // namespace wirebird::config

@@ -1,0 +1,100 @@
+#pragma once
+
+#include "control/config/file/value.hh"
+#include "control/config/options.hh"
+#include "dataplane/base/time.hh"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace wirebird::config {
+
+/// Complaints about one configuration: all of them go into one line of the log.
+inline constexpr std::size_t complaints_max = 100;
+
+/// The users of one account.
+struct user_list {
+  position where;
+  std::vector<auth::user> users;
+};
+
+/// The options that a configuration sets, and the complaints so far: each `FILE:LINE:COLUMN:
+/// reason`, in nats-server's words where a test or an operator may look for them.
+class reading {
+ public:
+  explicit reading(options& result) noexcept : into(result) {}
+
+  void error(const position&, const std::string& reason);
+  /// Without a position.
+  void error(std::string reason);
+  /// The server starts all the same; a check of the file fails.
+  void warning(const position&, const std::string& reason);
+  void unknown(const entry&);
+  /// An option of a missing feature; `ignore_unsupported` turns the error into a warning.
+  void unsupported(const entry&);
+  /// Likewise, but always an error: without it the server would be more open than its operator
+  /// thinks.
+  void unsupported_guard(const entry&);
+  /// With `ignore_unsupported`, turns the errors from index `first` on into warnings that end with
+  /// the `consequence`. It is for options that a release ignored unread.
+  /// returns: whether there were any.
+  bool ignore_errors_from(std::size_t first, std::string_view consequence);
+  /// Logs that an option of nats-server changes nothing here, and why.
+  void without_effect(const entry&, std::string_view reason);
+  void note(std::string text) { into.notes.push_back(std::move(text)); }
+
+  // The value where it has the type, or nothing and a complaint.
+  [[nodiscard]] std::optional<std::string> text(const value&);
+  [[nodiscard]] std::optional<std::int64_t> integer(const value&);
+  [[nodiscard]] std::optional<bool> boolean(const value&);
+  [[nodiscard]] const map* fields(const value&);
+  [[nodiscard]] std::optional<duration> length(const entry&);
+
+  options& into;
+  std::vector<std::string> errors;
+  std::vector<std::string> warnings;
+  std::optional<unsigned> asked_workers;  ///< a count that was given
+  bool asked_idle = false;                ///< a strategy was given
+  bool any_core = false;                  ///< workers may run on any core
+  bool has_accounts = false;              ///< there is a block `accounts`, maybe an empty one
+  bool no_system_account = false;         ///< the default system account is not wanted
+  std::vector<user_list> account_users;
+  std::string error_without_system_account;  ///< about an option that needs one; empty: none does
+  position authorization_at;                 ///< of the block `authorization`
+  bool routes_by_flag = false;               ///< `--routes` names servers
+  bool has_cluster_permissions = false;      ///< the block `cluster` has permissions of its own
+  bool has_cluster_login_time = false;       ///< its `authorization` has a timeout
+  std::vector<std::string> gateway_errors;   ///< see settle_gateways()
+  std::vector<std::string> leaf_errors;      ///< see settle_leaf_nodes()
+  bool turns_tls_off = false;                ///< `--tls=false`
+  std::optional<std::uint16_t> https_port;
+  map login_flags;  ///< `--user`, `--pass`, `--auth`, as a block has them
+  /// What settle_jetstream() interprets, once it is known whether JetStream is on.
+  struct engine_entries {
+    map jetstream;
+    map store_dirs;
+    map mqtt;
+    map accounts;  ///< the value of `jetstream` by the name of its account
+  } for_engine;
+
+ private:
+  struct lack {
+    position where;
+    std::string name;
+  };
+  std::vector<lack> lacks_;
+
+ public:
+  /// Turns each unsupported() option into an error or a warning, once `ignore_unsupported` is
+  /// known.
+  void judge_unsupported();
+};
+
+/// Whether `name`, in any letter case, is one of the `names`.
+[[nodiscard]] bool is_named(std::string_view names, std::string_view name) noexcept;
+
+}  // namespace wirebird::config

@@ -1,0 +1,36 @@
+#pragma once
+
+#include "control/config/tls_block.hh"
+#include "dataplane/base/time.hh"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace wirebird::config {
+
+/// The block `websocket`, but for its logins, which are in auth::rules.
+struct websocket_options {
+  std::string host = "0.0.0.0";       ///< listen address, as written
+  std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no listener
+  std::string advertise;              ///< host[:port] that clients are told; empty: ours
+  std::optional<tls_block> tls;
+  bool no_tls = false;          ///< the listener may do without TLS
+  bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
+  bool same_origin = false;
+  std::vector<std::string> allowed_origins;  ///< URLs; empty: all
+  bool compression = false;
+  duration handshake_timeout{};  ///< 0: the listener's default
+  duration ping_interval{};      ///< 0: as for other clients
+  std::string user_cookie;       ///< names of cookies with credentials; empty: none
+  std::string pass_cookie;
+  std::string token_cookie;
+  std::string jwt_cookie;
+  std::vector<std::pair<std::string, std::string>> headers;  ///< of the response to an upgrade
+
+  [[nodiscard]] bool is_secure() const noexcept { return tls.has_value(); }
+};
+
+}  // namespace wirebird::config

@@ -1,0 +1,264 @@
+#include "control/common/go_text.hh"
+#include "control/common/json_text.hh"
+#include "control/daemon/monitor/engine.hh"
+#include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/text/connection_text.hh"
+#include "control/daemon/monitor/text/page_head.hh"
+#include "protocol/subject_sets.hh"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <limits>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <tbb/parallel_sort.h>
+
+namespace wirebird::control {
+
+namespace {
+
+using row = protocol::plane::connection_row;
+/// Point into the snapshot, because rows are long.
+using row_list = std::vector<const row*>;
+
+constexpr std::int64_t connections_default = 1024;
+
+enum class connection_state { open, closed, all };  ///< numbered as in nats-server's requests
+
+struct connz_options {
+  std::string sort;
+  bool with_auth = false;
+  subscription_detail subscriptions = subscription_detail::none;
+  std::int64_t offset = 0;
+  std::int64_t limit = connections_default;
+  std::uint64_t cid = 0;
+  connection_state state = connection_state::open;
+  std::string user;
+  std::string account;
+  bool is_for_account = false;  ///< asked by the account, which may see no other one
+  std::string mqtt_client;
+  std::string filter_subject;  ///< open clients need a subscription that overlaps it
+};
+
+connection_state parse_state(std::string_view text) {
+  std::string word(text);
+  std::ranges::transform(word, word.begin(), [](unsigned char letter) {
+    return static_cast<char>(std::tolower(letter));
+  });
+  if (word.empty() || word == "open") return connection_state::open;
+  if (word == "closed") return connection_state::closed;
+  if (word == "any" || word == "all") return connection_state::all;
+  throw bad_query("Error decoding state for " + std::string(text));
+}
+
+connz_options read_options(const query& asked) {
+  connz_options made;
+  made.sort = asked.text("sort");
+  made.with_auth = asked.boolean("auth");
+  made.subscriptions = read_subs(asked);
+  made.offset = std::max<std::int64_t>(asked.integer("offset"), 0);
+  made.limit = asked.integer("limit");
+  if (made.limit <= 0) made.limit = connections_default;
+  made.cid = asked.unsigned_integer("cid");
+  if (made.cid != 0) made.limit = 1;
+  made.state = parse_state(asked.text("state"));
+  made.user = asked.text("user");
+  made.account = asked.text("acc");
+  made.mqtt_client = asked.text("mqtt_client");
+  made.filter_subject = asked.text("filter_subject");
+  if (made.filter_subject == ">") made.filter_subject.clear();
+  if (!made.filter_subject.empty() && made.account.empty())
+    throw bad_query("filter by subject only valid with account filtering");
+  return made;
+}
+
+/// The number that a sort option sorts by; for a descending order it is negated.
+using sort_key = std::int64_t (*)(const row&);
+constexpr std::int64_t descending(std::uint64_t value) noexcept {
+  return -static_cast<std::int64_t>(
+      std::min<std::uint64_t>(value, std::numeric_limits<std::int64_t>::max()));
+}
+constexpr std::pair<std::string_view, sort_key> sort_keys[] = {
+    {"", [](const row& one) { return static_cast<std::int64_t>(one.cid); }},
+    {"cid", [](const row& one) { return static_cast<std::int64_t>(one.cid); }},
+    {"start", [](const row& one) { return static_cast<std::int64_t>(one.cid); }},
+    {"subs", [](const row& one) { return descending(one.subscriptions); }},
+    {"pending", [](const row& one) { return descending(one.pending_bytes); }},
+    {"msgs_to", [](const row& one) { return descending(one.out_msgs); }},
+    {"msgs_from", [](const row& one) { return descending(one.in_msgs); }},
+    {"bytes_to", [](const row& one) { return descending(one.out_bytes); }},
+    {"bytes_from", [](const row& one) { return descending(one.in_bytes); }},
+    {"last", [](const row& one) { return -one.last_activity_ns; }},
+    {"idle", [](const row& one) { return one.start_ns - one.last_activity_ns; }},
+    // Of open connections, the latest has the shortest uptime.
+    {"uptime",
+     [](const row& one) { return one.stop_ns != 0 ? one.stop_ns - one.start_ns : -one.start_ns; }},
+    {"stop", [](const row& one) { return -one.stop_ns; }},
+    {"reason", nullptr},  // by text
+};
+
+void check_sort(const connz_options& options) {
+  if (std::ranges::find(sort_keys, options.sort, [](const auto& one) { return one.first; }) ==
+      std::end(sort_keys))
+    throw bad_query("invalid sorting option: " + options.sort);
+  const bool for_closed = options.sort == "stop" || options.sort == "reason";
+  if (for_closed && options.state != connection_state::closed)
+    throw bad_query("sort by " + options.sort + " only valid on closed connections");
+}
+
+void sort_rows(row_list& all, const std::string& option) {
+  if (option == "reason") {
+    tbb::parallel_sort(all.begin(), all.end(), [](const row* left, const row* right) {
+      return std::pair(left->reason.view(), left->cid) <
+             std::pair(right->reason.view(), right->cid);
+    });
+    return;
+  }
+  const sort_key key =
+      std::ranges::find(sort_keys, option, [](const auto& one) { return one.first; })->second;
+  tbb::parallel_sort(all.begin(), all.end(), [key](const row* left, const row* right) {
+    return std::pair(key(*left), left->cid) < std::pair(key(*right), right->cid);
+  });
+}
+
+/// Clients without a login are listed under `$G`, but its own clients must not see them.
+bool is_in_account(const snapshot& from, const row& one, const connz_options& options) {
+  if (options.account.empty()) return true;
+  const bool lacks_login = one.account_id == 0 && one.account.view().empty() &&
+                           !from.accounts->all().front().json.empty();
+  return from.account_of(one) == options.account && !(lacks_login && options.is_for_account);
+}
+
+/// A page shows the client with a given id whatever its account is.
+bool is_wanted(const snapshot& from, const row& one, const connz_options& options) {
+  const bool is_member = is_in_account(from, one, options);
+  if (options.cid != 0) return one.cid == options.cid && (is_member || !options.is_for_account);
+  if (!is_member) return false;
+  if (!options.user.empty() && one.whole_user() != options.user) return false;
+  if (!options.mqtt_client.empty()) return false;  // the engine has those
+  if (options.filter_subject.empty() || one.stop_ns != 0) return true;
+  return std::ranges::any_of(from.listed_of(one.cid), [&](const listed_subscription& each) {
+    return protocol::overlap(each.subject, options.filter_subject);
+  });
+}
+
+struct selection {
+  row_list chosen;
+  std::size_t total = 0;  ///< connections of the account in that state, before other filters
+};
+
+selection select(const snapshot& from, const connz_options& options) {
+  selection made;
+  const auto is_member = [&](const row& one) { return is_in_account(from, one, options); };
+  const auto look = [&](const std::vector<row>& all, bool takes) {
+    made.total += static_cast<std::size_t>(std::ranges::count_if(all, is_member));
+    if (!takes) return;
+    for (const row& one : all)
+      if (is_wanted(from, one, options)) made.chosen.push_back(&one);
+  };
+  // As in nats-server, `cid` with any state finds closed connections only.
+  const bool closed_only = options.cid != 0 && options.state == connection_state::all;
+  if (options.state != connection_state::closed) look(from.connections, !closed_only);
+  if (options.state != connection_state::open) look(from.closed, true);
+  return made;
+}
+
+/// The answer for an unknown account.
+page no_account(const snapshot& from, const connz_options& options) {
+  json_text out;
+  out.begin_object();
+  out.add("server_id", "");
+  out.add("now", go_time(from.now_ns));
+  out.add("num_connections", 0);
+  out.add("total", 0);
+  out.add("offset", options.offset);
+  out.add("limit", options.limit);
+  out.add_null("connections");
+  out.end_object();
+  return {.body = std::move(out).take()};
+}
+
+/// Asks the storage engine for as many MQTT clients as the page could show.
+std::shared_ptr<engine_query> mqtt_query(const connz_options& options) {
+  // With a client ID, nats-server ignores the account.
+  if (options.cid != 0 && (options.cid <= mqtt_cid_offset || options.is_for_account))
+    return nullptr;
+  constexpr std::int64_t most = INT32_MAX / 4;
+  constexpr std::int64_t other_connections = 2;  // a link and the supervisor
+  protocol::json_object_writer made;
+  made.add_if_set("sort", options.sort);
+  made.add("auth", options.with_auth);
+  made.add("subscriptions", options.subscriptions == subscription_detail::subjects);
+  made.add("subscriptions_detail", options.subscriptions == subscription_detail::all);
+  made.add("limit",
+           std::min(options.offset, most) + std::min(options.limit, most) + other_connections);
+  if (options.cid != 0) made.add("cid", options.cid - mqtt_cid_offset);
+  made.add("state", static_cast<std::int64_t>(options.state));
+  made.add_if_set("user", options.user);
+  made.add_if_set("acc", options.account);
+  made.add_if_set("mqtt_client", options.mqtt_client);
+  made.add_if_set("filter_subject", options.filter_subject);
+  return engine_connz_query(std::move(made).finish());
+}
+
+/// MQTT clients follow the others.
+page render_connz(const snapshot& from, const connz_options& options, const mqtt_clients& mqtt) {
+  check_sort(options);
+  const bool is_known = options.account.empty() || from.accounts->has(options.account);
+  if (!is_known) return no_account(from, options);
+  auto [chosen, total] = select(from, options);
+  sort_rows(chosen, options.sort);
+  const std::size_t all = chosen.size() + mqtt.listed;
+  const std::size_t begin = std::min(static_cast<std::size_t>(options.offset), all);
+  const std::size_t count = std::min(static_cast<std::size_t>(options.limit), all - begin);
+
+  json_text out;
+  out.begin_object();
+  add_page_head(out, from);
+  out.add("num_connections", count);
+  out.add("total", total + mqtt.total);
+  out.add("offset", options.offset);
+  out.add("limit", options.limit);
+  out.begin_array("connections");
+  for (std::size_t i = begin; i < begin + count; ++i)
+    if (i < chosen.size())
+      add_connection(out, from, *chosen[i], options.with_auth, options.subscriptions);
+    else
+      mqtt.add(out, i - chosen.size());
+  out.end_array();
+  out.end_object();
+  return {.body = std::move(out).take()};
+}
+
+page_plan plan_with(connz_options options) {
+  const bool open = options.state != connection_state::closed;
+  const rows_wanted wanted{.open = open,
+                           .paths = open,
+                           .closed = options.state != connection_state::open,
+                           .subscriptions = options.subscriptions != subscription_detail::none ||
+                                            !options.filter_subject.empty(),
+                           .user_tokens = options.with_auth};
+  const auto engine = mqtt_query(options);
+  const auto render = [options = std::move(options), engine](const snapshot& from) {
+    return render_connz(from, options, engine ? mqtt_clients_in(*engine) : mqtt_clients());
+  };
+  return {wanted, render, false, engine};
+}
+
+}  // namespace
+
+page_plan plan_connz(const query& asked) {
+  return plan_with(read_options(asked));
+}
+
+page_plan plan_account_connz(const query& asked) {
+  connz_options options = read_options(asked);
+  options.is_for_account = true;
+  return plan_with(std::move(options));
+}
+
+}  // namespace wirebird::control

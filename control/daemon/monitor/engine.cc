@@ -1,0 +1,258 @@
+#include "control/daemon/monitor/engine.hh"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <boost/json/object.hpp>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
+namespace wirebird::control {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// returns: the member as an object; an empty one if it is none.
+boost::json::object take_engine_member(boost::json::value from, std::string_view key) {
+  boost::json::value* const member =
+      from.is_object() ? from.get_object().if_contains(key) : nullptr;
+  return member != nullptr && member->is_object() ? std::move(member->get_object())
+                                                  : boost::json::object();
+}
+
+/// `part`: `data` or `error`.
+boost::json::object engine_response(const engine_query& asked, std::string_view part = "data") {
+  boost::json::error_code malformed;
+  return take_engine_member(boost::json::parse(asked.response, malformed), part);
+}
+
+void add_engine_members(json_text& out, const boost::json::object& members) {
+  for (const auto& [key, content] : members) {
+    const boost::json::array* const list = content.if_array();
+    if (content.is_object()) {
+      out.begin_object(key);
+      add_engine_members(out, content.get_object());
+      out.end_object();
+    } else if (list != nullptr && std::ranges::all_of(*list, &boost::json::value::is_object)) {
+      out.begin_array(key);
+      for (const boost::json::value& each : *list) {
+        out.begin_object();
+        add_engine_members(out, each.get_object());
+        out.end_object();
+      }
+      out.end_array();
+    } else if (content.is_string()) {
+      out.add(key, std::string_view(content.get_string()));
+    } else if (content.is_double()) {
+      out.add(key, content.get_double());
+    } else {
+      out.add_json(key, boost::json::serialize(content));
+    }
+  }
+}
+
+std::string engine_json(const boost::json::object& members, std::size_t indent) {
+  json_text out(indent);
+  out.begin_object();
+  add_engine_members(out, members);
+  out.end_object();
+  return std::move(out).take();
+}
+
+/// returns: 0 unless the member is a positive integer.
+std::uint64_t engine_count(const boost::json::object& members, std::string_view key) {
+  const boost::json::value* const member = members.if_contains(key);
+  if (member == nullptr || !member->is_int64()) return 0;
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(member->get_int64(), 0));
+}
+
+const char* engine_silence(const snapshot& from) {
+  return from.server.engine.id.empty() ? "the storage engine is not ready"
+                                       : "the storage engine does not answer";
+}
+
+std::shared_ptr<engine_query> make_engine_query(std::string name, std::string options,
+                                                std::chrono::seconds timeout) {
+  return std::make_shared<engine_query>(engine_query{std::move(name), std::move(options), timeout});
+}
+
+}  // namespace
+
+std::shared_ptr<engine_query> engine_jsz_query(const query& asked) {
+  protocol::json_object_writer options;
+  options.add_if_set("account", asked.text("acc"));
+  for (const auto& [parameter, key] :
+       {std::pair{"accounts", "accounts"}, std::pair{"streams", "streams"},
+        std::pair{"consumers", "consumer"}, std::pair{"direct-consumers", "direct_consumer"},
+        std::pair{"config", "config"}, std::pair{"leader-only", "leader_only"},
+        std::pair{"raft", "raft"}, std::pair{"stream-leader-only", "stream_leader_only"}})
+    if (asked.boolean(parameter)) options.add(key, true);
+  // Their sum has overflowed in nats-server.
+  for (const char* const name : {"offset", "limit"})
+    options.add_unless_zero(name, std::clamp<std::int64_t>(asked.integer(name), 0, INT32_MAX / 2));
+  return make_engine_query("JSZ", std::move(options).finish(), 10s);
+}
+
+page render_engine_jsz(const snapshot& from, const engine_query& asked) {
+  boost::json::object data = engine_response(asked);
+  if (!data.empty()) {
+    data["server_id"] = from.server.server_id;
+    return {.body = engine_json(data, 2)};
+  }
+  boost::json::object error = engine_response(asked, "error");
+  if (const auto* const description = error["description"].if_string())
+    throw bad_query(std::string(*description));
+  return {.status = 503, .body = engine_json({{"error", engine_silence(from)}}, 0)};
+}
+
+std::shared_ptr<engine_query> engine_varz_query() {
+  return make_engine_query("VARZ", "", 2s);
+}
+
+void add_engine_object(json_text& out, const char* key, const snapshot& from,
+                       const engine_query& asked) {
+  boost::json::object members = take_engine_member(engine_response(asked), key);
+  if (std::string_view(key) == "mqtt" && from.server.engine.mqtt_port != 0) {
+    members["host"] = from.server.engine.mqtt_host;
+    members["port"] = from.server.engine.mqtt_port;
+  }
+  out.begin_object(key);
+  add_engine_members(out, members);
+  out.end_object();
+}
+
+void add_engine_state(json_text& out, const snapshot& from) {
+  const engine_settings& engine = from.server.engine;
+  if (!engine.is_on) return;
+  out.begin_object("engine");
+  out.add("version", engine.version);
+  out.add("ready", !engine.id.empty());
+  out.add_unless_empty("server_id", engine.id);
+  out.add("restarts", engine.restarts);
+  out.end_object();
+}
+
+void add_engine_metrics(metrics_text& out, const snapshot& from, const engine_query& varz) {
+  const engine_settings& engine = from.server.engine;
+  if (!engine.is_on) return;
+  const auto add = [&out](const char* name, metric_type type, const char* help,
+                          std::uint64_t value) {
+    out.begin(name, type, help);
+    out.add({}, value);
+  };
+  const boost::json::object jetstream = take_engine_member(engine_response(varz), "jetstream");
+  add("engine_up", metric_type::gauge, "1 if the storage engine is ready and answers within 2 s",
+      jetstream.empty() ? 0 : 1);
+  add("engine_restarts_total", metric_type::counter, "restarts of the storage engine",
+      engine.restarts);
+  add("engine_disk_full", metric_type::gauge,
+      "1 while publishes to streams are refused because the disk is full",
+      engine.is_disk_full ? 1 : 0);
+  if (jetstream.empty()) return;
+  const boost::json::object limits = take_engine_member(jetstream, "config");
+  const boost::json::object used = take_engine_member(jetstream, "stats");
+  out.begin("engine_stored_bytes", metric_type::gauge, "size of the streams on this server");
+  out.add({{"storage", "file"}}, engine_count(used, "storage"));
+  out.add({{"storage", "memory"}}, engine_count(used, "memory"));
+  out.begin("engine_store_limit_bytes", metric_type::gauge,
+            "size that the streams may have: max_file_store or max_memory_store");
+  out.add({{"storage", "file"}}, engine_count(limits, "max_storage"));
+  out.add({{"storage", "memory"}}, engine_count(limits, "max_memory"));
+  const boost::json::object api = take_engine_member(used, "api");
+  add("engine_api_requests_total", metric_type::counter,
+      "JetStream API requests since the engine started", engine_count(api, "total"));
+  add("engine_api_errors_total", metric_type::counter,
+      "JetStream API requests that failed since the engine started", engine_count(api, "errors"));
+}
+
+std::shared_ptr<engine_query> engine_account_query(const std::string& account) {
+  protocol::json_object_writer options;
+  options.add("account", account);
+  return make_engine_query("ACCOUNTZ", std::move(options).finish(), 2s);
+}
+
+bool is_jetstream_enabled(const engine_query& account) {
+  boost::json::object detail = take_engine_member(engine_response(account), "account_detail");
+  const bool* const is_enabled = detail["jetstream_enabled"].if_bool();
+  return is_enabled != nullptr && *is_enabled;
+}
+
+std::shared_ptr<engine_query> engine_connz_query(std::string options) {
+  auto made = make_engine_query("CONNZ", std::move(options), 2s);
+  made->needs_mqtt = true;
+  return made;
+}
+
+mqtt_clients mqtt_clients_in(const engine_query& asked) {
+  boost::json::object data = engine_response(asked);
+  const std::int64_t total = data["total"].is_int64() ? data["total"].get_int64() : 0;
+  boost::json::array* const all = data["connections"].if_array();
+  if (all == nullptr) return {};
+  std::vector<boost::json::object> listed;
+  for (boost::json::value& each : *all) {
+    boost::json::object* const one = each.if_object();
+    // The others are its links and its supervisor.
+    if (one == nullptr || (*one)["type"] != "mqtt" || !(*one)["cid"].is_int64()) continue;
+    (*one)["cid"] = mqtt_cid_offset + static_cast<std::uint64_t>((*one)["cid"].get_int64());
+    listed.push_back(std::move(*one));
+  }
+  const std::size_t count = listed.size();
+  const auto unlisted =
+      static_cast<std::size_t>(std::max(total - std::ssize(*all), std::int64_t{0}));
+  return {count + unlisted, count, [listed = std::move(listed)](json_text& out, std::size_t index) {
+            out.begin_object();
+            add_engine_members(out, listed[index]);
+            out.end_object();
+          }};
+}
+
+std::vector<mqtt_subscriber> mqtt_subscribers_in(const engine_query& connz) {
+  std::vector<mqtt_subscriber> found;
+  boost::json::object data = engine_response(connz);
+  if (!data["connections"].is_array()) return found;
+  for (boost::json::value& each : data["connections"].get_array()) {
+    boost::json::object* const one = each.if_object();
+    if (one == nullptr || (*one)["type"] != "mqtt" || !(*one)["ip"].is_string()) continue;
+    found.push_back({std::string((*one)["ip"].get_string()),
+                     static_cast<std::uint16_t>(engine_count(*one, "port")),
+                     engine_count(*one, "subscriptions")});
+  }
+  return found;
+}
+
+std::shared_ptr<engine_query> engine_healthz_query(const query& asked) {
+  protocol::json_object_writer options;
+  // nats-server 2.9.10 knows this parameter only by its older name.
+  const bool is_enough_to_run = asked.boolean("js-enabled") || asked.boolean("js-enabled-only");
+  for (const char* const name : {"js-enabled", "js-enabled-only"})
+    if (is_enough_to_run) options.add(name, true);
+  if (asked.boolean("js-server-only") || is_enough_to_run) options.add("js-server-only", true);
+  for (const char* const name : {"js-meta-only", "details"})
+    if (asked.boolean(name)) options.add(name, true);
+  for (const char* const name : {"account", "stream", "consumer"})
+    options.add_if_set(name, asked.text(name));
+  return make_engine_query("HEALTHZ", std::move(options).finish(), 5s);
+}
+
+std::optional<page> engine_failure(const snapshot& from, const engine_query& asked,
+                                   bool with_code) {
+  if (!from.server.engine.is_on) return std::nullopt;
+  boost::json::object health = engine_response(asked);
+  if (health.empty()) health = {{"status", "unavailable"}, {"error", engine_silence(from)}};
+  if (health["status"] == "ok") return std::nullopt;
+  const std::int64_t* const said = health["status_code"].if_int64();
+  const unsigned status =
+      said != nullptr && *said >= 400 && *said < 600 ? static_cast<unsigned>(*said) : 503;
+  health["status_code"] = status;
+  if (!with_code) health.erase("status_code");
+  return page{.status = status,
+              .content_type = "text/plain; charset=utf-8",
+              .body = engine_json(health, 0)};
+}
+
+}  // namespace wirebird::control

@@ -1,0 +1,104 @@
+#include "control/daemon/monitor/leafz.hh"
+
+#include "control/common/go_text.hh"
+#include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/text/connection_text.hh"
+#include "control/daemon/monitor/text/page_head.hh"
+#include "control/daemon/monitor/text/subscription_text.hh"
+
+#include <string>
+#include <vector>
+
+namespace wirebird::control {
+
+namespace {
+
+void add_leaf(json_text& out, const snapshot& from, const protocol::plane::connection_row& one,
+              bool with_subjects) {
+  out.begin_object();
+  out.add("id", one.cid);
+  out.add("name", one.name.view());
+  out.add("is_spoke", one.leaf == protocol::plane::leaf_role::spoke);
+  out.add("account", from.account_of(one));
+  out.add("ip", address_text(one.address));
+  out.add("port", one.port);
+  out.add_unless_empty("rtt", round_trip(one.rtt_ns));
+  out.add("in_msgs", one.in_msgs);
+  out.add("out_msgs", one.out_msgs);
+  out.add("in_bytes", one.in_bytes);
+  out.add("out_bytes", one.out_bytes);
+  out.add("subscriptions", one.subscriptions);
+  if (with_subjects) add_subscriptions(out, from.listed_of(one.cid), subscription_detail::subjects);
+  out.add("compression", "off");
+  out.begin_object("wirebird");
+  out.add("start", go_time(from.wall_ns(one.start_ns)));
+  out.add("pending_bytes", one.pending_bytes);
+  out.add("is_websocket", one.is_websocket != 0);
+  out.add_unless_empty("user", one.whole_user());
+  out.add_unless_empty("tls_version", one.tls.version.view());
+  out.end_object();
+  out.end_object();
+}
+
+/// `account`: empty for all.
+page render_leafz(const snapshot& from, const std::string& account, bool with_subjects) {
+  std::vector<const protocol::plane::connection_row*> chosen;
+  for (const protocol::plane::connection_row& each : from.leaves)
+    if (account.empty() || from.account_of(each) == account) chosen.push_back(&each);
+  json_text out;
+  out.begin_object();
+  add_page_head(out, from);
+  out.add("leafnodes", chosen.size());
+  if (chosen.empty()) {
+    out.add_null("leafs");
+  } else {
+    out.begin_array("leafs");
+    for (const auto* const each : chosen) add_leaf(out, from, *each, with_subjects);
+    out.end_array();
+  }
+  out.end_object();
+  return {.body = std::move(out).take()};
+}
+
+void add_leaf_remote(json_text& out, const leaf_settings::remote& one) {
+  out.begin_object();
+  out.add("local_account", one.account);
+  out.add("urls", one.urls);
+  if (!one.denied_imports.empty() || !one.denied_exports.empty()) {
+    out.begin_object("deny");
+    if (!one.denied_exports.empty()) out.add("exports", one.denied_exports);
+    if (!one.denied_imports.empty()) out.add("imports", one.denied_imports);
+    out.end_object();
+  }
+  out.end_object();
+}
+
+}  // namespace
+
+page_plan plan_leafz(const query& asked) {
+  const bool with_subjects = asked.boolean("subs");
+  return {{.open = true, .subscriptions = with_subjects},
+          [with_subjects, account = std::string(asked.text("acc"))](const snapshot& from) {
+            return render_leafz(from, account, with_subjects);
+          }};
+}
+
+void add_leaf_options(json_text& out, const leaf_settings& of) {
+  out.begin_object("leaf");
+  if (of.port != 0) {
+    out.add("host", of.host);
+    out.add("port", of.port);
+    out.add("auth_timeout", static_cast<double>(of.auth_timeout) / 1e9);
+    out.add("tls_timeout", static_cast<double>(of.tls_timeout) / 1e9);
+  }
+  if (of.has_tls) out.add("tls_required", true);
+  if (of.tls_verifies) out.add("tls_verify", true);
+  if (!of.remotes.empty()) {
+    out.begin_array("remotes");
+    for (const leaf_settings::remote& each : of.remotes) add_leaf_remote(out, each);
+    out.end_array();
+  }
+  out.end_object();
+}
+
+}  // namespace wirebird::control

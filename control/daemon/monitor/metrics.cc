@@ -1,0 +1,211 @@
+#include "control/common/go_text.hh"
+#include "control/daemon/monitor/counter_help.hh"
+#include "control/daemon/monitor/deprecated_metrics.hh"
+#include "control/daemon/monitor/drops.hh"
+#include "control/daemon/monitor/engine.hh"
+#include "control/daemon/monitor/gatewayz.hh"
+#include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/servicez.hh"
+#include "control/daemon/monitor/text/account_metrics.hh"
+#include "control/daemon/monitor/text/metrics_text.hh"
+#include "control/daemon/monitor/text/nic_metrics.hh"
+#include "control/daemon/monitor/text/path_metrics.hh"
+#include "control/daemon/monitor/traffic/traffic_metrics.hh"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace wirebird::control {
+
+namespace {
+
+using protocol::plane::worker_record;
+
+constexpr double ns_per_second = 1e9;
+
+/// `broker.in_msgs` as `broker_in_msgs_total`.
+std::string metric_name(std::string_view counter) {
+  std::string name = std::string(counter) + "_total";
+  std::ranges::replace(name, '.', '_');
+  return name;
+}
+
+/// A wirebird of another release may have counters that this one does not know.
+std::string help_of(const std::string& counter) {
+  const auto found = std::ranges::lower_bound(counter_helps, std::string_view(counter), {},
+                                              &counter_help::counter);
+  const bool is_known = found != counter_helps.end() && found->counter == counter;
+  return is_known ? std::string(found->text) : "counter " + counter + " of another release";
+}
+
+void add_counters(metrics_text& out, const snapshot& from) {
+  for (std::size_t i = 0; i < from.counter_names.size(); ++i) {
+    out.begin(metric_name(from.counter_names[i]), metric_type::counter,
+              help_of(from.counter_names[i]));
+    for (std::size_t worker = 0; worker < from.counters.size(); ++worker)
+      if (i < from.counters[worker].size())
+        out.add({{"worker", std::to_string(worker)}}, from.counters[worker][i]);
+  }
+}
+
+/// One gauge for each worker. `value_of`: from a worker's number.
+template <typename Value>
+void add_gauge(metrics_text& out, const snapshot& from, std::string_view name,
+               std::string_view help, Value value_of) {
+  out.begin(name, metric_type::gauge, help);
+  for (std::size_t i = 0; i < from.workers.size(); ++i)
+    out.add({{"worker", std::to_string(i)}}, value_of(i));
+}
+
+void add_drops(metrics_text& out, const snapshot& from) {
+  out.begin(
+      "drops_total", metric_type::counter,
+      "everything lost, refused or closed for a reason; each is also in a counter of its own");
+  for (const drop& each : drops) {
+    if (std::ranges::find(from.counter_names, each.counter) == from.counter_names.end()) continue;
+    for (std::size_t i = 0; i < from.workers.size(); ++i)
+      out.add({{"worker", std::to_string(i)}, {"what", each.what}, {"reason", each.reason}},
+              each.is_retired ? 0 : from.counter(each.counter, i));
+  }
+}
+
+/// Upper bounds of the buckets: from 1 us on, two per power of ten.
+constexpr std::uint64_t bounds_ns[] = {1'000,      3'000,      10'000,      30'000,
+                                       100'000,    300'000,    1'000'000,   3'000'000,
+                                       10'000'000, 30'000'000, 100'000'000, 1'000'000'000};
+
+void add_histogram(metrics_text& out, std::string_view name, std::string_view help,
+                   const std::vector<times>& of_workers) {
+  out.begin(name, metric_type::histogram, help);
+  for (std::size_t i = 0; i < of_workers.size(); ++i) {
+    const std::string worker = std::to_string(i);
+    for (const std::uint64_t bound : bounds_ns)
+      out.add("_bucket",
+              {{"worker", worker}, {"le", go_number(static_cast<double>(bound) / ns_per_second)}},
+              std::to_string(of_workers[i].up_to(bound)));
+    const std::string total = std::to_string(of_workers[i].total());
+    out.add("_bucket", {{"worker", worker}, {"le", "+Inf"}}, total);
+    out.add("_sum", {{"worker", worker}}, go_number(of_workers[i].sum() / ns_per_second));
+    out.add("_count", {{"worker", worker}}, total);
+  }
+}
+
+void add_workers(metrics_text& out, const snapshot& from) {
+  add_gauge(out, from, "connections", "client connections that are open",
+            [&](std::size_t i) { return from.clients(i); });
+  add_gauge(out, from, "subscriptions", "subscriptions of clients",
+            [&](std::size_t i) { return from.workers[i].subscriptions; });
+  add_gauge(out, from, "worker_busy_ratio", "share of the last second that the worker had work",
+            [&](std::size_t i) { return i < from.busy.size() ? from.busy[i] : 0.0; });
+  add_gauge(out, from, "arena_used_bytes", "memory in use for payloads and output",
+            [&](std::size_t i) { return from.workers[i].arena_used; });
+  add_gauge(out, from, "arena_limit_bytes", "memory that payloads and output may use",
+            [&](std::size_t i) { return from.workers[i].arena_limit; });
+  if (from.server.transport != "kernel")
+    add_gauge(out, from, "frames_free", "free frames in the pool",
+              [&](std::size_t i) { return from.workers[i].frames_free; });
+  add_gauge(out, from, "worker_iteration_max_seconds", "longest iteration since the start",
+            [&](std::size_t i) {
+              return static_cast<double>(from.workers[i].loop_ns_max) / ns_per_second;
+            });
+  add_histogram(out, "worker_iteration_seconds", "duration of iterations with work", from.loops);
+  add_histogram(out, "worker_listing_seconds",
+                "duration of steps that copy statistics for monitoring", from.listing);
+  add_histogram(out, "message_latency_seconds",
+                "time from the arrival of a message until its output is flushed", from.latency);
+}
+
+void add_server(metrics_text& out, const snapshot& from) {
+  out.begin("build_info", metric_type::gauge, "version and transport; the value is always 1");
+  out.add({{"version", from.server.wirebird}, {"transport", from.server.transport}},
+          std::uint64_t{1});
+  out.begin("start_time_seconds", metric_type::gauge, "start of the server, in Unix time");
+  out.add({}, static_cast<double>(from.start_ns()) / ns_per_second);
+  out.begin("cpu_seconds_total", metric_type::counter, "processor time that the server has used");
+  out.add({}, from.cpu_seconds);
+  out.begin("resident_memory_bytes", metric_type::gauge, "resident memory of the server");
+  out.add({}, from.memory_bytes);
+}
+
+/// One sample for each route. `value_of`: from the figures of a route.
+template <typename Value>
+void add_route_metric(metrics_text& out, const snapshot& from, std::string_view name,
+                      metric_type type, std::string_view help, Value value_of) {
+  if (from.cluster.routes.empty()) return;
+  out.begin(name, type, help);
+  for (const cluster_view::route& each : from.cluster.routes)
+    out.add({{"peer", each.peer_name}, {"peer_id", each.peer_id}}, value_of(from.route(each.id)));
+}
+
+void add_routes(metrics_text& out, const snapshot& from) {
+  using row = protocol::plane::connection_row;
+  if (!from.cluster.is_on) return;
+  out.begin("routes", metric_type::gauge, "routes to other servers of the cluster");
+  out.add({}, std::uint64_t{from.cluster.routes.size()});
+  add_route_metric(out, from, "route_in_msgs_total", metric_type::counter,
+                   "messages received over a route", [](const row& one) { return one.in_msgs; });
+  add_route_metric(out, from, "route_out_msgs_total", metric_type::counter,
+                   "messages sent over a route", [](const row& one) { return one.out_msgs; });
+  add_route_metric(out, from, "route_in_bytes_total", metric_type::counter,
+                   "headers and payload received over a route",
+                   [](const row& one) { return one.in_bytes; });
+  add_route_metric(out, from, "route_out_bytes_total", metric_type::counter,
+                   "headers and payload sent over a route",
+                   [](const row& one) { return one.out_bytes; });
+  add_route_metric(out, from, "route_pending_bytes", metric_type::gauge,
+                   "output that the peer has not acknowledged",
+                   [](const row& one) { return one.pending_bytes; });
+  add_route_metric(out, from, "route_subscriptions", metric_type::gauge,
+                   "subjects and queue groups that the peer wants",
+                   [](const row& one) { return std::uint64_t{one.subscriptions}; });
+  add_route_metric(out, from, "route_round_trip_seconds", metric_type::gauge,
+                   "last round trip of a PING; 0 before the first one",
+                   [](const row& one) { return static_cast<double>(one.rtt_ns) / ns_per_second; });
+}
+
+page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t accounts_max,
+                    std::uint64_t top, bool with_auth, const engine_query& engine) {
+  metrics_text out;
+  add_server(out, from);
+  add_workers(out, from);
+  add_nic_metrics(out, from.nic_metrics);
+  add_routes(out, from);
+  add_gateway_metrics(out, from);
+  if (from.cluster.leaf.is_on) {
+    out.begin("leafnodes", metric_type::gauge, "leaf connections, accepted and dialled");
+    out.add({}, from.leaf_nodes());
+  }
+  add_engine_metrics(out, from, engine);
+  add_account_metrics(out, from, accounts_max);
+  add_service_metrics(out, from);
+  add_traffic_metrics(out, from, top, with_auth);
+  add_path_metrics(out, from.connections, paths_max);
+  add_drops(out, from);
+  add_counters(out, from);
+  add_deprecated_metrics(out, from);
+  return {.content_type = "text/plain; version=0.0.4; charset=utf-8",
+          .body = std::move(out).take()};
+}
+
+}  // namespace
+
+page_plan plan_metrics(const query& asked) {
+  const std::uint64_t paths_max = asked.unsigned_integer("tcp");
+  constexpr std::uint64_t accounts_default = 100;
+  const std::uint64_t accounts_max =
+      asked.text("accounts").empty() ? accounts_default : asked.unsigned_integer("accounts");
+  constexpr std::uint64_t top_default = 10;
+  const std::uint64_t top = asked.text("top").empty() ? top_default : asked.unsigned_integer("top");
+  const auto engine = engine_varz_query();
+  const auto render = [=, with_auth = asked.boolean("auth")](const snapshot& from) {
+    return render_metrics(from, paths_max, accounts_max, top, with_auth, *engine);
+  };
+  return {{.open = paths_max > 0, .paths = paths_max > 0, .accounts = true, .traffic = true},
+          render,
+          false,
+          engine};
+}
+
+}  // namespace wirebird::control

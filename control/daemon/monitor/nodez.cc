@@ -1,0 +1,58 @@
+// What the dashboards of other Wirebird servers need to know beyond nats-server's endpoints.
+#include "control/common/json_text.hh"
+#include "control/daemon/monitor/drops.hh"
+#include "control/daemon/monitor/http/page.hh"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace wirebird::control {
+
+namespace {
+
+void add_discovery(json_text& out, const snapshot& from) {
+  out.begin_array("discovery");
+  for (const auto& [name, source] : from.discovery) {
+    out.begin_object();
+    out.add("source", name);
+    out.add("servers", source.servers);
+    out.add_unless_empty("error", source.error);
+    out.end_object();
+  }
+  out.end_array();
+}
+
+page render_nodez(const snapshot& from) {
+  std::uint64_t dropped = 0;
+  for (const drop& each : drops)
+    if (each.what == "message") dropped += from.counter(each.counter);
+  std::uint64_t subscriptions = 0;
+  for (const auto& worker : from.workers) subscriptions += worker.subscriptions;
+  const auto is_stalled = [&from](const protocol::plane::worker_record& worker) {
+    const auto age = from.monotonic_now_ns - static_cast<std::int64_t>(worker.heartbeat_ns);
+    return std::chrono::nanoseconds(age) > std::chrono::seconds(3);
+  };
+  json_text out;
+  out.begin_object();
+  out.add("monitor_allow", from.server.monitor_allow);
+  out.add("transport", from.server.transport);
+  out.add("workers", from.workers.size());
+  out.add("stalled_workers", std::ranges::count_if(from.workers, is_stalled));
+  out.add("busiest_worker", from.busy.empty() ? 0.0 : std::ranges::max(from.busy));
+  out.add("client_subscriptions", subscriptions);
+  out.add("dropped_msgs", dropped);
+  out.add("warnings", from.cluster.warnings);
+  out.add("configured_routes", from.cluster.urls);
+  add_discovery(out, from);
+  out.end_object();
+  return {.body = std::move(out).take()};
+}
+
+}  // namespace
+
+page_plan plan_nodez(const query&) {
+  return {{}, render_nodez};
+}
+
+}  // namespace wirebird::control

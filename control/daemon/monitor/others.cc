@@ -1,0 +1,110 @@
+// Valid, empty pages of features that this server lacks, and the health probe.
+#include "control/common/go_text.hh"
+#include "control/common/json_text.hh"
+#include "control/daemon/monitor/engine.hh"
+#include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/text/page_head.hh"
+
+#include <algorithm>
+#include <string>
+
+namespace wirebird::control {
+
+namespace {
+
+/// A worker without a heartbeat for this long makes the server unhealthy.
+constexpr std::int64_t heartbeat_age_max_ns = 3'000'000'000;
+
+template <typename Fill>
+page_plan plan_of(Fill fill) {
+  return {{}, [fill](const snapshot& from) {
+            json_text out;
+            out.begin_object();
+            add_page_head(out, from);
+            fill(out);
+            out.end_object();
+            return page{.body = std::move(out).take()};
+          }};
+}
+
+/// `with_code`: the status is part of the text, because the answer does not travel over HTTP.
+page render_healthz(const snapshot& from, const engine_query& engine, bool with_code) {
+  const bool is_alive = std::ranges::all_of(from.workers, [&](const auto& worker) {
+    return from.monotonic_now_ns - static_cast<std::int64_t>(worker.heartbeat_ns) <
+           heartbeat_age_max_ns;
+  });
+  const bool is_healthy = is_alive && !from.server.lame_duck;
+  if (auto failure = is_healthy ? engine_failure(from, engine, with_code) : std::nullopt)
+    return *std::move(failure);
+  page made =
+      is_healthy ? page{} : page{.status = 503, .content_type = "text/plain; charset=utf-8"};
+  json_text out(0);
+  out.begin_object();
+  out.add("status", is_healthy ? "ok" : "error");
+  if (with_code) out.add("status_code", made.status);
+  if (!is_healthy) out.add("error", "failed to be ready for connections after 1ms: server");
+  // Warnings leave the status alone: it drives restarts, which would not help.
+  if (!from.cluster.warnings.empty()) {
+    out.begin_array("warnings");
+    for (const std::string& each : from.cluster.warnings) out.element(each);
+    out.end_array();
+  }
+  out.end_object();
+  made.body = std::move(out).take();
+  return made;
+}
+
+page_plan plan_health(const query& asked, bool with_code) {
+  const auto engine = engine_healthz_query(asked);
+  const auto render = [engine, with_code](const snapshot& from) {
+    return render_healthz(from, *engine, with_code);
+  };
+  return {{}, render, true, engine};
+}
+
+page_plan plan_disabled_jsz(const query& asked) {
+  if (asked.boolean("leader-only"))
+    return {{}, [](const snapshot&) -> page { throw bad_query("filtered response: not leader"); }};
+  return plan_of([](json_text& out) {
+    out.add("disabled", true);
+    out.begin_object("config");
+    out.add("max_memory", 0);
+    out.add("max_storage", 0);
+    out.end_object();
+    for (const char* none :
+         {"memory", "storage", "reserved_memory", "reserved_storage", "accounts", "ha_assets"})
+      out.add(none, 0);
+    out.begin_object("api");
+    out.add("level", 0);
+    out.add("total", 0);
+    out.add("errors", 0);
+    out.end_object();
+    for (const char* none : {"streams", "consumers", "messages", "bytes", "total"})
+      out.add(none, 0);
+  });
+}
+
+}  // namespace
+
+page_plan plan_jsz(const query& asked) {
+  const auto engine = engine_jsz_query(asked);
+  const auto render = [engine, disabled = plan_disabled_jsz(asked).render](const snapshot& from) {
+    return from.server.engine.is_on ? render_engine_jsz(from, *engine) : disabled(from);
+  };
+  return {{}, render, false, engine};
+}
+
+page_plan plan_ipqueuesz(const query& asked) {
+  static_cast<void>(asked.boolean("all"));
+  return {{}, [](const snapshot&) { return page{.body = "{}"}; }};
+}
+
+page_plan plan_healthz(const query& asked) {
+  return plan_health(asked, false);
+}
+
+page_plan plan_healthz_with_code(const query& asked) {
+  return plan_health(asked, true);
+}
+
+}  // namespace wirebird::control

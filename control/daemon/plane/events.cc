@@ -1,0 +1,37 @@
+#include "control/daemon/plane/events.hh"
+
+#include <utility>
+
+namespace wirebird::control {
+
+namespace plane = protocol::plane;
+
+plane_event plane_event::about_client(plane::message_type what, const plane::client_event& event) {
+  return {.what = what,
+          .time_ns = static_cast<std::int64_t>(event.time_ns),
+          .client = event.client,
+          .port = event.port,
+          .address = std::string(event.address),
+          .text = std::string(event.reason)};
+}
+
+plane_event plane_event::of(const plane::resync& event) {
+  return {.what = plane::message_type::resync,
+          .time_ns = static_cast<std::int64_t>(event.time_ns),
+          .lost = event.lost};
+}
+
+plane_event plane_event::of(const plane::configured& event) {
+  return {.what = plane::message_type::configured,
+          .time_ns = static_cast<std::int64_t>(event.time_ns),
+          .text = std::string(event.changes)};
+}
+
+void event_list::add(plane_event event) {
+  event.number = ++total_;
+  lost_ += event.lost;
+  kept_.push_back(std::move(event));
+  if (kept_.size() > kept_max) kept_.pop_front();
+}
+
+}  // namespace wirebird::control

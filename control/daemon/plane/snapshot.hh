@@ -1,0 +1,192 @@
+#pragma once
+
+#include "control/daemon/plane/account_directory.hh"
+#include "control/daemon/plane/cluster_view.hh"
+#include "control/daemon/plane/discovery_view.hh"
+#include "control/daemon/plane/engine_settings.hh"
+#include "control/daemon/plane/events.hh"
+#include "control/daemon/plane/latency.hh"
+#include "control/daemon/plane/memory_view.hh"
+#include "control/daemon/plane/rows_wanted.hh"
+#include "control/daemon/plane/websocket_settings.hh"
+#include "protocol/plane/memory_layout.hh"
+#include "protocol/plane/traffic_layout.hh"
+
+#include <cstdint>
+#include <functional>
+#include <future>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace wirebird::control {
+
+/// How a client has connected, in the words of pages and events.
+[[nodiscard]] inline const char* client_type(const protocol::plane::connection_row& row) noexcept {
+  return row.is_websocket != 0 ? "websocket" : "nats";
+}
+
+/// Times in ns.
+struct tls_settings {
+  bool is_required = false, verifies = false, is_on_routes = false;
+  std::uint64_t https_port = 0, timeout = 2'000'000'000, route_timeout = 2'000'000'000;
+};
+
+/// The server's identity and options; see control/server/control_link/settings_text.
+struct settings {
+  std::string server_id, server_name, version, wirebird, go, host, http_host, http_base_path,
+      transport;
+  std::string account = "$G";  ///< see older_accounts.hh
+  std::string system_account = "$SYS";
+  std::string services_account;  ///< of the catalogue and the HTTP gateway; empty: they are off
+  std::int64_t proto = 1;
+  std::uint64_t port = 0, http_port = 0, workers = 1, pid = 0, start_ns = 0, start_wall_ns = 0,
+                load_ns = 0;
+  std::uint64_t max_connections = 0, max_subscriptions = 0, ping_interval = 0, ping_max = 0,
+                max_control_line = 0, max_payload = 0, max_pending = 0, write_deadline = 0,
+                auth_timeout = 0, cluster_auth_timeout = 2'000'000'000;
+  bool auth_required = false;
+  tls_settings tls;
+  bool lame_duck = false;  ///< accepts no clients and closes the existing ones
+  std::vector<std::string> connect_urls;
+  websocket_settings websocket;
+  engine_settings engine;
+  std::vector<std::string> monitor_allow;
+  std::vector<std::string> tags;
+  std::vector<std::string> metadata;  ///< keys and values in turns
+  std::string config_digest;
+  std::vector<std::string> operator_tokens;
+
+  /// The name on routes and in the system account.
+  [[nodiscard]] const std::string& peer_name() const noexcept {
+    return engine.peer_name.empty() ? server_name : engine.peer_name;
+  }
+  /// Members that are missing or malformed keep their defaults.
+  [[nodiscard]] static settings parse(const std::string& json);
+};
+
+/// One subscription of a client, or of the peer of a route; texts are views into the snapshot's
+/// lists.
+struct listed_subscription {
+  std::uint64_t cid = 0;
+  std::uint64_t msgs = 0;
+  std::uint32_t max = 0;
+  std::string_view subject, queue, sid;
+  /// Then the sid is what the peer has said: account, subject and queue. A client's has no blank.
+  [[nodiscard]] bool is_of_route() const noexcept { return sid.find(' ') != sid.npos; }
+};
+/// Appends the entries of a worker's list, up to the first one that exceeds the list.
+void parse_list(std::string_view bytes, std::vector<listed_subscription>& to);
+
+/// The subscriptions of all workers.
+struct subscription_lists {
+  std::vector<std::string> texts;            ///< per worker
+  std::vector<listed_subscription> entries;  ///< by connection and sid, each once
+};
+
+/// The lines of protocol/plane/user_tokens.hh of all workers.
+struct user_token_lists {
+  std::vector<std::string> texts;
+  std::map<std::uint64_t, std::string_view> by_connection;  ///< views into `texts`
+};
+
+/// The sum of an account's rows over all workers.
+struct account_statistics : protocol::plane::account_row {
+  account_statistics() : account_row{} {}
+  account_statistics& operator+=(const protocol::plane::account_row&) noexcept;
+};
+
+/// A copy of everything that pages show, taken at one moment. Any thread can render pages from it.
+/// A connection that moved between workers during the copy is in it once.
+struct snapshot {
+  /// Nanoseconds since 1970. Times in rows are of the monotonic clock.
+  std::int64_t now_ns = 0;
+  std::int64_t monotonic_now_ns = 0;
+  settings server;
+  std::vector<protocol::plane::worker_record> workers;
+  std::string nic_metrics;  ///< as protocol/plane/nic_metrics.hh says
+  std::vector<std::string> counter_names;
+  std::vector<std::vector<std::uint64_t>> counters;  ///< per worker, in the order of the names
+  std::vector<times> latency;                        ///< per worker, of messages
+  std::vector<times> loops;                          ///< per worker, of iterations with work
+  std::vector<times> listing;  ///< per worker, of steps that copy figures for control
+  std::vector<double> busy;    ///< per worker: share of the last second
+  std::vector<protocol::plane::connection_row> connections;
+  std::vector<protocol::plane::connection_row> leaves;  ///< by id, if rows_wanted has `open`
+  std::vector<protocol::plane::connection_row> closed;  ///< newest last
+  std::shared_ptr<const account_directory> accounts = std::make_shared<const account_directory>();
+  std::vector<account_statistics> account_totals;  ///< by id, if rows_wanted has them
+  /// The accounts that rows_wanted names, unless wirebird has not answered in time. May be null.
+  std::shared_ptr<const account_directory> account_details;
+  cluster_view cluster;
+  discovery_view discovery;
+  // Of all workers, if rows_wanted has `traffic`.
+  std::vector<protocol::plane::subject_row> subjects;
+  std::vector<protocol::plane::busy_client_row> busy_clients;
+  std::vector<protocol::plane::history_row> last_windows;  ///< one of each worker that is running
+  std::vector<protocol::plane::history_row> history;       ///< as rows_wanted says
+  std::shared_ptr<const std::string> services;  ///< a services_report; null without a catalogue
+  std::vector<protocol::plane::connection_row> routes;  ///< figures of its routes, by id
+  /// See listed(). The first page that reads them puts them in order, on its own thread: for
+  /// hundreds of thousands, the loop would be silent for too long.
+  std::shared_future<subscription_lists> lists;
+  std::shared_future<user_token_lists> user_tokens;  ///< likewise; see user_token_of()
+  std::map<std::string, std::uint64_t> requests;     ///< pages served, by path
+  std::vector<plane_event> events;                   ///< if rows_wanted has them, oldest first
+  std::uint64_t events_total = 0;                    ///< since the start of this control
+  std::uint64_t events_lost = 0;                     ///< known to be missing
+  double cpu_percent = 0;                            ///< 100 is one core
+  double cpu_seconds = 0;
+  std::uint64_t memory_bytes = 0;
+
+  /// `on_progress`: called after each worker's rows, because copying many takes time.
+  [[nodiscard]] static snapshot take(
+      const memory_view&, const rows_wanted&, const std::function<void()>& on_progress = [] {});
+  /// returns: all subscriptions by connection and sid, if rows_wanted has them.
+  [[nodiscard]] std::span<const listed_subscription> listed() const;
+  /// returns: the subscriptions of that client or route, if rows_wanted has them.
+  [[nodiscard]] std::span<const listed_subscription> listed_of(std::uint64_t cid) const;
+  /// returns: the JSON object about a client's token, if rows_wanted has them; else an empty text.
+  [[nodiscard]] std::string_view user_token_of(std::uint64_t cid) const;
+  /// Sum over all workers; 0 for an unknown counter. `name`: `room.name`.
+  [[nodiscard]] std::uint64_t counter(std::string_view name) const noexcept;
+  /// The sum of `broker.route_NAME`, `broker.leaf_NAME` and `broker.gateway_NAME`.
+  [[nodiscard]] std::uint64_t counter_of_links(const std::string& name) const;
+  /// The part of the counter `broker.NAME` that is not in those.
+  [[nodiscard]] std::uint64_t counter_of_clients(const std::string& name) const;
+  /// Of clients and of routes, in all accounts.
+  [[nodiscard]] std::uint64_t subscriptions() const noexcept;
+  /// Open leaf connections, accepted and dialled.
+  [[nodiscard]] std::uint64_t leaf_nodes() const noexcept;
+  /// Slow consumers closed, for any reason.
+  [[nodiscard]] std::uint64_t slow_consumers() const noexcept;
+  /// Open client connections of one worker and of all.
+  [[nodiscard]] std::uint64_t clients(std::size_t worker) const noexcept;
+  [[nodiscard]] std::uint64_t clients() const noexcept;
+  /// returns: zeros for an unknown account. requires: rows_wanted had `accounts`.
+  [[nodiscard]] account_statistics statistics_of(std::string_view account) const noexcept;
+  /// returns: the name of a client's account; `$G` before its login.
+  [[nodiscard]] std::string_view account_of(const protocol::plane::connection_row&) const noexcept;
+  /// returns: the name of a subscription's account; empty if its client has no row.
+  /// requires: rows_wanted had `open`.
+  [[nodiscard]] std::string_view account_of(const listed_subscription&) const noexcept;
+  /// returns: the figures of a route; all zero if it is too new.
+  [[nodiscard]] protocol::plane::connection_row route(std::uint64_t id) const noexcept;
+  /// One worker's value; 0 for an unknown counter.
+  [[nodiscard]] std::uint64_t counter(std::string_view name, std::size_t worker) const noexcept;
+  /// Converts a time of the monotonic clock to one since 1970. The result is the same on every page
+  /// unless the system clock is set.
+  [[nodiscard]] std::int64_t wall_ns(std::int64_t monotonic_ns) const noexcept;
+  [[nodiscard]] std::int64_t start_ns() const noexcept {
+    return wall_ns(static_cast<std::int64_t>(server.start_ns));
+  }
+  /// When the current configuration was loaded.
+  [[nodiscard]] std::int64_t load_ns() const noexcept {
+    return server.load_ns == 0 ? start_ns() : wall_ns(static_cast<std::int64_t>(server.load_ns));
+  }
+};
+
+}  // namespace wirebird::control

@@ -1,0 +1,327 @@
+#include "control/daemon/service.hh"
+
+#include "control/process/sandbox.hh"
+#include "control/process/shortage.hh"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <ctime>
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include <boost/asio/post.hpp>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace wirebird::control {
+
+namespace {
+
+namespace plane = protocol::plane;
+/// A sixth of the time after which wirebird replaces a silent control.
+constexpr auto heartbeat_interval = std::chrono::milliseconds(500);
+/// Pages are short work, and more threads would compete with the workers for cores.
+constexpr int page_threads = 2;
+
+}  // namespace
+
+service::service(int link_descriptor)
+    : threads_(tbb::global_control::max_allowed_parallelism, page_threads + 1),
+      arena_(page_threads, 0),
+      link_(
+          loop_, link_descriptor,
+          {.on_hello = [this](const link::greeting& from) { on_hello(from); },
+           .on_answer = [this](std::uint32_t id, bool is_accepted,
+                               std::string_view text) { orders_.on_answer(id, is_accepted, text); },
+           .on_unsupported = [this](std::uint32_t id) { orders_.on_unsupported(id); },
+           .on_event = [this](plane_event event) { on_event(std::move(event)); },
+           .on_account_client =
+               [this](const plane::connection_row& client, std::string_view token) {
+                 if (system_) system_->on_client({client, std::string(token)});
+               },
+           .on_lame_duck =
+               [this] {
+                 if (system_) system_->tell_lame_duck();
+               },
+           .on_ending = [this] { tell_end(); },
+           .on_route_event = [this](const plane::from_wirebird& event) { on_route_event(event); },
+           .on_end = [this] { end("wirebird has ended", 0); },
+           .on_other_version =
+               [this](std::uint64_t version) {
+                 end("wirebird speaks version " + std::to_string(version) + " of the link, not " +
+                         std::to_string(plane::link_version),
+                     1);
+               }}),
+      orders_(loop_, link_),
+      heartbeat_(loop_) {}
+
+int service::run() {
+  link_.start();
+  loop_.run();
+  return exit_code_;
+}
+
+void service::end(const std::string& reason, int exit_code) {
+  if (exit_code != 0) log_.write(reason);
+  exit_code_ = exit_code;
+  loop_.stop();
+}
+
+void service::on_hello(const link::greeting& from) {
+  memory_ = std::make_unique<memory_view>(from.memory);
+  if (!memory_->error().empty()) {
+    end(memory_->error(), 1);
+    return;
+  }
+  const settings server = settings::parse(memory_->settings());
+  load_ns_ = server.load_ns;
+  refresher_.emplace(loop_, link_, *memory_);
+  operators_.emplace(orders_, *refresher_, *memory_);
+  usage_.emplace(loop_, server.pid, *memory_);
+  usage_->start();
+  if (cluster_link::is_wanted(memory_->settings()))
+    cluster_.emplace(loop_, link_, memory_->settings(), [this] { end("cannot look up names", 1); });
+  start_discovery();
+  start_services();
+  router_.emplace(server.http_base_path);
+  router_->restore(from.state);
+  allowed_.emplace(*memory_);
+  const std::size_t most =
+      connections_each(1 + from.listeners.size(), http_server::connections_max);
+  if (!server.system_account.empty())
+    system_.emplace(loop_, server.server_id, orders_, access(),
+                    [this](page_plan plan, http_server::respond user) {
+                      show(std::move(plan), std::move(user));
+                    });
+  start_observer(server.server_id);
+  serve(
+      relayed_connections(loop_, from.relayed,
+                          [this](char purpose, auto made) { on_socket(purpose, std::move(made)); }),
+      listener_kind::relay, most);
+  for (const int each : from.listeners) serve_at(each, most);
+  enter_sandbox();
+  link_.send(plane::encode(plane::ready{}));
+  if (system_) link_.send(plane::encode(plane::serve_requests{}));
+  link_.send(plane::encode(plane::watch{}));
+  if (cluster_) cluster_->start(memory_->settings());
+  send_heartbeat();
+}
+
+server_access service::access() {
+  server_access made{.accounts = [this] { return memory_->directory(); },
+                     .peers = {},
+                     .send = [this](std::string_view packet) { return link_.send(packet); }};
+  if (engine_settings::parse(memory_->settings()).is_on)
+    made.engine = [this] { return engine_settings::parse(memory_->settings()); };
+  if (cluster_ && memory_->has_accounts())
+    made.peers = [this] {
+      std::vector<std::string> ids;
+      const cluster_view links = cluster_->view();
+      for (const cluster_view::route& each : links.routes) ids.push_back(each.peer_id);
+      for (const gateway_view::link& each : links.gateways.links)
+        if (each.is_outbound) ids.push_back(each.peer_id);
+      return ids;
+    };
+  made.has_gateways = !gateway_settings::parse(memory_->settings()).name.empty();
+  return made;
+}
+
+void service::on_event(plane_event event) {
+  if (system_ && event.what == plane::message_type::resync) system_->on_lost_events();
+  // A reload may be among events that were lost.
+  const bool is_reload =
+      event.what == plane::message_type::configured || event.what == plane::message_type::resync;
+  if (is_reload) on_reload();
+  events_.add(std::move(event));
+}
+
+void service::on_reload() {
+  // The sandbox allows no other child, so the next control starts it.
+  const services_settings wanted = services_settings::parse(memory_->settings());
+  if (services_ ? wanted != services_->settings() : wanted.is_on)
+    return end("services have other options", 1);
+  // Each restarted control gets a resync. A services process that has not logged in yet answers a
+  // reload by restarting control, so it must hear only of real ones.
+  const std::uint64_t load_ns = settings::parse(memory_->settings()).load_ns;
+  if (std::exchange(load_ns_, load_ns) != load_ns && services_) services_->on_reload();
+  if (!cluster_) return;
+  cluster_->configure(memory_->settings());
+  const discovery_settings next = discovery_settings::parse(memory_->settings());
+  if (finder_ ? next != finder_->settings() : next.is_on()) end("discovery has other options", 1);
+}
+
+void service::start_discovery() {
+  const discovery_settings options = discovery_settings::parse(memory_->settings());
+  if (!cluster_ || !options.is_on()) return;
+  finder_.emplace(
+      loop_, options,
+      finder::callbacks{
+          .on_found = [this](const found_routes& routes) { cluster_->on_found(routes); },
+          .on_log = [this](std::string_view line) { cluster_->log(line); },
+          .on_end = [this] { end("discovery has ended", 1); }});
+}
+
+void service::start_services() {
+  const services_settings options = services_settings::parse(memory_->settings());
+  if (!options.is_on) return;
+  services_.emplace(
+      loop_, options,
+      services_link::callbacks{
+          .on_wants_client = [this] { link_.send(plane::encode(plane::connect_client{})); },
+          .on_wants_listener = [this] { link_.send(plane::encode(plane::pass_gateway{})); },
+          .on_end = [this] { end("the services process has ended", 1); }});
+}
+
+void service::start_observer(const std::string& server_id) {
+  const auto nowhere = [](std::string_view, std::string_view, std::string_view) { return false; };
+  observer_.emplace(loop_, server_id,
+                    tier::observer::surroundings{
+                        .cluster = [this] { return cluster_ ? cluster_->view() : cluster_view(); },
+                        .publish = system_ ? system_->publisher() : system_publisher(nowhere),
+                        .show = std::bind_front(&service::show, this)});
+  if (system_)
+    system_->observe(observer_->inbox(), std::bind_front(&tier::observer::on_message, &*observer_));
+}
+
+void service::on_socket(char purpose, connection_source::socket given) {
+  if (purpose != plane::connection_to_broker) {
+    if (services_) services_->pass(purpose, given.native_handle());
+  } else if (system_) {
+    system_->connect(std::move(given));
+  }
+}
+
+void service::on_route_event(const plane::from_wirebird& event) {
+  // The workers tell of their routes, so they run.
+  if (finder_ && std::holds_alternative<plane::route_state_end>(event)) finder_->announce();
+  if (finder_ && std::holds_alternative<plane::leaving>(event)) finder_->withdraw();
+  if (cluster_) cluster_->on_message(event);
+}
+
+void service::tell_end() {
+  // The withdrawal and the system account's event run side by side; the later one confirms.
+  const auto confirm = [this, open = std::make_shared<int>(finder_ ? 2 : 1)] {
+    if (--*open == 0) link_.send(plane::encode(plane::end_is_told{}));
+  };
+  if (finder_) finder_->withdraw_for_end(confirm);
+  if (system_)
+    system_->tell_end(confirm);
+  else
+    confirm();
+}
+
+/// Comes before the first byte from an HTTP client.
+void service::enter_sandbox() {
+  // Libraries open files when the arena is set up and when the first date is written. The arena's
+  // threads start later and inherit the filter.
+  tzset();
+  arena_.initialize();
+  if (const std::string error = restrict_system_calls(); !error.empty()) log_.write(error);
+}
+
+void service::send_heartbeat() {
+  link_.send(plane::encode(plane::heartbeat{}));
+  if (finder_) {
+    std::uint64_t oldest_ns = UINT64_MAX;
+    for (std::size_t i = 0; i < memory_->workers(); ++i)
+      oldest_ns = std::min(oldest_ns, memory_->worker(i).heartbeat_ns);
+    finder_->on_heartbeat(oldest_ns);
+  }
+  heartbeat_.expires_after(heartbeat_interval);
+  heartbeat_.async_wait([this](boost::system::error_code error) {
+    if (!error) send_heartbeat();
+  });
+}
+
+void service::serve(std::unique_ptr<connection_source> from, listener_kind through,
+                    std::size_t connections_max) {
+  const auto answer = [this](const request& asked, http_server::respond respond) {
+    on_request(asked, std::move(respond));
+  };
+  servers_.push_back(
+      std::make_unique<http_server>(std::move(from), through, connections_max, *allowed_, answer));
+  servers_.back()->start();
+}
+
+void service::serve_at(int listener, std::size_t connections_max) {
+  int family = 0;
+  socklen_t size = sizeof family;
+  if (getsockopt(listener, SOL_SOCKET, SO_DOMAIN, &family, &size) != 0) {
+    close(listener);  // a newer wirebird may pass other kinds of descriptors
+    return;
+  }
+  serve(accepted_connections(loop_, listener, family),
+        family == AF_UNIX ? listener_kind::operators : listener_kind::network, connections_max);
+}
+
+void service::on_request(const request& asked, http_server::respond respond) {
+  if (names_order(asked.target)) {
+    operators_->on_request(asked, std::move(respond));
+    return;
+  }
+  auto routed = router_->route(asked.target);
+  if (page* const ready = std::get_if<page>(&routed)) {
+    respond(std::move(*ready));
+    return;
+  }
+  if (const tier_request* const of_tier = std::get_if<tier_request>(&routed)) {
+    observer_->on_request(of_tier->parameters,
+                          {std::string(asked.address), asked.through == listener_kind::operators},
+                          std::move(respond));
+    return;
+  }
+  show(std::move(std::get<page_plan>(routed)), std::move(respond));
+}
+
+void service::show(page_plan plan, http_server::respond respond) {
+  if (const auto asked = std::exchange(plan.engine, nullptr); asked && system_ && system_->engine())
+    return system_->engine()->ask(asked, [this, plan, respond] { show(plan, respond); });
+  // With an older wirebird, the statistics of accounts are summed from the rows of clients.
+  if (plan.rows.accounts && !memory_->has_accounts()) plan.rows.open = true;
+  const rows_wanted wanted = plan.rows;
+  const auto take = [this](const rows_wanted& rows) { return take_snapshot(rows); };
+  refresher_->refresh(
+      wanted, [this, take, plan = std::move(plan), respond = std::move(respond)](batch& together) {
+        make_page(plan, together.get(plan.rows, take), respond);
+      });
+}
+
+std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted) {
+  // wirebird gets the counts before the client does, so that no count that a page showed is lost.
+  const std::string counts = router_->state();
+  link_.send(plane::encode(plane::keep_state{counts}));
+  const auto on_progress = [this] {
+    const bool is_late = heartbeat_.expiry() <= std::chrono::steady_clock::now();
+    if (is_late) link_.send(plane::encode(plane::heartbeat{}));
+  };
+  auto made = std::make_shared<snapshot>(snapshot::take(*memory_, wanted, on_progress));
+  made->requests = router_->requests();
+  if (wanted.events) made->events = events_.kept();
+  made->events_total = events_.total();
+  made->events_lost = events_.lost();
+  if (cluster_) made->cluster = cluster_->view();
+  if (finder_) made->discovery = finder_->sources();
+  if (services_) made->services = services_->report();
+  made->cpu_percent = usage_->cpu_percent();
+  made->busy = usage_->busy();
+  made->memory_bytes = usage_->memory_bytes();
+  made->cpu_seconds = usage_->cpu_seconds();
+  return made;
+}
+
+void service::make_page(page_plan plan, std::shared_ptr<const snapshot> from,
+                        http_server::respond respond) {
+  if (plan.is_short) {
+    respond(render(plan, *from));
+    return;
+  }
+  arena_.enqueue(
+      [this, plan = std::move(plan), respond = std::move(respond), from = std::move(from)] {
+        auto made = std::make_shared<page>(render(plan, *from));
+        boost::asio::post(loop_, [respond, made] { respond(std::move(*made)); });
+      });
+}
+
+}  // namespace wirebird::control

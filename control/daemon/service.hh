@@ -1,0 +1,92 @@
+#pragma once
+
+#include "control/daemon/cluster/cluster_link.hh"
+#include "control/daemon/discovery/finder.hh"
+#include "control/daemon/monitor/http/http_server.hh"
+#include "control/daemon/monitor/http/router.hh"
+#include "control/daemon/orders/operator_orders.hh"
+#include "control/daemon/orders/order_sender.hh"
+#include "control/daemon/plane/events.hh"
+#include "control/daemon/plane/link.hh"
+#include "control/daemon/plane/memory_view.hh"
+#include "control/daemon/plane/refresher.hh"
+#include "control/daemon/plane/usage.hh"
+#include "control/daemon/services_process/services_link.hh"
+#include "control/daemon/system/system_service.hh"
+#include "control/daemon/tier/observer.hh"
+#include "control/process/own_log.hh"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <tbb/global_control.h>
+#include <tbb/task_arena.h>
+
+namespace wirebird::control {
+
+/// All of wirebird-control: one loop for the link to wirebird and for HTTP clients, and an arena of
+/// threads that render pages. It ends with wirebird. It is never destroyed, because the arena may
+/// still render pages.
+class service {
+ public:
+  explicit service(int link_descriptor);
+  ~service() = delete;
+
+  /// Runs until wirebird ends. returns: the exit code; errors are on stderr.
+  [[nodiscard]] int run();
+
+ private:
+  void on_hello(const link::greeting&);
+  void serve(std::unique_ptr<connection_source>, listener_kind, std::size_t connections_max);
+  /// Serves a listening socket; a unix socket is `control_socket`.
+  void serve_at(int listener, std::size_t connections_max);
+  [[nodiscard]] server_access access();
+  void on_event(plane_event);
+  void on_reload();
+  void on_route_event(const protocol::plane::from_wirebird&);
+  void start_discovery();
+  void start_services();
+  void start_observer(const std::string& server_id);
+  /// A socket from wirebird that is no HTTP client's.
+  void on_socket(char purpose, connection_source::socket);
+  void tell_end();
+  void enter_sandbox();
+  void on_request(const request&, http_server::respond);
+  /// Renders the plan when the workers have written new figures.
+  void show(page_plan, http_server::respond);
+  [[nodiscard]] std::shared_ptr<const snapshot> take_snapshot(const rows_wanted&);
+  void make_page(page_plan, std::shared_ptr<const snapshot>, http_server::respond);
+  void send_heartbeat();
+  void end(const std::string& reason, int exit_code);
+
+  boost::asio::io_context loop_{1};
+  tbb::global_control threads_;  ///< oneTBB would allow fewer on a small machine
+  tbb::task_arena arena_;
+  link link_;
+  order_sender orders_;
+  boost::asio::steady_timer heartbeat_;
+  std::unique_ptr<memory_view> memory_;
+  std::optional<refresher> refresher_;
+  std::optional<operator_orders> operators_;
+  std::optional<usage> usage_;
+  std::optional<cluster_link> cluster_;  ///< absent without links to other servers
+  std::optional<finder> finder_;         ///< absent without options of discovery
+  std::optional<system_service> system_;
+  std::optional<tier::observer> observer_;
+  std::optional<services_link> services_;  ///< absent without a catalogue
+  std::optional<router> router_;
+  std::optional<admission> allowed_;
+  std::vector<std::unique_ptr<http_server>> servers_;
+  event_list events_;
+  own_log log_;
+  std::uint64_t load_ns_ = 0;  ///< the load time of the last configuration that was seen
+  int exit_code_ = 0;
+};
+
+}  // namespace wirebird::control

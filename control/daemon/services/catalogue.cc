@@ -1,0 +1,150 @@
+#include "control/daemon/services/catalogue.hh"
+
+#include <optional>
+#include <utility>
+
+namespace wirebird::control {
+
+namespace {
+
+// In ticks.
+constexpr std::uint64_t round_interval = 2;
+constexpr std::uint64_t silence_max = 12;
+/// So long a withdrawn permission may go unnoticed.
+constexpr std::uint64_t check_interval = 10;
+/// Each refusal is a line in the server's log.
+constexpr std::uint64_t pause_after_refusal = 50;
+
+constexpr std::size_t instances_max = 4096;
+constexpr std::size_t stats_bytes_max = 64 * 1024;
+constexpr std::size_t all_stats_bytes_max = 8 * 1024 * 1024;
+
+std::optional<service_instance> instance_in(const requester::answer& one) {
+  if (one.body.size() > stats_bytes_max) return std::nullopt;
+  return service_instance::parse(one.body);
+}
+
+std::string key_of(const service_instance& one) {
+  return one.name + " " + one.id;
+}
+
+bool is_reached_alike(const service_instance& one, const service_instance& other) {
+  return one.version == other.version && one.http == other.http && one.endpoints == other.endpoints;
+}
+
+}  // namespace
+
+void catalogue::tick() {
+  if (!broker_.is_logged_in()) return;
+  ++now_;
+  for (auto each = entries_.begin(); each != entries_.end();) {
+    const entry& one = each->second;
+    if (now_ - one.heard_at >= silence_max) {
+      each = drop(each);
+      continue;
+    }
+    // The broker tells a stopped instance from a slow one: its subject has no responders.
+    const bool has_missed_round = one.heard_at < last_round_ && !one.is_forbidden;
+    const bool awaits_confirmation = !one.is_confirmed && one.check != 0;
+    if ((has_missed_round && !awaits_confirmation) || now_ >= one.check_at) check(each);
+    ++each;
+  }
+  if (now_ >= next_round_) ask_all();
+}
+
+void catalogue::clear() {
+  while (!entries_.empty()) drop(entries_.begin());
+  now_ = last_round_ = next_round_ = 0;
+}
+
+bool catalogue::is_complete() const noexcept {
+  return now_ > 1;
+}
+
+void catalogue::ask_all() {
+  last_round_ = now_;
+  next_round_ = now_ + round_interval;
+  rounds_.push_back(
+      broker_.ask(stats_subject(prefix_), "", "",
+                  [this, at = clock::now()](const auto& one) { on_answer_to_all(one, at); }));
+  if (rounds_.size() <= silence_max / round_interval) return;
+  broker_.forget(rounds_.front());
+  rounds_.pop_front();
+}
+
+void catalogue::on_answer_to_all(const requester::answer& one, clock::time_point asked_at) {
+  if (one.kind == requester::outcome::forbidden) next_round_ = now_ + pause_after_refusal;
+  std::optional<service_instance> said = instance_in(one);
+  if (!said) return;
+  auto found = entries_.find(key_of(*said));
+  const bool is_new = found == entries_.end();
+  if (is_new) {
+    if (entries_.size() >= instances_max || !has_room(one.body.size())) return;
+    found = entries_.try_emplace(key_of(*said)).first;
+  }
+  entry& known = found->second;
+  // Any service can claim any name here. The next tick asks the instance itself.
+  if (known.is_confirmed && !is_reached_alike(known.said, *said)) return;
+  store(known, std::move(*said), one.body.size(), asked_at);
+  if (is_new) check(found);
+}
+
+void catalogue::check(table::iterator which) {
+  entry& one = which->second;
+  broker_.forget(one.check);
+  one.check_at = now_ + check_interval;
+  one.check = broker_.ask(
+      one.said.own_subject(prefix_), "", "",
+      [this, which, at = clock::now()](const auto& answer) { on_checked(which, answer, at); });
+}
+
+void catalogue::on_checked(table::iterator which, const requester::answer& one,
+                           clock::time_point asked_at) {
+  entry& known = which->second;
+  broker_.forget(std::exchange(known.check, 0));
+  known.is_forbidden = one.kind == requester::outcome::forbidden;
+  if (known.is_forbidden) known.check_at = now_ + pause_after_refusal;
+  std::optional<service_instance> said = instance_in(one);
+  known.is_confirmed = said && key_of(*said) == which->first &&
+                       (one.body.size() <= known.bytes || has_room(one.body.size() - known.bytes));
+  if (known.is_confirmed)
+    store(known, std::move(*said), one.body.size(), asked_at);
+  else if (one.kind == requester::outcome::no_responders)
+    drop(which);
+}
+
+bool catalogue::has_room(std::size_t bytes) const noexcept {
+  return bytes_ + bytes <= all_stats_bytes_max;
+}
+
+void catalogue::store(entry& into, service_instance said, std::size_t bytes,
+                      clock::time_point asked_at) {
+  if (bytes > into.bytes && !has_room(bytes - into.bytes)) return;
+  bytes_ += bytes - std::exchange(into.bytes, bytes);
+  into.said = std::move(said);
+  into.said.rtt_us =
+      static_cast<std::uint64_t>((clock::now() - asked_at) / std::chrono::microseconds(1));
+  into.heard_at = now_;
+}
+
+catalogue::table::iterator catalogue::drop(table::iterator which) {
+  broker_.forget(which->second.check);
+  bytes_ -= which->second.bytes;
+  return entries_.erase(which);
+}
+
+std::vector<service_instance> catalogue::all() const {
+  std::vector<service_instance> found;
+  for (const auto& [key, each] : entries_) found.push_back(each.said);
+  return found;
+}
+
+std::vector<const service_instance*> catalogue::confirmed(std::string_view name) const {
+  std::vector<const service_instance*> found;
+  for (auto each = entries_.lower_bound(name);
+       each != entries_.end() && each->second.said.name == name; ++each)
+    if (each->second.is_confirmed) found.push_back(&each->second.said);
+  return found;
+}
+
+}  // namespace wirebird::control

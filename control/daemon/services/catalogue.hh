@@ -1,0 +1,72 @@
+#pragma once
+
+#include "control/daemon/services/requester.hh"
+#include "control/registry/instance.hh"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace wirebird::control {
+
+/// The instances that answer `$SRV.STATS`, anywhere in the cluster. It counts time in ticks, so a
+/// pause of this process drops no instance. On the loop of the services process.
+class catalogue {
+ public:
+  static constexpr std::chrono::milliseconds tick_time{200};
+
+  /// `broker` outlives this. `prefix`: of the discovery subjects.
+  catalogue(requester& broker, std::string prefix) : broker_(broker), prefix_(std::move(prefix)) {}
+
+  /// Asks, and drops silent instances. Call it each tick_time.
+  void tick();
+  /// Drops all instances: the next login may have other permissions.
+  void clear();
+
+  /// Every instance that answers has had the time to get here.
+  [[nodiscard]] bool is_complete() const noexcept;
+  /// By name and id.
+  [[nodiscard]] std::vector<service_instance> all() const;
+  /// returns: the instances of a service that have answered on their own subjects. So they may
+  /// bear the name, and our user may reach it. Valid until the loop goes on.
+  [[nodiscard]] std::vector<const service_instance*> confirmed(std::string_view name) const;
+
+ private:
+  using clock = std::chrono::steady_clock;
+  struct entry {
+    service_instance said;
+    std::size_t bytes = 0;        ///< of its answer
+    std::uint64_t heard_at = 0;   ///< tick
+    std::uint64_t check_at = 0;   ///< tick of the next request on its own subject
+    requester::ticket check = 0;  ///< that request, while it is open
+    bool is_confirmed = false;
+    bool is_forbidden = false;  ///< our user may not ask it on its own subject
+  };
+  /// By `NAME ID`.
+  using table = std::map<std::string, entry, std::less<>>;
+
+  void ask_all();
+  void on_answer_to_all(const requester::answer&, clock::time_point asked_at);
+  void check(table::iterator);
+  void on_checked(table::iterator, const requester::answer&, clock::time_point asked_at);
+  [[nodiscard]] bool has_room(std::size_t bytes) const noexcept;
+  void store(entry&, service_instance, std::size_t bytes, clock::time_point asked_at);
+  table::iterator drop(table::iterator);
+
+  requester& broker_;
+  std::string prefix_;
+  table entries_;
+  std::size_t bytes_ = 0;
+  std::deque<requester::ticket> rounds_;  ///< requests to all whose answers still count
+  std::uint64_t now_ = 0;                 ///< ticks since the login
+  std::uint64_t last_round_ = 0, next_round_ = 0;
+};
+
+}  // namespace wirebird::control

@@ -1,0 +1,138 @@
+#include "control/daemon/services/requester.hh"
+
+#include "control/common/secret_file.hh"
+#include "control/process/own_log.hh"
+#include "protocol/headers.hh"
+#include "protocol/json_reader.hh"
+#include "protocol/json_writer.hh"
+
+#include <array>
+#include <charconv>
+#include <stdexcept>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+namespace wirebird::control {
+
+namespace {
+
+std::string secret_in(const std::string& file) {
+  try {
+    std::string secret = file.empty() ? "" : read_secret(file);
+    if (const std::string note = note_on_spaces(file, secret); !note.empty())
+      own_log().write("services: " + note);
+    return secret;
+  } catch (const std::runtime_error& failure) {
+    own_log().write(std::string("services: ") + failure.what());
+    return "";
+  }
+}
+
+/// Every token of NATS begins with the encoding of `{"typ":"JWT","alg":"ed25519`.
+bool is_nats_token(std::string_view text) noexcept {
+  return text.starts_with("eyJ0eXAiOiJKV1QiLCJhbGciOiJlZDI1NTE5");
+}
+
+std::string login_of(const services_settings& settings) {
+  protocol::json_object_writer text;
+  text.add("name", std::string_view("wirebird-services"));
+  text.add("verbose", false);
+  text.add("protocol", std::int64_t{1});
+  text.add("headers", true);
+  text.add("no_responders", true);
+  text.add_if_set("user", settings.user);
+  text.add_if_set("pass", secret_in(settings.password_file));
+  const std::string token = secret_in(settings.token_file);
+  text.add_if_set("auth_token", token);
+  if (is_nats_token(token)) text.add_if_set("jwt", token);
+  return std::move(text).finish();
+}
+
+}  // namespace
+
+requester::requester(const services_settings& settings, end_receiver tell_end)
+    : login_(login_of(settings)),
+      on_end_(std::move(tell_end)),
+      max_control_line_(settings.max_control_line) {
+  append_hex(inbox_, random_.next());
+  inbox_ += '.';
+}
+
+void requester::connect(broker_client::socket connected) {
+  broker_ = std::make_shared<broker_client>(
+      std::move(connected), [this](const broker_client::message& one) { on_message(one); });
+  broker_->log_in(login_, {.on_info = [this](std::string_view text) { on_info(text); },
+                           .on_error = [this](std::string_view text) { on_error(text); },
+                           .on_end = [this] { on_end(); }});
+  broker_->start({inbox_ + "*"});
+  broker_->when_taken([this] { is_logged_in_ = is_connected(); });
+}
+
+bool requester::fits(std::string_view subject, std::size_t bytes) const noexcept {
+  constexpr std::size_t rest_of_line_max = 48;  // verb, ticket, two sizes, blanks
+  return bytes <= max_payload_ &&
+         subject.size() + inbox_.size() + rest_of_line_max <= max_control_line_;
+}
+
+requester::ticket requester::ask(std::string_view subject, std::string_view headers,
+                                 std::string_view body, receiver receive) {
+  if (!is_logged_in_ || !fits(subject, headers.size() + body.size())) return 0;
+  const ticket made = random_.next();
+  std::string reply = inbox_;
+  append_hex(reply, made);
+  if (!broker_->publish(subject, headers, body, reply)) return 0;
+  open_.emplace(made, open_request{std::string(subject), std::move(receive)});
+  return made;
+}
+
+void requester::on_message(const broker_client::message& one) {
+  const std::string_view digits = one.subject.substr(one.subject.rfind('.') + 1);
+  ticket which = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), which, 16);
+  if (one.body.empty() && protocol::headers(one.headers).status() == "503")
+    tell(which, {outcome::no_responders});
+  else
+    tell(which, {outcome::answered, one.headers, one.body});
+}
+
+void requester::on_info(std::string_view text) {
+  const std::array<protocol::json_member, 2> members{
+      {{"max_payload", &max_payload_}, {"ldm", &is_leaving_}}};
+  static_cast<void>(protocol::read_json_object(text, members));
+}
+
+void requester::on_error(std::string_view text) {
+  constexpr std::string_view refusal = "Permissions Violation for Publish to \"";
+  if (text.starts_with(refusal)) {
+    text.remove_prefix(refusal.size());
+    fail(text.substr(0, text.rfind('"')), outcome::forbidden);
+    return;
+  }
+  // Every other error ends the connection or takes the inbox away.
+  error_ = text;
+  broker_->end();
+}
+
+void requester::on_end() {
+  broker_.reset();
+  const bool was_logged_in = std::exchange(is_logged_in_, false);
+  fail("", outcome::lost);
+  on_end_(was_logged_in, std::exchange(error_, {}));
+}
+
+void requester::tell(ticket which, const answer& what) {
+  const auto found = open_.find(which);
+  if (found == open_.end()) return;
+  const receiver receive = found->second.receive;  // it may forget its request
+  receive(what);
+}
+
+void requester::fail(std::string_view subject, outcome why) {
+  std::vector<ticket> failed;
+  for (const auto& [which, each] : open_)
+    if (subject.empty() || each.subject == subject) failed.push_back(which);
+  for (const ticket each : failed) tell(each, {why});
+}
+
+}  // namespace wirebird::control

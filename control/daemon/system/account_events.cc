@@ -1,0 +1,114 @@
+#include "control/daemon/system/account_events.hh"
+
+#include <algorithm>
+#include <chrono>
+#include <span>
+#include <utility>
+
+namespace wirebird::control {
+
+namespace {
+
+constexpr auto numbers_interval = std::chrono::seconds(30);  // as in nats-server
+/// About 1 MB of events.
+constexpr std::size_t accounts_per_round = 500;
+/// Workers copy the statistics of all accounts for a round. This pause keeps that near 1 % of their
+/// time.
+constexpr auto pause_per_account = std::chrono::microseconds(5);
+constexpr std::chrono::microseconds retry_pause = std::chrono::milliseconds(200);
+
+/// An account's name becomes part of a subject, where these bytes would end it.
+bool fits_in_subject(std::string_view text) noexcept {
+  return text.find_first_of(" \t\r\n") == std::string_view::npos;
+}
+
+}  // namespace
+
+account_events::account_events(boost::asio::io_context& loop, snapshot_source snapshots,
+                               system_publisher publish, message_context& context)
+    : snapshots_(std::move(snapshots)),
+      publish_(std::move(publish)),
+      context_(context),
+      pause_(loop),
+      heartbeat_(loop) {}
+
+void account_events::on_client(client_report client) {
+  if (clients_.size() < clients_waiting_max)
+    clients_.push_back(std::move(client));
+  else
+    wanted_ = scope::ever_used;
+  start_round();
+}
+
+void account_events::announce_all() {
+  announce(scope::ever_used);
+}
+
+void account_events::announce(scope accounts) {
+  wanted_ = std::max(wanted_, accounts);
+  start_round();
+  heartbeat_.expires_after(numbers_interval);
+  heartbeat_.async_wait([this](boost::system::error_code error) {
+    if (!error) announce(scope::with_clients);
+  });
+}
+
+void account_events::start_round() {
+  if (std::exchange(is_busy_, true)) return;
+  // Clients that arrive after this call may be missing from the snapshot's numbers, so they wait
+  // for the next round.
+  snapshots_({.accounts = true},
+             [this, count = clients_.size(),
+              accounts = std::exchange(wanted_, scope::none)](const snapshot& from) {
+               add_accounts(accounts, from);
+               run_round(count, from);
+             });
+}
+
+void account_events::run_round(std::size_t count, const snapshot& from) {
+  const auto clients = std::span(clients_).first(count);
+  for (const client_report& each : clients)
+    if (!has_failed(each)) changed_.emplace(from.account_of(each));
+  const bool is_taken = publish_numbers(from);
+  for (const client_report& each : clients) {
+    const system_message event = event_of(each, from, context_);
+    if (fits_in_subject(event.subject)) publish_(event.subject, event.body, "");
+  }
+  clients_.erase(clients_.begin(), clients_.begin() + std::ssize(clients));
+  pause_.expires_after(is_taken ? pause_per_account * std::ssize(from.account_totals)
+                                : retry_pause);
+  pause_.async_wait([this](boost::system::error_code) {
+    is_busy_ = false;
+    if (!clients_.empty() || !changed_.empty() || !repeated_.empty() || wanted_ != scope::none)
+      start_round();
+  });
+}
+
+void account_events::add_accounts(scope accounts, const snapshot& from) {
+  if (accounts == scope::none) return;
+  for (std::size_t id = 0; id < from.account_totals.size(); ++id) {
+    const account_statistics& each = from.account_totals[id];
+    if ((accounts == scope::ever_used ? each.total_clients : each.clients) + each.leaf_nodes > 0)
+      repeated_.insert(from.accounts->all()[id].name);
+  }
+}
+
+/// Accounts that have changed go first. What the broker does not take waits for the next round.
+bool account_events::publish_numbers(const snapshot& from) {
+  const auto publish = [&](const std::string& account) {
+    if (account == global_account || !fits_in_subject(account)) return true;
+    const std::string body = connections_event(account, from, context_);
+    return publish_("$SYS.SERVER.ACCOUNT." + account + ".CONNS", body, "") &&
+           publish_("$SYS.ACCOUNT." + account + ".SERVER.CONNS", body, "");
+  };
+  std::size_t left = accounts_per_round;
+  for (std::set<std::string>* const waiting : {&changed_, &repeated_}) {
+    for (; left > 0 && !waiting->empty(); --left) {
+      if (!publish(*waiting->begin())) return false;
+      waiting->erase(waiting->begin());
+    }
+  }
+  return true;
+}
+
+}  // namespace wirebird::control

@@ -1,0 +1,58 @@
+#pragma once
+
+#include "control/daemon/system/client_events.hh"
+#include "control/daemon/system/message_context.hh"
+#include "control/daemon/system/system_access.hh"
+
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+namespace wirebird::control {
+
+/// Publishes the `$SYS.ACCOUNT.*` events: clients that come and go, and the number of clients of
+/// each account, from which other servers enforce connection limits. It works in rounds of one
+/// snapshot each. On the loop.
+class account_events {
+ public:
+  /// `context` outlives this object.
+  account_events(boost::asio::io_context&, snapshot_source, system_publisher, message_context&);
+
+  /// A client has come or gone, or a login has failed.
+  void on_client(client_report);
+  /// Publishes the number of clients of every account that has ever had one, because events may
+  /// have been lost or a server is new. From then on it repeats those above zero twice a minute.
+  void announce_all();
+
+  /// Clients of which nothing was published yet; further ones get no event of their own.
+  static constexpr std::size_t clients_waiting_max = 4096;
+
+ private:
+  enum class scope : std::uint8_t { none, with_clients, ever_used };
+
+  void announce(scope);
+  void start_round();
+  /// `count`: the clients that this round is for.
+  void run_round(std::size_t count, const snapshot&);
+  void add_accounts(scope, const snapshot&);
+  /// returns: false if the broker has not taken a message.
+  [[nodiscard]] bool publish_numbers(const snapshot&);
+
+  snapshot_source snapshots_;
+  system_publisher publish_;
+  message_context& context_;
+  std::vector<client_report> clients_;
+  std::set<std::string> changed_;   ///< accounts whose clients have come or gone
+  std::set<std::string> repeated_;  ///< accounts of announce() that are left
+  scope wanted_ = scope::none;
+  bool is_busy_ = false;  ///< a round or the pause after it has begun
+  boost::asio::steady_timer pause_;
+  boost::asio::steady_timer heartbeat_;
+};
+
+}  // namespace wirebird::control

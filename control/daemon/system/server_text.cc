@@ -1,0 +1,121 @@
+#include "control/daemon/system/server_text.hh"
+
+#include "control/common/go_text.hh"
+#include "control/daemon/monitor/gatewayz.hh"
+#include "control/daemon/monitor/text/account_text.hh"
+#include "control/daemon/monitor/text/server_fields.hh"
+
+#include <algorithm>
+#include <string_view>
+#include <thread>
+#include <utility>
+
+namespace wirebird::control {
+
+namespace {
+
+/// Counted at the start, because the sandbox allows no file later.
+const unsigned machine_cores = std::thread::hardware_concurrency();
+
+std::size_t active_accounts(const snapshot& from) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      from.account_totals, [](const account_statistics& each) { return each.clients > 0; }));
+}
+
+void add_route_figures(json_text& out, const snapshot& from) {
+  if (from.cluster.routes.empty()) return;
+  out.begin_array("routes");
+  for (const cluster_view::route& each : from.cluster.routes) {
+    const protocol::plane::connection_row figures = from.route(each.id);
+    out.begin_object();
+    out.add("rid", each.id);
+    out.add_unless_empty("name", each.peer_name);
+    add_traffic(out, "sent", figures.out_msgs, figures.out_bytes);
+    add_traffic(out, "received", figures.in_msgs, figures.in_bytes);
+    out.add("pending", figures.pending_bytes);
+    out.end_object();
+  }
+  out.end_array();
+}
+
+void add_members(json_text& out, const snapshot& from, std::uint64_t number) {
+  out.add("name", from.server.peer_name());
+  out.add("host", from.server.host);
+  out.add("id", from.server.server_id);
+  out.add_unless_empty("cluster", from.cluster.name);
+  out.add("ver", from.server.version);
+  add_labels(out, from.server);
+  out.add("seq", number);
+  // A clustered engine speaks for itself, and its peers must not place streams on this name.
+  const bool has_jetstream = from.server.engine.is_on && from.server.engine.peer_name.empty();
+  out.add("jetstream", has_jetstream);
+  out.add("flags", has_jetstream ? 1 : 0);
+  out.add("time", go_time(from.now_ns));
+}
+
+}  // namespace
+
+void add_server(json_text& out, const snapshot& from, std::uint64_t number) {
+  out.begin_object("server");
+  add_members(out, from, number);
+  out.end_object();
+}
+
+std::string server_message(const snapshot& from, std::uint64_t number) {
+  json_text out(0);
+  out.begin_object();
+  add_members(out, from, number);
+  out.end_object();
+  return std::move(out).take();
+}
+
+std::string envelope(const snapshot& from, std::uint64_t number, std::string_view data,
+                     const std::optional<request_error>& error) {
+  json_text out(0);
+  out.begin_object();
+  add_server(out, from, number);
+  if (!data.empty()) out.add_json("data", data);
+  if (error) {
+    out.begin_object("error");
+    out.add("code", error->code);
+    out.add("description", error->description);
+    out.end_object();
+  }
+  out.end_object();
+  return std::move(out).take();
+}
+
+std::string statsz_message(const snapshot& from, std::uint64_t number, std::size_t servers) {
+  json_text out(0);
+  out.begin_object();
+  add_server(out, from, number);
+  out.begin_object("statsz");
+  out.add("start", go_time(from.start_ns()));
+  out.add("mem", from.memory_bytes);
+  out.add("cores", machine_cores);
+  out.add("cpu", from.cpu_percent);
+  out.add("connections", from.clients());
+  out.add("total_connections", from.counter("broker.connections"));
+  out.add("active_accounts", active_accounts(from));
+  out.add("subscriptions", from.subscriptions());
+  add_traffic(out, "sent", from.counter("broker.out_msgs"), from.counter("broker.out_bytes"));
+  add_traffic(out, "received", from.counter("broker.in_msgs"), from.counter("broker.in_bytes"));
+  add_traffic(out, "sent_to_clients", from.counter_of_clients("out_msgs"),
+              from.counter_of_clients("out_bytes"));
+  add_traffic(out, "received_from_clients", from.counter_of_clients("in_msgs"),
+              from.counter_of_clients("in_bytes"));
+  out.add("slow_consumers", from.slow_consumers());
+  add_slow_consumer_stats(out, from, true);
+  out.add_unless_zero("stale_connections", from.counter("broker.stale_connections"));
+  add_stale_connection_stats(out, from, true);
+  out.add_unless_zero("stalled_clients", from.counter("broker.publishers_throttled"));
+  add_route_figures(out, from);
+  add_gateway_statistics(out, from);
+  out.add("active_servers", servers);
+  out.add("gomaxprocs", from.server.workers);
+  out.end_object();
+  out.end_object();
+  return std::move(out).take();
+}
+
+}  // namespace wirebird::control

@@ -1,0 +1,35 @@
+#pragma once
+
+#include "control/common/json_text.hh"
+#include "control/daemon/plane/snapshot.hh"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace wirebird::control {
+
+/// Adds the object `server`, which begins every answer and event of a server. `number`: greater
+/// than that of the last message.
+void add_server(json_text&, const snapshot&, std::uint64_t number);
+
+/// returns: the bare `server` object, which is the body of the SHUTDOWN and LAMEDUCK events.
+[[nodiscard]] std::string server_message(const snapshot&, std::uint64_t number);
+
+struct request_error {
+  int code = 0;  ///< 400: the request is malformed; 500: it has failed
+  std::string description;
+};
+
+/// returns: the answer to a request. `data`: JSON; empty: the answer has none.
+[[nodiscard]] std::string envelope(const snapshot&, std::uint64_t number, std::string_view data,
+                                   const std::optional<request_error>& = {});
+
+/// `statsz`: the figures that a server publishes every 30 s. `servers`: those of the cluster that
+/// are active, this one included. returns: a whole message. requires: the snapshot has the
+/// statistics of accounts.
+[[nodiscard]] std::string statsz_message(const snapshot&, std::uint64_t number,
+                                         std::size_t servers);
+
+}  // namespace wirebird::control

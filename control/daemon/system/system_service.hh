@@ -1,0 +1,97 @@
+#pragma once
+
+#include "control/common/broker_client.hh"
+#include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/system/account_events.hh"
+#include "control/daemon/system/active_servers.hh"
+#include "control/daemon/system/connection_limits.hh"
+#include "control/daemon/system/engine_requests.hh"
+#include "control/daemon/system/mqtt_limits.hh"
+#include "control/daemon/system/requests.hh"
+#include "control/daemon/system/server_commands.hh"
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+namespace wirebird::control {
+
+/// This server in the system account: answers requests, and publishes its figures. On the loop.
+class system_service {
+ public:
+  /// Renders a plan with new figures and passes the page to `user`, on the loop.
+  using page_maker = std::function<void(page_plan, std::function<void(page)> user)>;
+
+  system_service(boost::asio::io_context&, std::string server_id, order_sender&, server_access,
+                 page_maker);
+
+  /// wirebird has given control a connection to the broker, in place of any earlier one.
+  void connect(broker_client::socket);
+
+  /// `observer` gets the messages whose subjects begin with `inbox`, and the events about other
+  /// servers. Before connect().
+  void observe(std::string inbox, broker_client::receiver observer);
+  [[nodiscard]] system_publisher publisher();
+  /// null without a storage engine.
+  [[nodiscard]] engine_requests* engine() noexcept { return engine_ ? &*engine_ : nullptr; }
+
+  /// A client of an account has come or gone, or a login has failed.
+  void on_client(client_report);
+  /// Events about clients were lost on their way from the workers.
+  void on_lost_events();
+
+  /// This server has entered lame duck mode: tells the other servers.
+  void tell_lame_duck();
+
+  /// This server is about to end: tells the other servers. `then`: once the broker has the message,
+  /// or if there is no way to it.
+  void tell_end(std::function<void()> then);
+
+  /// Requests that wait for their answers; further ones get none.
+  static constexpr std::size_t under_way_max = 256;
+  /// The same for each account that asks through an import. An account that reaches this limit
+  /// takes nothing from operators or other accounts.
+  static constexpr std::size_t of_account_max = 16;
+  /// Accounts whose requests wait.
+  static constexpr std::size_t asking_accounts_max = 1024;
+
+ private:
+  void on_message(const broker_client::message&);
+  void answer(const broker_client::message&);
+  /// Counts a request. `account`: empty for operators. returns: false if too many wait.
+  [[nodiscard]] bool begin_request(const std::string& account);
+  void end_request(const std::string& account);
+  void with_snapshot(const rows_wanted&, std::function<void(const snapshot&)>);
+  void publish_about_server(std::string_view suffix, const snapshot&);
+  void publish_statsz();
+  void set_timer();
+
+  std::string server_id_;
+  std::string statsz_subject_;
+  page_maker make_page_;
+  std::shared_ptr<broker_client> broker_;
+  std::string observer_inbox_;
+  broker_client::receiver observer_;
+  message_context context_;
+  server_commands commands_;
+  active_servers others_;
+  server_access server_;
+  account_events events_;
+  std::optional<connection_limits> limits_;  ///< absent without a cluster
+  std::optional<engine_requests> engine_;
+  std::optional<mqtt_limits> mqtt_limits_;        ///< for a standalone engine with an MQTT port
+  std::map<std::string, std::size_t> under_way_;  ///< requests by account
+  boost::asio::steady_timer timer_;
+  std::chrono::milliseconds pause_;  ///< until the next figures
+};
+
+}  // namespace wirebird::control

@@ -1,0 +1,92 @@
+#pragma once
+
+#include "control/daemon/monitor/traffic/history.hh"
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace wirebird::control::tier {
+
+/// One moment on both clocks.
+struct moment {
+  std::chrono::steady_clock::time_point steady{};
+  std::int64_t wall_ns = 0;  ///< since 1970
+};
+
+enum class node_state : std::uint8_t {
+  up,
+  leaving,  ///< in lame duck mode, or shutting down
+  silent,   ///< still linked, but it has stopped answering
+  lost,     ///< its links ended without notice
+  left,     ///< they ended after it had announced that
+};
+
+/// All connections of one kind between two nodes, as one of them reports them.
+struct node_link {
+  std::string rtt;
+  std::uint64_t in_msgs = 0;
+  std::uint64_t out_msgs = 0;
+  std::uint64_t pending_bytes = 0;
+  std::uint64_t in_msgs_per_second = 0;
+  std::uint64_t out_msgs_per_second = 0;
+};
+
+struct link_report {
+  std::map<std::string, node_link> by_peer;  ///< by the id of the other node
+  moment time;
+};
+
+/// Which viewers a server's own monitoring port would admit.
+struct monitor_access {
+  bool is_known = false;
+  bool is_public = false;  ///< it has a monitoring port on an address other than loopback
+  /// `monitor_allow`; nothing for a Wirebird server that has not reported it.
+  std::optional<std::vector<std::string>> allowed;
+};
+
+/// Counts of a STATSZ message, from which the next one gives rates.
+struct traffic_counts {
+  using counts = std::array<std::uint64_t, 4>;  ///< the first columns of history_point
+
+  counts total{};
+  std::map<std::string, counts> links;  ///< parts of `total`
+  moment time;
+};
+
+/// A server of the tier, or a leaf node or cluster that is known only from the links to it.
+struct node {
+  std::string id{};
+  std::string name{};
+  std::string cluster{};
+  std::string kind = "unknown";
+  std::string version{};
+  std::string reporter{};  ///< id of a server with a link to it; empty for a server
+  node_state state = node_state::up;
+  std::int64_t since_ns = 0;  ///< when it entered that state
+
+  bool is_server = false;   ///< it has sent a message in the system account
+  bool had_route = false;   ///< to this server; then no other link counts
+  bool was_linked = false;  ///< so that the end of its links means its loss
+  bool is_leaving = false;
+  unsigned unanswered = 0;  ///< rounds of requests
+  std::chrono::steady_clock::time_point unanswered_since{};
+
+  monitor_access access{};
+  std::map<std::string, link_report> links{};    ///< by kind: route, leaf, gateway
+  std::map<std::string, std::string> members{};  ///< of its object in /tierz, as JSON
+  std::optional<traffic_counts> counts{};
+  std::deque<history_point> history{};  ///< from STATSZ, for a server without /historyz
+
+  [[nodiscard]] bool is_gone() const noexcept {
+    return state == node_state::lost || state == node_state::left;
+  }
+  [[nodiscard]] bool has_insight() const { return members.contains("traffic"); }
+};
+
+}  // namespace wirebird::control::tier

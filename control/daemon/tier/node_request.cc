@@ -1,0 +1,87 @@
+#include "control/daemon/tier/node_request.hh"
+
+#include "protocol/json_writer.hh"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+namespace wirebird::control::tier {
+
+namespace {
+
+struct node_endpoint {
+  std::string_view name;
+  std::string_view request;
+  bool is_wirebird_only = false;
+};
+
+constexpr std::array<node_endpoint, 15> node_endpoints{{
+    {"varz", "VARZ"},
+    {"connz", "CONNZ"},
+    {"subsz", "SUBSZ"},
+    {"routez", "ROUTEZ"},
+    {"leafz", "LEAFZ"},
+    {"gatewayz", "GATEWAYZ"},
+    {"jsz", "JSZ"},
+    {"accountz", "ACCOUNTZ"},
+    {"accstatz", ""},  // a request about accounts, which every server gets
+    {"healthz", "HEALTHZ"},
+    {"trafficz", "TRAFFICZ", true},
+    {"historyz", "HISTORYZ", true},
+    {"workerz", "WORKERZ", true},
+    {"eventz", "EVENTZ", true},
+    {"servicez", "SERVICEZ", true},
+}};
+
+/// nats-server numbers the states of connections.
+std::uint64_t state_number(std::string_view state) {
+  if (state.empty() || state == "open") return 0;
+  if (state == "closed") return 1;
+  if (state == "any" || state == "all") return 2;
+  throw bad_query("Error decoding state for " + std::string(state));
+}
+
+protocol::json_object_writer options_of(const query& asked) {
+  protocol::json_object_writer options;
+  for (const char* name : {"offset", "limit", "cid", "since", "seconds"})
+    options.add_unless_zero(name, asked.unsigned_integer(name));
+  for (const char* name : {"sort", "user", "test", "acc"})
+    options.add_if_set(name, asked.text(name));
+  options.add_if_set("account", asked.text("acc"));
+  options.add_unless_zero("state", state_number(asked.text("state")));
+  for (const char* name : {"auth", "buckets"})
+    if (asked.boolean(name)) options.add(name, true);
+  if (asked.boolean("unused")) options.add("include_unused", true);
+  if (asked.text("subs") == "detail")
+    options.add("subscriptions_detail", true);
+  else if (asked.boolean("subs"))
+    options.add("subscriptions", true);
+  return options;
+}
+
+}  // namespace
+
+node_request request_for_endpoint(const node& of, const query& asked) {
+  const std::string name(asked.text("endpoint"));
+  const auto* const found = std::ranges::find(node_endpoints, name, &node_endpoint::name);
+  if (found == node_endpoints.end()) {
+    std::string known;
+    for (const node_endpoint& each : node_endpoints) known.append(" ").append(each.name);
+    throw bad_query("endpoint must be one of:" + known);
+  }
+  if (found->is_wirebird_only && !of.has_insight())
+    throw bad_query(of.name + " does not serve " + name + " to other servers");
+  // The id is a peer's text, and becomes part of a protocol line.
+  if (of.id.find_first_of(" \t\r\n.*>") != std::string::npos)
+    throw bad_query("the id of " + of.name + " cannot be part of a subject");
+  protocol::json_object_writer options = options_of(asked);
+  if (!found->request.empty())
+    return {"$SYS.REQ.SERVER." + of.id + "." + std::string(found->request),
+            std::move(options).finish()};
+  options.add("server_name", of.name);
+  return {"$SYS.REQ.ACCOUNT.PING.STATZ", std::move(options).finish()};
+}
+
+}  // namespace wirebird::control::tier

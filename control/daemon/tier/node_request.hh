@@ -1,0 +1,20 @@
+#pragma once
+
+#include "control/common/query.hh"
+#include "control/daemon/tier/node.hh"
+
+#include <string>
+
+namespace wirebird::control::tier {
+
+/// A request in the system account.
+struct node_request {
+  std::string subject;
+  std::string body;
+};
+
+/// returns: the request that asks a server for the endpoint that the parameter `endpoint` names,
+/// with the other parameters. Only requests that change nothing can result. throws: bad_query.
+[[nodiscard]] node_request request_for_endpoint(const node&, const query&);
+
+}  // namespace wirebird::control::tier

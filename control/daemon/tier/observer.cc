@@ -1,0 +1,151 @@
+#include "control/daemon/tier/observer.hh"
+
+#include "control/daemon/system/requests.hh"
+#include "control/daemon/tier/reports.hh"
+
+#include <charconv>
+#include <utility>
+
+namespace wirebird::control::tier {
+
+namespace {
+
+moment read_clocks() {
+  const std::chrono::nanoseconds wall = std::chrono::system_clock::now().time_since_epoch();
+  return {std::chrono::steady_clock::now(), wall.count()};
+}
+
+page refusal(unsigned status, std::string text) {
+  return {.status = status,
+          .content_type = "text/plain; charset=utf-8",
+          .body = std::move(text),
+          .no_sniff = true};
+}
+
+}  // namespace
+
+observer::observer(boost::asio::io_context& loop, const std::string& server_id, surroundings around)
+    : around_(std::move(around)),
+      inbox_("$SYS._TIER." + server_id + "."),
+      roster_(server_id, read_clocks()),
+      round_timer_(loop),
+      tick_timer_(loop),
+      // Above the numbers of an earlier control, whose answers may still arrive.
+      last_number_(static_cast<std::uint64_t>(clock::now().time_since_epoch().count())) {
+  tick();
+}
+
+void observer::tick() {
+  const moment now = read_clocks();
+  roster_.review(around_.cluster(), now);
+  while (!open_.empty() && open_.begin()->second.deadline <= now.steady)
+    open_.extract(open_.begin())
+        .mapped()
+        .user(refusal(504, "the node has not answered in time, or its answer is above 2 MiB"));
+  tick_timer_.expires_after(std::chrono::seconds(1));
+  tick_timer_.async_wait([this](boost::system::error_code error) {
+    if (!error) tick();
+  });
+}
+
+void observer::on_message(const broker_client::message& one) {
+  const std::string_view kind = one.subject.substr(one.subject.rfind('.') + 1);
+  std::uint64_t number = 0;
+  if (std::from_chars(kind.data(), kind.data() + kind.size(), number).ec == std::errc())
+    on_node_answer(number, one.body);
+  else
+    read_report(roster_, kind, one.body, read_clocks());
+}
+
+void observer::on_request(const query& asked, const viewer& asking, respond user) {
+  if (awaited_ == 0 && clock::now() - round_at_ < round_lifetime)
+    return answer(asked, asking, user);
+  waiting_.emplace_back(
+      [this, asked, asking, user = std::move(user)] { answer(asked, asking, user); });
+  if (awaited_ == 0) begin_round();
+}
+
+void observer::begin_round() {
+  constexpr auto links_interval = std::chrono::milliseconds(1500);
+  const moment now = read_clocks();
+  round_at_ = now.steady;
+  awaited_ = 1;
+  roster_.review(around_.cluster(), now);
+  // A server's name must be known before the links to it are read.
+  ask_all("STATSZ");
+  ask_all("NODEZ");
+  ask_all("TRAFFICZ", R"({"limit":50,"auth":true})");
+  if (now.steady - links_at_ >= links_interval) {
+    links_at_ = now.steady;
+    for (const char* kind : {"VARZ", "ROUTEZ", "LEAFZ", "GATEWAYZ"}) ask_all(kind);
+  }
+  if (roster_.nodes().size() == 1) return advance_round();
+  round_timer_.expires_after(round_wait);
+  round_timer_.async_wait([this](boost::system::error_code) { advance_round(); });
+}
+
+void observer::ask_all(const std::string& kind, std::string_view body) {
+  const node_request asked{"$SYS.REQ.SERVER.PING." + kind, std::string(body)};
+  const bool is_sent = around_.publish(asked.subject, asked.body, inbox_ + kind);
+  if (is_sent && kind == "STATSZ") roster_.on_asked(read_clocks());
+  ++awaited_;
+  ask_self(asked, [this, kind](const page& made) {
+    read_report(roster_, kind, made.body, read_clocks());
+    advance_round();
+  });
+}
+
+void observer::ask_self(const node_request& asked, respond user) {
+  if (auto plan = plan_answer(asked.subject, asked.body, context_))
+    around_.show(std::move(*plan), std::move(user));
+  else
+    user({});
+}
+
+void observer::advance_round() {
+  if (--awaited_ > 0) return;
+  roster_.review(around_.cluster(), read_clocks());
+  for (const auto& each : std::exchange(waiting_, {})) each();
+}
+
+void observer::answer(const query& asked, const viewer& asking, const respond& user) {
+  try {
+    if (asked.text("node").empty() && asked.text("endpoint").empty())
+      return user({.body = render_tierz(roster_, asking, read_clocks(), asked.boolean("auth"))});
+    ask_node(asked, asking, user);
+  } catch (const bad_query& wrong) {
+    user(refusal(400, wrong.what()));
+  }
+}
+
+void observer::ask_node(const query& asked, const viewer& asking, const respond& user) {
+  const node* const target = roster_.find(asked.text("node"));
+  if (target == nullptr || !target->is_server)
+    return user(refusal(404, "node must be the id of a server that /tierz lists"));
+  if (!admits(roster_, *target, asking))
+    return user(refusal(403, "the monitoring of " + target->name + " does not admit your address"));
+  if (asked.text("endpoint") == "historyz" && !target->has_insight())
+    return user({.body = render_observed_history(*target, history_seconds(asked), read_clocks())});
+  const node_request request = request_for_endpoint(*target, asked);
+  if (target->is_gone()) return user(refusal(502, target->name + " is not connected"));
+  if (open_.size() == node_requests_max)
+    return user(refusal(503, "too many requests wait for other nodes"));
+  const std::uint64_t number = ++last_number_;
+  const bool is_self = target->id == roster_.own_id();
+  if (!is_self && !around_.publish(request.subject, request.body, inbox_ + std::to_string(number)))
+    return user(refusal(503, "this server cannot send requests in the system account now"));
+  open_[number] = {target->id, clock::now() + node_timeout, user};
+  if (is_self)
+    ask_self(request, [this, number](const page& made) { on_node_answer(number, made.body); });
+}
+
+void observer::on_node_answer(std::uint64_t number, std::string_view json) {
+  const auto found = open_.find(number);
+  if (found == open_.end()) return;
+  std::optional<opened_answer> opened = open_answer(json);
+  if (!opened || opened->server_id != found->second.node_id) return;
+  open_.extract(found).mapped().user(opened->error.empty() ? page{.body = std::move(opened->data)}
+                                                           : refusal(400, opened->error));
+}
+
+}  // namespace wirebird::control::tier

@@ -1,0 +1,71 @@
+#include "control/keeper/engine_log.hh"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace wirebird::agent {
+
+namespace {
+
+using meaning = engine_line::meaning;
+
+constexpr std::array<std::pair<std::string_view, keeper_report>, 5> engine_levels{{
+    {"] [DBG] ", keeper_report::debug},
+    {"] [INF] ", keeper_report::info},
+    {"] [WRN] ", keeper_report::warning},
+    {"] [ERR] ", keeper_report::error},
+    {"] [FTL] ", keeper_report::error},
+}};
+
+constexpr std::array<std::pair<std::string_view, meaning>, 7> state_lines{{
+    {"ID: ", meaning::id},
+    {"Listening for client connections on ", meaning::client_port},
+    {"Listening for MQTT clients on ", meaning::mqtt_port},
+    {"Server is ready", meaning::ready},
+    {"Reloaded server configuration", meaning::reloaded},
+    {"Failed to reload server configuration", meaning::reload_failed},
+    {"JetStream Shutdown", meaning::storage_closed},
+}};
+
+constexpr std::array noise_beginnings{
+    "Starting nats-server",
+    "Version: ", "Git: ", "Go build: ", "Name: ", "Cluster: ", "Cluster name is ",
+    "Using configuration file", "Plaintext passwords", "Listening for ", "Trapped ",
+    "Reloaded: ", "Entering lame duck", "Initiating Shutdown", "Server Exiting",
+    "Not extending remote", "The option `default_js_domain`", "Remote for System Account",
+    "Standalone server started in clustered", "Manually disable standalone",
+    // The banner.
+    "_ ", "| ", "\\_", "---", "https://"};
+
+bool is_noise(std::string_view text, keeper_report level) noexcept {
+  const auto has = [text](std::string_view part) { return text.find(part) != text.npos; };
+  const bool is_about_link = text.starts_with("127.0.0.1:") && (has(" - lid:") || has(" - rid:"));
+  return text.empty() || (is_about_link && level == keeper_report::info) ||
+         (is_about_link && has("Unknown account ") && has(" for remote subject ")) ||
+         has("dial tcp 127.0.0.1:0: ") || text.ends_with(" route on 127.0.0.1:0") ||
+         std::ranges::any_of(noise_beginnings,
+                             [text](const char* begin) { return text.starts_with(begin); });
+}
+
+}  // namespace
+
+engine_line read_engine_line(std::string_view line) noexcept {
+  engine_line made{.text = line};
+  const std::string_view after_pid = line.substr(std::min(line.find(']'), line.size()));
+  const auto level = std::ranges::find_if(
+      engine_levels, [after_pid](const auto& each) { return after_pid.starts_with(each.first); });
+  if (level == engine_levels.end()) return made;
+  made.level = level->second;
+  made.text = after_pid.substr(level->first.size());
+  made.text.remove_prefix(std::min(made.text.find_first_not_of(' '), made.text.size()));
+  for (const auto& [begin, what] : state_lines)
+    if (made.text.starts_with(begin)) made.what = what;
+  if (made.what == meaning::id) made.text.remove_prefix(made.text.rfind(' ') + 1);
+  if (made.what == meaning::client_port || made.what == meaning::mqtt_port)
+    made.text.remove_prefix(made.text.rfind(':') + 1);
+  if (made.what == meaning::other && is_noise(made.text, made.level)) made.what = meaning::noise;
+  return made;
+}
+
+}  // namespace wirebird::agent

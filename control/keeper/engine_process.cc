@@ -1,0 +1,106 @@
+#include "control/keeper/engine_process.hh"
+
+#include "control/keeper/keeper_messages.hh"
+
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+
+namespace wirebird::agent {
+
+namespace {
+
+constexpr int brief_run_ms_max = 20'000;
+constexpr std::size_t engine_line_bytes_max = keeper_packet_bytes_max / 2;
+
+/// In the child. The keeper has one thread, so everything is allowed here.
+[[noreturn]] void become_engine(const std::string& program, std::vector<std::string>& arguments,
+                                std::initializer_list<int> inherited, int output, pid_t parent) {
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid() != parent) _exit(1);
+  sigset_t none;
+  sigemptyset(&none);
+  sigprocmask(SIG_SETMASK, &none, nullptr);
+  dup2(output, STDOUT_FILENO);
+  dup2(output, STDERR_FILENO);
+  for (const int each : inherited) fcntl(each, F_SETFD, 0);
+  setenv(engine_variable, "1", 1);
+  // Under this name every Wirebird release says what it is; nats-server does not mind.
+  std::string name = "wirebird-engine";
+  std::vector<char*> all{name.data()};
+  for (std::string& each : arguments) all.push_back(each.data());
+  all.push_back(nullptr);
+  execv(program.c_str(), all.data());
+  std::fprintf(stderr, "cannot run %s: %s\n", program.c_str(), std::strerror(errno));
+  _exit(1);
+}
+
+}  // namespace
+
+engine_process::engine_process(const std::string& program, std::vector<std::string> arguments,
+                               std::initializer_list<int> inherited) {
+  std::array<int, 2> ends{};
+  if (pipe2(ends.data(), O_CLOEXEC) != 0) return;
+  output_ = owned_descriptor(ends[0]);
+  const owned_descriptor input(ends[1]);
+  const pid_t parent = getpid();
+  pid_ = fork();
+  if (pid_ == 0) become_engine(program, arguments, inherited, input.get(), parent);
+  if (pid_ < 0) dprintf(input.get(), "cannot start a process: %s\n", std::strerror(errno));
+}
+
+engine_process::~engine_process() {
+  static_cast<void>(finish());
+}
+
+std::optional<std::vector<std::string>> engine_process::read_lines() {
+  std::array<char, 16 * 1024> piece{};
+  const ssize_t size = read(output_.get(), piece.data(), piece.size());
+  if (size <= 0) return std::nullopt;
+  std::vector<std::string> lines;
+  for (const char one : std::string_view(piece.data(), static_cast<std::size_t>(size))) {
+    if (one == '\n')
+      lines.push_back(std::exchange(partial_line_, {}));
+    else if (partial_line_.size() < engine_line_bytes_max)
+      partial_line_ += one;
+  }
+  return lines;
+}
+
+void engine_process::signal(int number) const noexcept {
+  if (pid_ > 0) kill(pid_, number);
+}
+
+std::string engine_process::finish() {
+  if (pid_ <= 0) return "not started";
+  signal(SIGKILL);  // a process that is exiting keeps its status
+  int status = 0;
+  waitpid(std::exchange(pid_, -1), &status, 0);
+  if (WIFSIGNALED(status)) return strsignal(WTERMSIG(status));
+  return WEXITSTATUS(status) == 0 ? "" : "exit code " + std::to_string(WEXITSTATUS(status));
+}
+
+program_result run_briefly(const std::string& program, std::vector<std::string> arguments,
+                           std::initializer_list<int> inherited) {
+  engine_process child(program, std::move(arguments), inherited);
+  program_result result;
+  pollfd waited{child.output(), POLLIN, 0};
+  while (result.output.size() < engine_line_bytes_max && poll(&waited, 1, brief_run_ms_max) > 0) {
+    const auto lines = child.read_lines();
+    if (!lines) break;
+    for (const std::string& line : *lines)
+      if (!line.empty()) result.output += (result.output.empty() ? "" : "; ") + line;
+  }
+  result.has_succeeded = child.finish().empty();
+  return result;
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,55 @@
+#pragma once
+
+#include "control/os/descriptor.hh"
+
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <sys/types.h>
+
+namespace wirebird::agent {
+
+/// One run of the engine's program, as a child of the keeper. It ends with this object, and with
+/// the keeper.
+class engine_process {
+ public:
+  /// `inherited`: descriptors that stay open in it. A failure to start looks like a program that
+  /// prints the cause and exits.
+  engine_process(const std::string& program, std::vector<std::string> arguments,
+                 std::initializer_list<int> inherited);
+  ~engine_process();
+  engine_process(const engine_process&) = delete;
+  engine_process& operator=(const engine_process&) = delete;
+
+  /// Readable when read_lines() will not block.
+  [[nodiscard]] int output() const noexcept { return output_.get(); }
+  /// returns: the next lines of its standard output and error; nothing once it has closed them.
+  [[nodiscard]] std::optional<std::vector<std::string>> read_lines();
+  void signal(int number) const noexcept;
+  /// Kills it if it still runs. returns: how it ended, such as `exit code 1`; empty for success.
+  [[nodiscard]] std::string finish();
+
+ private:
+  pid_t pid_ = -1;
+  owned_descriptor output_;
+  std::string partial_line_;
+};
+
+struct program_result {
+  bool has_succeeded = false;
+  std::string output;  ///< its lines, joined by `; `
+};
+
+/// Runs the program to its end, for a limited time.
+[[nodiscard]] program_result run_briefly(const std::string& program,
+                                         std::vector<std::string> arguments,
+                                         std::initializer_list<int> inherited = {});
+
+/// The path under which a child reads a file that it has inherited.
+[[nodiscard]] inline std::string inherited_path(const owned_descriptor& file) {
+  return "/proc/self/fd/" + std::to_string(file.get());
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,24 @@
+#pragma once
+
+#include "control/config/engine/version.hh"
+
+#include <string>
+#include <vector>
+
+namespace wirebird::agent {
+
+struct engine_program {
+  std::string path;
+  config::engine_version version;
+  std::string error;  ///< not empty: there is none, and the other fields are not valid
+};
+
+/// The files that may be the engine, in order of preference, without this program itself.
+/// `configured`: a path, a name to search for, or empty for `nats-server`.
+[[nodiscard]] std::vector<std::string> engine_candidates(const std::string& configured);
+
+/// Runs the candidates until one turns out to be a nats-server that is recent enough.
+[[nodiscard]] engine_program choose_engine(const std::vector<std::string>& candidates,
+                                           const std::string& configured);
+
+}  // namespace wirebird::agent

@@ -1,0 +1,119 @@
+#include "control/keeper/foreign_engine.hh"
+
+#include "control/config/file/file_reader.hh"
+#include "control/config/resolve.hh"
+#include "control/keeper/keeper.hh"
+#include "control/keeper/store_access.hh"
+
+#include <fstream>
+#include <optional>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include <sys/stat.h>
+
+namespace wirebird::agent {
+
+namespace {
+
+/// Another process, as /proc shows it. It may end at any moment.
+class other_process {
+ public:
+  explicit other_process(std::filesystem::path directory) : directory_(std::move(directory)) {}
+
+  /// Wirebird may be installed under that name, too.
+  [[nodiscard]] bool is_nats_server() const {
+    std::string name;
+    std::getline(std::ifstream(directory_ / "comm"), name);
+    std::error_code gone;
+    return name.starts_with("nats-server") &&
+           !std::filesystem::equivalent(directory_ / "exe", "/proc/self/exe", gone);
+  }
+
+  [[nodiscard]] bool runs_as_root_or(uid_t user) const {
+    struct stat found {};
+    return stat(directory_.c_str(), &found) == 0 &&
+           (found.st_uid == 0 || found.st_uid == user || found.st_uid == geteuid());
+  }
+
+  [[nodiscard]] bool has_file_below(const std::string& prefix) const {
+    std::error_code gone;
+    for (std::filesystem::directory_iterator file(directory_ / "fd", gone), end; file != end;
+         file.increment(gone))
+      if (std::filesystem::read_symlink(file->path(), gone).string().starts_with(prefix))
+        return true;
+    return false;
+  }
+
+  /// returns: an empty path if it has no store, or if its options cannot be read.
+  [[nodiscard]] std::filesystem::path configured_store() const {
+    const std::vector<std::string> words = list("cmdline");
+    // An engine of Wirebird holds the lock, and its configuration has no path.
+    if (words.empty() || words.front() == "wirebird-engine") return {};
+    std::vector<const char*> arguments;
+    for (std::size_t i = 1; i < words.size(); ++i) arguments.push_back(words[i].c_str());
+    const config::parsed_flags flags = config::parse_flags(arguments);
+    config::map file;
+    for (const config::given_flag& each : flags.given) {
+      if (each.which->name() == "t" || each.which->name() == "signal") return {};
+      if (each.which->name() == "config") file = read(*each.content.as<std::string>());
+    }
+    const config::jetstream_options wanted = config::resolve(file, flags.given).run.jetstream;
+    if (!wanted.is_on) return {};
+    const std::string usual = default_store_dir(variable("TMPDIR").value_or("").c_str());
+    return seen_from_here(store_path(wanted.store_dir.empty() ? usual : wanted.store_dir));
+  }
+
+ private:
+  [[nodiscard]] std::vector<std::string> list(const char* name) const {
+    std::vector<std::string> all;
+    std::ifstream stream(directory_ / name);
+    for (std::string each; std::getline(stream, each, '\0');) all.push_back(each);
+    return all;
+  }
+
+  [[nodiscard]] std::optional<std::string> variable(const std::string& name) const {
+    for (const std::string& each : list("environ"))
+      if (each.starts_with(name + "=")) return each.substr(name.size() + 1);
+    return std::nullopt;
+  }
+
+  /// It may have another working directory, and other mounts.
+  [[nodiscard]] std::filesystem::path seen_from_here(const std::filesystem::path& its) const {
+    return directory_ / (its.is_absolute() ? "root" : "cwd") / its.relative_path();
+  }
+
+  [[nodiscard]] config::map read(const std::string& configuration) const {
+    const auto open_file = [this](const std::string& name) -> config::sources::file {
+      const std::filesystem::path file = seen_from_here(name);
+      std::error_code error;
+      // Reading a FIFO, a device or a file in /proc could block, or take bytes from its reader.
+      if (std::filesystem::file_size(file, error) == 0 || error) return {};
+      return config::system_sources(false).open(file);
+    };
+    const auto environment = [this](const std::string& name) { return variable(name); };
+    return config::read_configuration(configuration, {open_file, environment}).content;
+  }
+
+  std::filesystem::path directory_;
+};
+
+}  // namespace
+
+std::string foreign_engine(const std::filesystem::path& store, uid_t owner) {
+  std::error_code gone;
+  const std::string inside = (std::filesystem::canonical(store, gone) / "").string();
+  for (std::filesystem::directory_iterator each("/proc", gone), end; each != end;
+       each.increment(gone)) {
+    const other_process process(each->path());
+    if (!process.is_nats_server()) continue;
+    if (process.has_file_below(inside) ||
+        (process.runs_as_root_or(owner) &&
+         std::filesystem::equivalent(process.configured_store(), store, gone)))
+      return each->path().filename();
+  }
+  return "";
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,359 @@
+#include "control/keeper/keeper.hh"
+
+#include "control/config/rows/address.hh"
+#include "control/keeper/engine_log.hh"
+#include "control/keeper/engine_process.hh"
+#include "control/keeper/engine_program.hh"
+#include "control/keeper/memory_streams.hh"
+#include "control/keeper/spare_keeper.hh"
+#include "control/keeper/store_access.hh"
+#include "control/keeper/store_format.hh"
+#include "control/os/affinity.hh"
+#include "dataplane/worker/clock.hh"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <optional>
+#include <utility>
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+
+namespace wirebird::agent {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr duration restart_pause_min = 100ms;
+constexpr duration restart_pause_max = 5s;
+/// An engine that has run for so long is restarted after the shortest pause.
+constexpr duration stable_after = 10s;
+/// How often the keeper looks whether a postponed restart has become harmless.
+constexpr duration postponement = 5s;
+constexpr duration disk_look_interval = 500ms;
+/// For the transfer of Raft leaderships, and for the whole shutdown.
+constexpr duration handover_time_max = 5s;
+constexpr duration shutdown_time_max = 20s;
+
+void report(keeper_report type, std::string_view text = {}) {
+  const std::string packet = static_cast<char>(type) + std::string(text);
+  send(keeper_socket, packet.data(), std::min(packet.size(), keeper_packet_bytes_max),
+       MSG_NOSIGNAL);
+}
+
+/// The parts of keeper_command::configure.
+struct engine_setup {
+  std::string link_count;
+  std::string secret;
+  std::string links;
+  std::string body;
+};
+
+/// What the keeper knows of the engine that runs.
+struct running_engine {
+  running_engine(const std::string& program, const owned_descriptor& file, int lock,
+                 const engine_setup& setup)
+      : process(program, {"--config", inherited_path(file)}, {file.get(), lock}),
+        links(setup.links),
+        link_count(setup.link_count) {}
+
+  engine_process process;
+  std::string links;
+  std::string link_count;
+  instant started_at = worker::read_clock();
+  std::string id;
+  std::string client_port;
+  std::string mqtt_port = "0";
+  bool is_ready = false;
+  bool is_reloading = false;
+  bool is_current = true;  ///< it has been given the latest configuration
+  bool is_ending = false;  ///< because the keeper has told it to
+  instant interrupt_at = never;
+  instant kill_at = never;
+  instant restart_at = never;  ///< after a change that it cannot reload, or a full disk
+  bool has_told_postponement = false;
+  bool has_lacked_space = false;  ///< a stream then refuses to write until the next start
+};
+
+class keeper {
+ public:
+  explicit keeper(keeper_arguments arguments) : arguments_(std::move(arguments)) {}
+
+  int run() {
+    if (const std::string why_not = prepare(); !why_not.empty()) {
+      report(keeper_report::failure, why_not);
+      return 1;
+    }
+    report(keeper_report::version, program_.version.text() + " " + program_.path);
+    while (engine_ || !is_stopping_) {
+      if (store_.needs_spare && (!spare_ || spare_->descriptor() < 0))
+        spare_.emplace(arguments_.words());
+      std::array<pollfd, 3> waited{{{keeper_socket, POLLIN, 0},
+                                    {engine_ ? engine_->process.output() : -1, POLLIN, 0},
+                                    {spare_ ? spare_->descriptor() : -1, POLLIN, 0}}};
+      poll(waited.data(), waited.size(), timeout_ms());
+      if (waited[0].revents != 0 && !take_commands()) return 1;  // which kills the engine
+      if (waited[1].revents != 0) read_log();
+      if (waited[2].revents != 0) spare_.reset();
+      act(worker::read_clock());
+    }
+    return 0;
+  }
+
+ private:
+  std::string prepare() {
+    const std::vector<std::string> candidates = engine_candidates(arguments_.program);
+    if (candidates.empty()) return choose_engine(candidates, arguments_.program).error;
+    store_ = take_store(arguments_.store_dir, arguments_.user);
+    if (!store_.error.empty()) return store_.error;
+    if (!store_.warning.empty()) report(keeper_report::warning, store_.warning);
+    file_ = private_file("");
+    if (!file_)
+      return std::string("cannot make the engine's configuration: ") + std::strerror(errno);
+    return check_program(candidates);
+  }
+
+  std::string check_program(const std::vector<std::string>& candidates) {
+    engine_program found = choose_engine(candidates, arguments_.program);
+    if (!found.error.empty()) return found.error;
+    if (found.version < program_.version)
+      return found.path + " has been replaced by the older release " + found.version.text() +
+             ": restart Wirebird to use it";
+    program_ = std::move(found);
+    // Since the first check, only this release or an older one has written to the store.
+    if (has_started_) return "";
+    return store_conflict(store_path(arguments_.store_dir), program_.version,
+                          arguments_.is_clustered);
+  }
+
+  [[nodiscard]] int timeout_ms() const {
+    const instant next =
+        engine_ ? std::min({engine_->interrupt_at, engine_->kill_at, engine_->restart_at, look_at_})
+                : start_at_;
+    if (next == never) return -1;
+    const duration left = std::max(next - worker::read_clock(), duration::zero());
+    return static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count());
+  }
+
+  /// Of several configurations that wait, only the last counts. returns: false if wirebird is gone.
+  bool take_commands() {
+    owned_descriptor latest;
+    for (;;) {
+      char type = 0;
+      iovec piece{&type, 1};
+      alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> ancillary{};
+      msghdr message{nullptr, 0, &piece, 1, ancillary.data(), ancillary.size(), 0};
+      const ssize_t size = recvmsg(keeper_socket, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+      if (size < 0 && errno == EAGAIN) break;
+      if (size <= 0) return false;
+      if (type == static_cast<char>(keeper_command::stop)) is_stopping_ = true;
+      if (const cmsghdr* const rights = CMSG_FIRSTHDR(&message)) {
+        int number = -1;
+        std::memcpy(&number, CMSG_DATA(rights), sizeof number);
+        latest = owned_descriptor(number);
+      }
+    }
+    if (latest && !is_stopping_) configure(config::split(whole_content(latest), '\0'));
+    return true;
+  }
+
+  void configure(std::vector<std::string> parts) {
+    parts.resize(4);
+    engine_setup next{parts[0], parts[1], parts[2], parts[3]};
+    const owned_descriptor trial = private_file(next.links + next.body);
+    const program_result checked =
+        run_briefly(program_.path, {"-t", "--config", inherited_path(trial)}, {trial.get()});
+    if (!checked.has_succeeded) {
+      const std::string why = "the storage engine, nats-server " + program_.version.text() +
+                              ", refuses its configuration: " + checked.output;
+      if (setup_) return report(keeper_report::error, why + "; it keeps the previous one");
+      return fail(why);
+    }
+    if (!setup_) start_at_ = worker::read_clock();
+    setup_ = std::move(next);
+    if (engine_) engine_->is_current = false;
+  }
+
+  void fail(const std::string& why) {
+    report(keeper_report::failure, why);
+    is_stopping_ = true;
+  }
+
+  void act(instant now) {
+    if (!engine_) {
+      if (!is_stopping_ && now >= start_at_) start(now);
+      return;
+    }
+    running_engine& engine = *engine_;
+    if (is_stopping_ && !engine.is_ending) end(now);
+    if (now >= engine.interrupt_at) {
+      engine.interrupt_at = never;
+      engine.process.signal(SIGINT);
+    }
+    if (now >= engine.kill_at) {
+      engine.kill_at = never;
+      report(keeper_report::error, "The storage engine does not end, and is killed");
+      engine.process.signal(SIGKILL);
+    }
+    if (now >= look_at_) look_at_disk(now);
+    if (now >= engine.restart_at) restart_if_harmless(now);
+    if (engine.is_ready && !engine.is_current && !engine.is_reloading && !engine.is_ending) {
+      engine.is_current = true;
+      engine.is_reloading = overwrite(file_, engine.links + setup_->body);
+      if (engine.is_reloading) engine.process.signal(SIGHUP);
+    }
+  }
+
+  void look_at_disk(instant now) {
+    look_at_ = now + disk_look_interval;
+    // An engine that is restarted too early cannot start, and then serves no consumers either.
+    const bool is_full = is_disk_full(store_, is_full_) ||
+                         ((is_full_ || engine_->has_lacked_space) && refuses_new_files(store_));
+    if (std::exchange(is_full_, is_full) != is_full)
+      report(keeper_report::disk, is_full ? "full" : "free");
+    if (!is_full_ && !engine_->is_ending && std::exchange(engine_->has_lacked_space, false))
+      engine_->restart_at = now;
+  }
+
+  void start(instant now) {
+    std::string why_not = has_started_ ? check_program({program_.path}) : "";
+    if (why_not.empty() && !overwrite(file_, setup_->links + setup_->body))
+      why_not = std::strerror(errno);
+    start_at_ = why_not.empty() ? never : now + restart_pause_max;
+    if (why_not.empty())
+      engine_.emplace(program_.path, file_, store_.lock.get(), *setup_);
+    else
+      report(keeper_report::error, "Cannot start the storage engine: " + why_not);
+  }
+
+  /// In lame duck mode a clustered engine passes its leaderships on before it closes its streams.
+  void end(instant now) {
+    const bool hands_over = arguments_.is_clustered && engine_->is_ready;
+    if (hands_over) engine_->process.signal(SIGUSR2);
+    engine_->is_ending = true;
+    engine_->restart_at = never;
+    engine_->interrupt_at = hands_over ? now + handover_time_max : now;
+    engine_->kill_at = now + shutdown_time_max;
+  }
+
+  void restart_if_harmless(instant now) {
+    if (!may_have_memory_streams(engine_->client_port, engine_->id, setup_->secret)) {
+      report(keeper_report::info, "Restarting the storage engine");
+      return end(now);
+    }
+    engine_->restart_at = worker::read_clock() + postponement;
+    if (!std::exchange(engine_->has_told_postponement, true))
+      report(keeper_report::warning,
+             "The storage engine needs a restart, which would lose its memory streams: that waits "
+             "until there are none, or until Wirebird is restarted");
+  }
+
+  void read_log() {
+    const auto lines = engine_->process.read_lines();
+    if (!lines) return on_exit();
+    for (const std::string& line : *lines) on_line(read_engine_line(line));
+  }
+
+  void on_line(const engine_line& line) {
+    running_engine& engine = *engine_;
+    using enum engine_line::meaning;
+    switch (line.what) {
+      case noise: return;
+      case id: engine.id = line.text; return;
+      case client_port: engine.client_port = line.text; return;
+      case mqtt_port: engine.mqtt_port = line.text; return;
+      case ready:
+        has_started_ = engine.is_ready = true;
+        return report(keeper_report::started,
+                      engine.id + " " + engine.mqtt_port + " " + engine.link_count);
+      case reloaded:
+      case reload_failed:
+        engine.is_reloading = false;
+        if (engine.is_ending) return;
+        engine.restart_at =
+            line.what == reloaded && engine.links == setup_->links ? never : worker::read_clock();
+        if (line.what == reloaded) return report(keeper_report::reloaded);
+        // The rest of that line may list old and new values, with their secrets.
+        return report(keeper_report::warning,
+                      "engine: " + std::string(line.text.substr(0, line.text.find(": old="))));
+      case storage_closed:
+        if (engine.interrupt_at != never) engine.interrupt_at = worker::read_clock();
+        break;
+      case other: break;
+    }
+    if (line.level == keeper_report::error) last_error_ = line.text;
+    if (line.level == keeper_report::error && line.text.ends_with("no space left on device"))
+      engine.has_lacked_space = true;
+    report(line.level, "engine: " + std::string(line.text));
+  }
+
+  void on_exit() {
+    const instant now = worker::read_clock();
+    const std::string how = engine_->process.finish();
+    const bool was_told = engine_->is_ending;
+    if (was_told || now - engine_->started_at >= stable_after) pause_ = restart_pause_min;
+    start_at_ = was_told ? now : std::max(now, engine_->started_at + pause_);
+    pause_ = std::min(2 * pause_, restart_pause_max);
+    engine_.reset();
+    report(keeper_report::ended);
+    if (was_told) return;
+    const std::string cause = how.empty() ? "" : " (" + how + ")";
+    if (has_started_)
+      report(keeper_report::error,
+             "The storage engine has ended" + cause + "; it is started again");
+    else
+      fail("the storage engine has ended during its start" + cause + ": " + last_error_);
+  }
+
+  keeper_arguments arguments_;
+  store_access store_;
+  engine_program program_;
+  owned_descriptor file_;  ///< the configuration that the engine reads
+  std::optional<engine_setup> setup_;
+  std::optional<running_engine> engine_;
+  std::optional<spare_keeper> spare_;
+  instant start_at_ = never;
+  instant look_at_{};  ///< at the free space
+  bool is_full_ = false;
+  duration pause_ = restart_pause_min;
+  std::string last_error_;
+  bool has_started_ = false;  ///< some engine has been ready
+  bool is_stopping_ = false;
+};
+
+}  // namespace
+
+std::vector<std::string> keeper_arguments::words() const {
+  std::vector<std::string> all{keeper_name, store_dir, program, user,
+                               is_clustered ? "clustered" : "standalone"};
+  for (const unsigned cpu : cpus) all.push_back(std::to_string(cpu));
+  return all;
+}
+
+int run_keeper(int argc, char** argv) {
+  constexpr int first_cpu = 5;
+  if (argc < first_cpu || fcntl(keeper_socket, F_SETFD, FD_CLOEXEC) != 0) return 1;
+  // `pkill -HUP wirebird`, or a service manager that signals every process, means the server. The
+  // keeper's death would kill the engine.
+  sigset_t for_server;
+  sigemptyset(&for_server);
+  for (const int each : {SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2}) sigaddset(&for_server, each);
+  sigprocmask(SIG_BLOCK, &for_server, nullptr);
+  prctl(PR_SET_NAME, keeper_name);
+  keeper_arguments given{argv[1], argv[2], argv[3], std::string_view(argv[4]) == "clustered", {}};
+  for (int i = first_cpu; i < argc; ++i)
+    given.cpus.push_back(static_cast<unsigned>(std::strtoul(argv[i], nullptr, 10)));
+  if (const int error = given.cpus.empty() ? 0 : stay_on(given.cpus); error != 0)
+    report(keeper_report::warning,
+           std::string("cannot keep the engine off the workers' CPUs: ") + std::strerror(error));
+  return keeper(std::move(given)).run();
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,57 @@
+#include "control/keeper/spare_keeper.hh"
+
+#include "control/keeper/keeper_messages.hh"
+
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <utility>
+
+#include <fcntl.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+
+namespace wirebird::agent {
+
+namespace {
+
+/// The new program closes the inherited lock, and so gets its own only after the old engine's end.
+[[noreturn]] void stand_by(int lifeline, std::vector<std::string>& command) {
+  prctl(PR_SET_NAME, "wirebird-spare");
+  char byte = 0;
+  while (read(lifeline, &byte, 1) < 0 && errno == EINTR) {
+  }
+  byte = static_cast<char>(keeper_report::replaced);
+  if (send(keeper_socket, &byte, 1, MSG_NOSIGNAL) != 1) _exit(0);  // wirebird is gone as well
+  fcntl(keeper_socket, F_SETFD, 0);
+  std::vector<char*> words;
+  words.reserve(command.size() + 1);
+  for (std::string& each : command) words.push_back(each.data());
+  words.push_back(nullptr);
+  execv("/proc/self/exe", words.data());
+  _exit(1);
+}
+
+}  // namespace
+
+spare_keeper::spare_keeper(std::vector<std::string> command) {
+  std::array<int, 2> ends{};
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return;
+  owned_descriptor ours(ends[0]);
+  const owned_descriptor theirs(ends[1]);
+  pid_ = fork();
+  if (pid_ == 0) {
+    close(ours.get());
+    stand_by(theirs.get(), command);
+  }
+  if (pid_ > 0) lifeline_ = std::move(ours);
+}
+
+spare_keeper::~spare_keeper() {
+  if (pid_ <= 0) return;
+  kill(pid_, SIGKILL);
+  waitpid(pid_, nullptr, 0);
+}
+
+}  // namespace wirebird::agent

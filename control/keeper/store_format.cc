@@ -1,0 +1,131 @@
+#include "control/keeper/store_format.hh"
+
+#include "protocol/json_reader.hh"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstdint>
+#include <fstream>
+#include <system_error>
+#include <vector>
+
+namespace wirebird::agent {
+
+namespace {
+
+using config::engine_version;
+using std::filesystem::path;
+
+constexpr char index_magic = 11;
+/// The oldest release that reads each version of `index.db`, from version 1 on.
+constexpr std::array<engine_version, 4> index_readers{{{2, 10}, {2, 11}, {2, 12}, {2, 14}}};
+/// The oldest release with each API level, from level 1 on.
+constexpr std::array<engine_version, 5> level_releases{
+    {{2, 11}, {2, 12}, {2, 12, 5}, {2, 14}, {2, 15}}};
+/// What a later format than those needs at least.
+constexpr engine_version unknown_release{2, 16};
+constexpr std::size_t metadata_bytes_max = std::size_t{16} << 20;
+
+std::vector<path> entries_of(const path& directory) {
+  std::vector<path> all;
+  std::error_code error;
+  for (std::filesystem::directory_iterator each(directory, error), end; each != end;
+       each.increment(error))
+    all.push_back(each->path());
+  return all;
+}
+
+std::string beginning_of(const path& file, std::size_t bytes) {
+  std::error_code error;
+  const std::uintmax_t size = std::filesystem::file_size(file, error);  // fails for a FIFO
+  if (error) return "";
+  std::string text(std::min<std::uintmax_t>(size, bytes), '\0');
+  std::ifstream(file, std::ios::binary).read(text.data(), std::ssize(text));
+  return text;
+}
+
+template <std::size_t Count>
+engine_version release_for(const std::array<engine_version, Count>& known, unsigned number) {
+  if (number == 0) return {};
+  return number <= Count ? known[number - 1] : unknown_release;
+}
+
+/// 2.10 stores any metadata that a client sends, also a level. So the level counts only beside a
+/// field that 2.10 does not know: each stream has one, and each consumer that needs a level.
+engine_version needed_by_metadata(const path& directory) {
+  std::string level_text;
+  std::string compression;
+  std::string ack_policy;
+  std::string pause;
+  std::string priority_policy;
+  std::vector<std::string> priority_groups;
+  std::int64_t priority_timeout = 0;
+  const std::array level_member{protocol::json_member{"_nats.req.level", &level_text}};
+  const protocol::json_members metadata{level_member};
+  const std::string text = beginning_of(directory / "meta.inf", metadata_bytes_max);
+  const std::array<protocol::json_member, 7> members{{{"metadata", &metadata},
+                                                      {"compression", &compression},
+                                                      {"ack_policy", &ack_policy},
+                                                      {"pause_until", &pause},
+                                                      {"priority_policy", &priority_policy},
+                                                      {"priority_groups", &priority_groups},
+                                                      {"priority_timeout", &priority_timeout}}};
+  if (!protocol::read_json_object(text, members)) return {};
+  // A client's metadata cannot look like this, since its values are strings.
+  const bool is_new_stream = text.find(R"("allow_msg_ttl":true)") != text.npos ||
+                             text.find(R"("allow_msg_ttl":false)") != text.npos;
+  const bool is_new_consumer = !pause.empty() || !priority_policy.empty() ||
+                               !priority_groups.empty() || priority_timeout != 0 ||
+                               ack_policy == "flow_control";
+  unsigned level = 0;
+  if (is_new_stream || is_new_consumer)
+    std::from_chars(level_text.data(), level_text.data() + level_text.size(), level);
+  if (level > 0) return release_for(level_releases, level);
+  return compression.empty() ? engine_version{} : engine_version{2, 10};
+}
+
+/// `directory`: of a stream or of a Raft log.
+engine_version needed_by(const path& directory) {
+  engine_version needed = needed_by_metadata(directory);
+  for (const path& consumer : entries_of(directory / "obs"))
+    needed = std::max(needed, needed_by_metadata(consumer));
+  const std::string index = beginning_of(directory / "msgs/index.db", 2);
+  if (index.size() < 2) return needed;
+  std::error_code error;
+  const bool is_readable =
+      index[0] == index_magic && !std::filesystem::exists(directory / "meta.key", error);
+  return std::max(
+      needed, release_for(index_readers, is_readable ? static_cast<unsigned char>(index[1]) : 1));
+}
+
+}  // namespace
+
+std::string store_conflict(const path& store, const engine_version& engine, bool is_clustered) {
+  path some_stream;
+  bool has_raft_logs = false;
+  path newest;
+  engine_version needed;
+  for (const path& account : entries_of(store))
+    for (const bool is_log : {false, true})
+      for (const path& each : entries_of(account / (is_log ? "_js_" : "streams"))) {
+        if (is_log)
+          has_raft_logs = true;
+        else
+          some_stream = each;
+        if (const engine_version own = needed_by(each); own > needed) {
+          needed = own;
+          newest = each;
+        }
+      }
+  if (needed > engine)
+    return "nats-server " + engine.text() + " is too old for this store: " + newest.string() +
+           " needs " + needed.text() + " or later. Name such a program with jetstream_engine";
+  if (is_clustered && !has_raft_logs && !some_stream.empty())
+    return "a server without a cluster wrote " + some_stream.string() +
+           ", and a clustered engine would delete it as an orphan. Remove the cluster's port, or "
+           "back the streams up and restore them into a cluster with an empty store";
+  return "";
+}
+
+}  // namespace wirebird::agent

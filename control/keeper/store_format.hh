@@ -1,0 +1,22 @@
+#pragma once
+
+#include "control/config/engine/version.hh"
+
+#include <filesystem>
+#include <string>
+
+namespace wirebird::agent {
+
+/// Checks, without changing a file, that this engine can open the store without losing anything. A
+/// store has no version of its own, but each stream shows what wrote it:
+///
+/// - `msgs/index.db` exists since 2.10, and its second byte is the version of its format.
+/// - `meta.inf` has the key `compression` since 2.10. Since 2.11 it names the API level that the
+///   stream or consumer needs. In an encrypted store it cannot be read.
+///
+/// An older engine opens such a stream without an error, and ignores its compression or TTLs.
+/// returns: why the engine must not start, or an empty text.
+[[nodiscard]] std::string store_conflict(const std::filesystem::path& store,
+                                         const config::engine_version&, bool is_clustered);
+
+}  // namespace wirebird::agent

@@ -1,0 +1,9 @@
+# The programs load libcurl only when they need it; see curl_library.hh.
+curl_dep = declare_dependency(dependencies: [dependency('dl'),
+  dependency('libcurl', version: '>=7.85').partial_dependency(compile_args: true, includes: true)])
+os_deps = [curl_dep, threads_dep]
+os_lib = static_library('os',
+  'affinity.cc', 'child_process.cc', 'descriptor.cc', 'task_threads.cc',
+  include_directories: root_include, cpp_args: off_path_args,
+  dependencies: os_deps, override_options: in_groups)
+os_dep = declare_dependency(link_with: os_lib, dependencies: os_deps)

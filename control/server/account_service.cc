@@ -1,0 +1,163 @@
+#include "control/server/account_service.hh"
+
+#include "control/config/engine/domains.hh"
+#include "control/server/control_link/control_link.hh"
+#include "control/server/engine/storage_engine.hh"
+#include "control/server/resolver/resolver_thread.hh"
+#include "control/server/snapshots.hh"
+
+#include <algorithm>
+#include <utility>
+
+namespace wirebird::agent {
+
+namespace {
+
+std::vector<config::engine_account> engine_accounts_of(const jetstream_accounts& all) {
+  const auto limit = [](std::int64_t claimed) { return std::max<std::int64_t>(claimed, -1); };
+  std::vector<config::engine_account> made;
+  made.reserve(all.size());
+  for (const auto& [key, claimed] : all)
+    made.push_back({key,
+                    {.max_memory = limit(claimed.memory_storage),
+                     .max_file = limit(claimed.disk_storage),
+                     .max_streams = limit(claimed.streams),
+                     .max_consumers = limit(claimed.consumers),
+                     .max_ack_pending = limit(claimed.max_ack_pending),
+                     .memory_max_stream_bytes = limit(claimed.memory_max_stream_bytes),
+                     .disk_max_stream_bytes = limit(claimed.disk_max_stream_bytes),
+                     .max_bytes_required = claimed.max_bytes_required}});
+  return made;
+}
+
+}  // namespace
+
+account_service::account_service(log& sink, snapshots& current, worker_pool& workers,
+                                 control_link& control, storage_engine& engine)
+    : log_(sink), snapshots_(current), workers_(workers), control_(control), engine_(engine) {}
+
+account_service::~account_service() = default;
+
+std::string account_service::open(const config::options& options) {
+  if (!options.operators.is_on()) return "";
+  for (const config::trusted_operator& each : options.operators.trusted)
+    log_.info("Trusted operator: " + each.key);
+  resolver_ = std::make_unique<resolver_thread>(options);
+  if (const std::string error = resolver_->open(options); !error.empty())
+    return "Can't start the account resolver: " + error;
+  if (const std::string error = resolver_->probe(); !error.empty()) {
+    if (options.nic.empty()) return "Can't start the account resolver: " + error;
+    // The kernel may reach the URL only through the NIC, once the workers serve it.
+    log_.warning(
+        "The first request to the account resolver has failed, perhaps because the NIC carries no "
+        "traffic yet: " +
+        error);
+  }
+  const config::resolver_options& resolver = options.operators.resolver;
+  if (resolver.has_directory())
+    log_.info(std::string("Managing ") +
+              (resolver.kind == config::resolver_kind::full ? "all" : "some") +
+              " jwt in exclusive directory " + resolver.directory);
+  pin(options);
+  jetstream_ = options.jetstream;
+  engine_.set_accounts(engine_accounts_of(resolver_->jetstream()));
+  return "";
+}
+
+void account_service::start() {
+  if (resolver_ == nullptr) return;
+  resolver_->start(*workers_.all().front(), snapshots_.now().identity,
+                   std::bind_front(&account_service::apply, this));
+}
+
+void account_service::reload(const config::options& options) {
+  if (resolver_ == nullptr) return;
+  pin(options);
+  resolver_->reload(options.operators.preloaded);
+}
+
+void account_service::pin(const config::options& options) {
+  const std::lock_guard guard(mutex_);
+  pinned_ = options.operators.pinned_accounts;
+  if (!pinned_.empty())
+    pinned_.insert(std::ranges::lower_bound(pinned_, options.system_account),
+                   options.system_account);
+}
+
+pollfd account_service::watched() const noexcept {
+  return {resolver_ == nullptr ? -1 : resolver_->descriptor(), POLLIN, 0};
+}
+
+void account_service::serve() {
+  if (resolver_ != nullptr) resolver_->serve(std::bind_front(&account_service::apply, this));
+}
+
+void account_service::stop() {
+  if (resolver_ != nullptr) resolver_->stop();
+}
+
+std::optional<account_lookup> account_service::find(std::string_view key) {
+  const std::lock_guard guard(mutex_);
+  if (!pinned_.empty() && !std::ranges::binary_search(pinned_, key, std::less<>()))
+    return account_lookup{nullptr,
+                          "Account " + std::string(key) + " not listed as operator pinned account"};
+  const auto found = usable_.find(key);
+  if (found == usable_.end()) return std::nullopt;
+  // The resolver looks for a renewed token.
+  if (found->second->expires > 0 && wall_seconds() > found->second->expires) return std::nullopt;
+  return account_lookup{found->second, ""};
+}
+
+void account_service::fetch(std::string key, std::function<void(account_lookup)> done) {
+  {
+    const std::lock_guard guard(mutex_);
+    waiting_.emplace(key, std::move(done));
+  }
+  resolver_->fetch(std::move(key));
+}
+
+void account_service::publish(std::vector<accounts::account_change>& changes) {
+  for (accounts::account_change& each : changes) {
+    if (each.defined == nullptr ||
+        (jetstream_.domain.empty() && jetstream_.default_domains.empty()))
+      continue;
+    auto mapped = std::make_shared<accounts::account>(*each.defined);
+    config::add_domain_mappings(*mapped, jetstream_,
+                                jetstream_.is_on && mapped->claims->limits.enables_jetstream());
+    each.defined = std::move(mapped);
+  }
+  auto made = snapshots_.copy();
+  auto table = std::make_shared<const accounts::account_table>(*made->rules.account_table, changes,
+                                                               resolver_.get());
+  made->rules.account_table = std::move(table);
+  snapshots_.publish(std::move(made), workers_);
+  control_.show_accounts();
+  is_started_ = true;
+}
+
+void account_service::apply(resolver_news news) {
+  for (const auto& [level, text] : news.lines) log_.about_client(level, text);
+  // The first update also tells the workers where to ask for accounts.
+  if (!news.changes.empty() || !is_started_) publish(news.changes);
+  if (news.jetstream) engine_.set_accounts(engine_accounts_of(*news.jetstream));
+
+  const accounts::account_table& table = *snapshots_.now().rules.account_table;
+  std::vector<std::pair<std::function<void(account_lookup)>, account_lookup>> answers;
+  std::unique_lock guard(mutex_);
+  for (const accounts::account_change& each : news.changes)
+    if (usable_.erase(each.name) > 0 && each.defined != nullptr)
+      usable_.emplace(each.defined->logins->key, each.defined->logins);
+  for (const auto& [key, error] : news.answers) {
+    account_lookup result{nullptr, error};
+    if (const auto id = table.id_of(key); id && error.empty()) {
+      result.logins = table.find(*id)->logins;
+      usable_.emplace(result.logins->key, result.logins);
+    }
+    while (auto waiter = waiting_.extract(key))
+      answers.emplace_back(std::move(waiter.mapped()), result);
+  }
+  guard.unlock();
+  for (auto& [done, result] : answers) done(std::move(result));
+}
+
+}  // namespace wirebird::agent

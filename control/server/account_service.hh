@@ -1,0 +1,76 @@
+#pragma once
+
+#include "control/config/options.hh"
+#include "control/server/login/account_source.hh"
+#include "dataplane/accounts/account_table.hh"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <poll.h>
+
+namespace wirebird::agent {
+
+class control_link;
+class log;
+class resolver_thread;
+class snapshots;
+class storage_engine;
+class worker_pool;
+struct resolver_news;
+
+/// The accounts of operator mode. It passes the resolver's changes to the workers, to
+/// wirebird-control and to the storage engine, and only then to logins. Without an operator it does
+/// nothing. Main thread, except for the functions of account_source.
+class account_service final : public account_source {
+ public:
+  /// All of them outlive stop().
+  account_service(log&, snapshots&, worker_pool&, control_link&, storage_engine&);
+  ~account_service();
+  account_service(const account_service&) = delete;
+  account_service& operator=(const account_service&) = delete;
+
+  /// Opens the resolver's directory, or contacts its account server. Call it as the user that the
+  /// server will be. returns: one sentence on why it failed, or an empty text.
+  [[nodiscard]] std::string open(const config::options&);
+  /// requires: the workers run.
+  void start();
+  void reload(const config::options&);
+  /// For poll().
+  [[nodiscard]] pollfd watched() const noexcept;
+  /// After every poll().
+  void serve();
+  /// Call it while the workers still run.
+  void stop();
+
+  [[nodiscard]] std::optional<account_lookup> find(std::string_view key) override;
+  void fetch(std::string key, std::function<void(account_lookup)> done) override;
+
+ private:
+  void pin(const config::options&);
+  void apply(resolver_news);
+  void publish(std::vector<accounts::account_change>&);
+
+  log& log_;
+  snapshots& snapshots_;
+  worker_pool& workers_;
+  control_link& control_;
+  storage_engine& engine_;
+  config::jetstream_options jetstream_;  ///< for its domains, which no reload changes
+  std::unique_ptr<resolver_thread> resolver_;
+  bool is_started_ = false;
+
+  std::mutex mutex_;                 ///< guards the members below
+  std::vector<std::string> pinned_;  ///< sorted; empty: all accounts may log in
+  /// The accounts that logins have used. A key points into its value.
+  std::map<std::string_view, std::shared_ptr<const auth::account_logins>> usable_;
+  std::multimap<std::string, std::function<void(account_lookup)>> waiting_;
+};
+
+}  // namespace wirebird::agent

@@ -1,0 +1,82 @@
+#include "control/server/broker_rules.hh"
+
+#include "control/config/engine/domains.hh"
+#include "control/server/cluster/leaf_policy.hh"
+#include "control/server/login/login_delegate.hh"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+
+namespace wirebird::agent {
+
+namespace {
+
+broker::login_rules with_own(broker::login_rules rules, const auth::listener_logins& own) {
+  if (own.has_credentials()) rules.required = true;
+  if (!own.no_auth_user.empty()) {
+    rules.without_connect = true;
+    rules.is_announced = false;
+  }
+  if (own.timeout != duration::zero()) rules.timeout = own.timeout;
+  return rules;
+}
+
+}  // namespace
+
+broker::options rules_of(const config::options& options, const broker::options* previous) {
+  const config::client_limits& limits = options.limits;
+  constexpr std::uint32_t nine_digits =
+      999'999'999;  // the largest size that the protocol can express
+  broker::options rules;
+  rules.generation = options.generation;
+  rules.limits.max_control_line = limits.max_control_line;
+  rules.limits.max_payload = std::min(limits.max_payload, nine_digits);
+  rules.max_pending = limits.max_pending;
+  rules.max_connections = limits.max_connections;
+  rules.max_subscriptions = limits.max_subscriptions;
+  rules.max_sub_tokens = limits.max_sub_tokens;
+  rules.ping_interval = limits.ping_interval;
+  rules.ping_max = limits.ping_max;
+  rules.write_deadline = limits.write_deadline;
+  rules.headers = limits.headers;
+  const auth::rules& logins = options.authorization;
+  rules.login.required = logins.required();
+  rules.login.without_connect = !logins.no_auth_user.empty() || logins.admits_anonymous;
+  // Some clients send the password of a system user only if INFO asks for a login.
+  rules.login.is_announced = logins.admits_anonymous;
+  rules.login.challenges =
+      std::ranges::any_of(logins.users, [](const auth::user& one) { return one.key.has_value(); });
+  if (logins.timeout != duration::zero()) rules.login.timeout = logins.timeout;
+  if (logins.by_tokens || logins.callout) {
+    rules.login.challenges = true;
+    rules.login.verdict_timeout = rules.login.timeout + delegated_login_grace;
+  }
+  rules.websocket_login = with_own(rules.login, logins.over_websocket);
+  rules.websocket_ping_interval = options.websocket.ping_interval;
+  if (previous != nullptr && options.operators.is_on())
+    rules.account_table = previous->account_table;  // the resolver changes it
+  else
+    rules.account_table = std::make_shared<const accounts::account_table>(
+        config::with_domain_mappings(options), options.system_account,
+        previous == nullptr ? nullptr : previous->account_table.get());
+  rules.wall_clock_offset = std::chrono::system_clock::now().time_since_epoch() -
+                            std::chrono::steady_clock::now().time_since_epoch();
+  rules.route.login_required = !options.cluster.user.empty();
+  rules.route.login_timeout = options.cluster.auth_timeout;
+  rules.route.imports = options.cluster.imports;
+  rules.route.exports = options.cluster.exports;
+  rules.route.user_timeout =
+      std::chrono::duration_cast<std::chrono::seconds>(options.cluster.user_timeout);
+  if (options.gateways.is_on())
+    rules.gateway = {options.gateways.name,
+                     previous == nullptr ? "" : previous->gateway.reply_prefix,
+                     options.gateways.login_time()};
+  if (options.leaf.is_on() || (previous != nullptr && previous->leaf != nullptr))
+    rules.leaf = leaf_rules_of(options, rules.login);
+  rules.trace = options.log.trace;
+  rules.traced_bytes_max = options.log.traced_bytes_max;
+  return rules;
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,115 @@
+#include "control/server/check_options.hh"
+
+#include "control/config/host_port.hh"
+#include "control/server/network/identity.hh"
+#include "control/server/process/listen_address.hh"
+#include "dataplane/net/address_plan.hh"
+#include "dataplane/port/nic_spec.hh"
+#include "dataplane/worker/limits.hh"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+namespace wirebird::agent {
+
+namespace {
+
+std::string nic_fault(const config::options& options) {
+  if (options.nic.empty()) return "";
+#ifdef WIREBIRD_HAVE_PORT
+  const port::nic_spec_result spec = port::parse_nic_spec(options.nic);
+  if (!spec.value) return spec.error;
+  if (!options.interface) return "";  // the interface tells its address at the start
+  if (!spec.value->host.empty() && !options.interface->address.is_v4())
+    return "the host shares the first address of --ip, which must be one of IPv4";
+  net::link_options link;
+  link.address = *options.interface;
+  link.gateway = options.gateway;
+  link.mtu = spec.value->mtu.value_or(port::mtu_default);
+  link.more_addresses = options.more_addresses;
+  link.other_gateway = options.other_gateway;
+  link.virtual_addresses = options.virtual_addresses;
+  if (const char* const fault = net::fault_of(link)) return fault;
+  const std::optional<ip_address> host = parse_ip(options.host);
+  const net::address_plan plan(link);
+  if (!host || means_any(options.host) ||
+      std::ranges::any_of(plan.all(), [&host](const auto& one) { return one.address == *host; }))
+    return "";
+  return "cannot listen on " + options.host + ": the port's address is " +
+         to_string(options.interface->address);
+#else
+  return "--nic: this build has no DPDK; leave --nic out to use kernel sockets";
+#endif
+}
+
+std::string workers_fault(const config::options& options) {
+  if (const unsigned count = options.workers.value_or(0); count > worker::workers_max)
+    return std::to_string(count) + " workers asked for, at most " +
+           std::to_string(worker::workers_max) + " are supported";
+  for (const unsigned cpu : options.cores)
+    if (std::ranges::count(options.cores, cpu) > 1)
+      return "--cores: CPU " + std::to_string(cpu) + " is listed twice";
+  return "";
+}
+
+std::string advertised_fault(const std::string& option, const std::string& wanted) {
+  std::string host;
+  std::uint16_t number = 0;
+  const std::string fault = use_advertised(wanted, host, number);
+  return fault.empty() ? "" : option + " " + wanted + ": " + fault;
+}
+
+std::string syslog_fault(const config::logging& settings) {
+  const std::string& url = settings.remote_syslog;
+  if (url.empty() || !settings.file.empty() || url.starts_with("unix://")) return "";
+  const bool has_scheme = url.starts_with("udp://") || url.starts_with("tcp://");
+  if (has_scheme && config::split_host_port(std::string_view(url).substr(url.find("//") + 2)))
+    return "";
+  return "invalid remote syslog address \"" + url + "\": use udp://, tcp:// or unix://";
+}
+
+std::string shared_port_fault(const config::options& options) {
+  struct wanted_port {
+    std::string name;
+    std::string host;
+    std::uint16_t number = 0;  ///< 0: none, or any free one
+  };
+  std::vector<wanted_port> all{
+      {"clients", options.host, options.port},
+      {"monitoring", options.monitor.host.empty() ? options.host : options.monitor.host,
+       options.monitor.http_port.value_or(0)},
+      {"gateways", options.gateways.host, options.gateways.port.value_or(0)},
+      {"leaf nodes", options.leaf.host, options.leaf.port.value_or(0)},
+      {"routes", options.cluster.host, options.cluster.port.value_or(0)},
+      {"mqtt", options.mqtt.host, options.mqtt.port.value_or(0)},
+      {"websocket", options.websocket.host, options.websocket.port.value_or(0)}};
+  const auto add_on_kernel = [&](const char* name, const std::optional<endpoint>& at) {
+    if (at && options.nic.empty()) all.push_back({name, to_string(at->address), at->port});
+  };
+  add_on_kernel("control_listen", options.control.listen);
+  add_on_kernel("the HTTP gateway", options.services.gateway);
+  for (auto one = all.begin(); one != all.end(); ++one)
+    for (auto other = all.begin(); other != one; ++other)
+      if (one->number != 0 && one->number == other->number &&
+          (one->host == other->host || means_any(one->host) || means_any(other->host)))
+        return "port " + std::to_string(one->number) + " is used for both " + other->name +
+               " and " + one->name;
+  return "";
+}
+
+}  // namespace
+
+std::string check_options(const config::options& options) {
+  const std::string for_websocket = options.websocket.port ? options.websocket.advertise : "";
+  for (const std::string& fault :
+       {nic_fault(options), workers_fault(options), syslog_fault(options.log),
+        advertised_fault("client_advertise", options.client_advertise),
+        advertised_fault("websocket advertise", for_websocket), shared_port_fault(options)})
+    if (!fault.empty()) return fault;
+  return "";
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,141 @@
+#include "control/server/cluster/leaf_policy.hh"
+
+#include "control/config/file/file_reader.hh"
+#include "control/config/host_port.hh"
+#include "control/jwt/keys.hh"
+#include "control/server/cluster/client_urls.hh"
+#include "control/server/network/identity.hh"
+#include "dataplane/broker/leaf/leaf_rules.hh"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace wirebird::agent {
+
+namespace {
+
+/// Escaped, it still fits one command to a worker.
+constexpr std::size_t credentials_bytes_max = 10 * 1024;
+
+/// Runs on a worker, once for each attempt to connect that reaches a hub.
+bool sign_leaf_login(protocol::leaf_connect& said, std::string_view nonce) {
+  if (!said.jwt.empty()) {
+    const auto found = jwt::read_credentials(std::exchange(said.jwt, {}));
+    if (!found) return false;
+    said.jwt = found->token;
+    said.sig = found->key.sign(nonce);
+  } else if (!said.nkey.empty()) {
+    const auto key = jwt::key_pair::from_seed(auth::key_role::user, std::exchange(said.nkey, {}));
+    if (!key) return false;
+    said.nkey = key->public_text();
+    said.sig = key->sign(nonce);
+  }
+  return true;
+}
+
+broker::leaf_remote leaf_remote_of(const config::remote_hub& from) {
+  return {.account = from.account,
+          .is_hub = from.is_hub,
+          .is_isolated = from.is_isolated,
+          .asks_for_isolation = from.asks_for_isolation,
+          .denied_imports = from.denied_imports,
+          .denied_exports = from.denied_exports,
+          .first_info_timeout = from.first_info_timeout,
+          .needs_tls = from.has_secure_url || from.tls.has_value(),
+          .has_tls_first = from.tls && from.tls->rules.greeting_delay != duration::zero(),
+          .is_websocket = from.is_websocket,
+          .asks_for_no_masking = from.asks_for_no_masking,
+          .paths = from.paths};
+}
+
+}  // namespace
+
+std::shared_ptr<const broker::leaf_rules> leaf_rules_of(const config::options& options,
+                                                        const broker::login_rules& of_clients) {
+  const config::leaf_options& from = options.leaf;
+  auto made = std::make_shared<broker::leaf_rules>();
+  made->login.required = !from.users.empty() || of_clients.required;
+  made->login.timeout = from.login_time();
+  if (from.users.empty() && of_clients.verdict_timeout != duration::zero())
+    made->login.verdict_timeout = std::max(of_clients.verdict_timeout, made->login.timeout);
+  const bool has_own_account = !from.account.empty() && options.authorization.is_open();
+  made->account = has_own_account ? from.account : std::string(accounts::global_name);
+  made->tls_required = from.tls.has_value();
+  made->tls_verify = from.tls && from.tls->rules.verifies_clients;
+  static_cast<void>(use_advertised(from.advertise, made->advertised_host, made->advertised_port));
+  made->min_version = from.min_version;
+  made->isolates = from.isolates;
+  made->cluster = options.cluster.name;
+  for (const config::remote_hub& each : from.remotes)
+    if (!each.is_disabled) made->remotes.emplace(each.key, leaf_remote_of(each));
+  made->sign = sign_leaf_login;
+  made->has_jetstream = options.jetstream.is_on;
+  made->domain = options.jetstream.domain;
+  for (const auto& [account, domain] : options.jetstream.default_domains)
+    if (domain.empty()) made->accounts_without_domain.push_back(account);
+  return made;
+}
+
+void add_leaf_settings(protocol::plane::settings_writer& text, const config::options& options,
+                       std::uint16_t port) {
+  namespace names = protocol::plane::keys;
+  const auto ns = [](duration value) { return static_cast<std::uint64_t>(value.count()); };
+  const config::leaf_options& from = options.leaf;
+  text.set(names::leaf_is_on, true);
+  text.set(names::leaf_reconnect, ns(from.reconnect));
+  if (port != 0) {
+    text.set(names::leaf_host, from.host);
+    text.set(names::leaf_port, std::uint64_t{port});
+    text.set(names::leaf_auth_timeout, ns(from.login_time()));
+    text.set(names::leaf_tls_timeout,
+             ns(from.tls ? from.tls->rules.timeout : tls::default_timeout));
+    text.set(names::leaf_tls, from.tls.has_value());
+    text.set(names::leaf_tls_verify, from.tls && from.tls->rules.verifies_clients);
+    if (!from.no_advertise)
+      text.set(names::leafnode_urls, std::vector{own_leaf_url(options, port)});
+  }
+  std::vector<std::string> accounts, urls, imports, exports, flags;
+  for (const config::remote_hub& each : from.remotes) {
+    if (each.is_disabled) continue;
+    const auto add = [&each](std::vector<std::string>& to, const std::string& value) {
+      to.insert(to.end(), {each.key, value});
+    };
+    add(accounts, each.account);
+    for (const config::route_url& one : each.urls)
+      add(urls, config::join_host_port(one.host, one.port));
+    for (const std::string& one : each.denied_imports) add(imports, one);
+    for (const std::string& one : each.denied_exports) add(exports, one);
+    if (each.is_ordered) add(flags, "no_randomize");
+    if (each.ignores_gossip) add(flags, "ignore_discovered_servers");
+  }
+  text.set(names::leaf_remote_accounts, accounts);
+  text.set(names::leaf_remote_urls, urls);
+  text.set(names::leaf_denied_imports, imports);
+  text.set(names::leaf_denied_exports, exports);
+  text.set(names::leaf_remote_flags, flags);
+}
+
+/// A URL from gossip has the login of the first configured URL that has one.
+dial_terms leaf_policy::dial(const protocol::plane::dial_route& order) const {
+  const auto remote = std::ranges::find(remotes_, order.remote, &config::remote_hub::key);
+  if (remote == remotes_.end()) return {.connect = "{}"};
+  const config::route_url* url = dialled_url(order, remote->urls);
+  for (const config::route_url& each : remote->urls)
+    if (url == nullptr || url->user.empty()) url = &each;
+  protocol::leaf_connect said;
+  said.user = url->user;
+  said.pass = url->password.reveal();
+  if (said.pass.empty()) said.auth_token = said.user;
+  said.nkey = remote->seed.reveal();
+  if (!remote->credentials.empty()) {
+    said.jwt = config::system_sources(false).open(remote->credentials).text;
+    // The worker reports it like any other invalid file.
+    if (said.jwt.empty() || said.jwt.size() > credentials_bytes_max) said.jwt = "unreadable";
+  }
+  dial_terms made = with_server_names(order, remote->urls);
+  made.connect = protocol::to_json(said);
+  return made;
+}
+
+}  // namespace wirebird::agent

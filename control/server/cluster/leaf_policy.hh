@@ -1,0 +1,39 @@
+#pragma once
+
+#include "control/config/options.hh"
+#include "control/server/cluster/link_policy.hh"
+#include "dataplane/broker/options.hh"
+#include "protocol/plane/settings.hh"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+namespace wirebird::agent {
+
+/// returns: what workers know about leaf nodes. `of_clients`: the rules for logins of clients.
+[[nodiscard]] std::shared_ptr<const broker::leaf_rules> leaf_rules_of(
+    const config::options&, const broker::login_rules& of_clients);
+/// For wirebird-control. `port`: of the listener; 0 without one.
+void add_leaf_settings(protocol::plane::settings_writer&, const config::options&,
+                       std::uint16_t port);
+
+/// The secrets of dialled leaf connections. Accepted ones never reach the registry. Main thread.
+class leaf_policy final : public link_policy {
+ public:
+  void use(const config::leaf_options& next) { remotes_ = next.remotes; }
+
+  [[nodiscard]] std::size_t links_max() const override { return 4096; }
+  [[nodiscard]] std::optional<link_login> login() const override { return std::nullopt; }
+  /// Reads the remote's credentials file.
+  [[nodiscard]] dial_terms dial(const protocol::plane::dial_route&) const override;
+  [[nodiscard]] bool keeps_info(std::string_view) const override { return true; }
+
+ private:
+  std::vector<config::remote_hub> remotes_;
+};
+
+}  // namespace wirebird::agent

@@ -1,0 +1,141 @@
+#pragma once
+
+#include "control/server/cluster/link_policy.hh"
+#include "control/server/cluster/route_logins.hh"
+#include "control/server/log/log.hh"
+#include "control/server/workers/waiting_messages.hh"
+#include "dataplane/worker/worker.hh"
+#include "protocol/plane/messages.hh"
+#include "protocol/plane/repeat_limit.hh"
+
+#include <array>
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <poll.h>
+
+namespace wirebird::agent {
+
+/// Between wirebird-control, which decides about routes, leaf nodes and gateways, and the workers
+/// that serve them: carries each command to the worker that has the link, checks passwords, and
+/// remembers what a control that starts later has to know. Main thread; never waits.
+class route_registry {
+ public:
+  struct link {
+    protocol::link_kind kind = protocol::link_kind::route;
+    std::size_t worker = 0;
+    std::uint64_t dial = 0;
+    std::string address{};
+    std::uint16_t port = 0;
+    std::uint32_t configured = 0;  ///< number of the configured URL that was dialled; 0: none
+    std::string remote{};          ///< as in plane::dial_route
+    bool is_registered = false;
+    bool is_authorized = false;
+    bool is_explained = false;  ///< the cause of its end is logged, here or by control
+    std::string connect{};      ///< the peer's, without its secrets
+    std::string info{};         ///< its first, which is about itself
+    std::string last_info{};    ///< see link_policy::keeps_info()
+  };
+
+  explicit route_registry(log& sink) : log_(sink) {}
+
+  /// Before the workers run; they outlive this.
+  void open(std::vector<worker::worker*>);
+  /// The server has links of this kind. After open(), before the workers run. The policy outlives
+  /// every other call.
+  void serve(protocol::link_kind, const link_policy&);
+  /// Whether the server has links of any kind.
+  [[nodiscard]] bool is_serving() const noexcept { return policies_ != decltype(policies_)(); }
+  /// For reloads. It has no effect in lame duck mode, because the links would not come back.
+  void close_if(protocol::link_kind, const std::function<bool(const link&)>&,
+                std::string_view error, std::string_view reason);
+  /// The login has changed: closes the links that peers have dialled.
+  void close_accepted(protocol::link_kind);
+
+  // Orders of wirebird-control.
+  void obey(const protocol::plane::follow_routes&);
+  void obey(const protocol::plane::route_texts&);
+  void obey(const protocol::plane::dial_route&);
+  void obey(const protocol::plane::register_route&);
+  void obey(const protocol::plane::send_to_route&);
+  void obey(const protocol::plane::close_route&);
+  void obey(const protocol::plane::log_line&);
+  /// The control that followed has gone; routes stay as they are.
+  void on_control_gone();
+  /// Lame duck has begun.
+  void on_leaving();
+
+  /// Adds what poll() has to watch.
+  void watch(std::vector<pollfd>& into) const;
+  /// Takes what the workers say. After every poll().
+  void take_events();
+  /// Something waits for wirebird-control...
+  [[nodiscard]] bool has_waiting() const noexcept { return !events_.empty() || may_repeat(); }
+  /// ...or for room at a worker, which says nothing when it has some: look again soon.
+  [[nodiscard]] bool has_late_orders() const noexcept;
+  /// Gives to `send(packet)` what waits, until that returns false.
+  template <std::predicate<std::string_view> Send>
+  void flush(Send&& send) {
+    if (!events_.flush(send) || !may_repeat()) return;
+    repeat_state();
+    events_.flush(send);
+  }
+
+ private:
+  struct pending_dial {
+    std::uint32_t configured = 0;
+    std::string remote;
+  };
+  struct event_visitor;
+
+  /// The worker gets it when it has room. returns: false when too much waits already; then the
+  /// order is lost, and control repeats it when it hears the state again.
+  bool give(std::size_t worker, std::string packet);
+  void give_late_orders();
+  /// To the worker that has the route. returns: as give().
+  template <typename Order>
+  bool pass_on(const Order&);
+  void refuse(std::uint64_t id, std::string_view error, std::string_view reason);
+  void judge(std::uint64_t id, link&, std::string_view connect);
+  void admit(std::uint64_t id, link&);
+  void tell(std::string packet);
+  /// The same with an event of one link, unless control cannot know its kind.
+  void tell(const link&, std::string packet);
+  [[nodiscard]] bool is_shown(const link& one) const noexcept {
+    return knows_kinds_ || one.kind == protocol::link_kind::route;
+  }
+  [[nodiscard]] const link_policy& policy_of(const link& one) const noexcept {
+    return *policies_[index_of(one.kind)];
+  }
+  /// The answers to a state are orders, which would not fit while others wait.
+  [[nodiscard]] bool may_repeat() const noexcept { return repeats_ && !has_late_orders(); }
+  void repeat_state();
+  void note(std::uint64_t id, const link&, std::string_view text);
+  /// Logs why a route does not come about, unless the log has said the same lately.
+  void explain(link&, std::string_view reason);
+  void take_verdicts();
+
+  log& log_;
+  std::vector<worker::worker*> workers_;
+  std::array<const link_policy*, protocol::link_kinds> policies_{};  ///< null: no such links
+  std::array<std::size_t, protocol::link_kinds> counts_{};
+  route_logins logins_;
+  protocol::plane::repeat_limit failures_;
+  std::map<std::uint64_t, link> routes_;
+  std::map<std::uint64_t, pending_dial> dials_;  ///< those under way
+  std::vector<waiting_messages> late_orders_;    ///< for each worker
+  std::size_t next_worker_ = 0;                  ///< dials next
+  bool follows_ = false;                         ///< a control wants to hear of routes
+  bool knows_kinds_ = false;                     ///< and of other links
+  bool repeats_ = false;                         ///< events are lost: the whole state comes next
+  bool is_leaving_ = false;                      ///< lame duck
+  waiting_messages events_;                      ///< for control
+};
+
+}  // namespace wirebird::agent

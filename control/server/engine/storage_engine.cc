@@ -1,0 +1,290 @@
+#include "control/server/engine/storage_engine.hh"
+
+#include "control/config/host_port.hh"
+#include "control/config/rows/jetstream.hh"
+#include "control/config/version.hh"
+#include "control/keeper/keeper.hh"
+#include "control/server/network/identity.hh"
+#include "control/server/process/files.hh"
+#include "dataplane/worker/clock.hh"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <sstream>
+
+namespace wirebird::agent {
+
+namespace {
+
+/// The keeper's checks read one file of each stream.
+constexpr duration store_check_time_max = std::chrono::minutes(10);
+/// After that the server serves core traffic, but is not ready before the engine is.
+constexpr duration recovery_wait_max = std::chrono::seconds(10);
+/// Longer than the keeper waits for the engine.
+constexpr duration engine_stop_time_max = std::chrono::seconds(25);
+constexpr duration keeper_restart_pause = std::chrono::seconds(1);
+/// How often the main thread looks whether the links of a new engine are up.
+constexpr int link_look_ms = 5;
+
+std::string new_link_secret() {
+  std::ostringstream text;
+  for (const auto part : new_secret()) text << std::hex << std::uint64_t{part} << 'x';
+  return text.str();
+}
+
+/// Whether requests of more than one account reach the engine. In a cluster all accounts' do.
+bool serves_several_accounts(const config::options& run) {
+  if (!config::has_clustered_engine(run)) return config::jetstream_accounts(run).size() > 1;
+  std::set<std::string> names;
+  for (const auth::user& one : run.authorization.users) names.insert(one.account);
+  for (const config::engine_account& one : run.jetstream.accounts) names.insert(one.name);
+  if (run.authorization.is_open()) names.insert("");
+  names.erase(run.system_account);
+  return names.size() > 1;
+}
+
+}  // namespace
+
+template <typename Condition>
+void storage_engine::wait_until(Condition holds, duration longest, int interrupt) {
+  const instant deadline = worker::read_clock() + longest;
+  for (take_reports(); !holds() && !keeper_->has_ended(); take_reports()) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - worker::read_clock());
+    std::array<pollfd, 2> waited{watched(), {interrupt, POLLIN, 0}};
+    if (left.count() <= 0) return;
+    poll(waited.data(), waited.size(), static_cast<int>(left.count()));
+    if (waited[1].revents != 0) return;
+  }
+}
+
+std::string storage_engine::open(transport& connections, std::span<worker::worker* const> workers,
+                                 const std::vector<unsigned>& cpus) {
+  const config::jetstream_options& wanted = options_.jetstream;
+  if (!wanted.is_on) return "";
+  terms_.store_dir = wanted.store_dir.empty() ? default_store_dir() : wanted.store_dir;
+  terms_.secret = new_link_secret();
+  arguments_ = {terms_.store_dir, wanted.engine, options_.user,
+                config::has_clustered_engine(options_), cpus};
+  keeper_.emplace(arguments_);
+  wait_until([this] { return !program_.empty(); }, store_check_time_max);
+  if (program_.empty())
+    return give_up(failure_.empty() ? "the storage engine cannot be started" : failure_);
+  const std::string why_not = listen(connections, workers);
+  return why_not.empty() ? "" : give_up(why_not);
+}
+
+std::string storage_engine::start(protocol::server_info& identity) {
+  if (!keeper_) return "";
+  if (const std::string why_not = refusal_of(options_); !why_not.empty()) return give_up(why_not);
+  const std::string name = "nats-server " + terms_.version.text();
+  log_.info("Starting the storage engine, " + name + " (" + program_ + ")");
+  if (terms_.version.has_advisories())
+    log_.warning("The storage engine, " + name + ", has known security advisories: install " +
+                 std::string(config::repaired_engines));
+  if (options_.jetstream.store_dir.empty())
+    log_.warning("Temporary storage directory used, data could be lost on system reboot");
+  if (!options_.operators.is_on() && config::jetstream_accounts(options_).empty())
+    log_.warning("No account may use JetStream: add `jetstream: true` to those that should");
+  configure();
+  wait_until([this] { return !started_id_.empty(); }, recovery_wait_max, interrupt_);
+  if (!failure_.empty()) return give_up(failure_);
+  if (status_.mqtt_port != 0)
+    log_.info(std::string("Listening for MQTT clients on ") +
+              (options_.mqtt.has_tls ? "tls://" : "mqtt://") +
+              config::join_host_port(status_.mqtt_host, status_.mqtt_port));
+  status_.version = terms_.version.text();
+  describe(identity);
+  broker::engine_gate& gate = listeners_.gate;
+  gate.secret = terms_.secret;
+  gate.has_mqtt = options_.mqtt.port.has_value();
+  gate.server_id = identity.server_id;
+  gate.server_name = arguments_.is_clustered ? status_.peer_name : identity.server_name;
+  gate.version = identity.version;
+  gate.cluster = arguments_.is_clustered ? options_.cluster.name : "";
+  return "";
+}
+
+std::string storage_engine::give_up(const std::string& why) {
+  stop();
+  status_ = {};
+  if (!options_.ignore_unsupported) return why;
+  log_.warning(why + "; jetstream and mqtt are ignored");
+  return "";
+}
+
+/// returns: why not, or an empty text.
+std::string storage_engine::listen(transport& connections,
+                                   std::span<worker::worker* const> workers) {
+  if (arguments_.is_clustered) status_.peer_name = options_.server_name + "-wirebird";
+  const sockets::listen_result link = listeners_.open_link(connections, workers);
+  if (link.error != 0) return "cannot listen for the storage engine: " + cause_of(link.error);
+  terms_.link_port = link.port;
+  if (const config::mqtt_options& mqtt = options_.mqtt; mqtt.port) {
+    const auto bound = listeners_.open_mqtt(mqtt, connections, workers);
+    if (bound.error != 0)
+      return "Unable to listen for MQTT connections: listen tcp " +
+             config::join_host_port(mqtt.host, *mqtt.port) + ": bind: " + cause_of(bound.error);
+    status_.mqtt_host = options_.nic.empty() ? mqtt.host : connections.host();
+    status_.mqtt_port = bound.port;
+  }
+  return "";
+}
+
+void storage_engine::describe(protocol::server_info& identity) const {
+  identity.jetstream = true;
+  identity.domain = options_.jetstream.domain;
+  identity.api_level = terms_.version.api_level();
+  // Clients choose JetStream features by this number.
+  if (options_.reported_version.empty() &&
+      terms_.version < config::engine_version::parse(config::nats_version))
+    identity.version = terms_.version.text();
+}
+
+std::string storage_engine::refusal_of(const config::options& run) const {
+  if (!keeper_ || !terms_.version.has_advisories()) return "";
+  if (!run.operators.is_on() && !serves_several_accounts(run)) return "";
+  return "nats-server " + terms_.version.text() + " (" + program_ +
+         ") has known security advisories and may not serve several accounts: install " +
+         std::string(config::repaired_engines) + ", and set jetstream_engine to its path";
+}
+
+void storage_engine::configure() {
+  for (const config::engine_account& one : terms_.accounts) terms_.former.insert(one.name);
+  terms_.accounts = token_accounts_ ? *token_accounts_ : config::jetstream_accounts(options_);
+  const config::engine_configuration made = config::derive_engine_configuration(options_, terms_);
+  std::string parts = std::to_string(made.link_count);
+  for (const std::string* const each : {&std::as_const(terms_.secret), &made.links, &made.body})
+    parts.append(1, '\0').append(*each);
+  if (!keeper_->configure(parts))
+    log_.error("The storage engine cannot be given its configuration: " + cause_of(errno));
+}
+
+void storage_engine::set_accounts(std::vector<config::engine_account> all) {
+  if (token_accounts_ == all) return;
+  token_accounts_ = std::move(all);
+  reload();
+}
+
+void storage_engine::reload() {
+  if (keeper_ && is_on()) configure();
+}
+
+void storage_engine::on_lame_duck() {
+  is_leaving_ = true;
+  listeners_.pass_mqtt_to(0);
+}
+
+void storage_engine::stop() {
+  next_keeper_at_ = never;
+  if (!keeper_) return;
+  on_lame_duck();
+  is_stopping_ = true;
+  keeper_->stop();
+  wait_until([] { return false; }, engine_stop_time_max);
+  keeper_.reset();
+}
+
+pollfd storage_engine::watched() const noexcept {
+  return {keeper_ ? keeper_->descriptor() : -1, POLLIN, 0};
+}
+
+int storage_engine::timeout_ms(int longest) const noexcept {
+  const bool awaits_links = !started_id_.empty() && status_.id.empty();
+  if (!awaits_links && next_keeper_at_ == never) return longest;
+  const int own = awaits_links ? link_look_ms : 100;
+  return longest < 0 ? own : std::min(own, longest);
+}
+
+bool storage_engine::serve() {
+  if (!is_on()) return false;
+  const engine_status before = status_;
+  if (worker::read_clock() >= next_keeper_at_) {
+    next_keeper_at_ = never;
+    listeners_.gate.is_full = false;
+    keeper_.emplace(arguments_);
+    configure();
+  }
+  if (keeper_) take_reports();
+  if (keeper_ && keeper_->has_ended()) {
+    const std::string why = std::exchange(failure_, {});
+    log_.error("The storage engine is down: " +
+               (why.empty() ? std::string(keeper_name) + " has ended" : why) +
+               "; it is started again");
+    keeper_.reset();
+    on_engine_gone();
+    next_keeper_at_ = worker::read_clock() + keeper_restart_pause * (why.empty() ? 1 : 10);
+  }
+  if (status_.id != started_id_ && listeners_.gate.links_up.load() >= links_expected_) {
+    status_.id = started_id_;
+    log_.info("The storage engine is ready");
+  }
+  status_.is_disk_full = listeners_.gate.is_full;
+  return status_ != before;
+}
+
+void storage_engine::take_reports() {
+  // Bounded, since an engine with `debug` can write without a pause.
+  for (int count = 0; count < 256; ++count) {
+    const auto report = keeper_->receive();
+    if (!report) return;
+    on_report(*report);
+  }
+}
+
+void storage_engine::on_report(const keeper_link::packet& report) {
+  const std::string& text = report.text;
+  switch (report.type) {
+    case keeper_report::version:
+      terms_.version = config::engine_version::parse(text).value_or(terms_.version);
+      program_ = text.substr(text.find(' ') + 1);
+      break;
+    case keeper_report::failure: failure_ = text; break;
+    case keeper_report::started: {
+      std::uint16_t mqtt_port = 0;
+      std::istringstream(text) >> started_id_ >> mqtt_port >> links_expected_;
+      if (!is_leaving_) listeners_.pass_mqtt_to(mqtt_port);
+      break;
+    }
+    case keeper_report::ended: on_engine_gone(); break;
+    case keeper_report::reloaded:
+      ++listeners_.gate.reloads;
+      log_.info("Reloaded the storage engine");
+      break;
+    case keeper_report::replaced: on_keeper_replaced(); break;
+    case keeper_report::disk:
+      listeners_.gate.is_full = text == "full";
+      if (text == "full")
+        log_.error("The disk of " + terms_.store_dir +
+                   " is full: publishes to streams are refused");
+      else
+        log_.info("The disk of " + terms_.store_dir + " has room again");
+      break;
+    case keeper_report::debug:
+      if (log_.debug_enabled()) log_.relay("engine", log_level::debug, text);
+      break;
+    case keeper_report::info: log_.relay("engine", log_level::info, text); break;
+    case keeper_report::warning: log_.relay("engine", log_level::warning, text); break;
+    case keeper_report::error: log_.relay("engine", log_level::error, text); break;
+  }
+}
+
+void storage_engine::on_keeper_replaced() {
+  log_.error(std::string(keeper_name) +
+             " has ended, and the storage engine with it; both are started again");
+  on_engine_gone();
+  listeners_.gate.is_full = false;
+  if (is_stopping_)
+    keeper_->stop();
+  else
+    configure();
+}
+
+void storage_engine::on_engine_gone() {
+  if (!started_id_.empty()) ++status_.restarts;
+  started_id_.clear();
+  status_.id.clear();
+  listeners_.pass_mqtt_to(0);
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,98 @@
+#pragma once
+
+#include "control/config/engine/derivation.hh"
+#include "control/server/engine/engine_listeners.hh"
+#include "control/server/engine/engine_status.hh"
+#include "control/server/engine/keeper_link.hh"
+#include "control/server/log/log.hh"
+#include "protocol/server_info.hh"
+
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <poll.h>
+
+namespace wirebird::agent {
+
+/// The nats-server that serves `jetstream` and `mqtt`, as the main thread sees it. Without these
+/// options every call does nothing. It outlives the workers.
+class storage_engine {
+ public:
+  /// `options` outlive this, and change only in a reload. `interrupt` is readable when a signal
+  /// should end the wait in start().
+  storage_engine(const config::options& options, log& sink, int interrupt)
+      : options_(options), log_(sink), interrupt_(interrupt) {}
+  ~storage_engine() { stop(); }
+  storage_engine(const storage_engine&) = delete;
+  storage_engine& operator=(const storage_engine&) = delete;
+
+  /// Takes the store, checks the program and opens the listeners. Call it after the client port is
+  /// bound, which shows that no other server runs on this configuration, and while the process may
+  /// still change its user. `cpus`: those that no worker uses; empty: all. returns: why the server
+  /// cannot start, or an empty text.
+  [[nodiscard]] std::string open(transport&, std::span<worker::worker* const>,
+                                 const std::vector<unsigned>& cpus);
+  /// Starts the engine and says so in `identity`. It waits some seconds for the engine to recover
+  /// its streams, so that the first clients find them. returns: as open().
+  [[nodiscard]] std::string start(protocol::server_info& identity);
+  /// Ends the engine cleanly, and waits for that. A clustered one needs running workers to hand its
+  /// leaderships over.
+  void stop();
+
+  /// In operator mode: the accounts whose tokens enable JetStream, in place of the options' own.
+  void set_accounts(std::vector<config::engine_account>);
+  /// returns: why the engine may not serve these options, or an empty text.
+  [[nodiscard]] std::string refusal_of(const config::options&) const;
+  /// Passes the options on after a reload.
+  void reload();
+  void on_lame_duck();
+
+  /// There is no engine, or its streams can be reached through the workers.
+  [[nodiscard]] bool is_ready() const noexcept { return !is_on() || !status_.id.empty(); }
+  [[nodiscard]] const engine_status& status() const noexcept { return status_; }
+
+  /// For poll(); the descriptor is -1 when there is nothing to wait for.
+  [[nodiscard]] pollfd watched() const noexcept;
+  /// The timeout for poll() in milliseconds; -1: none. `longest`: that of the rest of the agent.
+  [[nodiscard]] int timeout_ms(int longest) const noexcept;
+  /// After every poll(). returns: whether control or the workers have to notice a change.
+  [[nodiscard]] bool serve();
+
+ private:
+  [[nodiscard]] bool is_on() const noexcept { return !status_.version.empty(); }
+  [[nodiscard]] std::string listen(transport&, std::span<worker::worker* const>);
+  /// returns: `why`, unless the options say to go on without an engine.
+  [[nodiscard]] std::string give_up(const std::string& why);
+  /// Handles reports until the condition holds or the keeper ends, for `longest` at most.
+  template <typename Condition>
+  void wait_until(Condition, duration longest, int interrupt = -1);
+  void take_reports();
+  void on_report(const keeper_link::packet&);
+  void on_keeper_replaced();
+  void on_engine_gone();
+  void configure();
+  void describe(protocol::server_info&) const;
+
+  const config::options& options_;
+  log& log_;
+  int interrupt_;
+  keeper_arguments arguments_;
+  std::optional<keeper_link> keeper_;
+  instant next_keeper_at_ = never;
+  engine_listeners listeners_;
+  config::engine_terms terms_;
+  std::optional<std::vector<config::engine_account>> token_accounts_;
+  std::string program_;
+  std::string failure_;  ///< that the keeper has reported
+  engine_status status_;
+  std::string started_id_;  ///< of an engine that has recovered its streams; else empty
+  std::size_t links_expected_ = 0;
+  bool is_leaving_ = false;
+  bool is_stopping_ = false;
+};
+
+}  // namespace wirebird::agent

@@ -1,0 +1,58 @@
+#include "control/config/command_line.hh"
+#include "control/keeper/keeper.hh"
+#include "control/keeper/keeper_messages.hh"
+#include "control/server/check_options.hh"
+#include "control/server/commit.hh"
+#include "control/server/process/inherited_state.hh"
+#include "control/server/process/other_programs.hh"
+#include "control/server/process/send_signal.hh"
+#include "control/server/process/standard_files.hh"
+#include "control/server/server.hh"
+#include "control/server/topology.hh"
+#include "dataplane/tls/crypto/library.hh"
+
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <malloc.h>
+
+int main(int argc, char** argv) {
+  // Without fast bins, free() joins each piece with its neighbours at once. With them it does that
+  // for all at some later time: tens of milliseconds after a client with a million subjects.
+  mallopt(M_MXFAST, 0);
+  wirebird::tls::count_library_memory();
+  wirebird::agent::settle_inherited_state();
+  wirebird::agent::hold_standard_files();
+  if (argc > 0 && std::string_view(argv[0]) == wirebird::agent::keeper_name)
+    std::_Exit(wirebird::agent::run_keeper(argc, argv));  // exit handlers may need privileges
+  if (std::getenv(wirebird::agent::engine_variable) != nullptr) {
+    std::fputs("this is Wirebird, which cannot be its own storage engine\n", stderr);
+    return 1;
+  }
+  if (argc > 1 && wirebird::agent::is_client_command(argv[1])) {
+    std::fprintf(stderr, "%s: %s\n", argv[0], wirebird::agent::become_client(argv).c_str());
+    return 1;
+  }
+  wirebird::config::command command =
+      wirebird::config::read_command_line(argc, argv, wirebird::config::system_sources(),
+                                          wirebird::agent::check_options, wirebird::source_commit);
+  std::fputs(command.error.c_str(), stderr);
+  std::fputs(command.out.c_str(), stdout);
+  if (!command.signal.empty()) {
+    const std::string program = std::filesystem::path(argv[0]).filename();
+    const std::string why_not = wirebird::agent::send_signal(program, command.signal);
+    if (!why_not.empty()) std::fputs((program + ": " + why_not + "\n").c_str(), stderr);
+    return why_not.empty() ? 0 : 1;
+  }
+  if (!command.run) return command.exit_code;
+  return command.run->show_topology
+             ? wirebird::agent::show_topology(*command.run)
+             : wirebird::agent::run_server(std::move(*command.run), [argc, argv] {
+                 return wirebird::config::read_command_line(
+                     argc, argv, wirebird::config::system_sources(false));
+               });
+}

@@ -1,0 +1,62 @@
+#include "control/server/network/identity.hh"
+
+#include "control/config/host_port.hh"
+#include "control/config/version.hh"
+#include "dataplane/base/check.hh"
+
+#include <charconv>
+#include <string_view>
+
+#include <sys/random.h>
+
+namespace wirebird::agent {
+
+protocol::server_info new_identity(const config::options& options, const jwt::server_keys& keys) {
+  protocol::server_info identity;
+  identity.server_id = keys.signing.public_text();
+  identity.server_name = options.server_name.empty() ? identity.server_id : options.server_name;
+  if (options.cluster.port) identity.cluster = options.cluster.name;
+  identity.version =
+      options.reported_version.empty() ? config::nats_version : options.reported_version;
+  identity.go = "none";  // clients do not use it, but expect the key
+  identity.auth_required = options.authorization.required();
+  if (options.gateways.is_on()) identity.cluster = options.gateways.name;
+  if (options.authorization.by_tokens || options.authorization.callout)
+    identity.xkey = keys.curve.public_text();
+  identity.wirebird_version = config::wirebird_version;
+  return identity;
+}
+
+std::string advertise(const config::options& options, std::uint16_t port,
+                      protocol::server_info& identity) {
+  identity.host = options.host;
+  identity.port = port;
+  const std::string& wanted = options.client_advertise;
+  const std::string fault = use_advertised(wanted, identity.host, identity.port);
+  if (fault.empty()) return "";
+  return "Error setting server INFO with ClientAdvertise value of " + wanted + ", err=" + fault;
+}
+
+std::string use_advertised(const std::string& wanted, std::string& host, std::uint16_t& port) {
+  if (wanted.empty()) return "";
+  const auto said = config::split_host_port(wanted);
+  if (!said) return "address " + wanted + ": too many colons in address";
+  host = said->host;
+  const std::string digits = said->port.value_or("");
+  if (digits.empty() || digits == "-1") return "";
+  const char* const end = digits.data() + digits.size();
+  std::uint16_t number = 0;
+  const auto [stop, error] = std::from_chars(digits.data(), end, number);
+  if (error != std::errc{} || stop != end)
+    return "strconv.Atoi: parsing \"" + digits + "\": invalid syntax";
+  if (number != 0) port = number;
+  return "";
+}
+
+siphash_key new_secret() {
+  siphash_key key{};
+  check(getrandom(key.data(), sizeof key, 0) == sizeof key, "no random bytes from the kernel");
+  return key;
+}
+
+}  // namespace wirebird::agent

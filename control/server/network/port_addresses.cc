@@ -1,0 +1,168 @@
+#include "control/server/network/port_addresses.hh"
+
+#include "control/server/network/dhcp_session.hh"
+#include "dataplane/port/port.hh"
+
+#include <algorithm>
+#include <bit>
+#include <cstring>
+#include <fstream>
+#include <optional>
+#include <sstream>
+
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <netinet/in.h>
+
+namespace wirebird::agent {
+
+namespace {
+
+std::optional<ip_address> ip_address_in(const sockaddr* any) {
+  if (any != nullptr && any->sa_family == AF_INET) {
+    sockaddr_in v4;
+    std::memcpy(&v4, any, sizeof v4);
+    return ip_address::from_v4(ntohl(v4.sin_addr.s_addr));
+  }
+  if (any == nullptr || any->sa_family != AF_INET6) return std::nullopt;
+  sockaddr_in6 v6;
+  std::memcpy(&v6, any, sizeof v6);
+  ip_address address;
+  std::memcpy(address.octets.data(), &v6.sin6_addr, address.octets.size());
+  return address;
+}
+
+struct kernel_address {
+  std::string interface;
+  interface_address at;  ///< the prefix only for IPv4
+};
+
+std::vector<kernel_address> kernel_addresses() {
+  ifaddrs* all = nullptr;
+  if (getifaddrs(&all) != 0) return {};
+  std::vector<kernel_address> found;
+  for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next) {
+    const auto address = ip_address_in(one->ifa_addr);
+    const auto mask = ip_address_in(one->ifa_netmask);
+    const int length = mask && mask->is_v4() ? std::popcount(mask->v4()) : 0;
+    const std::string label = one->ifa_name;  // `eth0` or `eth0:1`
+    if (address)
+      found.push_back(
+          {label.substr(0, label.find(':')), {*address, static_cast<std::uint8_t>(length)}});
+  }
+  freeifaddrs(all);
+  return found;
+}
+
+/// returns: the kernel's interface that has this address, or an empty text.
+std::string kernels_interface_of(const ip_address& wanted) {
+  for (const kernel_address& one : kernel_addresses())
+    if (one.at.address == wanted) return one.interface;
+  return "";
+}
+
+std::optional<interface_address> kernels_address_at(const std::string& interface) {
+  for (const kernel_address& one : kernel_addresses())
+    if (one.interface == interface && one.at.address.is_v4()) return one.at;
+  return std::nullopt;
+}
+
+/// The kernel lists the route with the lowest metric first.
+std::optional<ip_address> kernels_gateway_at(const std::string& interface) {
+  std::ifstream routes("/proc/net/route");
+  for (std::string line; std::getline(routes, line);) {
+    std::istringstream words(line);
+    std::string name;
+    std::string other;
+    std::uint32_t mask = 0;
+    std::uint32_t gateway = 0;
+    words >> name >> std::hex >> other >> gateway >> other >> other >> other >> other >> mask;
+    if (words && name == interface && mask == 0 && gateway != 0)
+      return ip_address::from_v4(ntohl(gateway));
+  }
+  return std::nullopt;
+}
+
+bool is_shared_with_kernel(const ip_address& address, const port::nic_spec& nic) {
+  if (!address.is_v4()) return false;
+  const std::string kernels = kernels_interface_of(address);
+  if (nic.kind == port::nic_kind::af_xdp) return kernels == nic.name;
+  if (!nic.kernel_interface.empty()) return kernels == nic.kernel_interface;
+  // On a PCI device the interface for the kernel may have to be made first.
+  return !nic.host.empty() && (kernels.empty() || kernels == nic.host);
+}
+
+}  // namespace
+
+port_addresses addresses_for(const config::options& options, const port::nic_spec& nic) {
+  port_addresses made;
+  if (options.dhcp && !options.interface) {
+    made.traffic = {.address = {ip_address::from_v4(0), 0},
+                    .gateway = std::nullopt,
+                    .more_addresses = options.virtual_addresses,
+                    .is_leased = true};
+    for (const interface_address& one : options.more_addresses)
+      made.traffic.more_addresses.push_back(one.address);
+    return made;
+  }
+  const auto found = options.interface ? options.interface : kernels_address_at(nic.name);
+  if (!found) {
+    made.fault = "--nic needs --ip ADDRESS/LENGTH: interface " + nic.name + " has no IPv4 address";
+    return made;
+  }
+  const interface_address& first = *found;
+  const bool is_shared = is_shared_with_kernel(first.address, nic);
+  made.link = {.address = first,
+               .gateway = options.gateway,
+               .mtu = nic.mtu.value_or(port::mtu_default),
+               .is_shared = is_shared,
+               .more_addresses = options.more_addresses,
+               .other_gateway = options.other_gateway,
+               .virtual_addresses = options.virtual_addresses};
+  if (!options.interface && !options.gateway) made.link.gateway = kernels_gateway_at(nic.name);
+  if (const char* const fault = net::fault_of(made.link)) made.fault = fault;
+  if (!nic.host.empty() && !first.address.is_v4())
+    made.fault = "the host shares the first address of --ip, which must be one of IPv4";
+  const net::address_plan plan(made.link);
+  for (const net::local_address& one : plan.all()) {
+    made.all.push_back(one.address);
+    const std::string kernels = kernels_interface_of(one.address);
+    if (!kernels.empty() && one.announcer != net::announced_by::kernel)
+      made.fault = "the kernel has the address " + to_string(one.address) + " at interface " +
+                   kernels + ": take it from there (ip address del) or choose another --ip";
+  }
+  const bool has_ipv4_gateway = options.gateway && options.gateway->is_v4();
+  made.traffic = {.address = first,
+                  .is_shared = is_shared,
+                  .gateway = has_ipv4_gateway ? options.gateway : std::nullopt,
+                  .more_addresses = {made.all.begin() + 1, made.all.end()},
+                  .is_leased = options.dhcp};
+  return made;
+}
+
+port_addresses leased_addresses(const config::options& options, const port::nic_spec& nic,
+                                port::port& opened, dhcp_session& dhcp) {
+  std::vector<packet_queue*> queues(opened.queues());
+  for (unsigned index = 0; index < queues.size(); ++index) queues[index] = &opened.queue(index);
+  port_addresses made;
+  made.fault = dhcp.acquire(queues, opened.device_name());
+  if (!made.fault.empty()) return made;
+
+  const net::lease_terms& terms = dhcp.client().lease().terms;
+  config::options leased = options;
+  dhcp.apply_to(leased);
+  if (terms.gateway != 0 && !(options.gateway && options.gateway->is_v4())) {
+    leased.gateway = ip_address::from_v4(terms.gateway);
+    leased.other_gateway = options.gateway;
+  }
+  made = addresses_for(leased, nic);
+  made.link.mtu = queues.front()->capabilities().mtu;
+  // IPv6 does not work with less than its minimum, whatever the IPv4 network can do.
+  if (terms.mtu >= (made.traffic.has_ipv6() ? net::ipv6_mtu_min : 1))
+    made.link.mtu = std::min(made.link.mtu, terms.mtu);
+  if (made.fault.empty() && !nic.host.empty())
+    made.fault = opened.share_with_host(nic.host, made.link.mtu, made.traffic);
+  return made;
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,162 @@
+#include "control/server/network/transport.hh"
+
+#include "control/config/host_port.hh"
+#include "control/server/placement/on_node.hh"
+#include "control/server/process/listen_address.hh"
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <utility>
+
+#include <fcntl.h>
+
+namespace wirebird::agent {
+
+namespace {
+
+constexpr duration reading_interval = std::chrono::milliseconds(400);
+
+/// The words are Go's; tools and operators search for them.
+std::string listen_error(const std::string& where, int error) {
+  const std::string cause = error == EADDRINUSE      ? "address already in use"
+                            : error == EACCES        ? "permission denied"
+                            : error == EADDRNOTAVAIL ? "cannot assign requested address"
+                                                     : std::strerror(error);
+  return "Error listening on port: " + where + ", \"listen tcp " + where + ": bind: " + cause +
+         "\"";
+}
+
+std::string where_of(const config::options& options) {
+  return config::join_host_port(options.host, options.port);
+}
+
+/// Duplicates the descriptor for another worker's poller. returns: errno, or 0.
+int duplicate(int descriptor, int& copy) {
+  copy = fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
+  return copy < 0 ? errno : 0;
+}
+
+}  // namespace
+
+std::string transport::open(const config::options& options, const sockets::options& limits,
+                            std::span<worker::worker* const> workers, dhcp_session& dhcp) {
+  const auto address = listen_address(options.host);
+  if (!address) return "Error listening on port: " + where_of(options) + ", no such host";
+  workers_.assign(workers.begin(), workers.end());
+  const endpoint local{*address, options.port};
+  if (std::string why_not = options.nic.empty() ? open_sockets(limits)
+                                                : open_port(options, limits, local, workers, dhcp);
+      !why_not.empty())
+    return why_not;
+  const sockets::listen_result bound = bind(worker::listener_kind::client, local);
+  if (bound.error != 0) return listen_error(where_of(options), bound.error);
+  port_ = bound.port;
+  host_ = options.host;
+  if (const auto& own = workers.front()->port)
+    host_ = to_string(*address != ip_address{} ? *address : own->link.addresses().all()[0].address);
+  listens_on_ = config::join_host_port(host_, port_);
+  return "";
+}
+
+std::string transport::open_sockets(const sockets::options& limits) {
+  buffers_ = limits.buffers;
+  for (worker::worker* const one : workers_) {
+    const on_node here(one->node);
+    auto& own = one->sockets.emplace(limits, one->memory, one->timers);
+    own.report_rests_to(one->rests);
+    one->dials.over_sockets.emplace(own, one->timers);
+    if (own.error() != 0)
+      return std::string("cannot open the kernel transport: ") + std::strerror(own.error());
+  }
+  return "";
+}
+
+sockets::listen_result transport::bind(worker::listener_kind kind, const endpoint& at) {
+  endpoint wanted = at;
+  if (port_of_our_own_ != nullptr) {
+    const sockets::listen_result bound = bind_port(kind, at);
+    if (bound.error != 0 || !shares_address_) return bound;
+    const net::local_address* const only =
+        workers_.front()->port->link.addresses().find(at.address);
+    if (only != nullptr && only->announcer != net::announced_by::kernel) return bound;
+    take_from_kernel(bound.port, bound.port);
+    wanted.port = bound.port;
+  }
+  return bind_on_kernel(kind, wanted);
+}
+
+sockets::listen_result transport::bind_on_kernel(worker::listener_kind kind, const endpoint& at) {
+  const sockets::open_result opened = sockets::bind_listener(at, buffers_);
+  if (opened.error != 0) return {0, opened.error};
+  listeners_[static_cast<std::size_t>(kind)] = opened.descriptor;
+  return {opened.port, share_listener(kind, opened.descriptor)};
+}
+
+/// Opens the listener on every worker. returns: errno, or 0.
+int transport::share_listener(worker::listener_kind kind, int descriptor) {
+  // The poller serves clients before pages, and clients cannot use up the places for pages.
+  const auto precedence = kind == worker::listener_kind::monitoring ? sockets::precedence::second
+                                                                    : sockets::precedence::first;
+  auto& balancer = balancers_[static_cast<std::size_t>(kind)];
+  if (workers_.size() > 1) balancer = std::make_unique<sockets::accept_balancer>(workers_.size());
+  int error = balancer != nullptr ? balancer->error() : 0;
+  for (std::size_t i = 0; i < workers_.size() && error == 0; ++i) {
+    int own = descriptor;
+    if (i > 0) error = duplicate(descriptor, own);
+    sockets::transport& kernel = *workers_[i]->sockets;
+    stream::acceptor& user = workers_[i]->listeners.of(kind);
+    if (error == 0) error = kernel.adopt_listener(own, user, precedence);
+    if (error == 0 && balancer != nullptr) error = kernel.share(*balancer, i, user, precedence);
+  }
+  return error;
+}
+
+sockets::listen_result transport::bind_port(worker::listener_kind kind, const endpoint& at) {
+  constexpr std::array<std::uint16_t, worker::listener_kinds> usual{4222, 8222, 6222, 8080,
+                                                                    7422, 7222, 1883};
+  if (at.address != ip_address{} &&
+      workers_.front()->port->link.addresses().find(at.address) == nullptr)
+    return {0, EADDRNOTAVAIL};
+  const std::uint16_t number = at.port != 0 ? at.port : usual[static_cast<std::size_t>(kind)];
+  for (worker::worker* const one : workers_) {
+    if (!one->port->tcp.listen({at.address, number}, one->listeners.of(kind)))
+      return {0, EADDRINUSE};
+    one->listeners.port(kind) = number;
+  }
+  return {number, 0};
+}
+
+int transport::listen(worker::listener_kind kind) {
+  const int descriptor = listeners_[static_cast<std::size_t>(kind)];
+  return descriptor < 0 ? 0 : sockets::start_listening(descriptor);
+}
+
+std::string transport::listen_for_clients() {
+  const int error = listen(worker::listener_kind::client);
+  return error == 0 ? "" : listen_error(listens_on_, error);
+}
+
+std::vector<std::string> transport::news(std::span<worker::worker* const> workers, instant now) {
+  if (!news_ || now < next_reading_) return {};
+  next_reading_ = now + reading_interval;
+  count_losses();
+  port_reading seen;
+  for (const worker::worker* const one : workers) {
+    one->port->queue.show_counters(seen);
+    seen.partial_checksums += one->port->tcp.counts().checksum_partial.value();
+    const std::uint64_t conflicts = one->port->link.counts().arp_conflicts.value();
+    if (conflicts > 0) {
+      const net::address_conflict last = one->port->link.last_conflict();
+      seen.claimed = last.address;
+      seen.claimant = last.claimant;
+    }
+    seen.conflicts += conflicts;
+  }
+  std::vector<std::string> lines = news_->tell(seen, now);
+  if (std::string warning = limit_host_mtu(); !warning.empty()) lines.push_back(std::move(warning));
+  return lines;
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,106 @@
+#pragma once
+
+#include "control/config/options.hh"
+#include "control/server/network/nic_news.hh"
+#include "control/server/network/port_news.hh"
+#include "dataplane/sockets/listening/accept_balancer.hh"
+#include "dataplane/worker/worker.hh"
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <poll.h>
+
+namespace wirebird::agent {
+
+class dhcp_session;
+
+/// The way connections reach a server: a port of our own, or the kernel's sockets. A port that
+/// shares its address with the kernel comes with both: the machine's own programs and its other
+/// interfaces reach the server through sockets. Each listener is on every worker. Use it on the
+/// main thread before the workers run; it outlives them.
+class transport {
+ public:
+  /// Opens the configured transport and gives it to the workers; clients are refused until
+  /// listen(). `limits`: of each worker's kernel sockets; on a port of our own they apply to
+  /// connections, too. returns: one sentence on why it failed, or an empty text.
+  [[nodiscard]] std::string open(const config::options& options, const sockets::options& limits,
+                                 std::span<worker::worker* const> workers, dhcp_session&);
+  /// Reserves `at` for connections of this kind. Port 0: any free one, or on a port of our own the
+  /// kind's usual one. returns: errno, or the port.
+  [[nodiscard]] sockets::listen_result bind(worker::listener_kind, const endpoint& at);
+  /// The same on the kernel's sockets alone. requires: the workers have them, which they always do
+  /// with a storage engine.
+  [[nodiscard]] sockets::listen_result bind_on_kernel(worker::listener_kind, const endpoint& at);
+  /// Accepts connections of this kind from now on; on a port of our own, once the workers run.
+  /// requires: bind(). returns: errno, 0 on success.
+  [[nodiscard]] int listen(worker::listener_kind);
+  /// The same for clients. returns: one sentence on why it failed, or an empty text.
+  [[nodiscard]] std::string listen_for_clients();
+  /// The client port, also if the kernel chose it.
+  [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
+  /// The configured host, or our address on a port of our own.
+  [[nodiscard]] const std::string& host() const noexcept { return host_; }
+  /// The address for clients, `host:port`.
+  [[nodiscard]] const std::string& listens_on() const noexcept { return listens_on_; }
+  /// Description of the port for the log; empty on the kernel's sockets.
+  [[nodiscard]] const std::string& path() const noexcept { return path_; }
+  /// Warnings for the operator about a transport that works.
+  [[nodiscard]] const std::vector<std::string>& notices() const noexcept { return notices_; }
+  /// New warnings since the last call. Call it regularly on the main thread while the workers run:
+  /// it reads their counters.
+  [[nodiscard]] std::vector<std::string> news(std::span<worker::worker* const>, instant now);
+  /// Reads the links, errors and statistics of the port's device when that is due. Call it as
+  /// often as news(), and before fault(), so that the log has the errors that led to one.
+  [[nodiscard]] nic_report check_nic(instant now);
+  [[nodiscard]] bool may_have_news() const noexcept { return news_.has_value(); }
+  /// For poll(): readable when fault() may have a result.
+  [[nodiscard]] pollfd watched() const noexcept;
+  /// returns: one sentence if the port's device is gone or was reset, so that no client can reach
+  /// the server any more; else an empty text.
+  [[nodiscard]] std::string fault();
+  /// Frames that the port has received and lost since start, for the log; empty on the kernel's
+  /// sockets.
+  [[nodiscard]] std::string losses() const;
+
+ private:
+  [[nodiscard]] std::string open_port(const config::options&, const sockets::options&,
+                                      const endpoint& local, std::span<worker::worker* const>,
+                                      dhcp_session&);
+  [[nodiscard]] std::string open_sockets(const sockets::options&);
+  [[nodiscard]] sockets::listen_result bind_port(worker::listener_kind, const endpoint& at);
+  /// On a port that shares the kernel's address: takes TCP segments to it from the kernel.
+  void take_from_kernel(std::uint16_t first, std::uint16_t last);
+  [[nodiscard]] int share_listener(worker::listener_kind, int descriptor);
+  /// Reads the device's own counters of lost frames.
+  void count_losses();
+  /// As port::limit_host_mtu().
+  [[nodiscard]] std::string limit_host_mtu();
+
+  std::vector<worker::worker*> workers_;
+  sockets::kernel_buffers buffers_;
+  /// On kernel sockets, by kind: the listening socket, which the first worker owns, and the
+  /// balancer that distributes its connections between several workers.
+  std::array<int, worker::listener_kinds> listeners_ = [] {
+    std::array<int, worker::listener_kinds> none{};
+    none.fill(-1);
+    return none;
+  }();
+  std::array<std::unique_ptr<sockets::accept_balancer>, worker::listener_kinds> balancers_;
+  std::shared_ptr<void> port_of_our_own_;  ///< in builds that have one
+  std::optional<port_news> news_;          ///< warnings about that port
+  instant next_reading_ = instant::min();  ///< when its counters are read again
+  bool shares_address_ = false;            ///< that port's address is also the kernel's
+  std::string path_;
+  std::vector<std::string> notices_;
+  std::uint16_t port_ = 0;
+  std::string host_;
+  std::string listens_on_;
+};
+
+}  // namespace wirebird::agent

@@ -1,0 +1,55 @@
+#pragma once
+
+#include "control/config/options.hh"
+#include "control/server/placement/machine.hh"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace wirebird::agent {
+
+/// The operator's options and the node of the port.
+struct placement_request {
+  std::optional<unsigned> workers;   ///< absent: one for each core that a worker can own
+  std::vector<unsigned> cores;       ///< numbers of hardware threads; not empty: they decide alone
+  std::optional<unsigned> nic_node;  ///< NUMA node of the port
+};
+
+/// Where workers run.
+struct placement {
+  /// One entry per worker, in order. `number` is valid only if `pinned`.
+  std::vector<hardware_thread> workers;
+  bool pinned = true;  ///< false: more workers than cores, so the scheduler places them
+  /// CPUs for all other threads and for wirebird-control: those of cores without a worker, or else
+  /// those without a worker of their own. Empty: all CPUs.
+  std::vector<unsigned> others;
+  std::vector<std::string> why;
+  std::string error;  ///< not empty: no other field is valid
+};
+
+/// Plans where workers run; a pure function. Each worker gets a physical core of its own, never two
+/// hardware threads of one core; cores of the NIC's node come first. The first core stays free for
+/// the kernel, the main thread and helpers while there are others. More workers than cores are not
+/// pinned: a pinned one that shares its core would wait while another core idles.
+[[nodiscard]] placement plan(const machine&, const placement_request&);
+
+/// The plan for workers without cores of their own, which leaves room for other programs and a
+/// second broker. `workers`: the operator's number; absent: one less than there are cores, since
+/// the kernel, the main thread and local clients share one; at most `processors`, the result of
+/// cpu_quota(); one if the machine cannot be read.
+[[nodiscard]] placement plan_shared(const machine&, std::optional<unsigned> workers,
+                                    std::optional<double> processors);
+
+/// Keeps the calling thread off the workers' CPUs. wirebird-control and the helpers start later and
+/// inherit that. returns: why not, or an empty text.
+[[nodiscard]] std::string leave_to_workers(const placement&);
+
+/// The output of `--topology`: the machine, the plan, and its reasons.
+[[nodiscard]] std::string describe(const machine&, const placement&);
+
+/// The plan and its cost, as one line for the log.
+[[nodiscard]] std::string in_short(const placement&, config::idle_strategy);
+
+}  // namespace wirebird::agent

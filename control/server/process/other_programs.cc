@@ -1,0 +1,35 @@
+#include "control/server/process/other_programs.hh"
+
+#include "control/config/flags/usage.hh"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+#include <unistd.h>
+
+namespace wirebird::agent {
+
+std::string find_program(const std::string& name) {
+  std::array<char, 4096> path{};
+  const ssize_t size = readlink("/proc/self/exe", path.data(), path.size());
+  if (size <= 0) return "";
+  const std::string own(path.data(), static_cast<std::size_t>(size));
+  const std::string folder = own.substr(0, own.rfind('/') + 1);
+  return access((folder + name).c_str(), X_OK) == 0 ? folder + name : "";
+}
+
+bool is_client_command(const char* word) {
+  return std::ranges::count(config::client_commands, word) > 0 ||
+         std::ranges::count(config::client_command_aliases, word) > 0;
+}
+
+std::string become_client(char** arguments) {
+  const std::string program = find_program("wirebird-client");
+  if (program.empty()) return "there is no wirebird-client beside this program";
+  execv(program.c_str(), arguments);
+  return "cannot run " + program + ": " + std::strerror(errno);
+}
+
+}  // namespace wirebird::agent

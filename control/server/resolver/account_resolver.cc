@@ -1,0 +1,343 @@
+#include "control/server/resolver/account_resolver.hh"
+
+#include "control/server/resolver/token_account.hh"
+#include "dataplane/worker/clock.hh"
+
+#include <algorithm>
+#include <chrono>
+
+namespace wirebird::agent {
+
+namespace {
+
+using config::resolver_kind;
+
+/// Lookups in the background leave the account server or the peers free for those of logins.
+constexpr std::size_t background_lookups_max = 64;
+/// Of exporters; the login service bounds those of logins.
+constexpr std::size_t urgent_lookups_max = 512;
+/// About 10 ms of signature checks, for which a login may have to wait.
+constexpr std::size_t background_loads_per_turn = 64;
+constexpr duration first_lookup_pause = std::chrono::milliseconds(500);
+constexpr duration longest_lookup_pause = std::chrono::minutes(1);
+/// The number of servers that will answer is unknown, so the others get this long after the first
+/// one has said that it lacks the account.
+constexpr duration wait_after_absent = std::chrono::milliseconds(500);
+/// The wall clock may be set at any time.
+constexpr duration wall_clock_wait_max = std::chrono::seconds(10);
+
+instant instant_of_wall_second(auth::unix_seconds second) {
+  const duration wall = wall_time();
+  const auto soon = std::chrono::ceil<std::chrono::seconds>(wall + wall_clock_wait_max).count();
+  return worker::read_clock() + (std::chrono::seconds(std::min(second, soon)) - wall);
+}
+
+const config::preloaded_token* find_preloaded(const account_resolver::preload& all,
+                                              const std::string& key) {
+  if (all == nullptr) return nullptr;
+  const auto found = std::ranges::lower_bound(*all, key, {}, &config::preloaded_token::key);
+  return found != all->end() && found->key == key ? &*found : nullptr;
+}
+
+}  // namespace
+
+duration wall_time() noexcept {
+  return std::chrono::system_clock::now().time_since_epoch();
+}
+
+auth::unix_seconds wall_seconds() noexcept {
+  return std::chrono::floor<std::chrono::seconds>(wall_time()).count();
+}
+
+account_resolver::account_resolver(const config::operator_options& options,
+                                   std::string system_account)
+    : options_(options.resolver), system_account_(std::move(system_account)), trust_(options) {}
+
+std::string account_resolver::open(const preload& tokens) {
+  std::string error = store_.open(
+      {.on_token = [this](const jwt::account_claims& claims) { note_jetstream(claims); },
+       .on_warning = [this](std::string text) { report(log_level::warning, std::move(text)); }});
+  if (!error.empty()) return error;
+  apply_preload(tokens, true);
+  if (auth::read_nkey(auth::key_role::account, system_account_)) need_at_once(system_account_);
+  return "";
+}
+
+void account_resolver::need_at_once(const std::string& key) {
+  // An account that is already wanted keeps its back-off: each fetched token leads here again.
+  if (loaded_.find(key) == nullptr && wanted_.try_emplace(key).second) unresolved_.push_back(key);
+}
+
+void account_resolver::apply_preload(const preload& tokens, bool is_start) {
+  const preload before = std::exchange(preloaded_, tokens);
+  if (before != nullptr && options_.kind == resolver_kind::memory)
+    for (const config::preloaded_token& each : *before)
+      if (find_preloaded(tokens, each.key) == nullptr) static_cast<void>(remove(each.key));
+  if (tokens == nullptr) return;
+  for (const config::preloaded_token& each : *tokens) {
+    const config::preloaded_token* const old = find_preloaded(before, each.key);
+    if (old != nullptr && *old == each) continue;
+    // A directory usually has a newer token of the system account than the configuration.
+    const bool is_expected = is_start && store_.knows(each.key);
+    const verdict result =
+        admit(each.token, each.key, is_start ? token_origin::preload : token_origin::edited);
+    if (!result.error.empty())
+      report(is_expected ? log_level::debug : log_level::warning,
+             "Ignoring the preloaded JWT of " + jwt::excerpt(each.key) + ": " + result.error);
+  }
+}
+
+void account_resolver::reload(const preload& tokens) {
+  apply_preload(tokens, false);
+  if (store_.directory() == nullptr) return;
+  std::string error = store_.directory()->list([this](std::string_view key) { adopt_file(key); });
+  if (!error.empty()) report(log_level::error, std::move(error));
+}
+
+void account_resolver::adopt_file(std::string_view key) {
+  const token_directory::file found = store_.directory()->read(key);
+  const std::string_view token = found.token;
+  if (token.empty() || store_.has(key, token)) return;
+  if (const verdict result = offer(token, key, token_origin::edited); !result.error.empty())
+    report(log_level::warning,
+           "Ignoring " + store_.directory()->path_of(key) + ": " + result.error);
+}
+
+void account_resolver::note_jetstream(const jwt::account_claims& claims) {
+  const bool is_expired = claims.expires > 0 && wall_seconds() > claims.expires;
+  if (!claims.limits.enables_jetstream() || claims.subject == system_account_ || is_expired) {
+    has_jetstream_changed_ = jetstream_.erase(claims.subject) > 0 || has_jetstream_changed_;
+    return;
+  }
+  const jwt::jetstream_limits limits = without_tiers(claims.limits);
+  const auto [known, is_added] = jetstream_.try_emplace(claims.subject, limits);
+  if (is_added || std::exchange(known->second, limits) != limits) has_jetstream_changed_ = true;
+  need_at_once(claims.subject);  // its streams run even without a client
+}
+
+bool account_resolver::is_needed(std::string_view key) const {
+  return loaded_.find(key) != nullptr || loaded_.is_imported(key) || logins_.contains(key) ||
+         lookups_.contains(key) || wanted_.contains(key);
+}
+
+account_resolver::verdict account_resolver::offer(std::string_view token, std::string_view key,
+                                                  token_origin origin) {
+  return admit(std::make_shared<const std::string>(token), key, origin);
+}
+
+account_resolver::verdict account_resolver::admit(std::shared_ptr<const std::string> token,
+                                                  std::string_view key, token_origin origin) {
+  verdict made;
+  auto claims = trust_.verify(*token, key, &made.account);
+  made.error = claims.error;
+  if (!claims) return made;
+  made.is_skipped = origin == token_origin::pushed && options_.kind != resolver_kind::full &&
+                    !is_needed(made.account) && !store_.knows(made.account);
+  if (made.is_skipped) return made;
+  const token_store::outcome stored = store_.put(*claims, std::move(token), origin, wall_time());
+  made.error = stored.error;
+  made.is_new = stored.is_new;
+  if (!made.error.empty()) return made;
+  note_jetstream(*claims);
+  const jwt::account_claims* const current = loaded_.find(made.account);
+  if (!stored.is_new && current != nullptr && current->not_before == claims->not_before) {
+    lookups_.erase(made.account);
+    forget_retry(made.account);
+  } else if (is_needed(made.account)) {
+    activate(std::move(*claims));
+  }
+  return made;
+}
+
+std::string account_resolver::remove(const std::string& key) {
+  if (std::string error = store_.remove(key); !error.empty()) return error;
+  has_jetstream_changed_ = jetstream_.erase(key) > 0 || has_jetstream_changed_;
+  if (loaded_.find(key) == nullptr) return "";
+  loaded_.remove(key);
+  wanted_.try_emplace(key);  // links still know its id and will not ask again
+  return "";
+}
+
+std::string account_resolver::activate(jwt::account_claims claims) {
+  const std::string key = claims.subject;
+  const auth::unix_seconds now = wall_seconds();
+  const jwt::account_claims* const current = loaded_.find(key);
+  const bool is_early = claims.not_before > now;
+  if (is_early && (current != nullptr || wanted_.contains(key)))
+    schedule(key, instant_of_wall_second(claims.not_before));
+  // An expired token replaces a valid one, which closes the clients of the account.
+  if (const std::string_view why = claims.time_error(now);
+      is_early || (!why.empty() && current == nullptr))
+    return "account validation failed: " + std::string(why);
+  store_.keep(key, wall_time());
+  lookups_.erase(key);
+  forget_retry(key);
+  if (current == nullptr && jetstream_.contains(key)) has_jetstream_changed_ = true;
+  for (const jwt::import_claim& each : claims.imports)
+    if (loaded_.find(each.account) == nullptr) unresolved_.push_back(each.account);
+  loaded_.set(std::make_shared<const jwt::account_claims>(std::move(claims)));
+  return "";
+}
+
+std::string account_resolver::load_stored(const std::string& key) {
+  token_directory::file found = store_.read(key);
+  if (found.token.empty() && store_.directory() != nullptr) {
+    adopt_file(key);
+    found = store_.read(key);
+  }
+  // A cache may have dropped a preloaded token before its first use.
+  if (const auto* const given = find_preloaded(preloaded_, key); given && !store_.knows(key)) {
+    admit(given->token, key, token_origin::preload);
+    if (loaded_.find(key) != nullptr) return "";
+  }
+  if (found.token.empty()) return found.error.empty() ? "account missing" : found.error;
+  auto claims = trust_.verify(found.token, key);
+  return claims ? activate(std::move(*claims)) : "account validation failed: " + claims.error;
+}
+
+void account_resolver::fetch(const std::string& key) {
+  logins_.try_emplace(key, login{worker::read_clock() + options_.timeout});
+  const jwt::account_claims* const current = loaded_.find(key);
+  if (current == nullptr) {
+    unresolved_.push_back(key);
+  } else if (!current->time_error(wall_seconds()).empty() && send_lookup_ &&
+             lookups_.try_emplace(key, lookup{logins_[key].deadline}).second) {
+    send_lookup_(key);  // it may have been renewed
+  }
+}
+
+void account_resolver::want(const std::string& key) {
+  if (loaded_.find(key) == nullptr && !wanted_.contains(key) &&
+      wanted_.size() < accounts::demanded_max && auth::read_nkey(auth::key_role::account, key))
+    schedule(key, worker::read_clock());
+}
+
+void account_resolver::resolve(const std::string& key) {
+  if (lookups_.contains(key)) return;
+  const std::string error = load_stored(key);
+  if (error.empty()) return;
+  if (!send_lookup_ || (lookups_.size() >= urgent_lookups_max && !logins_.contains(key)))
+    return on_failed(key, error);
+  lookups_.emplace(key, lookup{worker::read_clock() + options_.timeout});
+  send_lookup_(key);
+}
+
+void account_resolver::on_lookup(const std::string& key, std::string_view token,
+                                 const std::string& error) {
+  // A late answer still serves the next login.
+  if (!is_needed(key) && (token.empty() || options_.kind == resolver_kind::url)) return;
+  std::string why = error;
+  if (!token.empty()) {
+    // Several servers may answer alike.
+    if (store_.has(key, token) && !lookups_.contains(key)) return;
+    why = offer(token, key, token_origin::peer).error;
+    if (!lookups_.contains(key)) return;
+    why = why.empty() ? load_stored(key) : "account validation failed: " + why;
+    // Another server may have a better token.
+    if (options_.kind != resolver_kind::url && lookups_.contains(key)) {
+      if (const auto waiting = logins_.find(key); waiting != logins_.end())
+        waiting->second.error = why;
+      return on_absent(key);
+    }
+  }
+  if (lookups_.erase(key) > 0) on_failed(key, why);
+}
+
+void account_resolver::on_absent(std::string_view key) {
+  const auto found = lookups_.find(key);
+  if (found == lookups_.end()) return;
+  lookup& open = found->second;
+  open = {std::min(open.deadline, worker::read_clock() + wait_after_absent),
+          "account jwt not found"};
+}
+
+void account_resolver::on_failed(const std::string& key, const std::string& error) {
+  const auto waiting = logins_.find(key);
+  if (waiting != logins_.end() && waiting->second.error.empty()) waiting->second.error = error;
+  if (!loaded_.is_imported(key) && !wanted_.contains(key)) return;
+  retry& next = wanted_[key];
+  if (next.pause == duration::zero())
+    report(log_level::warning, "Can't locate account " + key + ": " + error);
+  next.pause = std::clamp(2 * next.pause, first_lookup_pause, longest_lookup_pause);
+  if (send_lookup_) schedule(key, worker::read_clock() + next.pause);
+}
+
+void account_resolver::schedule(const std::string& key, instant due) {
+  retry& next = wanted_[key];
+  if (next.due <= due) return;
+  due_.erase({std::exchange(next.due, due), key});
+  due_.emplace(due, key);
+}
+
+void account_resolver::forget_retry(const std::string& key) {
+  const auto found = wanted_.find(key);
+  if (found == wanted_.end()) return;
+  due_.erase({found->second.due, key});
+  wanted_.erase(found);
+}
+
+/// A login waits for the accounts from which its own imports, so that its first message finds the
+/// imports in place. Slow exporters take at most half of the time that is left.
+void account_resolver::answer_logins(instant now) {
+  const auto is_awaited = [this](std::string_view key) { return lookups_.contains(key); };
+  for (auto next = logins_.begin(); next != logins_.end();) {
+    auto& [key, waiting] = *next;
+    const bool is_loaded = loaded_.find(key) != nullptr;
+    const bool waits_for_exporters = is_loaded && loaded_.depends_on(key, is_awaited);
+    if (waits_for_exporters && !std::exchange(waiting.is_loaded, true))
+      waiting.deadline = now + (waiting.deadline - now) / 2;
+    if (now < waiting.deadline && (waits_for_exporters || is_awaited(key))) {
+      ++next;
+      continue;
+    }
+    if (waiting.error.empty()) waiting.error = "fetching jwt timed out";
+    news_.answers.emplace_back(key, is_loaded ? "" : waiting.error);
+    next = logins_.erase(next);
+  }
+}
+
+resolver_news account_resolver::run() {
+  const instant now = worker::read_clock();
+  for (auto next = lookups_.begin(); next != lookups_.end();) {
+    const auto open = next++;
+    if (now < open->second.deadline) continue;
+    const auto ended = lookups_.extract(open);
+    on_failed(ended.key(), std::string(ended.mapped().error));
+  }
+  for (const std::string& key : store_.drop_stale(wall_time())) schedule(key, now);
+  for (std::size_t left = background_loads_per_turn;
+       left > 0 && lookups_.size() < background_lookups_max && !due_.empty() &&
+       due_.begin()->first <= now;
+       --left) {
+    const std::string key = due_.extract(due_.begin()).value().second;
+    wanted_[key].due = never;
+    resolve(key);
+  }
+  while (!unresolved_.empty())
+    for (const std::string& key : std::exchange(unresolved_, {}))
+      if (loaded_.find(key) == nullptr) resolve(key);
+  answer_logins(now);
+  if (std::exchange(has_jetstream_changed_, false))
+    std::erase_if(news_.jetstream.emplace(jetstream_),
+                  [this](const auto& one) { return loaded_.find(one.first) == nullptr; });
+  std::vector<std::string> warnings;
+  news_.changes = loaded_.take_changes(wall_seconds(), warnings);
+  for (std::string& each : warnings) report(log_level::warning, std::move(each));
+  return std::exchange(news_, {});
+}
+
+instant account_resolver::next_time() const {
+  instant next = never;
+  for (const auto& [key, each] : lookups_) next = std::min(next, each.deadline);
+  for (const auto& [key, each] : logins_) next = std::min(next, each.deadline);
+  if (!due_.empty() && lookups_.size() < background_lookups_max)
+    next = std::min(next, due_.begin()->first);
+  if (loaded_.next_change() != 0)
+    next = std::min(next, instant_of_wall_second(loaded_.next_change()));
+  if (store_.next_stale() != duration::max())
+    next = std::min(next, worker::read_clock() +
+                              std::min(store_.next_stale() - wall_time(), wall_clock_wait_max));
+  return next;
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,67 @@
+#pragma once
+
+#include "control/server/resolver/account_resolver.hh"
+#include "control/server/workers/internal_client.hh"
+#include "protocol/json_writer.hh"
+#include "protocol/server_info.hh"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <string_view>
+
+namespace wirebird::agent {
+
+/// The resolver in the system account, on nats-server's `CLAIMS` subjects: it takes updates and
+/// deletions, answers and sends lookups, and compares its store with those of other servers. The
+/// resolver's thread.
+class claims_service {
+ public:
+  /// The resolver and the worker outlive it.
+  claims_service(account_resolver&, worker::worker& first, const protocol::server_info&);
+
+  void look_up(const std::string& key);
+  /// Handles some of the messages that have arrived. Their answers wait for flush().
+  void receive();
+  void flush(instant now);
+
+  [[nodiscard]] pollfd watched() const noexcept { return client_.watched(); }
+  [[nodiscard]] instant next_time() const noexcept;
+
+ private:
+  /// An answer to PACK that is being sent.
+  struct pack {
+    std::string reply;
+    std::string last_key{};
+  };
+
+  void on_message(const protocol::message_view&);
+  void on_update(const protocol::message_view&, std::string_view key);
+  void on_delete(const protocol::message_view&);
+  void on_list(std::string_view reply);
+  void on_pack_request(const protocol::message_view&);
+  void on_packed(std::string_view lines);
+  void send_packs();
+  [[nodiscard]] bool can_send_packs() const noexcept;
+  /// Logs the result of a request and answers it. `error`: empty for a success.
+  void respond(std::string_view reply, std::string_view account, const std::string& message,
+               std::string_view error = {});
+  void send(std::string_view subject, std::string_view body);
+  void add_server(protocol::json_text&);
+
+  account_resolver& resolver_;
+  internal_client client_;
+  protocol::server_info server_;
+  std::string inbox_;  ///< ends with a dot
+  std::uint64_t answers_ = 0;
+  std::deque<pack> packs_;
+  instant compare_at_ = never;
+  duration compare_pause_{};
+  std::size_t merged_ = 0;  ///< tokens of the current comparison, as the next
+  std::size_t refused_ = 0;
+  std::string first_refusal_;
+  std::string last_summary_;
+};
+
+}  // namespace wirebird::agent

@@ -1,0 +1,147 @@
+#include "control/server/resolver/resolver_thread.hh"
+
+#include "control/server/process/files.hh"
+#include "dataplane/worker/clock.hh"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <utility>
+
+#include <poll.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+namespace wirebird::agent {
+
+resolver_thread::resolver_thread(const config::options& options)
+    : resolver_(options.operators, options.system_account) {}
+
+resolver_thread::~resolver_thread() {
+  stop();
+  for (const int each : {to_resolver_, to_main_})
+    if (each >= 0) close(each);
+}
+
+std::string resolver_thread::open(const config::options& options) {
+  for (int* const each : {&to_resolver_, &to_main_})
+    if (*each = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC); *each < 0) return cause_of(errno);
+  const config::operator_options& mode = options.operators;
+  if (mode.resolver.kind == config::resolver_kind::url)
+    if (std::string error = fetcher_.emplace(mode.resolver, mode.tls).open(); !error.empty())
+      return error;
+  return resolver_.open(mode.preloaded);
+}
+
+void resolver_thread::start(worker::worker& first, const protocol::server_info& server,
+                            const applier& apply) {
+  if (!resolver_.system_account().empty()) claims_.emplace(resolver_, first, server);
+  if (fetcher_) {
+    resolver_.look_up_with([this](const std::string& key) { fetcher_->fetch(key); });
+    fetcher_->start([this](url_fetcher::result response) {
+      const std::lock_guard guard(mutex_);
+      requests_.responses.push_back(std::move(response));
+      eventfd_write(to_resolver_, 1);
+    });
+  } else if (resolver_.options().has_directory()) {
+    resolver_.look_up_with([this](const std::string& key) { claims_->look_up(key); });
+  }
+  apply(resolver_.run());
+  // The subscriptions are on their way before any client can connect.
+  if (claims_) claims_->flush(worker::read_clock());
+  thread_ = std::thread([this] { run(); });
+}
+
+void resolver_thread::stop() {
+  if (thread_.joinable()) {
+    {
+      const std::lock_guard guard(mutex_);
+      is_stopping_ = true;
+    }
+    applied_.notify_one();
+    eventfd_write(to_resolver_, 1);
+    thread_.join();
+  }
+  fetcher_.reset();
+}
+
+void resolver_thread::reload(account_resolver::preload tokens) {
+  const std::lock_guard guard(mutex_);
+  requests_.reload = std::move(tokens);
+  eventfd_write(to_resolver_, 1);
+}
+
+void resolver_thread::fetch(std::string key) {
+  const std::lock_guard guard(mutex_);
+  requests_.fetched.push_back(std::move(key));
+  eventfd_write(to_resolver_, 1);
+}
+
+bool resolver_thread::want(std::span<const std::string> names) noexcept {
+  const std::unique_lock guard(mutex_, std::try_to_lock);
+  if (!guard.owns_lock()) return false;
+  requests_.wanted.insert(requests_.wanted.end(), names.begin(), names.end());
+  eventfd_write(to_resolver_, 1);
+  return true;
+}
+
+void resolver_thread::serve(const applier& apply) {
+  eventfd_t ignored = 0;
+  if (eventfd_read(to_main_, &ignored) != 0) return;
+  std::unique_lock guard(mutex_);
+  std::optional<resolver_news> news = std::exchange(news_, std::nullopt);
+  guard.unlock();
+  if (news) apply(std::move(*news));
+  guard.lock();
+  is_applied_ = true;
+  applied_.notify_one();
+}
+
+void resolver_thread::run() {
+  while (take_requests()) {
+    if (claims_) claims_->receive();
+    if (!hand_over(resolver_.run())) return;
+    if (claims_) claims_->flush(worker::read_clock());
+    wait();
+  }
+}
+
+void resolver_thread::wait() {
+  constexpr duration wait_max = std::chrono::minutes(1);
+  const instant now = worker::read_clock();
+  const instant next = std::min(resolver_.next_time(), claims_ ? claims_->next_time() : never);
+  const duration left = std::clamp(next, now, now + wait_max) - now;
+  std::array<pollfd, 2> waited{pollfd{to_resolver_, POLLIN, 0},
+                               claims_ ? claims_->watched() : pollfd{-1, 0, 0}};
+  poll(waited.data(), waited.size(),
+       static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count()));
+}
+
+bool resolver_thread::take_requests() {
+  eventfd_t ignored = 0;
+  eventfd_read(to_resolver_, &ignored);
+  std::unique_lock guard(mutex_);
+  if (is_stopping_) return false;
+  const requests taken = std::exchange(requests_, {});
+  guard.unlock();
+  if (taken.reload) resolver_.reload(*taken.reload);
+  for (const url_fetcher::result& each : taken.responses)
+    resolver_.on_lookup(each.key, jwt::token_in(each.token),
+                        each.error.empty() ? "the response is empty" : each.error);
+  for (const std::string& each : taken.fetched) resolver_.fetch(each);
+  for (const std::string& each : taken.wanted) resolver_.want(each);
+  return true;
+}
+
+bool resolver_thread::hand_over(resolver_news news) {
+  if (news.empty()) return true;
+  std::unique_lock guard(mutex_);
+  news_ = std::move(news);
+  is_applied_ = false;
+  eventfd_write(to_main_, 1);
+  applied_.wait(guard, [this] { return is_applied_ || is_stopping_; });
+  return !is_stopping_;
+}
+
+}  // namespace wirebird::agent

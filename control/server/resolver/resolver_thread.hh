@@ -1,0 +1,84 @@
+#pragma once
+
+#include "control/config/options.hh"
+#include "control/server/resolver/account_resolver.hh"
+#include "control/server/resolver/claims_service.hh"
+#include "control/server/resolver/url_fetcher.hh"
+#include "dataplane/accounts/account_table.hh"
+
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace wirebird::agent {
+
+/// Runs the resolver on a thread of its own, so that signatures, files and lookups delay neither
+/// the workers nor the main thread. After each round it waits until the main thread has applied its
+/// news. So changes that arrive meanwhile share one snapshot, and the answer to an update is sent
+/// only when every worker has it.
+class resolver_thread final : public accounts::account_demand {
+ public:
+  using applier = std::function<void(resolver_news)>;
+
+  explicit resolver_thread(const config::options&);
+  ~resolver_thread();
+  resolver_thread(const resolver_thread&) = delete;
+  resolver_thread& operator=(const resolver_thread&) = delete;
+
+  // The main thread's side.
+  /// returns: why it failed, or an empty text.
+  [[nodiscard]] std::string open(const config::options&);
+  /// Between open() and start(). returns: why a URL resolver does not answer, or an empty text.
+  [[nodiscard]] std::string probe() { return fetcher_ ? fetcher_->probe() : ""; }
+  /// Between open() and start().
+  [[nodiscard]] const jetstream_accounts& jetstream() const noexcept {
+    return resolver_.jetstream();
+  }
+  /// Applies the first round at once and starts the thread. The worker outlives stop().
+  void start(worker::worker& first, const protocol::server_info&, const applier&);
+  void reload(account_resolver::preload);
+  /// It is readable when serve() has work.
+  [[nodiscard]] int descriptor() const noexcept { return to_main_; }
+  void serve(const applier&);
+  void stop();
+
+  // Any thread.
+  void fetch(std::string key);
+  [[nodiscard]] bool want(std::span<const std::string> names) noexcept override;
+
+ private:
+  struct requests {
+    std::vector<std::string> fetched;
+    std::vector<std::string> wanted;
+    std::vector<url_fetcher::result> responses;
+    std::optional<account_resolver::preload> reload;
+  };
+
+  void run();
+  void wait();
+  /// Both return false when the thread has to end.
+  [[nodiscard]] bool take_requests();
+  [[nodiscard]] bool hand_over(resolver_news);
+
+  account_resolver resolver_;
+  std::optional<claims_service> claims_;
+  int to_resolver_ = -1;  ///< an eventfd, as the next
+  int to_main_ = -1;
+
+  std::mutex mutex_;  ///< guards the next four members
+  requests requests_;
+  std::optional<resolver_news> news_;
+  bool is_applied_ = false;
+  bool is_stopping_ = false;
+  std::condition_variable applied_;
+
+  std::optional<url_fetcher> fetcher_;
+  std::thread thread_;
+};
+
+}  // namespace wirebird::agent

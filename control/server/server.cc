@@ -1,0 +1,176 @@
+#include "control/server/server.hh"
+
+#include "control/config/engine/mqtt_rates.hh"
+#include "control/server/access_summary.hh"
+#include "control/server/broker_rules.hh"
+#include "control/server/log/server_lines.hh"
+#include "control/server/network/identity.hh"
+#include "control/server/network/websocket_listener.hh"
+#include "control/server/nic_check.hh"
+#include "control/server/placement/machine.hh"
+#include "control/server/placement/open_files.hh"
+#include "control/server/server_class.hh"
+#include "control/server/topology.hh"
+#include "dataplane/worker/worker.hh"
+
+#include <string>
+#include <system_error>
+#include <utility>
+
+namespace wirebird::agent {
+
+int server::run() {
+  if (const std::string why_not = privileges_.prepare(options_.user, options_.nic);
+      !why_not.empty())
+    return fail(why_not);
+  if (const std::string why_not = open_log(); !why_not.empty()) return fail(why_not);
+  const std::size_t open_files = raise_limit_of_open_files();
+  worker::snapshot& first = snapshots_.first();
+  add_tls(options_, first);
+  log_start(log_, first.identity);
+  for (const std::string& note : options_.notes) log_.warning(note);
+  if (!options_.config_file.empty()) log_.info("Using configuration file: " + options_.config_file);
+  if (const std::string why_not = write_pid_file(options_.pid_file); !why_not.empty())
+    return fail(why_not);
+  const placement placed = plan_for(options_, read_machine());
+  if (!placed.error.empty()) return fail(placed.error);
+  log_.info(in_short(placed, options_.idle));
+  budget_ = budget_of(options_, placed.workers.size(), open_files, read_free_memory());
+  log_.info(text_of(budget_));
+  for (const std::string& note : fit(budget_, first.rules)) log_.warning(note);
+  make_room_for_open_files(first.rules.max_connections, open_files);
+  if (const std::string why_not = open(placed); !why_not.empty()) return fail(why_not);
+  if (const std::string why_not = privileges_.become_user(options_.nic, options_.config_file);
+      !why_not.empty())
+    return fail(why_not);
+  if (const std::string why_not = accounts_.open(options_); !why_not.empty()) return fail(why_not);
+  if (const std::string why_not = engine_.start(first.identity); !why_not.empty())
+    return fail(why_not);
+  if (!privileges_.notice().empty()) log_.warning(privileges_.notice());
+  for (const std::string& notice : transport_.notices()) log_.warning(notice);
+  if (!transport_.path().empty()) log_.info("Packets come through " + transport_.path());
+  if (const std::string fault = leave_to_workers(placed); !fault.empty()) log_.warning(fault);
+  const std::string unadvertised = advertise(options_, transport_.port(), first.identity);
+  if (const std::string why_not = open_control(); !why_not.empty()) return fail(why_not);
+  for (worker::worker* const each : workers_.all())
+    if (each->http) each->http->limit(budget_.files.pages);
+  if (const std::string why_not = privileges_.drop(options_.nic); !why_not.empty())
+    return fail(why_not);
+  if (const std::string why_not = log_.renew(); !why_not.empty()) return fail(why_not);
+  check_nic(transport_, workers_, control_, log_);
+  control_.wait_for_pages(signals_.descriptor());
+  if (auto fault = listen_for_websocket(first.identity.websocket, transport_, log_); !fault.empty())
+    return fail(fault);
+  if (const std::string why_not = transport_.listen_for_clients(); !why_not.empty())
+    return fail(why_not);
+  log_.info("Listening for client connections on " + transport_.listens_on());
+  if (options_.tls)
+    log_.info(options_.tls->rules.allows_plain ? "TLS available for client connections"
+                                               : "TLS required for client connections");
+  if (!unadvertised.empty()) return fail(unadvertised);
+  if (const std::string why_not = cluster_.listen(transport_); !why_not.empty())
+    return fail(why_not);
+  log_access();
+  static_cast<void>(auth_service_.judge_by(options_, first.identity));
+  tls_service_.open(workers_.all(), first);
+  first.mqtt_rates = config::mqtt_rates_of(options_);
+  for (worker::worker* const each : workers_.all())
+    if (each->mqtt != nullptr) each->mqtt->use(first.mqtt_rates);
+  workers_.start();
+  if (placed.pinned) workers_.pin(placed.workers);
+  accounts_.start();
+  announce_readiness();
+  if (cluster_.routes() != nullptr && !control_.is_up()) cluster_.log_lack_of_control();
+  const int exit_code = wait_for_the_end();
+  shut_down();
+  return exit_code;
+}
+
+void server::shut_down() {
+  log_.info("Initiating Shutdown...");
+  engine_.stop();
+  control_.tell_end();
+  accounts_.stop();
+  auth_service_.stop();
+  tls_service_.stop();
+  workers_.stop();
+  workers_.write_last_events();
+  resources_.on_end(transport_);
+  log_.info("Server Exiting..");
+}
+
+int server::fail(const std::string& why) {
+  log_.fatal(why);
+  return exit_after_failed_start;
+}
+
+std::string server::open_log() {
+  const privileges::as_user from_the_first_line_on(privileges_);
+  return log_.open();
+}
+
+std::string server::open(const placement& placed) {
+  if (std::string why_not = workers_.make(placed, snapshots_.now(), options_, budget_.memory.arena);
+      !why_not.empty())
+    return why_not;
+  auth_service_.open(workers_.all());
+  const std::uint32_t clients = snapshots_.now().rules.max_connections;
+  if (std::string why_not =
+          transport_.open(options_, limits_of_sockets(budget_, clients), workers_.all(), dhcp_);
+      !why_not.empty())
+    return why_not;
+  dhcp_.apply_to(options_);
+  auto& told = snapshots_.first().identity.websocket;
+  if (auto fault = open_websocket(options_, transport_, workers_.all(), told); !fault.empty())
+    return fault;
+  if (auto fault = cluster_.open(options_, transport_, workers_.all()); !fault.empty())
+    return fault;
+  return engine_.open(transport_, workers_.all(), placed.others);
+}
+
+std::string server::open_control() {
+  const worker::snapshot& now = snapshots_.now();
+  return control_.open(options_, now.identity, now.rules,
+                       {.workers = workers_.all(),
+                        .connections = transport_,
+                        .routes = cluster_.routes(),
+                        .link_ports = cluster_.ports(),
+                        .orders = orders(),
+                        .list_bytes = budget_.memory.list_bytes(budget_.workers),
+                        .engine = &engine_.status()});
+}
+
+void server::announce_readiness() {
+  if (is_ready_ || !engine_.is_ready() || (cluster_.routes() != nullptr && !control_.is_up()))
+    return;
+  is_ready_ = true;
+  log_.info("Server is ready");
+  write_ports_file();
+  manager_.on_ready(transport_.listens_on());
+}
+
+void server::log_access() {
+  for (const std::string& warning : password_warnings(options_)) log_.warning(warning);
+  log_.info(access_summary(options_, transport_.listens_on()));
+}
+
+void server::write_ports_file() {
+  std::optional<served_port> monitoring = control_.monitoring();
+  if (monitoring && !options_.nic.empty()) monitoring->host = transport_.host();
+  if (monitoring) monitoring->has_tls = options_.monitor.tls.has_value();
+  const std::string why_not =
+      ports_file_->write({transport_.host(), transport_.port(), options_.tls.has_value()},
+                         monitoring, snapshots_.now().identity.websocket);
+  if (!why_not.empty()) log_.error(why_not);
+}
+
+int run_server(config::options options, std::function<config::command()> read_again) {
+  server made(std::move(options), std::move(read_again));
+  try {
+    return made.run();
+  } catch (const std::system_error& lack) {  // of threads
+    return made.fail(std::string("cannot start a thread: ") + lack.code().message());
+  }
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,102 @@
+#pragma once
+
+#include "control/config/reload.hh"
+#include "control/server/account_service.hh"
+#include "control/server/cluster/cluster.hh"
+#include "control/server/control_link/control_link.hh"
+#include "control/server/engine/storage_engine.hh"
+#include "control/server/log/log.hh"
+#include "control/server/login/auth_service.hh"
+#include "control/server/network/dhcp_session.hh"
+#include "control/server/placement/budget.hh"
+#include "control/server/placement/placement.hh"
+#include "control/server/process/files.hh"
+#include "control/server/process/privileges.hh"
+#include "control/server/process/signals.hh"
+#include "control/server/server.hh"
+#include "control/server/service_manager.hh"
+#include "control/server/snapshots.hh"
+#include "control/server/workers/resource_log.hh"
+#include "control/server/workers/tls_service.hh"
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace wirebird::agent {
+
+/// A server from start to end. Its members are in order of construction.
+class server {
+ public:
+  server(config::options options, std::function<config::command()> read_again)
+      : options_(std::move(options)),
+        read_again_(std::move(read_again)),
+        log_(options_.log),
+        snapshots_(first_snapshot(options_, keys_)),
+        ports_file_(std::in_place, options_.ports_file_dir) {}
+
+  int run();
+  int fail(const std::string& why);
+
+ private:
+  // The start and the end, in server.cc.
+  void shut_down();
+  /// returns: why not, or an empty text.
+  std::string open_log();
+  /// returns: why not, or an empty text.
+  std::string open(const placement& placed);
+  /// returns: why not, or an empty text.
+  std::string open_control();
+  /// Only wirebird-control opens routes, so a server in a cluster is not ready before one has
+  /// connected. Routes outlive control, so the server stays ready after that.
+  void announce_readiness();
+  void log_access();
+  void write_ports_file();
+
+  // The time between start and end, in server_running.cc.
+  /// The operations that wirebird-control may request.
+  server_orders orders();
+  /// Tells clients which servers have joined or left the cluster, and what its name is.
+  void tell_client_urls();
+  void show_engine();
+  /// returns: why not, or an empty text.
+  std::string reload();
+  /// Applies all changes or none. returns: why not, or an empty text.
+  std::string try_reload();
+  void take_over(config::options next, std::unique_ptr<worker::snapshot> made,
+                 const config::reload_plan& plan);
+  void enter_lame_duck();
+  [[nodiscard]] bool is_leaving() const noexcept { return snapshots_.now().identity.ldm; }
+  /// Lame duck. returns: whether all clients have left.
+  bool is_alone();
+  /// returns: the exit code if the signal ends the server.
+  std::optional<int> obey(int signal);
+  int wait_for_the_end();
+
+  config::options options_;
+  std::function<config::command()> read_again_;
+  signals signals_;  // before any thread
+  log log_;
+  budget budget_;
+  privileges privileges_;
+  service_manager manager_;
+  jwt::server_keys keys_;
+  snapshots snapshots_;
+  bool is_ready_ = false;
+  instant closing_at_ = never;  // end of a lame duck's grace period
+  std::optional<ports_file> ports_file_;
+  control_link control_{log_};
+  dhcp_session dhcp_{log_};
+  transport transport_;  // the port outlives the workers that use it
+  cluster cluster_{log_};
+  storage_engine engine_{options_, log_, signals_.descriptor()};
+  worker_pool workers_{log_, control_.events()};
+  account_service accounts_{log_, snapshots_, workers_, control_, engine_};
+  auth_service auth_service_{keys_, accounts_};  // ends before the workers that it wakes
+  tls_service tls_service_;                      // likewise
+  resource_log resources_{log_, workers_};
+};
+
+}  // namespace wirebird::agent

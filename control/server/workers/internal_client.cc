@@ -1,0 +1,112 @@
+#include "control/server/workers/internal_client.hh"
+
+#include "dataplane/worker/worker.hh"
+#include "protocol/plane/messages.hh"
+#include "protocol/writer.hh"
+
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <utility>
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace wirebird::agent {
+
+namespace {
+
+constexpr duration internal_reconnect_pause = std::chrono::milliseconds(50);
+constexpr std::size_t internal_read_bytes = 64 * 1024;
+
+void wake_for_internal_client(worker::worker& one) {
+  if (one.sockets) one.sockets->wake();
+  if (one.port) one.port->queue.wake();
+}
+
+}  // namespace
+
+internal_client::internal_client(worker::worker& first, std::string account,
+                                 std::size_t message_bytes_max)
+    : worker_(first),
+      account_(std::move(account)),
+      message_bytes_max_(message_bytes_max),
+      input_(internal_read_bytes) {}
+
+internal_client::~internal_client() {
+  if (socket_ >= 0) close(socket_);
+}
+
+void internal_client::subscribe(std::string_view subject, std::string_view queue) {
+  protocol::append_subscribe(subscriptions_, subject, queue, ++sids_);
+  if (socket_ >= 0) protocol::append_subscribe(output_, subject, queue, sids_);
+}
+
+bool internal_client::publish(const protocol::message_view& message) {
+  const std::size_t bytes = message.headers.size() + message.body.size();
+  if (bytes > protocol::plane::broker_message_bytes_max ||
+      queued_bytes() + bytes > queued_bytes_max)
+    return false;
+  protocol::append_publish(output_, message);
+  return true;
+}
+
+void internal_client::connect(instant now) {
+  retry_at_ = now + internal_reconnect_pause;
+  std::array<int, 2> ends{};
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) return;
+  if (!worker_.http->offer_internal(ends[1], account_)) {
+    for (const int each : ends) close(each);
+    return;
+  }
+  socket_ = ends[0];
+  reader_.emplace().limit_messages_to(message_bytes_max_);
+  output_.insert(0, subscriptions_);
+  wake_for_internal_client(worker_);
+}
+
+/// The output may begin in the middle of a message, so it is dropped.
+void internal_client::disconnect() {
+  close(std::exchange(socket_, -1));
+  output_.clear();
+  written_ = 0;
+}
+
+void internal_client::notify() {
+  if (worker_.http->on_internal_activity()) wake_for_internal_client(worker_);
+}
+
+void internal_client::receive(const receiver& on_message) {
+  if (socket_ < 0) return;
+  const ssize_t size = recv(socket_, input_.data(), input_.size(), 0);
+  if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
+  if (size <= 0) return disconnect();
+  notify();
+  std::string_view input(input_.data(), static_cast<std::size_t>(size));
+  for (;;) {
+    switch (reader_->next(input)) {
+      case protocol::event::need_more: return;
+      case protocol::event::error: return disconnect();
+      case protocol::event::message: on_message(reader_->message()); break;
+      case protocol::event::ping: output_ += protocol::pong_line; break;
+      default: break;
+    }
+  }
+}
+
+void internal_client::flush(instant now) {
+  if (socket_ < 0 && now >= retry_at_) connect(now);
+  if (socket_ < 0 || queued_bytes() == 0) return;
+  const ssize_t size = send(socket_, output_.data() + written_, queued_bytes(), MSG_NOSIGNAL);
+  if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
+  if (size < 0) return disconnect();
+  notify();
+  written_ += static_cast<std::size_t>(size);
+  if (written_ >= output_.size() / 2) output_.erase(0, std::exchange(written_, 0));
+}
+
+pollfd internal_client::watched() const noexcept {
+  return {socket_, static_cast<short>(queued_bytes() > 0 ? POLLIN | POLLOUT : POLLIN), 0};
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,42 @@
+#pragma once
+
+#include "control/server/log/log.hh"
+#include "control/server/network/transport.hh"
+#include "control/server/workers/worker_pool.hh"
+
+#include <string>
+#include <utility>
+
+namespace wirebird::agent {
+
+/// Writes to the debug log which resources the workers use, and their counters. Main thread.
+class resource_log {
+ public:
+  resource_log(log& sink, worker_pool& workers) : log_(sink), workers_(workers) {}
+
+  void on_busy() noexcept { quiet_turns_ = 0; }
+  /// Logs the resources in use from the second quiet turn in a row on, if they have changed.
+  void on_quiet() {
+    std::string text = workers_.in_use().text("In use", true);
+    if (quiet_turns_++ == 0) {
+      last_.clear();
+    } else if (text != last_) {
+      log_.debug(text);
+      last_ = std::move(text);
+    }
+  }
+  /// requires: the workers have stopped.
+  void on_end(const transport& connections) {
+    log_.debug(workers_.counters().text("Counters", false));
+    if (const std::string losses = connections.losses(); !losses.empty()) log_.debug(losses);
+    log_.debug(workers_.leftovers().text("Leftovers", true));
+  }
+
+ private:
+  log& log_;
+  worker_pool& workers_;
+  std::string last_;
+  unsigned quiet_turns_ = 0;
+};
+
+}  // namespace wirebird::agent

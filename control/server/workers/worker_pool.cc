@@ -1,0 +1,168 @@
+#include "control/server/workers/worker_pool.hh"
+
+#include "control/server/network/identity.hh"
+#include "control/server/placement/on_node.hh"
+#include "dataplane/worker/clock.hh"
+#include "dataplane/worker/limits.hh"
+
+#include <algorithm>
+#include <chrono>
+#include <cstring>
+
+namespace wirebird::agent {
+
+namespace {
+
+/// A worker carries out an order within its longest sleep; after this time it counts as hanging.
+constexpr duration obedience_time_max = std::chrono::seconds(2);
+
+worker::proxy_options proxies_of(const config::options& options) {
+  worker::proxy_options made{{}, proxy::trusted_senders(options.proxy_protocol_trusted)};
+  if (options.proxy_protocol) made.listeners.push_back(worker::listener_kind::client);
+  if (options.monitor.proxy_protocol) made.listeners.push_back(worker::listener_kind::monitoring);
+  if (options.websocket.proxy_protocol) made.listeners.push_back(worker::listener_kind::websocket);
+  return made;
+}
+
+worker::worker_options options_of(std::size_t arena_bytes, crossing::mesh* mesh, unsigned number,
+                                  const config::options& options, int node) {
+  return {arena_bytes, new_secret(), new_secret()[0],     worker::read_clock(),
+          mesh,        number,       proxies_of(options), node};
+}
+
+}  // namespace
+
+worker_pool::member::member(worker_pool& all, const worker::worker_options& own,
+                            const worker::snapshot& first, bool may_sleep)
+    : events(all.log_, all.errors_, all.feed_),
+      self(own, first.rules, first.identity, all.ids_, events),
+      thread(self, may_sleep) {}
+
+std::string worker_pool::make(const placement& placed, const worker::snapshot& first,
+                              const config::options& options, std::size_t arena_bytes) {
+  const std::size_t count = placed.workers.size();
+  const bool may_sleep = options.idle == config::idle_strategy::adaptive;
+  if (count > worker::workers_max)
+    return std::to_string(count) + " workers asked for, at most " +
+           std::to_string(worker::workers_max) + " are supported";
+  if (count > 1) mesh_ = std::make_unique<crossing::mesh>(count);
+  for (unsigned number = 0; number < count; ++number) {
+    const int node = placed.pinned ? static_cast<int>(placed.workers[number].node) : -1;
+    const on_node here(node);
+    workers_.push_back(std::make_unique<member>(
+        *this, options_of(arena_bytes, mesh_.get(), number, options, node), first, may_sleep));
+  }
+  return "";
+}
+
+std::vector<worker::worker*> worker_pool::all() const {
+  std::vector<worker::worker*> all;
+  for (const auto& each : workers_) all.push_back(&each->self);
+  return all;
+}
+
+void worker_pool::start() {
+  for (const auto& each : workers_) each->thread.start();
+}
+
+void worker_pool::pin(const std::vector<hardware_thread>& to) {
+  for (std::size_t i = 0; i < workers_.size(); ++i) {
+    const int error = workers_[i]->thread.pin_to(to[i].number);
+    if (error == 0) continue;
+    log_.warning("cannot pin worker " + std::to_string(i) + " to CPU " +
+                 std::to_string(to[i].number) + ": " + std::strerror(error));
+  }
+}
+
+bool worker_pool::tell(const worker::order& order) {
+  bool told = true;
+  for (const auto& each : workers_) told = each->thread.tell(order) && told;
+  const instant deadline = worker::read_clock() + obedience_time_max;
+  while (told && !have_obeyed() && worker::read_clock() < deadline) poll(nullptr, 0, 1);
+  if (told && have_obeyed()) return true;
+  log_.error("a worker does not do what it is told");
+  return false;
+}
+
+bool worker_pool::probe() {
+  return have_obeyed() &&
+         std::ranges::all_of(workers_, [](const auto& each) { return each->thread.tell({}); });
+}
+
+void worker_pool::announce_addresses() {
+  if (!workers_.front()->thread.tell({.announces = true}))
+    log_.warning("the first worker is too far behind to announce our addresses");
+}
+
+bool worker_pool::have_obeyed() const {
+  return std::ranges::all_of(workers_,
+                             [](const auto& each) { return each->thread.told().are_done(); });
+}
+
+std::size_t worker_pool::clients_left() const {
+  std::size_t sum = 0;
+  for (const auto& each : workers_) sum += each->thread.told().clients_left();
+  return sum;
+}
+
+void worker_pool::write_events() {
+  const instant now = worker::read_clock();
+  write_left_out(now);
+  for (const auto& each : workers_) each->events.write_all(now);
+}
+
+void worker_pool::write_last_events() {
+  write_events();
+  write_left_out(never);
+}
+
+void worker_pool::write_left_out(instant now) {
+  for (const std::string& line : errors_.take_summary(now))
+    log_.about_client(log_level::error, line);
+}
+
+void worker_pool::show_debug(bool wanted) {
+  for (const auto& each : workers_) each->events.show_debug(wanted);
+}
+
+void worker_pool::watch(std::vector<pollfd>& into) const {
+  for (const auto& each : workers_) into.push_back({each->events.descriptor(), POLLIN, 0});
+}
+
+counter_sums worker_pool::in_use() {
+  counter_sums sums;
+  for (const auto& each : workers_) {
+    const auto values = each->thread.usage().read();
+    for (std::size_t i = 0; i < values.size(); ++i)
+      sums.add(worker::resource_usage::names[i], values[i]);
+    each->thread.usage().ask();
+  }
+  return sums;
+}
+
+void worker_pool::stop() {
+  for (const auto& each : workers_) each->thread.ask_to_stop();
+  for (const auto& each : workers_) each->thread.stop();
+}
+
+counter_sums worker_pool::counters() const {
+  counter_sums sums;
+  for (const auto& each : workers_)
+    each->self.broker.counts().for_each(
+        [&](std::string_view name, const counter& count) { sums.add(name, count.value()); });
+  return sums;
+}
+
+counter_sums worker_pool::leftovers() const {
+  counter_sums sums;
+  for (const auto& each : workers_) {
+    const worker::leftovers& own = each->thread.left();
+    sums.add("frames", own.frames);
+    sums.add("chunks", own.chunks);
+    sums.add("timers", own.timers);
+    sums.add("sessions", own.sessions);
+  }
+  return sums;
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,85 @@
+#pragma once
+
+#include "control/server/log/line_limit.hh"
+#include "control/server/log/log.hh"
+#include "control/server/network/counter_sums.hh"
+#include "control/server/placement/placement.hh"
+#include "control/server/workers/client_ids.hh"
+#include "control/server/workers/event_log.hh"
+#include "dataplane/worker/worker.hh"
+#include "dataplane/worker/worker_thread.hh"
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <poll.h>
+
+namespace wirebird::agent {
+
+/// All workers of a server, for its main thread: creates them, sends them orders and ends them.
+class worker_pool {
+ public:
+  worker_pool(log& sink, event_feed& feed) : log_(sink), feed_(feed) {}
+
+  /// Creates the planned workers with `arena_bytes` each, in memory near their CPUs. They read
+  /// `first`, which must stay until they have their next snapshot or have ended, and the options
+  /// that a reload cannot change. returns: one sentence on why it failed, or an empty text.
+  [[nodiscard]] std::string make(const placement&, const worker::snapshot& first,
+                                 const config::options&, std::size_t arena_bytes);
+  /// requires: make().
+  [[nodiscard]] std::vector<worker::worker*> all() const;
+
+  void start();
+  void pin(const std::vector<hardware_thread>& to);
+  /// Sends an order to all workers and waits until they have carried it out. returns: whether they
+  /// have.
+  bool tell(const worker::order&);
+  /// Sends an empty order without waiting. returns: false, and sends none, while a worker has not
+  /// carried out the previous one.
+  [[nodiscard]] bool probe();
+  /// The first worker announces the port's addresses again. It does not wait for that.
+  void announce_addresses();
+  /// Lame duck: number of clients still connected.
+  [[nodiscard]] std::size_t clients_left() const;
+  /// Turns waiting events into lines of the log and events for wirebird-control.
+  void write_events();
+  /// The same at the end, with the numbers of omitted errors. requires: stop().
+  void write_last_events();
+  /// Whether write_events() is due again soon even without a new event.
+  [[nodiscard]] bool has_more_to_tell() const noexcept { return errors_.has_more_to_tell(); }
+  /// Whether workers pass on events that only the debug log shows.
+  void show_debug(bool wanted);
+  /// Adds the descriptors that become readable when events wait.
+  void watch(std::vector<pollfd>& into) const;
+  /// The resources that the workers reported last; requests the next report.
+  [[nodiscard]] counter_sums in_use();
+  /// Ends all threads.
+  void stop();
+  /// requires: stop().
+  [[nodiscard]] counter_sums counters() const;
+  [[nodiscard]] counter_sums leftovers() const;
+
+ private:
+  /// One worker and the main thread's objects for it.
+  struct member {
+    member(worker_pool&, const worker::worker_options&, const worker::snapshot&, bool may_sleep);
+
+    event_log events;
+    worker::worker self;
+    worker::worker_thread thread;
+  };
+
+  [[nodiscard]] bool have_obeyed() const;
+  void write_left_out(instant now);
+
+  log& log_;
+  line_limit errors_;
+  event_feed& feed_;
+  client_ids ids_;
+  std::unique_ptr<crossing::mesh> mesh_;
+  std::vector<std::unique_ptr<member>> workers_;
+};
+
+}  // namespace wirebird::agent
