@@ -14,10 +14,10 @@ HEAD = '''// Made by counter_help.py.
 
 namespace wirebird::control {
 
-static constexpr counter_help all[] = {
+static constexpr counter_help counter_help_rows[] = {
 '''
 TAIL = '''};
-const std::span<const counter_help> counter_helps = all;
+const std::span<const counter_help> counter_helps = counter_help_rows;
 
 }  // namespace wirebird::control
 '''
