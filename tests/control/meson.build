@@ -11,6 +11,7 @@ test('control', executable('control_test', 'cluster/cluster_test.cc', 'cluster/d
 
 # The real processes: pages beside the server whose pages they are, and control under attack.
 pages_environment = environment()
+pages_environment.set('PYTHONPATH', meson.project_source_root())
 pages_environment.set('WIREBIRD_BINARY', wirebird_exe.full_path())
 pages_environment.set('WIREBIRD_CONTROL', control_exe.full_path())
 pages_environment.set('LSAN_OPTIONS', 'print_suppressions=0:suppressions='

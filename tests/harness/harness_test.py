@@ -1,0 +1,44 @@
+"""The client and the server class of the harness, with both kinds of server."""
+
+from tests.harness import (WIREBIRD, Client, Connection, Server, certificates, cluster, expect,
+                           main, minting, newest, on_both, settle)
+
+
+@on_both
+def test_a_reload_keeps_subscriptions(binary):
+    server = Server(binary, config='authorization { users: [{user: a, password: a}] }', workers=2)
+    client = server.client('a').subscribe('news')
+    expect(Client(server, 'b').outcome, 'Authorization Violation')
+    assert server.reload_with('[', '[{user: b, password: b}, ')
+    assert not server.reload('no_such_option: 1')
+    server.client('b').publish('news', 'hello')
+    expect(client.take().body, 'hello')
+
+
+def test_a_payload_that_looks_like_the_protocol_arrives_unchanged():
+    servers = cluster([WIREBIRD, newest()])
+    sender, receiver = (each.client() for each in servers)
+    settle([sender], [receiver.subscribe('a')])
+    payload = b'\xff\r\nPING\r\nPONG\r\nMSG a 1 0\r\n' * 5000
+    sender.publish('a', payload, 'back', {'Name': 'é'})
+    message = receiver.take('a')
+    expect((message.reply, message.fields, message.data), ('back', {'Name': 'é'}, payload))
+    assert sender.request('absent').is_no_responders
+    expect(Connection(servers[0]).greeted().logged_in().lines_after('SUB b 1\r\nPUB b 0\r\n\r\n'),
+           ['MSG b 1 0', '', 'PONG'])
+
+
+@on_both
+def test_a_token_logs_in_over_tls(binary):
+    operator, account, user = (minting.Key(role) for role in 'OAU')
+    config = (f'operator: "{minting.operator(operator)}"\nresolver: MEMORY\n{certificates.block()}'
+              f'resolver_preload {{ {account.public}: "{minting.account(account, operator)}" }}\n'
+              'authorization { timeout: 60 }')
+    with Server(binary, config=config) as server:
+        client = server.client(key=user, jwt=minting.user(user, account),
+                               tls=certificates.context())
+        expect(client.errors_of('SUB a..b 1\r\n'), ['Invalid Subject'])
+
+
+if __name__ == '__main__':
+    main(globals())

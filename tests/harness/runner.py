@@ -1,0 +1,95 @@
+"""Runs the tests of a script in a network namespace, and releases what each test has used."""
+
+import atexit
+import contextlib
+import os
+import pathlib
+import random
+import re
+import socket
+import subprocess
+import sys
+import tempfile
+import textwrap
+import traceback
+
+cleanup = contextlib.ExitStack()  # unwound after each test
+atexit.register(cleanup.close)
+started = []  # the servers of the running test
+given_ports = set()
+
+
+class Skipped(Exception):
+    """The test cannot run here. In CI it fails if the reason begins with `important:`."""
+
+
+def enter_own_network():
+    """Starts this program again in a network namespace of its own, if it has the rights."""
+    mark = 'WIREBIRD_TEST_NETWORK'
+    if os.environ.get(mark) == 'own':
+        subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)
+    elif os.geteuid() == 0:
+        sys.stdout.flush()
+        os.environ[mark] = 'own'
+        os.execvp('unshare', ['unshare', '-n', sys.executable, *sys.orig_argv[1:]])
+
+
+def free_port():
+    """One that this program was not given before, below those that kernels give to clients."""
+    while True:
+        port = random.randrange(15000, 32000)
+        if port in given_ports:
+            continue
+        given_ports.add(port)
+        with socket.socket() as probe:
+            try:
+                probe.bind(('127.0.0.1', port))
+            except OSError:
+                continue
+        return port
+
+
+def folder():
+    """Returns a new directory that lasts until the end of the test."""
+    return pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix='wirebird-')))
+
+
+def run_one(name, test):
+    """Runs one test and prints its result in the form that tools/summary counts.
+
+    Returns False if it failed."""
+    started.clear()
+    try:
+        with cleanup:
+            test()
+    except Skipped as reason:
+        print(f'skip   {name}: {reason}', flush=True)
+    except Exception:
+        print('FAILED', name)
+        print(textwrap.indent(traceback.format_exc(), '    '), end='')
+        for line in '\n'.join(each.log for each in started).splitlines():
+            if not re.search(r'\[(INF|DBG)\]', line):
+                print('       logged:', line)
+        sys.stdout.flush()
+        return False
+    else:
+        print('ok    ', name, flush=True)
+    return True
+
+
+def run(tests, arguments):
+    """Runs the functions named test_*, all or those named; returns the exit code."""
+    known = [name for name in tests if name.startswith('test_')]
+    unknown = [name for name in arguments if name not in known]
+    if unknown or not known:
+        print(f'no such test: {", ".join(unknown) or "test_*"}; this script has:', *known,
+              sep='\n    ', file=sys.stderr)
+        return 2
+    enter_own_network()
+    passed = [run_one(name, tests[name]) for name in known if not arguments or name in arguments]
+    return 0 if all(passed) else 1
+
+
+def main(tests):
+    """Runs the tests that the command line names, or all of them, and exits."""
+    sys.exit(run(tests, sys.argv[1:]))

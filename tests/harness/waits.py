@@ -1,0 +1,38 @@
+"""Expectations, waits with a deadline, and retries with a bound."""
+
+import select
+import time
+
+PATIENCE = 30.0
+
+
+class Failure(Exception):
+    """What a test reports."""
+
+
+def expect(found, wanted):
+    assert found == wanted, f'{found!r} is not {wanted!r}'
+
+
+def wait_for(what, condition, patience=PATIENCE):
+    """Polls until condition() returns something true, and returns that."""
+    end = time.monotonic() + patience
+    while True:
+        found = condition()
+        if found:
+            return found
+        if time.monotonic() > end:
+            raise Failure('waited in vain for ' + what)
+        select.select([], [], [], 0.01)
+
+
+def retry(what, attempt, most=3):
+    """Repeats an action until attempt() returns something true, and returns that.
+
+    A retry can hide a fault, so the number of attempts is bounded and printed."""
+    for number in range(1, most + 1):
+        if found := attempt():
+            if number > 1:
+                print(f'retry  {what}: {number} attempts of at most {most}', flush=True)
+            return found
+    raise Failure(f'{what}: all {most} attempts failed')
