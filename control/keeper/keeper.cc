@@ -9,6 +9,7 @@
 #include "control/keeper/store_access.hh"
 #include "control/keeper/store_format.hh"
 #include "control/os/affinity.hh"
+#include "control/os/restart_backoff.hh"
 #include "dataplane/worker/clock.hh"
 
 #include <algorithm>
@@ -33,8 +34,6 @@ using namespace std::chrono_literals;
 
 constexpr duration restart_pause_min = 100ms;
 constexpr duration restart_pause_max = 5s;
-/// An engine that has run for so long is restarted after the shortest pause.
-constexpr duration stable_after = 10s;
 /// How often the keeper looks whether a postponed restart has become harmless.
 constexpr duration postponement = 5s;
 constexpr duration disk_look_interval = 500ms;
@@ -67,7 +66,6 @@ struct running_engine {
   engine_process process;
   std::string links;
   std::string link_count;
-  instant started_at = worker::read_clock();
   std::string id;
   std::string client_port;
   std::string mqtt_port = "0";
@@ -223,6 +221,7 @@ class keeper {
   }
 
   void start(instant now) {
+    backoff_.on_start(now);
     std::string why_not = has_started_ ? check_program({program_.path}) : "";
     if (why_not.empty() && !overwrite(file_, setup_->links + setup_->body))
       why_not = std::strerror(errno);
@@ -298,9 +297,8 @@ class keeper {
     const instant now = worker::read_clock();
     const std::string how = engine_->process.finish();
     const bool was_told = engine_->is_ending;
-    if (was_told || now - engine_->started_at >= stable_after) pause_ = restart_pause_min;
-    start_at_ = was_told ? now : std::max(now, engine_->started_at + pause_);
-    pause_ = std::min(2 * pause_, restart_pause_max);
+    if (was_told) backoff_.reset();
+    start_at_ = was_told ? now : backoff_.on_failure(now);
     engine_.reset();
     report(keeper_report::ended);
     if (was_told) return;
@@ -322,7 +320,7 @@ class keeper {
   instant start_at_ = never;
   instant look_at_{};  ///< at the free space
   bool is_full_ = false;
-  duration pause_ = restart_pause_min;
+  restart_backoff backoff_{restart_pause_min, restart_pause_max};
   std::string last_error_;
   bool has_started_ = false;  ///< some engine has been ready
   bool is_stopping_ = false;

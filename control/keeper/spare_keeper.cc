@@ -4,7 +4,9 @@
 
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
+#include <thread>
 #include <utility>
 
 #include <fcntl.h>
@@ -19,11 +21,14 @@ namespace {
 /// The new program closes the inherited lock, and so gets its own only after the old engine's end.
 [[noreturn]] void stand_by(int lifeline, std::vector<std::string>& command) {
   prctl(PR_SET_NAME, "wirebird-spare");
+  // Otherwise keepers that crash at once would replace each other without a pause.
+  const auto earliest = std::chrono::steady_clock::now() + std::chrono::seconds(1);
   char byte = 0;
   while (read(lifeline, &byte, 1) < 0 && errno == EINTR) {
   }
   byte = static_cast<char>(keeper_report::replaced);
   if (send(keeper_socket, &byte, 1, MSG_NOSIGNAL) != 1) _exit(0);  // wirebird is gone as well
+  std::this_thread::sleep_until(earliest);
   fcntl(keeper_socket, F_SETFD, 0);
   std::vector<char*> words;
   words.reserve(command.size() + 1);

@@ -198,6 +198,7 @@ void control_link::update(const config::options& options) {
   has_catalogue_ = options.services.is_on();
   captures_->write_to(options.control.capture_dir);
   publish(options);
+  process_->on_reload(worker::read_clock());
   if (needs_control(options)) process_->begin(worker::read_clock());
 }
 

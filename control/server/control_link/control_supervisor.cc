@@ -7,6 +7,7 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstring>
 #include <string_view>
@@ -87,6 +88,11 @@ void control_supervisor::begin(instant now) {
   tick(now);
 }
 
+void control_supervisor::on_reload(instant now) noexcept {
+  backoff_.reset();
+  if (start_due_ != never) start_due_ = now;
+}
+
 void control_supervisor::tick(instant now) {
   reap_children_except(child_);
   std::erase_if(left_alone_, [](pid_t each) { return waitpid(each, nullptr, WNOHANG) != 0; });
@@ -122,7 +128,6 @@ void control_supervisor::send(instant now) {
 }
 
 void control_supervisor::greet(int link, instant now) {
-  started_at_ = now;
   link_.emplace(link, settings_.on_order, state_, now);
   if (!link_->send_hello(greeted_with_)) end(now, "cannot be greeted");
 }
@@ -141,18 +146,19 @@ void control_supervisor::start(instant now) {
     start_due_ = never;
     return;
   }
-  started_at_ = now;
-  start_due_ = now + back_off_;
-  back_off_ = std::min(back_off_ * 2, back_off_max);
-  if (left_alone_.size() >= left_alone_max) return;
+  backoff_.on_start(now);
   std::array<int, 2> ends{-1, -1};
-  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends.data()) != 0)
+  if (left_alone_.size() >= left_alone_max ||
+      socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends.data()) != 0) {
+    start_due_ = backoff_.on_failure(now);
     return;
+  }
   const bool spawned = spawn(ends[1]);
   const int error = errno;
   close(ends[1]);
   if (!spawned) {
     close(ends[0]);
+    start_due_ = backoff_.on_failure(now);
     if (!std::exchange(told_missing_, true))
       log_.error("cannot start " + settings_.program + ": " + std::strerror(error));
     return;
@@ -164,6 +170,7 @@ void control_supervisor::end(instant now, const char* why) {
   settings_.address->up.store(false, std::memory_order_release);
   settings_.address->serves_requests.store(false, std::memory_order_release);
   state_ = link_->state();
+  const bool was_working = link_->is_ready() && now - link_->heard_at() < silence_max;
   link_.reset();
   if (routes_ != nullptr) routes_->on_control_gone();
   if (!is_ours()) {
@@ -183,9 +190,12 @@ void control_supervisor::end(instant now, const char* why) {
     cause = std::string(" (") + strsignal(WTERMSIG(status)) + ")";
   else if (WEXITSTATUS(status) != 0)
     cause = " (exit code " + std::to_string(WEXITSTATUS(status)) + ")";
-  log_.warning(std::string("wirebird-control ") + why + cause + "; it is started again");
-  if (now - started_at_ >= well_after) back_off_ = back_off_min;
-  start_due_ = std::max(now, started_at_ + back_off_);
+  // A working control that was killed from outside gives no reason to expect that the next fails.
+  if (was_working && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL) backoff_.reset();
+  start_due_ = backoff_.on_failure(now);
+  const auto pause = std::chrono::round<std::chrono::seconds>(start_due_ - now).count();
+  log_.warning(std::string("wirebird-control ") + why + cause + "; it is started again" +
+               (pause > 0 ? " in " + std::to_string(pause) + " s" : ""));
 }
 
 }  // namespace wirebird::agent

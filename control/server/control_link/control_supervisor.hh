@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/os/restart_backoff.hh"
 #include "control/server/cluster/route_registry.hh"
 #include "control/server/control_link/control_connection.hh"
 #include "control/server/control_link/control_listener.hh"
@@ -45,6 +46,8 @@ class control_supervisor {
   void share(int memory, std::span<const int> listeners);
   /// Control is needed from now on. Without effect when it was before.
   void begin(instant now);
+  /// Ends the back-off, because the operator may have removed the cause of the failures.
+  void on_reload(instant now) noexcept;
   /// Starts control when it is due, and ends a silent one.
   void tick(instant now);
   /// Call it when the link is readable.
@@ -68,11 +71,6 @@ class control_supervisor {
 
   /// A control that is silent for longer is replaced.
   static constexpr duration silence_max = std::chrono::seconds(3);
-  /// Time between two starts; it doubles while control does not stay up.
-  static constexpr duration back_off_min = std::chrono::milliseconds(50);
-  static constexpr duration back_off_max = std::chrono::milliseconds(200);
-  /// After this uptime the back-off starts again from its minimum.
-  static constexpr duration well_after = std::chrono::milliseconds(200);
 
  private:
   [[nodiscard]] bool is_ours() const noexcept { return settings_.external_link.empty(); }
@@ -94,10 +92,9 @@ class control_supervisor {
   std::vector<pid_t> left_alone_;  ///< earlier ones that we may not kill and that have not exited
   int taken_from_ = -1;  ///< the other end of the workers' `handover`; every control gets it
   std::vector<int> greeted_with_;  ///< descriptors, as `hello` has them
-  instant started_at_{};
   bool is_needed_ = false;
   instant start_due_ = never;  ///< when control is due to start; only while none runs
-  duration back_off_ = back_off_min;
+  restart_backoff backoff_{std::chrono::milliseconds(100), std::chrono::seconds(10)};
   bool told_missing_ = false;
 };
 

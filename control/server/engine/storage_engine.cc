@@ -201,6 +201,7 @@ bool storage_engine::serve() {
   const engine_status before = status_;
   if (worker::read_clock() >= next_keeper_at_) {
     next_keeper_at_ = never;
+    keeper_backoff_.on_start(worker::read_clock());
     listeners_.gate.is_full = false;
     keeper_.emplace(arguments_);
     configure();
@@ -213,7 +214,9 @@ bool storage_engine::serve() {
                "; it is started again");
     keeper_.reset();
     on_engine_gone();
-    next_keeper_at_ = worker::read_clock() + keeper_restart_pause * (why.empty() ? 1 : 10);
+    const instant now = worker::read_clock();
+    next_keeper_at_ = std::max(keeper_backoff_.on_failure(now),
+                               now + keeper_restart_pause * (why.empty() ? 1 : 10));
   }
   if (status_.id != started_id_ && listeners_.gate.links_up.load() >= links_expected_) {
     status_.id = started_id_;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/config/engine/derivation.hh"
+#include "control/os/restart_backoff.hh"
 #include "control/server/engine/engine_listeners.hh"
 #include "control/server/engine/engine_status.hh"
 #include "control/server/engine/keeper_link.hh"
@@ -83,6 +84,7 @@ class storage_engine {
   keeper_arguments arguments_;
   std::optional<keeper_link> keeper_;
   instant next_keeper_at_ = never;
+  restart_backoff keeper_backoff_{std::chrono::seconds(1), std::chrono::seconds(10)};
   engine_listeners listeners_;
   config::engine_terms terms_;
   std::optional<std::vector<config::engine_account>> token_accounts_;
