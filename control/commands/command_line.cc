@@ -63,7 +63,8 @@ std::string terminal_text(std::string_view text) {
     // C0, DEL and C1; line separators, and the controls for the direction of text.
     const bool is_control = letter < " " || (letter >= "\x7f" && letter <= "\xc2\x9f") ||
                             (letter > "\u2027" && letter < "\u202f") ||
-                            (letter > "\u2065" && letter < "\u206a");
+                            (letter > "\u2065" && letter < "\u206a") || letter == "\u061c" ||
+                            (letter > "\u200d" && letter < "\u2010");
     safe += length == 0 || is_control ? "?" : letter;
     text.remove_prefix(letter.size());
   }

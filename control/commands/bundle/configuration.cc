@@ -4,6 +4,7 @@
 #include "control/common/secret_file.hh"
 #include "control/config/command_line.hh"
 #include "control/config/effective.hh"
+#include "control/config/rows/reading.hh"
 
 #include <array>
 #include <stdexcept>
@@ -13,9 +14,20 @@ namespace wirebird::commands {
 
 namespace {
 
+/// Any header can carry a credential. A short value such as `1` is not searched for in the other
+/// members, where it would match by chance.
+void collect_header_values(const config::map& headers, redactor& secrets) {
+  for (const config::entry& each : headers)
+    if (const auto* const text = each.content.as<std::string>();
+        text != nullptr && text->size() >= redactor::unique_size)
+      secrets.add_secret(*text);
+}
+
 void collect_secrets(std::string_view key, const config::value& value, redactor& secrets) {
-  if (const auto* const entries = value.as<config::map>())
+  if (const auto* const entries = value.as<config::map>()) {
+    if (config::is_named("headers", key)) collect_header_values(*entries, secrets);
     for (const config::entry& each : *entries) collect_secrets(each.key, each.content, secrets);
+  }
   if (const auto* const elements = value.as<config::array>())
     for (const config::value& each : *elements) collect_secrets(key, each, secrets);
   const auto* const text = value.as<std::string>();
@@ -45,9 +57,10 @@ void collect_secrets_of(const std::string& path, redactor& secrets) {
 bundled_configuration read_for_bundle(const std::string& path, redactor& secrets) {
   collect_secrets_of(path, secrets);
   const std::array<const char*, 3> words{"wirebird", "-c", path.c_str()};
-  const config::command read = config::read_command_line(
-      static_cast<int>(words.size()), words.data(), config::system_sources(false));
+  config::command read = config::read_command_line(static_cast<int>(words.size()), words.data(),
+                                                   config::system_sources(false));
   if (!read.run) return {.error = read.fault.substr(0, read.fault.find_last_not_of('\n') + 1)};
+  for (auto& header : read.run->websocket.headers) header.second = redacted;
   const config::monitoring& monitor = read.run->monitor;
   bundled_configuration made{.effective = config::effective(*read.run),
                              .log_file = read.run->log.file};

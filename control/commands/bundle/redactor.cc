@@ -16,8 +16,6 @@ namespace json = boost::json;
 
 namespace {
 
-constexpr std::string_view redacted = "[REDACTED]";
-
 /// Calls `length_at` for each occurrence of `mark`, and redacts that many bytes from `skipped`
 /// bytes behind its start.
 template <typename Length>
@@ -94,8 +92,9 @@ bool is_secret_name(std::string_view name) {
   for (char& each : lower) each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
   constexpr std::array<std::string_view, 6> whole{"pass",     "key",     "ek",
                                                   "prev_key", "prev_ek", "sig"};
-  constexpr std::array<std::string_view, 6> endings{"password", "token", "secret",
-                                                    "seed",     "_pass", "encryption_key"};
+  constexpr std::array<std::string_view, 11> endings{
+      "password",   "token",   "secret", "seed",       "_pass",     "encryption_key",
+      "passphrase", "api_key", "apikey", "access_key", "secret_key"};
   return std::ranges::count(whole, lower) > 0 ||
          std::ranges::any_of(endings,
                              [&lower](std::string_view one) { return lower.ends_with(one); });
@@ -123,8 +122,6 @@ std::string redactor::clean_text(std::string text) const {
   redact_at(text, "$2", 0, bcrypt_length);
   for (const std::string& secret : secrets_)
     redact_at(text, secret, 0, [&secret](std::string_view all, std::size_t at) {
-      // A short secret also occurs by chance, within other words.
-      constexpr std::size_t unique_size = 8;
       const auto is_letter = [all](std::size_t place) {
         return place < all.size() && std::isalnum(static_cast<unsigned char>(all[place])) != 0;
       };

@@ -9,6 +9,8 @@
 
 namespace wirebird::commands {
 
+inline constexpr std::string_view redacted = "[REDACTED]";
+
 /// Whether an option or a JSON member with this name holds a secret.
 [[nodiscard]] bool is_secret_name(std::string_view name);
 
@@ -17,6 +19,9 @@ namespace wirebird::commands {
 /// place, but clients and operators put them into names, subjects and broken files.
 class redactor {
  public:
+  /// A shorter secret also occurs by chance, within other words.
+  static constexpr std::size_t unique_size = 8;
+
   void add_secret(const std::string&);
   /// Adds the password or token of each URL in `text`.
   void add_logins_of_urls(std::string_view text);

@@ -77,14 +77,19 @@ std::string cell_of(const instance_row& row, std::string_view key) {
   return text.empty() ? "-" : text;
 }
 
+/// A server does not count the requests of queue members behind a link.
+std::string requests_cell(const instance_row& row) {
+  if (cell_of(row, "kind") == "queue" && cell_of(row, "id").starts_with("rid-")) return "-";
+  return std::to_string(row.at("requests").to_number<std::uintmax_t>());
+}
+
 void print_instances(const std::vector<instance_row>& all) {
   std::printf("%-24s %-10s %-24s %12s %8s %8s  %s\n", "NAME", "VERSION", "INSTANCE", "REQUESTS",
               "ERRORS", "RTT ms", "NODE");
   for (const instance_row& each : all)
-    std::printf("%-24s %-10s %-24s %12ju %8ju %8.2f  %s\n", cell_of(each, "name").c_str(),
+    std::printf("%-24s %-10s %-24s %12s %8ju %8.2f  %s\n", cell_of(each, "name").c_str(),
                 cell_of(each, "version").c_str(), cell_of(each, "id").c_str(),
-                each.at("requests").to_number<std::uintmax_t>(),
-                each.at("errors").to_number<std::uintmax_t>(),
+                requests_cell(each).c_str(), each.at("errors").to_number<std::uintmax_t>(),
                 each.at("rtt_ms").to_number<double>(), cell_of(each, "node").c_str());
 }
 

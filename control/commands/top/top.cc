@@ -101,9 +101,13 @@ int top(const std::vector<std::string>& arguments) {
     throw failure(server + " is not of the form [http://|https://]HOST:PORT");
   monitored_tier all({monitoring.monitor_endpoint(server)}, tls);
   top_sampler sampler(tls, wanted);
-  for (std::uint64_t shown = 0; count == 0 || shown < count; ++shown) {
+  const auto sample = [&] {
     const auto servers = all.look();  // it waits a second between two calls
-    const std::vector<json::object> rows = sampler.sample(all.last_asked(), servers);
+    return sampler.sample(all.last_asked(), servers);
+  };
+  sample();  // a rate needs an earlier reading
+  for (std::uint64_t shown = 0; count == 0 || shown < count; ++shown) {
+    const std::vector<json::object> rows = sample();
     if (as_json)
       for (const json::object& row : rows) std::printf("%s\n", json::serialize(row).c_str());
     else
