@@ -45,7 +45,7 @@ monitor_lib = static_library('monitor',
   'monitor/text/nic_metrics.cc', 'monitor/text/path_metrics.cc', 'monitor/text/rules_text.cc',
   'monitor/text/server_fields.cc', 'monitor/text/subscription_text.cc',
   'monitor/text/times_text.cc', 'monitor/text/token_text.cc', 'monitor/varz.cc',
-  'monitor/workerz.cc',
+  'monitor/workerz.cc', 'monitor/text/certificate_expiry.cc',
   counter_help,
   include_directories: root_include, cpp_args: off_path_args,
   dependencies: daemon_deps, override_options: in_groups)

@@ -75,6 +75,7 @@ inline constexpr setting<bool> lame_duck{"lame_duck"};
 inline constexpr setting<std::string> engine_version{"engine_version"};
 inline constexpr setting<std::string> engine_id{"engine_id"};  ///< empty while it is not ready
 inline constexpr setting<std::uint64_t> engine_restarts{"engine_restarts"};
+inline constexpr setting<std::string> engine_domain{"engine_domain"};
 inline constexpr setting<bool> engine_disk_full{"engine_disk_full"};
 /// Replaces `server_name` on routes and in the system account, where a clustered engine has that
 /// name. It stands behind `server_name`, so both can be read into one variable.
@@ -113,6 +114,9 @@ inline constexpr setting<std::uint64_t> http_port{"http_port"};
 inline constexpr setting<std::uint64_t> https_port{"https_port"};
 inline constexpr setting<std::string> http_base_path{"http_base_path"};
 inline constexpr setting<text_list> monitor_allow{"monitor_allow"};
+/// Three texts for each use of TLS: its name, when its first certificate expires, and when the
+/// earliest of all its certificates does. The times are seconds since 1970.
+inline constexpr setting<text_list> certificate_expiries{"certificate_expiries"};
 
 // The cluster; absent without a route listener.
 inline constexpr setting<std::string> cluster_name{"cluster_name"};

@@ -68,6 +68,8 @@ def without_later_keys(value):
         return [without_later_keys(each) for each in value]
     if not isinstance(value, dict):
         return value
+    if value.get('leafs') == []:  # 2.9.10 has null for an empty list
+        value = value | {'leafs': None}
     later = set().union(*(keys for marker, keys in LATER_KEYS.items() if marker in value))
     return {key: without_later_keys(inner) for key, inner in value.items() if key not in later}
 
@@ -271,6 +273,7 @@ def answered(target, text):
 
 def test_response_fields_are_the_same():
     theirs, ours = PAIR.get('/routez')
+    ours.headers.pop('access-control-allow-origin', None)  # added after 2.9.10
     same('names', [name for name in theirs.headers if name != 'content-length'],
          [name for name in ours.headers if name != 'content-length'])
 

@@ -246,3 +246,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations: {summary: "Another host uses the IP address of a."}
+
+  # The certificate expires after 14 days and 2 minutes, and is renewed after 5 minutes.
+  - interval: 1m
+    input_series:
+      - series: wirebird_tls_cert_not_after_seconds{instance="a",use="cluster"}
+        values: 1209720+0x4 9000000
+    alert_rule_test:
+      - {alertname: WirebirdCertificateExpiresSoon, eval_time: 1m}
+      - alertname: WirebirdCertificateExpiresSoon
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, use: cluster}
+            exp_annotations: {summary: "A cluster certificate of a expires soon."}
+      - {alertname: WirebirdCertificateExpiresSoon, eval_time: 5m}

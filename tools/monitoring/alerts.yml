@@ -121,3 +121,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Another host uses the IP address of {{ $labels.instance }}."
+
+      - alert: WirebirdCertificateExpiresSoon
+        expr: wirebird_tls_cert_not_after_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A {{ $labels.use }} certificate of {{ $labels.instance }} expires soon."

@@ -135,7 +135,7 @@ page render_accstatz(const snapshot& from, bool with_unused, const std::vector<s
   out.begin_array("account_statz");
   const auto add = [&](std::size_t id) {
     const account_directory::entry& account = from.accounts->all()[id];
-    if (account.is_removed || (!with_unused && from.account_totals[id].clients == 0)) return;
+    if (account.is_removed || (!with_unused && !from.account_totals[id].has_connections())) return;
     out.begin_object();
     add_account(out, account.name, from.account_totals[id]);
     out.end_object();
@@ -193,8 +193,8 @@ page_plan plan_account_statz(const query& asked) {
   return {{.accounts = true},
           [with_unused = asked.boolean("unused"),
            account = std::string(asked.text("acc"))](const snapshot& from) {
-            const bool is_there =
-                with_unused ? from.accounts->has(account) : from.statistics_of(account).clients > 0;
+            const bool is_there = with_unused ? from.accounts->has(account)
+                                              : from.statistics_of(account).has_connections();
             return is_there ? render_accstatz(from, with_unused, {account}) : page{};
           }};
 }

@@ -19,6 +19,8 @@ class admission {
   /// returns: whether the client with this address may read pages. Text that is not an address may
   /// only if `monitor_allow` is empty. While wirebird writes its memory, the previous list counts.
   [[nodiscard]] bool has(std::string_view address);
+  /// returns: whether `monitor_allow` is empty.
+  [[nodiscard]] bool has_everyone() { return has(""); }
 
  private:
   const memory_view& memory_;

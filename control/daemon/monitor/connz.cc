@@ -93,12 +93,11 @@ constexpr std::pair<std::string_view, sort_key> sort_keys[] = {
     {"bytes_to", [](const row& one) { return descending(one.out_bytes); }},
     {"bytes_from", [](const row& one) { return descending(one.in_bytes); }},
     {"last", [](const row& one) { return -one.last_activity_ns; }},
-    {"idle", [](const row& one) { return one.start_ns - one.last_activity_ns; }},
-    // Of open connections, the latest has the shortest uptime.
-    {"uptime",
-     [](const row& one) { return one.stop_ns != 0 ? one.stop_ns - one.start_ns : -one.start_ns; }},
+    {"idle", [](const row& one) { return one.last_activity_ns; }},
+    {"rtt", [](const row& one) { return -one.rtt_ns; }},
     {"stop", [](const row& one) { return -one.stop_ns; }},
     {"reason", nullptr},  // by text
+    {"uptime", nullptr},  // depends on the time
 };
 
 void check_sort(const connz_options& options) {
@@ -110,19 +109,21 @@ void check_sort(const connz_options& options) {
     throw bad_query("sort by " + options.sort + " only valid on closed connections");
 }
 
-void sort_rows(row_list& all, const std::string& option) {
-  if (option == "reason") {
-    tbb::parallel_sort(all.begin(), all.end(), [](const row* left, const row* right) {
-      return std::pair(left->reason.view(), left->cid) <
-             std::pair(right->reason.view(), right->cid);
+void sort_rows(row_list& all, const std::string& option, std::int64_t now_ns) {
+  const auto sort_by = [&all](auto key) {
+    tbb::parallel_sort(all.begin(), all.end(), [key](const row* left, const row* right) {
+      return std::pair(key(*left), left->cid) < std::pair(key(*right), right->cid);
     });
-    return;
-  }
-  const sort_key key =
-      std::ranges::find(sort_keys, option, [](const auto& one) { return one.first; })->second;
-  tbb::parallel_sort(all.begin(), all.end(), [key](const row* left, const row* right) {
-    return std::pair(key(*left), left->cid) < std::pair(key(*right), right->cid);
-  });
+  };
+  if (option == "reason")
+    sort_by([](const row& one) { return one.reason.view(); });
+  else if (option == "uptime")
+    sort_by([now_ns](const row& one) {
+      return (one.stop_ns != 0 ? one.stop_ns : now_ns) - one.start_ns;
+    });
+  else
+    sort_by(
+        std::ranges::find(sort_keys, option, [](const auto& one) { return one.first; })->second);
 }
 
 /// Clients without a login are listed under `$G`, but its own clients must not see them.
@@ -211,7 +212,7 @@ page render_connz(const snapshot& from, const connz_options& options, const mqtt
   const bool is_known = options.account.empty() || from.accounts->has(options.account);
   if (!is_known) return no_account(from, options);
   auto [chosen, total] = select(from, options);
-  sort_rows(chosen, options.sort);
+  sort_rows(chosen, options.sort, from.monotonic_now_ns);
   const std::size_t all = chosen.size() + mqtt.listed;
   const std::size_t begin = std::min(static_cast<std::size_t>(options.offset), all);
   const std::size_t count = std::min(static_cast<std::size_t>(options.limit), all - begin);

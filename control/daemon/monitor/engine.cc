@@ -170,6 +170,12 @@ void add_engine_metrics(metrics_text& out, const snapshot& from, const engine_qu
       "JetStream API requests that failed since the engine started", engine_count(api, "errors"));
 }
 
+std::string mqtt_certificate_expiry(const engine_query& varz) {
+  boost::json::object mqtt = take_engine_member(engine_response(varz), "mqtt");
+  const auto* const expiry = mqtt["tls_cert_not_after"].if_string();
+  return expiry != nullptr ? std::string(*expiry) : "";
+}
+
 std::shared_ptr<engine_query> engine_account_query(const std::string& account) {
   protocol::json_object_writer options;
   options.add("account", account);

@@ -25,6 +25,8 @@ void add_engine_object(json_text&, const char* key, const snapshot&, const engin
 void add_engine_state(json_text&, const snapshot&);
 /// Adds nothing if there is no engine, and only its state if it has not answered.
 void add_engine_metrics(metrics_text&, const snapshot&, const engine_query& varz);
+/// returns: `tls_cert_not_after` of the MQTT listener, or an empty text.
+[[nodiscard]] std::string mqtt_certificate_expiry(const engine_query& varz);
 
 [[nodiscard]] std::shared_ptr<engine_query> engine_account_query(const std::string& account);
 /// returns: false also if there is no engine, or if it has not answered.

@@ -4,6 +4,7 @@
 #include "control/daemon/monitor/text/page_head.hh"
 
 #include <algorithm>
+#include <map>
 #include <string_view>
 #include <utility>
 
@@ -29,7 +30,21 @@ std::string_view name_of_text(message_type what) noexcept {
   return what == message_type::configured ? "changes" : "reason";
 }
 
-void add_event(json_text& out, const snapshot& from, const plane_event& one) {
+/// By connection id; null where the snapshot has no row.
+using event_clients = std::map<std::uint64_t, const protocol::plane::connection_row*>;
+
+/// A connection opens before its client sends CONNECT, so the names come from its row.
+event_clients clients_of_events(const snapshot& from) {
+  event_clients found;
+  for (const plane_event& each : from.events) found.emplace(each.client, nullptr);
+  for (const auto* const rows : {&from.connections, &from.leaves, &from.closed})
+    for (const protocol::plane::connection_row& each : *rows)
+      if (const auto wanted = found.find(each.cid); wanted != found.end()) wanted->second = &each;
+  return found;
+}
+
+void add_event(json_text& out, const snapshot& from, const plane_event& one,
+               const protocol::plane::connection_row* client) {
   out.begin_object();
   out.add("number", one.number);
   out.add("time", go_time(from.wall_ns(one.time_ns)));
@@ -38,12 +53,18 @@ void add_event(json_text& out, const snapshot& from, const plane_event& one) {
   out.add_unless_zero("cid", one.client);
   out.add_unless_empty("ip", one.address);
   out.add_unless_zero("port", one.port);
+  if (client != nullptr) {
+    out.add_unless_empty("name", client->name.view());
+    out.add_unless_empty("user", client->whole_user());
+    if (!client->account.view().empty()) out.add("account", from.account_of(*client));
+  }
   out.add_unless_empty(name_of_text(one.what), one.text);
   out.end_object();
 }
 
 /// Shows the latest `limit` events after number `since`, oldest first.
-page render_eventz(const snapshot& from, std::uint64_t since, std::size_t limit) {
+page render_eventz(const snapshot& from, std::uint64_t since, std::size_t limit, bool with_auth) {
+  event_clients clients = with_auth ? clients_of_events(from) : event_clients();
   const auto begin = std::ranges::upper_bound(from.events, since, {}, &plane_event::number);
   const auto found = static_cast<std::size_t>(from.events.end() - begin);
   json_text out;
@@ -54,7 +75,7 @@ page render_eventz(const snapshot& from, std::uint64_t since, std::size_t limit)
   out.begin_array("events");
   for (auto one = begin + static_cast<std::ptrdiff_t>(found - std::min(found, limit));
        one != from.events.end(); ++one)
-    add_event(out, from, *one);
+    add_event(out, from, *one, clients[one->client]);
   out.end_array();
   out.end_object();
   return {.body = std::move(out).take()};
@@ -65,9 +86,10 @@ page render_eventz(const snapshot& from, std::uint64_t since, std::size_t limit)
 page_plan plan_eventz(const query& asked) {
   const std::uint64_t since = asked.unsigned_integer("since");
   const std::int64_t limit = asked.integer("limit");
-  return {{.events = true},
-          [since, most = static_cast<std::size_t>(limit > 0 ? limit : events_default)](
-              const snapshot& from) { return render_eventz(from, since, most); }};
+  const bool with_auth = asked.boolean("auth");
+  return {{.open = with_auth, .closed = with_auth, .events = true},
+          [since, with_auth, most = static_cast<std::size_t>(limit > 0 ? limit : events_default)](
+              const snapshot& from) { return render_eventz(from, since, most, with_auth); }};
 }
 
 }  // namespace wirebird::control

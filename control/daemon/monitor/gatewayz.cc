@@ -156,8 +156,7 @@ page_plan plan_gatewayz(const query& asked) {
 
 void add_gateway_options(json_text& out, const gateway_settings& from) {
   constexpr double second = 1e9;
-  out.begin_object("gateway");
-  if (from.name.empty()) return out.end_object();
+  if (from.name.empty()) return;
   out.add("name", from.name);
   out.add("host", from.host);
   out.add("port", from.port);
@@ -180,7 +179,6 @@ void add_gateway_options(json_text& out, const gateway_settings& from) {
   }
   if (!from.remotes.empty()) out.end_array();
   if (from.rejects_unknown) out.add("reject_unknown", true);
-  out.end_object();
 }
 
 void add_gateway_statistics(json_text& out, const snapshot& from) {

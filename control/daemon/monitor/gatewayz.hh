@@ -7,7 +7,7 @@
 /// What other endpoints show of gateways. plan_gatewayz() is in page.hh.
 namespace wirebird::control {
 
-/// Adds the member `gateway` of /varz.
+/// Adds the members of `gateway` in /varz.
 void add_gateway_options(json_text&, const gateway_settings&);
 /// Adds the member `gateways` of STATSZ, unless there are none.
 void add_gateway_statistics(json_text&, const snapshot&);

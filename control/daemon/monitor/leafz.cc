@@ -30,6 +30,7 @@ void add_leaf(json_text& out, const snapshot& from, const protocol::plane::conne
   out.add("subscriptions", one.subscriptions);
   if (with_subjects) add_subscriptions(out, from.listed_of(one.cid), subscription_detail::subjects);
   out.add("compression", "off");
+  if (one.is_websocket != 0) out.add("websocket", true);
   out.begin_object("wirebird");
   out.add("start", go_time(from.wall_ns(one.start_ns)));
   out.add("pending_bytes", one.pending_bytes);
@@ -49,13 +50,9 @@ page render_leafz(const snapshot& from, const std::string& account, bool with_su
   out.begin_object();
   add_page_head(out, from);
   out.add("leafnodes", chosen.size());
-  if (chosen.empty()) {
-    out.add_null("leafs");
-  } else {
-    out.begin_array("leafs");
-    for (const auto* const each : chosen) add_leaf(out, from, *each, with_subjects);
-    out.end_array();
-  }
+  out.begin_array("leafs");
+  for (const auto* const each : chosen) add_leaf(out, from, *each, with_subjects);
+  out.end_array();
   out.end_object();
   return {.body = std::move(out).take()};
 }
@@ -84,7 +81,6 @@ page_plan plan_leafz(const query& asked) {
 }
 
 void add_leaf_options(json_text& out, const leaf_settings& of) {
-  out.begin_object("leaf");
   if (of.port != 0) {
     out.add("host", of.host);
     out.add("port", of.port);
@@ -98,7 +94,6 @@ void add_leaf_options(json_text& out, const leaf_settings& of) {
     for (const leaf_settings::remote& each : of.remotes) add_leaf_remote(out, each);
     out.end_array();
   }
-  out.end_object();
 }
 
 }  // namespace wirebird::control

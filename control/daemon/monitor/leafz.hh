@@ -5,7 +5,7 @@
 
 namespace wirebird::control {
 
-/// The member `leaf` of /varz.
+/// Adds the members of `leaf` in /varz.
 void add_leaf_options(json_text&, const leaf_settings&);
 
 }  // namespace wirebird::control

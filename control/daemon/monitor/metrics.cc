@@ -7,6 +7,7 @@
 #include "control/daemon/monitor/http/page.hh"
 #include "control/daemon/monitor/servicez.hh"
 #include "control/daemon/monitor/text/account_metrics.hh"
+#include "control/daemon/monitor/text/certificate_expiry.hh"
 #include "control/daemon/monitor/text/metrics_text.hh"
 #include "control/daemon/monitor/text/nic_metrics.hh"
 #include "control/daemon/monitor/text/path_metrics.hh"
@@ -177,6 +178,7 @@ page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t
     out.begin("leafnodes", metric_type::gauge, "leaf connections, accepted and dialled");
     out.add({}, from.leaf_nodes());
   }
+  add_certificate_metrics(out, from.server.tls, mqtt_certificate_expiry(engine));
   add_engine_metrics(out, from, engine);
   add_account_metrics(out, from, accounts_max);
   add_service_metrics(out, from);

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 namespace wirebird::control {
 
@@ -54,7 +55,35 @@ page render_healthz(const snapshot& from, const engine_query& engine, bool with_
   return made;
 }
 
+/// The response to a probe of a stream without its account, or of a consumer without its stream.
+page incomplete_probe(const std::string& missing, const std::string& probed, bool with_details,
+                      bool with_code) {
+  constexpr unsigned status = 400;
+  const std::string error =
+      go_quoted(missing) + " must not be empty when checking " + probed + " health";
+  protocol::json_object_writer out;
+  out.add("status", "error");
+  if (with_code) out.add("status_code", status);
+  if (with_details) {
+    out.begin_array("errors");
+    out.begin_object();
+    out.add("type", "BAD_REQUEST");
+    out.add("error", error);
+    out.end_object();
+    out.end_array();
+  } else {
+    out.add("error", error);
+  }
+  return {.status = status, .body = std::move(out).finish()};
+}
+
 page_plan plan_health(const query& asked, bool with_code) {
+  for (const auto& [outer, inner] :
+       {std::pair{"account", "stream"}, std::pair{"stream", "consumer"}}) {
+    if (!asked.text(outer).empty() || asked.text(inner).empty()) continue;
+    page refusal = incomplete_probe(outer, inner, asked.boolean("details"), with_code);
+    return {{}, [made = std::move(refusal)](const snapshot&) { return made; }, true};
+  }
   const auto engine = engine_healthz_query(asked);
   const auto render = [engine, with_code](const snapshot& from) {
     return render_healthz(from, *engine, with_code);

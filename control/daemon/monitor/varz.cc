@@ -4,6 +4,7 @@
 #include "control/daemon/monitor/gatewayz.hh"
 #include "control/daemon/monitor/http/page.hh"
 #include "control/daemon/monitor/leafz.hh"
+#include "control/daemon/monitor/text/certificate_expiry.hh"
 #include "control/daemon/monitor/text/server_fields.hh"
 #include "control/daemon/monitor/text/times_text.hh"
 #include "control/daemon/monitor/text/token_text.hh"
@@ -96,7 +97,6 @@ void add_load(json_text& out, const snapshot& from) {
 }
 
 void add_cluster(json_text& out, const snapshot& from) {
-  out.begin_object("cluster");
   out.add_unless_empty("name", from.cluster.name);
   if (from.cluster.is_on) {
     out.add("addr", from.cluster.host);
@@ -110,11 +110,9 @@ void add_cluster(json_text& out, const snapshot& from) {
     }
     out.add("pool_size", -1);  // one connection to each peer
   }
-  out.end_object();
 }
 
 void add_websocket(json_text& out, const websocket_settings& from) {
-  out.begin_object("websocket");
   out.add_unless_empty("host", from.host);
   out.add_unless_zero("port", from.port);
   out.add_unless_empty("advertise", from.advertise);
@@ -127,7 +125,20 @@ void add_websocket(json_text& out, const websocket_settings& from) {
   if (from.same_origin) out.add("same_origin", true);
   add_list(out, "allowed_origins", from.allowed_origins);
   if (from.compression) out.add("compression", true);
-  out.end_object();
+}
+
+void add_listeners(json_text& out, const snapshot& from, const engine_query& engine) {
+  const auto add = [&](const char* key, auto add_members, const auto& options) {
+    out.begin_object(key);
+    add_members(out, options);
+    add_certificate_expiry(out, from.server.tls, key);
+    out.end_object();
+  };
+  add("cluster", add_cluster, from);
+  add("gateway", add_gateway_options, from.cluster.gateways.settings);
+  add("leaf", add_leaf_options, from.cluster.leaf);
+  add_engine_object(out, "mqtt", from, engine);
+  add("websocket", add_websocket, from.server.websocket);
 }
 
 page render_varz(const snapshot& from, const engine_query& engine) {
@@ -135,11 +146,7 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   out.begin_object();
   add_identity(out, from.server, from.cluster);
   add_limits(out, from.server);
-  add_cluster(out, from);
-  add_gateway_options(out, from.cluster.gateways.settings);
-  add_leaf_options(out, from.cluster.leaf);
-  add_engine_object(out, "mqtt", from, engine);
-  add_websocket(out, from.server.websocket);
+  add_listeners(out, from, engine);
   add_engine_object(out, "jetstream", from, engine);
   out.add("tls_timeout", static_cast<double>(from.server.tls.timeout) / 1e9);
   out.add("write_deadline", from.server.write_deadline);
@@ -157,6 +164,7 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   out.begin_object("disk_io_wait_stats");  // of JetStream's storage
   for (const char* none : {"waiters", "waits", "wait_time", "max_wait_time"}) out.add(none, 0);
   out.end_object();
+  add_certificate_expiry(out, from.server.tls, "client");
   out.begin_object("wirebird");
   out.add("version", from.server.wirebird);
   out.add("transport", from.server.transport);

@@ -12,6 +12,7 @@ struct engine_settings {
   bool is_on = false;
   std::string version;
   std::string id;  ///< its server ID; empty while it is not ready
+  std::string domain;
   std::uint64_t restarts = 0;
   bool is_disk_full = false;
   /// This server's name among other servers if the engine has taken the configured one; else empty.
@@ -24,11 +25,12 @@ struct engine_settings {
     namespace keys = protocol::plane::keys;
     engine_settings made;
     protocol::plane::read_settings(
-        json, {keys::engine_version.into(made.version), keys::engine_id.into(made.id),
-               keys::engine_restarts.into(made.restarts), keys::peer_name.into(made.peer_name),
-               keys::mqtt_host.into(made.mqtt_host), keys::mqtt_port.into(made.mqtt_port),
-               keys::engine_disk_full.into(made.is_disk_full),
-               keys::max_subscriptions.into(made.max_subscriptions)});
+        json,
+        {keys::engine_version.into(made.version), keys::engine_id.into(made.id),
+         keys::engine_restarts.into(made.restarts), keys::peer_name.into(made.peer_name),
+         keys::mqtt_host.into(made.mqtt_host), keys::mqtt_port.into(made.mqtt_port),
+         keys::engine_domain.into(made.domain), keys::engine_disk_full.into(made.is_disk_full),
+         keys::max_subscriptions.into(made.max_subscriptions)});
     made.is_on = !made.version.empty();
     return made;
   }

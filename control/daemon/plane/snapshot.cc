@@ -132,9 +132,13 @@ tls_settings parse_tls(const std::string& json) {
   tls_settings made;
   namespace keys = protocol::plane::keys;
   const auto wanted = {
-      keys::tls_required.into(made.is_required), keys::tls_verify.into(made.verifies),
-      keys::tls_timeout.into(made.timeout),      keys::https_port.into(made.https_port),
-      keys::cluster_tls.into(made.is_on_routes), keys::cluster_tls_timeout.into(made.route_timeout),
+      keys::tls_required.into(made.is_required),
+      keys::tls_verify.into(made.verifies),
+      keys::tls_timeout.into(made.timeout),
+      keys::https_port.into(made.https_port),
+      keys::cluster_tls.into(made.is_on_routes),
+      keys::cluster_tls_timeout.into(made.route_timeout),
+      keys::certificate_expiries.into(made.expiries),
   };
   protocol::plane::read_settings(json, wanted);
   return made;

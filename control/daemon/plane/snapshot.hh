@@ -33,6 +33,7 @@ namespace wirebird::control {
 struct tls_settings {
   bool is_required = false, verifies = false, is_on_routes = false;
   std::uint64_t https_port = 0, timeout = 2'000'000'000, route_timeout = 2'000'000'000;
+  std::vector<std::string> expiries;  ///< as keys::certificate_expiries says
 };
 
 /// The server's identity and options; see control/server/control_link/settings_text.
@@ -97,6 +98,7 @@ struct user_token_lists {
 struct account_statistics : protocol::plane::account_row {
   account_statistics() : account_row{} {}
   account_statistics& operator+=(const protocol::plane::account_row&) noexcept;
+  [[nodiscard]] bool has_connections() const noexcept { return clients > 0 || leaf_nodes > 0; }
 };
 
 /// A copy of everything that pages show, taken at one moment. Any thread can render pages from it.

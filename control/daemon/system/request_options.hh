@@ -2,6 +2,7 @@
 
 #include "control/common/query.hh"
 #include "control/daemon/plane/snapshot.hh"
+#include "protocol/json_writer.hh"
 
 #include <string>
 #include <string_view>
@@ -17,8 +18,9 @@ class request_options {
     if (!account.empty()) query_.add("acc", account);
   }
 
+  /// `kind`: the last token of the subject, such as `CONNZ`.
   /// `body`: empty means no options. returns: an empty text, or what is wrong with it.
-  [[nodiscard]] std::string read(std::string_view body);
+  [[nodiscard]] std::string read(std::string_view kind, std::string_view body);
   /// Whether the server is one of those that are asked.
   [[nodiscard]] bool names(const snapshot& server) const;
   /// The parameters as the page's address would have them.
@@ -32,10 +34,15 @@ class request_options {
   std::string server_name_;  ///< part of the server's name, as the next two
   std::string cluster_;
   std::string host_;
-  std::string domain_;             ///< of JetStream: no server of ours has one
+  bool is_exact_ = false;          ///< those three are whole names
+  std::string domain_;             ///< of JetStream
   std::vector<std::string> tags_;  ///< the server has all of them
   std::vector<std::string> accounts_;
   query query_;
 };
+
+/// The reverse of request_options::read(): adds the options that stand for the parameters of an
+/// endpoint. throws: bad_query.
+void add_request_options(protocol::json_object_writer&, std::string_view kind, const query&);
 
 }  // namespace wirebird::control

@@ -81,12 +81,6 @@ page_plan plan_malformed(std::string description, message_context& context) {
           }};
 }
 
-page_plan plan_failed(std::string description, message_context& context) {
-  return {{}, [error = request_error{500, std::move(description)}, &context](const snapshot& from) {
-            return page{.body = envelope(from, ++context.number, "null", error)};
-          }};
-}
-
 /// Puts a page into the envelope.
 page_plan in_envelope(page_plan shown, request_options options, message_context& context) {
   return {shown.rows,
@@ -98,7 +92,8 @@ page_plan in_envelope(page_plan shown, request_options options, message_context&
               if (data.empty()) return {};
               return {.body = envelope(from, ++context.number, data)};
             } catch (const bad_query& wrong) {
-              return plan_failed(wrong.what(), context).render(from);
+              const request_error error{500, wrong.what()};
+              return {.body = envelope(from, ++context.number, "null", error)};
             }
           },
           shown.is_short, shown.engine};
@@ -176,7 +171,7 @@ std::optional<page_plan> plan_answer(std::string_view subject, std::string_view 
   const std::string_view name = dot == rest.size() ? statsz : rest.substr(dot + 1);
 
   request_options options(is_of_account ? target : "");
-  if (const std::string fault = options.read(body); !fault.empty())
+  if (const std::string fault = options.read(name, body); !fault.empty())
     return plan_malformed(fault, context);
   if (name == statsz && !is_of_account) return plan_statsz(std::move(options), context);
   if (name == idz && !is_of_account) return plan_idz(std::move(options));
@@ -185,14 +180,16 @@ std::optional<page_plan> plan_answer(std::string_view subject, std::string_view 
       is_of_account ? std::span<const answer_kind>(of_accounts) : of_servers;
   const auto found = std::ranges::find(services, name, &answer_kind::name);
   if (found == services.end()) return std::nullopt;
+  page_plan shown;
   try {
     const bool is_of_all = found->plan == plan_account_statz && target == to_all && !is_own_account;
-    page_plan shown = is_of_all ? plan_accounts_statz(options.as_query(), options.accounts())
-                                : found->plan(options.as_query());
-    return in_envelope(std::move(shown), std::move(options), context);
+    shown = is_of_all ? plan_accounts_statz(options.as_query(), options.accounts())
+                      : found->plan(options.as_query());
   } catch (const bad_query& wrong) {
-    return plan_failed(wrong.what(), context);
+    // Only the servers that the request selects report its error.
+    shown.render = [wrong](const snapshot&) -> page { throw bad_query(wrong); };
   }
+  return in_envelope(std::move(shown), std::move(options), context);
 }
 
 }  // namespace wirebird::control

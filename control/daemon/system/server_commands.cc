@@ -53,7 +53,7 @@ bool server_commands::serves(std::string_view subject) const noexcept {
 void server_commands::run(std::string_view subject, std::string_view body, responder respond) {
   const command wanted = command_of(subject).value_or(command::reload);
   request_options options("");
-  if (std::string fault = options.read(body); !fault.empty())
+  if (std::string fault = options.read(subject.substr(prefix_.size()), body); !fault.empty())
     return answer(request_error{400, std::move(fault)}, std::move(respond));
   const bool needs_client = wanted != command::reload;
   snapshots_({.open = needs_client, .all_new = needs_client},

@@ -36,7 +36,7 @@ std::optional<page_plan> plan_subscriber_count(std::string_view body) {
   if (!protocol::read_json_object(body, members) || !protocol::is_valid_subscription(asked.subject))
     return std::nullopt;
   const auto render = [asked](const snapshot& from) -> page {
-    if (from.statistics_of(asked.account).clients == 0) return {};
+    if (!from.statistics_of(asked.account).has_connections()) return {};
     const auto count = std::ranges::count_if(from.listed(), [&](const listed_subscription& each) {
       return asked.describes(each) && from.account_of(each) == asked.account;
     });

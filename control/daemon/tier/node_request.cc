@@ -1,5 +1,6 @@
 #include "control/daemon/tier/node_request.hh"
 
+#include "control/daemon/system/request_options.hh"
 #include "protocol/json_writer.hh"
 
 #include <algorithm>
@@ -35,32 +36,6 @@ constexpr std::array<node_endpoint, 15> node_endpoints{{
     {"servicez", "SERVICEZ", true},
 }};
 
-/// nats-server numbers the states of connections.
-std::uint64_t state_number(std::string_view state) {
-  if (state.empty() || state == "open") return 0;
-  if (state == "closed") return 1;
-  if (state == "any" || state == "all") return 2;
-  throw bad_query("Error decoding state for " + std::string(state));
-}
-
-protocol::json_object_writer options_of(const query& asked) {
-  protocol::json_object_writer options;
-  for (const char* name : {"offset", "limit", "cid", "since", "seconds"})
-    options.add_unless_zero(name, asked.unsigned_integer(name));
-  for (const char* name : {"sort", "user", "test", "acc"})
-    options.add_if_set(name, asked.text(name));
-  options.add_if_set("account", asked.text("acc"));
-  options.add_unless_zero("state", state_number(asked.text("state")));
-  for (const char* name : {"auth", "buckets"})
-    if (asked.boolean(name)) options.add(name, true);
-  if (asked.boolean("unused")) options.add("include_unused", true);
-  if (asked.text("subs") == "detail")
-    options.add("subscriptions_detail", true);
-  else if (asked.boolean("subs"))
-    options.add("subscriptions", true);
-  return options;
-}
-
 }  // namespace
 
 node_request request_for_endpoint(const node& of, const query& asked) {
@@ -76,11 +51,13 @@ node_request request_for_endpoint(const node& of, const query& asked) {
   // The id is a peer's text, and becomes part of a protocol line.
   if (of.id.find_first_of(" \t\r\n.*>") != std::string::npos)
     throw bad_query("the id of " + of.name + " cannot be part of a subject");
-  protocol::json_object_writer options = options_of(asked);
+  protocol::json_object_writer options;
+  add_request_options(options, found->request, asked);
   if (!found->request.empty())
     return {"$SYS.REQ.SERVER." + of.id + "." + std::string(found->request),
             std::move(options).finish()};
   options.add("server_name", of.name);
+  options.add("exact_match", true);
   return {"$SYS.REQ.ACCOUNT.PING.STATZ", std::move(options).finish()};
 }
 

@@ -6,10 +6,13 @@
 #include "control/server/cluster/gateway_policy.hh"
 #include "control/server/cluster/leaf_policy.hh"
 #include "control/server/network/sha256.hh"
+#include "dataplane/tls/crypto/context.hh"
 #include "protocol/plane/settings.hh"
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -51,6 +54,26 @@ std::vector<std::string> operator_tokens_of(const config::operator_options& mode
   for (const config::trusted_operator& each : mode.trusted)
     if (each.token.size() <= left) left -= tokens.emplace_back(each.token).size();
   return tokens;
+}
+
+std::vector<std::string> certificate_expiries_of(const config::options& options) {
+  std::map<std::string, std::vector<std::int64_t>> by_use;
+  const auto add = [&by_use](const char* use, const std::optional<config::tls_block>& block) {
+    if (!block || block->loaded == nullptr) return;
+    for (const std::int64_t each : block->loaded->expiries()) by_use[use].push_back(each);
+  };
+  add("client", options.tls);
+  add("cluster", options.cluster.tls);
+  add("gateway", options.gateways.tls);
+  add("leaf", options.leaf.tls);
+  add("websocket", options.websocket.tls);
+  for (const auto& each : options.gateways.remotes) add("gateway_remote", each.tls);
+  for (const auto& each : options.leaf.remotes) add("leaf_remote", each.tls);
+  std::vector<std::string> texts;
+  for (const auto& [use, times] : by_use)
+    texts.insert(texts.end(),
+                 {use, std::to_string(times.front()), std::to_string(std::ranges::min(times))});
+  return texts;
 }
 
 /// The account that the catalogue's login leads to.
@@ -157,7 +180,9 @@ void add_services(protocol::plane::settings_writer& text, const config::options&
   text.set(keys::services_no_via, from.no_via);
 }
 
-void add_engine(protocol::plane::settings_writer& text, const engine_status& engine) {
+void add_engine(protocol::plane::settings_writer& text, const engine_status& engine,
+                const std::string& domain) {
+  text.set(keys::engine_domain, domain);
   text.set(keys::engine_version, engine.version);
   text.set(keys::engine_id, engine.id);
   text.set(keys::engine_restarts, engine.restarts);
@@ -216,6 +241,7 @@ std::string settings_text(const config::options& options, const protocol::server
   text.set(keys::tls_required, identity.tls_required);
   text.set(keys::tls_verify, identity.tls_verify);
   if (options.tls) text.set(keys::tls_timeout, number(options.tls->rules.timeout.count()));
+  text.set(keys::certificate_expiries, certificate_expiries_of(options));
   text.set(keys::lame_duck, identity.ldm);
   text.set(keys::connect_urls, identity.connect_urls);
   if (options.websocket.port) add_websocket(text, options, identity.websocket);
@@ -248,7 +274,7 @@ std::string settings_text(const config::options& options, const protocol::server
     text.set(keys::services_proxy_senders, options.proxy_protocol_trusted);
   text.set(keys::transport, options.nic.empty() ? "kernel" : "dpdk");
   add_links(text, options, identity, listens);
-  if (!listens.engine.version.empty()) add_engine(text, listens.engine);
+  if (!listens.engine.version.empty()) add_engine(text, listens.engine, options.jetstream.domain);
   if (options.services.is_on()) add_services(text, options);
   return std::move(text).finish();
 }

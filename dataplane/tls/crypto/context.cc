@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <ctime>
 #include <string_view>
 
 #include <openssl/ssl.h>
@@ -159,6 +160,14 @@ std::string context::set_authorities(const credentials& files) {
       return take_library_error();
   }
   return "";
+}
+
+std::vector<std::int64_t> context::expiries() const {
+  std::vector<std::int64_t> all;
+  for (const identity& each : identities_)
+    if (std::tm fields{}; ASN1_TIME_to_tm(X509_get0_notAfter(each.certificate.get()), &fields) == 1)
+      all.push_back(timegm(&fields));
+  return all;
 }
 
 bool context::admits_handshake(instant now) const noexcept {

@@ -41,6 +41,8 @@ class context {
   [[nodiscard]] const settings& rules() const noexcept { return rules_; }
   /// Counts a handshake against `rate_limit`. returns: whether it may take place. Never waits.
   [[nodiscard]] bool admits_handshake(instant now) const noexcept;
+  /// When each of our certificates expires, in seconds since 1970.
+  [[nodiscard]] std::vector<std::int64_t> expiries() const;
 
   // For engine.
   [[nodiscard]] ssl_ctx_st* handle() const noexcept { return handle_.get(); }

@@ -45,6 +45,7 @@ template <typename Response>
 void set_fields(Response& response, const page& from) {
   if (!from.content_type.empty()) response.set(http::field::content_type, from.content_type);
   if (from.no_sniff) response.set("X-Content-Type-Options", "nosniff");
+  if (from.allows_any_origin) response.set(http::field::access_control_allow_origin, "*");
   if (from.is_document) {
     response.set("Content-Security-Policy",
                  "default-src 'self'; img-src 'self' data:; frame-ancestors 'none'" +
@@ -223,6 +224,8 @@ void http_connection::answer() {
 }
 
 void http_connection::write(page made) {
+  // A browser at an admitted address would pass the response on to any site that it visits.
+  if (!server_.allowed_.has_everyone()) made.allows_any_origin = false;
   const auto& request = parser_->get();
   const bool is_complete = parser_->is_done();
   const unsigned version = is_complete ? request.version() : 11;

@@ -20,6 +20,7 @@ struct endpoint {
   std::string_view counted_as;
   counting when;
   page_plan (*plan)(const query&);
+  bool is_own = false;  ///< nats-server has no such endpoint
 };
 
 constexpr endpoint endpoints[] = {
@@ -35,12 +36,12 @@ constexpr endpoint endpoints[] = {
     {"/jsz", "/jsz", counting::before_parameters, plan_jsz},
     {"/healthz", "/healthz", counting::before_parameters, plan_healthz},
     {"/ipqueuesz", "", counting::never, plan_ipqueuesz},
-    {"/metrics", "", counting::never, plan_metrics},
-    {"/workerz", "", counting::never, plan_workerz},
-    {"/servicez", "", counting::never, plan_servicez},
-    {"/eventz", "", counting::never, plan_eventz},
-    {"/trafficz", "", counting::never, plan_trafficz},
-    {"/historyz", "", counting::never, plan_historyz},
+    {"/metrics", "", counting::never, plan_metrics, true},
+    {"/workerz", "", counting::never, plan_workerz, true},
+    {"/servicez", "", counting::never, plan_servicez, true},
+    {"/eventz", "", counting::never, plan_eventz, true},
+    {"/trafficz", "", counting::never, plan_trafficz, true},
+    {"/historyz", "", counting::never, plan_historyz, true},
 };
 
 page plain_error(unsigned status, std::string text, bool no_sniff = false) {
@@ -102,6 +103,15 @@ page_plan as_script(page_plan plan, std::string callback) {
           plan.is_short, plan.engine};
 }
 
+/// Dashboards for nats-server run on sites of their own, and read its endpoints from the browser.
+void allow_any_origin(page_plan& plan) {
+  plan.render = [inner = std::move(plan.render)](const snapshot& from) {
+    page made = inner(from);
+    made.allows_any_origin = true;
+    return made;
+  };
+}
+
 }  // namespace
 
 router::router(std::string_view base_path) {
@@ -141,6 +151,7 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
     if (found->when == counting::before_parameters) count();
     page_plan plan = found->plan(asked);
     if (found->when == counting::after_parameters) count();
+    if (!found->is_own) allow_any_origin(plan);
     return callback.empty() ? plan : as_script(std::move(plan), std::string(callback));
   } catch (const bad_query& wrong) {
     return plain_error(400, wrong.what());
