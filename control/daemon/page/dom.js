@@ -1,10 +1,16 @@
 // Builds and updates elements. Text from servers and clients only ever becomes a text node or an
 // attribute value, never markup.
 
+// Spells out the characters that change the direction of text, as the log does. They would hide
+// what a name really is, and reverse the sentence around it.
+export const visible = text => text.replace(/\p{Bidi_Control}/gu,
+  control => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
 function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (name.startsWith('on')) element[name] = value;
     else if (name === 'style') element.style.cssText = value;  // the CSP forbids the attribute
+    else if (name === 'title' && value) element.setAttribute(name, visible(String(value)));
     else if (value === true) element.setAttribute(name, '');
     else if (value !== false && value !== undefined) element.setAttribute(name, value);
   }
@@ -13,7 +19,8 @@ function fill(element, attributes, children) {
 }
 
 const present = children =>
-  children.flat(Infinity).filter(child => child === 0 || Boolean(child));
+  children.flat(Infinity).filter(child => child === 0 || Boolean(child))
+    .map(child => typeof child === 'string' ? visible(child) : child);
 
 export const h = (tag, attributes = {}, ...children) =>
   fill(document.createElement(tag), attributes, children);

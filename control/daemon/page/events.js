@@ -3,9 +3,9 @@
 import {address, badge, choice, link, note, patch} from './dom.js';
 import {coverage} from './findings.js';
 import {date_time, node_name, peer_address} from './format.js';
-import {Table, text_column} from './table.js';
+import {Table, minor, text_column} from './table.js';
 import {ask_each} from './tier.js';
-import {client_link} from './traffic_tables.js';
+import {account_column, client_link, client_name} from './traffic_tables.js';
 
 const types = {
   node_joined: ['node joined', 'good'], node_back: ['node is back', 'good'],
@@ -27,8 +27,9 @@ export function events(root, {show = 'all'}) {
       {show: (text, one) => badge(text, describe(one.type)[1])}),
     text_column('Node', one => one.node.label,
       {show: (label, one) => link(label, 'node', {id: one.node.id})}),
-    text_column('Details', one => one.cid ? `client ${one.cid}${about_client(one)}` : cause(one),
+    text_column('Details', one => one.cid ? client_name(one) + about_client(one) : cause(one),
       {show: (text, one) => one.cid ? [client_link(one), about_client(one)] : text}),
+    minor(text_column('User', one => one.user)), minor(account_column),
   ], {empty: 'Nothing has happened yet.', page: 50,
     tools: choice('Events to show', [['all', 'All events'], ['notable', 'Without connects']], show,
       value => { location.hash = address('events', {show: value}); })});
@@ -36,7 +37,7 @@ export function events(root, {show = 'all'}) {
   root.append(table.element, lacking);
   return async tier => {
     const {answers, errors} =
-      await ask_each(tier.insightful, 'eventz', {limit: show === 'all' ? 200 : 1024});
+      await ask_each(tier.insightful, 'eventz', {auth: 1, limit: show === 'all' ? 200 : 1024});
     table.set([
       ...tier.events.map(one => ({...one, node: {id: one.node_id, label: node_name(one.node)}})),
       ...answers.flatMap(({node, page}) => page.events.map(one => ({...one, node}))),

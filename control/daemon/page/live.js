@@ -7,7 +7,7 @@ import {account, accounts} from './accounts.js';
 import {destroy_charts} from './charts.js';
 import {connection, connections} from './connections.js';
 import {nats_console} from './console.js';
-import {address, h, patch, svg} from './dom.js';
+import {address, h, patch, svg, visible} from './dom.js';
 import {events} from './events.js';
 import {health} from './findings.js';
 import {node} from './node.js';
@@ -71,7 +71,7 @@ function open_view() {
       one.title)));
   element('views').querySelector('[aria-current]')
     .scrollIntoView({inline: 'center', block: 'nearest'});
-  element('title').textContent = title;
+  element('title').textContent = visible(title);
   destroy_charts();
   const failure = h('ul', {id: 'failure', class: 'findings'});
   element('view').replaceChildren(failure);

@@ -1,7 +1,7 @@
 // The dashboard as a NATS client: it logs in over WebSocket as any client does. Credentials go to
 // the WebSocket port alone. The console and the trace form share one session.
 
-import {h} from './dom.js';
+import {h, visible} from './dom.js';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -107,7 +107,7 @@ export const session = Object.assign(new EventTarget(), {connection: null});
 let current = null;
 
 export function say(text, is_bad = false) {
-  status.textContent = text;
+  status.textContent = visible(text);
   status.classList.toggle('bad', is_bad);
 }
 

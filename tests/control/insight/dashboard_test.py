@@ -173,6 +173,24 @@ def test_every_view_works_at_desktop_and_phone_width():
     assert set(origins) == {f'127.0.0.1:{first.http_port}'}, set(origins)
 
 
+def test_services_and_events_describe_the_clients_of_other_nodes():
+    first, second, nats = start_tier(ACCOUNTS)
+    login = {'user': 'shop', 'pass': 'shop'}
+    members = [node.client(name='till\u202e1', **login) for node in (second, second, nats)]
+    for member, subject in zip(members, ('pay', 'pay', 'ship')):
+        member.command(f'SUB {subject} q 1\r\n')
+    members[0].command('PUB pay 0\r\n\r\n' * 7 + 'PUB a\u202eb 0\r\n\r\n')
+    page = visit(first)
+    page.wait_for_text('#findings', r'Messages to a\u202eb find no subscriber')
+    page.open('services', 'Services')
+    page.wait_for_rows('Services', lambda rows: [(row[0], row[5], row[7]) for row in rows] == [
+        ('pay', '2', '7'), ('ship', '1', '–')])
+    page.open('events', 'Events')
+    page.wait_for_rows('Events', lambda rows: any(
+        row[3].startswith(r'till\u202e1 from') and row[4:] == ['shop', 'SHOP'] for row in rows))
+    assert page.value('errors') == []
+
+
 def test_a_single_server_below_a_base_path_shows_announced_services():
     class BelowBasePath(nodes.Node):
         def get(self, target, *more):
