@@ -15,13 +15,15 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'control'))
 import server  # noqa: E402
+from tests.harness import certificates  # noqa: E402
 
 ENDPOINTS = ('varz', 'connz', 'connz?subs=detail&auth=1', 'connz?state=closed', 'routez?subs=1',
              'subsz?subs=1', 'accountz', 'accstatz', 'healthz', 'gatewayz', 'leafz', 'jsz',
-             'workerz', 'eventz', 'servicez')
+             'workerz', 'eventz', 'servicez', 'trafficz', 'historyz', 'tierz', 'accountz?acc=$G')
 # The values of the other labels name workers, peers, connections and services.
 ENUMERATED_LABELS = ('what', 'reason', 'result', 'transport')
-COMMANDS = ('pub', 'sub', 'req', 'reply', 'services', 'register', 'top', 'lb', 'bench')
+COMMANDS = ('pub', 'sub', 'req', 'reply', 'services', 'register', 'top', 'lb', 'bench', 'trace',
+            'bundle', 'host')
 TAP_ADDRESS = '10.222.0.2'
 # A port for leaf nodes, and a gateway to a cluster that does not exist.
 LINKS = '''leafnodes { host: "127.0.0.1", port: -1 }
@@ -53,7 +55,11 @@ def knows_option(path):
     *blocks, field = path.split('.')
     text = f'{field}: true'
     for block in reversed(blocks):
+        if block in ('gateway', 'leafnodes', 'mqtt'):  # without a port, the block is ignored
+            text += ', port: -1'
         text = f'{block[:-2]}: [ {{ {text} }} ]' if '[]' in block else f'{block} {{ {text} }}'
+    if path.startswith('accounts.A.jetstream.'):
+        text += ', jetstream: true'
     with tempfile.NamedTemporaryFile('w', suffix='.conf') as file:
         file.write(text + '\n')
         file.flush()
@@ -144,8 +150,9 @@ def start_nodes(cleanup):
         raise server.Skipped('important: the storage engine needs nats-server')
     route = f'127.0.0.1:{server.free_port()}'
     gateway = f'127.0.0.1:{server.free_port()}'
+    secure = f'websocket {{ host: "127.0.0.1", port: -1, {certificates.block()} }}\n'
     first = Node(cleanup, '127.0.0.1', f'cluster {{ name: c, listen: "{route}" }}\n'
-                 f'services {{ gateway: "{gateway}" }}\n{LINKS}', '-a', '127.0.0.1')
+                 f'services {{ gateway: "{gateway}" }}\n{LINKS}{secure}', '-a', '127.0.0.1')
     second = Node(cleanup, '127.0.0.1', 'proxy_protocol: true\ncluster { name: c, listen: '
                   f'"127.0.0.1:{server.free_port()}", routes: ["nats://{route}"] }}\n{LINKS}',
                   '-a', '127.0.0.1')
