@@ -9,7 +9,7 @@ server_base_lib = static_library('server_base',
   'placement/budget.cc', 'placement/cgroups.cc', 'placement/free_memory.cc', 'placement/machine.cc',
   'placement/memory_budget.cc', 'placement/open_files.cc', 'placement/placement.cc',
   'log/line_limit.cc', 'log/log.cc', 'log/log_file.cc', 'log/log_record.cc', 'log/log_stream.cc',
-  'log/log_syslog.cc', 'log/log_writer.cc', 'log/shorten.cc',
+  'log/log_syslog.cc', 'log/log_writer.cc', 'log/shorten.cc', 'process/thread_privileges.cc',
   include_directories: root_include, cpp_args: off_path_args,
   dependencies: server_deps, override_options: in_groups)
 resolver_lib = static_library('resolver',

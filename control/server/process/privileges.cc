@@ -1,5 +1,7 @@
 #include "control/server/process/privileges.hh"
 
+#include "control/server/process/thread_privileges.hh"
+
 #include <cerrno>
 #include <charconv>
 #include <cstdlib>
@@ -77,7 +79,7 @@ std::string privileges::find(const std::string& user) {
 std::string privileges::prepare(const std::string& user, std::string_view nic) {
   if (!user.empty())
     if (std::string why_not = find(user); !why_not.empty()) return why_not;
-  if (!nic.starts_with("tap:")) return "";  // without a port there is no driver thread
+  if (!nic.starts_with("tap:")) return "";  // other devices need more to open
   std::vector<unsigned> kept = capabilities_needed(nic, true);
   kept.insert(kept.end(), {CAP_NET_BIND_SERVICE, CAP_SETPCAP});
   choose(kept);
@@ -113,7 +115,8 @@ std::string privileges::drop(std::string_view nic) {
   choose(capabilities_needed(nic, geteuid() == 0));
   if (may_set_bounds) capng_apply(CAPNG_SELECT_BOUNDS);
   if (capng_apply(CAPNG_SELECT_CAPS) != 0) return failure("give up capabilities");
-  return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 ? "" : failure("renounce rights");
+  if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return failure("renounce rights");
+  return restrict_other_threads().error;
 }
 
 }  // namespace wirebird::agent
