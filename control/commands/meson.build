@@ -23,12 +23,15 @@ bundle_command_lib = static_library('bundle_command', 'bundle/archive.cc', 'bund
   'bundle/configuration.cc', 'bundle/redactor.cc',
   include_directories: root_include, cpp_args: off_path_args,
   dependencies: [config_dep, program_options_dep, zlib_dep], override_options: in_groups)
+ena_polls = have_port and dpdk_dep.version().version_compare('>=24.03')
 host_command_lib = static_library('host_command', 'host/change.cc', 'host/cpu_set.cc',
   'host/host.cc', 'host/interface/ethtool.cc', 'host/interface/netlink.cc',
   'host/interface/routes.cc', 'host/interface/state.cc', 'host/interface/traffic_control.cc',
   'host/inventory.cc', 'host/journal.cc',
   'host/machine_checks.cc', 'host/nic_checks.cc', 'host/system_files.cc', 'host/users.cc',
-  include_directories: root_include, cpp_args: off_path_args,
+  'host/driver_choice.cc',
+  include_directories: root_include,
+  cpp_args: [off_path_args, '-DWIREBIRD_ENA_POLLS=' + ena_polls.to_string()],
   dependencies: [protocol_dep, program_options_dep], override_options: in_groups)
 # The programs load libcurl at run time. This link makes the package and the image include it.
 commands_dep = declare_dependency(

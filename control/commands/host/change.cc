@@ -22,6 +22,7 @@ std::string driver_path(const std::string& driver) {
 
 /// returns: whether modprobe succeeded. Its own message goes to standard error.
 bool modprobe(std::vector<std::string> words) {
+  std::erase(words, "");
   words.insert(words.begin(), "/sbin/modprobe");
   std::vector<char*> arguments;
   arguments.reserve(words.size() + 1);
@@ -69,7 +70,8 @@ std::string command_of(const change& step) {
     case change::kind::write:
     case change::kind::try_write:
     case change::kind::reserve_pages: return "echo " + shell_word(step.value) + " >" + target;
-    case change::kind::load_module: return "modprobe " + target;
+    case change::kind::load_module:
+      return "modprobe " + target + (step.value.empty() ? "" : " " + shell_word(step.value));
     case change::kind::unload_module: return "modprobe -r " + target;
     case change::kind::configure_link:
       return "# restore the addresses, routes and settings of " + target;
@@ -117,7 +119,7 @@ bool apply_change(const system_files& files, const change& step) {
                                  " huge pages: free some memory, or use fewer --workers");
       break;
     case change::kind::load_module:
-      if (files.is_live() && !modprobe({"--", step.target}))
+      if (files.is_live() && !modprobe({"--", step.target, step.value}))
         throw std::runtime_error("cannot load the kernel module " + step.target);
       break;
     case change::kind::unload_module:

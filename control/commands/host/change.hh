@@ -14,7 +14,7 @@ struct change {
     write,           ///< `value` to the file `target`
     try_write,       ///< the same, where the kernel may refuse: some IRQs cannot move
     reserve_pages,   ///< the same, where the kernel may grant fewer without an error
-    load_module,     ///< `target`
+    load_module,     ///< `target`, with the parameter `value` unless that is empty
     unload_module,   ///< `target`, unless it is in use
     bind,            ///< the PCI device `target` to the driver `value`; empty: to none
     take_device,     ///< the same, for a driver that needs `driver_override`

@@ -30,6 +30,8 @@ struct machine {
   std::string setup_options;  ///< to repeat in a suggested `wirebird host setup`
   /// No NIC was named, and there are several: `nics` are candidates, not a choice.
   bool is_ambiguous = false;
+  std::uint32_t mtu = 0;  ///< the server's `mtu=`; 0: any up to that of AWS
+  bool lro = false;
 
   /// The command that sets up this machine for these NICs; `more` are further options.
   [[nodiscard]] std::string setup_command(const std::string& more = "") const;

@@ -23,6 +23,8 @@ struct settings {
   std::string root = "/";
   std::string cores;
   int workers = 0;
+  int mtu = 0;
+  bool lro = false;
   bool as_json = false;
   bool is_dry_run = false;
   bool is_forced = false;
@@ -42,16 +44,22 @@ machine read_machine(const system_files& files, const settings& given) {
   if (given.workers < 0 ||
       (given.workers > 0 && !cores.empty() && std::cmp_not_equal(given.workers, cores.size())))
     throw failure("--workers takes a positive number that agrees with --cores", exit_usage);
+  if (given.mtu != 0 && (given.mtu < 576 || given.mtu > 9216))
+    throw failure("--mtu takes a number from 576 to 9216", exit_usage);
   machine host{files, find_nics(files, given.nics), {}, given.allows_no_iommu, ""};
   host.cpus = plan_cpus(files, host.nics.empty() ? std::nullopt : host.nics.front().node, cores,
                         static_cast<unsigned>(given.workers));
   host.is_ambiguous =
       given.nics.empty() && host.nics.size() > 1 && !host.nics.front().is_in_user_space();
+  host.mtu = static_cast<std::uint32_t>(given.mtu);
+  host.lro = given.lro;
   journal earlier = read_journal(files);
   for (pci_nic& nic : host.nics)
     if (nic.receive_queues == 0) nic.receive_queues = earlier.receive_queues[nic.address];
   if (!cores.empty()) host.setup_options += " --cores " + list_of(cores);
   if (given.workers > 0) host.setup_options += " --workers " + std::to_string(given.workers);
+  if (given.mtu != 0) host.setup_options += " --mtu " + std::to_string(given.mtu);
+  if (given.lro) host.setup_options += " --lro";
   if (given.allows_no_iommu) host.setup_options += " --no-iommu";
   return host;
 }
@@ -212,6 +220,8 @@ int manage_host(const std::vector<std::string>& arguments) {
       "undo reverts them, and gives the NIC its driver, addresses, routes and settings back.");
   line.add("workers", value_of(given.workers, "COUNT"), "the server's --workers");
   line.add("cores", value_of(given.cores, "LIST"), "the server's --cores");
+  line.add("mtu", value_of(given.mtu, "BYTES"), "mtu= in the server's --nic; default: up to 9001");
+  line.add("lro", given.lro, "the server's --nic has lro");
   line.add("json", given.as_json, "check: print one JSON object per line");
   line.add("dry-run", given.is_dry_run, "setup, undo: only print the changes");
   line.add("force", given.is_forced, "setup, undo: take a NIC that is in use, even by SSH");

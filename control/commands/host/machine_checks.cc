@@ -1,4 +1,5 @@
 #include "control/commands/host/checks.hh"
+#include "dataplane/port/frame_budget.hh"
 
 #include <algorithm>
 #include <map>
@@ -7,10 +8,17 @@ namespace wirebird::commands::host {
 
 namespace {
 
-/// The pages of 2 MiB that the server needs on each NUMA node; they suffice for jumbo frames.
+/// The pages of 2 MiB that the server needs on each NUMA node. Several NICs count as a bond.
 std::map<unsigned, std::uint64_t> pages_by_node(const machine& host) {
-  constexpr std::uint64_t pages_per_worker = 32;
-  constexpr std::uint64_t pages_of_driver = 16;
+  namespace budget = port::frame_budget;
+  constexpr std::uint32_t aws_mtu = 9001;
+  constexpr std::size_t pages_per_worker_min = 32;
+  constexpr std::uint64_t pages_of_driver = budget::driver_bytes / budget::huge_page_bytes;
+  const std::size_t devices =
+      host.is_ambiguous ? 1 : std::clamp<std::size_t>(host.nics.size(), 1, 4);
+  const std::uint64_t pages_per_worker =
+      std::max(pages_per_worker_min,
+               budget::worker_pages(host.mtu != 0 ? host.mtu : aws_mtu, devices, host.lro));
   std::map<unsigned, std::uint64_t> pages;
   for (const unsigned cpu : host.cpus.workers) pages[host.cpus.node_of(cpu)] += pages_per_worker;
   pages[host.nics.empty() ? 0 : host.nics.front().node.value_or(0)] += pages_of_driver;

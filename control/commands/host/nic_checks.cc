@@ -1,4 +1,5 @@
 #include "control/commands/host/checks.hh"
+#include "control/commands/host/driver_choice.hh"
 
 #include <algorithm>
 #include <utility>
@@ -6,26 +7,6 @@
 namespace wirebird::commands::host {
 
 namespace {
-
-constexpr const char* no_iommu_parameter = "/sys/module/vfio/parameters/enable_unsafe_noiommu_mode";
-
-/// In its no-IOMMU mode, VFIO creates a group with a name of its own.
-bool has_iommu(const system_files& files, const pci_nic& nic) {
-  const std::string group = pci_path(nic.address) + "/iommu_group";
-  return files.exists(group) && files.read(group + "/name") != "vfio-noiommu";
-}
-
-/// Debian's kernels lack this mode. Its parameter only appears once the module is loaded.
-bool has_no_iommu_mode(const system_files& files) {
-  const std::string configuration = "/boot/config-" + files.read("/proc/sys/kernel/osrelease");
-  return files.exists(no_iommu_parameter) ||
-         files.read(configuration).find("CONFIG_VFIO_NOIOMMU=y") != std::string::npos;
-}
-
-std::string driver_for(const system_files& files, const pci_nic& nic) {
-  if (!nic.shared_driver.empty()) return nic.shared_driver;
-  return has_iommu(files, nic) || has_no_iommu_mode(files) ? "vfio-pci" : "uio_pci_generic";
-}
 
 finding check_missing_iommu(const machine& host, const pci_nic& nic) {
   const bool is_virtual = host.files.read("/proc/cpuinfo").find(" hypervisor") != std::string::npos;
@@ -64,14 +45,21 @@ finding check_iommu(const machine& host, const pci_nic& nic) {
 
 finding check_driver(const machine& host, const pci_nic& nic) {
   const bool is_shared = !nic.shared_driver.empty();
-  if (is_shared ? nic.driver == nic.shared_driver : nic.is_in_user_space())
+  const bool works =
+      nic.is_in_user_space() && obstacle_of_driver(host.files, nic, nic.driver) == nullptr;
+  if (is_shared ? nic.driver == nic.shared_driver : works)
     return {"driver", result::pass, nic.driver};
   const std::string wanted = driver_for(host.files, nic);
+  if (const char* const obstacle = obstacle_of_driver(host.files, nic, wanted))
+    return {"driver", result::fail,
+            "without an IOMMU this kernel has only " + wanted + ", but " + obstacle,
+            "apt install linux-headers-$(uname -r) dpdk-kmods-dkms  # for igb_uio"};
   finding found{"driver", result::fail,
                 (nic.driver.empty() ? "none" : nic.driver) + ", but DPDK needs " + wanted,
                 host.setup_command()};
   if (!host.files.exists("/sys/bus/pci/drivers/" + wanted))
-    found.changes.push_back({change::kind::load_module, wanted, ""});
+    found.changes.push_back(
+        {change::kind::load_module, wanted, module_parameter(host.files, nic, wanted)});
   if (wanted == "vfio-pci" && !has_iommu(host.files, nic))
     found.changes.push_back({change::kind::write, no_iommu_parameter, "Y"});
   found.changes.push_back({change::kind::take_device, nic.address, wanted});

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <algorithm>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+
+/// How many frames and huge pages a NIC needs. `wirebird host` reserves by the same formulas, so
+/// this header needs no library.
+namespace wirebird::port::frame_budget {
+
+inline constexpr std::size_t huge_page_bytes = std::size_t{2} << 20;
+/// DPDK's memory besides the frames: rings, tables, and what its heap loses between blocks.
+inline constexpr std::size_t driver_bytes = 16 * huge_page_bytes;
+/// The frames of the usual size that a worker of the server may hold.
+inline constexpr std::size_t usual_worker_frames = 8192;
+inline constexpr std::uint32_t usual_frame_bytes = 2048;
+/// At most this much of a pool's object is not data room: its headers, headroom and padding.
+inline constexpr std::size_t frame_overhead_bytes = 640;
+/// The packets of a receive ring, and the descriptors of a transmit ring.
+inline constexpr std::uint16_t ring_entries = 1024;
+inline constexpr std::uint32_t lro_bytes_max = 16 * 1024;
+
+/// The data room for a packet of this MTU. Beside the Ethernet header, drivers want room for two
+/// VLAN tags, the CRC or a virtio header, and NICs count in KiB.
+[[nodiscard]] constexpr std::uint32_t frame_bytes(std::uint32_t mtu) noexcept {
+  constexpr std::uint32_t extra_bytes = 14 + 32;
+  return std::max(usual_frame_bytes, (mtu + extra_bytes + 1023) / 1024 * 1024);
+}
+
+/// The descriptors of a receive ring in which every packet has room for the longest LRO packet.
+[[nodiscard]] constexpr std::uint16_t lro_ring_entries(std::uint32_t bytes) noexcept {
+  return static_cast<std::uint16_t>(ring_entries *
+                                    std::bit_ceil((lro_bytes_max + bytes - 1) / bytes));
+}
+
+/// The frames that one queue pair of one device can hold. Memory is reserved before the driver is
+/// known, so the figure for LRO covers mlx5's longer ring, and bnxt's aggregation ring of four
+/// times the entries with a buffer for each of 1,024 flows.
+[[nodiscard]] constexpr std::size_t device_frames(std::uint32_t bytes, bool lro) noexcept {
+  constexpr std::size_t ring = ring_entries;
+  return ring + (lro ? std::max<std::size_t>(lro_ring_entries(bytes), 6 * ring) : ring);
+}
+
+/// The frames of a worker that would get `usual` ones of the usual size. The link's queue and the
+/// lanes between workers count frames, whatever their size.
+[[nodiscard]] constexpr std::size_t worker_frames(std::size_t usual, std::uint32_t bytes) noexcept {
+  return std::max(usual * usual_frame_bytes / bytes, usual / 2);
+}
+
+/// The huge pages of one worker's pool. No frame crosses a page, and one page holds the pool's ring
+/// and caches.
+[[nodiscard]] constexpr std::size_t worker_pages(std::uint32_t mtu, std::size_t devices,
+                                                 bool lro) noexcept {
+  const std::uint32_t bytes = frame_bytes(mtu);
+  const std::size_t frames =
+      worker_frames(usual_worker_frames, bytes) + devices * device_frames(bytes, lro);
+  const std::size_t per_page = huge_page_bytes / (bytes + frame_overhead_bytes);
+  return (frames + per_page - 1) / per_page + 1;
+}
+
+}  // namespace wirebird::port::frame_budget
