@@ -11,6 +11,7 @@ struct counters {
   counter received;              ///< frames received
   counter received_bytes;        ///< bytes received, with Ethernet headers
   counter received_too_long;     ///< received frames dropped: too long
+  counter received_dropped;      ///< received frames dropped: no free frame for a copy
   counter received_other_vlan;   ///< received frames dropped: not of our VLAN
   counter received_large;        ///< large TCP segments received
   counter received_coalesced;    ///< received TCP segments and ACKs that were merged with another
@@ -21,6 +22,7 @@ struct counters {
   counter sent_zero_copy_bytes;  ///< payload bytes that the device read from the arena
   counter send_refused;     ///< packets that the driver refused; large ones are segmented instead
   counter send_queue_full;  ///< times that the device did not take all frames
+  counter send_stalled;     ///< times that the driver took no frame of a burst
   counter send_invalid_length;  ///< frames not sent: too short or above the MTU
 
   template <typename Visitor>
@@ -28,6 +30,7 @@ struct counters {
     visit("received", received);
     visit("received_bytes", received_bytes);
     visit("received_too_long", received_too_long);
+    visit("received_dropped", received_dropped);
     visit("received_other_vlan", received_other_vlan);
     visit("received_large", received_large);
     visit("received_coalesced", received_coalesced);
@@ -38,6 +41,7 @@ struct counters {
     visit("sent_zero_copy_bytes", sent_zero_copy_bytes);
     visit("send_refused", send_refused);
     visit("send_queue_full", send_queue_full);
+    visit("send_stalled", send_stalled);
     visit("send_invalid_length", send_invalid_length);
   }
 };

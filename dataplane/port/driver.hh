@@ -2,6 +2,7 @@
 
 #include "dataplane/base/arena.hh"
 #include "dataplane/base/packet_queue.hh"
+#include "dataplane/base/result.hh"
 #include "dataplane/port/counters.hh"
 #include "dataplane/port/device/device_watch.hh"
 #include "dataplane/port/eal_log.hh"
@@ -62,9 +63,9 @@ struct device_facts {
   port_capabilities capabilities;
   offload_limits limits;
   std::size_t sent_frames_kept = 0;  ///< per queue, that the driver may keep until the next ones
-  unsigned spread_entries = 0;       ///< as port::spread_entries() says
-  std::string path;                  ///< how packets get here: `AF_XDP, native, copied`
-  std::string notice;                ///< what the operator should know although all is well
+  rss_layout rss;
+  std::string path;    ///< how packets get here: `AF_XDP, native, copied`
+  std::string notice;  ///< what the operator should know although all is well
 
   void add_notice(const std::string& more) { notice += notice.empty() ? more : "; " + more; }
 };
@@ -99,6 +100,9 @@ class driver {
   /// lose.
   [[nodiscard]] virtual std::vector<link_state> links() const { return {}; }
   [[nodiscard]] virtual std::vector<nic_statistic> statistics() const { return {}; }
+  /// Lets a bond continue without the members in device_events::failed. It fails if no other member
+  /// has a link.
+  virtual result<> remove_members(std::uint32_t /*failed*/) { return {}; }
   /// ARP packets, where the queues do not bring them; else null.
   [[nodiscard]] virtual arp_copies* arp() const noexcept { return nullptr; }
   /// Lets the device read this memory at its virtual address, until the process ends.

@@ -34,6 +34,7 @@ class signals_blocked {
     sigfillset(&blocked);
     for (const int fault : {SIGBUS, SIGSEGV, SIGFPE, SIGILL, SIGTRAP, SIGABRT})
       sigdelset(&blocked, fault);
+    sigdelset(&blocked, SIGURG);  // by which the server makes a thread drop its capabilities
     pthread_sigmask(SIG_SETMASK, &blocked, &before_);
   }
   ~signals_blocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
@@ -99,7 +100,8 @@ std::vector<std::string> arguments_for(const eal_options& options, std::size_t m
   // PCI device needs depends on how it is bound, and DPDK finds that out.
   for (const std::string& device : options.devices) arguments.push_back("--allow=" + device);
   if (!options.has_pci) arguments.emplace_back("--no-pci");
-  if (options.devices.empty()) arguments.emplace_back("--iova-mode=va");
+  if (options.devices.empty() || options.has_virtual_addresses)
+    arguments.emplace_back("--iova-mode=va");
   if (!options.physical_reason.empty()) arguments.emplace_back("--iova-mode=pa");
   if (!options.wants_vdev_netvsc && vdev_netvsc_adds_itself())
     arguments.emplace_back("--vdev=net_vdev_netvsc,ignore=1");

@@ -20,18 +20,19 @@ struct eal_options {
   bool has_pci = false;                ///< one of them is on PCI
   /// Why they need physical addresses, which only huge pages provide; empty: they do not.
   std::string physical_reason{};
-  bool wants_vdev_netvsc = false;  ///< `--nic` names that driver
-  bool no_huge = false;            ///< ordinary pages even where huge ones are free
-  bool debug_log = false;          ///< DPDK's own log to stderr
+  bool has_virtual_addresses = false;  ///< they use those with or without an IOMMU
+  bool wants_vdev_netvsc = false;      ///< `--nic` names that driver
+  bool no_huge = false;                ///< ordinary pages even where huge ones are free
+  bool debug_log = false;              ///< DPDK's own log to stderr
   eal_log::formatter debug_format = nullptr;
 };
 
 /// DPDK's environment: memory and drivers. Started and stopped on the main thread, once per
 /// process: DPDK cannot be started again, and a second start is an error.
 ///
-/// It adds one thread, DPDK's interrupt thread, which sleeps and has every signal blocked; the main
-/// thread keeps its signals and its processors. Memory is anonymous and nothing is written to the
-/// file system, so nothing is left however the process ends.
+/// It adds one thread, DPDK's interrupt thread, which sleeps and has the server's signals blocked;
+/// the main thread keeps its signals and its processors. Memory is anonymous and nothing is written
+/// to the file system, so nothing is left however the process ends.
 class eal {
  public:
   [[nodiscard]] static outcome<eal> start(const eal_options&);

@@ -40,23 +40,34 @@ eal_log::~eal_log() {
 
 ssize_t eal_log::keep(void* self, const char* text, std::size_t size) {
   auto& log = *static_cast<eal_log*>(self);
-  if (log.debug_ && log.format_ != nullptr)
-    write_to_stderr(log.format_({text, size}));
-  else if (log.debug_)
-    write_to_stderr({text, size});
+  if (log.debug_) log.print({text, size});
   const std::size_t count = std::min(size, log.kept_.size() - log.kept_bytes_);
   std::memcpy(log.kept_.data() + log.kept_bytes_, text, count);
   log.kept_bytes_ += count;
   // The level is that of the message that this thread is writing.
-  if (rte_log_cur_msg_loglevel() <= static_cast<int>(RTE_LOG_ERR)) log.keep_error({text, size});
+  const auto level = static_cast<std::uint32_t>(rte_log_cur_msg_loglevel());
+  if (level <= (log.includes_warnings_ ? RTE_LOG_WARNING : RTE_LOG_ERR))
+    log.keep_error({text, size}, level <= RTE_LOG_ERR);
   return static_cast<ssize_t>(size);
 }
 
+void eal_log::print(std::string_view line) const {
+  if (format_ != nullptr)
+    write_to_stderr(format_(line));
+  else
+    write_to_stderr(line);
+}
+
+void eal_log::include_warnings() {
+  includes_warnings_ = true;
+  if (!debug_) rte_log_set_global_level(RTE_LOG_WARNING);
+}
+
 /// It does not allocate: drivers also log from their bursts.
-void eal_log::keep_error(std::string_view text) noexcept {
+void eal_log::keep_error(std::string_view text, bool is_counted) noexcept {
   while (text.ends_with('\n') || text.ends_with(' ')) text.remove_suffix(1);
   if (text.empty()) return;
-  ++error_count_;
+  if (is_counted) ++error_count_;
   text = text.substr(0, error_line_bytes_max);
   if (text.size() >= errors_.size() - error_bytes_) return;
   for (const char c : text) errors_[error_bytes_++] = c >= ' ' && c < 0x7f ? c : ' ';

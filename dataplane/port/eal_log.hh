@@ -3,6 +3,7 @@
 #include "dataplane/port/nic_health.hh"
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdio>
 #include <string>
@@ -34,12 +35,17 @@ class eal_log {
   [[nodiscard]] driver_errors take_errors();
   /// The same as one text; empty if there are none.
   [[nodiscard]] std::string take_errors_as_text();
+  /// From now on take_errors() also returns the lines of warnings, without counting them.
+  void include_warnings();
+  /// Writes a line to stderr, for the time after the server's log has ended.
+  void print(std::string_view line) const;
 
  private:
   static ssize_t keep(void* self, const char* text, std::size_t size);
-  void keep_error(std::string_view text) noexcept;
+  void keep_error(std::string_view text, bool is_counted) noexcept;
 
   bool debug_;
+  std::atomic<bool> includes_warnings_{false};
   formatter format_;
   std::array<char, 4096> kept_{};
   std::size_t kept_bytes_ = 0;

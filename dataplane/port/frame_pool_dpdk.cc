@@ -132,6 +132,10 @@ std::size_t frame_pool_dpdk::size() const noexcept {
   return mempool_->size;
 }
 
+std::size_t frame_pool_dpdk::in_use() const noexcept {
+  return rte_mempool_in_use_count(mempool_);
+}
+
 int frame_pool_dpdk::node() const noexcept {
   return mempool_->socket_id;
 }

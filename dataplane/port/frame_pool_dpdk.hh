@@ -47,6 +47,8 @@ class frame_pool_dpdk final : public frame_pool {
   void recycle(buffer&) noexcept override;
 
   [[nodiscard]] std::size_t size() const noexcept;
+  /// The frames that are in no cache and not in the ring. It is slow.
+  [[nodiscard]] std::size_t in_use() const noexcept;
   /// The NUMA node that it got its memory from; -1: any.
   [[nodiscard]] int node() const noexcept;
   [[nodiscard]] rte_mempool& mempool() noexcept { return *mempool_; }

@@ -12,6 +12,7 @@ struct link_state {
   bool is_up = false;
   bool is_active = false;        ///< carries traffic: not a backup, and not waiting for LACP
   std::uint32_t speed_mbps = 0;  ///< 0: unknown
+  bool has_failed = false;       ///< a bond continues without this member
 };
 
 /// One of a driver's extended statistics, under the driver's name for it.
@@ -23,8 +24,8 @@ struct nic_statistic {
 
 /// The errors that DPDK and its drivers have logged since they were last collected.
 struct driver_errors {
-  std::vector<std::string> lines;  ///< the first few
-  std::uint64_t count = 0;         ///< of all
+  std::vector<std::string> lines;  ///< the first few, and warnings among them
+  std::uint64_t count = 0;         ///< of all errors
 };
 
 /// One reading of a running port, on the main thread.

@@ -187,7 +187,7 @@ std::string read_pci(std::string_view text, nic_spec& into) {
   }
   if (into.pci_addresses.size() > 1) into.bond = bond_mode::active_backup;
   std::string fault = read_options(text, into);
-  if (fault.empty() && into.lro.value_or(false) && !into.host.empty())
+  if (fault.empty() && into.lro && !into.host.empty())
     return "lro does not work with host=, because the kernel needs its segments as they were sent";
   return fault;
 }

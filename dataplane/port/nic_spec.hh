@@ -44,7 +44,7 @@ struct nic_spec {
   // pci, vmbus
   std::string host;  ///< interface through which the kernel uses the card, too; empty: it does not
   std::vector<std::string> pci_addresses{};  ///< the NIC, a bond's members, or a VMBus device's VF
-  std::optional<bool> lro{};  ///< as `lro` or `no_lro` says; by default on, unless there is a host
+  bool lro = false;                          ///< the device merges received segments, if it can
 
   // pci
   bond_mode bond = bond_mode::none;

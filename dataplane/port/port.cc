@@ -4,12 +4,13 @@
 #include "dataplane/port/device/device_watch.hh"
 #include "dataplane/port/device/hardware.hh"
 #include "dataplane/port/device/interface_facts.hh"
-#include "dataplane/port/device/pci_device.hh"
+#include "dataplane/port/device/send_watchdog.hh"
 #include "dataplane/port/eal.hh"
 #include "dataplane/port/ethdev/nic.hh"
 #include "dataplane/port/frame_pool_dpdk.hh"
 #include "dataplane/port/host/host_interface.hh"
 #include "dataplane/port/host/host_queue.hh"
+#include "dataplane/port/memory_plan.hh"
 #include "dataplane/port/port_queue.hh"
 #include "dataplane/port/tap/tap_device.hh"
 #include "dataplane/port/xdp/xdp_claim.hh"
@@ -28,8 +29,8 @@ struct port::parts {
   std::string name;
   std::string path;
   std::string memory_notice;
-  std::string physical_reason;  ///< as hardware_survey says
-  std::string refusal;          ///< of take_ports()
+  hardware_survey hardware;
+  std::string refusal;  ///< of take_ports()
   unsigned queues = 1;
   bool is_hardware = false;
   std::unique_ptr<xdp_claim> xdp;
@@ -37,6 +38,7 @@ struct port::parts {
   std::vector<std::unique_ptr<frame_pool_dpdk>> pools;
   std::unique_ptr<driver> device;
   std::unique_ptr<device_watch> watch;
+  std::vector<send_watchdog> watchdogs;            ///< one for each queue of a NIC
   std::vector<arena*> memories;                    ///< one for each worker; may be null
   std::optional<frame_sorter> sorter;              ///< with a host interface
   std::vector<std::unique_ptr<port_queue>> views;  ///< one for each worker
@@ -47,31 +49,6 @@ struct port::parts {
 };
 
 namespace {
-
-/// DPDK's memory besides the frames: rings, tables, and what its heap loses between blocks.
-std::size_t driver_bytes(nic_kind kind) noexcept {
-  constexpr std::size_t mebibyte = std::size_t{1} << 20;
-  return kind == nic_kind::tap || kind == nic_kind::af_xdp ? 8 * mebibyte : 32 * mebibyte;
-}
-
-frame_pool_dpdk::shape shape_of_pool(const port_options& options, std::uint32_t mtu) {
-  const nic_kind kind = options.nic.kind;
-  const std::size_t in_rings = kind == nic_kind::tap ? 0 : nic::frames_in_rings(options.nic);
-  const std::uint32_t bytes = nic::frame_bytes(kind, mtu);
-  // The link's queue and the lanes between workers count frames, whatever their size.
-  const std::size_t frames =
-      std::max(options.frames_per_queue * frame_data_bytes / bytes, options.frames_per_queue / 2);
-  return {.frames = frames + in_rings,
-          .data_bytes = bytes,
-          .for_hardware = options.nic.is_hardware(),
-          // What the kernel holds when an AF_XDP socket closes is gone with it.
-          .lost_at_end = kind == nic_kind::af_xdp ? in_rings : 0};
-}
-
-/// As far as it is known before the device has been asked for its own MTU.
-frame_pool_dpdk::shape shape_of_pool(const port_options& options) {
-  return shape_of_pool(options, options.nic.mtu.value_or(mtu_default));
-}
 
 /// For the log, in the words of `ethtool -K`: `TAP, MTU 1500, offloads: rx tx tso`.
 std::string path_of(const device_facts& device) {
@@ -91,29 +68,6 @@ bool answers(const device_watch& watch) noexcept {
   return !events.is_resetting && !events.needs_restart;
 }
 
-/// -1: anywhere.
-int node_of(const port_options& options, unsigned worker) noexcept {
-  return worker < options.nodes.size() ? options.nodes[worker] : -1;
-}
-
-/// Huge pages by NUMA node, as eal_options wants them. Where a worker's frames have no place of
-/// their own, they lie with the device.
-std::vector<std::size_t> bytes_by_node(const port_options& options) {
-  constexpr std::size_t page_bytes = std::size_t{2} << 20;
-  const std::vector<std::string>& addresses = options.nic.pci_addresses;
-  const unsigned device = addresses.empty() ? 0 : node_of_pci(addresses.front());
-  std::vector<std::size_t> bytes(device + 1);
-  bytes[device] = driver_bytes(options.nic.kind);
-  for (unsigned worker = 0; worker < options.workers; ++worker) {
-    const int wanted = node_of(options, worker);
-    const std::size_t node = wanted < 0 ? device : static_cast<unsigned>(wanted);
-    bytes.resize(std::max(bytes.size(), node + 1));
-    bytes[node] += frame_pool_dpdk::memory_bytes(shape_of_pool(options), page_bytes);
-  }
-  if (bytes.size() == 1) bytes.clear();
-  return bytes;
-}
-
 }  // namespace
 
 std::string port::claim(const port_options& options, parts& made) {
@@ -121,9 +75,8 @@ std::string port::claim(const port_options& options, parts& made) {
   check(options.workers > 0);
   made.queues = options.workers;
   if (spec.is_hardware()) {
-    const hardware_survey found = survey_hardware(spec, options.ours.is_leased);
-    made.physical_reason = found.physical_reason;
-    return found.obstacle;
+    made.hardware = survey_hardware(spec, options.ours.is_leased);
+    return made.hardware.obstacle;
   }
   if (spec.kind == nic_kind::tap) {
     auto taken = tap_device::attach(spec, options.memories);
@@ -149,7 +102,8 @@ std::string port::start_dpdk(const port_options& options, parts& made) {
                              .node_bytes = bytes_by_node(options),
                              .devices = allowed_devices(options.nic),
                              .has_pci = !options.nic.pci_addresses.empty(),
-                             .physical_reason = made.physical_reason,
+                             .physical_reason = made.hardware.physical_reason,
+                             .has_virtual_addresses = made.hardware.has_virtual_addresses,
                              .wants_vdev_netvsc = options.nic.name.starts_with("net_vdev_netvsc"),
                              .no_huge = options.no_huge,
                              .debug_log = options.debug_log,
@@ -197,11 +151,25 @@ std::string port::open_device(const port_options& options, parts& made) {
   if (!fault.empty()) return fault;
   made.watch = made.device->watch();
   made.eal->log().clear();  // errors of a start that succeeded are about optional features
+  made.eal->log().include_warnings();
+  if (made.is_hardware) made.watchdogs.resize(made.queues);
   return {};
 }
 
 port::port(std::unique_ptr<parts> made) noexcept : parts_(std::move(made)) {}
-port::~port() = default;
+
+port::~port() {
+  if (!parts_->is_hardware) return;
+  parts_->host_views.clear();
+  parts_->views.clear();
+  parts_->watch.reset();
+  parts_->device.reset();
+  std::size_t lost = 0;
+  for (const auto& pool : parts_->pools) lost += pool->in_use();
+  if (lost > 0)
+    parts_->eal->log().print(parts_->name + ": the driver has not returned " +
+                             std::to_string(lost) + " frames\n");
+}
 
 outcome<port> port::open(const port_options& options) {
   auto made = std::make_unique<parts>();
@@ -287,8 +255,8 @@ const counters& port::counts(unsigned index) const noexcept {
   return parts_->views[index]->counts();
 }
 
-unsigned port::spread_entries() const noexcept {
-  return parts_->device->facts().spread_entries;
+const rss_layout& port::rss() const noexcept {
+  return parts_->device->facts().rss;
 }
 
 void port::take_ports(std::uint16_t first, std::uint16_t last) {
@@ -322,6 +290,13 @@ std::string port::fault() {
   if (parts_->watch->events().needs_restart)
     return parts_->name +
            " was reset by its host or firmware, and works again only after a restart";
+  if (const result<> left = parts_->device->remove_members(parts_->watch->events().failed); !left)
+    return left.error;
+  for (std::size_t index = 0; index < parts_->watchdogs.size(); ++index)
+    if (parts_->watchdogs[index].has_expired())
+      return parts_->name + " has stopped sending: queue " + std::to_string(index) +
+             " has accepted no packet for " + std::to_string(send_watchdog::timeout.count()) +
+             " s although the link is up";
   return parts_->refusal.empty() ? "" : parts_->name + " " + parts_->refusal;
 }
 
@@ -329,7 +304,7 @@ std::uint64_t port::event_count() const noexcept {
   return parts_->watch->events().count;
 }
 
-nic_health port::health() {
+nic_health port::health(instant time) {
   const device_events events = parts_->watch->events();
   nic_health now;
   now.resets = events.resets;
@@ -339,6 +314,10 @@ nic_health port::health() {
     if (now.links.empty())
       now.links = {{.device = parts_->name, .is_up = true, .is_active = true, .speed_mbps = 0}};
   }
+  const bool has_link = std::ranges::any_of(now.links, &link_state::is_active);
+  for (unsigned index = 0; index < parts_->watchdogs.size(); ++index)
+    parts_->watchdogs[index].observe(
+        {counts(index).sent.value(), counts(index).send_stalled.value(), has_link}, time);
   now.errors = parts_->eal->log().take_errors();
   return now;
 }

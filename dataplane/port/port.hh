@@ -85,15 +85,14 @@ class port {
   [[nodiscard]] std::string fault();
   /// Grows with each event of the driver, such as a link change; health() is then worth a call.
   [[nodiscard]] std::uint64_t event_count() const noexcept;
-  /// Main thread, at least once a second: it also runs the driver's watchdog.
-  [[nodiscard]] nic_health health();
+  /// Main thread, at least once a second: it also runs the driver's watchdog and ours.
+  [[nodiscard]] nic_health health(instant);
   /// The driver's extended statistics. Main thread; the device may take milliseconds to answer.
   [[nodiscard]] std::vector<nic_statistic> statistics() const;
 
   [[nodiscard]] const std::string& device_name() const noexcept;
-  /// Entries of the table by which the device spreads TCP's flows over its queues, as it was read
-  /// back: entry i is for worker i modulo the workers. 0: it does not, or not so.
-  [[nodiscard]] unsigned spread_entries() const noexcept;
+  /// How the device spreads connections over the workers, as far as that can be read.
+  [[nodiscard]] const rss_layout& rss() const noexcept;
   /// How packets get here, with MTU and granted offloads, for the log.
   [[nodiscard]] const std::string& path() const noexcept;
   /// One sentence when huge pages were wanted and ordinary ones are used; else empty.

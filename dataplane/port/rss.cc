@@ -1,5 +1,7 @@
 #include "dataplane/port/rss.hh"
 
+#include "dataplane/base/result.hh"
+
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -64,20 +66,26 @@ void set_hash(std::uint16_t device, const rte_eth_dev_info& info, const rss_key&
     static_cast<void>(rte_eth_dev_rss_hash_update(device, &wanted.rx_adv_conf.rss_conf));
 }
 
-/// What is wrong with the hash of the started device, or an empty text.
-std::string fault_of_hash(std::uint16_t device, const rte_eth_dev_info& info, const rss_key& key) {
+std::vector<std::uint16_t> even_table(std::size_t entries, unsigned workers) {
+  std::vector<std::uint16_t> made(entries);
+  for (std::size_t entry = 0; entry < entries; ++entry)
+    made[entry] = static_cast<std::uint16_t>(entry % workers);
+  return made;
+}
+
+/// The key that the started device uses, which need not be ours.
+result<rss_key> read_key(std::uint16_t device) {
   std::array<std::uint8_t, key_bytes_max> kept{};
   rte_eth_rss_conf hash{};
   hash.rss_key = kept.data();
   hash.rss_key_len = key_bytes_max;
   if (rte_eth_dev_rss_hash_conf_get(device, &hash) != 0)
-    return "the device does not say how it hashes";
+    return error_result("the device does not say how it hashes");
   if ((hash.rss_hf & RTE_ETH_RSS_NONFRAG_IPV4_TCP) == 0)
-    return "the device does not hash TCP over IPv4 although it says that it can";
-  const std::size_t size = std::min<std::size_t>(key_bytes_of(info), key.size());
-  if (!std::equal(key.begin(), key.begin() + static_cast<std::ptrdiff_t>(size), kept.begin()))
-    return "the device hashes with a key of its own";
-  return {};
+    return error_result("the device does not hash TCP over IPv4 although it says that it can");
+  rss_key key{};
+  std::copy_n(kept.begin(), key.size(), key.begin());
+  return {key};
 }
 
 }  // namespace
@@ -85,30 +93,31 @@ std::string fault_of_hash(std::uint16_t device, const rte_eth_dev_info& info, co
 spread spread_over_queues(std::uint16_t device, std::uint16_t queues, unsigned workers,
                           const rss_key& key) {
   rte_eth_dev_info info{};
-  if (rte_eth_dev_info_get(device, &info) != 0) return {0, "the device does not describe itself"};
+  if (rte_eth_dev_info_get(device, &info) != 0) return {{}, "the device does not describe itself"};
   const std::uint16_t entries = std::min(info.reta_size, table_entries_max);
   if (entries == 0) return {};  // no table to fill: the device spreads by itself
   table wanted = empty_table(entries);
   for (std::size_t entry = 0; entry < entries; ++entry)
     queue_in(wanted, entry) = static_cast<std::uint16_t>(entry % workers % queues);
-  if (rte_eth_dev_rss_reta_update(device, wanted.data(), entries) != 0)
-    return {0, "the device does not take a table of its queues"};
+  static_cast<void>(rte_eth_dev_rss_reta_update(device, wanted.data(), entries));
   table taken = empty_table(entries);
   if (rte_eth_dev_rss_reta_query(device, taken.data(), entries) != 0)
-    return {0, "the device does not show the table of its queues"};
+    return {{}, "the device does not show the table of its queues"};
+  set_hash(device, info, key);
+  const result<rss_key> used = read_key(device);
+  if (!used) return {{}, used.error};
+  if (!std::has_single_bit(entries)) return {};
+  rss_layout layout{*used, even_table(entries, workers)};
   for (std::size_t entry = 0; entry < entries; ++entry)
     if (queue_in(taken, entry) != queue_in(wanted, entry))
-      return {0, "the device does not keep the table of its queues"};
-  set_hash(device, info, key);
-  if (std::string fault = fault_of_hash(device, info, key); !fault.empty())
-    return {0, std::move(fault)};
-  return {std::has_single_bit(entries) ? entries : 0U, {}};
+      layout.table[entry] = queue_in(taken, entry);
+  return {std::move(layout), {}};
 }
 
-unsigned entries_of_flow_rules(std::uint16_t device) {
+rss_layout layout_of_flow_rules(std::uint16_t device, unsigned queues, const rss_key& key) {
   rte_eth_dev_info info{};
-  if (rte_eth_dev_info_get(device, &info) != 0 || !std::has_single_bit(info.reta_size)) return 0;
-  return std::min(info.reta_size, table_entries_max);
+  if (rte_eth_dev_info_get(device, &info) != 0 || !std::has_single_bit(info.reta_size)) return {};
+  return {key, even_table(std::min(info.reta_size, table_entries_max), queues)};
 }
 
 }  // namespace wirebird::port

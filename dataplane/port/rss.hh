@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 struct rte_eth_conf;
 struct rte_eth_dev_info;
@@ -20,10 +21,16 @@ using rss_key = std::array<std::uint8_t, 52>;
 /// `wanted`. returns: whether it can.
 bool ask_for_rss(rte_eth_conf& wanted, const rte_eth_dev_info& can, const rss_key& key) noexcept;
 
+/// The Toeplitz key of a device, and the worker for each value of the hash's low bits.
+struct rss_layout {
+  rss_key key{};
+  std::vector<std::uint16_t> table{};  ///< its size is a power of two; empty: unknown
+};
+
 /// What a started device does about flows.
 struct spread {
-  unsigned entries = 0;  ///< of its table, a power of two; 0: not as we wanted it
-  std::string fault;     ///< what is wrong, or empty
+  rss_layout layout;
+  std::string fault;  ///< what is wrong, or empty
 };
 
 /// Spreads the table evenly over the workers, of which the first `queues` have a queue, and reads
@@ -32,7 +39,8 @@ struct spread {
 [[nodiscard]] spread spread_over_queues(std::uint16_t device, std::uint16_t queues,
                                         unsigned workers, const rss_key& key);
 
-/// The entries of the table that mlx5 makes for a flow rule, by repeating the rule's queues.
-[[nodiscard]] unsigned entries_of_flow_rules(std::uint16_t device);
+/// The table that mlx5 makes for a flow rule, by repeating the rule's queues.
+[[nodiscard]] rss_layout layout_of_flow_rules(std::uint16_t device, unsigned queues,
+                                              const rss_key& key);
 
 }  // namespace wirebird::port

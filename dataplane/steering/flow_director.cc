@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 namespace wirebird::steering {
 
@@ -29,10 +30,31 @@ std::array<std::uint8_t, 2 * Size + 4> hashed_bytes(const endpoint& remote,
 
 }  // namespace
 
+flow_director::flow_director(const toeplitz::key& key, std::vector<ip_address> ours,
+                             unsigned workers, unsigned entries)
+    : flow_director(key, std::move(ours), std::vector<std::uint16_t>(entries)) {
+  for (unsigned entry = 0; entry < entries; ++entry)
+    table_[entry] = static_cast<std::uint16_t>(entry % workers);
+}
+
+bool flow_director::serves(unsigned workers, std::uint16_t first_port, unsigned ports) const {
+  if (table_.empty() || std::ranges::max(table_) >= workers) return false;
+  constexpr std::uint16_t sampled_peers = 64;
+  for (const ip_address& address : ours_)
+    for (std::uint16_t peer = 0; peer < sampled_peers; ++peer) {
+      std::set<unsigned> reached;
+      for (unsigned i = 0; i < ports && reached.size() < workers; ++i)
+        reached.insert(
+            worker_of({address, peer}, {address, static_cast<std::uint16_t>(first_port + i)}));
+      if (reached.size() < workers) return false;
+    }
+  return true;
+}
+
 unsigned flow_director::worker_of(const endpoint& remote, const endpoint& local) const noexcept {
   const std::uint32_t hash = remote.address.is_v4() ? hash_(hashed_bytes<4>(remote, local))
                                                     : hash_(hashed_bytes<16>(remote, local));
-  return (hash & mask_) % workers_;
+  return table_[hash & (table_.size() - 1)];
 }
 
 bool flow_director::is_ours(const ip_address& address) const noexcept {

@@ -34,8 +34,15 @@ class flow_director {
   /// `ours`: our addresses. `entries`: of the card's table (a power of two), filled as ours is:
   /// entry i is for worker i modulo `workers`.
   flow_director(const toeplitz::key& key, std::vector<ip_address> ours, unsigned workers,
-                unsigned entries = entries_default) noexcept
-      : hash_(key), ours_(std::move(ours)), workers_(workers), mask_(entries - 1) {}
+                unsigned entries = entries_default);
+  /// `table`: the worker for each value of the hash's low bits; its size is a power of two.
+  flow_director(const toeplitz::key& key, std::vector<ip_address> ours,
+                std::vector<std::uint16_t> table) noexcept
+      : hash_(key), ours_(std::move(ours)), table_(std::move(table)) {}
+
+  /// Whether it selects exactly these workers, and each of them finds a local port in the range to
+  /// dial from. A key or a table that we have not chosen may fail this.
+  [[nodiscard]] bool serves(unsigned workers, std::uint16_t first_port, unsigned ports) const;
 
   [[nodiscard]] unsigned worker_of(const endpoint& remote, const endpoint& local) const noexcept;
   /// Of a whole Ethernet frame. TCP goes to its connection's worker; so does an ICMP error, by the
@@ -54,8 +61,7 @@ class flow_director {
 
   toeplitz hash_;
   std::vector<ip_address> ours_;
-  unsigned workers_;
-  std::uint32_t mask_;
+  std::vector<std::uint16_t> table_;
 };
 
 }  // namespace wirebird::steering

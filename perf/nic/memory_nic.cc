@@ -84,7 +84,7 @@ struct memory_nic::rings {
     const options& settings = static_cast<rings*>(queue)->settings;
     for (std::uint16_t i = 0; i < count; ++i) {
       if (packets[i]->nb_segs > settings.prepared_buffers_max) return i;
-      if (!settings.limits.tso_seed_has_length) rte_net_intel_cksum_prepare(packets[i]);
+      rte_net_intel_cksum_prepare(packets[i]);
     }
     return count;
   }

@@ -143,8 +143,6 @@ void hardware::put_on_wire(const held_packet& packet, std::vector<octets>& wire)
     // The checksum goes on from the seed in its field.
     std::uint64_t sum = checksum_add(0, byte_view(one).subspan(at.tcp));
     if (mss != 0) sum = add_length(sum, at.end - at.tcp);
-    if (mss != 0 && settings_.limits.tso_seed_has_length)
-      sum = add_length(sum, ~(all.end - all.tcp));
     store_be16(&one[at.tcp + 16], checksum_finish(sum));
   } while (from < all.end);
 }

@@ -37,7 +37,6 @@ const auto devices = std::to_array<device>({
                  .segment_buffers_max = 4,
                  .buffer_bytes_max = 4000,
                  .tso_bytes_max = 12'000,
-                 .tso_seed_has_length = true,
                  .external_buffers = true},
       .transmit_ring = 32}},
     {"copies_without_ipv6_offloads", {.limits = {.ipv6_checksums = false}, .vlan = 7}},

@@ -155,6 +155,7 @@ def running(*arguments, **options):
         finally:
             bench.read_log()
         assert 'violation' not in bench.log
+        assert 'not returned' not in bench.log or 'LOSES_BUFFERS' in options.get('fake', {})
 
 
 def refusal(*arguments, **options):

@@ -8,7 +8,7 @@ if have_port
     override_options: ['b_sanitize=none'] + in_groups)
   nics_environment = pages_environment
   nics_environment.set('WIREBIRD_FAKE_NIC', fake_nic.full_path())
-  foreach name : ['profiles', 'setup', 'events']
+  foreach name : ['profiles', 'setup', 'events', 'drivers']
     test('nics_' + name, find_program('python3'), args: files(name + '_test.py'),
       env: nics_environment, depends: [wirebird_exe, control_exe, fake_nic],
       suite: ['system', 'nics'], timeout: 600)

@@ -6,24 +6,24 @@ import functools
 import socket
 import sys
 
-from bench import IPV4, IPV6, deliver, running, server
+from bench import IPV4, IPV6, VF, deliver, running, server
 
 BULK = [0, 1, 1447, 1448, 2897, 46_000, 65_536, 1_000_000, 300_000]
 # Small and large payloads in turn make the longest chains of buffers.
 MIXED = [40, 700, 9, 5000, 130, 1100] * 20
 
-# Offloads in the log, the MTU, and whether the NIC's hash is ours.
+# Offloads in the log, the MTU, and whether we can follow the NIC's hash.
 PROFILES = {
-    'ixgbe': ('rx tx tso lro', 1500, True),
+    'ixgbe': ('rx tx tso', 1500, True),
     'i40e': ('rx tx tso', 1500, True),
     'ice': ('rx tx tso', 1500, True),
     'iavf': ('rx tx tso', 1500, True),
-    'mlx5': ('rx tx tso lro', 1500, True),
-    'bnxt': ('rx tx tso lro', 1500, True),
-    'ena': ('rx tx', 1500, False),
+    'mlx5': ('rx tx tso', 1500, True),
+    'bnxt': ('rx tx tso', 1500, True),
+    'ena': ('rx tx', 1500, True),
     'ena_with_tso': ('rx tx tso', 1500, True),
-    'gve': ('tx tso', 1460, False),
-    'gve_dqo': ('rx tx tso', 8896, True),
+    'gve': ('tx', 1460, False),
+    'gve_dqo': ('rx tx tso', 1460, True),
     'netvsc': ('rx tx tso', 1500, True),
     'vmxnet3': ('rx tx tso', 1500, False),
 }
@@ -38,16 +38,13 @@ def is_refused(host):
 
 def carries_traffic(profile):
     offloads, mtu, hashes_as_we_do = PROFILES[profile]
-    with running(profile, workers=3, wire_mtu=mtu,
-                 fake={'HUGE_PAGES': 'yes'} if mtu > 1500 else {}) as bench:
+    options = f',vf={VF}' if profile == 'netvsc' else ''
+    with running(profile, options, workers=3, wire_mtu=mtu) as bench:
         assert f'MTU {mtu}, offloads: {offloads}, ' in bench.log
         for host in (IPV4, IPV6):
             assert is_refused(host), host
             deliver(host, BULK)
             deliver(host, MIXED, subscribers=8)
-        if 'lro' in offloads:
-            server.wait_for('LRO', lambda: bench.metric('port_received_large_total') > 0 or
-                            deliver(IPV4, [500_000]))
         copies = profile in ('netvsc', 'vmxnet3')
         notices = [line for line in bench.warnings() if 'sends copies of payloads' in line]
         assert ['its driver sends only' in line for line in notices] == [True] * copies, notices
@@ -63,8 +60,7 @@ def carries_traffic(profile):
             # Only ARP and neighbour discovery may change workers.
             assert bench.metric('steering_steered_total') < 50
         unexpected = [line for line in bench.warnings() if ' lost ' not in line
-                      and line not in notices
-                      and (hashes_as_we_do or 'a key of its own' not in line)]
+                      and line not in notices]
         assert not unexpected, unexpected
 
 

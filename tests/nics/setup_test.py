@@ -42,7 +42,7 @@ def test_an_mtu_that_the_device_cannot_have_is_refused():
 
 
 def test_a_jumbo_mtu_without_memory_for_it_falls_back_and_says_so():
-    with running('gve_dqo', workers=2) as bench:
+    with running('mlx5', ',exclusive', workers=2, kernel_mtu=8896) as bench:
         assert 'add mtu=8896' in bench.log and 'MTU 1500' in bench.log
         deliver(IPV4, [100_000])
 
@@ -60,9 +60,9 @@ def test_vlans_pass_filters_and_stripping():
             deliver(IPV6, [100_000])
 
 
-def test_lro_is_on_unless_an_option_rules_it_out():
-    for options, has_lro in (('', True), (',lro', True), (',no_lro', False),
-                             (',no_offloads', False), (',host=lan0', False)):
+def test_lro_is_used_only_on_request():
+    for options, has_lro in (('', False), (',lro', True), (',no_lro', False),
+                             (',lro,no_offloads', False), (',host=lan0', False)):
         with running('ixgbe', options) as bench:
             assert (' tso lro' in bench.log) == has_lro, options
             deliver(IPV4, [100_000])

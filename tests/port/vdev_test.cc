@@ -59,7 +59,7 @@ TEST_F(port_vdev, flows_are_spread_by_our_key_and_table_where_the_device_does_th
       options.key[i] = static_cast<std::uint8_t>(i + 1);
     const auto port = open_port(options);
     EXPECT_EQ(port->queues(), 2U);
-    EXPECT_EQ(port->spread_entries(), 128U);
+    EXPECT_EQ(port->rss().table.size(), 128U);
     EXPECT_EQ(port->device_notice(), "");
   });
 }

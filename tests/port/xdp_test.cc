@@ -312,6 +312,14 @@ TEST_F(port_xdp, what_the_kernel_says_against_it_is_the_cause) {
   EXPECT_EQ(program_of("wbv0"), 0U);
 }
 
+TEST_F(port_xdp, a_jumbo_mtu_that_the_driver_refuses_has_its_remedy) {
+  ASSERT_TRUE(ip("link set wbv0 mtu 9001") && ip("link set wbv1 mtu 9001"));
+  in_child([] {
+    const auto opened = port::open(options_for_nic("af_xdp:wbv0,mtu=3000"));
+    EXPECT_TRUE(opened.error.ends_with(": ip link set wbv0 mtu 3000")) << opened.error;
+  });
+}
+
 TEST_F(port_xdp, zero_copy_that_cannot_be_had_is_told) {
   in_child([] {
     const auto port = open_port(options_for_nic("af_xdp:wbv0,zero_copy"));

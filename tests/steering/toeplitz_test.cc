@@ -48,11 +48,22 @@ TEST(toeplitz_hash, gives_the_published_values) {
 }
 
 TEST(toeplitz_hash, leads_ipv6_to_the_worker_that_a_card_chooses) {
-  constexpr unsigned entries = 1U << 31;
+  constexpr unsigned entries = 1U << 16;
   const flow_director director(published_key(), {}, entries, entries);
   EXPECT_EQ(director.worker_of({testing::ip("3ffe:2501:200:1fff::7"), 2794},
                                {testing::ip("3ffe:2501:200:3::1"), 1766}),
-            0x40207d3dU);
+            0x40207d3dU % entries);
+}
+
+TEST(toeplitz_hash, of_a_nic_serves_only_if_its_key_and_table_reach_exactly_our_workers) {
+  const auto serves = [](const toeplitz::key& key, std::vector<std::uint16_t> table) {
+    return flow_director(key, {testing::ip("10.0.0.1")}, std::move(table)).serves(3, 61'000, 4000);
+  };
+  EXPECT_TRUE(serves(published_key(), {2, 2, 0, 1}));
+  EXPECT_FALSE(serves({}, {2, 2, 0, 1}));
+  EXPECT_FALSE(serves(published_key(), {0, 1, 0, 1}));
+  EXPECT_FALSE(serves(published_key(), {0, 1, 2, 3}));
+  EXPECT_FALSE(serves(published_key(), {}));
 }
 
 }  // namespace

@@ -26,6 +26,9 @@ void nic_news::tell_links(const std::vector<port::link_state>& links, nic_report
     const port::link_state before = std::exchange(links_[i].state, link);
     const bool has_changed = link.is_up != before.is_up;
     if (has_changed) ++links_[i].changes;
+    if (link.has_failed && (!before.has_failed || is_first_reading))
+      report.warnings.push_back(
+          link.device + " was removed or reset; the bond continues without it until a restart");
     if (!link.is_up && (has_changed || is_first_reading))
       report.warnings.push_back(link.device + ": link is down");
     if (link.is_up && has_changed)

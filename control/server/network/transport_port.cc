@@ -6,6 +6,7 @@
 #include "control/server/network/transport.hh"
 #include "control/server/placement/on_node.hh"
 #include "dataplane/port/device/hardware.hh"
+#include "dataplane/port/frame_budget.hh"
 #include "dataplane/port/port.hh"
 #include "dataplane/steering/steered_queue.hh"
 #include "dataplane/tcp/limits.hh"
@@ -23,6 +24,8 @@ namespace {
 constexpr duration nic_reading_interval = std::chrono::milliseconds(400);
 constexpr duration nic_statistics_interval = std::chrono::milliseconds(1900);
 
+static_assert(worker::frames_per_queue == port::frame_budget::usual_worker_frames);
+
 steering::toeplitz::key new_flow_key() {
   steering::toeplitz::key key{};
   for (std::size_t i = 0; i < key.size(); i += sizeof(siphash_key)) {
@@ -38,18 +41,16 @@ struct shared_port {
               const std::vector<ip_address>& ours, std::span<worker::worker* const> all)
       : nic(std::move(opened)),
         workers(static_cast<unsigned>(all.size())),
-        director(key, ours, workers, entries_of(*nic)),
+        director(nic->rss().key, ours, nic->rss().table),
+        follows_nic(director.serves(workers, tcp::limits::ephemeral_port_first,
+                                    tcp::limits::ephemeral_ports)),
         frames(workers, nic->queues()) {
+    if (!follows_nic) director = steering::flow_director(key, ours, workers);
     for (unsigned number = 0; workers > 1 && number < workers; ++number)
       views.push_back(std::make_unique<steering::steered_queue>(
           number, nic->queue(number), all[number]->memory, frames, *all[number]->mesh, director));
   }
 
-  /// The NIC's table decides which worker gets a connection.
-  static unsigned entries_of(const port::port& nic) {
-    const bool agrees = nic.spread_entries() > 0;
-    return agrees ? nic.spread_entries() : steering::flow_director::entries_default;
-  }
   [[nodiscard]] packet_queue& queue_of(unsigned worker) const {
     return views.empty() ? nic->queue(worker) : *views[worker];
   }
@@ -57,6 +58,7 @@ struct shared_port {
   std::unique_ptr<port::port> nic;
   unsigned workers;
   steering::flow_director director;
+  bool follows_nic;  ///< the NIC's key and table decide which worker gets a connection
   steering::frame_mesh frames;
   std::vector<std::unique_ptr<steering::steered_queue>> views;
   nic_news news{nic->device_name()};
@@ -128,11 +130,11 @@ std::string transport::open_port(const config::options& options, const sockets::
     if (!notice.empty()) notices_.push_back(notice);
   news_.emplace(nic.device_name());
   path_ = nic.device_name() + ": " + nic.path();
+  auto made = std::make_shared<shared_port>(std::move(opened.value), wanted.key, ours.all, workers);
   if (workers.size() > 1)
     path_ += ", " + std::to_string(nic.queues()) + " queues for " + std::to_string(workers.size()) +
-             " workers, spread " + (nic.spread_entries() > 0 ? "by the card" : "by ourselves");
+             " workers, spread " + (made->follows_nic ? "by the card" : "by ourselves");
 
-  auto made = std::make_shared<shared_port>(std::move(opened.value), wanted.key, ours.all, workers);
   port_of_our_own_ = made;
   tcp::options settings;
   settings.steady_timeouts = 10;  // longer than the usual write deadline: see tcp/README.md
@@ -202,7 +204,7 @@ nic_report transport::check_nic(instant now) {
     opened.next_statistics = now + nic_statistics_interval;
     opened.news.set_statistics(opened.nic->statistics());
   }
-  return opened.news.tell(opened.nic->health(), now);
+  return opened.news.tell(opened.nic->health(now), now);
 }
 
 std::string transport::losses() const {

@@ -15,6 +15,8 @@ struct device_events {
   std::uint64_t resets = 0;    ///< that the driver handles by itself
   bool is_resetting = false;   ///< one of those lasts, and the driver must not be asked anything
   bool needs_restart = false;  ///< after a reset that the driver does not handle
+  /// A bit for each device that was removed or needs a restart, in the order of watch_events().
+  std::uint32_t failed = 0;
 };
 
 /// Notices that the device of an open port is gone for good, or was reset. Main thread.
@@ -35,7 +37,8 @@ class device_watch {
 /// that is down is still there. Listens to rtnetlink(7).
 [[nodiscard]] std::unique_ptr<device_watch> watch_interface(const std::string& name);
 
-/// Any other devices, by DPDK's events: gone when one is removed from the machine (hot unplug).
+/// Any other devices, by DPDK's events: gone when removed from the machine (hot unplug). Several
+/// are gone, or need a restart, only once all of them have failed.
 [[nodiscard]] std::unique_ptr<device_watch> watch_events(std::span<const std::uint16_t> devices);
 
 }  // namespace wirebird::port

@@ -1,5 +1,6 @@
 #include "dataplane/port/device/device_watch.hh"
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cerrno>
@@ -30,11 +31,13 @@ class event_watch final : public device_watch {
     for (const std::uint16_t device : devices_) {
       for (const rte_eth_event_type event : watched_events)
         rte_eth_dev_callback_register(device, event, on_port_event, this);
+      std::string& name = bus_names_.emplace_back();
       rte_eth_dev_info info{};
-      if (rte_eth_dev_info_get(device, &info) != 0 || info.device == nullptr) continue;
-      const std::string& name = bus_names_.emplace_back(rte_dev_name(info.device));
-      rte_dev_event_callback_register(name.c_str(), on_device_event, this);
+      if (rte_eth_dev_info_get(device, &info) == 0 && info.device != nullptr)
+        name = rte_dev_name(info.device);
     }
+    for (const std::string& name : bus_names_)
+      rte_dev_event_callback_register(name.c_str(), on_device_event, this);
   }
   ~event_watch() override {
     // EAGAIN says that the call is under way on DPDK's thread.
@@ -54,35 +57,46 @@ class event_watch final : public device_watch {
   [[nodiscard]] bool is_gone() noexcept override {
     std::uint64_t times = 0;
     static_cast<void>(!read(descriptor_, &times, sizeof times));
-    return is_removed_;
+    return removed_ != 0 && have_all_failed();
   }
   [[nodiscard]] device_events events() const noexcept override {
     return {.count = count_,
             .resets = resets_,
-            .is_resetting = is_resetting_,
-            .needs_restart = needs_restart_};
+            .is_resetting = (resetting_ & ~failed()) != 0,
+            .needs_restart = needing_restart_ != 0 && have_all_failed(),
+            .failed = failed()};
   }
 
  private:
+  [[nodiscard]] std::uint32_t failed() const noexcept { return removed_ | needing_restart_; }
+  [[nodiscard]] bool have_all_failed() const noexcept {
+    return failed() == (1U << devices_.size()) - 1;
+  }
+  [[nodiscard]] static std::uint32_t bit_of(const auto& all, const auto& one) noexcept {
+    return 1U << (std::find(all.begin(), all.end(), one) - all.begin());
+  }
+
   // On DPDK's interrupt thread, or on one of the driver's.
-  static int on_port_event(std::uint16_t /*device*/, rte_eth_event_type event, void* self,
+  static int on_port_event(std::uint16_t device, rte_eth_event_type event, void* self,
                            void* /*result*/) {
-    static_cast<event_watch*>(self)->record(event);
+    auto& watch = *static_cast<event_watch*>(self);
+    watch.record(event, bit_of(watch.devices_, device));
     return 0;
   }
-  static void on_device_event(const char* /*name*/, rte_dev_event_type event, void* self) {
+  static void on_device_event(const char* name, rte_dev_event_type event, void* self) {
+    auto& watch = *static_cast<event_watch*>(self);
     if (event == RTE_DEV_EVENT_REMOVE)
-      static_cast<event_watch*>(self)->record(RTE_ETH_EVENT_INTR_RMV);
+      watch.record(RTE_ETH_EVENT_INTR_RMV, bit_of(watch.bus_names_, name));
   }
-  void record(rte_eth_event_type event) noexcept {
+  void record(rte_eth_event_type event, std::uint32_t bit) noexcept {
     switch (event) {
-      case RTE_ETH_EVENT_INTR_RMV: is_removed_ = true; break;
+      case RTE_ETH_EVENT_INTR_RMV: removed_ |= bit; break;
       case RTE_ETH_EVENT_INTR_RESET:
-      case RTE_ETH_EVENT_RECOVERY_FAILED: needs_restart_ = true; break;
+      case RTE_ETH_EVENT_RECOVERY_FAILED: needing_restart_ |= bit; break;
       case RTE_ETH_EVENT_ERR_RECOVERING:
-        if (!is_resetting_.exchange(true)) ++resets_;
+        if ((resetting_.fetch_or(bit) & bit) == 0) ++resets_;
         break;
-      case RTE_ETH_EVENT_RECOVERY_SUCCESS: is_resetting_ = false; break;
+      case RTE_ETH_EVENT_RECOVERY_SUCCESS: resetting_ &= ~bit; break;
       default: break;
     }
     ++count_;
@@ -95,9 +109,10 @@ class event_watch final : public device_watch {
   int descriptor_;
   std::atomic<std::uint64_t> count_{0};
   std::atomic<std::uint64_t> resets_{0};
-  std::atomic<bool> is_removed_{false};
-  std::atomic<bool> is_resetting_{false};
-  std::atomic<bool> needs_restart_{false};
+  // These have a bit for each device.
+  std::atomic<std::uint32_t> removed_{0};
+  std::atomic<std::uint32_t> resetting_{0};
+  std::atomic<std::uint32_t> needing_restart_{0};
 };
 
 }  // namespace

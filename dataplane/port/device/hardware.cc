@@ -8,6 +8,8 @@
 #include <fstream>
 #include <system_error>
 
+#include <rte_version.h>
+
 namespace wirebird::port {
 
 namespace {
@@ -23,6 +25,17 @@ bool bypasses_iommu(const std::filesystem::path& device) {
   std::string group;
   std::ifstream(device / "iommu_group/name") >> group;
   return driver == "uio_pci_generic" || driver == "igb_uio" || group == "vfio-noiommu";
+}
+
+constexpr const char* pci_devices = "/sys/bus/pci/devices";
+constexpr bool ena_can_poll = RTE_VERSION >= RTE_VERSION_NUM(24, 3, 0, 0);
+
+/// ENA's admin queue needs MSI-X, which uio_pci_generic lacks, unless the driver polls it.
+bool is_ena_without_interrupts(const std::string& address) {
+  const std::filesystem::path device = std::filesystem::path(pci_devices) / address;
+  std::string vendor;
+  std::ifstream(device / "vendor") >> vendor;
+  return vendor == "0x1d0f" && target_name(device / "driver") == "uio_pci_generic";
 }
 
 /// The first interface of a PCI device, or the kernel's bond that it belongs to.
@@ -61,15 +74,20 @@ hardware_survey survey_hardware(const nic_spec& spec, bool is_leased) {
     found.obstacle = obstacle_of_vmbus(spec, "/sys/bus/vmbus/devices/" + spec.name);
     found.physical_reason = shown(spec) + " works without an IOMMU";
   }
-  const std::string devices = "/sys/bus/pci/devices";
+  found.has_virtual_addresses = spec.kind == nic_kind::pci;
   const bool is_ours_alone = spec.kind == nic_kind::vmbus || spec.exclusive || !spec.host.empty();
   for (const std::string& address : spec.pci_addresses) {
-    const std::filesystem::path device = std::filesystem::path(devices) / address;
-    if (found.obstacle.empty()) found.obstacle = obstacle_of_pci(address, devices);
+    const std::filesystem::path device = std::filesystem::path(pci_devices) / address;
+    if (found.obstacle.empty()) found.obstacle = obstacle_of_pci(address, pci_devices);
+    if (!ena_can_poll && found.obstacle.empty() && is_ena_without_interrupts(address))
+      found.obstacle = "PCI device " + address +
+                       " is bound to uio_pci_generic, with which ENA needs DPDK 24.03 or later: "
+                       "install igb_uio (dpdk-kmods-dkms) and run wirebird host setup --no-iommu";
+    const bool is_mlx5 = target_name(device / "driver") == "mlx5_core";
+    if (!is_mlx5) found.has_virtual_addresses = false;
     if (bypasses_iommu(device))
       found.physical_reason = "PCI device " + address + " is bound without an IOMMU";
-    if (!is_ours_alone && target_name(device / "driver") == "mlx5_core")
-      found.kernel_interface = interface_on(device);
+    if (!is_ours_alone && is_mlx5) found.kernel_interface = interface_on(device);
   }
   const char* const conflict = conflict_with_isolation(spec, is_leased);
   if (found.obstacle.empty() && !found.kernel_interface.empty() && conflict != nullptr)
@@ -97,8 +115,12 @@ std::vector<std::string> allowed_devices(const nic_spec& spec) {
   const bool is_vmbus = spec.kind == nic_kind::vmbus;
   std::vector<std::string> all;
   if (is_vmbus) all.push_back("vmbus:" + spec.name + arguments);
-  for (const std::string& address : spec.pci_addresses)
+  for (const std::string& address : spec.pci_addresses) {
     all.push_back(is_vmbus ? address : address + arguments);
+    constexpr const char* polling = ",control_path_poll_interval=";
+    if (is_ena_without_interrupts(address) && arguments.find(polling) == std::string::npos)
+      all.back().append(polling).append("1000");
+  }
   return all;
 }
 

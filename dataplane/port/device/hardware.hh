@@ -14,6 +14,8 @@ struct hardware_survey {
   std::string obstacle;
   /// Why they need physical addresses, which only huge pages provide; or empty.
   std::string physical_reason;
+  /// All of them reach memory through the kernel's mlx5 driver, which needs no IOMMU for that.
+  bool has_virtual_addresses = false;
   /// The kernel's interface on the same NIC, which keeps the host's traffic; or empty.
   std::string kernel_interface;
 };

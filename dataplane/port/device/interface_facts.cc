@@ -103,17 +103,22 @@ std::optional<interface_facts> facts_of_interface(const std::string& name) {
   return facts_in({answer.data(), static_cast<std::size_t>(size)});
 }
 
-unsigned receive_queues_of(const std::string& name) {
+bool ask_ethtool(const std::string& name, void* command) {
   const int descriptor = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (descriptor < 0) return 1;
-  ethtool_channels channels{};
-  channels.cmd = ETHTOOL_GCHANNELS;
+  if (descriptor < 0) return false;
   ifreq request{};
   name.copy(request.ifr_name, IFNAMSIZ - 1);
-  request.ifr_data = reinterpret_cast<char*>(&channels);
-  const int result = ioctl(descriptor, SIOCETHTOOL, &request);
+  request.ifr_data = static_cast<char*>(command);
+  const bool has_answered = ioctl(descriptor, SIOCETHTOOL, &request) == 0;
   close(descriptor);
-  return result == 0 ? std::max(channels.combined_count + channels.rx_count, 1U) : 1;
+  return has_answered;
+}
+
+unsigned receive_queues_of(const std::string& name) {
+  ethtool_channels channels{};
+  channels.cmd = ETHTOOL_GCHANNELS;
+  return ask_ethtool(name, &channels) ? std::max(channels.combined_count + channels.rx_count, 1U)
+                                      : 1;
 }
 
 }  // namespace wirebird::port

@@ -24,6 +24,9 @@ struct interface_facts {
 /// returns: nothing when there is no such interface. Asks over netlink; for start-up.
 [[nodiscard]] std::optional<interface_facts> facts_of_interface(const std::string& name);
 
+/// Passes one of the ETHTOOL_* structures to the driver. returns: whether it has answered.
+[[nodiscard]] bool ask_ethtool(const std::string& name, void* command);
+
 /// returns: how many receive queues the interface has, 1 where its driver does not say.
 [[nodiscard]] unsigned receive_queues_of(const std::string& name);
 

@@ -42,7 +42,7 @@ std::string obstacle_of_pci(const std::string& address, const std::string& devic
     fault +=
         "; it has no IOMMU, so first turn that on (firmware, intel_iommu=on), or run wirebird host "
         "setup --no-iommu, which reserves huge pages and uses enable_unsafe_noiommu_mode=1 or, on "
-        "kernels without that mode, uio_pci_generic";
+        "kernels without that mode, igb_uio or uio_pci_generic";
   return fault;
 }
 

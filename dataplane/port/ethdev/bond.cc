@@ -13,10 +13,12 @@ namespace {
 #if RTE_VERSION >= RTE_VERSION_NUM(23, 11, 0, 0)
 using lacp_member_info = struct rte_eth_bond_8023ad_member_info;
 constexpr auto add_bond_member = rte_eth_bond_member_add;
+constexpr auto remove_bond_member = rte_eth_bond_member_remove;
 constexpr auto read_lacp_member = rte_eth_bond_8023ad_member_info;
 #else
 using lacp_member_info = struct rte_eth_bond_8023ad_slave_info;
 constexpr auto add_bond_member = rte_eth_bond_slave_add;
+constexpr auto remove_bond_member = rte_eth_bond_slave_remove;
 constexpr auto read_lacp_member = rte_eth_bond_8023ad_slave_info;
 #endif
 
@@ -36,6 +38,10 @@ std::optional<std::uint16_t> make_bond(bond_mode mode, std::span<const ethdev> m
     return bond;
   rte_eth_dev_close(bond);
   return std::nullopt;
+}
+
+bool remove_from_bond(std::uint16_t bond, const ethdev& member) {
+  return remove_bond_member(bond, member.id) == 0;
 }
 
 bool is_active_member(std::uint16_t bond, bond_mode mode, const ethdev& member) {

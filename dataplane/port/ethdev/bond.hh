@@ -15,6 +15,10 @@ namespace wirebird::port {
 /// returns: the new port; nothing if the driver refuses, with the reason in DPDK's log.
 [[nodiscard]] std::optional<std::uint16_t> make_bond(bond_mode, std::span<const ethdev> members);
 
+/// Takes a member out of a running bond. Its port stays open, because a worker may be inside a
+/// burst on it. returns: false if the driver refuses.
+[[nodiscard]] bool remove_from_bond(std::uint16_t bond, const ethdev& member);
+
 /// Whether the bond sends through this member now.
 [[nodiscard]] bool is_active_member(std::uint16_t bond, bond_mode, const ethdev& member);
 

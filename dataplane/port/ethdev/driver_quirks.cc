@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include <rte_ethdev.h>
+#include <rte_version.h>
 
 namespace wirebird::port {
 
@@ -18,19 +19,29 @@ driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
     found.needs_mtu_call = true;            // ena_mtu_set
     found.passes_all_multicast = true;
   } else if (driver == "net_gve") {
-    found.needs_mtu_call = true;       // gve_dev_mtu_set
-    found.max_mtu_is_networks = true;  // gve_dev_info_get
+    found.needs_mtu_call = true;  // gve_dev_mtu_set
     found.passes_all_multicast = true;
-    // Only the DQO descriptor format offers IPv4 checksums. The older GQI format takes the sum of
-    // an ordinary segment, as Linux's driver passes it.
-    found.tso_seed_has_length = (info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) == 0;
+    // Google Cloud's default. gve_dev_info_get reports the largest MTU of any network.
+    found.usual_mtu = 1460;
+    // gve_rx_burst_dqo returns each buffer of a merged packet as a packet of its own.
+    found.faulty_receive_offloads = RTE_ETH_RX_OFFLOAD_TCP_LRO;
+    // The GQI descriptor format; only the newer DQO format offers IPv4 checksums.
+    if ((info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) == 0) {
+      // For a TSO chain of two mbufs, gve_tx_burst_qpl sends the earlier content of its FIFO. It
+      // also loses a part of the FIFO whenever a TSO packet's headers fit and its payload does not.
+      found.faulty_send_offloads = RTE_ETH_TX_OFFLOAD_TCP_TSO;
+#if RTE_VERSION < RTE_VERSION_NUM(23, 7, 0, 0)
+      found.mtu_max = found.usual_mtu;  // gve_rx_burst does not join fragments
+#endif
+    }
+  } else if (driver.starts_with("mlx5")) {
+    found.reserves_descriptors_for_lro = true;  // mlx5_rxq_new
   } else if (driver == "net_netvsc") {
     found.mtu_max_without_call = RTE_ETHER_MTU;  // hn_attach
     found.sends_external_buffers = false;        // hn_xmit_sg names one page for each buffer
   } else if (driver == "net_vmxnet3") {
     // QEMU's device discards packets with such buffers, and VMware's is untested.
     found.sends_external_buffers = false;
-    found.has_doubtful_lro = true;  // bulk transfers to QEMU's device stall with it
   }
   return found;
 }

@@ -14,15 +14,19 @@ struct driver_quirks {
   bool chain_limit_is_exclusive = false;
   /// The device learns the MTU only from rte_eth_dev_set_mtu().
   bool needs_mtu_call = false;
-  /// The largest MTU that it reports is the MTU of the network.
-  bool max_mtu_is_networks = false;
+  /// The MTU to use unless one is given, where the device does not report the network's; or 0.
+  std::uint16_t usual_mtu = 0;
+  /// The largest MTU at which the driver receives whole packets.
+  std::uint16_t mtu_max = 0xffff;
   /// The largest MTU that works without rte_eth_dev_set_mtu().
   std::uint16_t mtu_max_without_call = 0xffff;
   /// The device has no multicast filter, and the driver no call to set one.
   bool passes_all_multicast = false;
-  bool tso_seed_has_length = false;
-  /// Its LRO is used only on request.
-  bool has_doubtful_lro = false;
+  /// Offloads that it offers although they damage or lose packets.
+  std::uint64_t faulty_receive_offloads = 0;
+  std::uint64_t faulty_send_offloads = 0;
+  /// With LRO, every received packet occupies as many descriptors as the longest one.
+  bool reserves_descriptors_for_lro = false;
   /// It can send from a buffer outside the frame pool that crosses pages.
   bool sends_external_buffers = true;
 };

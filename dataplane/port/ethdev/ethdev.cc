@@ -1,5 +1,6 @@
 #include "dataplane/port/ethdev/ethdev.hh"
 
+#include <algorithm>
 #include <cstring>
 
 #include <rte_dev.h>
@@ -31,12 +32,14 @@ std::optional<ethdev> ethdev::find(const std::string& name) {
   found.id = *id;
   found.quirks = quirks_of(found.info);
   if (rte_eth_dev_get_mtu(*id, &found.own_mtu) != 0) found.own_mtu = RTE_ETHER_MTU;
-  if (found.quirks.max_mtu_is_networks || found.own_mtu > found.info.max_mtu)
-    found.own_mtu = found.info.max_mtu;
+  if (found.quirks.usual_mtu != 0) found.own_mtu = found.quirks.usual_mtu;
+  found.info.max_mtu = std::min(found.info.max_mtu, found.quirks.mtu_max);
+  found.own_mtu = std::min(found.own_mtu, found.info.max_mtu);
   return found;
 }
 
 link_state ethdev::link() const {
+  if (has_failed) return {.device = name, .has_failed = true};
   rte_eth_link now{};
   // A driver that cannot tell has no cable to lose.
   const bool is_up = rte_eth_link_get_nowait(id, &now) != 0 || now.link_status == RTE_ETH_LINK_UP;
@@ -48,7 +51,7 @@ link_state ethdev::link() const {
 }
 
 void ethdev::add_statistics(std::vector<nic_statistic>& into) const {
-  const int count = rte_eth_xstats_get_names(id, nullptr, 0);
+  const int count = has_failed ? 0 : rte_eth_xstats_get_names(id, nullptr, 0);
   if (count <= 0) return;
   const auto size = static_cast<unsigned>(count);
   std::vector<rte_eth_xstat_name> names(size);

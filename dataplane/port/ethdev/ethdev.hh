@@ -19,6 +19,7 @@ struct ethdev {
   std::uint16_t own_mtu = 0;
   rte_eth_dev_info info{};
   driver_quirks quirks;
+  bool has_failed = false;  ///< it has left its bond, and its driver is no longer asked anything
 
   /// The first port of the device with this name on its bus. Some drivers give their ports other
   /// names. returns: nothing if no driver has taken the device.

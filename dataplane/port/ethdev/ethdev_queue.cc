@@ -62,21 +62,6 @@ rte_mbuf& mbuf_behind(frame& one) noexcept {
   return mbuf_of(head);
 }
 
-/// A bond spreads a burst over its members and returns what they did not take in any order. Packets
-/// that lie before a sent one are dropped. returns: how many from the front are gone now.
-std::uint16_t drop_overtaken(std::span<rte_mbuf* const> offered, std::span<rte_mbuf* const> unsent,
-                             counters& counts) noexcept {
-  const auto is_unsent = [&](const rte_mbuf* one) { return std::ranges::count(unsent, one) > 0; };
-  std::size_t gone = offered.size();
-  while (is_unsent(offered[gone - 1])) --gone;
-  for (rte_mbuf* const one : offered.first(gone)) {
-    if (!is_unsent(one)) continue;
-    rte_pktmbuf_free(one);
-    counts.send_refused.add();
-  }
-  return static_cast<std::uint16_t>(gone);
-}
-
 }  // namespace
 
 void ethdev_queue::use_pool(frame_pool_dpdk& pool) noexcept {
@@ -90,6 +75,7 @@ void ethdev_queue::use_arena(arena& memory, byte_view mapped) {
 }
 
 void ethdev_queue::release_lent_blocks() noexcept {
+  overtaken_.drop();
   if (loans_ != nullptr) loans_->release_all();
 }
 
@@ -150,17 +136,30 @@ frame ethdev_queue::frame_of_chain(rte_mbuf& packet, counters& counts) const noe
   return one;
 }
 
+/// On request, mlx5 and netvsc attach their own buffers. A frame can only use that of its mbuf.
+frame ethdev_queue::frame_of_external(rte_mbuf& packet, counters& counts) const noexcept {
+  rte_mbuf* const copy = rte_pktmbuf_copy(&packet, packet.pool, 0, UINT32_MAX);
+  rte_pktmbuf_free(&packet);
+  if (copy != nullptr) return frame_of_chain(*copy, counts);
+  counts.received_dropped.add();
+  return {};
+}
+
 std::size_t ethdev_queue::receive(std::span<frame> into, counters& counts) noexcept {
   if (++polls_since_send_ % polls_per_empty_burst == 0 || lent_since_reclaim_ >= reclaim_bytes)
     reclaim();
+  if (!overtaken_.empty()) [[unlikely]]
+    overtaken_.send(place_.device, place_.index, counts);
   std::array<rte_mbuf*, burst_frames> packets;
   const auto wanted = static_cast<std::uint16_t>(std::min(into.size(), packets.size()));
   const std::size_t count = rte_eth_rx_burst(place_.device, place_.index, packets.data(), wanted);
   std::size_t kept = 0;
   for (rte_mbuf* const packet : std::span(packets).first(count)) {
-    if (packet->nb_segs == 1) [[likely]]
+    const bool is_external = RTE_MBUF_HAS_EXTBUF(packet) != 0;
+    if (packet->nb_segs == 1 && !is_external) [[likely]]
       into[kept++] = frame_of(*packet);
-    else if (frame one = frame_of_chain(*packet, counts))
+    else if (frame one =
+                 is_external ? frame_of_external(*packet, counts) : frame_of_chain(*packet, counts))
       into[kept++] = std::move(one);
   }
   return kept;
@@ -183,7 +182,7 @@ inline void ethdev_queue::ask_for_checksums(rte_mbuf& first, const leaving_packe
   } else {
     finish_ip_header(headers, layout);
   }
-  seed_tcp_checksum(headers, layout, mss == 0 || place_.limits.tso_seed_has_length);
+  seed_tcp_checksum(headers, layout, mss == 0);
 }
 
 /// Takes the frame of a packet without attached payload.
@@ -213,6 +212,8 @@ tso_chain ethdev_queue::chain_for(leaving_packet& packet) const noexcept {
 
 driver_queue::send_result ethdev_queue::send(std::span<leaving_packet> packets,
                                              counters& counts) noexcept {
+  if (!overtaken_.empty() && !overtaken_.send(place_.device, place_.index, counts)) [[unlikely]]
+    return {.end = send_end::full};
   std::array<rte_mbuf*, burst_frames> chains{};
   std::array<std::uint32_t, burst_frames> lent_bytes;
   std::array<std::uint16_t, burst_frames> lengths;
@@ -241,8 +242,8 @@ driver_queue::send_result ethdev_queue::send(std::span<leaving_packet> packets,
   std::array<rte_mbuf*, burst_frames> burst = chains;
   std::uint16_t sent = rte_eth_tx_burst(place_.device, place_.index, burst.data(), fit);
   if (sent > 0 && sent < fit) [[unlikely]]
-    sent = drop_overtaken(std::span(chains).first(fit), std::span(burst).subspan(sent, fit - sent),
-                          counts);
+    sent =
+        overtaken_.keep(std::span(chains).first(fit), std::span(burst).subspan(sent, fit - sent));
   polls_since_send_ = 0;
   if (sent > 0) stalls_ = 0;
 
@@ -260,6 +261,7 @@ driver_queue::send_result ethdev_queue::send(std::span<leaving_packet> packets,
   }
   if (sent == count) return result;
 
+  if (sent == 0 && fit > 0) counts.send_stalled.add();
   const std::uint16_t buffers = chains[sent]->nb_segs;
   for (std::size_t i = sent; i < count; ++i) {
     if (packets[i].data)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/port/driver.hh"
+#include "dataplane/port/ethdev/overtaken_packets.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -43,6 +44,7 @@ class ethdev_queue final : public driver_queue {
  private:
   [[nodiscard]] frame frame_of(rte_mbuf&) const noexcept;
   [[nodiscard]] frame frame_of_chain(rte_mbuf&, counters&) const noexcept;
+  [[nodiscard]] frame frame_of_external(rte_mbuf&, counters&) const noexcept;
   [[nodiscard]] rte_mbuf* mbuf_for(leaving_packet&) const noexcept;
   [[nodiscard]] tso_chain chain_for(leaving_packet&) const noexcept;
   void ask_for_checksums(rte_mbuf&, const leaving_packet&, const tcp_layout&,
@@ -66,6 +68,8 @@ class ethdev_queue final : public driver_queue {
   std::uint16_t accepted_buffers_ = 1;  ///< the longest chain that it has accepted
   /// Longer chains that were segmented in software since the ring was last seen to be full.
   std::uint16_t suspects_ = 0;
+
+  overtaken_packets overtaken_;
 };
 
 }  // namespace wirebird::port

@@ -5,6 +5,7 @@
 #include "dataplane/port/ethdev/dma_mapping.hh"
 #include "dataplane/port/ethdev/multicast.hh"
 #include "dataplane/port/ethdev/nic_offloads.hh"
+#include "dataplane/port/frame_budget.hh"
 #include "dataplane/port/offload/headers.hh"
 
 #include <algorithm>
@@ -22,13 +23,11 @@ namespace wirebird::port {
 
 namespace {
 
-constexpr std::uint16_t device_ring_frames = 1024;
-
 constexpr auto link_poll = std::chrono::milliseconds(50);
 constexpr int link_polls_max = 100;  // five seconds: autonegotiation takes up to three
 
 std::uint16_t ring_frames(nic_kind kind) noexcept {
-  return kind == nic_kind::af_xdp ? xdp_device::ring_frames : device_ring_frames;
+  return kind == nic_kind::af_xdp ? xdp_device::ring_frames : frame_budget::ring_entries;
 }
 
 std::string failure(const nic_spec& spec, const std::string& what, int error, eal_log& log) {
@@ -36,24 +35,22 @@ std::string failure(const nic_spec& spec, const std::string& what, int error, ea
   if (cause.empty() && spec.is_hardware()) cause = log.take_errors_as_text();
   if (cause.empty()) cause = log.last_line();
   if (cause.empty()) cause = rte_strerror(error < 0 ? -error : error);
+  if (spec.kind == nic_kind::af_xdp) cause += xdp_device::mtu_remedy(spec);
   return shown(spec) + " " + what + ": " + cause;
 }
 
 }  // namespace
 
-std::size_t nic::frames_in_rings(const nic_spec& spec) noexcept {
+std::size_t nic::frames_in_rings(const nic_spec& spec, std::uint32_t mtu) noexcept {
+  if (spec.kind == nic_kind::af_xdp) return std::size_t{2} * xdp_device::ring_frames;
   // A VF behind a VMBus device has rings of its own.
   const std::size_t devices = spec.pci_addresses.size() + (spec.kind == nic_kind::pci ? 0 : 1);
-  return 2 * devices * ring_frames(spec.kind);
+  return devices * frame_budget::device_frames(frame_bytes(spec.kind, mtu), spec.lro);
 }
 
 std::uint32_t nic::frame_bytes(nic_kind kind, std::uint32_t mtu) noexcept {
-  const std::uint32_t frame = ethernet_bytes + mtu;
-  if (kind == nic_kind::af_xdp)
-    return std::max(frame_data_bytes, xdp_device::headroom_bytes + frame);
-  // Drivers want room for two VLAN tags, the CRC or a virtio header, and NICs count in KiB.
-  constexpr std::uint32_t extra_bytes = 32;
-  return std::max(frame_data_bytes, (frame + extra_bytes + 1023) / 1024 * 1024);
+  if (kind != nic_kind::af_xdp) return frame_budget::frame_bytes(mtu);
+  return std::max(frame_data_bytes, xdp_device::headroom_bytes + ethernet_bytes + mtu);
 }
 
 outcome<driver> nic::attach(const nic_spec& spec, const own_traffic& ours, unsigned queues,
@@ -134,8 +131,9 @@ std::string nic::start(pools frames, const rss_key& key, eal_log& log) {
   if (error == 0) error = rte_eth_macaddr_get(device_, &address);
   if (error != 0) return failure(spec_, "could not be started", error, log);
   std::memcpy(facts_.mac.octets.data(), address.addr_bytes, facts_.mac.octets.size());
+  if (const result<> enough = check_free_frames(frames); !enough) return enough.error;
   facts_.limits = limits_of(members_, granted_, spec_, frames.front()->mempool());
-  frames.front()->flush_cache();
+  for (const auto& pool : frames) pool->flush_cache();
   fault = spec_.kind == nic_kind::af_xdp ? take_over_xdp() : direct_traffic(queues, key);
   if (!fault.empty()) return fault;
   if (xdp_ == nullptr) wait_for_link();
@@ -181,7 +179,7 @@ std::string nic::configure(std::uint16_t queues, const rss_key& key, eal_log& lo
   int error = rte_eth_dev_info_get(device_, &info);
   if (error == 0) {
     granted_.rxmode.mtu = facts_.capabilities.mtu;
-    choose_offloads(granted_, info, spec_);
+    choose_offloads(granted_, info, members_, spec_);
     granted_.intr_conf.rmv = (*info.dev_flags & RTE_ETH_DEV_INTR_RMV) != 0 ? 1 : 0;
     if (queues > 1) ask_for_rss(granted_, info, key);
     error = rte_eth_dev_configure(device_, queues, queues, &granted_);
@@ -209,6 +207,9 @@ std::string nic::set_mtu(eal_log& log) {
 int nic::set_up_queues(pools frames) {
   std::uint16_t receive_ring = ring_frames(spec_.kind);
   std::uint16_t send_ring = receive_ring;
+  if ((granted_.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_LRO) != 0 &&
+      std::ranges::all_of(members_, &driver_quirks::reserves_descriptors_for_lro, &ethdev::quirks))
+    receive_ring = frame_budget::lro_ring_entries(frame_bytes(spec_.kind, facts_.capabilities.mtu));
   if (spec_.kind != nic_kind::af_xdp) {
     const int error = rte_eth_dev_adjust_nb_rx_tx_desc(device_, &receive_ring, &send_ring);
     if (error != 0) return error;
@@ -227,21 +228,50 @@ int nic::set_up_queues(pools frames) {
   return 0;
 }
 
+/// No driver reports how many frames it takes. It must leave half of the worker's share.
+result<> nic::check_free_frames(pools frames) const {
+  for (const auto& pool : frames) {
+    const std::size_t share = pool->size() - frames_in_rings(spec_, facts_.capabilities.mtu);
+    const std::size_t needed = facts_.sent_frames_kept + share / 2;
+    if (spec_.is_hardware() && pool->available() < needed)
+      return error_result(shown(spec_) + " leaves " + std::to_string(pool->available()) + " of " +
+                          std::to_string(pool->size()) + " frames free, and a worker needs " +
+                          std::to_string(needed) +
+                          ": try without lro, jumbo frames and driver arguments");
+  }
+  return {};
+}
+
+/// netvsc uses the port that has its own MAC address, and runs without one, too.
+void nic::describe_vf() {
+  const std::string slow = shown(spec_) + " runs without accelerated networking, because ";
+  if (spec_.pci_addresses.empty()) return facts_.add_notice(slow + "no vf= is given");
+  const std::string& name = spec_.pci_addresses.front();
+  const auto vf = ethdev::find(name);
+  if (!vf) return facts_.add_notice(slow + "no driver of DPDK has taken the VF " + name);
+  rte_ether_addr address{};
+  if (rte_eth_macaddr_get(vf->id, &address) != 0 ||
+      !std::ranges::equal(address.addr_bytes, facts_.mac.octets))
+    return facts_.add_notice(slow + "the VF " + name + " has another MAC address");
+  facts_.path += ", VF " + name + " with driver " + vf->info.driver_name;
+}
+
 /// Tells a started device which packets are ours, and which queue gets them.
 std::string nic::direct_traffic(std::uint16_t queues, const rss_key& key) {
   facts_.path = std::string("driver ") + members_.front().info.driver_name;
+  if (spec_.kind == nic_kind::vmbus) describe_vf();
   if (spec_.bond != bond_mode::none)
     facts_.path += spec_.bond == bond_mode::lacp ? ", LACP bond" : ", active-backup bond";
   if (isolation_ != nullptr) {
     facts_.path += ", beside " + spec_.kernel_interface;
     if (const std::string fault = isolation_->take_addresses(queues, key); !fault.empty())
       return shown(spec_) + " refuses a flow rule: " + fault;
-    if (queues > 1 && queues == workers_) facts_.spread_entries = entries_of_flow_rules(device_);
+    if (queues > 1 && queues == workers_) facts_.rss = layout_of_flow_rules(device_, queues, key);
     return copy_arp_from(spec_.kernel_interface);
   }
   if (granted_.rxmode.mq_mode == RTE_ETH_MQ_RX_RSS) {
     const spread done = spread_over_queues(device_, queues, workers_, key);
-    facts_.spread_entries = done.entries;
+    facts_.rss = done.layout;
     if (!done.fault.empty())
       facts_.add_notice(shown(spec_) + ": " + done.fault +
                         "; connections reach their worker by another");
@@ -318,6 +348,17 @@ std::vector<link_state> nic::links() const {
       link.is_active = is_active_member(device_, spec_.bond, each);
   }
   return all;
+}
+
+result<> nic::remove_members(std::uint32_t failed) {
+  for (std::size_t i = 0; spec_.bond != bond_mode::none && i < members_.size(); ++i) {
+    if ((failed >> i & 1) == 0 || std::exchange(members_[i].has_failed, true)) continue;
+    if (std::ranges::none_of(members_, &link_state::is_up, &ethdev::link) ||
+        !remove_from_bond(device_, members_[i]))
+      return error_result(members_[i].name +
+                          " was removed or reset, and no other member of the bond can take over");
+  }
+  return {};
 }
 
 std::vector<nic_statistic> nic::statistics() const {

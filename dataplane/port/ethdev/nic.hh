@@ -21,7 +21,7 @@ namespace wirebird::port {
 class nic final : public driver {
  public:
   /// Frames that the receive and transmit rings of one queue pair can hold together.
-  [[nodiscard]] static std::size_t frames_in_rings(const nic_spec&) noexcept;
+  [[nodiscard]] static std::size_t frames_in_rings(const nic_spec&, std::uint32_t mtu) noexcept;
   /// The data room that a frame needs for a packet of this MTU.
   [[nodiscard]] static std::uint32_t frame_bytes(nic_kind, std::uint32_t mtu) noexcept;
 
@@ -42,6 +42,7 @@ class nic final : public driver {
   [[nodiscard]] std::unique_ptr<device_watch> watch() const override;
   [[nodiscard]] std::vector<link_state> links() const override;
   [[nodiscard]] std::vector<nic_statistic> statistics() const override;
+  result<> remove_members(std::uint32_t failed) override;
   [[nodiscard]] arp_copies* arp() const noexcept override { return arp_.get(); }
   [[nodiscard]] std::string map_for_dma(mutable_bytes) override;
   [[nodiscard]] std::string take_ports(std::uint16_t first, std::uint16_t last) override;
@@ -60,6 +61,8 @@ class nic final : public driver {
   [[nodiscard]] std::string direct_traffic(std::uint16_t queues, const rss_key&);
   [[nodiscard]] std::string take_over_xdp();
   [[nodiscard]] std::string copy_arp_from(const std::string& interface);
+  result<> check_free_frames(pools) const;
+  void describe_vf();
   void wait_for_link();
 
   static constexpr std::uint16_t no_device = 0xffff;

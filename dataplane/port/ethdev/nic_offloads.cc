@@ -1,5 +1,7 @@
 #include "dataplane/port/ethdev/nic_offloads.hh"
 
+#include "dataplane/port/frame_budget.hh"
+
 #include <algorithm>
 #include <cstring>
 
@@ -70,21 +72,22 @@ bool prepares_ipv6(const ethdev& device, bool with_tso, rte_mempool& pool) {
 
 }  // namespace
 
-void choose_offloads(rte_eth_conf& wanted, const rte_eth_dev_info& device, const nic_spec& spec) {
+void choose_offloads(rte_eth_conf& wanted, rte_eth_dev_info device, std::span<const ethdev> members,
+                     const nic_spec& spec) {
+  for (const ethdev& each : members) {
+    device.rx_offload_capa &= ~each.quirks.faulty_receive_offloads;
+    device.tx_offload_capa &= ~each.quirks.faulty_send_offloads;
+  }
   if (spec.offloads) {
     wanted.rxmode.offloads = receive_offloads(spec, device.rx_offload_capa);
     wanted.txmode.offloads = send_offloads(device.tx_offload_capa);
   }
-  // The kernel behind `host=` needs its segments as they were sent.
-  const bool is_lro_usual = spec.host.empty() && !quirks_of(device).has_doubtful_lro;
-  const bool wants_lro = spec.is_hardware() && spec.lro.value_or(is_lro_usual);
-  if (wants_lro && (wanted.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_CKSUM) != 0 &&
+  if (spec.lro && (wanted.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_CKSUM) != 0 &&
       (device.rx_offload_capa & RTE_ETH_RX_OFFLOAD_TCP_LRO) != 0) {
-    constexpr std::uint32_t lro_bytes_max = 16 * 1024;
     wanted.rxmode.offloads |=
         device.rx_offload_capa & (RTE_ETH_RX_OFFLOAD_TCP_LRO | RTE_ETH_RX_OFFLOAD_SCATTER);
     // A driver that names no limit accepts only 0.
-    wanted.rxmode.max_lro_pkt_size = std::min(device.max_lro_pkt_size, lro_bytes_max);
+    wanted.rxmode.max_lro_pkt_size = std::min(device.max_lro_pkt_size, frame_budget::lro_bytes_max);
   }
   if (spec.vlan != 0)
     wanted.rxmode.offloads |= device.rx_offload_capa & RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
@@ -98,7 +101,6 @@ offload_limits limits_of(std::span<const ethdev> devices, const rte_eth_conf& gr
   limits.tso_buffers_max = 64;  // more than 64 KiB need in frames of the usual size
   limits.lro = (granted.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_LRO) != 0;
   limits.external_buffers = spec.is_hardware();
-  limits.tso_seed_has_length = devices.front().quirks.tso_seed_has_length;
   for (const ethdev& each : devices) {
     limits.tso_buffers_max = std::min(limits.tso_buffers_max, chain_limit_of(each));
     if (const std::uint16_t named = each.info.tx_desc_lim.nb_mtu_seg_max; is_named_limit(named))

@@ -8,8 +8,10 @@
 
 namespace wirebird::port {
 
-/// Adds the offloads that we use, as far as the device has them. Main thread, at start-up.
-void choose_offloads(rte_eth_conf& wanted, const rte_eth_dev_info& device, const nic_spec&);
+/// Adds the offloads that we use, as far as the device has them and they work on all its members.
+/// Main thread, at start-up.
+void choose_offloads(rte_eth_conf& wanted, rte_eth_dev_info device, std::span<const ethdev> members,
+                     const nic_spec&);
 
 /// The limits that hold for all of `devices`, which have been started with `granted`. It tries
 /// packets from `pool` on the drivers, because they do not report what they refuse for IPv6.

@@ -23,9 +23,6 @@ struct offload_limits {
   std::uint16_t tso_mss_max = 0xffff;
   /// Length of a TSO packet with all its headers.
   std::uint32_t tso_bytes_max = 0xffff;
-  /// Whether the pseudo-header sum of a TSO packet includes the TCP length. DPDK's convention is
-  /// that it does not; a driver's tx_prepare may overwrite it.
-  bool tso_seed_has_length = false;
 
   /// Whether LRO is enabled: a received TCP segment may be a chain of buffers, up to 64 KiB.
   bool lro = false;

@@ -1,6 +1,7 @@
 #include "dataplane/port/xdp/xdp_device.hh"
 
 #include "dataplane/port/device/interface_facts.hh"
+#include "dataplane/port/device/interface_rss.hh"
 #include "dataplane/port/offload/headers.hh"
 #include "dataplane/port/xdp/xdp_library.hh"
 #include "dataplane/port/xdp/xdp_sockets.hh"
@@ -47,6 +48,7 @@ outcome<xdp_device> xdp_device::take_over(const nic_spec& spec, const own_traffi
   const std::uint32_t mtu = interface ? interface->mtu : mtu_default;
   const std::uint32_t fits = frame_bytes - headroom_bytes - ethernet_bytes;
   facts.capabilities.mtu = std::min(mtu, facts.capabilities.mtu);
+  if (!spec.queues_chosen) facts.rss = rss_of_interface(spec.name);
   if (spec.zero_copy && !zero_copy)
     facts.add_notice(shown(spec) + " is read with copies: zero copy takes " +
                      (may_zero_copy(spec) ? "a driver that has it" : "huge pages"));
@@ -56,6 +58,15 @@ outcome<xdp_device> xdp_device::take_over(const nic_spec& spec, const own_traffi
                      " bytes do not fit a frame and are lost: ip link set " + spec.name + " mtu " +
                      std::to_string(facts.capabilities.mtu));
   return outcome<xdp_device>::of(std::move(made));
+}
+
+std::string xdp_device::mtu_remedy(const nic_spec& spec) {
+  const auto interface = facts_of_interface(spec.name);
+  if (!interface || interface->mtu <= mtu_default) return {};
+  const std::uint32_t wanted = spec.mtu.value_or(mtu_default);
+  return "; its MTU of " + std::to_string(interface->mtu) +
+         " may be more than its driver allows with XDP: ip link set " + spec.name + " mtu " +
+         std::to_string(wanted < interface->mtu ? wanted : mtu_default);
 }
 
 device_losses xdp_device::losses() const {

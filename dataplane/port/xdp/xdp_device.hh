@@ -26,6 +26,9 @@ class xdp_device {
 
   /// The arguments with which DPDK creates the device.
   [[nodiscard]] static std::string arguments(const nic_spec&, unsigned queues);
+  /// What to append to the error of a failed start if the interface has jumbo frames; else empty.
+  /// They are not refused beforehand, because the limit depends on the driver.
+  [[nodiscard]] static std::string mtu_remedy(const nic_spec&);
   /// Call it once the driver runs, with frames of `frame_bytes`. It completes `facts`.
   [[nodiscard]] static outcome<xdp_device> take_over(const nic_spec&, const own_traffic&,
                                                      std::uint32_t frame_bytes,

@@ -46,6 +46,10 @@ void obey(device& nic, const std::string& command) {
     nic.raise(RTE_ETH_EVENT_RECOVERY_FAILED);
   } else if (command == "remove") {
     nic.raise(RTE_ETH_EVENT_INTR_RMV);
+  } else if (command == "hang") {
+    nic.is_hung = true;
+  } else if (command.starts_with("warn ")) {
+    rte_log(RTE_LOG_WARNING, RTE_LOGTYPE_EAL, "%s\n", command.substr(5).c_str());
   } else if (command == "throttle") {
     nic.throttled += 5;
   } else if (command.starts_with("log ")) {
@@ -60,6 +64,11 @@ void obey(device& nic, const std::string& command) {
 std::string setting(const char* name) {
   const char* const value = std::getenv(name);
   return value != nullptr ? value : "";
+}
+
+int number_in(const char* variable, int otherwise) {
+  const std::string text = setting(variable);
+  return text.empty() ? otherwise : std::stoi(text);
 }
 
 void say(const std::string& line) {

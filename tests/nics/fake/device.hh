@@ -19,6 +19,7 @@
 namespace wirebird::fake {
 
 inline constexpr std::uint16_t port_id = 3;
+inline constexpr std::uint16_t vf_port_id = 2;
 inline constexpr std::array<std::uint8_t, 6> own_mac{0x02, 0xfa, 0xce, 0, 0, 1};
 
 /// Writes a line to stderr, where the test reads it.
@@ -33,7 +34,8 @@ struct arrived_frame {
 
 struct receive_queue {
   rte_mempool* pool = nullptr;
-  std::uint16_t ring_size = 0;
+  std::size_t buffers_held = 0;
+  std::size_t packets_max = 0;
   std::deque<rte_mbuf*> ring;         ///< empty buffers, as a driver holds them
   std::deque<arrived_frame> arrived;  ///< under device::lock
 };
@@ -47,6 +49,8 @@ struct send_queue {
   std::uint16_t ring_size = 0;
   std::size_t descriptors_used = 0;
   std::deque<sent_packet> sent;
+  bytes fifo;  ///< with profile::copies_to_fifo
+  unsigned bursts = 0;
 };
 
 struct flow_rule {
@@ -70,8 +74,11 @@ struct device {
 
   profile is;
   std::string bus_name;  ///< empty: no driver has taken it
-  int wire = -1;         ///< a TAP device
-  int kernel = -1;       ///< a TAP device that stands for the interface of mlx5's kernel driver
+  std::string vf_name;   ///< likewise, of the VF behind a VMBus device
+  bool attaches_buffers = false;
+  std::uint64_t io_offset = 0;  ///< from a virtual to a physical address; 0: it uses virtual ones
+  int wire = -1;                ///< a TAP device
+  int kernel = -1;  ///< a TAP device that stands for the interface of mlx5's kernel driver
   std::uint16_t wire_vlan = 0;  ///< the switch tags what it passes to us, and expects that tag
 
   // Set by the main thread while no burst runs.
@@ -97,6 +104,8 @@ struct device {
   std::atomic<bool> has_link{true};
   std::atomic<bool> is_dead{false};        ///< since a reset
   std::atomic<bool> is_recovering{false};  ///< the driver must not be asked anything
+  std::atomic<bool> is_hung{false};        ///< it completes no packet, and raises no event
+  std::atomic<int> attached_buffers{0};
   std::atomic<bool> watchdog_fires{false};
   std::atomic<std::uint64_t> missed{0};
   std::atomic<std::uint64_t> too_long{0};
@@ -105,6 +114,9 @@ struct device {
   std::atomic<std::uint64_t> throttled{7};
 
   [[nodiscard]] bool passes_traffic() const { return has_link && !is_dead; }
+  [[nodiscard]] bool has_lro() const {
+    return (conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_LRO) != 0;
+  }
   /// Opens the wire, and starts the thread that reads the test's commands.
   void plug_in();
   void raise(rte_eth_event_type);
@@ -119,5 +131,6 @@ int free_sent(send_queue&, std::size_t descriptors_kept);
 
 /// An environment variable; empty if it is not set.
 [[nodiscard]] std::string setting(const char* name);
+[[nodiscard]] int number_in(const char* variable, int otherwise);
 
 }  // namespace wirebird::fake

@@ -3,8 +3,10 @@
 #include "tests/nics/fake/device.hh"
 
 #include <algorithm>
+#include <bit>
 #include <cerrno>
 #include <cstring>
+#include <random>
 #include <utility>
 
 #include <rte_log.h>
@@ -55,6 +57,14 @@ void publish_burst_functions() {
   table.txq.clbk = table.rxq.clbk;
 }
 
+void give_physical_address(rte_mempool*, void*, void* object, unsigned) {
+  rte_mempool_get_header(object)->iova += nic().io_offset;
+  static_cast<rte_mbuf*>(object)->buf_iova += nic().io_offset;
+}
+
+/// A worker sends so much at once that this many ACKs may arrive before it polls again.
+constexpr std::size_t acks_per_iteration = 512;
+
 constexpr std::array statistic_names{"rx_missed_errors", "tx_tso_packets", "rx_lro_packets",
                                      "pps_allowance_exceeded", "rx_missed_errors"};
 
@@ -63,6 +73,10 @@ constexpr std::array statistic_names{"rx_missed_errors", "tx_tso_packets", "rx_l
 extern "C" {
 
 int rte_eth_dev_get_port_by_name(const char* name, uint16_t* port) {
+  if (name == nic().vf_name) {
+    *port = fake::vf_port_id;
+    return 0;
+  }
   if (nic().bus_name.empty() || name != nic().bus_name + nic().is.port_suffix) return -ENODEV;
   *port = fake::port_id;
   return 0;
@@ -72,19 +86,19 @@ uint16_t rte_eth_find_next(uint16_t from) {
   return from <= fake::port_id && !nic().bus_name.empty() ? fake::port_id : RTE_MAX_ETHPORTS;
 }
 
-int rte_eth_dev_info_get(uint16_t, rte_eth_dev_info* info) {
+int rte_eth_dev_info_get(uint16_t port, rte_eth_dev_info* info) {
   static const std::uint32_t flags = 0;
   const fake::profile& is = nic().is;
   *info = {};
   info->device = reinterpret_cast<rte_device*>(&nic());
-  info->driver_name = is.driver;
+  info->driver_name = port == fake::vf_port_id ? "mlx5_pci" : is.driver;
   info->dev_flags = &flags;
   info->min_mtu = RTE_ETHER_MIN_MTU;
   info->max_mtu = is.mtu_max;
   info->max_rx_queues = info->max_tx_queues = is.queues_reported;
   info->rx_offload_capa = is.receive_offloads;
   info->tx_offload_capa = is.send_offloads;
-  if ((is.receive_offloads & RTE_ETH_RX_OFFLOAD_TCP_LRO) != 0) info->max_lro_pkt_size = 65280;
+  info->max_lro_pkt_size = is.lro_bytes_reported;
   if (is.has_rss) {
     info->flow_type_rss_offloads = RTE_ETH_RSS_IP | RTE_ETH_RSS_TCP;
     info->hash_key_size = is.key_bytes;
@@ -103,8 +117,9 @@ int rte_eth_dev_socket_id(uint16_t) {
   return SOCKET_ID_ANY;
 }
 
-int rte_eth_macaddr_get(uint16_t, rte_ether_addr* address) {
+int rte_eth_macaddr_get(uint16_t port, rte_ether_addr* address) {
   std::ranges::copy(fake::own_mac, std::begin(address->addr_bytes));
+  if (port == fake::vf_port_id && fake::setting("FAKE_NIC_VF") == "other") ++address->addr_bytes[5];
   return 0;
 }
 
@@ -118,7 +133,11 @@ int rte_eth_dev_configure(uint16_t, uint16_t receive_queues, uint16_t send_queue
   if ((conf->rxmode.offloads & ~is.receive_offloads) != 0 ||
       (conf->txmode.offloads & ~is.send_offloads) != 0 || (hashes && !is.has_rss))
     return refuse("an offload is not supported");
-  nic().key.assign(std::max<std::size_t>(is.key_bytes, 40), 0x6d);
+  if (conf->rxmode.max_lro_pkt_size > is.lro_bytes_reported) return refuse("invalid LRO size");
+  nic().key.resize(std::max<std::size_t>(is.key_bytes, 40));
+  std::ranges::generate(nic().key, [dice = std::minstd_rand(is.mtu_max)]() mutable {
+    return static_cast<std::uint8_t>(dice());
+  });
   if (const int error = take_key(conf->rx_adv_conf.rss_conf); error != 0) return error;
   nic().conf = *conf;
   nic().mtu = static_cast<std::uint16_t>(conf->rxmode.mtu);
@@ -129,8 +148,10 @@ int rte_eth_dev_configure(uint16_t, uint16_t receive_queues, uint16_t send_queue
   nic().send_queues.resize(send_queues);
   // Not the order that the server wants, so that it has to write the table.
   nic().table.resize(std::max<std::size_t>(is.table_entries, 64));
+  const auto used =
+      static_cast<std::size_t>(fake::number_in("FAKE_NIC_FIXED_TABLE", receive_queues));
   for (std::size_t i = 0; i < nic().table.size(); ++i)
-    nic().table[i] = static_cast<std::uint16_t>(hashes || !is.has_rss ? i / 2 % receive_queues : 0);
+    nic().table[i] = static_cast<std::uint16_t>(hashes || !is.has_rss ? i / 2 % used : 0);
   nic().is_configured = true;
   return 0;
 }
@@ -161,8 +182,19 @@ int rte_eth_rx_queue_setup(uint16_t, uint16_t index, uint16_t ring, unsigned, co
   if ((nic().conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_SCATTER) == 0 &&
       RTE_PKTMBUF_HEADROOM + frame > rte_pktmbuf_data_room_size(pool))
     return refuse("the buffers are too small for the MTU");
-  nic().receive_queues.at(index).pool = pool;
-  nic().receive_queues.at(index).ring_size = ring;
+  fake::receive_queue& queue = nic().receive_queues.at(index);
+  queue.pool = pool;
+  queue.buffers_held = std::size_t{ring} * (nic().has_lro() ? nic().is.lro_rings : 1U) +
+                       static_cast<std::size_t>(fake::number_in("FAKE_NIC_EXTRA_BUFFERS", 0));
+  queue.packets_max = ring;
+  if (nic().has_lro() && nic().is.reserves_lro_descriptors) {
+    const std::size_t room = rte_pktmbuf_data_room_size(pool);
+    queue.packets_max /= std::bit_ceil(
+        (nic().conf.rxmode.max_lro_pkt_size + RTE_PKTMBUF_HEADROOM + room - 1) / room);
+  }
+  if (queue.packets_max < acks_per_iteration)
+    fake::violation("a receive ring of " + std::to_string(queue.packets_max) + " packets");
+  if (nic().io_offset != 0) rte_mempool_obj_iter(pool, give_physical_address, nullptr);
   return 0;
 }
 
@@ -175,7 +207,7 @@ int rte_eth_tx_queue_setup(uint16_t, uint16_t index, uint16_t ring, unsigned,
 
 int rte_eth_dev_start(uint16_t) {
   for (fake::receive_queue& queue : nic().receive_queues)
-    while (queue.ring.size() < queue.ring_size) {
+    while (queue.ring.size() < queue.buffers_held) {
       rte_mbuf* const buffer = rte_pktmbuf_alloc(queue.pool);
       if (buffer == nullptr) return -ENOMEM;
       queue.ring.push_back(buffer);
@@ -188,6 +220,8 @@ int rte_eth_dev_start(uint16_t) {
 int rte_eth_dev_stop(uint16_t) {
   fake::device& one = fake::device::one();
   one.is_started = false;
+  if (one.attached_buffers != 0) fake::violation("buffers of the driver were never detached");
+  if (!fake::setting("FAKE_NIC_LOSES_BUFFERS").empty()) one.receive_queues.at(0).ring.clear();
   for (fake::send_queue& queue : one.send_queues) fake::free_sent(queue, 0);
   for (fake::receive_queue& queue : one.receive_queues)
     for (rte_mbuf* const buffer : std::exchange(queue.ring, {})) rte_pktmbuf_free(buffer);
@@ -201,6 +235,7 @@ int rte_eth_dev_close(uint16_t) {
 
 int rte_eth_tx_done_cleanup(uint16_t, uint16_t index, uint32_t) {
   fake::device& one = fake::device::one();
+  if (one.is_hung) return 0;
   return one.is.has_done_cleanup ? fake::free_sent(one.send_queues.at(index), 0) : -ENOTSUP;
 }
 
@@ -218,7 +253,7 @@ int rte_eth_dev_rss_hash_conf_get(uint16_t, rte_eth_rss_conf* hash) {
 }
 
 int rte_eth_dev_rss_reta_update(uint16_t, rte_eth_rss_reta_entry64* groups, uint16_t entries) {
-  if (!has_rss_calls()) return -ENOTSUP;
+  if (!has_rss_calls() || !fake::setting("FAKE_NIC_FIXED_TABLE").empty()) return -ENOTSUP;
   if (entries != nic().is.table_entries) return refuse("invalid size of the RSS table");
   for (std::size_t i = 0; i < entries; ++i) {
     nic().table[i] = groups[i / RTE_ETH_RETA_GROUP_SIZE].reta[i % RTE_ETH_RETA_GROUP_SIZE];

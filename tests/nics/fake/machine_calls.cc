@@ -41,7 +41,10 @@ std::vector<std::string> without_hardware(std::span<char*> given, std::string& d
     if (argument.starts_with("--allow=")) {
       const std::string_view name =
           argument.substr(argument.starts_with("--allow=vmbus:") ? 14 : 8);
-      if (device.empty()) device = name.substr(0, name.find(','));
+      if (device.empty())
+        device = name.substr(0, name.find(','));
+      else if (setting("FAKE_NIC_VF") != "no driver")
+        fake::device::one().vf_name = name;
     } else if (argument == "--in-memory") {
       // With huge pages DPDK takes more memory when it needs more.
       kept.insert(kept.end(), {"--no-shconf", "--no-huge", "-m1024"});
@@ -72,8 +75,16 @@ int start_dpdk(std::span<char*> given) {
     rte_log(RTE_LOG_ERR, RTE_LOGTYPE_EAL, "Requested device %s cannot be used\n", allowed.c_str());
     return result;
   }
-  device::one().bus_name = allowed;
-  device::one().plug_in();
+  device& nic = device::one();
+  nic.bus_name = allowed;
+  nic.plug_in();
+  const auto has = [&line](const char* text) {
+    return text != nullptr && line.find(text) != std::string::npos;
+  };
+  nic.attaches_buffers = has(nic.is.external_buffers_argument);
+  // Without an IOMMU, DPDK chooses physical addresses unless an argument says otherwise.
+  if (has("--iova-mode=pa") || (!setting("FAKE_NIC_NO_IOMMU").empty() && !has("--iova-mode=va")))
+    nic.io_offset = std::uint64_t{1} << 48;
   return result;
 }
 
@@ -97,6 +108,12 @@ void* mmap(void* at, size_t size, int protection, int flags, int file, off_t off
   }
   // NOLINTNEXTLINE(performance-no-int-to-ptr)
   return reinterpret_cast<void*>(syscall(SYS_mmap, at, size, protection, flags, file, offset));
+}
+
+/// DPDK itself has to allocate its pools with virtual addresses, before the device starts.
+rte_iova_mode rte_eal_iova_mode() {
+  const wirebird::fake::device& nic = wirebird::fake::device::one();
+  return nic.is_started && nic.io_offset != 0 ? RTE_IOVA_PA : RTE_IOVA_VA;
 }
 
 rte_hypervisor rte_hypervisor_get() {

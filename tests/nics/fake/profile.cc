@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <rte_ethdev.h>
+#include <rte_version.h>
 
 namespace wirebird::fake {
 
@@ -100,6 +101,10 @@ profile mlx5() {
   p.chain_max = p.chain_reported = p.segment_chain_reported = 40;  // mlx5_set_txlimit_params
   p.has_flow_isolation = true;                                     // mlx5_flow_isolate
   p.burst_multiple = 4;                                            // MLX5_VPMD_DESCS_PER_LOOP
+  p.lro_bytes_reported = 65280;                                    // MLX5_MAX_LRO_SIZE
+  p.ring_max = 32768;                                              // from the device
+  p.reserves_lro_descriptors = true;                               // mlx5_rxq_new
+  p.external_buffers_argument = "mprq_en=1";                       // mprq_buf_to_pkt
   return p;
 }
 
@@ -111,6 +116,7 @@ profile bnxt() {
   p.chain_max = 31;  // bnxt_start_xmit: BNXT_MAX_TSO_SEGS, one of them for the offloads
   p.long_chain_ends_burst = true;
   p.burst_multiple = 8;  // BNXT_RX_DESCS_PER_LOOP_VEC256
+  p.lro_rings = 6;       // bnxt_init_one_rx_ring: AGG_RING_SIZE_FACTOR, and 1,024 flows on BCM575xx
   return p;
 }
 
@@ -155,13 +161,19 @@ profile gve() {
   p.has_statistics = false;                                // likewise
   // gve_tx_fill_pkt_desc passes the field on. Linux does so with its own sum, which has the length.
   p.tcp_seed = seed::with_length;
+  p.copies_to_fifo = true;  // gve_tx_burst_qpl
+#if RTE_VERSION < RTE_VERSION_NUM(23, 7, 0, 0)
+  p.mtu_max = 8896;                 // the jumbo option in gve_adminq.c, whatever the network's MTU
+  p.whole_packet_bytes_max = 2048;  // gve_rx_burst
+#endif
   return p;
 }
 
 /// The DQO descriptor format of DPDK 24.11.4, on a network with jumbo frames.
 profile gve_dqo() {
   profile p = gve();
-  p.receive_offloads = rx_checksums;  // gve_dev_info_get, as the next five
+  p.receive_offloads =
+      rx_checksums | RTE_ETH_RX_OFFLOAD_TCP_LRO;  // gve_dev_info_get, as the next five
   p.send_offloads = tx_usual;
   p.has_rss = true;
   p.mtu_max = 8896;
@@ -169,6 +181,9 @@ profile gve_dqo() {
   p.segment_chain_max = 10;    // GVE_TX_MAX_DATA_DESCS
   p.buffer_bytes_max = 16383;  // GVE_TX_MAX_BUF_SIZE_DQO
   p.has_statistics = true;
+  p.copies_to_fifo = false;
+  p.whole_packet_bytes_max = 16383;
+  p.joins_lro_buffers = false;  // gve_rx_burst_dqo
   // There is no tx_prepare, so the rule of RTE_MBUF_F_TX_TCP_SEG in doc/guides/prog_guide holds.
   p.tcp_seed = seed::without_length;
   return p;
@@ -181,6 +196,7 @@ profile netvsc() {
   p.tcp_seed = seed::without_length;         // hn_encap passes the field on; no tx_prepare
   p.buffers_may_cross_pages = false;         // hn_xmit_sg names one page for each buffer
   p.has_done_cleanup = true;                 // hn_dev_tx_done_cleanup
+  p.external_buffers_argument = "rx_extmbuf_enable=1";  // hn_rxpkt
   return p;
 }
 

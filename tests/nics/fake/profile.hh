@@ -30,6 +30,7 @@ struct profile {
   std::uint16_t mtu_max = 0xffff;
   std::uint64_t receive_offloads = 0;
   std::uint64_t send_offloads = 0;
+  std::uint32_t lro_bytes_reported = 0;  ///< 0: the device merges up to 64 KiB
   bool has_rss = true;
   std::uint8_t key_bytes = 40;
   std::uint16_t table_entries = 128;
@@ -63,11 +64,17 @@ struct profile {
   bool ipv6_tso = true;
   bool buffers_may_cross_pages = true;
   bool has_done_cleanup = false;
+  bool copies_to_fifo = false;  ///< the device reads a FIFO that the driver fills
 
   // Receiving.
   std::uint16_t burst_multiple = 1;  ///< a vector driver rounds the size of a burst down
   bool unchecked_is_good = false;    ///< it flags a checksum as good that it has not verified
   bool strips_vlan = false;          ///< although it was not asked to
+  std::uint16_t lro_rings = 1;  ///< with LRO, a queue holds so many times the buffers of its ring
+  bool reserves_lro_descriptors = false;  ///< with LRO, each packet occupies those of the longest
+  std::uint16_t whole_packet_bytes_max = 0xffff;  ///< it does not join the buffers of a longer one
+  bool joins_lro_buffers = true;
+  const char* external_buffers_argument = nullptr;  ///< makes it attach buffers of its own
 };
 
 /// It ends the process if there is no such profile.

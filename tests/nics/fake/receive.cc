@@ -72,7 +72,7 @@ void arrive(device& nic, bytes frame) {
     index = nic.table[hash % nic.table.size()];
   }
   receive_queue& queue = nic.receive_queues[index];
-  if (queue.arrived.size() < queue.ring_size)
+  if (queue.arrived.size() < queue.packets_max)
     queue.arrived.push_back({std::move(frame), hash});
   else
     ++nic.missed;
@@ -143,14 +143,36 @@ rte_mbuf* fill_buffers(receive_queue& queue, view frame) {
   return first;
 }
 
+/// Returns the frame in a buffer of the driver, which lives until it is detached.
+rte_mbuf* attach_buffer(receive_queue& queue, const bytes& frame) {
+  struct external {
+    rte_mbuf_ext_shared_info shared;
+    bytes data;
+  };
+  rte_mbuf* const packet = rte_pktmbuf_alloc(queue.pool);
+  if (packet == nullptr) return nullptr;
+  auto* const buffer = new external{{}, frame};
+  ++device::one().attached_buffers;
+  buffer->shared.fcb_opaque = buffer;
+  buffer->shared.free_cb = [](void*, void* opaque) {
+    delete static_cast<external*>(opaque);
+    --device::one().attached_buffers;
+  };
+  rte_mbuf_ext_refcnt_set(&buffer->shared, 1);
+  const auto size = static_cast<std::uint16_t>(frame.size());
+  rte_pktmbuf_attach_extbuf(packet, buffer->data.data(), RTE_BAD_IOVA, size, &buffer->shared);
+  packet->pkt_len = packet->data_len = size;
+  return packet;
+}
+
 rte_mbuf* take_packet(device& nic, receive_queue& queue) {
   auto [frame, hash] = std::move(queue.arrived.front());
   queue.arrived.pop_front();
   std::uint64_t flags = checksum_flags(nic, frame);
   const std::size_t segment_bytes = frame.size();
-  while ((nic.conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_LRO) != 0 &&
-         (flags & RTE_MBUF_F_RX_L4_CKSUM_GOOD) != 0 && !queue.arrived.empty() &&
-         coalesce(frame, queue.arrived.front().data, nic.conf.rxmode.max_lro_pkt_size))
+  while (nic.has_lro() && (flags & RTE_MBUF_F_RX_L4_CKSUM_GOOD) != 0 && !queue.arrived.empty() &&
+         coalesce(frame, queue.arrived.front().data,
+                  nic.is.lro_bytes_reported != 0 ? nic.conf.rxmode.max_lro_pkt_size : 0xffff))
     queue.arrived.pop_front();
   if (frame.size() > segment_bytes) {
     flags |= RTE_MBUF_F_RX_LRO;
@@ -161,10 +183,14 @@ rte_mbuf* take_packet(device& nic, receive_queue& queue) {
     flags |= RTE_MBUF_F_RX_VLAN | RTE_MBUF_F_RX_VLAN_STRIPPED;
   }
   frame.resize(std::max<std::size_t>(frame.size(), RTE_ETHER_MIN_LEN - RTE_ETHER_CRC_LEN));
-  rte_mbuf* const packet = fill_buffers(queue, frame);
+  rte_mbuf* const packet =
+      nic.attaches_buffers ? attach_buffer(queue, frame) : fill_buffers(queue, frame);
   if (packet == nullptr) return nullptr;
+  if (frame.size() > nic.is.whole_packet_bytes_max ||
+      (packet->nb_segs > 1 && !nic.is.joins_lro_buffers))
+    violation("a packet arrives in pieces");
   const bool is_hashed = nic.conf.rxmode.mq_mode == RTE_ETH_MQ_RX_RSS;
-  packet->ol_flags = flags | (is_hashed ? RTE_MBUF_F_RX_RSS_HASH : 0);
+  packet->ol_flags |= flags | (is_hashed ? RTE_MBUF_F_RX_RSS_HASH : 0);
   packet->hash.rss = hash;
   packet->vlan_tci = nic.wire_vlan;
   return packet;

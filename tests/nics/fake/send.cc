@@ -3,6 +3,7 @@
 #include "tests/nics/fake/device.hh"
 
 #include <algorithm>
+#include <bit>
 
 #include <rte_errno.h>
 #include <rte_log.h>
@@ -47,7 +48,8 @@ const char* fault_of_buffer(const device& nic, const rte_mbuf& buffer) {
   if (data.empty()) return "an empty buffer";
   if (data.size() > nic.is.buffer_bytes_max) return "a buffer too long for a descriptor";
   const auto address = reinterpret_cast<std::uintptr_t>(data.data());
-  if (rte_mbuf_data_iova(&buffer) != address) return "a buffer with a wrong IO address";
+  if (rte_mbuf_data_iova(&buffer) != address + nic.io_offset)
+    return "a buffer with a wrong IO address";
   if (rte_mem_virt2memseg_list(data.data()) != nullptr && !RTE_MBUF_HAS_EXTBUF(&buffer) &&
       rte_mem_virt2memseg_list(data.data())->external == 0)
     return nullptr;
@@ -124,7 +126,8 @@ void put_on_wire(const device& nic, bytes frame) {
     if (at->is_tcp() && !at->has_good_tcp_checksum(frame))
       return violation("a wrong TCP checksum on the wire");
   }
-  if (nic.passes_traffic()) static_cast<void>(!write(nic.wire, frame.data(), frame.size()));
+  if (nic.passes_traffic() && !nic.is_hung)
+    static_cast<void>(!write(nic.wire, frame.data(), frame.size()));
 }
 
 void segment(const device& nic, view packet, const layout& at, std::size_t mss) {
@@ -178,17 +181,38 @@ void write_seed(rte_mbuf& packet) {
   field[1] = static_cast<std::uint8_t>(sum);
 }
 
-int number_in(const char* variable, int otherwise) {
-  const std::string text = setting(variable);
-  return text.empty() ? otherwise : std::stoi(text);
-}
-
 /// Whether the test wants the burst to end at this packet, without an error.
 bool is_held_back(const rte_mbuf& packet) {
   static const int silent_chain_max = number_in("FAKE_NIC_SILENT_CHAIN_MAX", UINT16_MAX);
   static std::atomic<int> full_bursts{number_in("FAKE_NIC_FULL_BURSTS", 0)};
   return packet.nb_segs > silent_chain_max ||
          (packet.nb_segs > 1 && full_bursts > 0 && full_bursts-- > 0);
+}
+
+/// As a bond does whose member for half of the ports is full, it moves that member's packets to the
+/// end. returns: the number of the others.
+std::uint16_t pass_over_busy_member(std::span<rte_mbuf*> packets) {
+  const auto has_room = [](const rte_mbuf* packet) {
+    const auto at = layout::of(bytes_in(*packet));
+    return !at || !at->is_tcp() || std::popcount(get16(bytes_in(*packet), at->ip_end + 2)) % 2 == 0;
+  };
+  static std::atomic<bool> has_reported{false};
+  if (!std::ranges::is_partitioned(packets, has_room) && !has_reported.exchange(true))
+    say("a packet was overtaken");
+  return static_cast<std::uint16_t>(
+      std::stable_partition(packets.begin(), packets.end(), has_room) - packets.begin());
+}
+
+/// gve relies on rte_pktmbuf_read() to copy the payload of a TSO chain, which it does only if that
+/// lies in several buffers.
+void pass_through_fifo(send_queue& queue, const rte_mbuf& packet, bytes& frame) {
+  if (!asks_for(packet, RTE_MBUF_F_TX_TCP_SEG) || packet.nb_segs == 1) return;
+  const auto headers = static_cast<std::uint32_t>(packet.l2_len + packet.l3_len + packet.l4_len);
+  const std::uint32_t size = packet.pkt_len - headers;
+  queue.fifo.resize(std::max<std::size_t>(queue.fifo.size(), size));
+  if (rte_pktmbuf_read(&packet, headers, size, queue.fifo.data()) != queue.fifo.data())
+    violation("the earlier content of the FIFO is sent as payload");
+  std::copy_n(queue.fifo.begin(), size, frame.begin() + headers);
 }
 
 void report_longest_chain(const rte_mbuf& packet) {
@@ -230,7 +254,10 @@ int free_sent(send_queue& queue, std::size_t descriptors_kept) {
 std::uint16_t send_burst(void* queue, rte_mbuf** packets, std::uint16_t count) {
   device& nic = device::one();
   auto& own = *static_cast<send_queue*>(queue);
-  if (count > 0) free_sent(own, own.ring_size * 3U / 4);
+  static const bool has_busy_member = !setting("FAKE_NIC_BUSY_MEMBER").empty();
+  if (has_busy_member && count > 0 && ++own.bursts % 3 != 0)
+    count = pass_over_busy_member({packets, count});
+  if (count > 0 && !nic.is_hung) free_sent(own, own.ring_size * 3U / 4);
   for (std::uint16_t i = 0; i < count; ++i) {
     rte_mbuf& packet = *packets[i];
     if (own.descriptors_used + packet.nb_segs > own.ring_size || is_held_back(packet)) return i;
@@ -242,6 +269,7 @@ std::uint16_t send_burst(void* queue, rte_mbuf** packets, std::uint16_t count) {
     bytes frame = gather(packet);
     own.sent.push_back({&packet, sum_of(frame)});
     own.descriptors_used += packet.nb_segs;
+    if (nic.is.copies_to_fifo) pass_through_fifo(own, packet, frame);
     transmit(nic, packet, std::move(frame));
   }
   return count;
