@@ -16,6 +16,7 @@ namespace wirebird::jwt {
 /// An Ed25519 key pair with the role of its nkey.
 class key_pair {
  public:
+  key_pair(auth::key_role, const auth::key_seed& seed);
   [[nodiscard]] static key_pair generate(auth::key_role);
   /// `seed`: as `nk` and `nsc` write it, such as `SU...`. returns: nothing if it is invalid or has
   /// another role.
@@ -28,8 +29,6 @@ class key_pair {
   [[nodiscard]] std::string encode(std::string_view claims_json) const;
 
  private:
-  key_pair(auth::key_role, const auth::key_seed& seed);
-
   std::array<std::uint8_t, 64> secret_{};
   std::string public_text_;
 };

@@ -104,7 +104,8 @@ std::optional<account_lookup> account_service::find(std::string_view key) {
   const auto found = usable_.find(key);
   if (found == usable_.end()) return std::nullopt;
   // The resolver looks for a renewed token.
-  if (found->second->expires > 0 && wall_seconds() > found->second->expires) return std::nullopt;
+  if (found->second->expires > 0 && resolver_clock().wall_seconds() > found->second->expires)
+    return std::nullopt;
   return account_lookup{found->second, ""};
 }
 

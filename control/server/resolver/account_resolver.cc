@@ -1,7 +1,6 @@
 #include "control/server/resolver/account_resolver.hh"
 
 #include "control/server/resolver/token_account.hh"
-#include "dataplane/worker/clock.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -26,10 +25,10 @@ constexpr duration wait_after_absent = std::chrono::milliseconds(500);
 /// The wall clock may be set at any time.
 constexpr duration wall_clock_wait_max = std::chrono::seconds(10);
 
-instant instant_of_wall_second(auth::unix_seconds second) {
-  const duration wall = wall_time();
+instant instant_of_wall_second(const resolver_clock& clock, auth::unix_seconds second) {
+  const duration wall = clock.wall_time();
   const auto soon = std::chrono::ceil<std::chrono::seconds>(wall + wall_clock_wait_max).count();
-  return worker::read_clock() + (std::chrono::seconds(std::min(second, soon)) - wall);
+  return clock.now() + (std::chrono::seconds(std::min(second, soon)) - wall);
 }
 
 const config::preloaded_token* find_preloaded(const account_resolver::preload& all,
@@ -41,17 +40,12 @@ const config::preloaded_token* find_preloaded(const account_resolver::preload& a
 
 }  // namespace
 
-duration wall_time() noexcept {
-  return std::chrono::system_clock::now().time_since_epoch();
-}
-
-auth::unix_seconds wall_seconds() noexcept {
-  return std::chrono::floor<std::chrono::seconds>(wall_time()).count();
-}
-
 account_resolver::account_resolver(const config::operator_options& options,
-                                   std::string system_account)
-    : options_(options.resolver), system_account_(std::move(system_account)), trust_(options) {}
+                                   std::string system_account, resolver_clock time)
+    : clock_(std::move(time)),
+      options_(options.resolver),
+      system_account_(std::move(system_account)),
+      trust_(options) {}
 
 std::string account_resolver::open(const preload& tokens) {
   std::string error = store_.open(
@@ -104,7 +98,7 @@ void account_resolver::adopt_file(std::string_view key) {
 }
 
 void account_resolver::note_jetstream(const jwt::account_claims& claims) {
-  const bool is_expired = claims.expires > 0 && wall_seconds() > claims.expires;
+  const bool is_expired = claims.expires > 0 && clock_.wall_seconds() > claims.expires;
   if (!claims.limits.enables_jetstream() || claims.subject == system_account_ || is_expired) {
     has_jetstream_changed_ = jetstream_.erase(claims.subject) > 0 || has_jetstream_changed_;
     return;
@@ -134,7 +128,8 @@ account_resolver::verdict account_resolver::admit(std::shared_ptr<const std::str
   made.is_skipped = origin == token_origin::pushed && options_.kind != resolver_kind::full &&
                     !is_needed(made.account) && !store_.knows(made.account);
   if (made.is_skipped) return made;
-  const token_store::outcome stored = store_.put(*claims, std::move(token), origin, wall_time());
+  const token_store::outcome stored =
+      store_.put(*claims, std::move(token), origin, clock_.wall_time());
   made.error = stored.error;
   made.is_new = stored.is_new;
   if (!made.error.empty()) return made;
@@ -160,16 +155,16 @@ std::string account_resolver::remove(const std::string& key) {
 
 std::string account_resolver::activate(jwt::account_claims claims) {
   const std::string key = claims.subject;
-  const auth::unix_seconds now = wall_seconds();
+  const auth::unix_seconds now = clock_.wall_seconds();
   const jwt::account_claims* const current = loaded_.find(key);
   const bool is_early = claims.not_before > now;
   if (is_early && (current != nullptr || wanted_.contains(key)))
-    schedule(key, instant_of_wall_second(claims.not_before));
+    schedule(key, instant_of_wall_second(clock_, claims.not_before));
   // An expired token replaces a valid one, which closes the clients of the account.
   if (const std::string_view why = claims.time_error(now);
       is_early || (!why.empty() && current == nullptr))
     return "account validation failed: " + std::string(why);
-  store_.keep(key, wall_time());
+  store_.keep(key, clock_.wall_time());
   lookups_.erase(key);
   forget_retry(key);
   if (current == nullptr && jetstream_.contains(key)) has_jetstream_changed_ = true;
@@ -196,11 +191,11 @@ std::string account_resolver::load_stored(const std::string& key) {
 }
 
 void account_resolver::fetch(const std::string& key) {
-  logins_.try_emplace(key, login{worker::read_clock() + options_.timeout});
+  logins_.try_emplace(key, login{clock_.now() + options_.timeout});
   const jwt::account_claims* const current = loaded_.find(key);
   if (current == nullptr) {
     unresolved_.push_back(key);
-  } else if (!current->time_error(wall_seconds()).empty() && send_lookup_ &&
+  } else if (!current->time_error(clock_.wall_seconds()).empty() && send_lookup_ &&
              lookups_.try_emplace(key, lookup{logins_[key].deadline}).second) {
     send_lookup_(key);  // it may have been renewed
   }
@@ -209,7 +204,7 @@ void account_resolver::fetch(const std::string& key) {
 void account_resolver::want(const std::string& key) {
   if (loaded_.find(key) == nullptr && !wanted_.contains(key) &&
       wanted_.size() < accounts::demanded_max && auth::read_nkey(auth::key_role::account, key))
-    schedule(key, worker::read_clock());
+    schedule(key, clock_.now());
 }
 
 void account_resolver::resolve(const std::string& key) {
@@ -218,7 +213,7 @@ void account_resolver::resolve(const std::string& key) {
   if (error.empty()) return;
   if (!send_lookup_ || (lookups_.size() >= urgent_lookups_max && !logins_.contains(key)))
     return on_failed(key, error);
-  lookups_.emplace(key, lookup{worker::read_clock() + options_.timeout});
+  lookups_.emplace(key, lookup{clock_.now() + options_.timeout});
   send_lookup_(key);
 }
 
@@ -247,8 +242,7 @@ void account_resolver::on_absent(std::string_view key) {
   const auto found = lookups_.find(key);
   if (found == lookups_.end()) return;
   lookup& open = found->second;
-  open = {std::min(open.deadline, worker::read_clock() + wait_after_absent),
-          "account jwt not found"};
+  open = {std::min(open.deadline, clock_.now() + wait_after_absent), "account jwt not found"};
 }
 
 void account_resolver::on_failed(const std::string& key, const std::string& error) {
@@ -259,7 +253,7 @@ void account_resolver::on_failed(const std::string& key, const std::string& erro
   if (next.pause == duration::zero())
     report(log_level::warning, "Can't locate account " + key + ": " + error);
   next.pause = std::clamp(2 * next.pause, first_lookup_pause, longest_lookup_pause);
-  if (send_lookup_) schedule(key, worker::read_clock() + next.pause);
+  if (send_lookup_) schedule(key, clock_.now() + next.pause);
 }
 
 void account_resolver::schedule(const std::string& key, instant due) {
@@ -297,14 +291,14 @@ void account_resolver::answer_logins(instant now) {
 }
 
 resolver_news account_resolver::run() {
-  const instant now = worker::read_clock();
+  const instant now = clock_.now();
   for (auto next = lookups_.begin(); next != lookups_.end();) {
     const auto open = next++;
     if (now < open->second.deadline) continue;
     const auto ended = lookups_.extract(open);
     on_failed(ended.key(), std::string(ended.mapped().error));
   }
-  for (const std::string& key : store_.drop_stale(wall_time())) schedule(key, now);
+  for (const std::string& key : store_.drop_stale(clock_.wall_time())) schedule(key, now);
   for (std::size_t left = background_loads_per_turn;
        left > 0 && lookups_.size() < background_lookups_max && !due_.empty() &&
        due_.begin()->first <= now;
@@ -321,7 +315,7 @@ resolver_news account_resolver::run() {
     std::erase_if(news_.jetstream.emplace(jetstream_),
                   [this](const auto& one) { return loaded_.find(one.first) == nullptr; });
   std::vector<std::string> warnings;
-  news_.changes = loaded_.take_changes(wall_seconds(), warnings);
+  news_.changes = loaded_.take_changes(clock_.wall_seconds(), warnings);
   for (std::string& each : warnings) report(log_level::warning, std::move(each));
   return std::exchange(news_, {});
 }
@@ -333,10 +327,10 @@ instant account_resolver::next_time() const {
   if (!due_.empty() && lookups_.size() < background_lookups_max)
     next = std::min(next, due_.begin()->first);
   if (loaded_.next_change() != 0)
-    next = std::min(next, instant_of_wall_second(loaded_.next_change()));
+    next = std::min(next, instant_of_wall_second(clock_, loaded_.next_change()));
   if (store_.next_stale() != duration::max())
-    next = std::min(next, worker::read_clock() +
-                              std::min(store_.next_stale() - wall_time(), wall_clock_wait_max));
+    next = std::min(next, clock_.now() + std::min(store_.next_stale() - clock_.wall_time(),
+                                                  wall_clock_wait_max));
   return next;
 }
 

@@ -4,6 +4,7 @@
 #include "control/server/log/log_record.hh"
 #include "control/server/resolver/account_trust.hh"
 #include "control/server/resolver/loaded_accounts.hh"
+#include "control/server/resolver/resolver_clock.hh"
 #include "control/server/resolver/token_store.hh"
 
 #include <cstddef>
@@ -44,7 +45,7 @@ class account_resolver {
   /// Begins to look for a token elsewhere; on_lookup() or on_absent() may follow.
   using lookup_sender = std::function<void(const std::string& key)>;
 
-  account_resolver(const config::operator_options&, std::string system_account);
+  account_resolver(const config::operator_options&, std::string system_account, resolver_clock);
 
   /// Reads the directory and the preloaded tokens. returns: why it failed, or an empty text.
   [[nodiscard]] std::string open(const preload&);
@@ -83,6 +84,7 @@ class account_resolver {
   }
 
   [[nodiscard]] const config::resolver_options& options() const noexcept { return options_; }
+  [[nodiscard]] const resolver_clock& clock() const noexcept { return clock_; }
   [[nodiscard]] const account_trust& trust() const noexcept { return trust_; }
   [[nodiscard]] const token_store& store() const noexcept { return store_; }
   /// After open(): the accounts with JetStream that the first run() will load.
@@ -119,6 +121,7 @@ class account_resolver {
   void forget_retry(const std::string& key);
   void answer_logins(instant now);
 
+  resolver_clock clock_;
   config::resolver_options options_;
   std::string system_account_;
   account_trust trust_;
@@ -135,9 +138,5 @@ class account_resolver {
   std::set<std::pair<instant, std::string>> due_;     ///< of `wanted_`
   resolver_news news_;
 };
-
-/// The time since 1970.
-[[nodiscard]] duration wall_time() noexcept;
-[[nodiscard]] auth::unix_seconds wall_seconds() noexcept;
 
 }  // namespace wirebird::agent

@@ -1,7 +1,6 @@
 #include "control/server/resolver/claims_service.hh"
 
 #include "dataplane/broker/tenants/client_info.hh"
-#include "dataplane/worker/clock.hh"
 #include "protocol/headers.hh"
 
 #include <algorithm>
@@ -46,15 +45,15 @@ std::string refusal_of_deletion(const account_resolver& by, const jwt::generic_c
     if (!auth::read_nkey(auth::key_role::account, each)) return "malformed request";
     if (each == by.system_account()) return "not allowed to delete system account";
   }
-  return std::string(request.time_error(wall_seconds()));
+  return std::string(request.time_error(by.clock().wall_seconds()));
 }
 
 }  // namespace
 
-claims_service::claims_service(account_resolver& resolver, worker::worker& first,
+claims_service::claims_service(account_resolver& resolver, message_sender& client,
                                const protocol::server_info& server)
     : resolver_(resolver),
-      client_(first, resolver.system_account()),
+      client_(client),
       server_(server),
       inbox_("$SYS._INBOX.claims-" + server.server_id + ".") {
   for (const std::string_view prefix : {account_request_prefix, account_event_prefix})
@@ -67,17 +66,13 @@ claims_service::claims_service(account_resolver& resolver, worker::worker& first
   client_.subscribe(std::string(account_request_prefix) + "*" + std::string(lookup_suffix));
   client_.subscribe(pack_subject, "responder");
   compare_pause_ = std::min(first_compare_pause, resolver.options().interval);
-  compare_at_ = worker::read_clock() + compare_pause_;
+  compare_at_ = resolver.clock().now() + compare_pause_;
 }
 
 void claims_service::look_up(const std::string& key) {
   const std::string subject =
       std::string(account_request_prefix) + key + std::string(lookup_suffix);
   client_.publish({.subject = subject, .reply = inbox_ + key, .headers = {}, .body = {}});
-}
-
-void claims_service::receive() {
-  client_.receive([this](const protocol::message_view& one) { on_message(one); });
 }
 
 void claims_service::on_message(const protocol::message_view& one) {
@@ -137,7 +132,7 @@ void claims_service::on_delete(const protocol::message_view& one) {
 
 void claims_service::on_list(std::string_view reply) {
   const token_store& store = resolver_.store();
-  const auth::unix_seconds now = wall_seconds();
+  const auth::unix_seconds now = resolver_.clock().wall_seconds();
   protocol::json_object_writer out;
   out.begin_array("data");
   for (std::string key = store.key_after("", now); !key.empty(); key = store.key_after(key, now))
@@ -148,7 +143,7 @@ void claims_service::on_list(std::string_view reply) {
 }
 
 void claims_service::on_pack_request(const protocol::message_view& one) {
-  if (one.body == digest_text(resolver_.store().digest(wall_seconds())))
+  if (one.body == digest_text(resolver_.store().digest(resolver_.clock().wall_seconds())))
     send(one.reply, "");
   else if (!one.reply.empty() && packs_.size() < packs_max &&
            std::ranges::count(packs_, one.reply, &pack::reply) == 0)
@@ -160,7 +155,7 @@ bool claims_service::can_send_packs() const noexcept {
 }
 
 void claims_service::send_packs() {
-  const auth::unix_seconds now = wall_seconds();
+  const auth::unix_seconds now = resolver_.clock().wall_seconds();
   while (can_send_packs()) {
     pack& next = packs_.front();
     next.last_key = resolver_.store().key_after(next.last_key, now);
@@ -235,13 +230,13 @@ void claims_service::add_server(protocol::json_text& out) {
   out.add("jetstream", false);
   out.add("flags", 0);
   out.add("seq", ++answers_);
-  out.add("time", broker::rfc3339_time(wall_time()));
+  out.add("time", broker::rfc3339_time(resolver_.clock().wall_time()));
   out.end_object();
 }
 
-void claims_service::flush(instant now) {
+void claims_service::run(instant now) {
   if (now >= compare_at_) {
-    const token_digest own = resolver_.store().digest(wall_seconds());
+    const token_digest own = resolver_.store().digest(resolver_.clock().wall_seconds());
     client_.publish({.subject = pack_subject,
                      .reply = inbox_ + std::string(pack_inbox),
                      .headers = {},
@@ -250,11 +245,10 @@ void claims_service::flush(instant now) {
     compare_at_ = now + compare_pause_;
   }
   send_packs();
-  client_.flush(now);
 }
 
 instant claims_service::next_time() const noexcept {
-  return can_send_packs() ? instant() : std::min(compare_at_, client_.next_time());
+  return can_send_packs() ? instant() : compare_at_;
 }
 
 }  // namespace wirebird::agent

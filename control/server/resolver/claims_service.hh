@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/server/resolver/account_resolver.hh"
-#include "control/server/workers/internal_client.hh"
+#include "control/server/workers/message_sender.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/server_info.hh"
 
@@ -18,15 +18,14 @@ namespace wirebird::agent {
 /// resolver's thread.
 class claims_service {
  public:
-  /// The resolver and the worker outlive it.
-  claims_service(account_resolver&, worker::worker& first, const protocol::server_info&);
+  /// The resolver and the client, which is in the system account, outlive it.
+  claims_service(account_resolver&, message_sender& client, const protocol::server_info&);
 
   void look_up(const std::string& key);
-  /// Handles some of the messages that have arrived. Their answers wait for flush().
-  void receive();
-  void flush(instant now);
-
-  [[nodiscard]] pollfd watched() const noexcept { return client_.watched(); }
+  /// Handles a message that the client has received.
+  void on_message(const protocol::message_view&);
+  /// Begins a comparison if one is due, and continues the answers to those of other servers.
+  void run(instant now);
   [[nodiscard]] instant next_time() const noexcept;
 
  private:
@@ -36,7 +35,6 @@ class claims_service {
     std::string last_key{};
   };
 
-  void on_message(const protocol::message_view&);
   void on_update(const protocol::message_view&, std::string_view key);
   void on_delete(const protocol::message_view&);
   void on_list(std::string_view reply);
@@ -51,7 +49,7 @@ class claims_service {
   void add_server(protocol::json_text&);
 
   account_resolver& resolver_;
-  internal_client client_;
+  message_sender& client_;
   protocol::server_info server_;
   std::string inbox_;  ///< ends with a dot
   std::uint64_t answers_ = 0;

@@ -16,7 +16,7 @@
 namespace wirebird::agent {
 
 resolver_thread::resolver_thread(const config::options& options)
-    : resolver_(options.operators, options.system_account) {}
+    : resolver_(options.operators, options.system_account, resolver_clock()) {}
 
 resolver_thread::~resolver_thread() {
   stop();
@@ -36,7 +36,8 @@ std::string resolver_thread::open(const config::options& options) {
 
 void resolver_thread::start(worker::worker& first, const protocol::server_info& server,
                             const applier& apply) {
-  if (!resolver_.system_account().empty()) claims_.emplace(resolver_, first, server);
+  if (!resolver_.system_account().empty())
+    claims_.emplace(resolver_, client_.emplace(first, resolver_.system_account()), server);
   if (fetcher_) {
     resolver_.look_up_with([this](const std::string& key) { fetcher_->fetch(key); });
     fetcher_->start([this](url_fetcher::result response) {
@@ -49,7 +50,7 @@ void resolver_thread::start(worker::worker& first, const protocol::server_info& 
   }
   apply(resolver_.run());
   // The subscriptions are on their way before any client can connect.
-  if (claims_) claims_->flush(worker::read_clock());
+  flush();
   thread_ = std::thread([this] { run(); });
 }
 
@@ -100,20 +101,29 @@ void resolver_thread::serve(const applier& apply) {
 
 void resolver_thread::run() {
   while (take_requests()) {
-    if (claims_) claims_->receive();
+    if (claims_)
+      client_->receive([this](const protocol::message_view& one) { claims_->on_message(one); });
     if (!hand_over(resolver_.run())) return;
-    if (claims_) claims_->flush(worker::read_clock());
+    flush();
     wait();
   }
+}
+
+void resolver_thread::flush() {
+  if (!claims_) return;
+  const instant now = worker::read_clock();
+  claims_->run(now);
+  client_->flush(now);
 }
 
 void resolver_thread::wait() {
   constexpr duration wait_max = std::chrono::minutes(1);
   const instant now = worker::read_clock();
-  const instant next = std::min(resolver_.next_time(), claims_ ? claims_->next_time() : never);
+  instant next = resolver_.next_time();
+  if (claims_) next = std::min({next, claims_->next_time(), client_->next_time()});
   const duration left = std::clamp(next, now, now + wait_max) - now;
   std::array<pollfd, 2> waited{pollfd{to_resolver_, POLLIN, 0},
-                               claims_ ? claims_->watched() : pollfd{-1, 0, 0}};
+                               client_ ? client_->watched() : pollfd{-1, 0, 0}};
   poll(waited.data(), waited.size(),
        static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count()));
 }

@@ -4,6 +4,7 @@
 #include "control/server/resolver/account_resolver.hh"
 #include "control/server/resolver/claims_service.hh"
 #include "control/server/resolver/url_fetcher.hh"
+#include "control/server/workers/internal_client.hh"
 #include "dataplane/accounts/account_table.hh"
 
 #include <condition_variable>
@@ -60,12 +61,14 @@ class resolver_thread final : public accounts::account_demand {
   };
 
   void run();
+  void flush();
   void wait();
   /// Both return false when the thread has to end.
   [[nodiscard]] bool take_requests();
   [[nodiscard]] bool hand_over(resolver_news);
 
   account_resolver resolver_;
+  std::optional<internal_client> client_;  ///< with a system account, as the next
   std::optional<claims_service> claims_;
   int to_resolver_ = -1;  ///< an eventfd, as the next
   int to_main_ = -1;

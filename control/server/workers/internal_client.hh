@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/server/workers/message_sender.hh"
 #include "dataplane/base/time.hh"
 #include "protocol/client_protocol.hh"
 
@@ -22,7 +23,7 @@ namespace wirebird::agent {
 /// lists it, it does not receive its own messages, and its requests without a responder get a 503.
 /// It talks to the first worker through a socket pair and reconnects when that ends. It never
 /// blocks. One thread at a time.
-class internal_client {
+class internal_client final : public message_sender {
  public:
   /// The views are valid during the call, which may publish.
   using receiver = std::function<void(const protocol::message_view&)>;
@@ -35,10 +36,9 @@ class internal_client {
   internal_client(const internal_client&) = delete;
   internal_client& operator=(const internal_client&) = delete;
 
-  /// Subscribes on this and all later connections.
-  void subscribe(std::string_view subject, std::string_view queue = {});
-  /// Queues a message for flush(). returns: false if it is too long, or if too much is queued.
-  bool publish(const protocol::message_view&);
+  void subscribe(std::string_view subject, std::string_view queue = {}) override;
+  /// The message waits for flush().
+  bool publish(const protocol::message_view&) override;
   /// Reads what has arrived, up to 64 KiB.
   void receive(const receiver&);
   /// Connects if necessary, and writes as much as the socket takes.
@@ -48,7 +48,9 @@ class internal_client {
   [[nodiscard]] pollfd watched() const noexcept;
   /// When flush() is due even without an event.
   [[nodiscard]] instant next_time() const noexcept { return socket_ < 0 ? retry_at_ : never; }
-  [[nodiscard]] std::size_t queued_bytes() const noexcept { return output_.size() - written_; }
+  [[nodiscard]] std::size_t queued_bytes() const noexcept override {
+    return output_.size() - written_;
+  }
 
   static constexpr std::size_t queued_bytes_max = 16 * 1024 * 1024;
 
