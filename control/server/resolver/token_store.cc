@@ -52,7 +52,7 @@ std::string token_store::open(const events& tell) {
     note_stored(bytes, found.modified);
     tell.on_token(*claims);
   });
-  drop_beyond_limit();
+  drop_beyond_limit(0);
   return error;
 }
 
@@ -124,9 +124,11 @@ token_store::outcome token_store::put(const jwt::account_claims& claims,
   }
   const bool is_new = !is_same || indexed->is == state::deleted;
   entries_[*bytes] = offered;
-  if (!was_stored) ++stored_;
+  if (!was_stored) {
+    ++stored_;
+    drop_beyond_limit(1);  // first, so that the new file stays even if the clock was set back
+  }
   note_stored(*bytes, now);
-  drop_beyond_limit();
   return {.is_new = is_new};
 }
 
@@ -167,12 +169,14 @@ std::string token_store::remove(std::string_view key) {
   if (std::exchange(found->second.is, state::deleted) == state::stored) --stored_;
   texts_.erase(*bytes);
   cached_.erase(*bytes);
+  evicted_.erase(*bytes);
   return "";
 }
 
 void token_store::note_stored(const key_bytes& key, duration when) {
   if (!is_cache()) return;
   cached_[key] = {when, when};
+  evicted_.erase(key);
   if (options_.ttl != duration::zero()) next_stale_ = std::min(next_stale_, when + options_.ttl);
 }
 
@@ -186,11 +190,14 @@ void token_store::drop(key_bytes key) {
   if (!dropped.is_in_use) entries_.erase(key);
 }
 
-void token_store::drop_beyond_limit() {
-  while (cached_.size() > (options_.limit == 0 ? default_cache_limit : options_.limit))
-    drop(std::ranges::min_element(cached_, {}, [](const auto& one) {
-           return one.second.used;
-         })->first);
+void token_store::drop_beyond_limit(std::size_t room) {
+  while (cached_.size() + room > (options_.limit == 0 ? default_cache_limit : options_.limit)) {
+    const auto [key, times] =
+        *std::ranges::min_element(cached_, {}, [](const auto& one) { return one.second.used; });
+    if (entries_[key].is_in_use && options_.ttl != duration::zero())
+      evicted_[key] = times.stored + options_.ttl;
+    drop(key);
+  }
 }
 
 std::vector<std::string> token_store::drop_stale(duration now) {
@@ -205,6 +212,15 @@ std::vector<std::string> token_store::drop_stale(duration now) {
     }
     if (entries_[key].is_in_use) in_use.push_back(account_key_text(key));
     drop(key);
+  }
+  for (auto next = evicted_.begin(); next != evicted_.end();) {
+    const auto [key, stale_at] = *next++;
+    if (now < stale_at) {
+      next_stale_ = std::min(next_stale_, stale_at);
+      continue;
+    }
+    in_use.push_back(account_key_text(key));
+    evicted_.erase(key);
   }
   return in_use;
 }

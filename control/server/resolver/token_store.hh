@@ -101,7 +101,8 @@ class token_store {
   [[nodiscard]] std::optional<entry> deleted_on_disk(std::string_view key) const;
   void note_stored(const key_bytes&, duration when);
   void drop(key_bytes);
-  void drop_beyond_limit();
+  /// Drops files of a cache until `room` more fit.
+  void drop_beyond_limit(std::size_t room);
   [[nodiscard]] bool is_cache() const noexcept {
     return options_.kind == config::resolver_kind::cache;
   }
@@ -112,6 +113,8 @@ class token_store {
   std::map<key_bytes, entry> entries_;
   std::map<key_bytes, std::shared_ptr<const std::string>> texts_;  ///< without a directory
   std::map<key_bytes, cache_times> cached_;                        ///< the files of a cache
+  /// When the tokens go stale that are still in use, but whose files the limit has dropped.
+  std::map<key_bytes, duration> evicted_;
   std::size_t stored_ = 0;
   duration next_stale_ = duration::max();
 };
