@@ -20,3 +20,9 @@ broker_test = executable('broker_test',
   include_directories: root_include, cpp_args: test_args, dependencies: [broker_dep, gtest_dep],
   override_options: in_test_groups)
 test('broker', broker_test, suite: 'unit', timeout: 300)
+
+test('links_sim', executable('links_sim_test',
+  'world.cc', 'route/servers.cc', 'links/linked_server.cc', 'links/link_network.cc',
+  'links/link_traffic.cc', 'links/simulation_test.cc',
+  include_directories: root_include, cpp_args: test_args, dependencies: [broker_dep, gtest_dep],
+  override_options: in_test_groups), suite: 'unit', timeout: 120)

@@ -23,9 +23,11 @@ wire& new_wire(world& at) {
 
 }  // namespace
 
-server::server(const std::string& id, unsigned workers, std::uint64_t seed) : lanes_(workers) {
+server::server(const std::string& id, unsigned workers, std::uint64_t seed, const options& rules)
+    : lanes_(workers) {
   for (unsigned worker = 0; worker < workers; ++worker) {
     world_options given;
+    given.rules = rules;
     given.seed = seed * 100 + worker;
     given.arena_bytes = std::size_t{16} * 1024 * 1024;
     given.place = lanes_.peers_of(worker);

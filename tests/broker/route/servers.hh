@@ -15,7 +15,7 @@ namespace wirebird::broker {
 /// One server in memory: its workers, and the control role for their routes.
 class server {
  public:
-  server(const std::string& id, unsigned workers, std::uint64_t seed);
+  server(const std::string& id, unsigned workers, std::uint64_t seed, const options& rules = {});
   /// Runs all workers until nothing happens any more.
   void settle();
   [[nodiscard]] world& worker(std::size_t number) { return *workers_[number]; }
