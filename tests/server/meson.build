@@ -12,3 +12,5 @@ test('server', executable('server_test',
 
 test('account_updates', executable('account_updates_test', 'account_updates_test.cc',
   cpp_args: test_args, dependencies: [server_dep, gtest_dep]), suite: 'unit')
+
+subdir('resolver')
