@@ -25,9 +25,12 @@ def test_a_control_that_keeps_failing_is_started_less_often_and_recovers():
     server = Server(shutil.copy(WIREBIRD, programs), config='debug: false', workers=1, wait=None)
     wait_for('a long pause', lambda: re.search(r'started again in ([2-9]|10) s', server.read_log()))
     assert server.log.count('started again') <= 8, server.log
+    server.wait_for_line('Server is ready')
+    assert server.reload('debug: false')
+    wait_for('a start without a pause',
+             lambda: 'started again\n' in server.read_log().partition('Reloaded server')[2])
     control.unlink()
     control.symlink_to(os.path.abspath(WIREBIRD) + '-control')
-    server.wait_for_line('Server is ready')
     server.wait_for_status('/healthz')
 
 

@@ -249,4 +249,6 @@ def expect(found, wanted):
 
 
 def about_tls(fields):
-    return {key: value for key, value in fields.items() if key.startswith(('tls', 'auth_'))}
+    """Without `tls_cert_not_after`, which nats-server 2.9.10 lacks."""
+    return {key: value for key, value in fields.items()
+            if key.startswith(('tls', 'auth_')) and key != 'tls_cert_not_after'}

@@ -202,7 +202,7 @@ def test_tls(binary):
             yield more, [is_admitted_with(one, name) for name in (None, 'bob', 'stranger')]
             # nats-server 2.9.10 ignores pins on this port.
             assert is_admitted_with(one, 'ann') != ('pinned' in more and one.is_ours)
-            yield one.get('/varz').json['websocket'] | {'port': 0}
+            yield one.get('/varz').json['websocket'] | {'port': 0, 'tls_cert_not_after': None}
     with serving(lab.block() + 'same_origin: true', binary=binary) as one:
         client = logged_in(one, {'Host': 'a', 'Origin': 'https://a:443'})
         assert not one.is_ours or one.get('/connz').json['connections'][0]['tls_version'] == '1.3'
