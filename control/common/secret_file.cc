@@ -1,5 +1,7 @@
 #include "control/common/secret_file.hh"
 
+#include "protocol/pem_labels.hh"
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -8,6 +10,7 @@
 #include <memory>
 #include <stdexcept>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include <fcntl.h>
@@ -82,7 +85,7 @@ std::string read_pem(const std::string& path, std::string_view label) {
     text.append(line).append("\n");
   }
   if (!has_block) throw std::runtime_error(path + " holds no " + std::string(label) + " in PEM");
-  return text;
+  return protocol::with_correct_key_labels(std::move(text));
 }
 
 file_version version_of_file(const std::string& path) noexcept {

@@ -1,7 +1,9 @@
 #include "control/server/resolver/url_fetcher.hh"
 
+#include "control/config/file/file_reader.hh"
 #include "control/config/url.hh"
 #include "control/jwt/claims.hh"
+#include "protocol/pem_labels.hh"
 
 #include <algorithm>
 #include <array>
@@ -119,6 +121,14 @@ class url_fetcher::transfers {
     const auto set_file = [&](CURLoption option, const std::string& path) {
       return path.empty() || set(option, path.c_str());
     };
+    const auto set_key = [&](const std::string& path) {
+      if (path.empty()) return true;
+      std::string text =
+          protocol::with_correct_key_labels(config::system_sources(false).open(path).text);
+      curl_blob key{text.data(), text.size(), CURL_BLOB_COPY};
+      // libcurl reports a file that cannot be read.
+      return text.empty() ? set_file(CURLOPT_SSLKEY, path) : set(CURLOPT_SSLKEY_BLOB, &key);
+    };
     const long timeout_ms = std::chrono::ceil<std::chrono::milliseconds>(options_.timeout).count();
     return set(CURLOPT_URL, (base_ + own.key).c_str()) && set(CURLOPT_PROXY, "") &&
            set(CURLOPT_NOSIGNAL, 1L) && set(CURLOPT_TIMEOUT_MS, timeout_ms) &&
@@ -131,7 +141,7 @@ class url_fetcher::transfers {
            set(CURLOPT_SSL_VERIFYHOST, tls_.is_insecure ? 0L : 2L) &&
            set_file(CURLOPT_CAINFO, tls_.ca_file) &&
            (tls_.ca_file.empty() || set(CURLOPT_CAPATH, static_cast<const char*>(nullptr))) &&
-           set_file(CURLOPT_SSLCERT, tls_.cert_file) && set_file(CURLOPT_SSLKEY, tls_.key_file);
+           set_file(CURLOPT_SSLCERT, tls_.cert_file) && set_key(tls_.key_file);
   }
 
   static std::size_t on_body(char* data, std::size_t, std::size_t size, void* to) {
