@@ -158,9 +158,12 @@ void server::write_ports_file() {
   std::optional<served_port> monitoring = control_.monitoring();
   if (monitoring && !options_.nic.empty()) monitoring->host = transport_.host();
   if (monitoring) monitoring->has_tls = options_.monitor.tls.has_value();
+  const served_port routes{options_.nic.empty() ? options_.cluster.host : transport_.host(),
+                           cluster_.ports()[protocol::index_of(protocol::link_kind::route)],
+                           options_.cluster.tls.has_value()};
   const std::string why_not =
       ports_file_->write({transport_.host(), transport_.port(), options_.tls.has_value()},
-                         monitoring, snapshots_.now().identity.websocket);
+                         monitoring, routes, snapshots_.now().identity.websocket);
   if (!why_not.empty()) log_.error(why_not);
 }
 

@@ -36,13 +36,6 @@ std::string write_file(const std::string& path, const std::string& text, mode_t 
   return "write " + path + ": " + cause_of(written < 0 ? error : ENOSPC);
 }
 
-std::string executable_name() {
-  std::array<char, 4096> path{};
-  const auto size = ::readlink("/proc/self/exe", path.data(), path.size());
-  const std::string text(path.data(), size > 0 ? static_cast<std::size_t>(size) : 0);
-  return text.substr(text.rfind('/') + 1);
-}
-
 }  // namespace
 
 std::vector<std::string> own_addresses() {
@@ -91,7 +84,8 @@ std::string write_pid_file(const std::string& path) {
 
 ports_file::ports_file(const std::string& folder) {
   if (!folder.empty())
-    path_ = folder + "/" + executable_name() + "_" + std::to_string(::getpid()) + ".ports";
+    path_ =
+        folder + "/" + program_invocation_short_name + "_" + std::to_string(::getpid()) + ".ports";
 }
 
 ports_file::~ports_file() {
@@ -100,11 +94,12 @@ ports_file::~ports_file() {
 
 std::string ports_file::write(const served_port& clients,
                               const std::optional<served_port>& monitoring,
-                              const protocol::websocket_info& web) {
+                              const served_port& routes, const protocol::websocket_info& web) {
   if (path_.empty()) return "";
   std::string text = "{\"nats\":" + urls_of(clients.has_tls ? "tls" : "nats", clients);
   if (monitoring)
     text += ",\"monitoring\":" + urls_of(monitoring->has_tls ? "https" : "http", *monitoring);
+  if (routes.port != 0) text += ",\"cluster\":" + urls_of(routes.has_tls ? "tls" : "nats", routes);
   if (web.listen_port != 0)
     text += ",\"websocket\":" + urls_of(web.scheme(), {web.listen_host, web.listen_port});
   const std::string fault = write_file(path_, text + "}", ports_file_mode);

@@ -27,9 +27,8 @@ struct served_port {
   bool has_tls = false;
 };
 
-/// `<executable>_<pid>.ports` in `folder`: a JSON object with the URLs for clients and for the
-/// monitoring pages, for programs that let the kernel choose the ports. The destructor removes the
-/// file.
+/// `<name in argv[0]>_<pid>.ports` in `folder`: a JSON object with the URLs of the listeners, for
+/// programs that let the kernel choose the ports. The destructor removes the file.
 class ports_file {
  public:
   explicit ports_file(const std::string& folder);
@@ -41,7 +40,7 @@ class ports_file {
   /// folder it does nothing. returns: one sentence on why it failed, or an empty text.
   [[nodiscard]] std::string write(const served_port& clients,
                                   const std::optional<served_port>& monitoring,
-                                  const protocol::websocket_info&);
+                                  const served_port& routes, const protocol::websocket_info&);
 
  private:
   std::string path_;
