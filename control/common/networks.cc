@@ -15,7 +15,13 @@ networks::networks(std::span<const std::string> texts) : has_all_(texts.empty())
     boost::system::error_code wrong;
     if (is_v6) {
       const auto network = ip::make_network_v6(has_length ? text : text + "/128", wrong);
-      if (!wrong) v6_.push_back(network.canonical());
+      if (wrong) continue;
+      constexpr int mapped_bits = 96;
+      if (network.network().is_v4_mapped())
+        v4_.emplace_back(ip::make_address_v4(ip::v4_mapped, network.network()),
+                         static_cast<unsigned short>(network.prefix_length() - mapped_bits));
+      else
+        v6_.push_back(network.canonical());
     } else {
       const auto network = ip::make_network_v4(has_length ? text : text + "/32", wrong);
       if (!wrong) v4_.push_back(network.canonical());

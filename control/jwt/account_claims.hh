@@ -101,8 +101,8 @@ struct account_claims : claims {
   std::shared_ptr<const auth::account_logins> logins;  ///< never null
 };
 
-// They check what the functions of claims.hh check. All subjects are valid for a subscription,
-// except the destinations of mappings, which may contain functions.
+// They check what the functions of claims.hh check. A subject may have `>` before its end, which
+// makes its rule invalid but not the token.
 result<account_claims> decode_account(std::string_view token);
 result<activation_claims> decode_activation(std::string_view token);
 

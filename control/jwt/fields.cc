@@ -139,8 +139,7 @@ std::string field::key(auth::key_role role) const {
 
 std::string field::subject() const {
   std::string found = text();
-  require(has_subject_form(found) && protocol::is_valid_subscription(found), "invalid subject",
-          found);
+  require(has_subject_form(found), "invalid subject", found);
   return found;
 }
 

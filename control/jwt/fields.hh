@@ -45,7 +45,7 @@ class field {
   /// An nkey of this role, or an empty text.
   [[nodiscard]] std::string optional_key(auth::key_role) const;
   [[nodiscard]] std::string key(auth::key_role) const;
-  /// A subject that a client could subscribe to.
+  /// A subject as the JWT libraries accept it: `>` may stand before its end.
   [[nodiscard]] std::string subject() const;
 
  private:

@@ -23,6 +23,7 @@ export_kind read_kind(const field& from) {
 /// Throws if one subject includes another. The first token of each names its group, and is not
 /// part of the subject.
 void refuse_included(std::vector<std::string> subjects, const char* error) {
+  std::erase_if(subjects, [](const auto& one) { return !protocol::is_valid_subscription(one); });
   std::ranges::sort(subjects);
   std::size_t comparisons = 0;
   for (const std::string& whole : subjects) {
@@ -123,7 +124,9 @@ activation_claims read_activation(const std::string& token, const import_claim& 
   require(found->subject == importer, "the activation token is for another account, in import",
           of.subject);
   require(found->kind == of.kind, "the activation token has another type, in import", of.subject);
-  require(protocol::includes(found->import_subject, of.subject),
+  const std::string& granted = found->import_subject;
+  require(granted == of.subject ||
+              (protocol::is_valid_subscription(granted) && protocol::includes(granted, of.subject)),
           "the activation token does not cover the subject of import", of.subject);
   return std::move(*found);
 }

@@ -28,6 +28,10 @@ std::optional<interface_address> parse_interface_address(std::string_view text) 
   std::uint8_t length = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), length);
   const bool whole = error == std::errc{} && end == digits.data() + digits.size();
+  // The length of `::ffff:10.0.0.0/104` includes the bits in front of the IPv4 address.
+  constexpr std::uint8_t mapped_bits = 96;
+  if (address->is_v4() && text.find(':') != std::string_view::npos && length >= mapped_bits)
+    length = static_cast<std::uint8_t>(length - mapped_bits);
   if (!whole || length > (address->is_v4() ? 32 : 128)) return std::nullopt;
   return interface_address{*address, length};
 }
