@@ -1,5 +1,6 @@
 #include "control/config/command_line.hh"
 
+#include "control/config/access_warnings.hh"
 #include "control/config/certificates.hh"
 #include "control/config/effective.hh"
 #include "control/config/flags/go_flags.hh"
@@ -106,6 +107,8 @@ command read_options_of(const parsed_flags& flags, const std::string& program, c
       said.append(program).append(": warning: ").append(note) += '\n';
     return {{}, "", 0, "", said + program + ": configuration file " + file + " is valid\n"};
   }
+  for (std::string& warning : access_warnings(result.run))
+    result.run.notes.push_back(std::move(warning));
   result.run.show_topology = is_on(flags, "topology");
   if (last_of(flags, "pass") != nullptr || last_of(flags, "auth") != nullptr)
     result.run.notes.emplace_back(

@@ -39,8 +39,8 @@ struct jetstream_options {
   bool is_on = false;
   std::string engine;     ///< the nats-server program; empty: search for it
   std::string store_dir;  ///< empty: below the temporary directory
-  std::string domain;
-  map passed;  ///< the other fields, which only the engine interprets
+  std::string domain;     ///< also without `is_on`
+  map passed;             ///< the other fields, which only the engine interprets
   /// `default_js_domain`: accounts, and the domain that their plain API calls go to.
   std::vector<std::pair<std::string, std::string>> default_domains;
   std::vector<engine_account> accounts;  ///< those of the block `accounts` that enable it
@@ -52,6 +52,8 @@ struct mqtt_options {
   std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no listener
   auth::listener_logins logins;
   bool has_tls = false;
+  bool verifies_clients = false;  ///< `verify` or `verify_and_map`
+  bool has_pins = false;
   bool maps_certificates = false;  ///< `verify_and_map`
   map passed;                      ///< the other fields, which only the engine interprets
 };

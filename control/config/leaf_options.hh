@@ -49,6 +49,7 @@ struct leaf_options {
   std::optional<tls_block> tls;
   std::string min_version;  ///< empty: any
   bool isolates = false;
+  bool allows_mqtt_subjects = false;  ///< all of `$MQTT.>` passes allow lists
   duration reconnect = std::chrono::seconds(1);
   std::vector<remote_hub> remotes;
   /// For remotes without a block `tls`: it trusts the authorities of the system.

@@ -31,15 +31,17 @@ std::string no_auth_user_conflict(const auth::rules& rules, const std::string& n
                : option + "not present as user in authorization block or account configuration";
 }
 
-/// Only a configuration without any option about logins opens the server.
-std::string open_door_conflict(const reading& read) {
-  const auth::rules& rules = read.into.authorization;
-  if (rules.required() || (!rules.mentioned && !read.has_accounts)) return "";
+/// Blocks that name no credential leave the server open. An empty list may have lost its users.
+std::string settle_open_server(reading& to) {
+  const auth::rules& rules = to.into.authorization;
+  if (rules.required() || (!rules.mentioned && !to.has_accounts)) return "";
   // The accounts of a hub may be for its leaf nodes alone.
-  if (!rules.mentioned && read.into.leaf.is_on()) return "";
-  return std::string(rules.mentioned ? "authorization names no user and no token"
-                                     : "accounts names no user") +
-         ": leave it out to admit every client";
+  if (to.has_empty_user_list && !to.into.leaf.is_on())
+    return "accounts names no user: leave the empty list out to admit every client";
+  to.note(std::string(rules.mentioned ? "authorization names no user and no token"
+                                      : "accounts names no user") +
+          ": the server is open, and every client may publish and subscribe to everything in $G");
+  return "";
 }
 
 std::string lame_duck_conflict(const lame_duck& leave) {
@@ -228,7 +230,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
         no_auth_user_conflict(run.authorization, run.websocket.port
                                                      ? run.authorization.over_websocket.no_auth_user
                                                      : ""),
-        open_door_conflict(to), interface_conflict(run), cluster_conflict(to, run.cluster),
+        settle_open_server(to), interface_conflict(run), cluster_conflict(to, run.cluster),
         system_account_conflict(to), account_name_conflict(run), control_conflict(run),
         services_conflict(run), discovery_conflict(run.discovery), place_workers(to, run)})
     if (!conflict.empty()) result.conflicts.push_back(std::move(conflict));

@@ -80,11 +80,19 @@ std::string one_short_line(std::string text) {
   return text;
 }
 
+/// A token begins with the encoding of `{"`.
+bool is_encrypted_response(const callout& of, std::string_view body) noexcept {
+  return of.xkey && !body.starts_with("eyJ");
+}
+
 response_claims open_response(const callout& of, const server_keys& keys, std::string_view body) {
   require(!body.empty(), "Auth callout violation: the response is empty");
+  const bool is_encrypted = is_encrypted_response(of, body);
+  require(is_encrypted || !of.xkey || of.allows_unencrypted_response,
+          "Auth callout violation: the response is not encrypted, which needs "
+          "allow_unencrypted_callout_responses: true");
   std::optional<std::string> opened;
-  if (of.xkey) {
-    require(!body.starts_with("eyJ"), "Auth callout violation: the response is not encrypted");
+  if (of.xkey && is_encrypted) {
     opened = keys.curve.open(body, *of.xkey);
     require(opened.has_value(), "Auth callout violation: the response cannot be decrypted");
   }
@@ -160,8 +168,8 @@ result<user_claims> read_response(const callout& of, const server_keys& keys, st
       throw invalid_token("Auth callout service returned an error: " +
                           one_short_line(response.error));
     // An encrypted response has already proved its sender.
-    require(of.account == nullptr || of.xkey || response.issuer == of.issuer ||
-                of.account->find_signing_key(response.issuer) != nullptr,
+    require(is_encrypted_response(of, body) || response.issuer == of.issuer ||
+                (of.account != nullptr && of.account->find_signing_key(response.issuer) != nullptr),
             "Auth callout signing key is unknown:", response.issuer);
 
     auto issued = decode_user(response.user_token);

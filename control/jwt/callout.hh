@@ -28,11 +28,12 @@ struct callout_server {
 
 /// One request to a service.
 struct callout {
-  std::string issuer;  ///< the key that is expected to sign the user token
+  std::string issuer;  ///< the key that is expected to sign the response and the user token
   /// In operator mode, the account of the service; null otherwise.
   std::shared_ptr<const auth::account_logins> account;
   std::optional<auth::public_key> xkey;
   std::string user_key = random_user_key();  ///< binds the response to this request
+  bool allows_unencrypted_response = false;  ///< despite `xkey`
 };
 
 struct callout_message {

@@ -17,7 +17,7 @@ struct tally {
   std::size_t hashed = 0;
   std::size_t keys = 0;
   std::size_t certified = 0;
-  std::size_t without = 0;  ///< users with neither password nor key: no client can log in as these
+  std::size_t without = 0;    ///< users with neither password nor key
   std::size_t unlimited = 0;  ///< users that may publish and subscribe to everything
 };
 
@@ -27,7 +27,7 @@ tally count(const auth::rules& rules) {
     if (one.key)
       ++found.keys;
     else if (one.password.empty())
-      ++(rules.kinds_by_certificate != 0 && !rules.single_user ? found.certified : found.without);
+      ++(rules.maps_certificate_to(one) ? found.certified : found.without);
     else if (auth::is_bcrypt(one.password))
       ++found.hashed;
     else
@@ -54,7 +54,9 @@ std::string client_access(const auth::rules& rules) {
   text += " (" + std::to_string(users.clear) + " by clear password, " +
           std::to_string(users.hashed) + " by bcrypt, " + std::to_string(users.keys) + " by nkey";
   if (users.certified > 0) text += ", " + std::to_string(users.certified) + " by certificate";
-  if (users.without > 0) text += ", " + std::to_string(users.without) + " by no login";
+  if (users.without > 0)
+    text += ", " + std::to_string(users.without) +
+            (rules.allows_users_without_password ? " by name alone" : " by no login");
   text += "), " + std::to_string(users.unlimited) + " without limits";
   if (!rules.no_auth_user.empty()) text += "; a client without credentials is one of them";
   return text;
@@ -119,7 +121,7 @@ std::vector<std::string> password_warnings(const config::options& options) {
   const tally users = count(options.authorization);
   // The words are nats-server's.
   if (users.clear > 0) warnings.emplace_back("Plaintext passwords detected, use nkeys or bcrypt");
-  if (users.without > 0)
+  if (users.without > 0 && !options.authorization.allows_users_without_password)
     warnings.push_back(count_of(users.without, "user has", "users have") +
                        " no password: no client can log in with such a name");
   return warnings;

@@ -30,6 +30,13 @@ std::vector<config::engine_account> engine_accounts_of(const jetstream_accounts&
   return made;
 }
 
+/// Knows no signing key, so it admits only users that the account's own key has signed.
+std::shared_ptr<const auth::account_logins> logins_without_token(const std::string& key) {
+  auto made = std::make_shared<auth::account_logins>();
+  made->key = key;
+  return made;
+}
+
 }  // namespace
 
 account_service::account_service(log& sink, snapshots& current, worker_pool& workers,
@@ -123,8 +130,7 @@ void account_service::publish(std::vector<accounts::account_change>& changes) {
         (jetstream_.domain.empty() && jetstream_.default_domains.empty()))
       continue;
     auto mapped = std::make_shared<accounts::account>(*each.defined);
-    config::add_domain_mappings(*mapped, jetstream_,
-                                jetstream_.is_on && mapped->claims->limits.enables_jetstream());
+    config::add_domain_mappings(*mapped, jetstream_, mapped->claims->limits.enables_jetstream());
     each.defined = std::move(mapped);
   }
   auto made = snapshots_.copy();
@@ -152,7 +158,11 @@ void account_service::apply(resolver_news news) {
     account_lookup result{nullptr, error};
     if (const auto id = table.id_of(key); id && error.empty()) {
       result.logins = table.find(*id)->logins;
-      usable_.emplace(result.logins->key, result.logins);
+      // Until the system account has a token, each login looks for one again.
+      if (result.logins == nullptr)
+        result.logins = logins_without_token(key);
+      else
+        usable_.emplace(result.logins->key, result.logins);
     }
     while (auto waiter = waiting_.extract(key))
       answers.emplace_back(std::move(waiter.mapped()), result);

@@ -73,18 +73,18 @@ authenticator::finding authenticator::look_at(const login_question& asked) const
 login_answer authenticator::judge(const login_question& asked) const {
   if (&deciding(asked) != this) return of_leaves_->judge(asked);
   const finding found = look_at(asked);
-  if (found.hash == nullptr) return answer(asked, found.user);
+  if (found.hash == nullptr) return answer(asked, found);
   const bool fits = is_password(*found.hash, *found.said);
-  if (!fits || found.user == nullptr) return answer(asked, nullptr);
+  if (!fits || found.user == nullptr) return answer(asked, {.reason = found.reason});
   proven_.add(*found.user, *found.said);
-  return answer(asked, found.user);
+  return answer(asked, found);
 }
 
 std::optional<login_answer> authenticator::judge_at_once(const login_question& asked) const {
   if (&deciding(asked) != this) return of_leaves_->judge_at_once(asked);
   const finding found = look_at(asked);
   if (found.hash != nullptr) return std::nullopt;
-  return answer(asked, found.user);
+  return answer(asked, found);
 }
 
 unsigned authenticator::bcrypt_cost(const login_question& asked) const {
@@ -109,14 +109,23 @@ bool authenticator::delegates(const login_question& asked, const login_answer& g
 /// The service never hears of its own users, not even of one with a wrong password.
 bool authenticator::may_call_out(const login_question& asked, const user* found) const {
   const std::string& claimed = asked.said.nkey.empty() ? asked.said.user : asked.said.nkey;
+  // Clients with a token and those without credentials have no name, so no list can name them.
+  const std::string& name = found != nullptr ? found->name : claimed;
   return asked.listener != listener_kind::route && rules_->callout && &deciding(asked) == this &&
-         std::ranges::count(rules_->callout->auth_users, found ? found->name : claimed) == 0;
+         (name.empty() || std::ranges::count(rules_->callout->auth_users, name) == 0);
 }
 
-login_answer authenticator::answer(const login_question& asked, const user* accepted) const {
-  if (accepted == nullptr)
-    return {asked.client, asked.attempt, generation_, verdict::refused, nullptr, {}};
-  return {asked.client, asked.attempt, generation_, verdict::accepted, kept(accepted), {}};
+const user* authenticator::guest_for(const login_question& asked) const {
+  const finding found = client_of(asked);
+  return found.is_guest ? found.user : nullptr;
+}
+
+login_answer authenticator::answer(const login_question& asked, const finding& found) const {
+  if (found.user != nullptr)
+    return {asked.client, asked.attempt, generation_, verdict::accepted, kept(found.user), {}};
+  login_answer refusal{asked.client, asked.attempt, generation_, verdict::refused, nullptr, {}};
+  refusal.reason = found.reason;
+  return refusal;
 }
 
 std::shared_ptr<const user> authenticator::kept(const user* accepted) const {
@@ -166,29 +175,44 @@ void authenticator::map_users(const authenticator* before, user_mapping& success
 
 authenticator::finding authenticator::client_of(const login_question& asked) const {
   const credentials& said = asked.said;
-  const bool is_websocket = asked.kind == websocket;
-  if (is_websocket && rules_->over_websocket.has_credentials())
+  if (asked.kind == websocket && rules_->over_websocket.has_credentials())
     return own_login(rules_->over_websocket, said);
   if (!by_key_.empty() && !said.nkey.empty()) return {signer_of(asked)};
   if (!rules_->users.empty()) {
     if ((rules_->kinds_by_certificate & asked.kind) != 0 && !rules_->single_user)
       return certified(asked);
-    const user* const guest = is_websocket ? websocket_anonymous_ : anonymous_;
-    // A leaf node gets all interest of its account, so `no_auth_user` is not for it.
-    const bool may_be_guest = asked.listener != listener_kind::leaf || guest == token_holder_.get();
-    if (said.empty() && guest != nullptr && may_be_guest) return {guest};
-    return named(said);
+    return said.empty() ? without_credentials(asked) : named(said);
   }
   if (rules_->token.empty()) return {};
   return compare(*token_holder_, rules_->token, said.token);
 }
 
+authenticator::finding authenticator::without_credentials(const login_question& asked) const {
+  const bool is_websocket = asked.kind == websocket ||
+                            (asked.kind == leafnode_websocket && rules_->allows_leaf_no_auth_user);
+  const user* const guest = is_websocket ? websocket_anonymous_ : anonymous_;
+  // A leaf node gets all interest of its account, so by default `no_auth_user` is not for it.
+  const bool needs_option = asked.listener == listener_kind::leaf && guest != token_holder_.get() &&
+                            !rules_->allows_leaf_no_auth_user;
+  if (guest != nullptr && !needs_option) return {.user = guest, .is_guest = true};
+  finding refusal = named(asked.said);
+  if (guest != nullptr || (asked.kind == leafnode_websocket && websocket_anonymous_ != nullptr))
+    refusal.reason =
+        "no_auth_user applies to leaf nodes only with leafnodes { allow_no_auth_user: true }";
+  return refusal;
+}
+
+authenticator::finding authenticator::by_password(const user& one, const secret& said) const {
+  if (!one.password.empty() || !said.empty()) return compare(one, one.password, said);
+  if (rules_->allows_users_without_password) return {&one};
+  return {.reason = "The user has no password, which needs allow_users_without_password: true"};
+}
+
 authenticator::finding authenticator::own_login(const listener_logins& by,
                                                 const credentials& said) const {
   if (!by.token.empty()) return compare(by.holder, by.token, said.token);
-  finding found = compare(by.holder, by.holder.password, said.password);
-  if (said.user != by.holder.name) found.user = nullptr;
-  return found;
+  const finding found = by_password(by.holder, said.password);
+  return said.user == by.holder.name ? found : finding{nullptr, found.hash, found.said};
 }
 
 const user* authenticator::signer_of(const login_question& asked) const {
@@ -237,9 +261,11 @@ authenticator::finding authenticator::certified(const login_question& asked) con
 authenticator::finding authenticator::named(const credentials& said) const {
   const auto known = by_name_.find(said.user);
   const user* const one = known == by_name_.end() || said.user.empty() ? nullptr : known->second;
-  const finding found = one == nullptr ? finding{} : compare(*one, one->password, said.password);
+  const bool has_no_login =
+      one == nullptr || (one->password.empty() && rules_->maps_certificate_to(*one));
+  const finding found = has_no_login ? finding{} : by_password(*one, said.password);
   if (found.user != nullptr || found.hash != nullptr || usual_hash_.empty()) return found;
-  return {nullptr, &usual_hash_, &said.password};
+  return {nullptr, &usual_hash_, &said.password, found.reason};
 }
 
 authenticator::finding authenticator::compare(const user& one, const secret& kept,

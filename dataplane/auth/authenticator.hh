@@ -34,6 +34,8 @@ class authenticator {
   [[nodiscard]] bool delegates(const login_question&) const;
   /// Whether an auth callout decides in place of this answer of judge().
   [[nodiscard]] bool delegates(const login_question&, const login_answer&) const;
+  /// returns: the `no_auth_user` that stands in for missing credentials; null if none does.
+  [[nodiscard]] const user* guest_for(const login_question&) const;
   [[nodiscard]] const rules& configured() const noexcept { return *rules_; }
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }
   /// From the greeting to the answer.
@@ -50,6 +52,8 @@ class authenticator {
     const auth::user* user = nullptr;  ///< null: refused, also when the hash fits
     const secret* hash = nullptr;      ///< to compute before the answer; null: there is an answer
     const secret* said = nullptr;      ///< what to compute it of
+    std::string_view reason{};         ///< of a refusal that an option would prevent
+    bool is_guest = false;             ///< the client has no credentials
   };
   /// returns: the one with the users of this listener.
   [[nodiscard]] const authenticator& deciding(const login_question& asked) const noexcept {
@@ -59,13 +63,15 @@ class authenticator {
   [[nodiscard]] finding look_at(const login_question&) const;
   [[nodiscard]] bool may_call_out(const login_question&, const user* found) const;
   [[nodiscard]] finding client_of(const login_question&) const;
+  [[nodiscard]] finding without_credentials(const login_question&) const;
+  [[nodiscard]] finding by_password(const user&, const secret& said) const;
   [[nodiscard]] finding own_login(const listener_logins&, const credentials&) const;
   [[nodiscard]] const user* signer_of(const login_question&) const;
   [[nodiscard]] const user* holder_of(const certified_names&, connection_kind) const;
   [[nodiscard]] finding certified(const login_question&) const;
   [[nodiscard]] finding named(const credentials&) const;
   [[nodiscard]] finding compare(const user&, const secret& kept, const secret& said) const;
-  [[nodiscard]] login_answer answer(const login_question&, const user*) const;
+  [[nodiscard]] login_answer answer(const login_question&, const finding&) const;
   /// returns: the user with that name or that key; null: there is none.
   [[nodiscard]] const user* namesake(const user&) const;
   [[nodiscard]] std::shared_ptr<const user> kept(const user*) const;

@@ -112,11 +112,18 @@ struct rules {
   bool by_tokens = false;   ///< operator mode: every client needs a user token
   secret default_sentinel;  ///< the user token of clients without one
   std::optional<callout_rules> callout;
-  /// The users of leaf nodes; null: they log in as clients do, but never as `no_auth_user`.
+  /// The users of leaf nodes; null: they log in as clients do.
   std::shared_ptr<const rules> leaf;
+  bool allows_users_without_password = false;         ///< such a user logs in by its name alone
+  bool allows_leaf_no_auth_user = false;              ///< `no_auth_user` applies to leaf nodes too
+  bool allows_unencrypted_callout_responses = false;  ///< although the service has an xkey
 
   [[nodiscard]] bool required() const noexcept {
     return !token.empty() || !users.empty() || by_tokens || callout.has_value();
+  }
+  /// Whether a certificate can name this user on some listener. Its name alone is then no login.
+  [[nodiscard]] bool maps_certificate_to(const user& one) const noexcept {
+    return (kinds_by_certificate & one.connection_kinds) != 0 && !single_user;
   }
   /// Whether clients without credentials may do everything.
   [[nodiscard]] bool is_open() const noexcept { return !required() || admits_anonymous; }

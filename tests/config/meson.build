@@ -5,7 +5,7 @@ test('config', executable('config_test', 'accounts_test.cc', 'cluster_test.cc',
   'command_line_test.cc', 'cpu_list_test.cc',
   'duration_test.cc', 'effective_test.cc', 'file_reader_test.cc', 'host_port_test.cc',
   'open_door_test.cc', 'openness_test.cc', 'option_list_test.cc', 'reload_test.cc',
-  'resolve_test.cc', 'samples.cc', 'account_links_test.cc',
+  'resolve_test.cc', 'samples.cc', 'account_links_test.cc', 'access_warnings_test.cc',
   cpp_args: test_args,
   dependencies: [config_dep, login_dep, base_dep, gtest_dep, gmock_dep],
   override_options: in_test_groups),
@@ -30,3 +30,7 @@ test('config_many_users', find_program('python3'), args: files('many_users_test.
 
 test('config_accounts', find_program('python3'), args: files('accounts_oracle_test.py'),
   env: pages_environment, depends: [wirebird_exe], suite: 'system', timeout: 300)
+
+test('config_setups', find_program('python3'), args: files('setups_test.py'),
+  env: pages_environment, depends: [wirebird_exe, control_exe, client_exe], suite: 'system',
+  timeout: 300)

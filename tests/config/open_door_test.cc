@@ -1,6 +1,6 @@
 // S16: files and flags about logins, drawn at random. A client without credentials may connect
-// where the configuration has no option about logins. Where it has one, only `no_auth_user` admits
-// it.
+// where the configuration names no credential, not even an empty one. Otherwise only `no_auth_user`
+// admits it.
 #include "control/config/command_line.hh"
 #include "dataplane/auth/authenticator.hh"
 
@@ -38,8 +38,9 @@ class generator {
     drawn made;
     std::set<std::string> listed;
     if (chance(70)) {
-      made.mentions_logins = true;
       made.file += block(listed);
+      for (const char* const key : {"user", "pass", "token", "usres"})
+        if (made.file.find(key) != std::string::npos) made.mentions_logins = true;
     }
     if (chance(30)) {
       const std::string name = pick({"a", "b", "nobody"});
@@ -51,7 +52,7 @@ class generator {
     if (chance(10)) {
       made.file += pick({"accounts {}\n", "accounts { SYS: {users: [{user: s, pass: s}]} }\n",
                          "tls {}\n", "system_account: SYS\n", "trusted_keys: x\n"});
-      made.mentions_logins = true;
+      if (!made.file.ends_with("accounts {}\n")) made.mentions_logins = true;
     } else if (chance(10)) {
       // As with nats-server, users of the system account alone ask no other client to log in.
       made.file += "accounts { $SYS: {users: [{user: s, pass: s}]} }\n";

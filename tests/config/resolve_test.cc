@@ -152,8 +152,7 @@ TEST(resolve, options_of_missing_features_that_ask_for_nothing_are_accepted) {
 }
 
 TEST(resolve, missing_features_that_keep_clients_out_cannot_be_ignored) {
-  for (const char* guard :
-       {"tls {ocsp_peer: true}", "accounts {A: {users: []}}", "accounts [A]", "operator: x"}) {
+  for (const char* guard : {"tls {ocsp_peer: true}", "accounts {A: {users: []}}", "operator: x"}) {
     const command result = read(std::string(guard) + "\nignore_unsupported: true", {});
     EXPECT_FALSE(result.run) << guard;
     EXPECT_EQ(result.exit_code, 1);
@@ -182,11 +181,11 @@ TEST(resolve, authorization_block_with_empty_credentials_is_refused) {
   }
 }
 
-TEST(resolve, authorization_block_without_users_does_not_start) {
+TEST(resolve, authorization_block_without_credentials_starts_with_a_warning) {
   for (const char* half : {"", "timeout: 1", "permissions: {publish: x}"}) {
     const command result = read("authorization { " + std::string(half) + " }", {});
-    EXPECT_FALSE(result.run) << half;
-    EXPECT_EQ(result.exit_code, 1) << half;
+    ASSERT_TRUE(result.run) << half;
+    EXPECT_EQ(result.run->notes.size(), 1U) << half;
   }
 }
 

@@ -150,6 +150,7 @@ written_account read_account_block(reading& to, const std::string& name, const m
     else
       to.unknown(field);
     ignore_faulty_field(to, first_error, field.key, made);
+    if (is_named("users", field.key) && members.users.empty()) to.has_empty_user_list = true;
   }
   for (auth::user& each : members.users) {
     each.account = name;

@@ -1,6 +1,7 @@
 #include "control/config/engine/domains.hh"
 
 #include "control/config/engine/derivation.hh"
+#include "control/config/rows/jetstream.hh"
 
 #include <algorithm>
 #include <memory>
@@ -13,7 +14,8 @@
 namespace wirebird::config {
 
 void add_domain_mappings(accounts::account& account, const jetstream_options& jetstream,
-                         bool has_jetstream) {
+                         bool enables_jetstream) {
+  const bool has_jetstream = enables_jetstream && (jetstream.is_on || !jetstream.domain.empty());
   std::string domain = has_jetstream ? jetstream.domain : "";
   for (const auto& [name, usual] : jetstream.default_domains)
     if (!has_jetstream && name == account.name) domain = usual;
@@ -37,8 +39,10 @@ accounts::account_list with_domain_mappings(const options& run) {
     all.insert(all.begin(), std::make_shared<const accounts::account>(
                                 accounts::account{.name = std::string(accounts::global_name)}));
   std::set<std::string> enabled;
-  if (run.jetstream.is_on)
-    for (const engine_account& one : jetstream_accounts(run)) enabled.insert(one.name);
+  for (const engine_account& one : jetstream_accounts(run)) enabled.insert(one.name);
+  // `$G` has JetStream by default only where this server or its cluster can store streams.
+  if (!run.jetstream.is_on && !has_clustered_engine(run))
+    enabled.erase(std::string(accounts::global_name));
   for (auto& one : all) {
     accounts::account changed = *one;
     add_domain_mappings(changed, run.jetstream, enabled.contains(one->name));

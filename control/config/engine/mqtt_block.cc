@@ -48,10 +48,15 @@ void read_mqtt_logins(reading& to, const entry& one) {
 }
 
 void note_mqtt_tls(const map& tls, mqtt_options& into) {
+  const auto has = [&tls](std::string_view names) {
+    return std::ranges::any_of(tls, [names](const entry& field) {
+      return is_named(names, field.key) && !is_nothing(field.content);
+    });
+  };
   into.has_tls = true;
-  into.maps_certificates = std::ranges::any_of(tls, [](const entry& field) {
-    return is_named("verify_and_map", field.key) && !is_nothing(field.content);
-  });
+  into.verifies_clients = has("verify verify_and_map");
+  into.has_pins = has("pinned_certs");
+  into.maps_certificates = has("verify_and_map");
 }
 
 }  // namespace

@@ -141,6 +141,27 @@ std::string jetstream_conflict(const options& run) {
   return run.cluster.name.empty() ? "jetstream cluster requires `cluster.name` to be set" : "";
 }
 
+/// A server without JetStream still belongs to a domain, whose other servers store the streams.
+/// The other fields stay unread.
+void read_domain_of_others(reading& to, const reading::engine_entries& given) {
+  jetstream_options& into = to.into.jetstream;
+  for (const entry& block : given.jetstream) {
+    const map* const fields = block.content.as<map>();
+    if (fields == nullptr) continue;
+    for (const entry& field : *fields) {
+      if (!is_named("domain", field.key)) continue;
+      if (const auto* const name = field.content.as<std::string>(); name && is_domain_name(*name))
+        into.domain = *name;
+      else
+        to.without_effect(field, "it is not a valid name for a JetStream domain");
+    }
+  }
+  if (into.domain.empty()) return;
+  for (const entry& one : given.accounts)
+    if (enables_jetstream(one.content) && one.key != to.into.system_account)
+      into.accounts.push_back({one.key});
+}
+
 /// Reads the deferred entries, with the errors going to `to`.
 void read_engine_entries(reading& to, const reading::engine_entries& given) {
   options& run = to.into;
@@ -151,6 +172,8 @@ void read_engine_entries(reading& to, const reading::engine_entries& given) {
     for (const entry& one : given.accounts) read_account_jetstream(to, one);
     if (std::string conflict = jetstream_conflict(run); !conflict.empty())
       to.error(std::move(conflict));
+  } else {
+    read_domain_of_others(to, given);
   }
   for (const entry& one : given.mqtt)
     if (asks_for_mqtt(one)) read_mqtt_block(to, one);
@@ -163,8 +186,9 @@ bool is_encryption_key(const entry& field) {
 }
 
 std::optional<value> jetstream_value(const options& of) {
-  if (!of.jetstream.is_on) return std::nullopt;
+  if (!of.jetstream.is_on && of.jetstream.domain.empty()) return std::nullopt;
   map fields;
+  if (!of.jetstream.is_on) put(fields, "enabled", false);
   if (!of.jetstream.store_dir.empty()) put(fields, "store_dir", of.jetstream.store_dir);
   if (!of.jetstream.domain.empty()) put(fields, "domain", of.jetstream.domain);
   for (entry field : of.jetstream.passed) {
@@ -265,13 +289,14 @@ void settle_jetstream(reading& to) {
     run.jetstream = std::move(off);
     run.mqtt = {};
   }
+  if (run.mqtt.maps_certificates) run.authorization.kinds_by_certificate |= auth::mqtt;
   if (run.jetstream.is_on) {
     to.no_system_account = false;  // JetStream needs one, so nats-server makes one as well
     return;
   }
   if (!given.store_dirs.empty() && !is_nothing(given.store_dirs.back().content))
     to.without_effect(given.store_dirs.back(), "jetstream is not enabled");
-  if (!given.accounts.empty())
+  if (!given.accounts.empty() && run.jetstream.domain.empty())
     to.note(
         "jetstream in an account has no effect: other servers of the cluster store the streams");
 }

@@ -186,6 +186,12 @@ constexpr std::array leaf_table{
            {"block: see Leaf Authorization", flag_kind::text, read_leaf_login, leaf_login},
            judged_by(judge_leaf_login, "changes"),
            "Users of leaf nodes (default: those of clients)"},
+    option{"allow_no_auth_user", "", "",
+           as_boolean<&options::authorization, &auth::rules::allows_leaf_no_auth_user>, refused,
+           "A leaf node without credentials logs in as no_auth_user"},
+    option{"allow_mqtt_subjects", "", "",
+           as_boolean<&options::leaf, &leaf_options::allows_mqtt_subjects>, refused,
+           "All $MQTT subjects pass the allow lists of leaf connections"},
     option{"tls",
            "",
            "",
@@ -274,6 +280,7 @@ void settle_leaf_logins(options& run) {
   auto own = std::make_shared<auth::rules>();
   own->users = run.leaf.users;
   own->kinds_by_certificate = certified;
+  own->allows_users_without_password = run.authorization.allows_users_without_password;
   own->timeout = run.leaf.login_time();
   run.authorization.leaf = std::move(own);
 }

@@ -12,6 +12,17 @@ constexpr std::int64_t int32_most = std::numeric_limits<std::int32_t>::max();
 constexpr number_rule usual_if_zero{unusual::zero_is_default};
 constexpr number_rule unlimited_below_zero{unusual::negative_has_no_limit};
 
+constexpr value_type connection_count =
+    as_number<unlimited_below_zero, &options::limits, &client_limits::max_connections>;
+
+void read_max_connections(reading& to, const entry& one) {
+  connection_count.read(to, one);
+  if (const auto* const number = one.content.as<std::int64_t>(); number != nullptr && *number <= 0)
+    to.note("max_connections: " + std::to_string(*number) + " means " +
+            (*number == 0 ? "the default limit" : "no limit") +
+            " here, whereas nats-server 2.15 admits no client with it");
+}
+
 void read_max_sub_tokens(reading& to, const entry& one) {
   constexpr std::int64_t most = 255;
   const auto number = to.integer(one.content);
@@ -44,9 +55,13 @@ void judge_max_sub_tokens(reload_plan& plan, const options& now, const options& 
 }
 
 constexpr std::array limit_table{
-    option{"max_connections max_conn", "", "",
-           as_number<unlimited_below_zero, &options::limits, &client_limits::max_connections>,
-           applied, "Clients at the same time"},
+    option{
+        "max_connections max_conn",
+        "",
+        "",
+        {connection_count.name, flag_kind::number, read_max_connections, connection_count.current},
+        applied,
+        "Clients at the same time"},
     option{"max_subscriptions max_subs", "", "",
            as_number<number_rule{unusual::both_have_no_limit}, &options::limits,
                      &client_limits::max_subscriptions>,

@@ -61,6 +61,7 @@ class reading {
   bool asked_idle = false;                ///< a strategy was given
   bool any_core = false;                  ///< workers may run on any core
   bool has_accounts = false;              ///< there is a block `accounts`, maybe an empty one
+  bool has_empty_user_list = false;       ///< in an account
   bool no_system_account = false;         ///< the default system account is not wanted
   std::vector<user_list> account_users;
   std::string error_without_system_account;  ///< about an option that needs one; empty: none does

@@ -66,6 +66,7 @@ std::shared_ptr<const broker::leaf_rules> leaf_rules_of(const config::options& o
   static_cast<void>(use_advertised(from.advertise, made->advertised_host, made->advertised_port));
   made->min_version = from.min_version;
   made->isolates = from.isolates;
+  made->allows_mqtt_subjects = from.allows_mqtt_subjects;
   made->cluster = options.cluster.name;
   for (const config::remote_hub& each : from.remotes)
     if (!each.is_disabled) made->remotes.emplace(each.key, leaf_remote_of(each));

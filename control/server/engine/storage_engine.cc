@@ -133,7 +133,6 @@ std::string storage_engine::listen(transport& connections,
 
 void storage_engine::describe(protocol::server_info& identity) const {
   identity.jetstream = true;
-  identity.domain = options_.jetstream.domain;
   identity.api_level = terms_.version.api_level();
   // Clients choose JetStream features by this number.
   if (options_.reported_version.empty() &&

@@ -72,6 +72,10 @@ void token_logins::begin(const job_pointer& next) {
   const auth::rules& rules = next->by->configured();
   if (!rules.by_tokens && rules.callout) {
     asked.said.jwt = {};  // as in nats-server, a service gets only a token that was verified
+    if (const auth::user* const guest = next->by->guest_for(asked)) {
+      (guest->key ? asked.said.nkey : asked.said.user) = guest->name;
+      asked.said.password = guest->password;
+    }
     next->callout = {rules.callout->issuer, nullptr, rules.callout->xkey};
     next->callout_account = rules.callout->account;
     return call_out(next);
@@ -130,7 +134,8 @@ void token_logins::on_account(const job_pointer& next, const account_lookup& fou
 }
 
 void token_logins::call_out(const job_pointer& next) {
-  const jwt::callout& request = *next->callout;  // NOLINT(bugprone-unchecked-optional-access)
+  jwt::callout& request = *next->callout;  // NOLINT(bugprone-unchecked-optional-access)
+  request.allows_unencrypted_response = next->by->configured().allows_unencrypted_callout_responses;
   const duration timeout = next->by->login_time(auth::standard);
   const duration now = time_since_1970();
   auto message =

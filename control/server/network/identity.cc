@@ -16,6 +16,7 @@ protocol::server_info new_identity(const config::options& options, const jwt::se
   identity.server_id = keys.signing.public_text();
   identity.server_name = options.server_name.empty() ? identity.server_id : options.server_name;
   if (options.cluster.port) identity.cluster = options.cluster.name;
+  identity.domain = options.jetstream.domain;
   identity.version =
       options.reported_version.empty() ? config::nats_version : options.reported_version;
   identity.go = "none";  // clients do not use it, but expect the key

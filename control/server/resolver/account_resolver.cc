@@ -53,6 +53,10 @@ std::string account_resolver::open(const preload& tokens) {
        .on_warning = [this](std::string text) { report(log_level::warning, std::move(text)); }});
   if (!error.empty()) return error;
   apply_preload(tokens, true);
+  if (awaits_first_token(system_account_))
+    report(log_level::warning,
+           "The system account has no JWT yet: until it is pushed or found, every user that the "
+           "account's own key has signed may log in");
   if (auth::read_nkey(auth::key_role::account, system_account_)) need_at_once(system_account_);
   return "";
 }
@@ -112,6 +116,14 @@ void account_resolver::note_jetstream(const jwt::account_claims& claims) {
 bool account_resolver::is_needed(std::string_view key) const {
   return loaded_.find(key) != nullptr || loaded_.is_imported(key) || logins_.contains(key) ||
          lookups_.contains(key) || wanted_.contains(key);
+}
+
+/// A token that is expired, damaged or only out of reach may hold revocations. So there must be no
+/// trace of one, in a resolver that would have kept it.
+bool account_resolver::awaits_first_token(const std::string& key) const {
+  return key == system_account_ && options_.kind == resolver_kind::full &&
+         !trust_.has_strict_operator() && !store_.knows(key) &&
+         find_preloaded(preloaded_, key) == nullptr && store_.directory()->lacks(key);
 }
 
 account_resolver::verdict account_resolver::offer(std::string_view token, std::string_view key,
@@ -285,7 +297,7 @@ void account_resolver::answer_logins(instant now) {
       continue;
     }
     if (waiting.error.empty()) waiting.error = "fetching jwt timed out";
-    news_.answers.emplace_back(key, is_loaded ? "" : waiting.error);
+    news_.answers.emplace_back(key, is_loaded || awaits_first_token(key) ? "" : waiting.error);
     next = logins_.erase(next);
   }
 }

@@ -27,7 +27,8 @@ using jetstream_accounts = std::map<std::string, jwt::jetstream_limits, std::les
 struct resolver_news {
   std::vector<std::pair<log_level, std::string>> lines;
   std::vector<accounts::account_change> changes;
-  /// Accounts that logins have asked for, each with an error or an empty text.
+  /// Accounts that logins have asked for, each with an error or an empty text. Only the system
+  /// account can succeed without a token, so that its users can push the first one.
   std::vector<std::pair<std::string, std::string>> answers;
   std::optional<jetstream_accounts> jetstream;  ///< set if it has changed
 
@@ -111,6 +112,7 @@ class account_resolver {
   void adopt_file(std::string_view key);
   void note_jetstream(const jwt::account_claims&);
   [[nodiscard]] bool is_needed(std::string_view key) const;
+  [[nodiscard]] bool awaits_first_token(const std::string& key) const;
   /// These two return why the account is not usable, or an empty text.
   std::string activate(jwt::account_claims);
   [[nodiscard]] std::string load_stored(const std::string& key);

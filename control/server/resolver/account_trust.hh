@@ -22,6 +22,7 @@ class account_trust {
   /// must describe; empty: any. `subject`, if not null, gets the account of a token that decodes.
   jwt::result<jwt::account_claims> verify(std::string_view token, std::string_view key,
                                           std::string* subject = nullptr) const;
+  [[nodiscard]] bool has_strict_operator() const noexcept { return !strict_operators_.empty(); }
 
  private:
   std::map<std::string, bool, std::less<>> signers_;  ///< whether its operator is strict

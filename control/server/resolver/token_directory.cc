@@ -106,6 +106,12 @@ token_directory::file token_directory::read(std::string_view key) const {
   return read_file(token_file_name(key, token_suffix));
 }
 
+bool token_directory::lacks(std::string_view key) const {
+  const std::string name = token_file_name(key, token_suffix);
+  struct stat status {};
+  return fstatat(descriptor_, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
+}
+
 std::optional<std::string> token_directory::read_deleted(std::string_view key) const {
   file found = read_file(token_file_name(key, deleted_suffix));
   if (!found.error.empty()) return std::nullopt;

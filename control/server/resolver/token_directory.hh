@@ -32,6 +32,8 @@ class token_directory {
   /// Calls `visit` with the key of each token file, and removes what interrupted writes have left.
   [[nodiscard]] std::string list(const std::function<void(std::string_view key)>& visit) const;
   [[nodiscard]] file read(std::string_view key) const;
+  /// Whether there is certainly no `KEY.jwt`, not even an unreadable one.
+  [[nodiscard]] bool lacks(std::string_view key) const;
   /// returns: nothing if there is no readable `KEY.jwt.deleted`.
   [[nodiscard]] std::optional<std::string> read_deleted(std::string_view key) const;
   /// Replaces the file atomically. `is_durable`: it is on the disk when the call returns.

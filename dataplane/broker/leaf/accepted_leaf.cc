@@ -129,9 +129,10 @@ void accepted_leaf::admit(account_state& account, instant now) {
   info.remote_account = account.name;
   if (const auth::permissions* const may =
           user_ != nullptr && user_->may ? &*user_->may : nullptr) {
-    permissions_.set_user(may);
-    info.import_rules = as_subject_rules(may->subscribe);
-    info.export_rules = as_subject_rules(may->publish);
+    const auth::permissions& applied = permissions_.set_user(
+        *may, rules().allows_mqtt_subjects ? mqtt_subjects::all : mqtt_subjects::deliveries);
+    info.import_rules = as_subject_rules(applied.subscribe);
+    info.export_rules = as_subject_rules(applied.publish);
     if (may->responses) {
       info.export_rules.allow.clear();  // or the peer would hold back the replies
       replies_ = std::make_unique<reply_permits>(*may->responses, state_.secret);

@@ -107,7 +107,6 @@ void accepted_leaf::follow(std::shared_ptr<const auth::user> user, instant now) 
   if ((user == nullptr ? none : user->may) != (user_ == nullptr ? none : user_->may))
     return close_for({}, "Permissions Changed", now);
   user_ = std::move(user);
-  if (user_ != nullptr && user_->may) permissions_.set_user(&*user_->may);
 }
 
 void accepted_leaf::follow_token(instant now) {

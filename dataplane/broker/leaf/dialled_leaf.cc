@@ -3,9 +3,23 @@
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/leaf/leaves.hh"
 
+#include <array>
 #include <utility>
 
 namespace wirebird::broker {
+
+namespace {
+
+/// What a hub permits beyond the allow lists in its INFO. Wirebird lists all that it permits, and
+/// an older nats-server may close the connection for any other subject.
+mqtt_subjects unlisted_mqtt_subjects(const protocol::leaf_info& hub, const leaf_rules& own) {
+  if (own.allows_mqtt_subjects) return mqtt_subjects::all;
+  const auto version = protocol::read_version(hub.version);
+  const bool exempts = hub.go.starts_with("go") && version && *version >= std::array{2U, 14U, 0U};
+  return exempts ? mqtt_subjects::deliveries : mqtt_subjects::none;
+}
+
+}  // namespace
 
 std::string_view read_first_info(std::string_view json, protocol::leaf_info& info) {
   if (!protocol::read_info(json, info)) return "malformed INFO";
@@ -92,7 +106,8 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
   is_reported_ = leaves_.sink().on_route_opened(name());
   if (!is_reported_) return close_for({}, "Too Many Events", now);
   const std::unique_ptr<protocol::leaf_info> first = std::move(first_);
-  permissions_.learn(confirmation.import_rules, confirmation.export_rules);
+  permissions_.learn(confirmation.import_rules, confirmation.export_rules,
+                     unlisted_mqtt_subjects(*first, rules()));
   permissions_.deny_incoming(remote_rules_.denied_imports);
   permissions_.deny_outgoing(remote_rules_.denied_exports);
   output_form_.remote_account = confirmation.remote_account.substr(0, control_line_bytes_max);

@@ -5,6 +5,7 @@
 #include "protocol/subject_sets.hh"
 
 #include <algorithm>
+#include <utility>
 
 namespace wirebird::broker {
 
@@ -68,6 +69,17 @@ bool permits_some(const auth::permission& rules, std::string_view subject, std::
          std::ranges::none_of(rules.deny, covers);
 }
 
+void allow_mqtt_subjects(auth::permissions& may, mqtt_subjects which) {
+  const auto extend = [which](std::vector<auth::subject_rule>& list) {
+    if (which == mqtt_subjects::all) list.push_back({"$MQTT.>", {}});
+    if (which == mqtt_subjects::deliveries)
+      list.insert(list.end(), {{"$MQTT.sub.*", {}}, {"$MQTT.deliver.pubrel.*", {}}});
+  };
+  // An empty list allows everything, except that `allow_responses` limits it to replies.
+  if (!may.publish.allow.empty() || may.responses) extend(may.publish.allow);
+  if (!may.subscribe.allow.empty()) extend(may.subscribe.allow);
+}
+
 }  // namespace
 
 protocol::subject_rules as_subject_rules(const auth::permission& rules) {
@@ -81,12 +93,19 @@ protocol::subject_rules as_subject_rules(const auth::permission& rules) {
   return {texts(rules.allow), texts(rules.deny)};
 }
 
+const auth::permissions& leaf_permissions::set_user(auth::permissions may, mqtt_subjects added) {
+  allow_mqtt_subjects(may, added);
+  user_ = std::make_unique<const auth::permissions>(std::move(may));
+  return *user_;
+}
+
 void leaf_permissions::learn(const protocol::subject_rules& imports,
-                             const protocol::subject_rules& exports) {
+                             const protocol::subject_rules& exports, mqtt_subjects added) {
   append_rules(learnt_.subscribe.allow, imports.allow, true);
   append_rules(learnt_.subscribe.deny, imports.deny, false);
   append_rules(learnt_.publish.allow, exports.allow, true);
   append_rules(learnt_.publish.deny, exports.deny, false);
+  allow_mqtt_subjects(learnt_, added);
 }
 
 void leaf_permissions::deny_incoming(std::span<const std::string> subjects) {

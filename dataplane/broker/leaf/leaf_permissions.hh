@@ -5,6 +5,7 @@
 #include "protocol/route/info.hh"
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -16,6 +17,13 @@ enum class jetstream_border : std::uint8_t {
   none,     ///< the connection joins two parts of one JetStream
   api,      ///< `$JS.API.>`, `$KV.>` and `$OBJ.>`
   cluster,  ///< those, and `$JSC.>` and `$NRG.>` of the system account
+};
+
+/// Which subjects below `$MQTT.` are added to the allow lists of a leaf connection.
+enum class mqtt_subjects : std::uint8_t {
+  none,
+  deliveries,  ///< those on which sessions receive their messages of QoS 1 and 2
+  all,
 };
 
 /// returns: the rules as INFO has them; a rule for a queue group is `SUBJECT QUEUE`.
@@ -32,10 +40,11 @@ class leaf_permissions final : public link_filter {
     violation,  ///< of the user's permissions
   };
 
-  /// The connection was accepted for this user; null: everything is permitted. It outlives this.
-  void set_user(const auth::permissions* may) noexcept { user_ = may; }
+  /// The connection was accepted for a user with permissions. returns: those that now apply.
+  const auth::permissions& set_user(auth::permissions, mqtt_subjects);
   /// The connection was dialled, and the peer has told its permissions.
-  void learn(const protocol::subject_rules& imports, const protocol::subject_rules& exports);
+  void learn(const protocol::subject_rules& imports, const protocol::subject_rules& exports,
+             mqtt_subjects);
   void deny_incoming(std::span<const std::string> subjects);
   void deny_outgoing(std::span<const std::string> subjects);
   void set_border(jetstream_border border) noexcept { border_ = border; }
@@ -52,8 +61,8 @@ class leaf_permissions final : public link_filter {
   /// Whether the border keeps back all that the subject matches.
   [[nodiscard]] bool is_behind_border(std::string_view subject) const noexcept;
 
-  const auth::permissions* user_ = nullptr;
-  auth::permissions learnt_;  ///< of this server's user on the other side
+  std::unique_ptr<const auth::permissions> user_;  ///< null: everything is permitted
+  auth::permissions learnt_;                       ///< of this server's user on the other side
   auth::permission incoming_;
   auth::permission outgoing_;
   jetstream_border border_ = jetstream_border::api;

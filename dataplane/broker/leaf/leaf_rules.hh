@@ -43,6 +43,8 @@ struct leaf_rules {
   std::string min_version;  ///< empty: any
   bool isolates = false;    ///< leaf nodes do not learn each other's interest
 
+  bool allows_mqtt_subjects = false;  ///< all of `$MQTT.>` passes allow lists, in both roles
+
   std::string cluster;  ///< the configured name; empty: none, or one that was drawn
   std::map<std::string, leaf_remote, std::less<>> remotes;  ///< by plane::dial_route::remote
   /// Replaces the secret in `jwt` (a credentials file) or `nkey` (a seed) by its public part, and

@@ -7,6 +7,7 @@
 #include "dataplane/broker/subjects/account.hh"
 
 #include <algorithm>
+#include <utility>
 
 namespace wirebird::broker {
 
@@ -170,6 +171,16 @@ bool leaf_session::is_own_loop_subject(std::string_view subject) const {
          subject == loop_subject(server_.identity->server_id, *only_account());
 }
 
+/// nats-server sends these subjects whatever the allow lists say, so they close no connection.
+bool leaf_session::report_if_mqtt(std::string_view subject) {
+  if (!subject.starts_with("$MQTT.")) return false;
+  if (!rules().allows_mqtt_subjects && !std::exchange(has_reported_mqtt_, true))
+    state_.events.on_client_error(
+        identity(), "Permissions keep back " + quoted(subject.substr(0, leaf_name_bytes_max / 4)) +
+                        ": it passes allow lists with leafnodes { allow_mqtt_subjects: true }");
+  return true;
+}
+
 void leaf_session::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
   if (is_own_loop_subject(op.subject)) {
     state_.counts.leaf_loops.add();
@@ -177,7 +188,9 @@ void leaf_session::on_subscribe(const protocol::route_subscribe_op& op, instant 
                       ". Delaying attempt to reconnect for 30s",
                   now, "Loop detected");
   }
-  switch (permissions_.takes_interest(op.subject, op.queue)) {
+  const leaf_permissions::verdict verdict = permissions_.takes_interest(op.subject, op.queue);
+  if (verdict != leaf_permissions::verdict::passes && report_if_mqtt(op.subject)) return;
+  switch (verdict) {
     case leaf_permissions::verdict::passes: return link_session::on_subscribe(op, now);
     case leaf_permissions::verdict::dropped: return;
     case leaf_permissions::verdict::violation:
@@ -197,7 +210,7 @@ void leaf_session::publish(publication& message, std::string_view queues, instan
     return link_session::publish(message, queues, now);
   state_.counts.publishes_refused.add(message.run.size());
   // The peer cannot know which replies are still permitted.
-  if (is_violation && replies == nullptr)
+  if (is_violation && !report_if_mqtt(subject) && replies == nullptr)
     refuse("Permissions Violation for Publish to " + quoted(subject), now, "Permissions Violation");
 }
 

@@ -74,8 +74,11 @@ class leaf_session : public link_session, public list_hook<busy_leaf_tag> {
                             const announcement&) const final;
   void set_border(const account_state&, std::string_view peer_domain);
   [[nodiscard]] bool is_own_loop_subject(std::string_view subject) const;
+  /// Logs the first subject of MQTT that does not pass. returns: whether this is such a subject.
+  bool report_if_mqtt(std::string_view subject);
 
   instant start_;
+  bool has_reported_mqtt_ = false;
 };
 
 }  // namespace wirebird::broker

@@ -1,0 +1,151 @@
+#include "control/config/access_warnings.hh"
+
+#include "dataplane/auth/permission.hh"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+namespace wirebird::config {
+
+namespace {
+
+/// What a peer without credentials gets, from the most to the least.
+enum class anonymous_access : std::uint8_t { full, as_user, none };
+
+/// What a listener requires of every peer.
+struct protection {
+  anonymous_access anonymous = anonymous_access::full;
+  bool tls = false;
+  bool certificate = false;
+  bool pinned_key = false;
+};
+
+protection protection_by(const std::optional<tls_block>& block, anonymous_access anonymous) {
+  if (!block || block->rules.allows_plain) return {anonymous};
+  return {block->maps_users && anonymous == anonymous_access::as_user ? anonymous_access::none
+                                                                      : anonymous,
+          true, block->rules.verifies_clients, !block->rules.pins.empty()};
+}
+
+anonymous_access access_of_clients(const auth::rules& rules, const auth::listener_logins& own) {
+  if (own.has_credentials()) return anonymous_access::none;
+  if (!own.no_auth_user.empty() || !rules.no_auth_user.empty()) return anonymous_access::as_user;
+  return rules.is_open() ? anonymous_access::full : anonymous_access::none;
+}
+
+anonymous_access access_of_leaves(const options& run) {
+  const auth::rules& rules = run.authorization;
+  if (!run.leaf.users.empty()) return anonymous_access::none;
+  if (rules.allows_leaf_no_auth_user && !rules.no_auth_user.empty())
+    return anonymous_access::as_user;
+  return rules.is_open() ? anonymous_access::full : anonymous_access::none;
+}
+
+/// TLS between servers is mutual, and the certificate is a login.
+protection protection_of_servers(const std::optional<tls_block>& block, const std::string& user) {
+  return protection_by(block,
+                       block || !user.empty() ? anonymous_access::none : anonymous_access::full);
+}
+
+std::vector<std::pair<const char*, protection>> other_listeners(const options& run) {
+  const auth::rules& rules = run.authorization;
+  const auth::listener_logins& web = rules.over_websocket;
+  std::vector<std::pair<const char*, protection>> all;
+  if (run.websocket.port)
+    all.emplace_back("websocket", protection_by(run.websocket.tls, access_of_clients(rules, web)));
+  if (run.leaf.port)
+    all.emplace_back("leafnodes", protection_by(run.leaf.tls, access_of_leaves(run)));
+  if (run.cluster.port)
+    all.emplace_back("cluster", protection_of_servers(run.cluster.tls, run.cluster.user));
+  if (run.gateways.is_on())
+    all.emplace_back("gateway", protection_of_servers(run.gateways.tls, run.gateways.user));
+  if (const mqtt_options& mqtt = run.mqtt; mqtt.port)
+    all.emplace_back("mqtt", protection{access_of_clients(rules, mqtt.logins), mqtt.has_tls,
+                                        mqtt.verifies_clients, mqtt.has_pins});
+  if (run.services.gateway) {
+    const bool has_login = !run.services.user.empty() || !run.services.token_file.empty();
+    all.emplace_back("services gateway",
+                     protection{has_login ? anonymous_access::as_user : anonymous_access::none});
+  }
+  return all;
+}
+
+void warn_of_weaker_listeners(const options& run, std::vector<std::string>& warnings) {
+  const protection clients = protection_by(run.tls, access_of_clients(run.authorization, {}));
+  for (const auto& [name, other] : other_listeners(run)) {
+    std::string missing;
+    for (const auto& [lacks, what] :
+         {std::pair{clients.tls && !other.tls, "no TLS"},
+          std::pair{clients.certificate && !other.certificate, "no certificate"},
+          std::pair{clients.pinned_key && !other.pinned_key, "no pinned key"},
+          std::pair{clients.anonymous > other.anonymous, "no login"}})
+      if (lacks) missing.append(missing.empty() ? "" : ", ").append(what);
+    if (!missing.empty())
+      warnings.push_back(std::string("The ") + name +
+                         " port is less protected than the client port: it requires " + missing);
+  }
+}
+
+bool lacks_password(const auth::user& one) noexcept {
+  return !one.name.empty() && !one.key && one.password.empty();
+}
+
+void warn_of_missing_passwords(const options& run, std::vector<std::string>& warnings) {
+  const auth::rules& rules = run.authorization;
+  const auto has_one = [&run](const auth::rules& of, unsigned kinds) {
+    return std::ranges::any_of(of.users, [&](const auth::user& one) {
+      return lacks_password(one) && (one.connection_kinds & kinds) != 0 &&
+             !of.maps_certificate_to(one) && one.name != of.no_auth_user &&
+             one.name != of.over_websocket.no_auth_user && one.name != run.mqtt.logins.no_auth_user;
+    });
+  };
+  if (has_one(rules, auth::every_connection_kind) ||
+      (rules.leaf != nullptr && has_one(*rules.leaf, auth::every_connection_kind)) ||
+      lacks_password(rules.over_websocket.holder))
+    warnings.emplace_back(
+        rules.allows_users_without_password
+            ? "Whoever knows the name of a user without a password can log in"
+            : "A user without a password can log in only with allow_users_without_password: true");
+  // The storage engine checks these logins.
+  if (run.mqtt.port && !rules.allows_users_without_password &&
+      (lacks_password(run.mqtt.logins.holder) ||
+       (rules.kinds_by_certificate == 0 && has_one(rules, auth::mqtt))))
+    warnings.emplace_back(
+        "The mqtt port is less protected than the client port: it admits users without a password");
+}
+
+bool keeps_back_mqtt(const auth::user& one) {
+  const auto omits_mqtt = [](const auth::permission& rules) {
+    return auth::may_subscribe(auth::permission{rules.allow, {}}, "$MQTT.msgs.>", "") ==
+           auth::subscribe_verdict::refused;
+  };
+  return (one.connection_kinds & (auth::leafnode | auth::leafnode_websocket)) != 0 && one.may &&
+         (omits_mqtt(one.may->publish) || omits_mqtt(one.may->subscribe));
+}
+
+void warn_of_leaf_options(const options& run, std::vector<std::string>& warnings) {
+  const auth::rules& rules = run.authorization;
+  if (run.leaf.users.empty() && !rules.allows_leaf_no_auth_user &&
+      (!rules.no_auth_user.empty() || !rules.over_websocket.no_auth_user.empty()))
+    warnings.emplace_back(
+        "no_auth_user applies to leaf nodes only with leafnodes { allow_no_auth_user: true }");
+  if (run.mqtt.port && !run.leaf.allows_mqtt_subjects &&
+      std::ranges::any_of(run.leaf.users.empty() ? rules.users : run.leaf.users, keeps_back_mqtt))
+    warnings.emplace_back(
+        "MQTT messages of QoS 1 and 2 pass the allow lists of a leaf node only with "
+        "leafnodes { allow_mqtt_subjects: true }");
+}
+
+}  // namespace
+
+std::vector<std::string> access_warnings(const options& run) {
+  std::vector<std::string> warnings;
+  warn_of_weaker_listeners(run, warnings);
+  warn_of_missing_passwords(run, warnings);
+  if (run.leaf.port) warn_of_leaf_options(run, warnings);
+  return warnings;
+}
+
+}  // namespace wirebird::config

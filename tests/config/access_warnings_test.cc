@@ -1,0 +1,89 @@
+// Configurations that start with a warning about access.
+#include "control/config/access_warnings.hh"
+
+#include "control/config/effective.hh"
+#include "tests/config/samples.hh"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace wirebird::config {
+namespace {
+
+/// Each row is a part of a file and the end of its only warning; an empty end stands for none.
+void expect_warnings(const std::string& common,
+                     const std::vector<std::pair<std::string, std::string>>& rows) {
+  for (const auto& [part, warning] : rows) {
+    const std::vector<std::string> found = access_warnings(options_of(common + part));
+    if (warning.empty()) {
+      EXPECT_THAT(found, testing::IsEmpty()) << part;
+    } else {
+      EXPECT_THAT(found, testing::ElementsAre(testing::EndsWith(warning))) << part;
+    }
+  }
+}
+
+TEST(access_warnings, listener_lacks_the_tls_of_clients) {
+  const std::string plain = "tls {cert_file: a, key_file: b}\n";
+  const std::string mutual = "tls {cert_file: a, key_file: b, verify: true}\n";
+  for (const std::string block : {"leafnodes {port: 1\n", "websocket {port: 1, no_tls: true\n",
+                                  "jetstream: true\nmqtt {port: 1\n"})
+    expect_warnings(mutual + block, {{"}", "requires no TLS, no certificate"},
+                                     {plain + "}", "requires no certificate"},
+                                     {mutual + "}", ""}});
+  for (const std::string block : {"cluster {port: 1\n", "gateway {name: a, port: 1\n"})
+    expect_warnings(mutual + block, {{"}", "requires no TLS, no certificate"}, {plain + "}", ""}});
+  const std::string pin = '"' + std::string(64, 'a') + '"';
+  expect_warnings("tls {cert_file: a, key_file: b, verify: true, pinned_certs: [" + pin + "]}\n",
+                  {{"leafnodes {port: 1\n" + mutual + "}", "requires no pinned key"},
+                   {"allow_non_tls: true\nleafnodes {port: 1}", ""}});
+}
+
+TEST(access_warnings, listener_lacks_the_login_of_clients) {
+  expect_warnings("authorization {users: [{user: a, password: b}]}\n",
+                  {{"cluster {port: 1}", "requires no login"},
+                   {"cluster {port: 1, authorization {user: r, password: r}}", ""},
+                   {"cluster {port: 1, tls {cert_file: a, key_file: b}}", ""},
+                   {"gateway {name: a, port: 1}", "requires no login"},
+                   {"leafnodes {port: 1}", ""},
+                   {"websocket {port: 1, no_tls: true}", ""},
+                   {"websocket {port: 1, no_tls: true, no_auth_user: a}", "requires no login"},
+                   {"jetstream: true\nmqtt {port: 1, no_auth_user: a}", "requires no login"},
+                   {"services {gateway: \"127.0.0.1:1\", user: a}", "requires no login"},
+                   {"no_auth_user: a\ncluster {port: 1}", "requires no login"}});
+  expect_warnings("", {{"cluster {port: 1}\nleafnodes {port: 2}", ""}});
+}
+
+TEST(access_warnings, name_the_option_that_a_file_may_need) {
+  const std::string by_name = "allow_users_without_password: true";
+  expect_warnings("", {{"authorization {user: a}", by_name},
+                       {"leafnodes {port: 1, authorization {user: a}}", by_name},
+                       {"websocket {port: 1, no_tls: true, authorization {user: a}}", by_name}});
+  expect_warnings("authorization {users: [{user: a}]}\n",
+                  {{"", by_name},
+                   {by_name, "can log in"},
+                   {"tls {cert_file: a, key_file: b, verify_and_map: true}", ""},
+                   {"no_auth_user: a\nleafnodes {port: 1}", "allow_no_auth_user: true }"},
+                   {"no_auth_user: a\nleafnodes {port: 1, allow_no_auth_user: true}", ""}});
+  expect_warnings(
+      "authorization {user: a, password: b, permissions {publish: up}}\njetstream: true\n",
+      {{"leafnodes {port: 1}", ""},
+       {"leafnodes {port: 1}\nmqtt {port: 2}", "allow_mqtt_subjects: true }"},
+       {"leafnodes {port: 1, allow_mqtt_subjects: true}\nmqtt {port: 2}", ""}});
+}
+
+TEST(access_warnings, invalid_domain_of_a_server_without_jetstream_is_ignored) {
+  const options invalid = options_of("jetstream {enabled: false, domain: \"a.b\"}");
+  EXPECT_EQ(invalid.jetstream.domain, "");
+  EXPECT_THAT(invalid.notes, testing::ElementsAre(testing::HasSubstr("not a valid name")));
+  const options valid = options_of(effective(options_of("jetstream {enabled: false, domain: a}")));
+  EXPECT_EQ(valid.jetstream.domain, "a");
+  EXPECT_FALSE(valid.jetstream.is_on);
+}
+
+}  // namespace
+}  // namespace wirebird::config
