@@ -1,13 +1,9 @@
 """How long messages stay in a Wirebird, by the histograms of its workers."""
 
 import json
-import pathlib
-import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / 'tests/control'))
-import server  # noqa: E402  (lies there)
+from tests import harness as server
 
 SHOWN_AFTER = 0.25  # seconds: a worker writes its figures ten times a second
 PAGE = '/workerz?buckets=1'

@@ -5,6 +5,7 @@ Usage: smoke_test.py WIREBIRD_BENCH REFERENCE_BROKER [WIREBIRD]     WIREBIRD: on
 The faults come from a small server of our own that loses, repeats, swaps or garbles messages.
 """
 
+import contextlib
 import json
 import os
 import pathlib
@@ -16,6 +17,8 @@ import threading
 import time
 import unittest
 
+from tests.harness import Server, cleanup, free_port
+
 BENCH, REFERENCE, *WIREBIRD = sys.argv[1:]
 GREETING = b'INFO {"server_id":"faulty","version":"2.9.10","proto":1,"max_payload":1048576} \r\n'
 
@@ -26,12 +29,6 @@ def bench(port, *arguments):
         [BENCH, *arguments, '--server', f'127.0.0.1:{port}', '--json'],
         capture_output=True, text=True, timeout=30)
     return done.returncode, json.loads(done.stdout) if done.stdout else None
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(('127.0.0.1', 0))
-        return probe.getsockname()[1]
 
 
 def wait_until_it_listens(port, server):
@@ -95,26 +92,18 @@ class FaultyServer:
         self.listener.close()
 
 
-class Server:
+@contextlib.contextmanager
+def serving(command, port):
     """A server process, ended when the block ends."""
-
-    def __init__(self, command, port):
-        self.port = port
-        self.process = subprocess.Popen(
-            command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        wait_until_it_listens(port, self.process)
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.process.terminate()
-        self.process.wait(10)
+    with cleanup:
+        server = Server(*command, port=port, listen=False, wait=None, stdout=subprocess.DEVNULL)
+        wait_until_it_listens(port, server.child)
+        yield server
 
 
 def reference_broker():
     port = free_port()
-    return Server([REFERENCE, '--port', str(port)], port)
+    return serving([REFERENCE, '--port', str(port)], port)
 
 
 class WorksTest(unittest.TestCase):
@@ -137,7 +126,7 @@ class WorksTest(unittest.TestCase):
                  'delivered', 0)):
             with self.subTest(' '.join(arguments)):
                 code, report = bench(server.port, *arguments, '--server-pid',
-                                     str(server.process.pid))
+                                     str(server.child.pid))
                 self.assertEqual((code, report['faults']), (0, []))
                 self.assertEqual(report[key], count)
                 self.assertGreaterEqual(report['server_cpu_percent'], 0)
@@ -149,7 +138,7 @@ class WorksTest(unittest.TestCase):
     @unittest.skipUnless(shutil.which('nats-server'), 'important: no nats-server')
     def test_every_mode_with_nats_server(self):
         port = free_port()
-        with Server(['nats-server', '-a', '127.0.0.1', '-p', str(port)], port) as server:
+        with serving(['nats-server', '-a', '127.0.0.1', '-p', str(port)], port) as server:
             self.run_all_modes(server)
             code, report = bench(port, 'throughput', '--subjects', '50', '--in-turn',
                                  '--count', '5k', '--churn', '10k')

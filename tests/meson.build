@@ -16,6 +16,9 @@ gtest_dep = declare_dependency(dependencies: gtest_without_main_dep,
     cpp_args: test_args, dependencies: gtest_without_main_dep,
     override_options: 'b_sanitize=none'))
 
+# Python tests import from the root of the repository.
+python_path = {'PYTHONPATH': meson.project_source_root()}
+
 subdir('sim')
 subdir('support')
 subdir('protocol')
@@ -34,6 +37,8 @@ subdir('worker')
 subdir('server')
 subdir('control')
 subdir('harness')
+subdir('accounts')
+subdir('links')
 subdir('config')
 subdir('released')
 subdir('monitoring')
@@ -53,6 +58,7 @@ subdir('resolver')
 subdir('examples')
 subdir('packaging')
 subdir('docs')
+subdir('short')
 
 subdir('lint')
 if get_option('fuzzers')

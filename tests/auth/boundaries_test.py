@@ -4,14 +4,13 @@ nats-server describe. README.md maps the advisories to these tests."""
 
 import itertools
 import json
-import pathlib
 import re
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / 'tls'))
-import lab  # noqa: E402
-from lab import server  # noqa: E402
+from tests import harness as server
+from tests.harness.certificates import CERTIFICATES
+from tests.tls import lab
 
 SYSTEM = 'SYS {users: [{user: sys, password: sys}]}'
 APP = '{user: app, password: app}'
@@ -27,7 +26,7 @@ INT64_MAX = 2**63 - 1
 
 
 def log_in(node, user):
-    client = server.Client(node.port, user=user, name=f'client of {user}', **{'pass': user})
+    client = server.connect(node.port, user=user, name=f'client of {user}', **{'pass': user})
     client.command('SUB reply 1\r\n')
     return client
 
@@ -42,12 +41,9 @@ def publication(subject, body='', headers=None):
 def request(client, subject, body='', headers=None):
     """Returns the answer, or None for "no responders"."""
     client.send(publication('$SYS.REQ.' + subject, body, headers))
-    while not (line := client.read_through(b'\r\n')).startswith((b'MSG', b'HMSG')):
-        assert line.startswith(b'INFO'), line
-    if line.startswith(b'HMSG'):
-        assert client.read_through(b'\r\n\r\n\r\n').startswith(b'NATS/1.0 503')
-        return None
-    return json.loads(client.read_through(b'\r\n'))
+    answer = client.take()
+    assert not client.errors, client.errors
+    return None if answer.is_no_responders else answer.json
 
 
 def operator_and_client(node):
@@ -92,8 +88,7 @@ def test_trace_destination_needs_a_permission():
         answer = client.command(publication('allowed', 'traced', [('Nats-Trace-Dest', 'denied')]))
         assert b'Permissions Violation for Publish to "denied"' in answer, answer
         client.command(publication('allowed', 'last'))
-        received = watcher.read_through(b'last\r\n')
-        lab.expect(re.findall(rb'MSG (\S+)', received), [b'allowed'])
+        lab.expect(watcher.take().body, 'last')
 
 
 def test_largest_offset_and_limit_do_not_overflow():
@@ -118,7 +113,7 @@ def test_largest_offset_and_limit_do_not_overflow():
 def test_system_account_beside_authorization_admits_no_anonymous_client():
     with lab.Server(lab.ours(), IN_GLOBAL_ACCOUNT) as node:
         log_in(node, 'app')
-        assert lab.is_refused(server.Client, node.port)
+        assert lab.is_refused(server.connect, node.port)
 
 
 def test_import_cycles_are_refused():
@@ -146,7 +141,7 @@ def test_certificate_subject_must_have_exactly_the_attributes_of_the_user():
     with lab.Server(lab.ours(), lab.block('verify_and_map: true') + users) as node:
         for number, subject in enumerate(refused + admitted):
             name = f'subject{number}'
-            lab.CERTIFICATES[name] = ('ca', subject, None)
+            CERTIFICATES[name] = ('ca', subject, None)
             assert lab.is_refused(node.client, lab.terms(name)) == (subject in refused), subject
 
 

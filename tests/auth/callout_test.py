@@ -8,9 +8,11 @@ import resource
 import subprocess
 import time
 
-import minting as m
-import token_lab
-from token_lab import IS_OURS, REFUSED, Node, Service, Trust, expect, lab, server
+from tests import harness as server
+from tests.auth import token_lab
+from tests.auth.token_lab import IS_OURS, REFUSED, Node, Service, Trust
+from tests.harness import expect, minting as m
+from tests.tls import lab
 
 AUTH_SUBJECT = '$SYS.REQ.USER.AUTH'
 # The bcrypt hash of "secret", with cost 4.
@@ -66,9 +68,9 @@ def test_request_and_response():
                             'name': 'a "b"', 'kind': 'Client', 'type': 'nats'},
             'connect_opts': options, 'type': 'authorization_request', 'version': 2})
         token = service.user(name='alice', top={'aud': 'APP'}, pub={'deny': ['secret']})
-        service.send(service.response(jwt=token), b'NATS/1.0\r\nTrace: a.b\r\n\r\n')
+        service.send(service.response(jwt=token), {'Trace': 'a.b'})
         expect(client.finish(), 'PONG')
-        expect(client.next_message().body, b'hi')
+        expect(client.take().data, b'hi')
         expect({key: client.whoami()[key] for key in ('user', 'account')},
                {'user': 'alice', 'account': 'APP'})
         expect(client.may_publish('secret', 'other'), ['other'])
@@ -107,7 +109,7 @@ def test_refusals():
         service.take()
         service.answer(error='no such user')
         node.has_refused(client, 'Auth callout service returned an error: no such user')
-        event = json.loads(events.next_message().body)
+        event = json.loads(events.take().data)
         expect((event['type'], event['client']['user'], event['reason']),
                ('io.nats.server.advisory.v1.client_disconnect', 'x',
                 'Auth callout service returned an error: no such user'))
@@ -144,10 +146,9 @@ def test_no_response_in_time():
         def is_asked():
             """On a machine that pauses, the time may end before the request is sent."""
             client = node.connect(user='x')
-            service.client.received = service.client.command('').removesuffix(b'PONG\r\n')
-            return b'MSG ' in service.client.received and client
+            return service.client.flush().messages and client
 
-        node.has_refused(server.wait_for('a request', is_asked),
+        node.has_refused(server.retry('a request', is_asked, 5),
                          'Auth callout response not received in time')
         service.take()
         assert time.monotonic() - began >= 2
@@ -174,7 +175,7 @@ def test_encryption():
         server_key = client.info['xkey']
         expect(request['server_id']['xkey'], server_key)
         assert f'Nats-Server-Xkey: {server_key}\r\n' in sealed.headers
-        assert sealed.body.startswith(b'xkv1') and b'eyJ0eXAi' not in sealed.body
+        assert sealed.data.startswith(b'xkv1') and b'eyJ0eXAi' not in sealed.data
         service.answer(jwt=service.user(top={'aud': 'APP'}))
         expect(client.finish(), 'PONG')
 
@@ -183,7 +184,7 @@ def test_encryption():
                                ('is not encrypted', lambda body: body)):
             client = node.connect(wait=False, user='x')
             service.take()
-            assert service.message.body[4:28] != sealed.body[4:28], 'the nonce is used again'
+            assert service.message.data[4:28] != sealed.data[4:28], 'the nonce is used again'
             service.send(change(service.response(jwt=service.user(top={'aud': 'APP'}))))
             if IS_OURS or reason != 'is not encrypted':
                 node.has_refused(client, reason)
@@ -227,7 +228,7 @@ def test_system_account_answers_a_user_of_the_service_without_a_monitoring_port(
 
         def is_answered():
             admin.publish('$SYS.REQ.SERVER.PING', b'', 'answer')
-            return admin.next_message().body
+            return admin.take().data
 
         expect(json.loads(server.wait_for('an answer', is_answered))['server']['name'], 'n1')
 

@@ -5,10 +5,11 @@ import contextlib
 import itertools
 import time
 
-import callout_test
-import minting as m
-import token_lab
-from token_lab import REFUSED, Service, Trust, before_it_expires, expect, lab, server
+from tests import harness as server
+from tests.auth import callout_test, token_lab
+from tests.auth.token_lab import REFUSED, Service, Trust, before_it_expires
+from tests.harness import expect, minting as m
+from tests.tls import lab
 
 names = itertools.count()
 
@@ -18,12 +19,8 @@ class Leaf(token_lab.Client):
 
     def __init__(self, port, key=None, **options):
         name = f'leaf{next(names)}'
-        super().__init__(port, key, name=name, cluster=name, server_id=name, **options)
-
-    def next_line(self):
-        while (line := super().next_line()) and line.startswith('LS'):
-            pass
-        return line
+        super().__init__(port, key=key, name=name, cluster=name, server_id=name, lang='',
+                         version='', **options)
 
 
 def hub_on(port):
@@ -63,7 +60,7 @@ def test_credentials_file_of_a_remote():
         subscriber.command('SUB denied 1\r\nSUB up 2\r\n')
         server.wait_for('the interest', lambda: '"up"' in spoke.text_of('/leafz?subs=1'))
         spoke.accepts().command('PUB denied 0\r\n\r\nPUB up 0\r\n\r\n')
-        expect(subscriber.next_message().subject, 'up')
+        expect(subscriber.take().subject, 'up')
 
 
 def test_callout_decides_on_a_leaf_node():

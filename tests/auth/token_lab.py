@@ -2,24 +2,21 @@
 
 With WIREBIRD_TESTS_ORACLE=yes the tests run against the newest nats-server instead of Wirebird."""
 
-import collections
 import contextlib
 import itertools
-import json
 import os
 import pathlib
+import re
 import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / 'tls'))
-import lab  # noqa: E402
-import minting as m  # noqa: E402
-from lab import expect, server  # noqa: E402
+from tests import harness as server
+from tests.harness import expect, minting as m
+from tests.tls import lab
 
 IS_OURS = os.environ.get('WIREBIRD_TESTS_ORACLE') != 'yes'
 REFUSED = 'Authorization Violation'
-Message = collections.namedtuple('Message', 'subject reply headers body')
 issue_times = itertools.count(int(time.time()))  # each account token is newer than the last
 
 
@@ -37,53 +34,35 @@ def run(tests):
     sys.exit(server.run(chosen, sys.argv[1:]))
 
 
-class Client(m.Connection):
-    def errors_of(self, text):
-        """Sends operations, and returns the errors that they cause."""
-        self.send(text + 'PING\r\n')
-        lines = itertools.takewhile(lambda line: line not in ('PONG', None),
-                                    iter(self.next_line, ''))
-        return [line[len('-ERR '):].strip("'") for line in lines if line.startswith('-ERR ')]
+def despite_timeouts(start):
+    """Returns start(). A URL resolver has a fixed timeout of 2 s for its request at the start."""
+    def attempt():
+        try:
+            return start()
+        except server.Failure as failure:
+            if not re.search('could not fetch.*(time ?d? ?out|deadline)', str(failure), re.I):
+                raise
+        return None
+    return server.retry('a start with a URL resolver', attempt, 4)
 
+
+class Client(server.Client):
     def may_publish(self, *subjects):
         allowed = [each for each in subjects if not self.errors_of(f'PUB {each} 0\r\n\r\n')]
-        self.command('')  # fails if the connection is closed
+        assert not self.is_closed, self.errors
         return allowed
 
-    def publish(self, subject, body, reply='', headers=b''):
-        sizes = f'{len(headers)} {len(headers + body)}' if headers else len(body)
-        line = f'{"HPUB" if headers else "PUB"} {subject} {reply} {sizes}\r\n'
-        self.socket.sendall(line.encode() + headers + body + b'\r\n')
-
-    def next_message(self):
-        line = self.next_line()
-        assert line and line.startswith(('MSG ', 'HMSG ')), line
-        verb, subject, _, *words = line.split()
-        total = int(words.pop())
-        split = int(words.pop()) if verb == 'HMSG' else 0
-        while len(self.received) < total + 2:
-            piece = self.socket.recv(65536)
-            assert piece, 'closed within a message'
-            self.received += piece
-        data, self.received = self.received[:total], self.received[total + 2:]
-        return Message(subject, ''.join(words), data[:split].decode(), data[split:])
-
-    def request(self, subject, body=b''):
-        inbox = f'_INBOX.{next(issue_times)}'
-        self.send(f'SUB {inbox} {inbox}\r\nUNSUB {inbox} 1\r\n')
-        self.publish(subject, body, inbox)
-        return json.loads(self.next_message().body)
-
     def whoami(self):
-        return self.request('$SYS.REQ.USER.INFO')['data']
+        return self.ask('USER.INFO')['data']
 
 
 class Node(lab.Server):
     def connect(self, key=None, **options):
         """A machine that pauses may let a short login timeout pass before CONNECT."""
-        while (made := Client(self.port, key, **options)).outcome == 'Authentication Timeout':
-            made.close()
-        return made
+        def attempt():
+            made = Client(self, key=key, **{'no_responders': False} | options)
+            return made.outcome != 'Authentication Timeout' and made
+        return server.retry('a login within the timeout', attempt)
 
     def accepts(self, key=None, **options):
         made = self.connect(key, **options)
@@ -130,13 +109,13 @@ class Trust:
                     f'authorization {{timeout: {timeout}}}\n{more}\n')
             if not resolver.startswith(('URL', '"URL')):
                 text += f'resolver_preload {{{preload}}}\n'
-            with m.despite_timeouts(lambda: Node(binary(), text)) as node:
+            with despite_timeouts(lambda: Node(binary(), text)) as node:
                 node.text = text
                 yield node
 
     def ask(self, node, subject, token):
         admin = node.accepts(self.admin, jwt=m.user(self.admin, self.system_signer, self.system))
-        answer = admin.request(subject, token.encode())
+        answer = admin.request(subject, token).json
         assert 'error' not in answer, answer
         admin.close()
 
@@ -147,11 +126,13 @@ class Trust:
 
 def before_it_expires(attempt):
     """Calls attempt(end) with ever later times until it logs in. Returns its client and the end."""
-    for lifetime in (2, 4, 8, 16):
-        end = int(time.time()) + lifetime
+    lifetimes = [2, 4, 8, 16]
+
+    def in_time():
+        end = int(time.time()) + lifetimes.pop(0)
         client = attempt(end)
-        if client.outcome == 'PONG' or time.time() < end:
-            break
+        return (client.outcome == 'PONG' or time.time() < end) and (client, end)
+    client, end = server.retry('a login before the expiry', in_time, len(lifetimes))
     expect(client.outcome, 'PONG')
     return client, end
 
@@ -166,8 +147,8 @@ class Service:
 
     def take(self):
         """Waits for a request, and returns its claim `nats`."""
-        self.message = self.client.next_message()
-        body = self.message.body
+        self.message = self.client.take()
+        body = self.message.data
         if self.xkey:
             sender = self.message.headers.split('Nats-Server-Xkey: ')[1].split()[0]
             body = self.xkey.open(body, sender)
@@ -181,7 +162,7 @@ class Service:
         return m.response(self.claims['nats']['user_nkey'], self.claims['iss'],
                           signer or self.issuer, **claims).encode()
 
-    def send(self, body, headers=b''):
+    def send(self, body, headers=''):
         self.client.publish(self.message.reply, body, headers=headers)
 
     def answer(self, **claims):

@@ -4,19 +4,17 @@
 import datetime
 import http.server
 import json
-import pathlib
 import subprocess
-import sys
 import threading
 import time
 import zoneinfo
 
-import minting as m
-import token_lab
-from token_lab import REFUSED, Trust, before_it_expires, expect, lab, server
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / 'websocket'))
-import peer  # noqa: E402
+from tests import harness as server
+from tests.auth import token_lab
+from tests.auth.token_lab import REFUSED, Trust, before_it_expires
+from tests.harness import expect, minting as m
+from tests.tls import lab
+from tests.websocket import peer
 
 
 def window(begin, end):
@@ -161,7 +159,7 @@ def test_permissions_and_limits():
         responder = client(resp={'max': 0, 'ttl': 0})
         responder.command('SUB a.a 1\r\n')
         own.publish('a.a', b'', 'answer')
-        responder.next_message()
+        responder.take()
         expect(responder.may_publish('other', 'answer', 'answer'), ['answer'])
 
         for limits, subscriptions, payload in (({'subs': 1, 'payload': 10}, 1, 10), ({}, 3, 100),
@@ -324,7 +322,7 @@ def test_shared_requests_and_connz_name_the_tokens():
         def shared_by(token):
             client = node.accepts(user, jwt=token)
             client.publish('ask', b'')
-            info = json.loads(responder.next_message().headers.split('Nats-Request-Info: ')[1])
+            info = json.loads(responder.take().headers.split('Nats-Request-Info: ')[1])
             server.wait_for('the name', lambda: node.row(client).get('name_tag') == 'shop')
             return [info.get(key) for key in ('jwt', 'issuer_key', 'name_tag', 'tags')]
 
@@ -384,7 +382,7 @@ def test_only_logins_that_need_a_slow_resolver_wait_for_it():
         threading.Thread(target=web.serve_forever, daemon=True).start()
         with trust.serving(resolver=f'URL(http://127.0.0.1:{web.server_port}/a/)') as node:
             token, slow_token = (m.user(user, each, bearer_token=True) for each in (known, slow))
-            server.wait_for('a login', lambda: node.connect(jwt=token).outcome == 'PONG')
+            server.retry('a login', lambda: node.connect(jwt=token).outcome == 'PONG', 300, 0.1)
             waiting = [node.connect(wait=False, jwt=slow_token) for _ in range(20)]
             assert asked.wait(server.PATIENCE)
             node.accepts(jwt=token)

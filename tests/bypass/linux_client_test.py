@@ -19,9 +19,9 @@ import subprocess
 import sys
 import tempfile
 
+from tests import harness as server
+
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(TESTS / 'control'))
-import server  # noqa: E402  (lies there)
 
 NETWORKS = (('10.227.0.', 24), ('fd00:227::', 64))
 ADDRESSES = ','.join(f'{stem}2/{bits}' for stem, bits in NETWORKS)
@@ -99,7 +99,7 @@ def exchange(host):
     tails = [b'%d\r\n%s\r\n' % (size, dice.randbytes(size)) for size in SIZES * 4]
     dice.shuffle(tails)
     wanted = b''.join(b'MSG news 1 ' + tail for tail in tails)
-    publisher, *subscribers = clients = [server.Client(4222, host) for _ in range(3)]
+    publisher, *subscribers = clients = [server.connect((host, 4222)) for _ in range(3)]
     for subscriber in subscribers:
         subscriber.command('SUB news 1\r\n')
     with concurrent.futures.ThreadPoolExecutor() as threads:

@@ -7,7 +7,8 @@ if have_port
 
   # The real binary, with Linux as its peer.
   linux_client = {
-    'env': {'WIREBIRD_BINARY': wirebird_exe.full_path(), 'WIREBIRD_CABLE': cable.full_path(),
+    'env': python_path + {
+      'WIREBIRD_BINARY': wirebird_exe.full_path(), 'WIREBIRD_CABLE': cable.full_path(),
       'LSAN_OPTIONS': 'print_suppressions=0:suppressions='
         + meson.project_source_root() / 'tests/system/leaks.supp'},
     'depends': [wirebird_exe, control_exe, cable],

@@ -1,14 +1,12 @@
 #!/usr/bin/env python3
 """What `-t` says about accounts and mappings, beside the newest nats-server."""
 
-import pathlib
 import re
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / 'tls'))
-import lab  # noqa: E402
-from lab import server  # noqa: E402
+from tests import harness as server
+from tests.tls import lab
 
 LOGIN = 'authorization {users: [{user: u, password: p}]}\n'
 EXPORTS = ('{stream: "s.>"}, {stream: private, accounts: [B]}, {service: "q.>"}, '

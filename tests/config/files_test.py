@@ -3,15 +3,15 @@
 
 import datetime
 import os
-import pathlib
 import re
 import subprocess
 import sys
 from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / 'tls'))
-import lab  # noqa: E402
-from lab import Client, Server, expect, is_refused, server  # noqa: E402
+from tests import harness as server
+from tests.harness import expect
+from tests.tls import lab
+from tests.tls.lab import Client, Server, is_refused
 
 LOGIN = '# the login\nauthorization { // one user\n  user: u\n  password: p\n}\n'
 # The options that nats-server has gained since 2.9.10, or that have no effect here.

@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
 """A very large configuration file. Sanitizers would need several minutes for it."""
 
-import pathlib
 import sys
 from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / 'tls'))
-import lab  # noqa: E402
-from lab import Client, Server, is_refused, server  # noqa: E402
+from tests import harness as server
+from tests.tls import lab
+from tests.tls.lab import Client, Server, is_refused
 
 
 def test_100_000_users_with_hashes_and_permissions():

@@ -9,8 +9,7 @@ import signal
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
+from tests import harness as server
 
 BINARY = os.environ['WIREBIRD_BINARY']
 

@@ -9,8 +9,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
+from tests import harness as server
 
 OURS, THEIRS, PORT = '10.222.0.2', '10.222.0.1', 4222
 PACKET_BLOCK = 6
@@ -42,7 +41,7 @@ def main():
         if os.geteuid() != 0 or not os.path.exists('/dev/net/tun'):
             print('important: a TAP device needs root')
             return 77
-        return subprocess.run(['unshare', '-n', sys.executable, __file__, '--inside'],
+        return subprocess.run(['unshare', '-n', *sys.orig_argv, '--inside'],
                               check=False).returncode
     with tempfile.TemporaryDirectory() as folder:
         path = folder + '/operators'

@@ -10,11 +10,11 @@ import sys
 import tempfile
 import threading
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / 'tls'))
-import lab  # noqa: E402
-import server  # noqa: E402
-from discovery_test import (  # noqa: E402
-    BINARY, ROUTE_PORT, Names, kill, options_file, peers_of, start, wait_for_mesh)
+from tests import harness as server
+from tests.control.discovery_test import (BINARY, ROUTE_PORT, Names, kill, options_file, peers_of,
+                                          start, wait_for_mesh)
+from tests.harness.certificates import CERTIFICATES
+from tests.tls import lab
 
 A, SRV = 1, 33
 SERVFAIL, NXDOMAIN = 2, 3
@@ -74,7 +74,7 @@ def scene():
         try:
             yield pathlib.Path(folder)
         finally:
-            kill(server.Server.started)
+            kill(server.started)
 
 
 def wrapper(folder, command):
@@ -92,7 +92,7 @@ def require_root():
 
 def start_with_tls(folder, number, names, more=''):
     """`names`: the alternative names of the server's certificate."""
-    lab.CERTIFICATES[names] = ('ca', '/CN=node', names)
+    CERTIFICATES[names] = ('ca', '/CN=node', names)
     certificate, key = lab.pair(names)
     file = folder / f'{number}.conf'
     file.write_text(f'cluster {{ tls {{ cert_file: "{certificate}", key_file: "{key}", '

@@ -16,8 +16,7 @@ import time
 import urllib.error
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
+from tests import harness as server
 
 BINARY = os.environ['WIREBIRD_BINARY']
 ROUTE_PORT = server.free_port()
@@ -201,7 +200,7 @@ def test_srv_record_without_an_address_hides_no_other():
         try:
             wait_for_mesh(start(2), start(3, '-c', file))
         finally:
-            kill(server.Server.started)
+            kill(server.started)
 
 
 def test_aaaa_records_count():
@@ -212,7 +211,7 @@ def test_aaaa_records_count():
             wait_for_mesh(start(3, '-c', file), server.Server(
                 BINARY, '--cluster', f'nats://[::1]:{ROUTE_PORT}', '--cluster_name', 'c'))
         finally:
-            kill(server.Server.started)
+            kill(server.started)
 
 
 def test_only_healthy_servers_stay_in_a_registry():

@@ -12,7 +12,7 @@ import struct
 import threading
 import time
 
-import server
+from tests import harness as server
 
 HELLO, READY, HEARTBEAT, REFRESH, KEEP_STATE, UNSUPPORTED, OPENED = 1, 2, 3, 4, 5, 6, 13
 VERSION, NUMBER, BLOB, WANTED, ADDRESS, PORT, TIME = 1, 2, 3, 4, 5, 6, 8

@@ -2,15 +2,13 @@
 """wirebird-control is killed, stopped and flooded: clients notice nothing, and pages come back."""
 
 import os
-import pathlib
 import signal
 import socket
 import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
+from tests import harness as server
 
 KILLS = 20
 # Far more than it takes; what it takes is printed. Other tests may keep the machine busy.

@@ -5,16 +5,14 @@ and with TLS, WebSocket and both. No test depends on how fast the machine is."""
 import contextlib
 import json
 import os
-import pathlib
 import re
 import socket
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'websocket'))
-import peer  # noqa: E402  (lies there, and finds the next two)
-import lab  # noqa: E402
-import server  # noqa: E402
+from tests import harness as server
+from tests.tls import lab
+from tests.websocket import peer
 
 KINDS = ('clear', 'tls', 'websocket')
 RATE = 2000
@@ -125,6 +123,7 @@ def check_rate_limit(node):
         assert time.monotonic() - start > 900 / RATE - BURST_SECONDS - 0.03, kind
         assert sorted(numbers_in(reader.command())) == sorted(3 * list(range(300))), kind
         assert writers[0].shown()['rate_limit'] == {'msgs_per_sec': RATE}
+    reader.command(b'UNSUB 1\r\n')
 
 
 def check_reload(node):
@@ -142,6 +141,7 @@ def check_reload(node):
         each.until_pong()
         assert 'rate_limit' not in each.shown()
     assert sorted(first + numbers_in(reader.command())) == sorted(len(KINDS) * list(range(20)))
+    reader.command(b'UNSUB 1\r\n')
 
 
 def check_survivors(policy, numbers, count):

@@ -4,15 +4,13 @@
 import datetime
 import json
 import os
-import pathlib
 import re
 import socket
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'tls'))
-import lab  # noqa: E402
-import server  # noqa: E402
+from tests import harness as server
+from tests.tls import lab
 
 BINARY = os.environ['WIREBIRD_BINARY']
 
@@ -34,7 +32,7 @@ def entry_with(words, entries):
 def test_each_line_is_an_object_whatever_a_client_says():
     name = 'a"b\\\n{"level":"fatal"}'
     with lab.Server(BINARY, 'log_format: json\ntrace: true\nmax_closed_clients: 5') as one:
-        client = server.Client(one.port, name=name)
+        client = server.connect(one.port, name=name)
         client.socket.sendall(b'PUB a 2\r\n\xff\x00\r\nNONSENSE\r\n')
         one.logs('Client connection closed')
         assert not one.reload('log_format: text\ntrace: true\nmax_closed_clients: 5')

@@ -2,15 +2,13 @@
 """Pages that nats-server lacks: figures of workers, latency and TCP of clients."""
 
 import os
-import pathlib
 import re
 import resource
 import socket
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
+from tests import harness as server
 
 MESSAGES = 500
 CROWD = 1500

@@ -10,8 +10,7 @@ test('control', executable('control_test', 'cluster/cluster_test.cc', 'cluster/d
   override_options: in_test_groups), timeout: 300)
 
 # The real processes: pages beside the server whose pages they are, and control under attack.
-pages_environment = environment()
-pages_environment.set('PYTHONPATH', meson.project_source_root())
+pages_environment = environment(python_path)
 pages_environment.set('WIREBIRD_BINARY', wirebird_exe.full_path())
 pages_environment.set('WIREBIRD_CONTROL', control_exe.full_path())
 pages_environment.set('LSAN_OPTIONS', 'print_suppressions=0:suppressions='
@@ -32,13 +31,7 @@ foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages',
   'commands/connect', 'commands/diagnosis', 'json_log',
   'insight/dashboard', 'insight/tier', 'insight/traffic',
   'flow', 'notify', 'services/contracts',
-  'mixed/service_latency',
-  'mixed/accounts', 'mixed/core_requests', 'mixed/joining', 'mixed/leaf_nodes',
-  'mixed/mappings', 'mixed/tracing',
-  'mixed/account_limits', 'mixed/account_monitoring', 'mixed/jetstream_clients',
-  'mixed/leaf_links', 'mixed/leaf_protocol',
-  'mixed/gateways', 'mixed/gateway_protocol', 'mixed/random_topology',
-  'mixed/import_routes', 'mixed/random_accounts',
+  'mixed/core_requests', 'mixed/jetstream_clients', 'mixed/joining',
   'faults', 'load', 'metrics', 'operators', 'pages', 'port', 'requests', 'rights', 'routes',
   'secrets', 'services/abuse', 'services/catalogue', 'services/gateway', 'settings', 'skew',
   'start', 'xdp_rights']

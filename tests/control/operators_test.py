@@ -12,8 +12,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
+from tests import harness as server
 
 BINARY = os.environ['WIREBIRD_BINARY']
 CONTROL = os.environ['WIREBIRD_CONTROL']
@@ -181,7 +180,9 @@ def test_control_socket_works_after_a_restart_of_control(under_test, path):
 
 
 class ServerThatRefusesLoopback(server.Server):
-    health_status = 403
+    def __init__(self, *command):
+        super().__init__(*command, wait='ready')
+        self.wait_for_status('/healthz', 403)
 
 
 def test_addresses_outside_monitor_allow_get_403():
@@ -299,7 +300,7 @@ backend nodes
 
         try:
             server.wait_for('both nodes to be up', lambda: states() == ['UP', 'UP'])
-            through = [server.Client(front) for _ in range(4)]
+            through = [server.connect(front) for _ in range(4)]
             for each in through:
                 assert each.command('SUB a 1\r\nPUB a 1\r\nx\r\n') == (
                     b'MSG a 1 1\r\nx\r\nPONG\r\n')
@@ -307,7 +308,7 @@ backend nodes
             server.wait_for('the stopped one to be out',
                             lambda: (states() or [''])[0].startswith('DOWN'))
             for _ in range(4):
-                assert server.Client(front).command('') == b'PONG\r\n', 'the other one serves'
+                assert server.connect(front).command('') == b'PONG\r\n', 'the other one serves'
             os.kill(nodes[0].child.pid, signal.SIGCONT)
             server.wait_for('it to be back', lambda: states() == ['UP', 'UP'])
         finally:

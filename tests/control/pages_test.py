@@ -4,13 +4,11 @@ page must have the same keys in the same order, the same types, statuses, conten
 texts, and the same numbers where these follow from what the clients did."""
 
 import os
-import pathlib
 import re
 import socket
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
+from tests import harness as server
 
 PAGES = [
     '/varz', '/connz', '/connz?auth=1', '/connz?state=closed', '/connz?state=any',
@@ -121,10 +119,6 @@ class Pair:
 
     def get(self, *arguments, **named):
         return [each.get(*arguments, **named) for each in self.servers]
-
-    def end(self):
-        for each in self.servers:
-            each.kill()
 
 
 PAIR = None
@@ -283,7 +277,7 @@ def test_an_account_has_its_details():
     same('accounts', sorted(theirs['accounts']), sorted(ours['accounts']))
     same('/accountz', shape(theirs), shape(ours))
     theirs, ours = (answer.json for answer in PAIR.get('/accountz?acc=$G'))
-    # Their keys have changed since 2.9.10: see mixed/account_monitoring_test.py.
+    # Their keys have changed since 2.9.10: see tests/accounts/monitoring_test.py.
     del theirs['account_detail']['imports'], ours['account_detail']['imports']
     same('/accountz?acc=$G', shape(theirs), shape(ours))
 
@@ -337,10 +331,7 @@ def main():
         return 77
     server.enter_own_network()
     PAIR = Pair()
-    try:
-        return server.run(globals(), sys.argv[1:])
-    finally:
-        PAIR.end()
+    return server.run(globals(), sys.argv[1:])
 
 
 if __name__ == '__main__':

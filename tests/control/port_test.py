@@ -3,8 +3,6 @@
 a network namespace of its own."""
 
 import collections
-import http.client
-import json
 import os
 import pathlib
 import re
@@ -14,8 +12,7 @@ import struct
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
+from tests import harness as server
 
 OURS, THEIRS, PORT, PAGES = '10.222.0.2', '10.222.0.1', 4222, 8222
 DEVICE, PEER = 'wbdev', 'wbpeer'
@@ -29,39 +26,23 @@ def ip(*words):
 class PortServer(server.Server):
     """wirebird on the TAP device or, as `af_xdp`, the veth interface DEVICE."""
 
-    def __init__(self, kind='tap', *more):  # pylint: disable=super-init-not-called
-        for other in self.started:  # of a test that failed: it has the device
-            other.kill()
-        self.started.append(self)
-        self.log = ''
+    def __init__(self, kind='tap', *more):
         self.ours = DEVICE if kind == 'tap' else PEER
         if kind == 'af_xdp':
             ip('link', 'add', DEVICE, 'type', 'veth', 'peer', 'name', PEER)
             subprocess.run(['ethtool', '-K', PEER, 'tx', 'off'], check=True,
                            stdout=subprocess.DEVNULL)
             ip('link', 'set', DEVICE, 'up')
-        self.child = subprocess.Popen(
-            [os.environ['WIREBIRD_BINARY'], '--nic', f'{kind}:{DEVICE}', '--ip', OURS + '/24',
-             '--no-huge', '-p', str(PORT), '-m', str(PAGES), *more], stderr=subprocess.PIPE)
-        os.set_blocking(self.child.stderr.fileno(), False)
-        try:
-            server.wait_for('the server to be ready', self.is_ready)
-            ip('address', 'add', THEIRS + '/24', 'dev', self.ours)
-            ip('link', 'set', self.ours, 'up')
-            server.wait_for('the first page', lambda: self.metrics('worker_busy_ratio'))
-        except Exception:
-            self.kill()
-            raise
-
-    def get(self, target):  # pylint: disable=arguments-differ
-        return server.ask(http.client.HTTPConnection(OURS, PAGES, timeout=server.PATIENCE), 'GET',
-                          target)[1]
+        super().__init__(server.WIREBIRD, '--nic', f'{kind}:{DEVICE}', '--ip', OURS + '/24',
+                         '--no-huge', '-p', str(PORT), '-m', str(PAGES), *more, wait='ready',
+                         listen=False, host=OURS, port=PORT, http_port=PAGES)
+        ip('address', 'add', THEIRS + '/24', 'dev', self.ours)
+        ip('link', 'set', self.ours, 'up')
+        server.wait_for('the first page', lambda: self.metrics('worker_busy_ratio'))
 
     def metrics(self, name):
         """A counter or gauge of each worker."""
-        text = self.get('/metrics')
-        found = re.findall(rf'^wirebird_{name}{{worker="\d+"}} (\S+)$', text, re.M)
-        return [float(value) for value in found]
+        return self.samples(name, 'worker=')
 
     def logs(self, pattern):
         return server.wait_for(f'{pattern!r} in the log',
@@ -145,7 +126,7 @@ def test_frames_lost_by_the_device_are_logged_and_counted():
     one.logs(r'\[WRN\].*' + DEVICE + r' lost \d+ frames: \d+ missed')
     assert one.metrics('port_missed_total')[0] > 0
     drops = collections.Counter()
-    for worker in json.loads(one.get('/workerz'))['workers']:
+    for worker in one.json_of('/workerz')['workers']:
         drops.update(worker['drops'])
     assert drops['frame.receive_queue_full'] > 0, drops
     assert one.stop() == 0, one.log

@@ -15,11 +15,11 @@ import sys
 import threading
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402
-from discovery_dns_test import lab, require_root, scene  # noqa: E402
-from discovery_test import (  # noqa: E402
-    BINARY, ROUTE_PORT, Consul, Etcd, Tool, options_file, start, wait_for_mesh)
+from tests import harness as server
+from tests.control.discovery_dns_test import require_root, scene
+from tests.control.discovery_test import (BINARY, ROUTE_PORT, Consul, Etcd, Tool, options_file,
+                                          start, wait_for_mesh)
+from tests.tls import lab
 
 
 def b64(text):
@@ -102,7 +102,7 @@ def check_tls(folder, name, url):
     assert 'certificate' in refusal(*where, trust[0], lab.pair('other_ca')[0], *identity)
     assert 'holds no PRIVATE KEY' in refusal(*where, *trust, *identity[:2])
     assert 'need https://' in refusal(where[0], url.replace('https', 'http'), *trust)
-    port = str(server.Server.started[-1].http_port)
+    port = str(server.started[-1].http_port)
     with subprocess.Popen([BINARY, 'register', 'web', '--port', port, '--address', '127.0.0.1',
                            *where, *trust, *identity], stderr=subprocess.DEVNULL) as command:
         try:

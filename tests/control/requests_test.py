@@ -4,14 +4,12 @@ the same requests to nats-server and to wirebird, whose answers must have the sa
 
 import json
 import os
-import pathlib
 import signal
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
-from pages_test import same, shape  # noqa: E402
+from tests import harness as server
+from tests.control.pages_test import same, shape
 
 CONFIGURATION = '''
 server_name: n1
@@ -53,14 +51,8 @@ class Account(server.Client):
 
     def message(self):
         """Subject and text of the next message."""
-        words = self.read_through(b'\r\n').split()
-        while words[0] != b'MSG':
-            words = self.read_through(b'\r\n').split()
-        size = int(words[-1])
-        while len(self.received) < size + 2:
-            self.received += self.socket.recv(65536)
-        text, self.received = self.received[:size], self.received[size + 2:]
-        return words[1].decode(), text.decode()
+        message = self.take()
+        return message.subject, message.body
 
     def ask(self, subject, body=''):
         """The answer as JSON."""
@@ -86,10 +78,6 @@ class Pair:
         self.clients = [Account(each, 'app') for each in self.servers]
         for each in self.clients:
             each.command('SUB orders.> 1\r\nSUB work q 2\r\nPUB orders.eu 2\r\nhi\r\n')
-
-    def end(self):
-        for each in self.servers:
-            each.kill()
 
 
 def is_served(operator):
@@ -130,7 +118,7 @@ def test_events_tell_of_clients():
         client.close()
         events += [watcher.message() for _ in range(3)]
         try:
-            server.Client(target.port, user='unknown', **{'pass': 'x'}, name='stranger')
+            server.connect(target.port, user='unknown', **{'pass': 'x'}, name='stranger')
             raise AssertionError('a user that is not configured logged in')
         except (server.Failure, OSError):
             pass
@@ -188,10 +176,7 @@ def main():
         return 77
     server.enter_own_network()
     PAIR = Pair()
-    try:
-        return server.run(globals(), sys.argv[1:])
-    finally:
-        PAIR.end()
+    return server.run(globals(), sys.argv[1:])
 
 
 if __name__ == '__main__':

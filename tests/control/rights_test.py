@@ -11,9 +11,8 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
-from start_test import copy_of_programs  # noqa: E402
+from tests import harness as server
+from tests.control.start_test import copy_of_programs
 
 BINARY = os.environ['WIREBIRD_BINARY']
 NOBODY = 65534
@@ -95,7 +94,7 @@ def test_a_server_becomes_another_user():
                 return log.exists() and words in log.read_text(encoding='utf-8')
 
             server.wait_for('the server', lambda: logged('Server is ready'))
-            client = server.Client(422)
+            client = server.connect(422)
             assert client.command('') == b'PONG\r\n'
             assert get(80)[0] == get(81)[0] == 200
             assert rights_of(child.pid)[0] == expected(user.pw_uid)[0]

@@ -4,15 +4,13 @@ and routes that outlive control."""
 
 import json
 import os
-import pathlib
 import re
 import signal
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
-from metrics_test import check_with_promtool  # noqa: E402
-from pages_test import same, shape  # noqa: E402
+from tests import harness as server
+from tests.control.metrics_test import check_with_promtool
+from tests.control.pages_test import same, shape
 
 ORACLE, BINARY = os.environ.get('WIREBIRD_ORACLE', ''), os.environ['WIREBIRD_BINARY']
 

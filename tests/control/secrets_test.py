@@ -11,8 +11,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
+from tests import harness as server
 
 BINARY = os.environ['WIREBIRD_BINARY']
 PAGES = ['/', '/varz', '/connz?auth=1&subs=detail', '/connz?state=closed&auth=1',
@@ -38,16 +37,9 @@ def claims():
 
 def raw(under_test, text):
     """Says something as the first words, and reads until the end."""
-    one = server.Client.__new__(server.Client)
-    one.socket = server.socket.create_connection(('127.0.0.1', under_test.port), server.PATIENCE)
-    one.received = b''
-    one.read_through(b'\r\n')
+    one = server.Connection(under_test).greeted()
     one.send(text)
-    try:
-        while one.socket.recv(65536):
-            pass
-    except ConnectionResetError:
-        pass  # it ended with bytes of ours unread
+    one.rest()
     one.close()
 
 

@@ -8,10 +8,9 @@ import pathlib
 import signal
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402
-from discovery_dns_test import require_root, scene, wrapper  # noqa: E402
-from discovery_test import BINARY, ROUTE_PORT, Etcd, page, start  # noqa: E402
+from tests import harness as server
+from tests.control.discovery_dns_test import require_root, scene, wrapper
+from tests.control.discovery_test import BINARY, ROUTE_PORT, Etcd, page, start
 
 ALLOW, KILL_PROCESS, ENOSYS = 0x7fff0000, 0x80000000, 0x00050000 | errno.ENOSYS
 LASTING = ('--discovery_ttl', '1h')  # only a withdrawal removes the entry

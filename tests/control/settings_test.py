@@ -9,9 +9,8 @@ import socket
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
-from pages_test import same, shape  # noqa: E402
+from tests import harness as server
+from tests.control.pages_test import same, shape
 
 SETTINGS = '''
 server_name: "<srv>"

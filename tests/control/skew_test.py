@@ -3,18 +3,17 @@
 older (knows version 1 and nothing since) and newer (says and has more than this build knows)."""
 
 import contextlib
+import http.client
 import json
 import os
-import pathlib
 import socket
 import subprocess
 import sys
 import tempfile
 import threading
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import fake_planes as fake  # noqa: E402  (lies beside this script)
-import server  # noqa: E402
+from tests import harness as server
+from tests.control import fake_planes as fake
 
 WORKERS = 2
 PAGES = ['/', '/varz', '/connz', '/connz?subs=1', '/connz?state=closed', '/connz?auth=1', '/routez',
@@ -58,7 +57,7 @@ def real_wirebird(greeting):
                     return None
 
             control = server.wait_for('the link', connect)
-            client = server.Client(port)
+            client = server.connect(port)
             client.command('PUB a 2\r\nhi\r\n' * 3)
             yield control, http_port, client, folder + '/link'
             assert client.command('') == b'PONG\r\n', 'the client noticed nothing'
@@ -74,7 +73,7 @@ def page_through_relay(control, http_port):
     asked = []
     answering = threading.Thread(target=lambda: asked.append(control.answer_one_page(b'hello')))
     answering.start()
-    connection = server.http.client.HTTPConnection('127.0.0.1', http_port, timeout=server.PATIENCE)
+    connection = http.client.HTTPConnection('127.0.0.1', http_port, timeout=server.PATIENCE)
     seen = server.ask(connection, 'GET', '/varz')
     answering.join()
     assert seen == (200, 'hello'), seen

@@ -14,8 +14,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402  (lies beside this script)
+from tests import harness as server
 
 BINARY = os.environ['WIREBIRD_BINARY']
 CONTROL = os.environ['WIREBIRD_CONTROL']
@@ -101,7 +100,7 @@ def test_clients_are_served_without_control():
              str(http_port)], stderr=subprocess.PIPE)
         try:
             server.wait_for('the client port', lambda: connects(port))
-            client = server.Client(port)
+            client = server.connect(port)
             assert client.command('') == b'PONG\r\n'
             page = http.client.HTTPConnection('127.0.0.1', http_port, timeout=server.PATIENCE)
             assert server.ask(page, 'GET', '/varz')[0] == 503

@@ -3,15 +3,13 @@
 
 import contextlib
 import os
-import pathlib
 import socket
 import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import server  # noqa: E402
-from start_test import copy_of_programs  # noqa: E402
+from tests import harness as server
+from tests.control.start_test import copy_of_programs
 
 OURS = '10.222.0.2'
 CAPABILITIES = ['net_admin', 'net_raw', 'bpf', 'ipc_lock']
@@ -24,16 +22,13 @@ def shell(script):
 class Unprivileged(server.Server):
     """wirebird as `daemon` in a network namespace of its own, at the far end of a veth pair."""
 
-    def __init__(self, command, is_shared):  # pylint: disable=super-init-not-called
-        self.started.append(self)
-        self.log = ''
+    def __init__(self, command, is_shared):
         script = f"""ip link add wire type veth peer name far netns {os.getpid()}
                      ip link set lo up; ip link set wire up
                      {f'ip address add {OURS}/24 dev wire' if is_shared else ''}
                      exec "$@" --nic af_xdp:wire --ip {OURS}/24 --no-huge --workers 1 -m 8222"""
-        self.child = subprocess.Popen(['unshare', '-n', 'sh', '-ec', script, 'sh', *command],
-                                      stderr=subprocess.PIPE)
-        os.set_blocking(self.child.stderr.fileno(), False)
+        super().__init__('unshare', '-n', 'sh', '-ec', script, 'sh', *command, wait=None,
+                         listen=False)
 
 
 @contextlib.contextmanager
@@ -57,7 +52,7 @@ def test_documented_capabilities_are_enough():
             server.wait_for('the server to be ready', one.is_ready)
             assert 'through wire: AF_XDP' in one.log, one.log
             shell('ethtool -K far tx off; ip address add 10.222.0.1/24 dev far; ip link set far up')
-            client = server.Client(4222, OURS)
+            client = server.connect((OURS, 4222))
             assert b'MSG a 1 2\r\nhi' in client.command('SUB a 1\r\nPUB a 2\r\nhi\r\n')
             client.close()
             with socket.create_connection((OURS, 8222), server.PATIENCE) as page:

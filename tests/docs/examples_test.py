@@ -10,15 +10,12 @@ import re
 import shlex
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.request
 
-import manual
-
-sys.path.insert(0, str(manual.ROOT / 'tests/control'))
-from server import free_port, wait_for  # noqa: E402
+from tests.docs import manual
+from tests.harness import free_port, wait_for
 
 TIMEOUT = 60
 PROGRAMS = {'wirebird': 'WIREBIRD_BINARY', 'wirebird-control': 'WIREBIRD_CONTROL',

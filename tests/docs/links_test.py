@@ -4,7 +4,7 @@ import pathlib
 import tempfile
 import unittest
 
-import manual
+from tests.docs import manual
 
 # What a newcomer must find within two clicks: a page that the README links, and its section.
 TASKS = {

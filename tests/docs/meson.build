@@ -1,6 +1,8 @@
 # The manual: its links, and its examples against the built programs.
-test('docs_links', find_program('python3'), args: files('links_test.py'), suite: ['lint', 'docs'])
+test('docs_links', find_program('python3'), args: files('links_test.py'), env: python_path,
+  suite: ['lint', 'docs'])
 test('docs_examples', find_program('python3'), args: files('examples_test.py'),
-  env: {'WIREBIRD_BINARY': wirebird_exe.full_path(), 'WIREBIRD_CONTROL': control_exe.full_path(),
+  env: python_path + {
+    'WIREBIRD_BINARY': wirebird_exe.full_path(), 'WIREBIRD_CONTROL': control_exe.full_path(),
     'WIREBIRD_CLIENT': client_exe.full_path()},
   depends: [wirebird_exe, control_exe, client_exe], suite: ['system', 'docs'], timeout: 300)

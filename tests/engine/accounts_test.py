@@ -5,9 +5,12 @@ import json
 import os
 import signal
 
-import engines
-from engines import (NEWEST, SYSTEM, Node, Session, add_stream, api, call, nodes, read_stream,
-                     server, store_message, store_when_heard)
+from tests import harness as server
+from tests.engine import engines
+from tests.engine.engines import (NEWEST, Node, add_stream, api, call, read_stream, store_message,
+                                  store_when_heard)
+from tests.harness import Client, nodes
+from tests.harness.nodes import SYSTEM
 
 ACCOUNTS = f'''accounts {{
   A {{ jetstream: true
@@ -62,11 +65,11 @@ def check_isolation(a, b, c, reader):
 
 
 def check_accounts(first, second):
-    a, b = Session(first, 'a'), Session(second, 'b')
+    a, b = Client(first, 'a'), Client(second, 'b')
     add_stream(a, 'OF_A', subjects=['orders', 'renamed', 'in.>'],
                republish={'src': 'in.>', 'dest': 'news.>'})
     add_stream(b, 'OF_B', subjects=['news.>'])
-    check_isolation(a, b, Session(second, 'c'), Session(second, 'reader'))
+    check_isolation(a, b, Client(second, 'c'), Client(second, 'reader'))
 
     assert without_probe(json.loads(b.request('names_of_a').body)) == ['OF_A']
     store_when_heard(b, 'orders', 'imported')
@@ -79,7 +82,7 @@ def check_accounts(first, second):
     assert read_stream(b, 'OF_B') == ['from a client', 'from the engine']
 
     # The engine's own API calls must be made once, also if a client listens to them.
-    Session(second, 'a').subscribe('>')
+    Client(second, 'a').subscribe('>')
     add_stream(a, 'MIRROR', mirror={'name': 'OF_A'})
     wait_for_messages(a, 'MIRROR', 3)
     assert read_stream(a, 'MIRROR') == ['imported', 'mapped', 'from the engine']
@@ -111,7 +114,7 @@ def check_a_subscription_that_precedes_the_engines_reload(*both):
             '  C {', '  D { jetstream: true, users: [{user: d, password: d}] }\n  C {'))
         node.child.send_signal(signal.SIGHUP)
         node.wait_for_line('Reloaded server configuration')
-    early = Session(both[0], 'd')
+    early = Client(both[0], 'd')
     early.subscribe('early')
     for node in both:
         os.kill(node.keeper(), signal.SIGCONT)
@@ -133,7 +136,7 @@ def test_accounts_of_a_cluster():
     meta = first.get('/jsz').json['meta_cluster']
     assert meta['cluster_size'] == 2 and meta['leader'] in ('n1', 'n2')
     assert [each['remote_name'] for each in first.routes()] == ['n2-wirebird']
-    info = Session(first, 'a').infos[0]
+    info = Client(first, 'a').infos[0]
     assert info['server_name'] == 'n1'
     assert set(info['connect_urls']) == {f'127.0.0.1:{each.port}' for each in (first, second)}
     check_a_subscription_that_precedes_the_engines_reload(first, second)
@@ -148,12 +151,12 @@ def accounts(*more, limits='true'):
 
 def test_a_reload_reaches_the_engine_and_loses_no_memory_stream():
     node = Node(accounts())
-    session = Session(node, 'a')
+    session = Client(node, 'a')
     add_stream(session, 'DISK')
     store_message(session, 'DISK')
     node.reload(accounts('b'))
     node.wait_for_restart()
-    add_stream(Session(node, 'b'), 'S')
+    add_stream(Client(node, 'b'), 'S')
     assert store_message(session, 'DISK') == 2
 
     add_stream(session, 'MEMORY', storage='memory')
@@ -166,7 +169,7 @@ def test_a_reload_reaches_the_engine_and_loses_no_memory_stream():
     # This only shortens the wait: the postponed restart may have begun already.
     node.reload(accounts('b', 'c'), 'Reloaded server configuration')
     node.wait_for_restart(2)
-    add_stream(Session(node, 'c'), 'S')
+    add_stream(Client(node, 'c'), 'S')
 
     node.own_settings = engines.settings(engines.folder())
     node.reload(accounts(), 'config reload not supported for JetStream store_dir')

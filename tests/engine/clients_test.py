@@ -7,9 +7,10 @@ import re
 import shutil
 import subprocess
 
-import engines
-import mqtt
-from engines import NEWEST, OLDEST, Node, Session, nodes, server
+from tests import harness as server
+from tests.engine import engines, mqtt
+from tests.engine.engines import NEWEST, OLDEST, Node
+from tests.harness import Client, nodes
 
 MQTT = 'mqtt { listen: "127.0.0.1:-1" }\n'
 NETWORK = '10.223.0'
@@ -51,22 +52,16 @@ def test_three_servers():
     run_clients(first, third, 3)
 
 
-class TapNode(Node):
+class TapNode(server.Server):
     """Its own stack has the only address that clients can reach; the kernel does not share it."""
 
-    port = 4222
-
-    def __init__(self, number, more=''):  # pylint: disable=super-init-not-called
-        self.started.append(self)
-        self.log, self.host = '', f'{NETWORK}.{number + 1}'
+    def __init__(self, number, more=''):
+        host = f'{NETWORK}.{number + 1}'
         text = engines.settings(engines.folder(), NEWEST if more else OLDEST)
         text += f'server_name: n{number}\nmqtt {{ port: 1883 }}\n{more}'
-        self.child = subprocess.Popen(
-            [nodes.BINARY, '--nic', f'tap:wbengine{number}', '--ip', self.host + '/24', '--no-huge',
-             '--workers', '2', '-c', nodes.configuration(text)], stderr=subprocess.PIPE)
-        os.set_blocking(self.child.stderr.fileno(), False)
-        nodes.cleanup.callback(self.kill)
-        server.wait_for('the server to be ready', self.is_ready)
+        super().__init__(nodes.BINARY, '--nic', f'tap:wbengine{number}', '--ip', host + '/24',
+                         '--no-huge', config=text, workers=2, wait='ready', listen=False, host=host,
+                         port=4222)
         ip(f'link set wbengine{number} master wbengines up')
 
 
@@ -97,7 +92,7 @@ def test_one_server_on_its_own_stack():
 def test_mqtt_has_its_rate_limit_on_its_own_stack():
     make_bridge()
     node = TapNode(1, 'rate_limit: {msgs_per_sec: 20}')
-    mqtt.assert_rate_is_20(node, Session(node))
+    mqtt.assert_rate_is_20(node, Client(node))
 
 
 def test_a_cluster_on_its_own_stacks():
@@ -105,7 +100,7 @@ def test_a_cluster_on_its_own_stacks():
     routes = f'"nats://{NETWORK}.2:6222", "nats://{NETWORK}.3:6222"'
     pair = [TapNode(number, f'cluster {{ name: c, port: 6222, routes: [{routes}] }}')
             for number in (1, 2)]
-    sessions = [Session(each) for each in pair]
+    sessions = [Client(each) for each in pair]
     engines.insist(sessions[0], 'STREAM.CREATE.S', name='S', num_replicas=2)
     for number, session in enumerate(sessions, 1):
         assert engines.store_when_heard(session, 'S', str(number) * 100_000) == number

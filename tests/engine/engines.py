@@ -1,27 +1,18 @@
 """Servers with a storage engine, and the little of the JetStream API that the tests need."""
 
-import itertools
 import json
 import os
-import pathlib
 import re
 import signal
 import subprocess
-import sys
-import tempfile
 import uuid
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'control/mixed'))
-import nodes  # noqa: E402
-import server  # noqa: E402
-from messages import SYSTEM, Session  # noqa: E402, F401  (for the tests)
+from tests import harness as server
+from tests.harness import Client, folder, nodes, repeat
+from tests.harness.processes import arguments_of, children_of
 
 OLDEST = nodes.OLDEST
 NEWEST = nodes.NEWER[-1] if nodes.NEWER else ''
-
-
-def folder():
-    return pathlib.Path(nodes.cleanup.enter_context(tempfile.TemporaryDirectory()))
 
 
 def script(text):
@@ -30,31 +21,6 @@ def script(text):
     path.write_text('#!/bin/sh\n' + text + '\n')
     path.chmod(0o755)
     return str(path)
-
-
-def children_of(pid):
-    try:
-        text = pathlib.Path(f'/proc/{pid}/task/{pid}/children').read_text()
-    except OSError:
-        return []
-    return [int(word) for word in text.split()]
-
-
-def status_of(pid):
-    """The lines of /proc/PID/status; none if the process has ended."""
-    try:
-        lines = pathlib.Path(f'/proc/{pid}/status').read_text().splitlines()
-    except OSError:
-        return {}
-    status = {name: value.split() for name, _, value in (each.partition(':') for each in lines)}
-    return {} if status['State'][0] == 'Z' and status['Threads'] == ['1'] else status
-
-
-def arguments_of(pid):
-    try:
-        return pathlib.Path(f'/proc/{pid}/cmdline').read_text().split('\0')
-    except OSError:
-        return []
 
 
 def settings(store, engine=NEWEST, inside=''):
@@ -69,10 +35,6 @@ class Node(nodes.Node):
         self.store = store or folder()
         self.own_settings = settings(self.store, engine, inside)
         super().__init__(binary, name, self.own_settings + more, cluster=cluster, **how)
-
-    def child_named(self, name, parent=None):
-        return next((pid for pid in children_of(parent or self.child.pid)
-                     if status_of(pid).get('Name') == [name]), None)
 
     def keeper(self):
         return self.child_named('wirebird-keeper')
@@ -100,12 +62,6 @@ class Node(nodes.Node):
         self.child.send_signal(signal.SIGHUP)
         server.wait_for(outcome, lambda: self.read_log().count(outcome) > before)
 
-    def kill(self):
-        """Returns when nothing writes to the store any more."""
-        others = [self.keeper(), self.engine()] if self.child.poll() is None else []
-        super().kill()
-        server.wait_for('the end of the engine', lambda: not any(map(status_of, others)))
-
 
 def cluster(count, more='', engine=NEWEST, user=None, **how):
     """Returns when a leader knows all engines, as the stream PROBE of `user` shows."""
@@ -115,7 +71,7 @@ def cluster(count, more='', engine=NEWEST, user=None, **how):
                  for number, port in enumerate(ports)]
     for each in all_nodes:
         server.wait_for('a healthy node', lambda node=each: node.get('/healthz').status == 200)
-    session = Session(all_nodes[0], user)
+    session = Client(all_nodes[0], user)
     insist(session, 'STREAM.CREATE.PROBE', name='PROBE', storage='memory', num_replicas=count)
     return all_nodes
 
@@ -145,23 +101,6 @@ def call(session, subject, **how):
     answer = api(session, subject, **how)
     assert answer and 'error' not in answer, (subject, answer)
     return answer
-
-
-def repeat(session, subject, is_wanted, body='', headers=''):
-    """Repeats a request until an answer is wanted, and returns that. Some requests may get none, as
-    without a leader."""
-    session.requests += 1
-    inbox = f'_INBOX.repeat.{session.infos[0]["server_id"]}.{session.cid}.{session.requests}'
-    session.subscribe(inbox, inbox)
-    turns = itertools.count()
-
-    def is_answered():
-        if next(turns) % 25 == 0:
-            session.publish(subject, body, inbox, headers)
-        session.flush()
-        return next((each for each in session.messages if each.sid == inbox and is_wanted(each)),
-                    None)
-    return server.wait_for(subject, is_answered, 2 * server.PATIENCE)
 
 
 def insist(session, subject, **body):
@@ -205,7 +144,8 @@ def read_stream(session, name, prefix='$JS.API'):
         return [] if message.headers.startswith('NATS/1.0 503') else [message.body]
     if count == 0:
         return []
-    return server.wait_for('the consumer', first) + [take().body for _ in range(count - 1)]
+    return (server.retry('the first fetch', first, 300, 0.1)
+            + [take().body for _ in range(count - 1)])
 
 
 def is_root():

@@ -7,7 +7,8 @@ import socket
 import subprocess
 import time
 
-from engines import nodes, server
+from tests import harness as server
+from tests.harness import nodes
 
 
 def port_of(node):
@@ -56,7 +57,7 @@ def log_in_soon(node, name):
     def attempt():
         client, code = send_at_once(node, name, name)
         return client if code == 0 else client.close()
-    return server.wait_for('a login', attempt)
+    return server.retry('an MQTT login', attempt, 300, 0.1)
 
 
 def assert_rate_is_20(node, listener, *flags):
@@ -64,7 +65,7 @@ def assert_rate_is_20(node, listener, *flags):
     listener.subscribe('data')
     prepare(node, *flags)
     server.wait_for('the interest', lambda: publish(node, 'data', 'ready', *flags) and
-                    (listener.flush() or listener.messages))
+                    listener.flush().messages)
     began = time.monotonic()
     subprocess.run(
         command('mosquitto_pub', node, ['-t', 'data', '-m', 'x', '--repeat', '30', *flags]),

@@ -4,9 +4,10 @@
 import re
 import subprocess
 
-import engines
-import mqtt
-from engines import NEWEST, OLDEST, Node, Session, nodes, server
+from tests import harness as server
+from tests.engine import engines, mqtt
+from tests.engine.engines import NEWEST, OLDEST, Node
+from tests.harness import Client, nodes
 
 PORT = 'mqtt { listen: "127.0.0.1:-1"\n%s }\n'
 USERS = '''authorization { timeout: 60 }
@@ -26,22 +27,22 @@ def login(name):
 def test_limits_of_users_and_accounts_hold_and_lose_nothing():
     for engine, text in (OLDEST, ONE_USER), (NEWEST, USERS % (RATE, '')):
         node = Node(PORT % '' + text, engine)
-        mqtt.assert_rate_is_20(node, Session(node, 'slow'), *login('slow'))
+        mqtt.assert_rate_is_20(node, Client(node, 'slow'), *login('slow'))
 
 
 def test_clients_without_a_user_name_have_their_limits_too():
     for own, text, flags, nats_login in (
             ('', RATE, (), {}),
-            ('no_auth_user: slow', ONE_USER, (), {'user': 'slow'}),
+            ('no_auth_user: slow', ONE_USER, (), {'user': 'slow', 'pass': 'slow'}),
             ('', RATE + '\nauthorization { token: t }', login('t'), {'auth_token': 't'})):
         node = Node(PORT % own + text)
-        mqtt.assert_rate_is_20(node, Session(node, **nats_login), *flags)
+        mqtt.assert_rate_is_20(node, Client(node, **nats_login), *flags)
 
 
 def test_nats_clients_share_the_limit_and_a_reload_ends_the_wait():
     node = Node(PORT % '' + USERS % ('', ''))
     mqtt.prepare(node, *login('free'))
-    listener, of_nats = Session(node, 'free'), Session(node, 'slow')
+    listener, of_nats = Client(node, 'free'), Client(node, 'slow')
     listener.subscribe('data')
     client, code = mqtt.send_at_once(node, 'slow', 'slow')
     assert code == 0
@@ -52,7 +53,7 @@ def test_nats_clients_share_the_limit_and_a_reload_ends_the_wait():
     server.wait_for('the limit', lambda: of_nats_client('rate_limit'))
     assert mqtt.send_at_once(node, 'slow', 'wrong', 'x' * 1000)[1] != 0  # this is not charged
     server.wait_for('the interest', lambda: mqtt.publish(node, 'data', 'ready', *login('free')) and
-                    (listener.flush() or listener.messages))
+                    listener.flush().messages)
     for payload in b'x' * 1000, b'held':
         client.sendall(mqtt.packet(0x30, 'data', back=payload))
     listener.take(lambda message: len(message.body) == 1000)
@@ -70,10 +71,10 @@ def test_waiting_clients_hold_little_memory_and_a_ban_discards_their_backlog():
     small = 'dataplane { memory_limit: 256MB }\n' + PORT % ''
     node = Node(small + USERS % ('', TRICKLE), workers=1)
     mqtt.prepare(node, *login('free'))
-    listener = Session(node, 'free')
+    listener = Client(node, 'free')
     listener.subscribe('data')
     server.wait_for('the interest', lambda: mqtt.publish(node, 'data', 'ready', *login('free')) and
-                    (listener.flush() or listener.messages))
+                    listener.flush().messages)
     assert mqtt.publish(node, 'other', 'x' * 1000, *login('slow'))
     backlog = mqtt.packet(0x30, 'data', back=b'x' * 1000) * 300
     clients = [mqtt.log_in_soon(node, 'slow') for _ in range(100)]

@@ -11,9 +11,10 @@ import socket
 import subprocess
 import types
 
-import engines
-import mqtt
-from engines import NEWEST, OLDEST, Node, Session, add_stream, nodes, server
+from tests import harness as server
+from tests.engine import engines, mqtt
+from tests.engine.engines import NEWEST, OLDEST, Node, add_stream
+from tests.harness import Client, nodes
 
 PORT = 'mqtt { listen: "127.0.0.1:-1"\n%s }\n'
 USERS = '''max_payload: 200000
@@ -42,7 +43,7 @@ def test_users_permissions_accounts_and_limits():
     node = Node(PORT % '' + USERS % 'a')
     assert node.get('/varz').json['mqtt']['port'] == int(mqtt.port_of(node))
     mqtt.prepare(node, *login('a'))
-    of_a, of_b = Session(node, 'a'), Session(node, 'b')
+    of_a, of_b = Client(node, 'a'), Client(node, 'b')
     for subject in 'mine.>', 'other', 'new', 'big', 'shared.>':
         of_a.subscribe(subject, subject)
         of_b.subscribe(subject, subject)
@@ -96,7 +97,7 @@ def test_messages_near_max_payload_do_not_break_the_engines_link():
               limits { max_payload: 3000 } }
           B { users: [{user: b, password: b}], imports: [{service: {account: A, subject: S}}] }
         }''')
-    of_a, of_b = Session(node, 'a'), Session(node, 'b')
+    of_a, of_b = Client(node, 'a'), Client(node, 'b')
     add_stream(of_a, 'S')
     for number, (size, headers) in enumerate([(3000, ''), (2980, 'A: b\r\n'), (10, '')], 1):
         of_b.publish('S', 'x' * 3001, 'nowhere')
@@ -112,7 +113,7 @@ def topics(count):
 
 def assert_closed(node, user, count):
     """A subscriber reconnects whenever it is closed, and its will tells of that."""
-    session, will = Session(node, user), f'will_{count}'
+    session, will = Client(node, user), f'will_{count}'
     session.subscribe(will)
     child = mqtt.subscriber(node, 'a', *login(user), *topics(count - 1), '--will-topic', will,
                             '--will-payload', 'closed')
@@ -128,7 +129,7 @@ def test_a_standalone_server_closes_clients_above_max_subscriptions():
     within = [mqtt.subscriber(node, 'kept', *login(user), *topics(count), '-C', '1', '-W', '250')
               for user, count in (('a', 2), ('a', 2), ('b', 1))]
     for number in range(5):
-        Session(node, 'a').subscribe(f'of.nats.{number}')
+        Client(node, 'a').subscribe(f'of.nats.{number}')
     assert_closed(node, 'a', 4)
     node.wait_for_line('MQTT client closed: Maximum Subscriptions Exceeded')
     assert_closed(node, 'b', 3)
@@ -203,7 +204,7 @@ def test_clients_are_not_limited_by_the_local_ports_of_one_address():
 
 def test_connz_lists_mqtt_clients():
     node = Node(PORT % '' + USERS % 'a')
-    of_b = Session(node, 'b')
+    of_b = Client(node, 'b')
     for user in 'a', 'b':
         mqtt.prepare(node, *login(user))
         mqtt.subscriber(node, 'of/' + user, *login(user), '-i', 'device-' + user)
@@ -265,7 +266,7 @@ def test_tls():
 
 def test_a_will_follows_a_lost_client_and_sessions_survive_the_engine():
     node = Node(PORT % '' + 'lame_duck_grace_period: "100s"')
-    session = Session(node)
+    session = Client(node)
     session.subscribe('will')
     mqtt.prepare(node)
     assert mqtt.publish(node, 'kept', 'retained', '-r')

@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """Storage engines behind gateways and leaf connections."""
 
-import engines
-from engines import (NEWEST, SYSTEM, Node, Session, add_stream, call, nodes, read_stream, server,
-                     store_when_heard)
+from tests import harness as server
+from tests.engine import engines
+from tests.engine.engines import NEWEST, Node, add_stream, call, read_stream, store_when_heard
+from tests.harness import Client, nodes
+from tests.harness.nodes import SYSTEM
 
 ACCOUNTS = f'''accounts {{
   A {{ jetstream: true, users: [{{user: a, password: a}}] }}
@@ -46,7 +48,7 @@ def test_a_hub_and_a_leaf_node_have_a_domain_each():
                         for user, account in ('aA', 'bB', ('sys', 'SYS')))
     edge = Node(ACCOUNTS % '' + f'leafnodes {{ remotes: [{remotes}] }}\n'
                 'default_js_domain { B: hub }', inside='domain: edge', name='edge')
-    at_hub, at_edge = Session(hub, 'a'), Session(edge, 'a')
+    at_hub, at_edge = Client(hub, 'a'), Client(edge, 'a')
     wait_for_domain(at_hub, 'edge')
     wait_for_domain(at_edge, 'hub')
     add_stream(at_edge, 'SENSORS', subjects=['sensor.>'])
@@ -60,10 +62,10 @@ def test_a_hub_and_a_leaf_node_have_a_domain_each():
     wait_for_content(at_hub, 'COPY', ['warm'])
 
     # B has no JetStream at the edge, so its plain calls go to its default domain.
-    guest = Session(edge, 'b')
+    guest = Client(edge, 'b')
     wait_for_domain(guest, 'hub', '$JS.API')
     add_stream(guest, 'OF_B')
-    assert call(Session(hub, 'b'), 'STREAM.NAMES')['streams'] == ['OF_B']
+    assert call(Client(hub, 'b'), 'STREAM.NAMES')['streams'] == ['OF_B']
     assert 'default_js_domain' not in hub.read_log() + edge.read_log()
 
 
@@ -81,7 +83,7 @@ def test_engines_and_nats_server_form_one_jetstream_across_gateways():
     nodes.Node(NEWEST, 'e2', site('east').replace(str(ports['east']), str(server.free_port()), 1)
                + f'jetstream {{ store_dir: "{engines.folder()}" }}', **how)
     west = Node(site('west'), name='w1', cluster='west', is_healthy=False)
-    in_east, in_west = Session(east, 'a'), Session(west, 'a')
+    in_east, in_west = Client(east, 'a'), Client(west, 'a')
     engines.insist(in_west, 'STREAM.CREATE.E', name='E', num_replicas=2,
                    placement={'cluster': 'east'})
     assert store_when_heard(in_west, 'E', 'from the west') == 1

@@ -10,11 +10,14 @@ import re
 import shutil
 import socket
 import subprocess
-import types
 
-import engines
-from engines import (NEWEST, OLDEST, SYSTEM, Node, Session, add_stream, api, call, folder, nodes,
-                     refusal, server, settings, store_message)
+from tests import harness as server
+from tests.engine import engines
+from tests.engine.engines import (NEWEST, OLDEST, Node, add_stream, api, call, refusal, settings,
+                                  store_message)
+from tests.harness import Client, folder, nodes
+from tests.harness.nodes import SYSTEM
+from tests.harness.processes import status_of
 
 TWO_ACCOUNTS = '''accounts { A { users: [{user: a, password: a}], jetstream: true }
                              B { users: [{user: b, password: b}], jetstream: true } }'''
@@ -37,7 +40,7 @@ def configuration_of(pid):
 def test_it_looks_like_one_server():
     for engine in OLDEST, NEWEST:
         node = Node(f'accounts {{ {SYSTEM} }}\nsystem_account: SYS', engine, inside='domain: here')
-        session = Session(node)
+        session = Client(node)
         info = session.infos[0]
         assert (info['jetstream'], info['domain'], info['server_name']) == (True, 'here', 'n1')
         assert info['version'] == version_of(engine) and 'connect_urls' not in info
@@ -63,7 +66,7 @@ def test_it_looks_like_one_server():
         assert ('security advisories' in node.log) == (engine == OLDEST)
         assert 'default_js_domain' not in node.log and 'default domain' not in node.log, node.log
 
-        operator = Session(node, 'sys')
+        operator = Client(node, 'sys')
         operator.subscribe('replies')
         operator.publish('$SYS.REQ.SERVER.PING.VARZ', '', 'replies')
         assert operator.event('replies')['server']['jetstream']
@@ -87,7 +90,7 @@ def test_it_looks_like_one_server():
 def test_metrics_show_its_storage_and_its_api():
     for engine in OLDEST, NEWEST:
         node = Node('', engine, inside='max_file_store: 7000000, max_memory_store: 3000000')
-        session = Session(node)
+        session = Client(node)
         add_stream(session, 'F')
         add_stream(session, 'M', storage='memory')
         store_message(session, 'F', 'x' * 5000)
@@ -103,26 +106,20 @@ def test_metrics_show_its_storage_and_its_api():
 
 
 def test_it_is_not_ready_before_a_slow_engine_but_serves_core_traffic():
-    gate, log = folder() / 'gate', folder() / 'log'
+    gate = folder() / 'gate'
     os.mkfifo(gate)
-    log.touch()
     slow = engines.script(f'[ "$1" != --config ] || read -r _ < {gate}\nexec {NEWEST} "$@"')
-    node = types.SimpleNamespace(port=server.free_port(), http_port=server.free_port())
-    child = subprocess.Popen(
-        [nodes.BINARY, '-c', nodes.configuration(settings(folder(), slow)), '--workers', '1', '-l',
-         log, '-a', '127.0.0.1', '-p', str(node.port), '-m', str(node.http_port)])
-    nodes.cleanup.enter_context(child)
-    nodes.cleanup.callback(child.terminate)
-    server.wait_for('the listener', lambda: 'Listening for client connections' in log.read_text(),
+    node = server.Server(config=settings(folder(), slow), workers=1, wait=None)
+    server.wait_for('the listener', lambda: node.has_logged('Listening for client connections'),
                     2 * server.PATIENCE)
-    session = Session(node)
+    session = Client(node)
     session.subscribe('core')
     session.publish('core', 'delivered')
     assert session.take().body == 'delivered' and api(session, 'INFO') is None
-    assert server.Server.get(node, '/healthz').status == 503
-    assert 'Server is ready' not in log.read_text()
+    assert node.get('/healthz').status == 503
+    assert not node.is_ready()
     gate.write_text('go\n')
-    server.wait_for('readiness', lambda: 'Server is ready' in log.read_text())
+    server.wait_for('readiness', node.is_ready)
     add_stream(session, 'S')
 
 
@@ -138,7 +135,7 @@ def test_flags_alone_start_it():
     store = folder()
     node = server.Server(nodes.BINARY, '-js', '-sd', str(store), '--workers', '1')
     nodes.cleanup.callback(node.stop)
-    add_stream(Session(node), 'S')
+    add_stream(Client(node), 'S')
     assert (store / 'jetstream/$G/streams/S').is_dir()
 
 
@@ -201,11 +198,11 @@ def test_it_runs_as_the_stores_owner_without_privileges_and_off_the_workers_cpu(
     node.wait_for_restart()
     for pid, uid in (node.engine(), owner.pw_uid), (node.keeper(), owner.pw_uid), \
             (of_root.engine(), 0):
-        status = engines.status_of(pid)
+        status = status_of(pid)
         assert set(status['Uid']) == {str(uid)} and status['NoNewPrivs'] == ['1'], status
         assert all(int(status[each][0], 16) == 0 for each in ('CapEff', 'CapPrm', 'CapAmb'))
     assert len(cpus) == 1 or cpus[-1] not in os.sched_getaffinity(node.engine())
-    add_stream(Session(node), 'S')
+    add_stream(Client(node), 'S')
     assert (store / 'jetstream/$G/streams/S/meta.inf').stat().st_uid == owner.pw_uid
 
 
@@ -214,7 +211,7 @@ def test_a_missing_engine_ends_the_start_unless_it_is_ignored():
     assert 'apt install nats-server' in refusal(text)
     node = nodes.Node(nodes.BINARY, 'n1', text + 'ignore_unsupported: true', cluster=None)
     assert re.search(r'WRN.*apt install nats-server.*ignored', node.read_log())
-    session = Session(node)
+    session = Client(node)
     assert 'jetstream' not in session.infos[0] and api(session, 'INFO') is None
     assert node.get('/jsz').json['disabled']
 
@@ -243,7 +240,7 @@ def test_an_engine_with_advisories_may_not_serve_several_accounts():
     assert 'several accounts' in refusal(settings(folder(), OLDEST) + clustered + one)
     node = Node(one, OLDEST)
     node.reload(TWO_ACCOUNTS, 'may not serve several accounts')
-    assert api(Session(node, 'b'), 'INFO') is None
+    assert api(Client(node, 'b'), 'INFO') is None
 
 
 def test_bad_options_are_named():

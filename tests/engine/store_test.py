@@ -9,9 +9,12 @@ import signal
 import subprocess
 import tempfile
 
-import engines
-from engines import (NEWEST, OLDEST, Node, Session, add_stream, api, call, folder, nodes,
-                     plain_server, read_stream, refusal, server, settings, store_message)
+from tests import harness as server
+from tests.engine import engines
+from tests.engine.engines import (NEWEST, OLDEST, Node, add_stream, api, call, plain_server,
+                                  read_stream, refusal, settings, store_message)
+from tests.harness import Client, folder, nodes
+from tests.harness.processes import status_of
 
 
 def files_of(store):
@@ -26,7 +29,7 @@ def test_a_store_passes_from_nats_server_to_wirebird_and_back():
                       lambda: Node('', program, store, inside),
                       lambda: plain_server(program, store, inside)):
             node = start()
-            session = Session(node)
+            session = Client(node)
             if not written:
                 add_stream(session, 'S')
                 call(session, 'CONSUMER.DURABLE.CREATE.S.reader', stream_name='S',
@@ -51,7 +54,7 @@ def test_an_engine_that_is_too_old_does_not_open_the_store():
             (NEWEST, {'allow_msg_ttl': True}, middle):
         store = folder()
         node = plain_server(writer, store)
-        session = Session(node)
+        session = Client(node)
         add_stream(session, 'S', **config)
         store_message(session, 'S')
         node.stop()
@@ -64,7 +67,7 @@ def test_an_engine_that_is_too_old_does_not_open_the_store():
 
 def test_a_standalone_store_is_not_given_to_a_clustered_engine():
     node = Node()
-    add_stream(Session(node), 'S')
+    add_stream(Client(node), 'S')
     node.stop()
     cluster = 'server_name: n1\ncluster { name: c, listen: "127.0.0.1:-1" }'
     assert 'would delete it as an orphan' in refusal(settings(node.store) + cluster)
@@ -74,7 +77,7 @@ def test_two_engines_never_open_one_store():
     node = Node()
     assert 'in use by another Wirebird' in refusal(settings(node.store))
     node.stop()
-    session = Session(plain_server(NEWEST, node.store))
+    session = Client(plain_server(NEWEST, node.store))
     add_stream(session, 'S')
     store_message(session, 'S')
     assert 'in use by nats-server' in refusal(settings(node.store))
@@ -113,7 +116,7 @@ def test_a_link_of_a_user_does_not_choose_the_engines_identity():
     by_root = folder() / 'link'
     by_root.symlink_to(home / 'fine')
     by_root.parent.chmod(0o755)
-    assert set(engines.status_of(Node('', OLDEST, by_root).engine())['Uid']) == {str(owner.pw_uid)}
+    assert set(status_of(Node('', OLDEST, by_root).engine())['Uid']) == {str(owner.pw_uid)}
 
 
 def test_killed_keepers_regain_a_store_that_the_servers_user_cannot_open():
@@ -122,7 +125,7 @@ def test_killed_keepers_regain_a_store_that_the_servers_user_cannot_open():
     store = folder()
     os.chown(store, owner.pw_uid, owner.pw_gid)
     node = Node('user: nobody', OLDEST, store)
-    session = Session(node)
+    session = Client(node)
     add_stream(session, 'S')
 
     def spare_of(pid, other_than=None):
@@ -137,10 +140,10 @@ def test_killed_keepers_regain_a_store_that_the_servers_user_cannot_open():
         node.wait_for_restart(count)
         assert store_message(session, 'S') == count
         keeper = spare
-    assert set(engines.status_of(keeper)['Uid']) == {str(owner.pw_uid)}
+    assert set(status_of(keeper)['Uid']) == {str(owner.pw_uid)}
     left = [keeper, *engines.children_of(keeper)]
     assert node.stop() == 0 and 'engine: JetStream Shutdown' in node.log
-    server.wait_for('the end of all processes', lambda: not any(map(engines.status_of, left)))
+    server.wait_for('the end of all processes', lambda: not any(map(status_of, left)))
 
 
 def publish_while_killing(session, pid, first):
@@ -165,25 +168,25 @@ def is_healthy(node):
 def test_sigkill_of_any_process_loses_no_acknowledged_message():
     for engine in OLDEST, NEWEST:
         node = Node('', engine)
-        add_stream(Session(node), 'S')
-        acknowledged = publish_while_killing(Session(node), node.engine(), 0)
+        add_stream(Client(node), 'S')
+        acknowledged = publish_while_killing(Client(node), node.engine(), 0)
         node.wait_for_restart(1)
 
-        session = Session(node)
+        session = Client(node)
         acknowledged |= publish_while_killing(session, node.child_named('wirebird-contro'), 10_000)
         assert session.wait(lambda: len(session.messages) == 2200), 'control is not on the path'
         server.wait_for('control', lambda: is_healthy(node))
 
         if engine == NEWEST:
             running = node.engine()
-            acknowledged |= publish_while_killing(Session(node), node.keeper(), 20_000)
+            acknowledged |= publish_while_killing(Client(node), node.keeper(), 20_000)
             node.wait_for_restart(2)
-            assert not engines.status_of(running)
+            assert not status_of(running)
 
         others = node.keeper(), node.engine()
-        acknowledged |= publish_while_killing(Session(node), node.child.pid, 30_000)
-        server.wait_for('the end of the engine', lambda: not any(map(engines.status_of, others)))
-        stored = read_stream(Session(Node('', engine, node.store)), 'S')
+        acknowledged |= publish_while_killing(Client(node), node.child.pid, 30_000)
+        server.wait_for('the end of the engine', lambda: not any(map(status_of, others)))
+        stored = read_stream(Client(Node('', engine, node.store)), 'S')
         assert len(acknowledged) >= 600 and acknowledged <= set(stored)
         assert len(stored) == len(set(stored))
 
@@ -202,12 +205,12 @@ def test_a_client_cannot_make_the_store_look_too_new():
               'pause_until': '2100-01-01T00:00:00Z'}
     for engine in nodes.NEWER:
         node = Node('', engine)
-        session = Session(node)
+        session = Client(node)
         add_stream(session, 'S', metadata=forged)
         call(session, 'CONSUMER.DURABLE.CREATE.S.C', stream_name='S',
              config={'durable_name': 'C', 'metadata': forged})
         node.stop()
-        assert store_message(Session(Node('', engine, node.store)), 'S') == 1
+        assert store_message(Client(Node('', engine, node.store)), 'S') == 1
 
 
 def test_each_format_names_the_release_that_introduced_it():
@@ -238,7 +241,7 @@ def test_while_the_engine_is_down_core_traffic_flows_and_calls_fail_at_once():
     flag = folder() / 'broken'
     engine = engines.script(f'[ "$1" = --config -a -e {flag} ] && exit 3\nexec {NEWEST} "$@"')
     node = Node('', engine)
-    session = Session(node)
+    session = Client(node)
     add_stream(session, 'S')
     flag.touch()
     os.kill(node.engine(), signal.SIGKILL)
@@ -272,7 +275,7 @@ def node_on_tmpfs(options):
 
 def test_a_full_disk_fails_publishes_and_nothing_else():
     node, disk = node_on_tmpfs('size=1m')
-    session = Session(node)
+    session = Client(node)
     add_stream(session, 'S')
     assert store_message(session, 'S', 'before') == 1
     filler = disk / 'filler'
@@ -296,7 +299,7 @@ def test_a_full_disk_fails_publishes_and_nothing_else():
 
 def test_a_disk_without_inodes_counts_as_full():
     node, disk = node_on_tmpfs('size=64m,nr_inodes=100')
-    session = Session(node)
+    session = Client(node)
     add_stream(session, 'KEPT')
     add_stream(session, 'S', max_bytes=100_000)  # a small stream has small block files
     assert store_message(session, 'KEPT', 'before') == 1
@@ -322,14 +325,14 @@ def test_a_disk_without_inodes_counts_as_full():
 
 def test_lame_duck_mode_keeps_the_engine_until_the_last_client_has_left():
     node = Node()
-    session = Session(node)
+    session = Client(node)
     add_stream(session, 'S')
     engine = node.engine()
     node.child.send_signal(signal.SIGUSR2)
     session.wait(lambda: session.infos[-1].get('ldm'))
     assert store_message(session, 'S') == 1
     session.close()
-    assert node.child.wait(server.PATIENCE) == 0 and not engines.status_of(engine)
+    assert node.child.wait(server.PATIENCE) == 0 and not status_of(engine)
     assert 'engine: JetStream Shutdown' in node.read_log()
 
 

@@ -7,7 +7,7 @@ import select
 import time
 
 from .connection import Connection, as_bytes, as_text
-from .waits import PATIENCE, Failure, wait_for
+from .waits import Failure, retry, wait_for
 
 marks = itertools.count()
 
@@ -104,7 +104,7 @@ class Client(Connection):
 
     def wait(self, condition):
         """Reads until the condition holds or the connection ends. Returns the condition."""
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + self.patience
         while not condition() and not self.is_closed:
             self.read_operation(deadline)
         return condition()
@@ -125,6 +125,13 @@ class Client(Connection):
     def new_inbox(self):
         self.requests += 1
         return f'_INBOX.{self.infos[0]["server_id"]}.{self.cid}.{self.requests}'
+
+    def send_request(self, subject, body='', headers=''):
+        """Returns the subject on which any number of answers arrive."""
+        inbox = self.new_inbox()
+        self.send(f'SUB {inbox} r{self.requests}\r\n')
+        self.publish(subject, body, inbox, headers)
+        return inbox
 
     def request(self, subject, body='', headers=''):
         """Sends a request once, and returns the first answer."""
@@ -166,11 +173,43 @@ class Client(Connection):
                                      as_text(data[:split]), as_text(data[split:])))
 
 
+def connect(to, login=None, /, **options):
+    """Returns a Client that the server has admitted."""
+    made = Client(to, login, **options)
+    if made.outcome != 'PONG':
+        raise Failure(f'the login failed: {made.outcome}')
+    return made
+
+
+def repeat(client, subject, is_wanted, body='', headers='', most=240):
+    """Sends a request four times a second until an answer is wanted, and returns that answer.
+
+    This is for servers that are known to drop requests, such as a cluster without a leader."""
+    inbox = client.new_inbox()
+    client.subscribe(inbox, inbox)
+
+    def attempt():
+        client.publish(subject, body, inbox, headers)
+        end = time.monotonic() + 0.25
+        while (left := end - time.monotonic()) > 0:
+            take_arrived([client], left)
+            if client.is_closed:
+                raise Failure(f'closed while waiting for an answer to {subject}: {client.errors}')
+            for each in client.messages:
+                if each.sid == inbox and is_wanted(each):
+                    return each
+        return None
+    return retry('a request to ' + subject, attempt, most)
+
+
 def take_arrived(clients, seconds=0.02):
     """Reads what arrives at any of the clients within that time."""
-    ready, _, _ = select.select([each.socket for each in clients], [], [], seconds)
+    poller = select.poll()  # select() fails once a test has more than 1024 descriptors
     for each in clients:
-        if each.socket in ready or each.received:
+        poller.register(each.socket, select.POLLIN)
+    ready = dict(poller.poll(1000 * seconds))
+    for each in clients:
+        if each.socket.fileno() in ready or each.received:
             each.flush()
 
 

@@ -29,12 +29,14 @@ class Connection:
     `to` is a server, a port of the loopback, (host, port) or a connected socket. `port` selects
     another port of that server. The connection is closed at the end of the test."""
 
+    patience = PATIENCE
+
     def __init__(self, to, port=None):
         if isinstance(to, int):
             to = '127.0.0.1', to
         elif hasattr(to, 'port'):
             to = to.host, port or to.port
-        self.socket = socket.create_connection(to, PATIENCE) if isinstance(to, tuple) else to
+        self.socket = socket.create_connection(to, self.patience) if isinstance(to, tuple) else to
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.received, self.info, self.is_closed = b'', {}, False
         cleanup.callback(self.close)
@@ -70,7 +72,7 @@ class Connection:
 
     def read_until(self, is_enough, deadline=None):
         """Appends to `received`. Returns False if the connection ends first."""
-        deadline = deadline or time.monotonic() + PATIENCE
+        deadline = deadline or time.monotonic() + self.patience
         while not is_enough():
             if self.is_closed:
                 return False
@@ -100,7 +102,7 @@ class Connection:
 
     def lines_through(self, beginning):
         """Returns the lines up to and including the next one that begins so, without PINGs."""
-        lines, deadline = [], time.monotonic() + PATIENCE
+        lines, deadline = [], time.monotonic() + self.patience
         while not lines or not lines[-1].startswith(beginning):
             if not self.read_until(lambda: b'\r\n' in self.received, deadline):
                 raise Failure(f'closed while waiting for {beginning!r}: {lines[-3:]}')

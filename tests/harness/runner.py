@@ -86,7 +86,8 @@ def run(tests, arguments):
               sep='\n    ', file=sys.stderr)
         return 2
     enter_own_network()
-    passed = [run_one(name, tests[name]) for name in known if not arguments or name in arguments]
+    with cleanup.pop_all():  # what the script has started so far serves all of its tests
+        passed = [run_one(name, tests[name]) for name in known if name in (arguments or known)]
     return 0 if all(passed) else 1
 
 

@@ -7,7 +7,7 @@ import re
 import signal
 import subprocess
 
-from .client import Client
+from .client import connect
 from .processes import children_of, status_of
 from .programs import WIREBIRD
 from .runner import cleanup, folder, free_port, started
@@ -61,13 +61,11 @@ class Server:
 
     def client(self, login=None, /, **options):
         """Returns a Client that the server has admitted."""
-        made = Client(self, login, **options)
-        if made.outcome != 'PONG':
-            raise Failure(f'the login failed: {made.outcome}')
-        return made
+        return connect(self, login, **options)
 
     def read_log(self):
-        self.log = self.log_file.read_bytes().decode(errors='replace')
+        with contextlib.suppress(FileNotFoundError):  # removed at the end of its test
+            self.log = self.log_file.read_bytes().decode(errors='replace')
         return self.log
 
     def has_logged(self, text, times=1):

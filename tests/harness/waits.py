@@ -26,7 +26,7 @@ def wait_for(what, condition, patience=PATIENCE):
         select.select([], [], [], 0.01)
 
 
-def retry(what, attempt, most=3):
+def retry(what, attempt, most=3, pause=0):
     """Repeats an action until attempt() returns something true, and returns that.
 
     A retry can hide a fault, so the number of attempts is bounded and printed."""
@@ -35,4 +35,5 @@ def retry(what, attempt, most=3):
             if number > 1:
                 print(f'retry  {what}: {number} attempts of at most {most}', flush=True)
             return found
+        select.select([], [], [], pause)
     raise Failure(f'{what}: all {most} attempts failed')

@@ -1,28 +1,28 @@
-"""Shows that tests/control/server.py reports each test and fails if it runs none."""
+"""Shows that the harness reports each test and each retry, and fails if it runs no test."""
 
 import pathlib
 import subprocess
 import sys
 import unittest
 
-HARNESS = pathlib.Path(__file__).resolve().parents[1] / 'control'
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 TESTS = '''
 def test_raises():
     raise KeyError('missing')
 
 def test_passes():
-    assert server.PATIENCE > 0
+    assert harness.PATIENCE > 0
 
 def test_skips():
-    raise server.Skipped('important: no tool')
+    raise harness.Skipped('important: no tool')
 '''
 
 
 def run_script(tests, *names):
     # The tests open no socket, so they need no network namespace.
-    script = ('import sys, server\nserver.enter_own_network = lambda: None\n' + tests +
-              'sys.exit(server.run(globals(), sys.argv[1:]))\n')
-    return subprocess.run([sys.executable, '-c', script, *names], cwd=HARNESS, check=False,
+    script = ('from tests import harness\nharness.runner.enter_own_network = lambda: None\n' +
+              tests + 'harness.main(globals())\n')
+    return subprocess.run([sys.executable, '-c', script, *names], cwd=ROOT, check=False,
                           capture_output=True, text=True)
 
 
@@ -43,6 +43,12 @@ class HarnessTest(unittest.TestCase):
         done = run_script(TESTS, 'test_passes', 'test_pases')
         self.assertEqual((done.returncode, done.stdout), (2, ''))
         self.assertIn('no such test: test_pases', done.stderr)
+
+    def test_retries_are_printed_and_bounded(self):
+        test = 'def test_a(): harness.retry("a login", [1, 0, 0].pop, most=%d)\n'
+        self.assertEqual(run_script(test % 3).stdout,
+                         'retry  a login: 3 attempts of at most 3\nok     test_a\n')
+        self.assertIn('a login: all 2 attempts failed', run_script(test % 2).stdout)
 
     def test_script_without_tests_fails(self):
         self.assertEqual(run_script('').returncode, 2)

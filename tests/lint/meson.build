@@ -11,5 +11,6 @@ foreach slow : ['lint', 'scripts']
 endforeach
 foreach judge : ['rooms', 'tidy', 'summary', 'passed', 'harness',
   'advisories', 'compatibility']
-  test(judge + '_judges', find_program('python3'), args: files(judge + '_test.py'), suite: 'lint')
+  test(judge + '_judges', find_program('python3'), args: files(judge + '_test.py'), suite: 'lint',
+    env: {'PYTHONPATH': meson.project_source_root() / 'tools'})  # they load the tools as modules
 endforeach

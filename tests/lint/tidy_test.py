@@ -53,6 +53,13 @@ class TidyTest(unittest.TestCase):
         self.assert_one('\tint a();\n', 'a tab')
         self.assert_one('int a();', 'no line end')
 
+    def test_module_search_path(self):
+        for line in ('sys.path.insert(0, a)', 'sys.path[:0] = a', 'from sys import path',
+                     'site.addsitedir(a)'):
+            complaint, = self.judge({'perf/x': f'#!/usr/bin/env python3\n{line}\n'})
+            self.assertIn('perf/x:2: leave the module search path', complaint)
+        self.assertEqual(self.judge({'tools/x.py': 'os.path.join("sys.path")\n'}), [])
+
     def test_file_length(self):
         self.assert_clean('//\n' * 400)
         self.assert_one('//\n' * 401, '401 lines')

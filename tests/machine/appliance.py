@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3
 """Two appliances in QEMU, on a bridge in the test's own network.
 
 Usage: WIREBIRD_IMAGE=FILE tests/machine/appliance.py [TEST...]
@@ -23,9 +23,9 @@ import subprocess
 import sys
 import tempfile
 
+from tests import harness as server
+
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(REPOSITORY / 'tests/control'))
-import server  # noqa: E402
 
 OUTSIDE, STATIC, LEASED = '10.227.0.1', '10.227.0.2', '10.227.0.50'
 SLOW = 900.0
@@ -148,12 +148,12 @@ def appliances():
 
 def test_two_appliances_form_a_cluster_and_carry_a_message():
     static, leased = appliances()
-    subscriber = server.Client(4222, STATIC)
+    subscriber = server.connect((STATIC, 4222))
     subscriber.command('SUB greeting 1\r\n')
     server.wait_for('the interest', lambda: any(
         'greeting' in route.get('subscriptions_list', [])
         for route in leased.page('/routez?subs=1')['routes']), SLOW)
-    server.Client(4222, LEASED).command('PUB greeting 5\r\nhello\r\n')
+    server.connect((LEASED, 4222)).command('PUB greeting 5\r\nhello\r\n')
     assert subscriber.read_through(b'hello\r\n').endswith(b'MSG greeting 1 5\r\nhello\r\n')
     assert static.page('/routez')['num_routes'] > 0
     assert ('none', 'waiting for DHCP') in leased.states()
@@ -205,7 +205,7 @@ def check_unit(machine, address):
 def test_systemd_starts_reloads_restarts_and_stops_the_unit_on_the_nic():
     static, _ = appliances()
     static.run('mount -o remount,rw /etc/wirebird')
-    client = server.Client(4222, STATIC)
+    client = server.connect((STATIC, 4222))
     static.run('systemctl stop --no-block wirebird')
     client.read_through(b'"ldm":true')
     client.close()
@@ -225,7 +225,7 @@ def test_systemd_does_the_same_with_the_packages_own_unit_on_kernel_sockets():
 
 def test_the_power_button_drains_the_server():
     _, leased = appliances()
-    client = server.Client(4222, LEASED)
+    client = server.connect((LEASED, 4222))
     leased.tell_monitor('system_powerdown')
     server.wait_for('lame duck mode', lambda: 'draining' in leased.console(), SLOW)
     client.read_through(b'"ldm":true')

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S PYTHONPATH=. python3
 """The appliance with a storage engine in QEMU: a stream outlasts a power cut and a new image.
 
 Usage: tools/appliance --engine newest --output FILE
@@ -10,7 +10,8 @@ import subprocess
 import sys
 import tempfile
 
-from appliance import OUTSIDE, SLOW, STATIC, Appliance, cleanup, server
+from tests import harness as server
+from tests.machine.appliance import OUTSIDE, SLOW, STATIC, Appliance, cleanup
 
 CONFIGURATION = '''http_port: 8222
 dataplane { idle: adaptive }
@@ -25,7 +26,7 @@ def boot(name, disk):
         'if=none -device virtio-blk-pci,drive=store '
         '-device virtio-net-pci,netdev=lan,mac=02:00:00:00:00:02,romfile=', CONFIGURATION)
     machine.wait_until_ready()
-    client = server.Client(4222, STATIC)
+    client = server.connect((STATIC, 4222))
     client.command('SUB reply 1\r\n')
     return machine, client
 

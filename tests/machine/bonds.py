@@ -8,7 +8,8 @@ import re
 import subprocess
 import sys
 
-from guest import SLOW, Guest, server
+from tests import harness as server
+from tests.machine.guest import SLOW, Guest
 
 ADDRESS, GATEWAY = '10.228.0.2', '10.228.0.1'
 NICS = [Guest.address_of(0), Guest.address_of(1)]
@@ -42,7 +43,7 @@ class Load:
     """Connections that each get their own numbered messages back, with some always in flight."""
 
     def __init__(self, connections=6):
-        self.clients = [server.Client(4222, ADDRESS) for _ in range(connections)]
+        self.clients = [server.connect((ADDRESS, 4222)) for _ in range(connections)]
         self.round = 0
         for number, client in enumerate(self.clients):
             client.command(f'SUB load.{number} 1\r\n')
@@ -142,5 +143,5 @@ def test_lacp_with_linux_as_its_partner_survives_the_loss_of_each_link():
 
 
 if __name__ == '__main__':
-    server.PATIENCE = SLOW / 4
+    server.Connection.patience = SLOW / 4
     sys.exit(server.run(globals(), sys.argv[1:]))

@@ -6,12 +6,11 @@ import re
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 
+from tests import harness as server
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / 'tests/control'))
-import server  # noqa: E402  (lies in the folder above)
 
 SLOW = 600.0
 MODULES = ('virtio_ring virtio virtio_pci_legacy_dev virtio_pci_modern_dev virtio_pci failover '
@@ -71,7 +70,7 @@ class Guest:
     """`wires`: QEMU's -netdev of each NIC. NIC number N is `nicN`, at address_of(N)."""
 
     def __init__(self, cleanup, number, wires, binary=None, has_iommu=False):
-        server.Server.started.append(self)
+        server.started.append(self)
         self.log = ''
         folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
         kernel = pathlib.Path(output_of(ROOT / 'tools/lib/guest_kernel').decode().strip())

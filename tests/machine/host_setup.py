@@ -11,9 +11,9 @@ import subprocess
 import sys
 import tempfile
 
+from tests import harness as server
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / 'control'))
-import server  # noqa: E402
 
 NIC, TAP, OUTSIDE, LEASED = '0000:00:04.0', 'virtio1', '10.226.1.1', '10.226.1.50'
 CONSOLE_PORT = 7007
@@ -118,7 +118,8 @@ def test_setup_lets_the_server_start_and_undo_restores_the_kernels_interface():
     assert inside('cat /proc/irq/4/smp_affinity_list') == '0\n'
     start_server(f'--nic pci:{NIC} --ip 10.226.1.3/24 --idle adaptive')
     assert 'huge pages' not in inside('cat /tmp/log')
-    assert b'hello' in server.Client(4222, '10.226.1.3').command('SUB a 1\r\nPUB a 5\r\nhello\r\n')
+    client = server.connect(('10.226.1.3', 4222))
+    assert b'hello' in client.command('SUB a 1\r\nPUB a 5\r\nhello\r\n')
     assert 'is in use by process' in inside('wirebird host undo', 1)
     stop_server()
 
@@ -144,7 +145,7 @@ def test_the_host_shares_a_leased_address_and_cannot_raise_its_mtu():
     with socket.create_connection((LEASED, 7), SLOW) as shell:
         shell.sendall(b'head -c 200000 /dev/zero; exit\n')
         assert len(shell.makefile('rb').read()) == 200000
-    assert b'hello' in server.Client(4222, LEASED).command('SUB a 1\r\nPUB a 5\r\nhello\r\n')
+    assert b'hello' in server.connect((LEASED, 4222)).command('SUB a 1\r\nPUB a 5\r\nhello\r\n')
     stop_server()
 
 

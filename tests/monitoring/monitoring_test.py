@@ -11,10 +11,10 @@ import subprocess
 import sys
 import tempfile
 
+from tests import harness as server
+from tests.released import surface
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / 'released'))
-import surface  # noqa: E402
-from surface import server  # noqa: E402
 
 ROOT = HERE.parents[1]
 ALERTS = ROOT / 'tools/monitoring/alerts.yml'

@@ -9,15 +9,13 @@ import contextlib
 import ctypes
 import json
 import os
-import pathlib
 import re
 import socket
 import struct
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'control'))
-import server  # noqa: E402  (lies there)
+from tests import harness as server
 
 FIRST, SECOND, SIX = '10.222.0.2', '10.223.0.2', 'fd00:222::2'
 BALANCED, BALANCED_SIX = '10.222.0.99', 'fd00:222::99'
@@ -63,13 +61,9 @@ class Network:
 class Addressed(server.Server):
     """Two workers behind the device `wire`."""
 
-    def __init__(self, kind, flags):  # pylint: disable=super-init-not-called
-        self.started.append(self)
-        self.log = ''
-        self.child = subprocess.Popen(
-            [os.environ['WIREBIRD_BINARY'], '--nic', kind + ':wire', '--no-huge', '--workers', '2',
-             '--cores', 'any', *flags], stderr=subprocess.PIPE)
-        os.set_blocking(self.child.stderr.fileno(), False)
+    def __init__(self, kind, flags):
+        super().__init__(server.WIREBIRD, '--nic', kind + ':wire', '--no-huge', '--cores', 'any',
+                         *flags, workers=2, wait=None, listen=False)
 
 
 @contextlib.contextmanager
@@ -108,7 +102,7 @@ def echo(address):
     """Large messages to the server and back, on enough connections to meet each worker."""
     payload = ''.join(f'{i:>9},' for i in range(3000))
     for number in range(8):
-        client = server.Client(4222, host=address)
+        client = server.connect((address, 4222))
         if ':' not in address:
             client.socket.setsockopt(socket.IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT)
         got = client.command(f'SUB s{number} 1\r\nPUB s{number} {len(payload)}\r\n{payload}\r\n')

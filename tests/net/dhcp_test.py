@@ -13,7 +13,8 @@ import subprocess
 import sys
 import tempfile
 
-from addresses_test import Addressed, Network, echo, server, shell
+from tests import harness as server
+from tests.net.addresses_test import Addressed, Network, echo, shell
 
 ROUTER, LEASED = '10.222.0.1', '10.222.0.50'
 LOST_DEVICE = 69
@@ -100,7 +101,7 @@ def test_renews_and_rebinds_without_losing_a_connection_until_a_nak():
         server.wait_for('the server to be ready', one.is_ready)
         shell('ip address add 10.222.0.200/32 dev lo; '
               f'ip route add {LEASED} dev wire src 10.222.0.200')
-        client = server.Client(4222, LEASED)
+        client = server.connect((LEASED, 4222))
         server.wait_for('a renewal', lambda: counted('dhcp_accepted') > 0)
 
         # Only a broadcast finds dnsmasq at its new address, which is also the new gateway.

@@ -12,7 +12,7 @@ test('net_test', net_test, protocol: 'gtest')
 if have_port
   foreach name : ['addresses', 'dhcp']
     test('net_' + name, find_program('python3'), args: files(name + '_test.py'),
-      env: {'WIREBIRD_BINARY': wirebird_exe.full_path(),
+      env: python_path + {'WIREBIRD_BINARY': wirebird_exe.full_path(),
         'LSAN_OPTIONS': 'print_suppressions=0:suppressions='
           + meson.project_source_root() / 'tests/system/leaks.supp'},
       depends: [wirebird_exe, control_exe], suite: ['system', 'net'], timeout: 300)

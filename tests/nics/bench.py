@@ -1,20 +1,16 @@
 """A server on a fake NIC, and the network in front of it. README.md describes the fake."""
 
 import contextlib
-import http.client
 import os
 import pathlib
 import random
-import re
 import shlex
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'control'))
-import server  # noqa: E402  (lies in the folder above)
+from tests import harness as server
 
 PCI = '0000:3b:00.0'
 UUID = 'f8615163-0001-1000-2000-6045bd000001'
@@ -55,15 +51,13 @@ def add_device(bus, name, driver, iommu='', vendor='0x8086'):
     return device
 
 
-class Bench:
+class Bench(server.Server):
     """Starts the server. `pci`: arguments of add_device(); `fake`: FAKE_NIC_* without the prefix.
     `kernel_mtu`: the kernel has an interface eth0 on the NIC, with this MTU and KERNEL_IPV4."""
 
     def __init__(self, cleanup, profile, options='', *, workers=1, ip=IPV4, more=(), pci=None,
                  fake=None, wire_mtu=1500, kernel_mtu=None, vmbus_driver='uio_hv_generic'):
         prepare_wire(wire_mtu)
-        server.Server.started.append(self)
-        self.ip, self.log = ip, ''
         folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
         os.mkfifo(folder / 'commands')
         self.commands = os.open(folder / 'commands', os.O_RDWR)
@@ -90,30 +84,9 @@ class Bench:
             os.environ['WIREBIRD_BINARY'], '--nic', nic + options, '--ip', f'{ip}/24,{IPV6}/64',
             '--workers', str(workers), '--cores', 'any',
             '--idle', 'adaptive', '-m', '8222', *more])
-        self.child = subprocess.Popen(['unshare', '-mn', 'sh', '-ec', script],
-                                      stderr=subprocess.PIPE)
-        cleanup.callback(self.child.stderr.close)
-        cleanup.callback(self.child.wait)
-        cleanup.callback(self.child.kill)
-        os.set_blocking(self.child.stderr.fileno(), False)
-
-    def read_log(self):
-        self.log += (self.child.stderr.read() or b'').decode(errors='replace')
-        return self.log
-
-    def wait_for_line(self, text, times=1):
-        def has_said():
-            has_ended = self.child.poll() is not None
-            found = self.read_log().count(text) >= times
-            assert found or not has_ended, f'it ended without {text!r}'
-            return found
-        server.wait_for(text, has_said)
-
-    def wait_for_end(self):
-        """Returns the exit code."""
-        server.wait_for('the end', lambda: self.read_log() is None or self.child.poll() is not None)
-        self.read_log()
-        return self.child.returncode
+        super().__init__('unshare', '-mn', 'sh', '-ec', script, wait=None, listen=False, host=ip,
+                         port=4222, http_port=8222)
+        cleanup.callback(self.kill)
 
     def send(self, line):
         os.write(self.commands, line.encode() + b'\n')
@@ -125,15 +98,11 @@ class Bench:
         self.wait_for_line('fake NIC: done', done + 1)
 
     def metrics(self):
-        status, text = server.ask(
-            http.client.HTTPConnection(self.ip, 8222, timeout=server.PATIENCE), 'GET', '/metrics')
-        return text if status == 200 else ''
+        return self.text_of('/metrics')
 
     def metric(self, name, labels=''):
         """The sum of the samples whose labels contain `labels`."""
-        def samples():
-            return re.findall(rf'^wirebird_{name}{{.*{labels}.*}} (\S+)$', self.metrics(), re.M)
-        return sum(map(float, server.wait_for(name, samples)))
+        return sum(server.wait_for(name, lambda: self.samples(name, labels)))
 
     def warnings(self):
         """Those about the NIC."""
@@ -168,7 +137,7 @@ def refusal(*arguments, **options):
 
 def deliver(host, sizes, subscribers=1):
     """Publishes random messages of these sizes; each subscriber must get them byte for byte."""
-    clients = [server.Client(4222, host) for _ in range(subscribers + 1)]
+    clients = [server.connect((host, 4222)) for _ in range(subscribers + 1)]
     publisher, readers = clients[0], clients[1:]
     for each in readers:
         each.command('SUB load 1\r\n')

@@ -4,7 +4,8 @@
 import socket
 import sys
 
-from bench import IPV4, PCI, running, server
+from tests import harness as server
+from tests.nics.bench import IPV4, PCI, running
 
 
 def wait_for_announcement(wire):
@@ -18,7 +19,7 @@ def wait_for_announcement(wire):
 
 def test_a_link_that_returns_is_logged_counted_and_announced():
     with running('ixgbe') as bench, socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as wire:
-        client = server.Client(4222, IPV4)
+        client = server.connect((IPV4, 4222))
         # The two announcements of the start must be over.
         server.wait_for('two', lambda: bench.metric('net_arp_announcements_sent_total') == 2)
         bench.command('link down')
@@ -47,7 +48,7 @@ def test_a_device_that_stops_working_ends_the_server_with_69():
 
 def test_connections_survive_a_reset_that_the_driver_handles():
     with running('bnxt') as bench:
-        client = server.Client(4222, IPV4)
+        client = server.connect((IPV4, 4222))
         bench.command('begin recovery')
         bench.wait_for_line('was reset, and its driver is recovering')
         bench.command('forbid calls')

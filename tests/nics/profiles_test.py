@@ -6,7 +6,8 @@ import functools
 import socket
 import sys
 
-from bench import IPV4, IPV6, VF, deliver, running, server
+from tests import harness as server
+from tests.nics.bench import IPV4, IPV6, VF, deliver, running
 
 BULK = [0, 1, 1447, 1448, 2897, 46_000, 65_536, 1_000_000, 300_000]
 # Small and large payloads in turn make the longest chains of buffers.

@@ -8,8 +8,9 @@ import struct
 import subprocess
 import sys
 
-from bench import (IPV4, IPV6, KERNEL_IPV4, MAC, OUR_IPV6, PCI, UUID, VF, deliver, refusal, running,
-                   server)
+from tests import harness as server
+from tests.nics.bench import (IPV4, IPV6, KERNEL_IPV4, MAC, OUR_IPV6, PCI, UUID, VF, deliver,
+                              refusal, running)
 
 
 def test_a_start_without_iommu_and_huge_pages_names_the_remedy():

@@ -6,8 +6,9 @@ import json
 import pathlib
 import subprocess
 
-import shipped
-from shipped import attempt, output, server
+from tests import harness as server
+from tests.packaging import shipped
+from tests.packaging.shipped import attempt, output
 
 
 @functools.cache

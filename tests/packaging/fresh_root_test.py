@@ -7,8 +7,10 @@ import subprocess
 import sys
 import time
 
-import shipped
-from shipped import ROOT, output, server
+from tests import harness as server
+from tests.harness.runner import run_one
+from tests.packaging import shipped
+from tests.packaging.shipped import ROOT, output
 
 APT = ('apt-get', '--yes', '-o', 'Dpkg::Use-Pty=0')
 CHANGE = 'server_name: changed\n'
@@ -16,7 +18,7 @@ CHANGE = 'server_name: changed\n'
 
 def first_message(inside):
     """Starts the server as the unit does. Only this part is in a network of its own."""
-    offline = [sys.executable, __file__, '--first-message', *inside]
+    offline = [*sys.orig_argv, '--first-message', *inside]
     output('unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh', *offline)
 
 
@@ -81,4 +83,4 @@ if __name__ == '__main__':
         serve_first_message(sys.argv[2:])
     else:
         # server.run() would enter a network namespace, in which apt reaches no mirror.
-        sys.exit(not server.run_one('test_install_upgrade_purge', test_install_upgrade_purge))
+        sys.exit(not run_one('test_install_upgrade_purge', test_install_upgrade_purge))

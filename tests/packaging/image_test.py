@@ -7,9 +7,9 @@ import socket
 import sys
 import urllib.request
 
-import container
-import shipped
-from shipped import ROOT, output, server
+from tests import harness as server
+from tests.packaging import container, shipped
+from tests.packaging.shipped import ROOT, output
 
 FILES = ROOT / 'tools/container'
 # The file that the official chart makes of helm-values.yaml.
@@ -67,14 +67,14 @@ def test_arguments_of_both_variants_of_the_official_image():
 
 
 def test_health_check_follows_the_monitoring_port():
-    with container.started('-m', '8333') as one, contextlib.closing(server.Client(4222)):
+    with container.started('-m', '8333') as one, contextlib.closing(server.connect(4222)):
         one.wait_until_healthy()
         one.signal(str(int(signal.SIGUSR2)))
         server.wait_for('a failed check', lambda: one.health() == 1)
 
 
 def test_health_check_without_monitoring_follows_the_client_port():
-    with container.started('-p', '4333') as one, contextlib.closing(server.Client(4333)), \
+    with container.started('-p', '4333') as one, contextlib.closing(server.connect(4333)), \
             socket.create_server(('127.0.0.1', 4222)):
         one.wait_until_healthy()
         one.signal(str(int(signal.SIGUSR2)))
@@ -95,7 +95,7 @@ def test_pod_of_the_helm_chart():
         assert (run / 'nats.pid').read_text() == '1'
         one.signal('HUP')
         server.wait_for('the reload', lambda: 'Reloaded server configuration' in one.log())
-        with contextlib.closing(server.Client(4222)) as client:
+        with contextlib.closing(server.connect(4222)) as client:
             output(*one.exec, 'nats-server', '-sl=ldm=/var/run/nats/nats.pid')
             client.read_through(b'"ldm":true')
         assert one.process.wait(server.PATIENCE) == 0
@@ -107,7 +107,7 @@ def test_the_variant_with_an_engine_keeps_a_stream_in_its_volume():
     for response in b'"seq":1', b'"seq":2':
         with container.started('-js', '-sd', '/data', '-m', '8222', mounts={'/data': volume},
                                variant=('--engine', 'newest')) as one:
-            with contextlib.closing(server.Client(4222)) as client:
+            with contextlib.closing(server.connect(4222)) as client:
                 client.send('SUB r 1\r\nPUB $JS.API.STREAM.CREATE.S r 12\r\n{"name":"S"}\r\n')
                 client.read_through(b'"subjects":["S"]')
                 client.send('PUB S r 1\r\nx\r\n')

@@ -7,8 +7,9 @@ import re
 import subprocess
 import sys
 
-import shipped
-from shipped import ROOT, attempt, output, require, server
+from tests import harness as server
+from tests.packaging import shipped
+from tests.packaging.shipped import ROOT, attempt, output, require
 
 PROGRAMS = ('wirebird', 'wirebird-control', 'wirebird-client', 'wirebird-bench')
 BASH = '''source "$1"; shift; COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)); _wirebird

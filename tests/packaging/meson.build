@@ -2,10 +2,10 @@
 if get_option('buildtype') == 'release' and march == 'x86-64-v2' and have_port
   foreach name : ['install', 'package', 'image', 'fresh_root', 'stack']
     test('packaging_' + name, find_program('python3'), args: files(name + '_test.py'),
-      env: {'WIREBIRD_BUILD': meson.project_build_root()}, depends: installed_targets,
-      suite: ['system', 'packaging'], timeout: 300)
+      env: python_path + {'WIREBIRD_BUILD': meson.project_build_root()},
+      depends: installed_targets, suite: ['system', 'packaging'], timeout: 300)
   endforeach
 endif
 
 test('run_script', find_program('python3'), suite: 'lint',
-  args: files('run_test.py'))
+  args: files('run_test.py'), env: python_path)

@@ -7,8 +7,9 @@ import shutil
 import subprocess
 import sys
 
-import shipped
-from shipped import output, require, server
+from tests import harness as server
+from tests.packaging import shipped
+from tests.packaging.shipped import output, require
 
 
 @functools.cache

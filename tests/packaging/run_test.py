@@ -8,8 +8,9 @@ import signal
 import subprocess
 import sys
 
-import shipped
-from shipped import ROOT, server
+from tests import harness as server
+from tests.packaging import shipped
+from tests.packaging.shipped import ROOT
 
 # Its only build step records its process ID and does not end.
 PROJECT = '''project('small')

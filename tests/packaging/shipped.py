@@ -8,14 +8,11 @@ import pathlib
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / 'tests/control'))
-import server  # noqa: E402
+from tests import harness as server
 
-__all__ = ['server']
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 def build():

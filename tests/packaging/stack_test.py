@@ -7,9 +7,9 @@ import os
 import subprocess
 import sys
 
-import container
-import shipped
-from shipped import ROOT, output, server
+from tests import harness as server
+from tests.packaging import container, shipped
+from tests.packaging.shipped import ROOT, output
 
 FILES = ROOT / 'tools/container'
 HOST = '10.77.0.1'
@@ -39,7 +39,7 @@ def clients_on_different_servers(count):
 
     def has_all():
         with contextlib.suppress(OSError, server.Failure):
-            client = server.Client(4222, HOST)
+            client = server.connect((HOST, 4222))
             for address in NODES[-count:]:
                 connz = output('curl', '-sSf', '--noproxy', '*', f'{address}:8222/connz')
                 if json.loads(connz)['num_connections'] and address not in clients:
@@ -87,7 +87,7 @@ def test_three_servers_meet_and_one_leaves():
         first.read_through(b'"ldm":true')
         first.close()
         assert nodes[0].process.wait(server.PATIENCE) == 0
-        assert_message_crosses(server.Client(4222, HOST), second)
+        assert_message_crosses(server.connect((HOST, 4222)), second)
 
 
 if __name__ == '__main__':

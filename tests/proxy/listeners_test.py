@@ -4,19 +4,16 @@ clients. Balancer and direct clients differ in their source address."""
 
 import contextlib
 import json
-import pathlib
 import re
 import socket
 import struct
 import subprocess
-import sys
 import types
 
-for folder in 'websocket', 'control/services':
-    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / folder))
-import peer  # noqa: E402
-import stage  # noqa: E402
-from peer import lab, server  # noqa: E402
+from tests import harness as server
+from tests.control.services import stage
+from tests.tls import lab
+from tests.websocket import peer
 
 # Connections come from 127.0.0.1, or over TAP from 10.222.0.1, unless they are bound to these.
 BALANCER = {False: '127.0.0.9', True: '10.222.0.9'}

@@ -7,15 +7,13 @@ keys below `drops` in /workerz appear only after a drop; the labels of wirebird_
 from the same table and stand for them."""
 
 import contextlib
-import json
 import os
 import pathlib
 import re
 import sys
 
-import metric_list
-import surface
-from surface import server
+from tests import harness as server
+from tests.released import metric_list, surface
 
 HERE = pathlib.Path(__file__).resolve().parent
 METRIC_LIST = HERE.parents[1] / 'docs/metrics.md'
@@ -77,7 +75,7 @@ def test_deprecated_names_have_the_values_of_their_successors():
     with contextlib.ExitStack() as cleanup:
         node = surface.Node(cleanup, '127.0.0.1', 'write_deadline: "100ms"\n', '-a', '127.0.0.1')
         node.connect_clients()
-        stopped, publisher = (server.Client(node.port) for _ in range(2))
+        stopped, publisher = (server.connect(node.port) for _ in range(2))
         stopped.command('SUB flood 1\r\n')
         for _ in range(32):  # more than the socket buffers hold, and less than max_pending
             publisher.command('PUB flood 1000000\r\n' + 'x' * 1000000 + '\r\n')
@@ -95,7 +93,7 @@ def test_deprecated_names_have_the_values_of_their_successors():
             assert samples(text, alias) == samples(text, successor) != [], alias
         assert float(samples(text, 'uptime_seconds')[0]) > 0
         assert max(float(each.split()[1]) for each in samples(text, 'match_cache_hit_ratio')) > 0
-        for worker in json.loads(node.get('workerz')[1])['workers']:
+        for worker in node.json_of('/workerz')['workers']:
             assert worker['crossings'] == worker['worker_messages']
 
 

@@ -5,17 +5,14 @@ Each name is one line of text, in the format of the lists beside this file."""
 import http.client
 import json
 import os
-import pathlib
 import re
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'control'))
-import server  # noqa: E402
-from tests.harness import certificates  # noqa: E402
+from tests import harness as server
+from tests.harness import certificates
 
 ENDPOINTS = ('varz', 'connz', 'connz?subs=detail&auth=1', 'connz?state=closed', 'routez?subs=1',
              'subsz?subs=1', 'accountz', 'accstatz', 'healthz', 'gatewayz', 'leafz', 'jsz',
@@ -86,36 +83,21 @@ def metric_names(text):
     return names
 
 
-class Node:
+class Node(server.Server):
     """A server with two workers, and one closed and one open client."""
 
     def __init__(self, cleanup, host, configuration, *flags):
-        self.host, self.port, self.http_port = host, server.free_port(), server.free_port()
+        port, http_port = server.free_port(), server.free_port()
         self.cleanup = cleanup
-        file = cleanup.enter_context(tempfile.NamedTemporaryFile('w', suffix='.conf'))
-        file.write(configuration)
-        file.flush()
-        self.log = cleanup.enter_context(tempfile.NamedTemporaryFile())
-        self.process = subprocess.Popen(
-            [os.environ['WIREBIRD_BINARY'], '-c', file.name, '-p', str(self.port),
-             '-m', str(self.http_port), '--workers', '2', *flags], stderr=self.log)
-        cleanup.callback(self.process.wait)
-        cleanup.callback(self.process.kill)
-        server.wait_for('the server to be ready', self.is_ready)
-
-    def is_ready(self):
-        log = pathlib.Path(self.log.name).read_text()
-        assert self.process.poll() is None, log
-        return 'Server is ready' in log
-
-    def get(self, target):
-        connection = http.client.HTTPConnection(self.host, self.http_port, timeout=server.PATIENCE)
-        return server.ask(connection, 'GET', '/' + target)
+        super().__init__(server.WIREBIRD, '-p', str(port), '-m', str(http_port), *flags,
+                         config=configuration, workers=2, wait='ready', listen=False, host=host,
+                         port=port, http_port=http_port)
+        cleanup.callback(self.kill)
 
     def is_healthy(self):
-        assert self.process.poll() is None, 'the server has exited'
+        assert self.child.poll() is None, 'the server has exited'
         try:
-            return self.get('healthz')[0] == 200
+            return self.get('/healthz').status == 200
         except (OSError, http.client.HTTPException):
             return False
 
@@ -133,14 +115,14 @@ class Node:
                 client.close()
 
     def metrics(self):
-        return self.get('metrics?tcp=1')[1]
+        return self.get('/metrics?tcp=1').body
 
     def names(self):
         names = metric_names(self.metrics())
         for endpoint in ENDPOINTS:
-            status, body = self.get(endpoint)
-            if status == 200:
-                names |= set(json_keys(json.loads(body), '/' + endpoint.split('?')[0] + ' '))
+            answer = self.get('/' + endpoint)
+            if answer.status == 200:
+                names |= set(json_keys(answer.json, '/' + endpoint.split('?')[0] + ' '))
         return names
 
 
@@ -162,8 +144,6 @@ def start_nodes(cleanup):
     subprocess.run(['ip', 'link', 'set', 'wbnames', 'up'], check=True)
     store = cleanup.enter_context(tempfile.TemporaryDirectory())
     streams = Node(cleanup, '127.0.0.1', '', '-a', '127.0.0.1', '-js', '-sd', store)
-    cleanup.callback(streams.process.wait)  # the engine ends before its store is removed
-    cleanup.callback(streams.process.terminate)
     first.connect_clients()
     second.connect_clients(b'PROXY TCP4 127.0.0.9 127.0.0.1 1000 4222\r\n')
     tap.connect_clients()

@@ -3,8 +3,11 @@
 
 import json
 
-import operators
-from operators import REFUSED, UPDATE, Operator, delivers, lab, minting, now, on_both, server
+from tests import harness as server
+from tests.harness import minting, on_both
+from tests.resolver import operators
+from tests.resolver.operators import REFUSED, UPDATE, Operator, delivers, now
+from tests.tls import lab
 
 
 def stream(subject, exporter=None, **more):
@@ -52,7 +55,7 @@ def test_imports_are_renamed(binary):
         source.subscribe('>')
         for local, remote, answers in (('call.x', 'api.x', 1), ('legacy', 'old', 1),
                                        ('many', 'many', 2)):
-            inbox = client.ask(local)
+            inbox = client.send_request(local)
             request = source.take(remote)
             info = json.loads(request.headers.split('Nats-Request-Info: ')[1])
             lab.expect((info['acc'], 'host' in info), (importer.public, local == 'call.x'))
@@ -60,7 +63,7 @@ def test_imports_are_renamed(binary):
                 source.publish(request.reply, 'answer')
             source.flush()
             for _ in range(answers):
-                lab.expect(client.take(inbox).body, b'answer')
+                lab.expect(client.take(inbox).data, b'answer')
             lab.expect(client.flush().messages, [])
 
 
@@ -186,7 +189,7 @@ def test_update_changes_mappings_and_limits_of_connected_clients(binary):
         admin.push(account.issue(limits={'subs': 1}))
         client = account.log_in(node).subscribe('a')
         client.send('SUB b 2\r\n')
-        lab.expect(client.next_line(), "-ERR 'maximum subscriptions exceeded'")
+        lab.expect(client.finish(), 'maximum subscriptions exceeded')
 
 
 @on_both
@@ -215,12 +218,12 @@ def test_latency_and_traces_go_where_the_token_says(binary):
         node, _ = start(op, binary, exporter, importer)
         responder = exporter.log_in(node).subscribe('ask').subscribe('latency').subscribe('traces')
         requester = importer.log_in(node)
-        requester.ask('ask')
+        requester.send_request('ask')
         responder.publish(responder.take('ask').reply, 'answer')
-        result = json.loads(responder.take('latency').body)
+        result = json.loads(responder.take('latency').data)
         lab.expect((result['status'], result['requestor']['acc']), (200, importer.public))
         responder.publish('a', headers=f'traceparent: 00-{"1" * 32}-{"2" * 16}-01\r\n')
-        lab.expect(json.loads(responder.take('traces').body)['events'][0]['subj'], 'a')
+        lab.expect(json.loads(responder.take('traces').data)['events'][0]['subj'], 'a')
 
 
 def test_updates_of_other_accounts_lose_and_repeat_no_message():
@@ -231,20 +234,20 @@ def test_updates_of_other_accounts_lose_and_repeat_no_message():
         node, admin = start(op, lab.ours(), exporter, importer, other)
         source, client = exporter.log_in(node).subscribe('ask'), importer.log_in(node)
         bystander = other.log_in(node)
-        inbox = client.subscribe('feed').ask('ask')
+        inbox = client.subscribe('feed').send_request('ask')
         open_request = source.take('ask')
         for number in range(30):
             for token in exporter.issue(exports=exports), other.issue(), op.account().token:
-                pushed = admin.ask(UPDATE, token)
+                pushed = admin.send_request(UPDATE, token)
                 source.publish('feed', str(number))
                 client.publish('ask', str(number))
             admin.take(pushed)
         assert node.reload(node.file.read_text())
         wanted = [str(number).encode() for number in range(30) for _ in range(3)]
-        lab.expect([client.take('feed').body for _ in wanted], wanted)
-        lab.expect([source.take('ask').body for _ in wanted], wanted)
+        lab.expect([client.take('feed').data for _ in wanted], wanted)
+        lab.expect([source.take('ask').data for _ in wanted], wanted)
         source.publish(open_request.reply, 'late')
-        lab.expect(client.take(inbox).body, b'late')
+        lab.expect(client.take(inbox).data, b'late')
         lab.expect([each.flush().messages for each in (client, source, bystander)], [[]] * 3)
 
 
@@ -270,4 +273,4 @@ def test_cycles_and_bad_rules_leave_the_rest_of_an_account_working():
 
 
 if __name__ == '__main__':
-    operators.main(globals())
+    server.main(globals())

@@ -5,9 +5,12 @@ import itertools
 import json
 import socket
 
-import operators
-from operators import (EXPIRED, REFUSED, REVOKED, UPDATE, Operator, file_of, lab, minting, now,
-                       on_both, server, stores, success)
+from tests import harness as server
+from tests.harness import minting, on_both
+from tests.resolver import operators
+from tests.resolver.operators import (EXPIRED, REFUSED, REVOKED, UPDATE, Operator, file_of, now,
+                                      stores, success)
+from tests.tls import lab
 
 OFTEN = 'interval: "100ms", allow_delete: true'
 RARELY = 'interval: "1h"'
@@ -16,7 +19,7 @@ RARELY = 'interval: "1h"'
 def mixed_pair(op, options=RARELY):
     """Returns Wirebird and nats-server, and an administrator of each."""
     nodes = [op.start_with(binary, 'full', options, more=op.cluster())
-             for binary in (lab.ours(), operators.newest())]
+             for binary in (lab.ours(), server.newest())]
     return nodes, [op.administrator(each, servers=2) for each in nodes]
 
 
@@ -30,8 +33,8 @@ def directory_with(*accounts):
 
 def push_to_all(admin, token, servers=2):
     """Returns the message of each server."""
-    inbox = admin.ask(UPDATE, token)
-    return sorted(json.loads(admin.take(inbox).body)['data']['message'] for _ in range(servers))
+    inbox = admin.send_request(UPDATE, token)
+    return sorted(json.loads(admin.take(inbox).data)['data']['message'] for _ in range(servers))
 
 
 def test_revocation_pushed_to_either_kind_of_node_closes_the_user_on_both():
@@ -58,8 +61,8 @@ def test_deletion_reaches_both_kinds_of_node():
             account = op.account()
             push_to_all(admin, account.token)
             clients = [account.log_in(each) for each in nodes]
-            admin.ask('$SYS.REQ.CLAIMS.DELETE',
-                      minting.generic(op.key, op.key, accounts=[account.public]))
+            admin.send_request('$SYS.REQ.CLAIMS.DELETE',
+                               minting.generic(op.key, op.key, accounts=[account.public]))
             ours, theirs = (each.ending() for each in clients)
             lab.expect(ours, EXPIRED)
             # nats-server first sets the account's limits to zero, and may apply them at once.
@@ -76,7 +79,7 @@ def test_directories_synchronise_in_both_directions():
         client = newer_theirs.log_in(first)
         op.administrator(first).push(newer_ours.issue())
         (theirs / f'{newer_theirs.public}.jwt').write_text(newer_theirs.revoke())
-        second = op.start_with(operators.newest(), 'full', OFTEN, more=op.cluster(),
+        second = op.start_with(server.newest(), 'full', OFTEN, more=op.cluster(),
                                directory=theirs)
         accounts = [only_ours, only_theirs, newer_ours, newer_theirs, *many]
         for node, account in itertools.product((first, second), accounts):
@@ -85,7 +88,7 @@ def test_directories_synchronise_in_both_directions():
 
 
 def test_each_kind_of_cache_asks_the_other_kind_of_full_resolver():
-    for full, cache in itertools.permutations((lab.ours(), operators.newest())):
+    for full, cache in itertools.permutations((lab.ours(), server.newest())):
         with Operator() as op:
             used, unused = op.account(), op.account()
             source = op.start_with(full, 'full', RARELY, more=op.cluster(),
@@ -107,8 +110,8 @@ def test_each_kind_of_cache_asks_the_other_kind_of_full_resolver():
 def test_cache_answers_no_lookup_and_no_pack(binary):
     with Operator() as op:
         admin = op.administrator(op.start_with(binary, 'cache'))
-        lab.expect(admin.request(f'$SYS.REQ.ACCOUNT.{op.system.public}.CLAIMS.LOOKUP'), None)
-        lab.expect(admin.request('$SYS.REQ.CLAIMS.PACK', bytes(32)), None)
+        lab.expect(admin.data_of(f'$SYS.REQ.ACCOUNT.{op.system.public}.CLAIMS.LOOKUP'), None)
+        lab.expect(admin.data_of('$SYS.REQ.CLAIMS.PACK', bytes(32)), None)
         lab.expect(admin.result('$SYS.REQ.CLAIMS.LIST'), {'data': [op.system.public]})
 
 
@@ -117,7 +120,7 @@ def answer_lookup(peer, account, token):
 
 
 def begin_login(node, account):
-    return minting.Connection(node.port, account.user, jwt=account.user_token, wait=False)
+    return server.Client(node, key=account.user, jwt=account.user_token, wait=False)
 
 
 def test_cache_keeps_its_limit_and_asks_again_after_the_ttl():
@@ -214,7 +217,7 @@ def test_peer_cannot_write_other_paths_or_bring_back_old_tokens():
         peer.publish(reply)
         node.logs('Refused 10 account JWTs from another server')
         assert 'error' in peer.result(UPDATE, path_token)
-        lab.expect(peer.request('$SYS.REQ.ACCOUNT./etc/passwd.CLAIMS.LOOKUP'), b'')
+        lab.expect(peer.data_of('$SYS.REQ.ACCOUNT./etc/passwd.CLAIMS.LOOKUP'), b'')
         lab.expect(set(node.directory.parent.rglob('*.jwt')) - before, {file_of(node, good)})
         assert all(stores(node, each) for each in (good, revoked, same_second))
 
@@ -222,7 +225,7 @@ def test_peer_cannot_write_other_paths_or_bring_back_old_tokens():
 def test_account_that_a_route_names_is_loaded_and_its_limit_is_shared():
     with Operator() as op:
         account = op.account(limits={'conn': 2})
-        theirs = op.start_with(operators.newest(), 'full', RARELY, more=op.cluster(),
+        theirs = op.start_with(server.newest(), 'full', RARELY, more=op.cluster(),
                                preload=[account])
         subscriber = account.log_in(theirs).subscribe('news')
         # The answer to the lookup comes by the route that has named the account.
@@ -254,7 +257,7 @@ def test_accounts_arrive_by_way_of_gateways():
             return (f'gateway {{name: {name}, listen: "127.0.0.1:{ports[name]}"\n'
                     f'gateways: [{remotes}]}}')
         account = op.account()
-        theirs = op.start_with(operators.newest(), 'full', RARELY, [account], gateway('A'))
+        theirs = op.start_with(server.newest(), 'full', RARELY, [account], gateway('A'))
         far = account.log_in(theirs).subscribe('far')
         # The first lookup precedes the peer's connection to us, and is repeated after its timeout.
         ours = op.start_with(lab.ours(), 'cache', more=gateway('B'), timeout=2)
@@ -264,13 +267,6 @@ def test_accounts_arrive_by_way_of_gateways():
             server.wait_for(subject, lambda: sender.publish(subject) or receiver.flush().messages)
         push_to_all(op.administrator(theirs, servers=2), account.revoke())
         lab.expect([each.ending() for each in (near, far)], [REVOKED] * 2)
-
-
-class Accepted(server.Client):
-    """The next connection to a listener."""
-
-    def __init__(self, listener):  # pylint: disable=super-init-not-called
-        self.socket, self.received = listener.accept()[0], b''
 
 
 def test_a_gateway_is_read_while_the_account_that_it_names_is_fetched():
@@ -283,7 +279,7 @@ def test_a_gateway_is_read_while_the_account_that_it_names_is_fetched():
         info = 'INFO ' + json.dumps({'server_id': 'NA', 'gateway': 'A', 'gateway_nrp': True,
                                      'gateway_iom': True}) + '\r\n'
         listener.settimeout(server.PATIENCE)
-        inbound, outbound = lab.Client(ours, port), Accepted(listener)
+        inbound, outbound = lab.Client(ours, port), server.Connection(listener.accept()[0])
         inbound.command('CONNECT {"gateway":"A"}\r\n' + info)
         outbound.send(f'{info}RS+ {system} $SYS.REQ.ACCOUNT.*.CLAIMS.LOOKUP\r\n'
                       f'RS+ {account.public} far\r\n')
@@ -297,7 +293,7 @@ def test_a_gateway_is_read_while_the_account_that_it_names_is_fetched():
 
 
 def test_leaf_node_with_a_cache_gets_accounts_and_revocations_from_its_hub():
-    for hub_binary, leaf_binary in itertools.permutations((lab.ours(), operators.newest())):
+    for hub_binary, leaf_binary in itertools.permutations((lab.ours(), server.newest())):
         with Operator() as op:
             account, port, remotes = op.account(), server.free_port(), ''
             for each in op.system, account:
@@ -335,10 +331,10 @@ def test_imports_work_across_a_mixed_cluster():
                 requester.publish('ask', 'question', 'answer')
                 return responder.flush().messages
             responder.publish(server.wait_for('the request', arrives)[0].reply, 'done')
-            while requester.take('answer').body != b'done':
+            while requester.take('answer').data != b'done':
                 continue
             responder.close()
 
 
 if __name__ == '__main__':
-    operators.main(globals())
+    server.main(globals())

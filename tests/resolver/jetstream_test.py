@@ -2,10 +2,11 @@
 """JetStream for accounts whose tokens have storage limits."""
 
 import json
-import select
 
-import operators
-from operators import Operator, lab, server
+from tests import harness as server
+from tests.resolver import operators
+from tests.resolver.operators import Operator
+from tests.tls import lab
 
 STORAGE = {'mem_storage': 0, 'disk_storage': 1 << 20, 'streams': 1, 'consumer': -1}
 NO_PEERS = 10005
@@ -14,27 +15,18 @@ NO_PEERS = 10005
 def start(op, binary, store, directory, domain='', more='', preload=()):
     more += f'jetstream {{store_dir: "{store}", {domain}}}\n'
     if binary == lab.ours():
-        more += f'jetstream_engine: "{operators.newest()}"\n'
+        more += f'jetstream_engine: "{server.newest()}"\n'
     return op.start_with(binary, 'full', preload=preload, more=more, directory=directory)
 
 
 def call(client, subject, prefix='$JS.API.', headers='', **body):
     """Repeats the request until it has a responder that is ready: one may be lost while the engine
     restarts, and a cluster first needs its leader and all its peers."""
-    inbox = client.ask(prefix + subject, json.dumps(body) if body else '', headers)
-
-    def is_final(one):
-        error = one.get('error', {})
+    def is_final(answer):
+        error = answer.json.get('error', {}) if answer.body else {'code': 503}
         return error.get('code') != 503 and error.get('err_code') != NO_PEERS
-
-    def answer():
-        select.select([], [], [], 0.03)  # each repetition is work for the engine
-        found = [json.loads(each.body) for each in client.flush().messages
-                 if each.subject == inbox and each.body]
-        if not (answers := list(filter(is_final, found))):
-            client.publish(prefix + subject, json.dumps(body) if body else '', inbox, headers)
-        return answers
-    return server.wait_for(subject, answer, 2 * server.PATIENCE)[0]
+    return server.repeat(client, prefix + subject, is_final, json.dumps(body) if body else '',
+                         headers).json
 
 
 def succeed(client, subject, *more, **body):
@@ -42,7 +34,7 @@ def succeed(client, subject, *more, **body):
     def attempt():
         answer = call(client, subject, *more, **body)
         return 'error' not in answer and answer
-    return server.wait_for(f'{subject} to succeed', attempt)
+    return server.retry(subject, attempt, 300, 0.1)
 
 
 def wait_for_limit(client, name, value):
@@ -54,18 +46,18 @@ def test_limits_of_tokens_apply_and_both_servers_open_the_store():
     with Operator() as op:
         store, directory = operators.new_directory(), operators.new_directory()
         account, other = op.account(limits=STORAGE), op.account(limits=STORAGE)
-        node = start(op, operators.newest(), store, directory)
+        node = start(op, server.newest(), store, directory)
         op.administrator(node).push(account.token)
         client = account.log_in(node)
         wait_for_limit(client, 'max_streams', 1)
         assert 'error' not in call(client, 'STREAM.CREATE.S', name='S', subjects=['s'])
-        lab.expect(json.loads(client.request('s', 'first'))['seq'], 1)
+        lab.expect(json.loads(client.data_of('s', 'first'))['seq'], 1)
         op.close()
 
         node = start(op, lab.ours(), store, directory)
         client, admin = account.log_in(node), op.administrator(node)
         lab.expect(call(client, 'STREAM.INFO.S')['state']['messages'], 1)
-        lab.expect(json.loads(client.request('s', 'second'))['seq'], 2)
+        lab.expect(json.loads(client.data_of('s', 'second'))['seq'], 2)
         assert 'maximum number of streams' in str(call(client, 'STREAM.CREATE.T', name='T'))
         admin.push(account.issue(limits=STORAGE | {'streams': 2}))
         wait_for_limit(client, 'max_streams', 2)
@@ -73,11 +65,11 @@ def test_limits_of_tokens_apply_and_both_servers_open_the_store():
         lab.expect(call(other.log_in(node), 'INFO')['streams'], 0)
         without = op.account()
         admin.push(without.token)
-        answer = without.log_in(node).request('$JS.API.STREAM.INFO.S')
+        answer = without.log_in(node).data_of('$JS.API.STREAM.INFO.S')
         assert answer is None or 'error' in json.loads(answer), answer
         op.close()
 
-        client = account.log_in(start(op, operators.newest(), store, directory))
+        client = account.log_in(start(op, server.newest(), store, directory))
         lab.expect(call(client, 'STREAM.INFO.S')['state']['messages'], 2)
 
 
@@ -105,7 +97,7 @@ def test_mixed_cluster_replicates_streams_within_the_limits_of_tokens():
         ports = [server.free_port() for _ in range(2)]
         routes = ', '.join(f'"nats://127.0.0.1:{each}"' for each in ports)
         nodes = []
-        for binary, port in zip((lab.ours(), operators.newest()), ports):
+        for binary, port in zip((lab.ours(), server.newest()), ports):
             more = (f'server_name: n{port}\n'
                     f'cluster {{name: C, listen: "127.0.0.1:{port}", routes: [{routes}]}}\n')
             store = operators.new_directory()
@@ -133,4 +125,4 @@ def test_mixed_cluster_replicates_streams_within_the_limits_of_tokens():
 
 
 if __name__ == '__main__':
-    operators.main(globals())
+    server.main(globals())

@@ -3,8 +3,10 @@
 
 import json
 
-import operators
-from operators import REFUSED, Client, Operator, lab, minting, on_both, server
+from tests import harness as server
+from tests.harness import minting, on_both
+from tests.resolver.operators import REFUSED, Client, Operator
+from tests.tls import lab
 
 USER_KEYS = ('jwt', 'issuer_key', 'name_tag', 'tags')
 
@@ -26,7 +28,7 @@ def listen_to_events(op, node):
 
 def event_of(listener, account, kind, client):
     while True:
-        found = json.loads(listener.take(f'$SYS.ACCOUNT.{account.public}.{kind}').body)['client']
+        found = json.loads(listener.take(f'$SYS.ACCOUNT.{account.public}.{kind}').data)['client']
         if found['id'] == client.info['client_id']:
             return found
 
@@ -119,7 +121,7 @@ def test_accountz_and_varz_show_the_tokens_and_their_claims(binary):
             return node.page(f'/accountz?acc={account.public}')['account_detail']
 
         def by_request():
-            answer = admin.request(f'$SYS.REQ.ACCOUNT.{account.public}.INFO')
+            answer = admin.data_of(f'$SYS.REQ.ACCOUNT.{account.public}.INFO')
             return answer and json.loads(answer).get('data')
         for found in detail(), server.wait_for('an answer', by_request):
             lab.expect((found['jwt'], found['exports'][0]['subject']), (account.token, 'feed'))
@@ -138,4 +140,4 @@ def test_accountz_and_varz_show_the_tokens_and_their_claims(binary):
 
 
 if __name__ == '__main__':
-    operators.main(globals())
+    server.main(globals())

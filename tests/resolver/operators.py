@@ -1,23 +1,16 @@
 """An operator with its system account, servers that trust it, and clients with its credentials."""
 
-import collections
 import contextlib
 import functools
 import hashlib
 import itertools
 import json
-import pathlib
-import socket
-import sys
 import time
 
-TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(TESTS / 'auth'), str(TESTS / 'tls')]
-import lab  # noqa: E402
-import minting  # noqa: E402
-from lab import server  # noqa: E402
+from tests import harness as server
+from tests.harness import minting
+from tests.tls import lab
 
-Message = collections.namedtuple('Message', 'subject reply headers body')
 UPDATE = '$SYS.REQ.CLAIMS.UPDATE'
 REFUSED = 'Authorization Violation'
 REVOKED = 'User Authentication Revoked'
@@ -29,85 +22,25 @@ def now():
     return int(time.time())
 
 
-def newest():
-    found = lab.newest_oracle()
-    if not found:
-        raise server.Skipped('important: no nats-server from 2.12 on: run tools/setup peers')
-    return found
+class Client(server.Client):
+    """Logs in with a token, and knows the requests of the resolver."""
 
-
-def on_both(test):
-    """Runs test(binary) against nats-server, which shows that it expects the right thing, and
-    against Wirebird."""
-    @functools.wraps(test)
-    def run():
-        for binary in newest(), lab.ours():
-            try:
-                test(binary)
-            except Exception as error:
-                raise server.Failure(f'with {binary}') from error
-    return run
-
-
-class Client(minting.Connection):
     def __init__(self, node, token, key):
-        super().__init__(node.port, key, node.host, jwt=token, no_responders=True)
-        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.messages = []
-
-    def read_operation(self):
-        words = self.read_through(b'\r\n').decode().split()
-        if words[0] in ('MSG', 'HMSG'):
-            size, head = int(words[-1]), int(words[-2]) if words[0] == 'HMSG' else 0
-            data = b''
-            while len(data) < size + 2:
-                data += self.read_through(b'\r\n')
-            reply = words[3] if len(words) == (6 if head else 5) else ''
-            self.messages.append(Message(words[1], reply, data[:head].decode(), data[head:size]))
-        assert words[0] != '-ERR', words
-        return words[0]
+        super().__init__(node, key=key, jwt=token)
 
     def flush(self):
-        self.send('PING\r\n')
-        while self.read_operation() != 'PONG':
-            continue
+        super().flush()
+        assert not self.errors and not self.is_closed, self.errors
         return self
 
-    def subscribe(self, subject):
-        self.send(f'SUB {subject} {next(numbers)}\r\n')
-        return self.flush()
-
-    def publish(self, subject, body='', reply='', headers=''):
-        block = f'NATS/1.0\r\n{headers}\r\n'.encode() if headers else b''
-        data = block + (body if isinstance(body, bytes) else body.encode())
-        words = ['HPUB' if block else 'PUB', subject, reply, len(block) or '', str(len(data))]
-        line = ' '.join(str(each) for each in words if each)
-        self.socket.sendall(line.encode() + b'\r\n' + data + b'\r\n')
-
-    def take(self, subject=None):
-        """Waits for the next message, or the next one on this subject."""
-        while True:
-            for each in self.messages:
-                if subject in (None, each.subject):
-                    self.messages.remove(each)
-                    return each
-            self.read_operation()
-
-    def ask(self, subject, body='', headers=''):
-        """Publishes a request. Returns the subject of its answers."""
-        inbox = f'_INBOX.{next(numbers)}'
-        self.send(f'SUB {inbox} {next(numbers)}\r\n')
-        self.publish(subject, body, inbox, headers)
-        return inbox
-
-    def request(self, subject, body='', headers=''):
+    def data_of(self, subject, body='', headers=''):
         """The body of the first answer; None if there is no responder."""
-        answer = self.take(self.ask(subject, body, headers))
-        return None if answer.headers.startswith('NATS/1.0 503') else answer.body
+        answer = self.request(subject, body, headers)
+        return None if answer.is_no_responders else answer.data
 
     def result(self, subject, body='', headers=''):
         """An answer of the resolver without its `server`."""
-        answer = json.loads(self.request(subject, body, headers))
+        answer = json.loads(self.data_of(subject, body, headers))
         assert {'name', 'id', 'ver', 'seq', 'time'} <= set(answer.pop('server')), answer
         return answer
 
@@ -117,8 +50,8 @@ class Client(minting.Connection):
                    success('jwt updated', minting.claims_of(token)['sub']))
 
     def pack(self, digest=bytes(32)):
-        inbox = self.ask('$SYS.REQ.CLAIMS.PACK', digest)
-        return dict(body.decode().split('|') for body in iter(lambda: self.take(inbox).body, b''))
+        inbox = self.send_request('$SYS.REQ.CLAIMS.PACK', digest)
+        return dict(body.decode().split('|') for body in iter(lambda: self.take(inbox).data, b''))
 
 
 def success(message, account=None):
@@ -164,8 +97,8 @@ class Account:
 
     def log_in_soon(self, node):
         """For an account that the server may not have yet."""
-        return server.wait_for('a login', lambda: (client := self.attempt(node)).outcome == 'PONG'
-                               and client)
+        return server.retry('a login', lambda: (client := self.attempt(node)).outcome == 'PONG'
+                            and client, 300, 0.1)
 
 
 class Operator(contextlib.ExitStack):
@@ -215,13 +148,13 @@ class Operator(contextlib.ExitStack):
         """A client of the system account, once so many resolvers hear it."""
         client = self.system.log_in_soon(node)
         subject = f'$SYS.REQ.ACCOUNT.{self.system.public}.CLAIMS.UPDATE'
-        inbox = client.ask(subject, self.system.token)
+        inbox = client.send_request(subject, self.system.token)
         heard = set()
 
         def all_answer():
             client.publish(subject, self.system.token, inbox)
-            heard.update(json.loads(each.body)['server']['id']
-                         for each in client.flush().messages if each.body)
+            heard.update(json.loads(each.data)['server']['id']
+                         for each in client.flush().messages if each.data)
             client.messages.clear()
             return len(heard) >= servers
         server.wait_for('the resolvers', all_answer)
@@ -250,7 +183,3 @@ def delivers(publisher, subject, subscriber):
     publisher.publish(subject, 'probe')
     publisher.flush()
     return bool(subscriber.flush().messages)
-
-
-def main(tests):
-    sys.exit(server.run(tests, sys.argv[1:]))

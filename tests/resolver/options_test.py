@@ -3,8 +3,11 @@
 
 import subprocess
 
-import operators
-from operators import REFUSED, Operator, lab, minting, on_both, server
+from tests import harness as server
+from tests.harness import minting, on_both
+from tests.resolver import operators
+from tests.resolver.operators import REFUSED, Operator
+from tests.tls import lab
 
 
 def run(binary, text, *flags):
@@ -117,4 +120,4 @@ def test_reload_changes_pins_but_neither_operator_nor_resolver():
 
 
 if __name__ == '__main__':
-    operators.main(globals())
+    server.main(globals())

@@ -5,9 +5,12 @@ import contextlib
 import os
 import signal
 
-import operators
-from operators import (EXPIRED, REFUSED, REVOKED, UPDATE, Operator, failure, file_of, lab, minting,
-                       now, on_both, server, stores, success)
+from tests import harness as server
+from tests.harness import minting, on_both
+from tests.resolver import operators
+from tests.resolver.operators import (EXPIRED, REFUSED, REVOKED, UPDATE, Operator, failure, file_of,
+                                      now, stores, success)
+from tests.tls import lab
 
 DELETE = '$SYS.REQ.CLAIMS.DELETE'
 LIST = '$SYS.REQ.CLAIMS.LIST'
@@ -39,7 +42,7 @@ def test_memory_resolver_has_only_preloaded_accounts_and_takes_updates(binary):
         admin, client = op.administrator(node), known.log_in(node)
         lab.expect(unknown.attempt(node).outcome, REFUSED)
         for subject in UPDATE, LIST, lookup(known.public):
-            lab.expect(admin.request(subject, known.token), None)
+            lab.expect(admin.data_of(subject, known.token), None)
         lab.expect(admin.result(update_subjects(unknown)[0], unknown.token),
                    success('jwt update skipped', unknown.public))
         lab.expect(unknown.attempt(node).outcome, REFUSED)
@@ -79,8 +82,8 @@ def test_full_resolver_answers_the_requests_of_nsc(binary):
                    failure(FAILED + 'subject does not match jwt content', other.public))
         one.log_in(node)
         lab.expect(expired.attempt(node).outcome, REFUSED)
-        lab.expect(admin.request(lookup(one.public)), one.token.encode())
-        lab.expect(admin.request(lookup(minting.Key('A').public)), b'')
+        lab.expect(admin.data_of(lookup(one.public)), one.token.encode())
+        lab.expect(admin.data_of(lookup(minting.Key('A').public)), b'')
         tokens = {each.public: each.token for each in (op.system, one, other)}
         lab.expect(sorted(admin.result(LIST)['data']), sorted(tokens))
         lab.expect(admin.pack(), tokens)
@@ -191,7 +194,7 @@ def test_small_cache_still_has_every_preloaded_account():
 def test_each_server_opens_the_directory_of_the_other():
     with Operator() as op:
         directory, accounts = operators.new_directory(), []
-        for binary in operators.newest(), lab.ours(), operators.newest():
+        for binary in server.newest(), lab.ours(), server.newest():
             node = op.start_with(binary, 'full', directory=directory)
             for each in accounts:
                 each.log_in(node)
@@ -299,4 +302,4 @@ def test_resolver_works_while_control_is_stopped():
 
 
 if __name__ == '__main__':
-    operators.main(globals())
+    server.main(globals())

@@ -9,8 +9,12 @@ import threading
 import time
 import unittest.mock
 
-import operators
-from operators import REFUSED, REVOKED, Operator, lab, minting, now, on_both, server, success
+from tests import harness as server
+from tests.auth.token_lab import despite_timeouts
+from tests.harness import minting, on_both
+from tests.resolver import operators
+from tests.resolver.operators import REFUSED, REVOKED, Operator, now, success
+from tests.tls import lab
 
 
 class AccountServer(http.server.ThreadingHTTPServer):
@@ -53,7 +57,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 def start(op, binary, url, more=''):
-    return minting.despite_timeouts(
+    return despite_timeouts(
         lambda: op.start(binary, f'URL({url})', preload=None, more=more))
 
 
@@ -95,7 +99,7 @@ def test_operator_token_names_the_account_server(binary):
         account = op.account()
         source = AccountServer(op, account)
         token = minting.operator(op.key, account_server_url=source.url.removesuffix('/accounts'))
-        with minting.despite_timeouts(lambda: lab.Server(binary, f'operator: "{token}"')) as node:
+        with despite_timeouts(lambda: lab.Server(binary, f'operator: "{token}"')) as node:
             account.log_in_soon(node)
 
 
@@ -149,7 +153,7 @@ def test_slow_or_wrong_responses_affect_only_their_logins():
         unused_proxy = f'http://127.0.0.1:{server.free_port()}'
         with unittest.mock.patch.dict(os.environ, http_proxy=unused_proxy, no_proxy=''):
             node = start(op, lab.ours(), source.url.replace('//', '//user:secret@'))
-        waiting = minting.Connection(node.port, slow.user, jwt=slow.user_token, wait=False)
+        waiting = server.Client(node, key=slow.user, jwt=slow.user_token, wait=False)
         client = quick.log_in_soon(node)
         for account, reason in ((swapped, 'subject does not match'), (huge, 'larger than 1 MiB'),
                                 (garbage, 'expected 3 chunks'), (foreign, 'is not trusted')):
@@ -194,4 +198,4 @@ def test_early_token_with_jetstream_is_fetched_with_pauses():
 
 
 if __name__ == '__main__':
-    operators.main(globals())
+    server.main(globals())

@@ -27,7 +27,7 @@ if nats_dep.found() and (system_binary or system_oracle.found())
     cpp_args: test_args,
     override_options: ['b_sanitize=none'] + in_test_groups)
 
-  system_environment = environment()
+  system_environment = environment(python_path)
   system_environment.set('WIREBIRD_NODE_TESTS', meson.current_source_dir() / 'node')
   system_environment.set('WIREBIRD_SANITISED',
     get_option('b_sanitize') == 'none' ? 'no' : 'yes')

@@ -8,8 +8,10 @@ import ssl
 import subprocess
 import sys
 
-import lab
-from lab import Client, Server, block, expect, is_refused, server
+from tests import harness as server
+from tests.harness import expect
+from tests.tls import lab
+from tests.tls.lab import Client, Server, block, is_refused
 
 AUTHORITY = ('basicConstraints=critical,CA:TRUE', 'keyUsage=keyCertSign')
 WITHOUT_IDS = ('subjectKeyIdentifier=none', 'authorityKeyIdentifier=none')

@@ -3,8 +3,8 @@
 
 import sys
 
-import lab
-from lab import server
+from tests import harness as server
+from tests.tls import lab
 
 HASHED = '$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW'  # of U*U
 

@@ -3,9 +3,9 @@
 
 import sys
 
-import lab
-from gateways_test import check_requests
-from lab import server
+from tests import harness as server
+from tests.tls import lab
+from tests.tls.gateways_test import check_requests
 
 LOGIN = 'authorization { user: l, password: p, timeout: 60 }'
 

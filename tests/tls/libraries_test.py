@@ -7,7 +7,7 @@ import shlex
 import subprocess
 import sys
 
-import lab
+from tests.tls import lab
 
 SUITES = ('client_options', 'delivery', 'drop_in', 'login', 'node_client',
           'node_client_of_a_lame_duck', 'node_login', 'queue_group', 'request', 'token_login')

@@ -9,8 +9,10 @@ import subprocess
 import sys
 import warnings
 
-import lab
-from lab import Client, Server, about_tls, block, expect, is_refused, server, terms
+from tests import harness as server
+from tests.harness import expect
+from tests.tls import lab
+from tests.tls.lab import Client, Server, about_tls, block, is_refused, terms
 
 ORACLE_RUNS_MAX = 4
 

@@ -8,8 +8,10 @@ import socket
 import ssl
 import sys
 
-import lab
-from lab import Client, Server, block, expect, server, terms
+from tests import harness as server
+from tests.harness import expect
+from tests.tls import lab
+from tests.tls.lab import Client, Server, block, terms
 
 
 def on_both_transports(text='', *flags, pages='-m'):

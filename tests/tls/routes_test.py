@@ -3,8 +3,10 @@
 
 import sys
 
-import lab
-from lab import Client, Server, block, expect, server
+from tests import harness as server
+from tests.harness import expect
+from tests.tls import lab
+from tests.tls.lab import Client, Server, block
 
 
 class Node(Server):

@@ -10,8 +10,9 @@ import subprocess
 import sys
 import threading
 
-import lab
-from lab import Client, Server, block, server
+from tests import harness as server
+from tests.tls import lab
+from tests.tls.lab import Client, Server, block
 
 HARMLESS = ('DEBUG', 'INFO', 'OK', 'LOW', 'WARN')  # WARN is about the scan, not about the server
 CHECKS = ('--protocols', '--standard', '--pfs', '--server-preference', '--server-defaults',

@@ -9,8 +9,10 @@ import signal
 import subprocess
 import sys
 
-import peer
-from peer import lab, server, serving
+from tests import harness as server
+from tests.tls import lab
+from tests.websocket import peer
+from tests.websocket.peer import serving
 
 NODE = pathlib.Path(__file__).resolve().parents[1] / 'system' / 'node'
 UNATTENDED = ('connect,connect_options,server_list,flush,slow_consumer,publish_subscribe,request,'

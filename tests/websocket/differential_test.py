@@ -14,9 +14,11 @@ import subprocess
 import sys
 import tempfile
 
-import peer
-from peer import BINARY, CLOSE, COMPRESSED, FINAL, MORE, PING, PONG, TEXT
-from peer import Peer, lab, logged_in, masked, server, serving
+from tests import harness as server
+from tests.tls import lab
+from tests.websocket import peer
+from tests.websocket.peer import (BINARY, CLOSE, COMPRESSED, FINAL, MORE, PING, PONG, TEXT, Peer,
+                                  logged_in, masked, serving)
 
 ORACLE = os.environ['WIREBIRD_ORACLE']
 ORACLE_RUNS_MAX = 10

@@ -8,8 +8,10 @@ import signal
 import socket
 import sys
 
-import peer
-from peer import BINARY, CLOSE, COMPRESSED, FINAL, Peer, lab, logged_in, server, serving
+from tests import harness as server
+from tests.tls import lab
+from tests.websocket import peer
+from tests.websocket.peer import BINARY, CLOSE, COMPRESSED, FINAL, Peer, logged_in, serving
 
 
 def metric(one, name):

@@ -3,17 +3,15 @@
 import contextlib
 import json
 import os
-import pathlib
 import socket
 import struct
 import sys
 import zlib
 from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'tls'))
-import lab  # noqa: E402  (lies there, and finds the next two)
-import port_test  # noqa: E402
-import server  # noqa: E402
+from tests import harness as server
+from tests.control import port_test
+from tests.tls import lab
 
 MORE, TEXT, BINARY, CLOSE, PING, PONG = 0, 1, 2, 8, 9, 10
 FINAL, COMPRESSED = 0x80, 0x40

@@ -11,13 +11,12 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'services'))
-import stage  # noqa: E402
-from balancer_test import BINARY, announce, render  # noqa: E402
-from discovery_test import Etcd, Tool  # noqa: E402
-from stage import Node, Responder, server  # noqa: E402
+from tests import harness as server
+from tests.control.commands.balancer_test import BINARY, announce, render
+from tests.control.discovery_test import Etcd, Tool
+from tests.control.services import stage
+from tests.control.services.stage import Node, Responder
 
 PROGRAMS = 'haproxy', 'nginx'
 FRONT = '127.0.0.9'  # the balancer; servers have the same ports at 127.0.0.1
@@ -215,7 +214,7 @@ def test_drain_ends_the_connections_of_an_old_process():
     for program, reload in ('haproxy', signal.SIGUSR2), ('nginx', signal.SIGHUP):
         text = render_for(node, program, '--port', port, '--drain', 1)
         with running(program, text, port) as balancer:
-            client = server.Client(port, FRONT)
+            client = server.connect((FRONT, port))
             stage.cleanup.callback(client.close)
             client.socket.settimeout(0.5)
 

@@ -7,14 +7,14 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-import server  # noqa: E402  (lies in the folder above)
-from discovery_test import ROUTE_PORT, Etcd, Tool, kill, start, wait_for_mesh  # noqa: E402
+from tests import harness as server
+from tests.control.discovery_test import ROUTE_PORT, Etcd, Tool, kill, start, wait_for_mesh
 
 BINARY = os.environ['WIREBIRD_BINARY']
 
@@ -102,7 +102,7 @@ def test_server_in_lame_duck_mode_is_left_out():
                 server.wait_for('one server', lambda: names() == ['stays'])
             client.command('')
         finally:
-            kill(server.Server.started)
+            kill(server.started)
 
 
 def test_haproxy_follows_the_servers_without_losing_a_connection():
@@ -125,7 +125,7 @@ def follow_servers(program, arguments_for, reload_signal):
             """Of the servers behind the balancer."""
             def ask():
                 try:
-                    with server.socket.create_connection(('127.0.0.1', port), 5) as client:
+                    with socket.create_connection(('127.0.0.1', port), 5) as client:
                         greeting = client.recv(65536)
                 except OSError:  # it went to the server that was killed
                     return None
@@ -139,10 +139,10 @@ def follow_servers(program, arguments_for, reload_signal):
             render(*options)
             with Tool(program, *arguments_for(file)) as balancer:
                 def can_connect():
-                    with server.socket.socket() as probe:
+                    with socket.socket() as probe:
                         return probe.connect_ex(('127.0.0.1', port)) == 0
                 server.wait_for(program, can_connect)
-                client = server.Client(port)
+                client = server.connect(port)
                 reload = f'kill -{reload_signal} {balancer.child.pid}'
                 with subprocess.Popen([BINARY, 'lb', 'render', *options, '--watch', '--exec',
                                        reload]) as watcher:

@@ -6,9 +6,11 @@ import select
 import socket
 import tarfile
 
-from invoking import FAILED, NO_RESPONDERS, TIMEOUT, USAGE
-from invoking import file_with, finish, lab, nodes, run, server, single, start, url_of
-import minting
+from tests import harness as server
+from tests.control.commands.invoking import (FAILED, NO_RESPONDERS, TIMEOUT, USAGE, file_with,
+                                             finish, run, single, start, url_of)
+from tests.harness import minting, nodes
+from tests.tls import lab
 
 USER = 'authorization { user: ann, password: "se,same" }\n'
 

@@ -7,9 +7,12 @@ import signal
 import subprocess
 import tarfile
 
-from invoking import FAILED, NO_RESPONDERS, TIMEOUT, USAGE
-from invoking import file_with, finish, lab, nodes, run, server, single, start, url_of
-from named_client import Client, newest
+from tests import harness as server
+from tests.accounts.named_client import Client
+from tests.control.commands.invoking import (FAILED, NO_RESPONDERS, TIMEOUT, USAGE, file_with,
+                                             finish, run, single, start, url_of)
+from tests.harness import newest, nodes
+from tests.tls import lab
 
 ACCOUNTS = '''accounts { A {
   users: [{user: a, password: p}
@@ -83,7 +86,7 @@ def test_trace_follows_a_message_across_servers_without_delivering_it():
         assert lines[route + 3].endswith('"there", subscription t.a, queue group q'), lines
         events = finish(trace(near, 't.a', 'real', '--deliver', '--json'))[0].splitlines()
         assert {json.loads(each)['server']['name'] for each in events} == {'near', 'far'}
-        assert (here.take().payload, there.take().payload) == ('real', 'real')
+        assert (here.take().body, there.take().body) == ('real', 'real')
         assert 'reaches no subscriber' in finish(trace(near, 'misspelt'), NO_RESPONDERS)[1]
         assert 'Permissions Violation' in finish(trace(near, 't.a', user='limited'), FAILED)[1]
     finish(trace(near, 't.*'), USAGE)
@@ -94,8 +97,8 @@ def test_trace_sends_nothing_to_a_server_that_would_deliver_it():
     node = single(ACCOUNTS, nodes.OLDEST)
     reader = Client(node, 'a', 'reader', 't.a')
     assert 'cannot trace' in finish(trace(node, 't.a', 'traced'), FAILED)[1]
-    reader.publish('t.a', {}, 'first')
-    assert reader.take().payload == 'first'
+    reader.publish_with('t.a', {}, 'first')
+    assert reader.take().body == 'first'
 
 
 def test_trace_shows_a_server_that_does_not_report():
@@ -141,7 +144,8 @@ def test_a_bundle_has_every_part_and_no_secret():
             server.wait_for(words, lambda: log.exists() and words in log.read_text())
         logged('Server is ready')
         name = f'careless canary-route canary"quoted {SEED} tls://u:canary-url@host'
-        client = server.Client(client_port, user='ann', name=name, **{'pass': 'canary-environment'})
+        client = server.connect(client_port, user='ann', name=name,
+                                **{'pass': 'canary-environment'})
         client.command(f'SUB {JWT} 1\r\nSUB canary-cluster.* 2\r\nPUB a 14\r\ncanary-payload\r\n')
         file_with('bundled.conf', text + 'routes: $canary-broken\n')
         node.send_signal(signal.SIGHUP)

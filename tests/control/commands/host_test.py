@@ -13,10 +13,8 @@ import subprocess
 import sys
 import tempfile
 
-from recorded_hosts import DEVICES, Tree, two_socket_server
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-import server  # noqa: E402
+from tests import harness as server
+from tests.control.commands.recorded_hosts import DEVICES, Tree, two_socket_server
 
 INTEL, NVIDIA = '0000:81:00.0', '0000:82:00.0'
 PAGES = 'sys/devices/system/node/node1/hugepages/hugepages-2048kB'

@@ -1,15 +1,11 @@
 """Runs the commands without the NATS_ variables and the contexts of the user."""
 
 import os
-import pathlib
 import subprocess
-import sys
 
-TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(TESTS / name) for name in ('control', 'control/mixed', 'tls', 'auth')]
-import lab  # noqa: E402
-import nodes  # noqa: E402
-import server  # noqa: E402
+from tests import harness as server
+from tests.harness import nodes
+from tests.tls import lab
 
 DONE, FAILED, USAGE, NO_RESPONDERS, TIMEOUT = range(5)
 

@@ -4,13 +4,11 @@ exit codes that scripts rely on."""
 
 import json
 import os
-import pathlib
 import socket
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-import server  # noqa: E402  (lies in the folder above)
+from tests import harness as server
 
 BINARY = os.environ['WIREBIRD_BINARY']
 DONE, FAILED, USAGE, NO_RESPONDERS, TIMEOUT = range(5)

@@ -12,11 +12,10 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-import server  # noqa: E402  (lies in the folder above)
-from balancer_test import render  # noqa: E402
-from discovery_test import ROUTE_PORT, Consul, Etcd, kill, start, wait_for_mesh  # noqa: E402
-from messages_test import BINARY, DONE, FAILED, NO_RESPONDERS, USAGE, run  # noqa: E402
+from tests import harness as server
+from tests.control.commands.balancer_test import render
+from tests.control.commands.messages_test import BINARY, DONE, FAILED, NO_RESPONDERS, USAGE, run
+from tests.control.discovery_test import ROUTE_PORT, Consul, Etcd, kill, start, wait_for_mesh
 
 TEMPLATE = ('{{count}};{{#services}} {{name}}={{count}}{{/services}};'
             '{{#service.web}} {{address}} {{version}}{{#tags}} {{tag}}{{/tags}}{{/service.web}}'
@@ -158,7 +157,7 @@ def test_instance_moves_to_servers_that_it_has_learnt():
                 kill([leaving, second])
                 answer_to('$SRV.PING', servers[0])
         finally:
-            kill(server.Server.started)
+            kill(server.started)
 
 
 def test_gateway_and_templates_follow_the_catalogue():

@@ -7,7 +7,7 @@ import pathlib
 import select
 import subprocess
 
-from stage import server
+from tests import harness as server
 
 START_PATIENCE_S = 120
 RECORD_ERRORS = '''

@@ -11,8 +11,10 @@ import os
 import subprocess
 import time
 
-from browser import Browser
-from stage import Session, Steady, nodes, server, wait_for_page
+from tests import harness as server
+from tests.control.insight.browser import Browser
+from tests.control.insight.stage import Steady, wait_for_page
+from tests.harness import Client, nodes
 
 MARKUP = '<img/src=x/onerror=errors.push(1)>'
 ACCOUNTS = '''accounts { SHOP { users: [{user: shop, password: shop}]
@@ -51,7 +53,7 @@ def test_any_node_names_the_flooder_its_subject_a_misspelt_subject_and_a_killed_
         name = 'n2' if flooded is second else 'n1'
         began = time.monotonic()
         flooder = Steady(flooded, 'flooder-' + name, ['orders.new'], each=1000)
-        mistaken = Session(flooded)
+        mistaken = Client(flooded)
         mistaken.publish('ordres.' + name)
         mistaken.flush()
         nats.kill()
@@ -130,7 +132,7 @@ def test_every_view_works_at_desktop_and_phone_width():
     Steady(first, MARKUP, [MARKUP, 'long' * 100], user='shop')
     Steady(nats, 'audit', subscribe=['orders.>'], user='shop')
     Steady(first, 'worker', subscribe=['orders.* pickers'], user='shop')
-    reader = Session(second, 'shop', name='traced reader')
+    reader = Client(second, 'shop', name='traced reader')
     reader.subscribe('orders.traced')
     for subject in 'orders.traced', 'orders.>':
         first.wait_for_interest(subject)

@@ -1,18 +1,12 @@
 """Servers with steady traffic, for the tests of the traffic insight and the dashboard."""
 
 import contextlib
-import pathlib
 import select
-import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'mixed'))
-import nodes  # noqa: E402  (lies beside this folder)
-import server  # noqa: E402
-from messages import Session, operator_of  # noqa: E402
-
-__all__ = ['Session', 'nodes', 'operator_of', 'server']
+from tests import harness as server
+from tests.harness import nodes
 
 
 class Steady:

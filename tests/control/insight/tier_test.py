@@ -6,7 +6,10 @@ import json
 import signal
 import subprocess
 
-from stage import Session, Steady, by, nodes, operator_of, server, wait_for_page
+from tests import harness as server
+from tests.control.insight.stage import Steady, by, wait_for_page
+from tests.harness import Client, nodes
+from tests.harness.nodes import operator_of
 
 BINARY = nodes.BINARY
 SYSTEM = 'accounts { SYS { users: [{user: sys, password: sys}] } }\nsystem_account: SYS\n'
@@ -165,7 +168,7 @@ def test_it_asks_only_for_a_reader_and_ignores_malformed_answers():
     operator.publish(f'{inbox}.VARZ', json.dumps({'server': {'id': 'a b'}, 'data': {}}))
     wait_for_page(node, '/tierz', lambda page: len(page['nodes']) == 1024)
     assert 'cannot be part of a subject' in node.get('/tierz?node=a+b&endpoint=varz').body
-    assert Session(node).ask('SERVER.PING.NODEZ') is None
+    assert Client(node).ask('SERVER.PING.NODEZ') is None
 
 
 def test_a_single_server_without_a_system_account_shows_itself_and_its_discovery():

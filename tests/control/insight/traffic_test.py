@@ -5,7 +5,10 @@ import os
 import re
 import signal
 
-from stage import Session, Steady, by, nodes, operator_of, server, wait_for_page
+from tests import harness as server
+from tests.control.insight.stage import Steady, by, wait_for_page
+from tests.harness import Client, nodes
+from tests.harness.nodes import operator_of
 
 ACCOUNTS = '''
 accounts {
@@ -33,7 +36,7 @@ def test_a_flood_and_one_misspelt_message_are_both_named():
     flooder = Steady(node, 'flooder', ['orders.new'], each=500)
     Steady(node, 'bulky', ['backup'], size=200_000)
     wait_for_page(node, '/trafficz', lambda page: names(page, 'publishers')[:1] == ['flooder'])
-    mistaken = Session(node)
+    mistaken = Client(node)
     mistaken.publish('ordres.new', 'hello')
     mistaken.flush()
     mistaken.close()
@@ -69,7 +72,7 @@ def test_an_account_sees_its_own_traffic_and_imports_count_as_subscribers():
     wait_for_page(node, '/trafficz', lambda page: (
         of_tenants(page['subjects']) == unmatched | {('B', 'news')} and
         of_tenants(page['no_subscriber']) == unmatched))
-    tenant = Session(node, 'a')
+    tenant = Client(node, 'a')
     for options in {}, {'acc': 'B'}, {'account': 'B'}:
         def with_writer(options=options):
             found = tenant.ask('ACCOUNT.PING.TRAFFICZ', **options)['data']

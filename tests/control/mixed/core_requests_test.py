@@ -8,9 +8,9 @@ import re
 import signal
 import subprocess
 
-import nodes
-import server
-from messages import SYSTEM, Session, operator_of
+from tests import harness as server
+from tests.harness import Client, nodes
+from tests.harness.nodes import SYSTEM, operator_of
 
 LONG_USER = 'u' * 300
 CONFIGURATION = f"""
@@ -46,7 +46,7 @@ def test_no_key_of_the_newest_release_is_missing():
                    routes=[node.route_port])
         node.wait_for_route()
         operator = operator_of(node)
-        Session(node, 'app').subscribe('a')
+        Client(node, 'app').subscribe('a')
         answers = {path: node.get(path).json
                    for path in ('/varz', '/routez', '/connz?auth=1', '/subsz', '/jsz')}
         for name in ('STATSZ', 'IDZ', 'VARZ', 'HEALTHZ'):
@@ -61,7 +61,7 @@ def test_no_key_of_the_newest_release_is_missing():
 
 def test_kick_closes_one_client_without_an_error():
     for node in both():
-        operator, client, other = operator_of(node), Session(node, 'app'), Session(node, 'app')
+        operator, client, other = operator_of(node), Client(node, 'app'), Client(node, 'app')
         assert list(operator.ask(f'SERVER.{node.id}.KICK', cid=client.cid)) == ['server']
         client.wait(lambda: False)
         other.flush()
@@ -73,7 +73,7 @@ def test_kick_closes_one_client_without_an_error():
 
 def test_ldm_tells_one_client_which_stays():
     for node in both():
-        operator, client, other = operator_of(node), Session(node, 'app'), Session(node, 'app')
+        operator, client, other = operator_of(node), Client(node, 'app'), Client(node, 'app')
         assert list(operator.ask(f'SERVER.{node.id}.LDM', cid=client.cid)) == ['server']
         assert client.wait(lambda client=client: client.infos[-1].get('ldm'))
         client.flush()
@@ -85,7 +85,7 @@ def test_ldm_tells_one_client_which_stays():
 def test_commands_fail_with_the_same_errors():
     seen = []
     for node in both():
-        operator, old = operator_of(node), Session(node, 'app', protocol=0)
+        operator, old = operator_of(node), Client(node, 'app', protocol=0)
         seen.append([operator.ask(f'SERVER.{node.id}.{name}', cid=cid)['error']
                      for name, cid in (('KICK', 9999), ('LDM', 9999), ('LDM', old.cid))])
         for name in ('KICK', 'LDM', 'RELOAD'):
@@ -122,7 +122,7 @@ def test_a_neighbour_hears_of_lame_duck_mode():
         own = node.get('/varz').json['server_id']
         node.wait_for_interest('$SYS.SERVER.*.LAMEDUCK')
         if binary != nodes.BINARY:
-            Session(node, 'app')  # without a client, nats-server may end before the event is sent
+            Client(node, 'app')  # without a client, nats-server may end before the event is sent
         node.child.send_signal(signal.SIGUSR2)
         event = operator.event(f'$SYS.SERVER.{own}.LAMEDUCK')
         assert (event['name'], event['id']) == ('leaving', own), event
@@ -138,7 +138,7 @@ def test_user_info_shows_the_login_of_the_client_that_asks():
             # A neighbour must not answer too.
             nodes.Node(nodes.NEWER[-1], 'n2', text, routes=[node.route_port])
             node.wait_for_route()
-            answers = [Session(node, each).ask('USER.INFO') for each in users]
+            answers = [Client(node, each).ask('USER.INFO') for each in users]
             assert {each['server']['name'] for each in answers} == {'n1'}
             seen.append([each['data'] for each in answers])
         assert seen[0] == seen[1], seen
@@ -149,16 +149,16 @@ def test_user_info_needs_a_system_account_but_no_control():
     node = nodes.Node(nodes.BINARY, 'n1', cluster=None)
     control, = node.children()
     os.kill(control, signal.SIGKILL)
-    assert Session(node).ask('USER.INFO')['data']['account'] == '$G'
+    assert Client(node).ask('USER.INFO')['data']['account'] == '$G'
     for node in both('no_system_account: true'):
-        assert Session(node).ask('USER.INFO') is None
+        assert Client(node).ask('USER.INFO') is None
 
 
 def test_a_long_user_name_is_shown_whole():
     for node in both():
         operator = operator_of(node)
         operator.subscribe('$SYS.ACCOUNT.APP.CONNECT')
-        Session(node, LONG_USER)
+        Client(node, LONG_USER)
         assert operator.event('$SYS.ACCOUNT.APP.CONNECT')['client']['user'] == LONG_USER
         listed = node.get('/connz?auth=1&user=' + LONG_USER).json['connections']
         assert [each['authorized_user'] for each in listed] == [LONG_USER]

@@ -8,9 +8,9 @@ import shutil
 import subprocess
 import tempfile
 
-import nodes
-import server
-from messages import SYSTEM, Session
+from tests import harness as server
+from tests.harness import Client, nodes
+from tests.harness.nodes import SYSTEM
 
 ACCOUNTS = f'''accounts {{ APP {{ users: [{{user: app, password: app}}], %s }}, {SYSTEM} }}
 system_account: SYS
@@ -29,7 +29,7 @@ def start_jetstream():
 
 
 def run_client(folder, node):
-    session = Session(node, 'app')
+    session = Client(node, 'app')
 
     def can_place_a_stream():
         """A request gets no answer while the neighbours have no leader."""

@@ -12,27 +12,14 @@ import subprocess
 import sys
 import threading
 
-from nodes import BINARY, NEWER, OLDEST, Node, cleanup, configuration, main, server
-
-
-class Peer(server.Client):
-    """A connection to the port for routes that sends what it is told."""
-
-    def __init__(self, node):
-        self.socket = socket.create_connection(('127.0.0.1', node.route_port), server.PATIENCE)
-        cleanup.callback(self.close)
-        self.received = b''
-        self.info = json.loads(self.read_through(b'\r\n')[len('INFO '):])
-
-    def wait_for_end(self):
-        while self.socket.recv(65536):
-            pass
+from tests import harness as server
+from tests.harness.nodes import BINARY, NEWER, OLDEST, Node, cleanup, configuration, main
 
 
 def refuse(node, text):
-    peer = Peer(node)
+    peer = server.Connection(node.route_port).greeted()
     peer.send(text)
-    peer.wait_for_end()
+    peer.rest()
 
 
 def line(verb, **members):
@@ -89,7 +76,7 @@ def test_each_refusal_is_logged_once():
 def test_connect_without_info_makes_a_route():
     for binary in (OLDEST, BINARY):
         node = Node(binary, 'one')
-        peer = Peer(node)
+        peer = server.Connection(node.route_port).greeted()
         assert re.fullmatch(r'[\w-]{15}', peer.info['nonce']), peer.info
         peer.command(line('CONNECT', verbose=False, name='X', cluster='c') + 'RS+ $G a\r\n')
         client = node.client()
@@ -152,14 +139,8 @@ class Starting(server.Server):
     """A server in the cluster "north" that the test does not wait for."""
 
     def __init__(self, binary, *more):
-        self.started.append(self)
-        self.port, self.http_port, self.log = server.free_port(), server.free_port(), ''
-        self.child = subprocess.Popen(
-            [binary, '-a', '127.0.0.1', '-p', str(self.port), '-m', str(self.http_port),
-             '--cluster_name', 'north', '--cluster', f'nats://127.0.0.1:{server.free_port()}',
-             *more], stderr=subprocess.PIPE)
-        cleanup.callback(self.kill)
-        os.set_blocking(self.child.stderr.fileno(), False)
+        super().__init__(binary, '--cluster_name', 'north', '--cluster',
+                         f'nats://127.0.0.1:{server.free_port()}', *more, wait=None)
 
     def wait_for_error(self):
         server.wait_for('the error', lambda: re.search(

@@ -10,8 +10,9 @@ import re
 import resource
 import socket
 
-import stage
-from stage import Node, Responder, announce, http_service, rest_of, server
+from tests import harness as server
+from tests.control.services import stage
+from tests.control.services.stage import Node, Responder, announce, http_service, rest_of
 
 MIB = 1 << 20
 POST = b'POST /echo HTTP/1.1\r\nHost: h\r\n'

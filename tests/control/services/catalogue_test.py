@@ -6,8 +6,9 @@ import os
 import signal
 import subprocess
 
-import stage
-from stage import Node, Responder, announce, server
+from tests import harness as server
+from tests.control.services import stage
+from tests.control.services.stage import Node, Responder, announce
 
 BINARY = os.environ['WIREBIRD_BINARY']
 

@@ -5,9 +5,10 @@ import json
 import os
 import subprocess
 
-import stage
-from gateway_test import mirror, refusal
-from stage import Node, Responder, announce, http_service, rest_of, server
+from tests import harness as server
+from tests.control.services import stage
+from tests.control.services.gateway_test import mirror, refusal
+from tests.control.services.stage import Node, Responder, announce, http_service, rest_of
 
 BINARY = os.environ['WIREBIRD_BINARY']
 

@@ -8,8 +8,9 @@ import re
 import signal
 import threading
 
-import stage
-from stage import Node, Responder, announce, http_service, rest_of, server
+from tests import harness as server
+from tests.control.services import stage
+from tests.control.services.stage import Node, Responder, announce, http_service, rest_of
 
 TRACE = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01'
 

@@ -9,14 +9,11 @@ import pathlib
 import re
 import signal
 import socket
-import sys
 import tempfile
 import threading
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-import server  # noqa: E402  (lies in the folder above)
-
-cleanup = contextlib.ExitStack()
+from tests import harness as server
+from tests.harness import cleanup
 
 
 def folder():
@@ -109,8 +106,7 @@ class Responder:
         self.handlers = list(handlers.values())
         self.is_frozen = False
         self.pongs = threading.Semaphore(0)
-        self.client.socket.settimeout(None)
-        self.client.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.client.patience = 86400  # it may be idle for as long as the test runs
         self.client.send(''.join(f'SUB {one} {sid}\r\n' for sid, one in enumerate(handlers)))
         threading.Thread(target=self.serve, daemon=True).start()
         cleanup.callback(self.stop)
@@ -121,27 +117,22 @@ class Responder:
         assert self.pongs.acquire(timeout=server.PATIENCE)
 
     def serve(self):
-        with contextlib.suppress(OSError), self.client.socket.makefile('rb') as lines:
-            for line in lines:
-                verb, *words = line.decode().split()
-                if verb == 'PING':
-                    self.client.send('PONG\r\n')
-                elif verb == 'PONG':
+        with contextlib.suppress(OSError):
+            while not self.client.is_closed:
+                pongs = self.client.pongs
+                self.client.read_operation()
+                if self.client.pongs > pongs:
                     self.pongs.release()
-                elif verb.endswith('MSG'):
-                    whole = lines.read(int(words[-1]) + 2)[:-2]
-                    split = int(words[-2]) if verb == 'HMSG' else 0
-                    self.answer(*words[:3], whole[:split].decode(), whole[split:])
+                for message in server.drain(self.client):
+                    self.answer(message)
 
-    def answer(self, subject, sid, reply, head, body):
-        headers = dict(line.split(': ', 1) for line in head.split('\r\n')[1:-2])
-        made = None if self.is_frozen else self.handlers[int(sid)](subject, headers, body)
+    def answer(self, message):
+        handler = self.handlers[int(message.sid)]
+        made = None if self.is_frozen else handler(message.subject, message.fields, message.data)
         if made is None:
             return
         headers, body = made if isinstance(made, tuple) else ({}, made)
-        head = 'NATS/1.0\r\n' + ''.join(f'{k}: {v}\r\n' for k, v in headers.items()) + '\r\n'
-        line = f'HPUB {reply} {len(head)} {len(head) + len(body)}\r\n'
-        self.client.socket.sendall((line + head).encode() + body + b'\r\n')
+        self.client.publish(message.reply, body, headers=headers)
 
     def stop(self):
         with contextlib.suppress(OSError):
@@ -194,10 +185,5 @@ def http_service(respond):
 
 
 def main(tests):
-    def cleaned(test):
-        def play():
-            with cleanup:
-                test()
-        return play
     os.umask(0o022)
-    sys.exit(server.run({name: cleaned(test) for name, test in tests.items()}, sys.argv[1:]))
+    server.main(tests)

@@ -1,4 +1,4 @@
-// Keys and tokens from the official JavaScript libraries, for tests/auth/minting.py.
+// Keys and tokens from the official JavaScript libraries, for tests/harness/minting.py.
 // Reads one JSON request a line, [operation, ...arguments], and writes one JSON response a line.
 import { createPrivateKey, sign } from 'node:crypto';
 import { createInterface } from 'node:readline';

@@ -3,7 +3,8 @@
 
 import itertools
 
-from nodes import BINARY, NEWER, OLDEST, Node, main, server
+from tests import harness as server
+from tests.harness.nodes import BINARY, NEWER, OLDEST, Node, main
 
 
 class Hub:

@@ -6,9 +6,9 @@ import itertools
 import pathlib
 import signal
 
-import nodes
-from named_client import Client, expect, newest
-from nodes import BINARY, Node
+from tests.accounts.named_client import Client
+from tests.harness import expect, newest, nodes
+from tests.harness.nodes import BINARY, Node
 
 USERS = '''authorization {users: [{user: a, password: p}
   {user: limited, password: p, permissions: {publish: {deny: [denied, secret]}}}]}
@@ -22,12 +22,12 @@ FUNCTIONS = ['$2.$1', '{{partition(7,1,2)}}', '{{partition(1000,2)}}', '{{partit
 
 def arrivals(sender, reader, subjects):
     """Publishes in one write, and returns the subject that each message arrives with, or None."""
-    sender.send(''.join(f'PUB {subject} 5\r\n{n:05}\r\n' for n, subject in enumerate(subjects))
-                + 'PUB end 0\r\n\r\n')
+    sender.execute(''.join(f'PUB {subject} 5\r\n{n:05}\r\n' for n, subject in enumerate(subjects))
+                   + 'PUB end 0\r\n\r\n')
     found = {}
     while (message := reader.take()).subject != 'end':
-        assert not found or int(message.payload) > next(reversed(found)), 'out of order'
-        found[int(message.payload)] = message.subject
+        assert not found or int(message.body) > next(reversed(found)), 'out of order'
+        found[int(message.body)] = message.subject
     return [found.get(n) for n in range(len(subjects))]
 
 

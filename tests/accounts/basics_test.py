@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
 """Monitoring and the system account as tools see them, beside nats-server."""
 
-import json
-
-from nodes import BINARY, NEWER, OLDEST, Node, main, server
+from tests import harness as server
+from tests.harness.nodes import BINARY, NEWER, OLDEST, Node, main
 
 ACCOUNTS = '''accounts { APP { users: [{user: app, password: p}] }
 "$SYS" { users: [{user: sys, password: p}] } }'''
@@ -58,13 +57,8 @@ def test_traffic_stays_with_its_account_after_the_client_has_left():
 
 def request(client, subject):
     """Returns the answer as JSON; None without a responder."""
-    client.send(f'SUB answer 9\r\nUNSUB 9 1\r\nPUB {subject} answer 0\r\n\r\n')
-    has_headers = client.read_through(b'MSG answer').endswith(b'HMSG answer')
-    client.read_through(b'\r\n')
-    if has_headers:
-        client.read_through(b'\r\n\r\n\r\n')
-        return None
-    return json.loads(client.read_through(b'\r\n'))
+    answer = client.request(subject)
+    return None if answer.is_no_responders else answer.json
 
 
 def test_health_request_has_a_status_code():

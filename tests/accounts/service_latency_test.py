@@ -3,8 +3,8 @@
 
 import json
 
-from messages import SYSTEM, Session, operator_of
-from nodes import BINARY, NEWER, OLDEST, Node, main
+from tests.harness import Client
+from tests.harness.nodes import BINARY, NEWER, OLDEST, SYSTEM, Node, main, operator_of
 
 ACCOUNTS = f'''accounts {{ {SYSTEM}
   S {{ users: [{{user: s, password: s}}]
@@ -23,10 +23,10 @@ def converse(asking, answering):
     for node, other in (near, far), (far, near):
         operator_of(other).subscribe('ready')
         node.wait_for_interest('ready')
-    responder = Session(far, 's', name='responder')
+    responder = Client(far, 's', name='responder')
     responder.subscribe('work')
     near.wait_for_interest('work')
-    watcher, requester = Session(near, 's'), Session(near, 'a', name='requester')
+    watcher, requester = Client(near, 's'), Client(near, 'a', name='requester')
     watcher.subscribe('results')
     requester.subscribe('inbox')
     requester.publish('ask', 'question', 'inbox', FORGED)

@@ -5,9 +5,9 @@ import json
 import re
 import subprocess
 
-import nodes
-import server
-from messages import SYSTEM, Session, operator_of
+from tests import harness as server
+from tests.harness import Client, nodes
+from tests.harness.nodes import SYSTEM, operator_of
 
 # These two names differ only behind the 63 bytes that a connection's row has for the name.
 LONG, LONGER = 'L' * 63, 'L' * 63 + 'X'
@@ -56,7 +56,7 @@ def in_order(items):
 
 
 def converse(node):
-    sessions = [Session(node, user) for user in ('a', 'a', 's', 'g')]
+    sessions = [Client(node, user) for user in ('a', 'a', 's', 'g')]
     for number, each in enumerate(sessions):
         each.subscribe(f'topic.{number}')
         for _ in range(number + 1):
@@ -117,7 +117,7 @@ def test_events_name_the_account():
         operator.subscribe('$SYS.ACCOUNT.>')
         seen = []
         for user, account in (('a', 'A'), ('longer', LONGER), ('g', '$G')):
-            session = Session(node, user)
+            session = Client(node, user)
             connected = operator.event(f'$SYS.ACCOUNT.{account}.CONNECT')
             if account != '$G':
                 seen.append(operator.event(f'$SYS.ACCOUNT.{account}.SERVER.CONNS')['conns'])
@@ -132,9 +132,9 @@ def test_an_account_sees_only_its_own_data():
     """CVE-2025-30215: the services that every account imports must check who asks."""
     node = ours()
     operator_of(node)
-    sessions = {name: Session(node, user) for name, user in (
+    sessions = {name: Client(node, user) for name, user in (
         ('A', 'a'), ('PING', 'ping'), (LONG, 'long'), (LONGER, 'longer'), ('$G', 'g'))}
-    assert Session(node, 'intruder').is_closed
+    assert Client(node, 'intruder').is_closed
     for name, session in sessions.items():
         other = sessions['A' if name != 'A' else '$G']
         for options in ({}, {'acc': 'SYS'}, {'account': 'A'}, {'accounts': ['A', 'SYS']},
@@ -151,7 +151,7 @@ def test_an_account_sees_only_its_own_data():
 
 def test_a_huge_offset_and_limit_do_not_overflow():
     node = ours()
-    operator, session = operator_of(node), Session(node, 'a')
+    operator, session = operator_of(node), Client(node, 'a')
     control = node.children()
     for offset, limit, count in ((2**63 - 1, 2**63 - 1, 0), (0, 2**63 - 1, 1), (1, 2**63 - 1, 0),
                                  (2**63 - 1, 1, 0), (-2**63, -2**63, 1)):
@@ -163,7 +163,7 @@ def test_a_huge_offset_and_limit_do_not_overflow():
 
 def test_a_flood_of_requests_leaves_other_accounts_their_answers():
     node = ours()
-    operator, flooder, other = operator_of(node), Session(node, 'a'), Session(node, 's')
+    operator, flooder, other = operator_of(node), Client(node, 'a'), Client(node, 's')
     flooder.subscribe('inbox')
     for _ in range(3):
         flooder.send('PUB $SYS.REQ.ACCOUNT.PING.CONNZ inbox 0\r\n\r\n' * 300)
@@ -181,7 +181,7 @@ def test_a_reload_changes_the_accounts_and_keeps_their_system_imports():
     names = node.get('/accountz').json['accounts']
     assert 'NEW' in names and 'PING' not in names
     assert node.get('/accountz?acc=PING').status == 400
-    for each, name in ((session, 'A'), (Session(node, 'new'), 'NEW')):
+    for each, name in ((session, 'A'), (Client(node, 'new'), 'NEW')):
         assert each.ask('ACCOUNT.PING.STATZ')['data']['account_statz'][0]['acc'] == name
     assert statistics(node, 'A')['received']['bytes'] == 15
 
@@ -189,8 +189,8 @@ def test_a_reload_changes_the_accounts_and_keeps_their_system_imports():
 def test_a_slow_consumer_is_booked_to_its_own_account():
     node = ours(CONFIGURATION + 'max_pending: 100000\nmax_payload: 50000\nwrite_deadline: "100ms"')
     for user, account in (('sys', 'SYS'), ('s', 'S')):
-        Session(node, user).subscribe('flood')
-        publisher = Session(node, user)
+        Client(node, user).subscribe('flood')
+        publisher = Client(node, user)
 
         def has_overrun(publisher=publisher, account=account):
             for _ in range(20):
@@ -205,7 +205,7 @@ def test_metrics_have_a_bounded_number_of_accounts():
     node = ours('accounts {\n' + ''.join(
         f'A{n} {{ users: [{{user: u{n}, password: u{n}}}] }}\n' for n in range(300)) + '}')
     for number in (0, 150, 299):
-        session = Session(node, f'u{number}')
+        session = Client(node, f'u{number}')
         session.publish('a', 'hello')
         session.flush()
 
@@ -223,7 +223,7 @@ def test_metrics_have_a_bounded_number_of_accounts():
 def test_services_name_their_account():
     node = ours(CONFIGURATION + 'services { catalogue: true }\nno_auth_user: s')
     for user in ('a', 'a', 's'):
-        Session(node, user).subscribe('work group')
+        Client(node, user).subscribe('work group')
     page = server.wait_for('the catalogue', lambda: (
         answer := node.get('/servicez')).status == 200 and answer.json)
     assert page['account'] == 'S'

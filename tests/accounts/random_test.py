@@ -11,10 +11,9 @@ import os
 import re
 import subprocess
 
-import nodes
-import server
-from messages import Session
-from random_accounts import PAYLOAD_LIMIT, Scenario
+from tests import harness as server
+from tests.accounts.random_accounts import PAYLOAD_LIMIT, Scenario
+from tests.harness import Client, nodes
 
 REQUEST_INFO = re.compile(r'Nats-Request-Info: (.*)\r\n')
 
@@ -49,14 +48,14 @@ class Run:
                 binary, f'n{number}', scenario.configuration(), workers=workers,
                 routes=[each.route_port for each in self.nodes], in_cluster='pool_size: -1',
                 cluster='c' if len(binaries) > 1 else None))
-        self.markers = [Session(each, 'sync') for each in self.nodes]
+        self.markers = [Client(each, 'sync') for each in self.nodes]
         for number, each in enumerate(self.markers):
             each.subscribe(f'marker.{number}')
         for number, node in enumerate(self.nodes if len(binaries) > 1 else ()):
             node.wait_for_interest(f'marker.{1 - number}')
         self.sessions = [
-            Session(self.nodes[each.node % len(self.nodes)], each.account, name=f'client {index}',
-                    **each.options) for index, each in enumerate(scenario.clients)]
+            Client(self.nodes[each.node % len(self.nodes)], each.account, name=f'client {index}',
+                   **each.options) for index, each in enumerate(scenario.clients)]
         self.queues = {}  # by client and sid
 
     def ping_all(self):
@@ -171,7 +170,7 @@ def check_seeds(in_cluster, variants):
                         results_of(scenario, binaries, workers))
         except server.Failure as failure:
             failures.append(str(failure))
-        server.Server.started.clear()  # their logs tell of nothing but the limits
+        server.started.clear()  # their logs tell of nothing but the limits
     assert not failures, '\n\n'.join(failures)
     assert deliveries > 0
 

@@ -11,11 +11,11 @@ import itertools
 import os
 import random
 
-from cable import Cable
-from messages import Session
-from named_client import newest
-from nodes import BINARY, OLDEST, Node, main, server
-from supercluster import ACCOUNTS, drain, settle
+from tests import harness as server
+from tests.harness import Client, drain, newest, settle
+from tests.harness.nodes import BINARY, OLDEST, Node, main
+from tests.links.cable import Cable
+from tests.links.supercluster import ACCOUNTS
 
 SUBJECTS = ['s.a.x', 's.a.y', 's.b.x', 's.b.y', 's.c']
 PATTERNS = [*SUBJECTS, 's.*.x', 's.a.*', 's.*', 's.b.>', 's.>']
@@ -98,7 +98,7 @@ class Conversation:
 
     def __init__(self, topology):
         self.topology, self.random = topology, topology.random
-        self.sessions = [Session(each, 'a') for each in topology.nodes for _ in range(2)]
+        self.sessions = [Client(each, 'a') for each in topology.nodes for _ in range(2)]
         self.subscriptions = {}  # by sid: session, pattern and queue group
         self.numbers = itertools.count()
 

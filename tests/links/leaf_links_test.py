@@ -7,13 +7,12 @@ import signal
 import socket
 import tempfile
 
-import nodes
-from cable import Cable
-from edge import Edge, joined, pairs
-from messages import Session, operator_of
-from named_client import expect, newest
-from nodes import BINARY, OLDEST, main, server
-from supercluster import ACCOUNTS, document_of, drain, settle
+from tests import harness as server
+from tests.harness import Client, drain, expect, newest, nodes, settle
+from tests.harness.nodes import BINARY, OLDEST, main, operator_of
+from tests.links.cable import Cable
+from tests.links.edge import Edge, joined, pairs
+from tests.links.supercluster import ACCOUNTS, document_of
 
 SEED = 'SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY'
 KEY = 'UDXU4RCSJNZOIQHZNWXHXORDPRTGNJAHAHFRGZNEEJCPQTT2M7NLCNF4'
@@ -47,7 +46,7 @@ def check_messages(publisher, subscriber):
 def test_messages_cross_in_both_directions_and_stay_in_their_account():
     for binaries in pairs():
         hub, spoke, sessions = joined(*binaries)
-        bystanders = [Session(each, 'edge') for each in (hub, spoke)]
+        bystanders = [Client(each, 'edge') for each in (hub, spoke)]
         for each in bystanders:
             each.subscribe('>')
         check_messages(*sessions)
@@ -63,7 +62,7 @@ def test_imports_of_the_hub_serve_the_leaf_node():
     for binaries in pairs():
         hub = Edge(binaries[0], 'hub')
         spoke = Edge(binaries[1], 'spoke', [hub.remote('b', 'EDGE')])
-        exporter, importer, near = Session(hub, 'a'), Session(spoke, 'edge'), Session(hub, 'b')
+        exporter, importer, near = Client(hub, 'a'), Client(spoke, 'edge'), Client(hub, 'b')
         exporter.subscribe('help.me', 'h')
         importer.subscribe('from.news.>', 'n')
         importer.subscribe('inbox', 'i')
@@ -111,7 +110,7 @@ def test_permissions_of_the_user_apply_to_the_leaf_node():
         hub = Edge(binaries[0], 'hub',
                    more=f'accounts {{ A {{ users: [{{user: a, password: a}}, {user}] }} }}')
         spoke = Edge(binaries[1], 'spoke', [hub.remote('few')])
-        sessions = [Session(each, 'a') for each in (hub, spoke)]
+        sessions = [Client(each, 'a') for each in (hub, spoke)]
         sessions[0].send('SUB s.up 1\r\nSUB s.other 2\r\n')
         sessions[1].send('SUB s.* 1\r\nSUB s.secret 2\r\nSUB t 3\r\n')
         expect(crossing(*sessions, ['s.secret', 's.open', 't']), ['s.open'])
@@ -131,7 +130,7 @@ def test_logins_of_leaf_nodes():
         expect(sorted(each['account'] for each in hub.wait_for_leaves(2)), ['A', 'B'])
         spoke.kill()
         hub.wait_for_leaves(0)
-    assert Session(hub, 'l').errors, 'a user of leaf nodes is not for clients'
+    assert Client(hub, 'l').errors, 'a user of leaf nodes is not for clients'
     theirs = Edge(newest(), 'theirs', in_leaf=f'authorization {{ nkey: {KEY}, account: B }}')
     Edge(BINARY, 'ours', [theirs.remote('', 'A', f'nkey: {SEED}')])
     expect(theirs.wait_for_leaves(1)[0]['account'], 'B')
@@ -160,7 +159,7 @@ def test_a_message_does_not_return_to_its_cluster_of_leaf_nodes():
         for each in hubs + spokes:
             each.wait_for_route()
             each.wait_for_leaves(1)
-        sessions = [Session(each, 'a') for each in hubs + spokes]
+        sessions = [Client(each, 'a') for each in hubs + spokes]
         for each in sessions:
             each.subscribe('all', 'all')
         settle(sessions, sessions)
@@ -188,7 +187,7 @@ def test_a_spoke_moves_to_a_server_that_the_hub_has_announced():
         spoke = Edge(spoke_binary, 'spoke', [first.remote()], 'reconnect: 1')
         first.wait_for_leaves(1)
         second = Edge(hub_binary, 'second', cluster='hub', routes=[first.route_port])
-        sessions = [Session(each, 'a') for each in (second, spoke)]
+        sessions = [Client(each, 'a') for each in (second, spoke)]
         sessions[1].subscribe('kept')
         server.wait_for('the URL of the second hub', lambda: announces(first, second))
         first.leaves()  # passes all workers, so that of the spoke's connection has the URL too
@@ -219,7 +218,7 @@ def test_a_dead_link_does_not_stall_local_traffic():
     hub = Edge(BINARY, 'hub', more=ACCOUNTS + 'max_pending: 2MB')
     cable = Cable(hub.leaf_port)
     spoke = Edge(BINARY, 'spoke', [f'url: "nats://a:a@127.0.0.1:{cable.port}", account: A'])
-    publisher, near, far = Session(hub, 'a'), Session(hub, 'a'), Session(spoke, 'a')
+    publisher, near, far = Client(hub, 'a'), Client(hub, 'a'), Client(spoke, 'a')
     far.subscribe('flood')
     near.subscribe('flood')
     settle([publisher], [far])
@@ -238,21 +237,21 @@ def test_reload_changes_remotes_users_and_mappings():
     spoke = Edge(BINARY, 'spoke', [hub.remote('l')], 'reconnect: "50ms"', more=LOGS_EACH_FAILURE)
     kept = hub.wait_for_leaves(1)[0]['id']
     added = '{' + hub.remote('m', 'B') + '}, '
-    assert spoke.reload('remotes: [', 'remotes: [' + added)
+    assert spoke.reload_with('remotes: [', 'remotes: [' + added)
     assert kept in [each['id'] for each in hub.wait_for_leaves(2)]
-    assert hub.reload('password: m,', 'password: other,')
+    assert hub.reload_with('password: m,', 'password: other,')
     spoke.wait_for_line('Authorization Violation')
     expect([each['id'] for each in hub.wait_for_leaves(1)], [kept])
-    assert hub.reload('password: other,', 'password: m,')
+    assert hub.reload_with('password: other,', 'password: m,')
     hub.wait_for_leaves(2)
-    assert spoke.reload(added, '')
+    assert spoke.reload_with(added, '')
     expect([each['id'] for each in hub.wait_for_leaves(1)], [kept])
-    assert hub.reload('exports: [', 'mappings { old: new }, exports: [')
-    sessions = [Session(each, 'a') for each in (spoke, hub)]
+    assert hub.reload_with('exports: [', 'mappings { old: new }, exports: [')
+    sessions = [Client(each, 'a') for each in (spoke, hub)]
     sessions[1].subscribe('new')
     server.wait_for('interest in the source of the mapping', lambda: 'old' in spoke.wanted())
     expect(crossing(*sessions, ['old']), ['new'])
-    assert not hub.reload(str(hub.leaf_port), str(server.free_port()))
+    assert not hub.reload_with(str(hub.leaf_port), str(server.free_port()))
 
 
 def test_jetstream_domains_pass_through():
@@ -263,7 +262,7 @@ def test_jetstream_domains_pass_through():
     spoke = Edge(BINARY, 'spoke', [hub.remote()])
     server.wait_for('the domain', lambda: spoke.wanted() >= {
         '$JS.far.API.STREAM.>', '$JS.far.API.CONSUMER.>'})
-    client = Session(spoke, 'a')
+    client = Client(spoke, 'a')
     assert client.request('$JS.API.INFO').headers.startswith('NATS/1.0 503')
     made = client.request('$JS.far.API.STREAM.CREATE.S', '{"name":"S","subjects":["kept"]}')
     assert 'error' not in json.loads(made.body), made
@@ -284,12 +283,12 @@ def test_leaf_nodes_reach_the_storage_engine_by_its_domain():
     store = nodes.cleanup.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
     hub = Edge(BINARY, 'hub', more=f'jetstream {{ domain: hub, store_dir: "{store}" }}\n'
                                    f'jetstream_engine: "{newest()}"')
-    near = Session(hub)
+    near = Client(hub)
     server.wait_for('the engine', lambda: '"domain"' in near.request('$JS.hub.API.INFO').body)
     for binary in (BINARY, newest()):
         spoke = Edge(binary, os.path.basename(binary), [hub.remote('', '$G')], more='')
         server.wait_for('the domain', lambda: '$JS.hub.API.INFO' in spoke.wanted())
-        expect(json.loads(Session(spoke).request('$JS.hub.API.INFO').body)['domain'], 'hub')
+        expect(json.loads(Client(spoke).request('$JS.hub.API.INFO').body)['domain'], 'hub')
         assert not any(each.startswith('$JS.API.') for each in spoke.wanted())
 
 
@@ -318,7 +317,7 @@ def test_monitoring_events_and_kick():
         operator.subscribe('$SYS.ACCOUNT.A.*')
         spoke = Edge(BINARY, 'spoke', [hub.remote()])
         expect(operator.event('$SYS.ACCOUNT.A.CONNECT')['client']['kind'], 'Leafnode')
-        sessions = [Session(each, 'a') for each in (hub, spoke)]
+        sessions = [Client(each, 'a') for each in (hub, spoke)]
         sessions[1].subscribe('far')
         settle(sessions, sessions)
         leaf = hub.leaves()[0]

@@ -3,9 +3,9 @@
 
 import json
 
-import nodes
-from named_client import Client, expect, newest
-from nodes import BINARY, Node
+from tests.accounts.named_client import Client
+from tests.harness import expect, newest, nodes
+from tests.harness.nodes import BINARY, Node
 
 ACCOUNTS = '''accounts {
   S {
@@ -61,7 +61,7 @@ def test_one_event_lists_the_deliveries_of_all_workers():
             expect(event['request'], {'header': {'Nats-Trace-Dest': ['trace'], 'Other': ['a"b']},
                                       'msgsize': 48 + len(payload)})
             for client in *plain, member:
-                expect(client.take().payload, payload)
+                expect(client.take().body, payload)
 
 
 def test_traced_messages_keep_their_place_among_others():
@@ -70,11 +70,11 @@ def test_traced_messages_keep_their_place_among_others():
         sender = Client(node, 'a', 'sender', 'trace')
         heads = [f'NATS/1.0\r\nNats-Trace-{name}: trace\r\n\r\n'
                  for name in ('Dest', 'None', 'None')]
-        sender.send(''.join(f'HPUB t {len(heads[n % 3])} {len(heads[n % 3]) + 3}\r\n'
-                            f'{heads[n % 3]}{n:03}\r\n' for n in range(1, 901)))
+        sender.execute(''.join(f'HPUB t {len(heads[n % 3])} {len(heads[n % 3]) + 3}\r\n'
+                               f'{heads[n % 3]}{n:03}\r\n' for n in range(1, 901)))
         for reader in readers:
-            expect([int(reader.take().payload) for _ in range(900)], list(range(1, 901)))
-        expect({len(json.loads(sender.take().payload)['events']) for _ in range(300)}, {5})
+            expect([int(reader.take().body) for _ in range(900)], list(range(1, 901)))
+        expect({len(json.loads(sender.take().body)['events']) for _ in range(300)}, {5})
 
 
 def test_the_event_of_a_fan_out_over_several_iterations_has_a_bounded_size():
@@ -84,7 +84,7 @@ def test_the_event_of_a_fan_out_over_several_iterations_has_a_bounded_size():
     event = sender.trace('t', ONLY)['n']
     expect(set(steps(event)), {'in 0 sender A t', 'eg 0 reader t'})
     assert 500_000 < len(json.dumps(event)) < 1 << 20
-    reader.send('')
+    reader.execute('')
     expect(reader.messages, [])
 
 
@@ -92,10 +92,10 @@ def test_a_trace_does_not_follow_a_response_into_the_account_of_the_requester():
     node = Node(BINARY, 'n', ACCOUNTS, cluster=None)
     responder = Client(node, 's', 'responder', 'closed', 'trace')
     requester = Client(node, 'a', 'requester', 'inbox')
-    requester.send('PUB call.closed inbox 0\r\n\r\n')
-    reply = responder.link.read_through(b'\r\n\r\n\r\n').split()[3].decode()
+    requester.execute('PUB call.closed inbox 0\r\n\r\n')
+    reply = responder.take().reply
     expect(steps(responder.trace(reply)['n']), [f'in 0 responder S {reply}'])
-    expect(requester.take().headers, {'Nats-Trace-Dest': 'trace disabled'})
+    expect(requester.take().fields, {'Nats-Trace-Dest': 'trace disabled'})
 
 
 def test_an_event_says_why_a_subscriber_got_nothing():
@@ -106,8 +106,8 @@ def test_an_event_says_why_a_subscriber_got_nothing():
             'eg 0 denied t.* Not delivered because subscription denies this subject',
             'in 0 sender A t.secret'])
         silent = Client(node, 'a', 'silent', 'own', echo=False)
-        silent.publish('own', {'Nats-Trace-Dest': 'trace'})
-        expect(steps(json.loads(sender.take().payload)),
+        silent.publish_with('own', {'Nats-Trace-Dest': 'trace'})
+        expect(steps(json.loads(sender.take().body)),
                ['eg 0 silent own Not delivered because of no echo', 'in 0 silent A own'])
 
 
@@ -115,12 +115,12 @@ def test_a_trace_obeys_the_permissions_of_its_publisher():
     for node in single_servers():
         watcher = Client(node, 'a', 'watcher', '>')
         sender = Client(node, 'limited', 'sender')
-        sender.publish('t', {'Nats-Trace-Dest': 'forbidden'})
-        sender.publish('t', {'Nats-Trace-Dest': 'no.*.subject'} | ONLY)
-        sender.publish('other', {'Nats-Trace-Dest': 'allowed'})
+        sender.publish_with('t', {'Nats-Trace-Dest': 'forbidden'})
+        sender.publish_with('t', {'Nats-Trace-Dest': 'no.*.subject'} | ONLY)
+        sender.publish_with('other', {'Nats-Trace-Dest': 'allowed'})
         message = watcher.take()
         expect(message.subject, 'allowed')
-        expect(steps(json.loads(message.payload)),
+        expect(steps(json.loads(message.body)),
                ['in 0 sender A other Permissions Violation for Publish to "other"'])
         expect([error.split('"')[1] for error in sender.errors], ['forbidden', 'other'])
 
@@ -129,13 +129,14 @@ def test_only_headers_ask_for_a_trace_and_traceparent_is_not_rewritten():
     for node in single_servers():
         reader = Client(node, 'a', 'reader', 't')
         sender = Client(node, 'a', 'sender', 'trace', 'sampled')
-        sender.publish('t', {'Other': 'Nats-Trace-Dest: trace'}, 'Nats-Trace-Dest: trace\r\n\r\n')
-        sender.publish('t', {'traceparent': SAMPLED[:-1] + '0'})
-        sender.publish('t', {'TraceParent': SAMPLED} | ONLY)
+        sender.publish_with('t', {'Other': 'Nats-Trace-Dest: trace'},
+                            'Nats-Trace-Dest: trace\r\n\r\n')
+        sender.publish_with('t', {'traceparent': SAMPLED[:-1] + '0'})
+        sender.publish_with('t', {'TraceParent': SAMPLED} | ONLY)
         message = sender.take()
-        expect((message.subject, json.loads(message.payload)['request']['header']),
+        expect((message.subject, json.loads(message.body)['request']['header']),
                ('sampled', {'TraceParent': [SAMPLED], 'Nats-Trace-Only': ['true']}))
-        expect([reader.take() for _ in range(3)][-1].headers, {'TraceParent': SAMPLED} | ONLY)
+        expect([reader.take() for _ in range(3)][-1].fields, {'TraceParent': SAMPLED} | ONLY)
 
 
 def test_a_stream_import_is_traced_only_with_allow_trace():
@@ -147,7 +148,7 @@ def test_a_stream_import_is_traced_only_with_allow_trace():
                    ['eg 0 reader A feed.open', 'in 0 sender S feed.open', 'se A in.feed.open'])
             expect(steps(sender.trace('feed.closed', more)['n']),
                    ['in 0 sender S feed.closed', 'se A in.feed.closed'])
-        expect([(each.subject, len(each.headers)) for each in (reader.take(), reader.take())],
+        expect([(each.subject, len(each.fields)) for each in (reader.take(), reader.take())],
                [('in.feed.open', 1), ('in.feed.closed', 1)])
 
 
@@ -160,8 +161,8 @@ def test_a_service_import_is_traced_only_with_allow_trace():
                    ['eg 0 responder S *', 'in 0 sender A call.open', 'si S call.open open'])
             expect(steps(sender.trace('call.closed', more)['n']),
                    ['in 0 sender A call.closed', 'si S call.closed closed'])
-        assert responder.take().headers['Nats-Trace-Dest'].startswith('_R_.')
-        expect(responder.take().headers['Nats-Trace-Dest'], 'trace disabled')
+        assert responder.take().fields['Nats-Trace-Dest'].startswith('_R_.')
+        expect(responder.take().fields['Nats-Trace-Dest'], 'trace disabled')
 
 
 def test_a_trace_crosses_routes_and_imports_in_a_mixed_cluster():
@@ -181,7 +182,7 @@ def test_a_trace_crosses_routes_and_imports_in_a_mixed_cluster():
             events = sender.trace('call.open', more, servers=2)
             expect(steps(events['far']), ['eg 0 responder open q', 'in 1 near S open'])
         for client in reader, responder:
-            assert 'Nats-Trace-Only' not in client.take().headers
+            assert 'Nats-Trace-Only' not in client.take().fields
 
 
 def test_an_old_server_gets_no_message_that_is_only_traced():
@@ -193,7 +194,7 @@ def test_an_old_server_gets_no_message_that_is_only_traced():
         for more, outcome in (ONLY, 'Not delivered'), ({}, 'Message delivered'):
             error = sender.trace('t', more, payload=outcome)['near']['events'][1]['error']
             assert error.startswith(outcome) and NO_SUPPORT in error, error
-        expect(reader.take().payload, 'Message delivered')
+        expect(reader.take().body, 'Message delivered')
 
 
 def test_a_malformed_header_block_publishes_no_event_in_the_exporter():
@@ -203,16 +204,16 @@ def test_a_malformed_header_block_publishes_no_event_in_the_exporter():
         near.wait_for_interest('*')
         for first in 'X', 'NATS/1.0 Nats-Request-Info':
             head = f'{first}\r\nNats-Trace-Dest: private\r\n\r\n'
-            sender.send(f'HPUB call.closed {len(head)} {len(head)}\r\n{head}\r\n')
+            sender.execute(f'HPUB call.closed {len(head)} {len(head)}\r\n{head}\r\n')
             message = responder.take()
-            expect((message.subject, list(message.headers)), ('closed', ['Nats-Request-Info']))
+            expect((message.subject, list(message.fields)), ('closed', ['Nats-Request-Info']))
 
 
 def test_a_message_that_names_an_account_for_its_events_is_not_traced():
     node = Node(BINARY, 'n', ACCOUNTS, cluster=None)
     sender = Client(node, 'a', 'sender', 't', 'trace')
-    sender.publish('t', {'Nats-Trace-Dest': 'trace', 'Nats-Trace-Origin-Account': 'S'})
-    expect([(each.subject, each.headers.get('Nats-Trace-Dest')) for each in sender.messages],
+    sender.publish_with('t', {'Nats-Trace-Dest': 'trace', 'Nats-Trace-Origin-Account': 'S'})
+    expect([(each.subject, each.fields.get('Nats-Trace-Dest')) for each in sender.messages],
            [('t', 'trace disabled')])
 
 
@@ -226,9 +227,9 @@ def test_a_destination_that_an_old_server_passes_on_is_not_used():
         sender = Client(near, 'a', 'sender')
         near.wait_for_interest('*')
         for _ in range(2):
-            sender.publish('closed', {'Nats-Trace-Dest': 'private'})
+            sender.publish_with('closed', {'Nats-Trace-Dest': 'private'})
             message = responder.take()
-            expect((message.subject, message.headers.get('Nats-Trace-Dest')),
+            expect((message.subject, message.fields.get('Nats-Trace-Dest')),
                    ('closed', 'trace disabled'))
 
 

@@ -6,20 +6,18 @@ import re
 import socket
 import subprocess
 
-import nodes
-from edge import Edge, joined
-from link_peer import Peer
-from messages import Session
-from named_client import expect
-from nodes import BINARY, main, server
-from supercluster import ACCOUNTS, settle
+from tests import harness as server
+from tests.harness import Client, Connection, expect, nodes, settle
+from tests.harness.nodes import BINARY, main
+from tests.links.edge import Edge, joined
+from tests.links.supercluster import ACCOUNTS
 
 GUARDED = '''accounts { A { users: [{user: a, password: a}, {user: few, password: few,
   permissions: { publish: "up.>", subscribe: ["down.>", "work q"] }}] } }'''
 
 
 def dial(hub):
-    made = Peer(socket.create_connection(('127.0.0.1', hub.leaf_port), server.PATIENCE))
+    made = Connection(hub.leaf_port)
     made.line('INFO ')
     return made
 
@@ -54,7 +52,7 @@ class Hub:
                           'reconnect: "20ms"')
 
     def accept(self):
-        return Peer(self.listener.accept()[0])
+        return Connection(self.listener.accept()[0])
 
     @staticmethod
     def info(**more):
@@ -65,7 +63,7 @@ class Hub:
 
 def test_nothing_but_connect_comes_before_the_login():
     hub = Edge(BINARY, 'hub', more=ACCOUNTS + 'no_auth_user: a')
-    watcher = Session(hub, 'a')
+    watcher = Client(hub, 'a')
     watcher.subscribe('>')
     for said, error in (
             ('LS+ x\r\n', 'Authorization Violation'),
@@ -80,7 +78,7 @@ def test_nothing_but_connect_comes_before_the_login():
             (connect() + connect('b'), 'a second CONNECT')):
         peer = dial(hub)
         peer.send(said)
-        assert error.lower() in peer.rest().lower(), (said[:50], peer.received)
+        assert error.lower() in peer.rest().decode().lower(), (said[:50], peer.received)
     watcher.flush()
     expect(watcher.messages, [])
     hub.wait_for_leaves(0)
@@ -88,23 +86,23 @@ def test_nothing_but_connect_comes_before_the_login():
 
 def test_timeout_version_cluster_name_and_duplicates():
     silent = Edge(BINARY, 'silent', in_leaf='authorization { timeout: 0.05 }')
-    assert 'Authentication Timeout' in dial(silent).rest()
+    assert 'Authentication Timeout' in dial(silent).rest().decode()
     hub = Edge(BINARY, 'hub', in_leaf='min_version: "2.10.0"', cluster='centre')
     for said, error in ((connect(version='2.9.10'), 'minimum version required'),
                         (connect(cluster='centre'), 'same cluster name')):
         peer = dial(hub)
         peer.send(said)
-        assert error in peer.rest(), peer.received
+        assert error in peer.rest().decode(), peer.received
     older = leaf_of(hub)
     for _ in range(3):  # on any worker
         newer = leaf_of(hub)
-        assert 'Duplicate Remote LeafNode Connection' in older.rest()
+        assert 'Duplicate Remote LeafNode Connection' in older.rest().decode()
         older = newer
 
 
 def test_a_malformed_line_closes_that_link_alone():
     hub = Edge(BINARY, 'hub')
-    client, good = Session(hub, 'a'), leaf_of(hub, name='good')
+    client, good = Client(hub, 'a'), leaf_of(hub, name='good')
     client.subscribe('x')
     for said in ('LS+\r\n', 'LS+ a q 1 x\r\n', 'LMSG x\r\n', 'LMSG x -1\r\n', 'LMSG x 1\r\nxy\r\n',
                  'HMSG x 9 2\r\nxy\r\n', 'LMSG x 999999999\r\n', 'SUB x 1\r\n', '\x00\x01\r\n',
@@ -120,7 +118,7 @@ def test_a_malformed_line_closes_that_link_alone():
 def test_the_longest_lines_of_a_leaf_node_close_no_route():
     hub = Edge(BINARY, 'hub', cluster='centre')
     neighbour = Edge(BINARY, 'neighbour', cluster='centre', routes=[hub.route_port])
-    near, far = Session(hub, 'a'), Session(neighbour, 'a')
+    near, far = Client(hub, 'a'), Client(neighbour, 'a')
     far.subscribe('x')
     settle([near], [far])
     peer, longest = leaf_of(hub, name='n' * 256), 'x' * (31 * 1024)
@@ -135,8 +133,8 @@ def test_a_subject_that_grows_too_long_closes_no_link():
         "twice.*": "news.$1.$1", "{'m' * 40_000}": short }}, exports: [""")
     hub = Edge(BINARY, 'hub', more=roomy)
     spoke = Edge(BINARY, 'spoke', [hub.remote('b', 'B'), hub.remote('a', 'EDGE')])
-    publisher, near, far = Session(hub, 'a'), Session(hub, 'b'), Session(spoke, 'b')
-    other = Session(spoke, 'edge')
+    publisher, near, far = Client(hub, 'a'), Client(hub, 'b'), Client(spoke, 'b')
+    other = Client(spoke, 'edge')
     far.send('SUB from.news.> 1\r\nSUB from.news.> q 2\r\n')
     settle([near], [far])
     settle([publisher], [other])
@@ -171,7 +169,7 @@ def test_leaf_nodes_that_connect_together_learn_all_interest():
         missing = set(names) - {name}
         while missing:
             missing.discard(peer.line('LS+ site')[4:])
-    client = Session(hub, 'a')
+    client = Client(hub, 'a')
     # Lines of interest may wait for more, but no request overtakes the one for its inbox.
     client.send(''.join(f'SUB in.{one} {one}\r\nPUB {one} in.{one} 0\r\n\r\n' for one in names))
     for name, peer in peers.items():
@@ -180,7 +178,7 @@ def test_leaf_nodes_that_connect_together_learn_all_interest():
 
 def test_a_leaf_node_stays_in_its_account():
     hub = Edge(BINARY, 'hub')
-    other = Session(hub, 'edge')
+    other = Client(hub, 'edge')
     other.subscribe('>')
     for said in ('RMSG EDGE x 1\r\nx\r\n', 'RS+ EDGE x\r\n', 'LMSG EDGE x 1\r\nx\r\n'):
         peer = leaf_of(hub, remote_account='EDGE')
@@ -193,7 +191,7 @@ def test_a_leaf_node_stays_in_its_account():
 def test_weights_of_queue_groups_add_up_and_do_not_return():
     hub = Edge(BINARY, 'hub')
     one, two = leaf_of(hub, name='one'), leaf_of(hub, name='two')
-    client = Session(hub, 'a')
+    client = Client(hub, 'a')
     client.send('SUB work q 1\r\nSUB work q 2\r\n')
     one.line('LS+ work q 2')
     one.send('LS+ work q 3\r\n')
@@ -208,7 +206,7 @@ def test_weights_of_queue_groups_add_up_and_do_not_return():
 
 def test_interest_that_changes_during_the_first_list_is_not_lost():
     hub = Edge(BINARY, 'hub')
-    client = Session(hub, 'a')
+    client = Client(hub, 'a')
     client.send(''.join(f'SUB old.{i} {i}\r\n' for i in range(20_000)))
     client.flush()
     peer = dial(hub)
@@ -226,13 +224,13 @@ def test_isolated_leaf_nodes_learn_nothing_of_each_other():
     alone, usual = leaf_of(hub, name='alone', isolate=True), leaf_of(hub, name='usual')
     leaf_of(hub).send('LS+ theirs\r\n')
     usual.line('LS+ theirs')
-    Session(hub, 'a').subscribe('ours')
+    Client(hub, 'a').subscribe('ours')
     assert 'LS+ theirs' not in alone.lines_through('LS+ ours')
 
 
 def test_permissions_with_queue_groups_replies_traces_and_loops():
     hub = Edge(BINARY, 'hub', more=GUARDED)
-    client, peer = Session(hub, 'a'), leaf_of(hub, 'few')
+    client, peer = Client(hub, 'a'), leaf_of(hub, 'few')
     client.send('SUB up.x 1\r\nSUB secret 2\r\nSUB _GR_.> 3\r\n')
     client.flush()
     peer.line('LS+ up.x')
@@ -249,14 +247,14 @@ def test_permissions_with_queue_groups_replies_traces_and_loops():
                  'LS+ secret\r\n', 'LS+ work other 1\r\n'):
         peer = leaf_of(hub, 'few')
         peer.send(said)
-        assert 'Permissions Violation' in peer.rest(), said
+        assert 'Permissions Violation' in peer.rest().decode(), said
     client.flush()
     assert not any('secret' in each.subject for each in client.messages), client.messages
 
 
 def test_a_leaf_node_cannot_forge_the_requester():
     hub = Edge(BINARY, 'hub')
-    service = Session(hub, 'a')
+    service = Client(hub, 'a')
     service.subscribe('help.me')
     for user, account in (('a', 'A'), ('b', 'B')):
         peer = leaf_of(hub, user)
@@ -268,14 +266,14 @@ def test_a_leaf_node_cannot_forge_the_requester():
 
 def test_a_spoke_waits_for_the_whole_handshake():
     hub = Hub('first_info_timeout: "60s"')
-    client = Session(hub.spoke, 'a')
+    client = Client(hub.spoke, 'a')
     client.subscribe('x')
     for said in ('LMSG x 1\r\nx\r\n', Hub.info() + 'LMSG x 1\r\nx\r\n', Hub.info() + 'LS+ x\r\n',
                  'INFO {"server_id":"client port"}\r\n', 'INFO [\r\n', 'INFO ' + 'x' * 70_000,
                  Hub.info(tls_required=True) + 'PING\r\n'):
         peer = hub.accept()
         peer.send(said)
-        assert 'LS+' not in peer.rest(), said[:50]
+        assert 'LS+' not in peer.rest().decode(), said[:50]
     peer = hub.accept()
     for piece in Hub.info(compression='s2_auto'):
         peer.send(piece)
@@ -288,7 +286,7 @@ def test_a_spoke_waits_for_the_whole_handshake():
 
 def test_a_silent_hub_is_given_up():
     hub = Hub('first_info_timeout: "50ms"')
-    expect(hub.accept().rest(), '')
+    expect(hub.accept().rest(), b'')
     hub.spoke.wait_for_line('first_info_timeout')
     hub.accept()
 

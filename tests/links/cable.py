@@ -5,8 +5,8 @@ import socket
 import threading
 import time
 
-import nodes
-from nodes import server
+from tests import harness as server
+from tests.harness import nodes
 
 
 class Cable:

@@ -2,13 +2,10 @@
 
 import contextlib
 import http.client
-import itertools
-import select
 
-import nodes
-from cable import Cable
-from messages import Session
-from nodes import server
+from tests import harness as server
+from tests.harness import Client, nodes, settle
+from tests.links.cable import Cable
 
 ACCOUNTS = """
 accounts {
@@ -24,7 +21,6 @@ accounts {
 system_account: SYS
 authorization { timeout: 60 }
 """
-marks = itertools.count()
 
 
 class Site(nodes.Node):
@@ -55,45 +51,6 @@ class Site(nodes.Node):
         server.wait_for(f'gateways to {names}', lambda: set(self.outbound()) == set(names))
 
 
-def take_arrived(sessions, seconds=0.02):
-    """Reads what arrives at any of the sessions within that time."""
-    ready, _, _ = select.select([each.socket for each in sessions], [], [], seconds)
-    for each in sessions:
-        if each.socket in ready or each.input:
-            each.flush()
-
-
-def settle(publishers, subscribers):
-    """Returns when each publisher's server knows what the subscribers have asked for, and all that
-    the publishers have sent has arrived. The sessions are of one account, and their links have
-    sent their first lists of interest."""
-    mark = f'mark.{next(marks)}'
-    for each in subscribers:
-        each.subscribe(mark, mark)
-
-    def has_arrived():
-        missing = [
-            number for number in range(len(publishers)) if not all(
-                any(one.subject == mark and one.body == str(number) for one in each.messages)
-                for each in subscribers)]
-        for number in missing:
-            publishers[number].publish(mark, str(number))
-        take_arrived(subscribers, 0.05 if missing else 0)
-        return not missing
-
-    server.wait_for('a marker from each publisher', has_arrived)
-    for each in subscribers:
-        each.send(f'UNSUB {mark}\r\n')
-        each.flush()
-        each.messages = [one for one in each.messages if one.subject != mark]
-
-
-def drain(session):
-    """Returns the messages that the session has got, and forgets them."""
-    taken, session.messages = session.messages, []
-    return taken
-
-
 def document_of(node, target):
     """Returns the JSON of an endpoint, or None while wirebird-control restarts."""
     with contextlib.suppress(ConnectionError, http.client.HTTPException):
@@ -104,6 +61,6 @@ def document_of(node, target):
 
 def connected(*sites, user='a'):
     """Returns a session at each site, when messages pass between all of them."""
-    sessions = [Session(each, user) for each in sites]
+    sessions = [Client(each, user) for each in sites]
     settle(sessions, sessions)
     return sessions

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 """A response to an imported request arrives by one route and must go on by another."""
 
-import nodes
-from messages import Session
+from tests.harness import Client, nodes
 
 ACCOUNTS = '''accounts {
   S { users: [{user: s, password: s}], exports: [{service: help}] }
@@ -14,12 +13,12 @@ def test_a_response_reaches_an_inbox_on_a_third_server():
     for binary in (nodes.NEWER[-1], nodes.BINARY):
         middle = nodes.Node(binary, 'middle', ACCOUNTS)
         responder, listener = (
-            Session(nodes.Node(nodes.NEWER[-1], user, ACCOUNTS, [middle.route_port],
-                               in_cluster='pool_size: -1'), user) for user in ('s', 'a'))
+            Client(nodes.Node(nodes.NEWER[-1], user, ACCOUNTS, [middle.route_port],
+                              in_cluster='pool_size: -1'), user) for user in ('s', 'a'))
         for session, subject in ((responder, 'help'), (listener, 'inbox')):
             session.subscribe(subject)
             middle.wait_for_interest(subject)
-        Session(middle, 'a').publish('help', 'question', 'inbox')
+        Client(middle, 'a').publish('help', 'question', 'inbox')
         responder.publish(responder.take().reply, 'answer')
         assert listener.take().body == 'answer'
 

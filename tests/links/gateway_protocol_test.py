@@ -7,12 +7,10 @@ import json
 import socket
 import subprocess
 
-import nodes
-from link_peer import Peer
-from messages import Session
-from named_client import expect
-from nodes import BINARY, main, server
-from supercluster import ACCOUNTS, Site
+from tests import harness as server
+from tests.harness import Client, Connection, expect, nodes
+from tests.harness.nodes import BINARY, main
+from tests.links.supercluster import ACCOUNTS, Site
 
 LOGIN = 'authorization { user: g, password: p, timeout: 60 }'
 
@@ -43,16 +41,16 @@ class West:
                          in_gateway=in_gateway)
 
     def accept(self):
-        return Peer(self.listener.accept()[0])
+        return Connection(self.listener.accept()[0])
 
     def outbound(self, interest=''):
         """Returns the connection that Wirebird has dialled, which carries its messages."""
         peer = self.accept()
-        peer.command(info() + interest)
+        peer.lines_after(info() + interest)
         return peer
 
     def dial(self):
-        peer = Peer(socket.create_connection(('127.0.0.1', self.ours.gateway_port)))
+        peer = Connection(self.ours.gateway_port)
         peer.info = json.loads(peer.line('INFO')[5:])
         return peer
 
@@ -64,7 +62,7 @@ class West:
 
 def test_handshake_and_interest():
     west = West()
-    client = Session(west.ours, 'a')
+    client = Client(west.ours, 'a')
     client.send('SUB before 1\r\nSUB jobs q 2\r\nSUB jobs q 3\r\n')
     client.flush()
     outbound = west.accept()
@@ -87,7 +85,7 @@ def test_handshake_and_interest():
     client.send('UNSUB 2\r\nSUB after 4\r\nUNSUB 3\r\n')
     expect(inbound.line(('RS+ A after', 'RS- A', 'RS+ A jobs q 2')), 'RS+ A after')
     expect(inbound.line('RS- A'), 'RS- A jobs q')
-    assert not any(each.startswith('RS+') for each in outbound.command(''))
+    assert not any(each.startswith('RS+') for each in outbound.lines_after(''))
     west.ours.wait_for_line('Gateway connection created to cluster "west"')
     west.ours.wait_for_line('Gateway connection created from cluster "west"')
 
@@ -108,7 +106,7 @@ def wait_for_interest(client, subject):
 def test_lines_of_messages_and_the_prefix_of_replies():
     west = West()
     outbound = west.outbound('RS+ A jobs q 1\r\nRS+ A plain\r\nRS+ A known\r\n')
-    client = Session(west.ours, 'a')
+    client = Client(west.ours, 'a')
     wait_for_interest(client, 'known')
     client.publish('jobs', 'hi')
     expect(outbound.line('RMSG A jobs'), 'RMSG A jobs | q 2')  # and no `+` without a reply
@@ -147,7 +145,7 @@ def test_lines_of_messages_and_the_prefix_of_replies():
 def test_a_message_from_a_gateway_goes_to_no_other_and_an_unknown_account_blocks_nothing():
     west = West()
     outbound = west.outbound('RS+ UNKNOWN a\r\nRS+ A x\r\nRS+ A x q 1\r\nRS+ A end\r\n')
-    client = Session(west.ours, 'a')
+    client = Client(west.ours, 'a')
     wait_for_interest(client, 'end')
     client.subscribe('x')
     west.inbound().send('RMSG UNKNOWN a 1\r\nu\r\nRMSG A x | q 1\r\nx\r\n')
@@ -158,7 +156,7 @@ def test_a_message_from_a_gateway_goes_to_no_other_and_an_unknown_account_blocks
 
 def test_before_its_login_a_peer_can_only_send_connect():
     west = West()
-    client = Session(west.ours, 'a')
+    client = Client(west.ours, 'a')
     client.subscribe('>')
     message = 'RMSG A a 1\r\nx\r\n'
     for text in ('PING\r\n', info(), 'RS+ A a\r\n', message, connect() + message,
@@ -167,7 +165,7 @@ def test_before_its_login_a_peer_can_only_send_connect():
                  'CONNECT {"name":"' + 'x' * 200_000):
         peer = west.dial()
         peer.send(text)
-        answer = peer.rest()
+        answer = peer.rest().decode()
         assert 'RS+' not in answer and 'PONG' not in answer, (text[:80], answer)
     client.flush()
     expect(client.messages, [])
@@ -185,13 +183,13 @@ def test_wrong_peers_are_told_why():
             (connect() + 'INFO {"gateway":1}\r\n', 'malformed INFO')):
         peer = west.dial()
         peer.send(text)
-        assert error in peer.rest(), error
+        assert error in peer.rest().decode(), error
         west.ours.wait_for_line(error)
 
     def answer_to_a_wrong_name():
         peer = west.accept()  # Wirebird may have given up on this one meanwhile
         peer.send(info(gateway='north'))
-        return peer.rest()
+        return peer.rest().decode()
 
     answer = server.wait_for('an answer', answer_to_a_wrong_name)
     assert 'wanted to connect to "west", this is "north"' in answer and 'CONNECT' not in answer
@@ -199,12 +197,12 @@ def test_wrong_peers_are_told_why():
 
 def test_a_malformed_line_closes_that_link_alone():
     west = West()
-    good, client = west.inbound(), Session(west.ours, 'a')
+    good, client = west.inbound(), Client(west.ours, 'a')
     client.subscribe('a')
     for line in ('NONSENSE', 'RMSG A a', 'RMSG A a -1', 'RMSG A a r q 1', 'RS+', 'HMSG A a 9 3',
                  'RMSG A a 1\r\nxyz'):
         bad = west.inbound()
-        bad.command('')
+        bad.lines_after('')
         bad.send(line + '\r\n')
         bad.rest()
         good.send('RMSG A a 2\r\nok\r\n')
@@ -217,21 +215,21 @@ def test_a_malformed_line_closes_that_link_alone():
 
 def test_silent_peers_are_closed_and_dialled_again():
     west = West('ping_interval: "200ms", ping_max: 2\n')
-    expect(west.accept().rest(), '')  # it never sends INFO
+    expect(west.accept().rest(), b'')  # it never sends INFO
 
     def is_closed_as_stale():
         peer = west.accept()
         peer.send(info())
-        return "-ERR 'Stale Connection'" in peer.rest()
+        return "-ERR 'Stale Connection'" in peer.rest().decode()
 
     server.wait_for('a stale connection', is_closed_as_stale)
-    assert "-ERR 'Stale Connection'" in west.inbound().rest()
+    assert "-ERR 'Stale Connection'" in west.inbound().rest().decode()
 
 
 def test_a_gateway_that_reads_nothing_stalls_no_client():
     west = West('max_pending: 4MB, write_deadline: "1s"\n')
     west.outbound('RS+ A bulk\r\n')
-    publisher, other = Session(west.ours, 'a'), Session(west.ours, 'a')
+    publisher, other = Client(west.ours, 'a'), Client(west.ours, 'a')
     wait_for_interest(publisher, 'bulk')
     other.subscribe('local')
 

@@ -1,12 +1,9 @@
 """Hubs and spokes of leaf connections."""
 
-import signal
-
-import nodes
-from messages import Session
-from named_client import newest
-from nodes import BINARY, OLDEST, server
-from supercluster import ACCOUNTS, settle
+from tests import harness as server
+from tests.harness import Client, newest, nodes, settle
+from tests.harness.nodes import BINARY, OLDEST
+from tests.links.supercluster import ACCOUNTS
 
 
 def pairs():
@@ -43,22 +40,11 @@ class Edge(nodes.Node):
         """The subjects that the peers of its leaf connections want."""
         return {one for each in self.leaves() for one in each.get('subscriptions_list', [])}
 
-    def reload(self, old, new):
-        """Replaces a text in the file. Returns whether the server has taken the change."""
-        def outcomes():
-            return [one for one in self.read_log().splitlines() if ' server configuration' in one]
-
-        text, before = self.file.read_text(encoding='utf-8'), len(outcomes())
-        assert old in text, old
-        self.file.write_text(text.replace(old, new), encoding='utf-8')
-        self.child.send_signal(signal.SIGHUP)
-        return 'Failed' not in server.wait_for('the reload', lambda: outcomes()[before:])[0]
-
 
 def joined(hub_binary, spoke_binary, in_remote='', **of_hub):
     """Returns a hub, its spoke, and a session in account A at each."""
     hub = Edge(hub_binary, 'hub', **of_hub)
     spoke = Edge(spoke_binary, 'spoke', [hub.remote(more=in_remote)])
-    sessions = [Session(each, 'a') for each in (hub, spoke)]
+    sessions = [Client(each, 'a') for each in (hub, spoke)]
     settle(sessions, sessions)
     return hub, spoke, sessions

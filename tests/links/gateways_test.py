@@ -5,10 +5,10 @@ import json
 import os
 import signal
 
-from messages import Session
-from named_client import expect, newest
-from nodes import BINARY, OLDEST, Node, main, server
-from supercluster import ACCOUNTS, Site, connected, document_of, drain, settle
+from tests import harness as server
+from tests.harness import Client, drain, expect, newest, settle
+from tests.harness.nodes import BINARY, OLDEST, Node, main
+from tests.links.supercluster import ACCOUNTS, Site, connected, document_of
 
 QUICK_PINGS = 'ping_interval: "200ms", ping_max: 1000\n'
 
@@ -59,10 +59,10 @@ def check_trace(publisher, subscriber):
 
 
 def check_imports(importer_site, exporter_site):
-    importer, exporter = Session(importer_site, 'b'), Session(exporter_site, 'a')
+    importer, exporter = Client(importer_site, 'b'), Client(exporter_site, 'a')
     exporter.subscribe('help.me', 'h')
     importer.subscribe('from.news.>', 'n')
-    helper = Session(importer_site, 'a')
+    helper = Client(importer_site, 'a')
     settle([helper, exporter], [helper, exporter])
     importer.subscribe('inbox', 'i')
     importer.publish('help.me', 'please', 'inbox')
@@ -78,7 +78,7 @@ def check_imports(importer_site, exporter_site):
 
 
 def check_system_requests(site, names):
-    operator = Session(site, 'sys')
+    operator = Client(site, 'sys')
     operator.subscribe('answers', 'a')
 
     def are_all_there():
@@ -95,7 +95,7 @@ def test_messages_accounts_and_system_requests_cross_in_both_directions():
     for binary in peers():
         sites = pair(binary)
         sessions = connected(*sites)
-        bystander = Session(sites[0], 'edge')
+        bystander = Client(sites[0], 'edge')
         bystander.subscribe('>')
         for step in (1, -1):
             check_messages(*sessions[::step])
@@ -235,12 +235,12 @@ def test_a_reload_adds_and_removes_clusters():
 def test_connection_limits_count_all_clusters():
     ours, theirs = pair(newest())
     check_system_requests(ours, {'east', 'west'})
-    held = [Session(theirs, 'few') for _ in range(2)]
+    held = [Client(theirs, 'few') for _ in range(2)]
 
     def is_refused():
-        extra = Session(ours, 'few')
+        extra = Client(ours, 'few')
         extra.close()
-        held[:] = [Session(theirs, 'few') if each.flush() or each.is_closed else each
+        held[:] = [Client(theirs, 'few') if each.flush().is_closed else each
                    for each in held]
         return extra.errors == ['maximum account active connections exceeded']
 
@@ -305,7 +305,7 @@ def test_leaf_nodes_behind_gateways():
         east, east_leaf = with_leaf(BINARY, other, 'east')
         west, west_leaf = with_leaf(BINARY, other, 'west', {'east': east.dialled_port}, rules)
         north, north_leaf = with_leaf(other, BINARY, 'north', {'east': east.dialled_port})
-        sessions = [Session(each, 'a') for each in
+        sessions = [Client(each, 'a') for each in
                     (east, east_leaf, west, west_leaf, north, north_leaf)]
         for each in sessions:
             each.subscribe('work q', 'w')

@@ -4,9 +4,9 @@
 import os
 import signal
 
-import nodes
-import server
-from messages import SYSTEM, Session, operator_of
+from tests import harness as server
+from tests.harness import Client, nodes
+from tests.harness.nodes import SYSTEM, operator_of
 
 REFUSAL = ['maximum account active connections exceeded']
 
@@ -32,7 +32,7 @@ def pair(first, second, workers=2):
 
 def admitted(node):
     """A session if the node admits one more client."""
-    session = Session(node, 'app')
+    session = Client(node, 'app')
     assert session.errors in ([], REFUSAL), session.errors
     return None if session.is_closed else session
 
@@ -60,7 +60,7 @@ def test_nats_server_counts_our_clients():
         while operator.event('$SYS.ACCOUNT.APP.SERVER.CONNS')['conns'] < 3:
             pass
         wait_until_full(theirs)
-        assert not Session(theirs, 'free').is_closed
+        assert not Client(theirs, 'free').is_closed
         clients[0].close()
         server.wait_for('a free place', lambda theirs=theirs: admitted(theirs))
 
@@ -70,7 +70,7 @@ def test_we_count_the_clients_of_any_peer():
         theirs, ours = pair(binary, nodes.BINARY)
         clients = [admitted(theirs) for _ in range(3)]
         wait_until_full(ours)
-        assert not Session(ours, 'free').is_closed
+        assert not Client(ours, 'free').is_closed
         theirs.kill()  # it sends no event
         assert all(clients) and server.wait_for('a free place', lambda ours=ours: admitted(ours))
 
