@@ -13,7 +13,8 @@ namespace wirebird::config {
 
 namespace {
 
-tls::context::result load_context(const tls_block& block, const sources& from) {
+result<std::shared_ptr<const tls::context>> load_context(const tls_block& block,
+                                                         const sources& from) {
   std::string error;
   const auto content_of = [&](const std::string& path) {
     sources::file file = from.open(path);
@@ -45,8 +46,8 @@ std::vector<std::string> load_certificates(options& run, const sources& from) {
   std::vector<std::string> errors;
   const auto load = [&](std::optional<tls_block>& block) {
     if (!block) return;
-    tls::context::result result = load_context(*block, from);
-    block->loaded = std::move(result.made);
+    auto result = load_context(*block, from);
+    block->loaded = std::move(result.value);
     if (block->loaded == nullptr) errors.push_back(block->place + result.error);
   };
   load(run.tls);

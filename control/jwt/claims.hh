@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/auth/account_logins.hh"
+#include "dataplane/base/result.hh"
 
 #include <cstddef>
 #include <optional>
@@ -16,21 +17,9 @@ using auth::unix_seconds;
 
 inline constexpr std::size_t token_bytes_max = std::size_t{1024} * 1024;
 
-/// A value, or the reason why there is none. The reason quotes at most 64 bytes of any input, with
-/// control characters escaped, so it is safe to log.
-template <typename Value>
-struct [[nodiscard]] result {
-  std::optional<Value> value;
-  std::string error{};
-
-  explicit operator bool() const noexcept { return value.has_value(); }
-  // NOLINTBEGIN(bugprone-unchecked-optional-access): the caller has checked
-  Value& operator*() noexcept { return *value; }
-  const Value& operator*() const noexcept { return *value; }
-  Value* operator->() noexcept { return &*value; }
-  const Value* operator->() const noexcept { return &*value; }
-  // NOLINTEND(bugprone-unchecked-optional-access)
-};
+/// The errors of this module quote at most 64 bytes of any input, with control characters escaped,
+/// so they are safe to log.
+using wirebird::result;
 
 /// The claims that all tokens have.
 struct claims {

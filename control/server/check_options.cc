@@ -20,7 +20,7 @@ namespace {
 std::string nic_fault(const config::options& options) {
   if (options.nic.empty()) return "";
 #ifdef WIREBIRD_HAVE_PORT
-  const port::nic_spec_result spec = port::parse_nic_spec(options.nic);
+  const auto spec = port::parse_nic_spec(options.nic);
   if (!spec.value) return spec.error;
   if (!options.interface) return "";  // the interface tells its address at the start
   if (!spec.value->host.empty() && !options.interface->address.is_v4())

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -28,15 +27,19 @@ struct [[nodiscard]] result {
   // NOLINTEND(bugprone-unchecked-optional-access)
 };
 
-/// The result of a factory. The pointer is null after an error.
-template <typename Object>
-struct [[nodiscard]] result<std::unique_ptr<Object>> {
-  std::unique_ptr<Object> value;
+/// The result of a factory that returns a smart pointer. The pointer is null after an error.
+template <typename Pointer>
+  requires requires(Pointer pointer) {
+    typename Pointer::element_type;
+    pointer.get();
+  }
+struct [[nodiscard]] result<Pointer> {
+  Pointer value;
   std::string error{};
 
   explicit operator bool() const noexcept { return value != nullptr; }
-  Object& operator*() const noexcept { return *value; }
-  Object* operator->() const noexcept { return value.get(); }
+  auto& operator*() const noexcept { return *value; }
+  auto* operator->() const noexcept { return value.get(); }
 };
 
 /// The result of an action that has no value. `return {};` reports success.

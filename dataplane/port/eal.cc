@@ -117,11 +117,11 @@ std::vector<std::string> arguments_for(const eal_options& options, std::size_t m
 
 }  // namespace
 
-outcome<eal> eal::start(const eal_options& options) {
+result<std::unique_ptr<eal>> eal::start(const eal_options& options) {
   std::unique_ptr<eal> made(new eal(options));
   std::string error = made->initialise(options);
-  if (!error.empty()) return outcome<eal>::failure(std::move(error));
-  return outcome<eal>::of(std::move(made));
+  if (!error.empty()) return error_result(std::move(error));
+  return {std::move(made)};
 }
 
 std::string eal::initialise(const eal_options& options) {

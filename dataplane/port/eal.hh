@@ -1,7 +1,7 @@
 #pragma once
 
+#include "dataplane/base/result.hh"
 #include "dataplane/port/eal_log.hh"
-#include "dataplane/port/outcome.hh"
 
 #include <cstddef>
 #include <memory>
@@ -35,7 +35,7 @@ struct eal_options {
 /// to the file system, so nothing is left however the process ends.
 class eal {
  public:
-  [[nodiscard]] static outcome<eal> start(const eal_options&);
+  [[nodiscard]] static result<std::unique_ptr<eal>> start(const eal_options&);
   ~eal();
   eal(const eal&) = delete;
   eal& operator=(const eal&) = delete;

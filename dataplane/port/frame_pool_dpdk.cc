@@ -83,22 +83,23 @@ std::size_t frame_pool_dpdk::memory_bytes(const shape& wanted, std::size_t page_
   return pages * page_bytes + ring_bytes + caches_bytes;
 }
 
-outcome<frame_pool_dpdk> frame_pool_dpdk::make(unsigned queue, const shape& wanted, int node) {
+result<std::unique_ptr<frame_pool_dpdk>> frame_pool_dpdk::make(unsigned queue, const shape& wanted,
+                                                               int node) {
   check(wanted.frames >= 16, "a pool of too few frames");
   const std::string name = "frames-" + std::to_string(queue);
   rte_mempool* mempool = make_mempool(name, wanted, node);
   if (mempool == nullptr && node != SOCKET_ID_ANY)
     mempool = make_mempool(name, wanted, SOCKET_ID_ANY);
   if (mempool == nullptr)
-    return outcome<frame_pool_dpdk>::failure("no DPDK memory for " + std::to_string(wanted.frames) +
-                                             " frames: " + rte_strerror(rte_errno));
+    return error_result("no DPDK memory for " + std::to_string(wanted.frames) +
+                        " frames: " + rte_strerror(rte_errno));
   std::unique_ptr<frame_pool_dpdk> pool(new frame_pool_dpdk(*mempool, wanted.lost_at_end));
   rte_mempool_obj_iter(mempool, prepare, pool.get());
   // The AF_XDP driver takes it that all frames lie in one piece, and does not look.
   if (!wanted.for_hardware && mempool->nb_mem_chunks != 1)
-    return outcome<frame_pool_dpdk>::failure("DPDK's memory is in too many pieces for " +
-                                             std::to_string(wanted.frames) + " frames in a row");
-  return outcome<frame_pool_dpdk>::of(std::move(pool));
+    return error_result("DPDK's memory is in too many pieces for " + std::to_string(wanted.frames) +
+                        " frames in a row");
+  return {std::move(pool)};
 }
 
 frame_pool_dpdk::~frame_pool_dpdk() {

@@ -1,10 +1,11 @@
 #pragma once
 
 #include "dataplane/base/frame.hh"
-#include "dataplane/port/outcome.hh"
+#include "dataplane/base/result.hh"
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 struct rte_mempool;
@@ -35,7 +36,8 @@ class frame_pool_dpdk final : public frame_pool {
   [[nodiscard]] static std::size_t memory_bytes(const shape&, std::size_t page_bytes) noexcept;
 
   /// All memory is taken here, on `node` if there is some (-1: anywhere).
-  [[nodiscard]] static outcome<frame_pool_dpdk> make(unsigned queue, const shape&, int node);
+  [[nodiscard]] static result<std::unique_ptr<frame_pool_dpdk>> make(unsigned queue, const shape&,
+                                                                     int node);
   /// Every frame must be back, also from the driver, but for `lost_at_end`.
   ~frame_pool_dpdk();
   frame_pool_dpdk(const frame_pool_dpdk&) = delete;

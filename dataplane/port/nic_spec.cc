@@ -222,7 +222,7 @@ std::string read_interface(std::string_view text, nic_spec& into) {
 
 }  // namespace
 
-nic_spec_result parse_nic_spec(std::string_view text) {
+result<nic_spec> parse_nic_spec(std::string_view text) {
   const std::string prefix = "--nic " + std::string(text) + ": ";
   nic_spec made;
   std::string_view rest = text;

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/base/result.hh"
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -57,15 +59,10 @@ struct nic_spec {
   }
 };
 
-struct nic_spec_result {
-  std::optional<nic_spec> value;
-  std::string error;  ///< one sentence when there is no value
-};
-
 /// Reads `tap:NAME`, `af_xdp:INTERFACE`, `pci:ADDRESS[+ADDRESS...]`, `vmbus:UUID` and
 /// `vdev:NAME[,ARGUMENTS]`; all but the last take the options of docs/running.md. Refuses names
 /// that the kernel refuses or that would not arrive at the driver as written.
-[[nodiscard]] nic_spec_result parse_nic_spec(std::string_view text);
+[[nodiscard]] result<nic_spec> parse_nic_spec(std::string_view text);
 
 /// As messages name the device: `TAP device wb0`, `interface eth1`, `PCI device 0000:01:00.0`.
 [[nodiscard]] std::string shown(const nic_spec&);

@@ -171,14 +171,14 @@ port::~port() {
                              std::to_string(lost) + " frames\n");
 }
 
-outcome<port> port::open(const port_options& options) {
+result<std::unique_ptr<port>> port::open(const port_options& options) {
   auto made = std::make_unique<parts>();
   made->name = options.nic.name;
   made->is_hardware = options.nic.is_hardware();
   std::string fault = claim(options, *made);
   if (fault.empty()) fault = start_dpdk(options, *made);
   if (fault.empty()) fault = open_device(options, *made);
-  if (!fault.empty()) return outcome<port>::failure(std::move(fault));
+  if (!fault.empty()) return error_result(std::move(fault));
   const device_facts& facts = made->device->facts();
   made->path = path_of(facts);
 
@@ -197,8 +197,8 @@ outcome<port> port::open(const port_options& options) {
   std::unique_ptr<port> opened(new port(std::move(made)));
   if (!options.nic.host.empty() && !options.ours.is_leased)
     fault = opened->share_with_host(options.nic.host, facts.capabilities.mtu, options.ours);
-  if (!fault.empty()) return outcome<port>::failure(std::move(fault));
-  return outcome<port>::of(std::move(opened));
+  if (!fault.empty()) return error_result(std::move(fault));
+  return {std::move(opened)};
 }
 
 std::string port::share_with_host(const std::string& interface, std::uint32_t mtu,

@@ -2,10 +2,10 @@
 
 #include "dataplane/base/arena.hh"
 #include "dataplane/base/packet_queue.hh"
+#include "dataplane/base/result.hh"
 #include "dataplane/port/counters.hh"
 #include "dataplane/port/nic_health.hh"
 #include "dataplane/port/nic_spec.hh"
-#include "dataplane/port/outcome.hh"
 #include "dataplane/port/own_traffic.hh"
 #include "dataplane/port/rss.hh"
 
@@ -45,7 +45,7 @@ class port {
  public:
   /// Takes all memory and creates the device; a tenth to half of a second. Errors are the
   /// operator's to settle: no such device, no rights, in use by another, too little memory.
-  [[nodiscard]] static outcome<port> open(const port_options&);
+  [[nodiscard]] static result<std::unique_ptr<port>> open(const port_options&);
   ~port();
   port(const port&) = delete;
   port& operator=(const port&) = delete;

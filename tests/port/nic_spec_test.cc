@@ -10,7 +10,7 @@ namespace {
 
 TEST(nic_spec, tap_with_a_name_is_read) {
   for (const std::string_view name : {"wirebird0", "a", "x.y-z_0", "fifteen-bytes-0"}) {
-    const nic_spec_result result = parse_nic_spec("tap:" + std::string(name));
+    const auto result = parse_nic_spec("tap:" + std::string(name));
     ASSERT_TRUE(result.value) << result.error;
     EXPECT_EQ(result.value->name, name);
   }
@@ -19,14 +19,14 @@ TEST(nic_spec, tap_with_a_name_is_read) {
 TEST(nic_spec, names_that_the_kernel_or_dpdk_would_not_take_as_written_are_refused) {
   for (const std::string_view name :
        {".", "..", "a/b", "a:b", "a b", "wb%d", "a=b", "[a]", "a\tb", "a\x7f", "\xc3\xa4"}) {
-    const nic_spec_result result = parse_nic_spec("tap:" + std::string(name));
+    const auto result = parse_nic_spec("tap:" + std::string(name));
     EXPECT_FALSE(result.value) << name;
     EXPECT_NE(result.error.find("not a name"), std::string::npos) << result.error;
   }
 }
 
 TEST(nic_spec, af_xdp_has_an_interface_and_options) {
-  const nic_spec_result plain = parse_nic_spec("af_xdp:eth1");
+  const auto plain = parse_nic_spec("af_xdp:eth1");
   ASSERT_TRUE(plain.value) << plain.error;
   EXPECT_EQ(plain.value->kind, nic_kind::af_xdp);
   EXPECT_EQ(plain.value->name, "eth1");
@@ -34,7 +34,7 @@ TEST(nic_spec, af_xdp_has_an_interface_and_options) {
   EXPECT_FALSE(plain.value->queues_chosen);
   EXPECT_EQ(plain.value->busy_budget, 0U);
 
-  const nic_spec_result all = parse_nic_spec("af_xdp:eth1,queue=3,busy_budget=64,zero_copy");
+  const auto all = parse_nic_spec("af_xdp:eth1,queue=3,busy_budget=64,zero_copy");
   ASSERT_TRUE(all.value) << all.error;
   EXPECT_TRUE(all.value->zero_copy);
   EXPECT_TRUE(all.value->queues_chosen);
@@ -44,7 +44,7 @@ TEST(nic_spec, af_xdp_has_an_interface_and_options) {
 
 TEST(nic_spec, pci_addresses_get_their_domain_and_lower_case) {
   for (const std::string_view text : {"pci:0000:0A:1f.7", "pci:0a:1f.7", "pci:0000:0a:1f.7"}) {
-    const nic_spec_result result = parse_nic_spec(text);
+    const auto result = parse_nic_spec(text);
     ASSERT_TRUE(result.value) << result.error;
     EXPECT_EQ(result.value->kind, nic_kind::pci);
     EXPECT_EQ(result.value->name, "0000:0a:1f.7");
@@ -52,26 +52,26 @@ TEST(nic_spec, pci_addresses_get_their_domain_and_lower_case) {
 }
 
 TEST(nic_spec, pci_device_may_have_an_interface_for_the_host) {
-  const nic_spec_result result = parse_nic_spec("pci:0a:1f.7,host=lan0");
+  const auto result = parse_nic_spec("pci:0a:1f.7,host=lan0");
   ASSERT_TRUE(result.value) << result.error;
   EXPECT_EQ(result.value->name, "0000:0a:1f.7");
   EXPECT_EQ(result.value->host, "lan0");
 }
 
 TEST(nic_spec, several_pci_addresses_make_a_bond) {
-  const nic_spec_result plain = parse_nic_spec("pci:01:00.0+0000:01:00.1");
+  const auto plain = parse_nic_spec("pci:01:00.0+0000:01:00.1");
   ASSERT_TRUE(plain.value) << plain.error;
   EXPECT_EQ(plain.value->bond, bond_mode::active_backup);
   EXPECT_EQ(plain.value->pci_addresses, (std::vector<std::string>{"0000:01:00.0", "0000:01:00.1"}));
   EXPECT_EQ(shown(*plain.value), "bond 0000:01:00.0+0000:01:00.1");
 
-  const nic_spec_result lacp = parse_nic_spec("pci:01:00.0+01:00.1,bond=lacp");
+  const auto lacp = parse_nic_spec("pci:01:00.0+01:00.1,bond=lacp");
   ASSERT_TRUE(lacp.value) << lacp.error;
   EXPECT_EQ(lacp.value->bond, bond_mode::lacp);
 }
 
 TEST(nic_spec, virtual_devices_keep_their_arguments) {
-  const nic_spec_result result = parse_nic_spec("vdev:net_af_packet0,iface=eth1,qpairs=2");
+  const auto result = parse_nic_spec("vdev:net_af_packet0,iface=eth1,qpairs=2");
   ASSERT_TRUE(result.value) << result.error;
   EXPECT_EQ(result.value->kind, nic_kind::vdev);
   EXPECT_EQ(result.value->name, "net_af_packet0");
@@ -119,7 +119,7 @@ TEST(nic_spec, refusals_say_what_is_wrong) {
         row{"vmbus:f8615163-0001-1000-2000-6045bd000001,vf=x", "vf is the address"},
         row{"af_xdp:eth1,mtu=9000", "from 576 to 3300"},
         row{"vdev:eth1", "not a virtual device of DPDK"}}) {
-    const nic_spec_result result = parse_nic_spec(wanted.text);
+    const auto result = parse_nic_spec(wanted.text);
     EXPECT_FALSE(result.value) << wanted.text;
     EXPECT_NE(result.error.find(wanted.part), std::string::npos) << result.error;
   }

@@ -17,7 +17,7 @@ namespace wirebird::port::testing {
 
 /// For what `--nic` would say, with 10.222.0.2 as our address.
 inline port_options options_for_nic(const std::string& text) {
-  const nic_spec_result spec = parse_nic_spec(text);
+  const auto spec = parse_nic_spec(text);
   EXPECT_TRUE(spec.value) << spec.error;
   port_options options;
   options.nic = spec.value.value_or(nic_spec{});
@@ -34,7 +34,7 @@ inline port_options options_for(const std::string& name) {
 
 /// A port that must open; the child that asked ends with a failure otherwise.
 inline std::unique_ptr<port> open_port(const port_options& options) {
-  outcome<port> opened = port::open(options);
+  result<std::unique_ptr<port>> opened = port::open(options);
   EXPECT_TRUE(opened) << opened.error;
   if (!opened) _exit(1);
   return std::move(opened.value);

@@ -13,7 +13,7 @@ namespace wirebird::port::testing {
 namespace {
 
 std::string error_of(const port_options& options) {
-  const outcome<port> opened = port::open(options);
+  const result<std::unique_ptr<port>> opened = port::open(options);
   EXPECT_FALSE(opened);
   EXPECT_EQ(opened.error.find('\n'), std::string::npos) << opened.error;
   return opened.error;

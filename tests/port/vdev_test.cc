@@ -91,14 +91,15 @@ TEST_F(port_vdev, workers_beyond_the_devices_queues_have_frames_only) {
 
 TEST_F(port_vdev, what_the_driver_says_is_the_cause_of_a_refusal) {
   in_child([] {
-    const outcome<port> opened =
+    const result<std::unique_ptr<port>> opened =
         port::open(options_for_nic("vdev:net_af_packet0,iface=nosuchthing"));
     ASSERT_FALSE(opened);
     EXPECT_TRUE(opened.error.starts_with("virtual device net_af_packet0 could not be opened: "))
         << opened.error;
   });
   in_child([] {
-    const outcome<port> opened = port::open(options_for_nic("vdev:net_nosuchdriver0"));
+    const result<std::unique_ptr<port>> opened =
+        port::open(options_for_nic("vdev:net_nosuchdriver0"));
     ASSERT_FALSE(opened);
     EXPECT_TRUE(opened.error.starts_with("virtual device net_nosuchdriver0 could not be opened"))
         << opened.error;

@@ -235,7 +235,7 @@ TEST_F(port_xdp, killed_process_leaves_no_program_and_the_next_one_opens) {
 TEST_F(port_xdp, refusals_say_what_is_wrong_and_what_to_do) {
   const auto refuses = [](const std::string& nic, const std::string& part) {
     in_child([&] {
-      const outcome<port> opened = port::open(options_for_nic(nic));
+      const result<std::unique_ptr<port>> opened = port::open(options_for_nic(nic));
       ASSERT_FALSE(opened);
       EXPECT_NE(opened.error.find(part), std::string::npos) << opened.error;
       EXPECT_EQ(opened.error.find('\n'), std::string::npos) << opened.error;
@@ -277,7 +277,7 @@ TEST_F(port_xdp, refusals_name_the_missing_right) {
        {std::pair{CAP_NET_ADMIN, "CAP_NET_ADMIN"}, std::pair{CAP_NET_RAW, "CAP_NET_RAW"}})
     in_child([&] {
       ASSERT_TRUE(drop_capability(static_cast<unsigned>(capability)));
-      const outcome<port> opened = port::open(options_for_nic("af_xdp:wbv0"));
+      const result<std::unique_ptr<port>> opened = port::open(options_for_nic("af_xdp:wbv0"));
       ASSERT_FALSE(opened);
       EXPECT_NE(opened.error.find(std::string("no right to use AF_XDP: it takes ") + name),
                 std::string::npos)
@@ -293,7 +293,7 @@ TEST_F(port_xdp, program_of_another_process_is_left_alone) {
   ASSERT_GE(link, 0) << std::strerror(errno);
   const std::uint32_t id = program_of("wbv0");
   in_child([] {
-    const outcome<port> opened = port::open(options_for_nic("af_xdp:wbv0"));
+    const result<std::unique_ptr<port>> opened = port::open(options_for_nic("af_xdp:wbv0"));
     ASSERT_FALSE(opened);
     EXPECT_NE(opened.error.find("has an XDP program already"), std::string::npos) << opened.error;
   });
@@ -305,7 +305,7 @@ TEST_F(port_xdp, program_of_another_process_is_left_alone) {
 TEST_F(port_xdp, what_the_kernel_says_against_it_is_the_cause) {
   ASSERT_TRUE(ip("link set wbv1 mtu 9000"));
   in_child([] {
-    const outcome<port> opened = port::open(options_for_nic("af_xdp:wbv0"));
+    const result<std::unique_ptr<port>> opened = port::open(options_for_nic("af_xdp:wbv0"));
     ASSERT_FALSE(opened);
     EXPECT_NE(opened.error.find("MTU"), std::string::npos) << opened.error;
   });

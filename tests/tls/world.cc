@@ -45,10 +45,11 @@ const credentials& shared_files() {
 }  // namespace
 
 std::shared_ptr<const context> context_with(const settings& rules) {
-  const context::result result = context::make(rules, shared_files());
-  check(result.made != nullptr, "no context");
-  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(result.made->handle()), X509_V_FLAG_NO_CHECK_TIME);
-  return result.made;
+  const auto result = context::make(rules, shared_files());
+  check(result.value != nullptr, "no context");
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(result.value->handle()),
+                              X509_V_FLAG_NO_CHECK_TIME);
+  return result.value;
 }
 
 client::client(bool speaks_1_3) {

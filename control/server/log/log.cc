@@ -25,7 +25,7 @@ auto place_of(auto& settings) {
                   settings.remote_syslog);
 }
 
-made_target target_of(const config::logging& settings) {
+result<std::unique_ptr<log_target>> target_of(const config::logging& settings) {
   if (!settings.file.empty())
     return open_log_file({settings.file, settings.size_limit, settings.files_max});
   if (goes_to_syslog(settings))
@@ -70,7 +70,7 @@ std::string log::change(const config::logging& next) {
 
 /// Opens the target that settings_ name.
 std::string log::move(std::chrono::milliseconds patience) {
-  made_target there = target_of(settings_);
+  auto there = target_of(settings_);
   if (there.value == nullptr) return there.error;
   try {
     next_ = std::make_unique<log_writer>(std::move(there.value), goes_to_syslog(settings_));

@@ -103,7 +103,7 @@ void file_target::remove_oldest(log_record& notice) {
   }
 }
 
-made_target open_log_file(const log_file_settings& settings) {
+result<std::unique_ptr<log_target>> open_log_file(const log_file_settings& settings) {
   const std::string& path = settings.path;
   const int file =
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK | O_CLOEXEC, may_group_read);

@@ -2,8 +2,10 @@
 
 #include "control/server/log/log_stream.hh"
 #include "control/server/log/log_target.hh"
+#include "dataplane/base/result.hh"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -40,7 +42,7 @@ class file_target final : public log_target {
 };
 
 /// Opens or creates the file. It never waits: a FIFO without a reader is an error.
-[[nodiscard]] made_target open_log_file(const log_file_settings&);
+[[nodiscard]] result<std::unique_ptr<log_target>> open_log_file(const log_file_settings&);
 
 /// Whether `name` is one that rotation gives to `file`: `file.YYYY.MM.DD.hh.mm.ss.nnnnnnnnn`.
 [[nodiscard]] bool is_backup_of(std::string_view file, std::string_view name) noexcept;

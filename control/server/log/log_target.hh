@@ -2,7 +2,6 @@
 
 #include "control/server/log/log_record.hh"
 
-#include <memory>
 #include <string>
 
 namespace wirebird::agent {
@@ -20,11 +19,6 @@ class log_target {
   [[nodiscard]] virtual std::string open() { return ""; }
   /// returns: 0, or the errno for which the line is lost.
   [[nodiscard]] virtual int write(const log_record&) = 0;
-};
-
-struct made_target {
-  std::unique_ptr<log_target> value;  ///< null: see error
-  std::string error;                  ///< one sentence
 };
 
 }  // namespace wirebird::agent

@@ -1,10 +1,11 @@
 #pragma once
 
-#include "dataplane/port/outcome.hh"
+#include "dataplane/base/result.hh"
 #include "dataplane/port/own_traffic.hh"
 #include "dataplane/port/rss.hh"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,7 +18,8 @@ namespace wirebird::port {
 class flow_isolation {
  public:
   /// Call it before the device is configured. The error is the driver's reason.
-  [[nodiscard]] static outcome<flow_isolation> begin(std::uint16_t device, const own_traffic&);
+  [[nodiscard]] static result<std::unique_ptr<flow_isolation>> begin(std::uint16_t device,
+                                                                     const own_traffic&);
 
   /// Takes every packet to the addresses that the kernel does not have, and spreads TCP over the
   /// queues. requires: a started device. returns: the driver's reason, or an empty text.

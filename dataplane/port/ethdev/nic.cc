@@ -53,8 +53,8 @@ std::uint32_t nic::frame_bytes(nic_kind kind, std::uint32_t mtu) noexcept {
   return std::max(frame_data_bytes, xdp_device::headroom_bytes + ethernet_bytes + mtu);
 }
 
-outcome<driver> nic::attach(const nic_spec& spec, const own_traffic& ours, unsigned queues,
-                            eal_log& log) {
+result<std::unique_ptr<driver>> nic::attach(const nic_spec& spec, const own_traffic& ours,
+                                            unsigned queues, eal_log& log) {
   std::unique_ptr<nic> made(new nic(spec, ours, queues));
   std::string fault;
   if (spec.is_hardware())
@@ -63,8 +63,8 @@ outcome<driver> nic::attach(const nic_spec& spec, const own_traffic& ours, unsig
     fault = made->add_virtual(spec.name, spec.arguments, log);
   else
     fault = made->add_virtual(xdp_device::name, xdp_device::arguments(spec, queues), log);
-  if (!fault.empty()) return outcome<driver>::failure(std::move(fault));
-  return outcome<driver>::of(std::move(made));
+  if (!fault.empty()) return error_result(std::move(fault));
+  return {std::move(made)};
 }
 
 /// DPDK probed the devices when it started, and only its log has the reason of a failure.

@@ -1,11 +1,11 @@
 #pragma once
 
+#include "dataplane/base/result.hh"
 #include "dataplane/port/driver.hh"
 #include "dataplane/port/ethdev/ethdev.hh"
 #include "dataplane/port/ethdev/ethdev_queue.hh"
 #include "dataplane/port/ethdev/flow_isolation.hh"
 #include "dataplane/port/nic_spec.hh"
-#include "dataplane/port/outcome.hh"
 #include "dataplane/port/own_traffic.hh"
 #include "dataplane/port/xdp/xdp_device.hh"
 
@@ -27,8 +27,8 @@ class nic final : public driver {
 
   /// Makes the device known to DPDK, so that its place in the machine is. `queues`: how many are
   /// wanted, one for each worker.
-  [[nodiscard]] static outcome<driver> attach(const nic_spec&, const own_traffic&, unsigned queues,
-                                              eal_log&);
+  [[nodiscard]] static result<std::unique_ptr<driver>> attach(const nic_spec&, const own_traffic&,
+                                                              unsigned queues, eal_log&);
   ~nic() override;
 
   [[nodiscard]] int memory_node() const noexcept override;

@@ -14,8 +14,10 @@
 
 namespace wirebird::port {
 
-outcome<host_interface> host_interface::open(const std::string& name, const mac_address& mac,
-                                             std::uint32_t mtu, const own_traffic& ours) {
+result<std::unique_ptr<host_interface>> host_interface::open(const std::string& name,
+                                                             const mac_address& mac,
+                                                             std::uint32_t mtu,
+                                                             const own_traffic& ours) {
   const bool is_new = !facts_of_interface(name);
   const int descriptor = ::open("/dev/net/tun", O_RDWR | O_NONBLOCK | O_CLOEXEC);
   std::unique_ptr<host_interface> made(new host_interface(name, descriptor));
@@ -27,9 +29,8 @@ outcome<host_interface> host_interface::open(const std::string& name, const mac_
                       interface.set_mac(mac) && interface.set_mtu(mtu) &&
                       (!is_new || interface.set_address(ours.address)) && interface.bring_up() &&
                       (!is_new || !ours.gateway || interface.add_default_route(*ours.gateway));
-  if (is_set) return outcome<host_interface>::of(std::move(made));
-  return outcome<host_interface>::failure("cannot make the host's interface " + name + ": " +
-                                          std::strerror(errno));
+  if (is_set) return {std::move(made)};
+  return error_result("cannot make the host's interface " + name + ": " + std::strerror(errno));
 }
 
 std::string host_interface::limit_mtu(std::uint32_t mtu_max) {

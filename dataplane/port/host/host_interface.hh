@@ -1,9 +1,10 @@
 #pragma once
 
-#include "dataplane/port/outcome.hh"
+#include "dataplane/base/result.hh"
 #include "dataplane/port/own_traffic.hh"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -17,8 +18,10 @@ namespace wirebird::port {
 class host_interface {
  public:
   /// Errors: no rights (CAP_NET_ADMIN), no /dev/net/tun, in use.
-  [[nodiscard]] static outcome<host_interface> open(const std::string& name, const mac_address&,
-                                                    std::uint32_t mtu, const own_traffic&);
+  [[nodiscard]] static result<std::unique_ptr<host_interface>> open(const std::string& name,
+                                                                    const mac_address&,
+                                                                    std::uint32_t mtu,
+                                                                    const own_traffic&);
   ~host_interface();
   host_interface(const host_interface&) = delete;
   host_interface& operator=(const host_interface&) = delete;

@@ -52,14 +52,15 @@ std::string served_by_another(const std::string& name) {
 
 }  // namespace
 
-outcome<driver> tap_device::attach(const nic_spec& spec, std::span<arena* const> memories) {
-  if (tap_queues(spec.name) > 0) return outcome<driver>::failure(served_by_another(spec.name));
+result<std::unique_ptr<driver>> tap_device::attach(const nic_spec& spec,
+                                                   std::span<arena* const> memories) {
+  if (tap_queues(spec.name) > 0) return error_result(served_by_another(spec.name));
   std::unique_ptr<tap_device> made(new tap_device(spec, memories));
   if (std::string fault = made->open_descriptor(); !fault.empty())
-    return outcome<driver>::failure(std::move(fault));
+    return error_result(std::move(fault));
   // Two processes that start at the same moment both see two queues here, and both step back.
-  if (tap_queues(spec.name) > 1) return outcome<driver>::failure(served_by_another(spec.name));
-  return outcome<driver>::of(std::move(made));
+  if (tap_queues(spec.name) > 1) return error_result(served_by_another(spec.name));
+  return {std::move(made)};
 }
 
 tap_device::~tap_device() {

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "dataplane/base/result.hh"
 #include "dataplane/port/driver.hh"
 #include "dataplane/port/nic_spec.hh"
-#include "dataplane/port/outcome.hh"
 #include "dataplane/port/tap/tap_queue.hh"
 
 #include <cstdint>
@@ -19,7 +19,8 @@ class tap_device final : public driver {
  public:
   /// Makes sure that no other process serves the device. `memories`: as in port_options.
   /// Errors: no TUN support, no rights, served by another process, another kind of interface.
-  [[nodiscard]] static outcome<driver> attach(const nic_spec&, std::span<arena* const> memories);
+  [[nodiscard]] static result<std::unique_ptr<driver>> attach(const nic_spec&,
+                                                              std::span<arena* const> memories);
   ~tap_device() override;
 
   [[nodiscard]] unsigned queues_max() const noexcept override;

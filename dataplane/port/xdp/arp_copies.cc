@@ -89,7 +89,7 @@ int arp_copies::share_memory() noexcept {
   return 0;
 }
 
-outcome<arp_copies> arp_copies::open(unsigned interface, const own_traffic& ours) {
+result<std::unique_ptr<arp_copies>> arp_copies::open(unsigned interface, const own_traffic& ours) {
   // It receives nothing before bind() names a protocol.
   const int descriptor = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0);
   std::unique_ptr<arp_copies> made(new arp_copies(descriptor));
@@ -102,9 +102,8 @@ outcome<arp_copies> arp_copies::open(unsigned interface, const own_traffic& ours
   if (error == 0 && bind(descriptor, reinterpret_cast<const sockaddr*>(&from), sizeof from) != 0)
     error = errno;
   if (error != 0)
-    return outcome<arp_copies>::failure(std::string("cannot read its ARP packets: ") +
-                                        std::strerror(error));
-  return outcome<arp_copies>::of(std::move(made));
+    return error_result(std::string("cannot read its ARP packets: ") + std::strerror(error));
+  return {std::move(made)};
 }
 
 arp_copies::~arp_copies() {

@@ -1,11 +1,12 @@
 #pragma once
 
 #include "dataplane/base/frame.hh"
-#include "dataplane/port/outcome.hh"
+#include "dataplane/base/result.hh"
 #include "dataplane/port/own_traffic.hh"
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 
 namespace wirebird::port {
@@ -18,7 +19,8 @@ namespace wirebird::port {
 class arp_copies {
  public:
   /// `interface`: its index. Errors: no rights (CAP_NET_RAW).
-  [[nodiscard]] static outcome<arp_copies> open(unsigned interface, const own_traffic&);
+  [[nodiscard]] static result<std::unique_ptr<arp_copies>> open(unsigned interface,
+                                                                const own_traffic&);
   ~arp_copies();
   arp_copies(const arp_copies&) = delete;
   arp_copies& operator=(const arp_copies&) = delete;

@@ -78,20 +78,19 @@ std::string obstacle(const nic_spec& spec, const interface_facts& facts, unsigne
 
 }  // namespace
 
-outcome<xdp_claim> xdp_claim::take(const nic_spec& spec, unsigned queues) {
+result<std::unique_ptr<xdp_claim>> xdp_claim::take(const nic_spec& spec, unsigned queues) {
   const auto facts = facts_of_interface(spec.name);
   if (!facts)
-    return outcome<xdp_claim>::failure("there is no interface " + spec.name +
-                                       " in this network namespace");
+    return error_result("there is no interface " + spec.name + " in this network namespace");
   if (std::string why = why_no_sockets(); !why.empty())
-    return outcome<xdp_claim>::failure("interface " + spec.name + ": " + why);
+    return error_result("interface " + spec.name + ": " + why);
   const int descriptor = hold_name(facts->index);
   if (descriptor < 0)
-    return outcome<xdp_claim>::failure("interface " + spec.name + " is in use by another process");
+    return error_result("interface " + spec.name + " is in use by another process");
   std::unique_ptr<xdp_claim> claim(new xdp_claim(descriptor));
   if (std::string why = obstacle(spec, *facts, queues); !why.empty())
-    return outcome<xdp_claim>::failure(std::move(why));
-  return outcome<xdp_claim>::of(std::move(claim));
+    return error_result(std::move(why));
+  return {std::move(claim)};
 }
 
 xdp_claim::~xdp_claim() {

@@ -1,8 +1,9 @@
 #pragma once
 
+#include "dataplane/base/result.hh"
 #include "dataplane/port/nic_spec.hh"
-#include "dataplane/port/outcome.hh"
 
+#include <memory>
 #include <string>
 
 namespace wirebird::port {
@@ -15,7 +16,7 @@ class xdp_claim {
  public:
   /// Errors: no such interface, not up, no rights, no AF_XDP in this kernel, another process, an
   /// XDP program that is not ours, queues that nothing would read.
-  [[nodiscard]] static outcome<xdp_claim> take(const nic_spec&, unsigned queues);
+  [[nodiscard]] static result<std::unique_ptr<xdp_claim>> take(const nic_spec&, unsigned queues);
   ~xdp_claim();
   xdp_claim(const xdp_claim&) = delete;
   xdp_claim& operator=(const xdp_claim&) = delete;

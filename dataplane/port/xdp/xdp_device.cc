@@ -33,10 +33,12 @@ std::string xdp_device::arguments(const nic_spec& spec, unsigned queues) {
          (program.empty() ? "" : ",xdp_prog=" + program);
 }
 
-outcome<xdp_device> xdp_device::take_over(const nic_spec& spec, const own_traffic& ours,
-                                          std::uint32_t frame_bytes, device_facts& facts) {
+result<std::unique_ptr<xdp_device>> xdp_device::take_over(const nic_spec& spec,
+                                                          const own_traffic& ours,
+                                                          std::uint32_t frame_bytes,
+                                                          device_facts& facts) {
   auto link = xdp_link::take_over(spec.name, ours);
-  if (!link) return outcome<xdp_device>::failure(std::move(link.error));
+  if (!link) return error_result(std::move(link.error));
   std::unique_ptr<xdp_device> made(new xdp_device);
   made->link_ = std::move(link.value);
   made->sockets_ = own_xdp_sockets();
@@ -57,7 +59,7 @@ outcome<xdp_device> xdp_device::take_over(const nic_spec& spec, const own_traffi
                      "; packets longer than " + std::to_string(fits) +
                      " bytes do not fit a frame and are lost: ip link set " + spec.name + " mtu " +
                      std::to_string(facts.capabilities.mtu));
-  return outcome<xdp_device>::of(std::move(made));
+  return {std::move(made)};
 }
 
 std::string xdp_device::mtu_remedy(const nic_spec& spec) {

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "dataplane/base/result.hh"
 #include "dataplane/port/driver.hh"
 #include "dataplane/port/nic_spec.hh"
-#include "dataplane/port/outcome.hh"
 #include "dataplane/port/own_traffic.hh"
 #include "dataplane/port/xdp/xdp_link.hh"
 
@@ -30,9 +30,10 @@ class xdp_device {
   /// They are not refused beforehand, because the limit depends on the driver.
   [[nodiscard]] static std::string mtu_remedy(const nic_spec&);
   /// Call it once the driver runs, with frames of `frame_bytes`. It completes `facts`.
-  [[nodiscard]] static outcome<xdp_device> take_over(const nic_spec&, const own_traffic&,
-                                                     std::uint32_t frame_bytes,
-                                                     device_facts& facts);
+  [[nodiscard]] static result<std::unique_ptr<xdp_device>> take_over(const nic_spec&,
+                                                                     const own_traffic&,
+                                                                     std::uint32_t frame_bytes,
+                                                                     device_facts& facts);
 
   /// returns: the driver's socket of this queue, or -1.
   [[nodiscard]] int descriptor(unsigned queue) const noexcept {

@@ -68,9 +68,10 @@ int detach(unsigned interface_index, std::uint32_t flags) {
 
 }  // namespace
 
-outcome<xdp_link> xdp_link::take_over(const std::string& interface, const own_traffic& wanted) {
+result<std::unique_ptr<xdp_link>> xdp_link::take_over(const std::string& interface,
+                                                      const own_traffic& wanted) {
   const auto failure = [&](const std::string& what) {
-    return outcome<xdp_link>::failure("interface " + interface + ": " + what);
+    return error_result("interface " + interface + ": " + what);
   };
   const auto facts = facts_of_interface(interface);
   if (!facts || facts->xdp_program == 0) return failure("the driver's XDP program is gone");
@@ -89,8 +90,7 @@ outcome<xdp_link> xdp_link::take_over(const std::string& interface, const own_tr
   }
   if (link < 0)
     return failure(std::string("cannot tie our XDP program to it: ") + std::strerror(error));
-  return outcome<xdp_link>::of(
-      std::unique_ptr<xdp_link>(new xdp_link(std::move(program.value), link, native)));
+  return {std::unique_ptr<xdp_link>(new xdp_link(std::move(program.value), link, native))};
 }
 
 xdp_link::~xdp_link() {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/port/outcome.hh"
+#include "dataplane/base/result.hh"
 #include "dataplane/port/xdp/xdp_program.hh"
 
 #include <memory>
@@ -19,8 +19,8 @@ namespace wirebird::port {
 class xdp_link {
  public:
   /// requires: DPDK has just put its program on the interface.
-  [[nodiscard]] static outcome<xdp_link> take_over(const std::string& interface,
-                                                   const own_traffic&);
+  [[nodiscard]] static result<std::unique_ptr<xdp_link>> take_over(const std::string& interface,
+                                                                   const own_traffic&);
   ~xdp_link();
   xdp_link(const xdp_link&) = delete;
   xdp_link& operator=(const xdp_link&) = delete;

@@ -238,18 +238,17 @@ int xdp_program::map_ports() noexcept {
   return 0;
 }
 
-outcome<xdp_program> xdp_program::load(int sockets, const own_traffic& wanted) {
+result<std::unique_ptr<xdp_program>> xdp_program::load(int sockets, const own_traffic& wanted) {
   std::unique_ptr<xdp_program> made(new xdp_program);
   int error = made->map_ports();
   if (error == 0) {
     made->program_ = load_text(text_for(sockets, made->ports_map_, wanted).finish());
     if (made->program_ < 0) error = errno;
   }
-  if (error == 0) return outcome<xdp_program>::of(std::move(made));
+  if (error == 0) return {std::move(made)};
   const std::string remedy = error == EACCES || error == EPERM ? verifier_remedy() : "";
-  return outcome<xdp_program>::failure(std::string("the kernel refuses our XDP program: ") +
-                                       std::strerror(error) +
-                                       (remedy.empty() ? "" : "; " + remedy));
+  return error_result(std::string("the kernel refuses our XDP program: ") + std::strerror(error) +
+                      (remedy.empty() ? "" : "; " + remedy));
 }
 
 xdp_program::~xdp_program() {

@@ -1,10 +1,11 @@
 #pragma once
 
+#include "dataplane/base/result.hh"
 #include "dataplane/port/host/port_set.hh"
-#include "dataplane/port/outcome.hh"
 #include "dataplane/port/own_traffic.hh"
 
 #include <cstdint>
+#include <memory>
 
 namespace wirebird::port {
 
@@ -17,7 +18,7 @@ class xdp_program {
  public:
   /// `sockets`: the BPF map (XSKMAP) in which the driver has entered its sockets by queue. Errors:
   /// the kernel refuses the program or its map.
-  [[nodiscard]] static outcome<xdp_program> load(int sockets, const own_traffic&);
+  [[nodiscard]] static result<std::unique_ptr<xdp_program>> load(int sockets, const own_traffic&);
   ~xdp_program();
   xdp_program(const xdp_program&) = delete;
   xdp_program& operator=(const xdp_program&) = delete;

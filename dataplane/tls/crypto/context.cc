@@ -88,7 +88,7 @@ bool use_identity(SSL* ssl, const identity& one) {
 
 }  // namespace
 
-context::result context::make(settings rules, const credentials& files) {
+result<std::shared_ptr<const context>> context::make(settings rules, const credentials& files) {
   const std::shared_ptr<context> made(new context(std::move(rules)));
   std::string error = made->set_protocol();
   if (error.empty()) error = made->set_identities(files);

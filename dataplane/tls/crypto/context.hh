@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/auth/secret.hh"
+#include "dataplane/base/result.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/tls/crypto/certificates.hh"
 #include "dataplane/tls/crypto/library.hh"
@@ -32,11 +33,7 @@ struct credentials {
 /// thread.
 class context {
  public:
-  struct result {
-    std::shared_ptr<const context> made;  ///< null: see `error`
-    std::string error;
-  };
-  [[nodiscard]] static result make(settings, const credentials&);
+  [[nodiscard]] static result<std::shared_ptr<const context>> make(settings, const credentials&);
 
   [[nodiscard]] const settings& rules() const noexcept { return rules_; }
   /// Counts a handshake against `rate_limit`. returns: whether it may take place. Never waits.

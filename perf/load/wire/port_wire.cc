@@ -38,7 +38,7 @@ interface_address address_of(const std::string& text) {
 
 std::unique_ptr<port::port> open_port(const std::string& nic, const interface_address& ours,
                                       arena& memory) {
-  const port::nic_spec_result spec = port::parse_nic_spec(nic);
+  const auto spec = port::parse_nic_spec(nic);
   if (!spec.value) throw start_error(spec.error);
   port::port_options wanted;
   wanted.nic = *spec.value;

@@ -18,8 +18,8 @@ std::shared_ptr<const tls::context> trusting_context() {
   tls::settings rules;
   rules.verifies_servers = false;
   const auto result = tls::context::make(rules, {});
-  if (!result.made) throw start_error("TLS: " + result.error);
-  return result.made;
+  if (!result.value) throw start_error("TLS: " + result.error);
+  return result.value;
 }
 
 class tls_sockets final : public wire {
