@@ -63,6 +63,9 @@ struct server_info {
   std::int64_t api_level = 0;    ///< of JetStream
   std::string wirebird_version;  ///< our own version under the key `wirebird`
   websocket_info websocket{};    ///< has no key
+  // These are not in INFO. System messages show them; see server_description.hh.
+  std::vector<std::string> tags{};
+  std::vector<std::string> metadata{};
 
   static void fields(auto& self, auto& of) {
     name_server(self, of);

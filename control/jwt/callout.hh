@@ -3,12 +3,12 @@
 #include "control/jwt/claims.hh"
 #include "control/jwt/keys.hh"
 #include "dataplane/auth/login.hh"
+#include "protocol/server_description.hh"
 
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 /// The messages of an auth callout, without any I/O.
 namespace wirebird::jwt {
@@ -20,10 +20,8 @@ struct server_keys {
 };
 
 /// What a request says about the server.
-struct callout_server {
+struct callout_server : protocol::server_description {
   server_keys keys;
-  std::string name, host, version, cluster;
-  std::vector<std::string> tags;
 };
 
 /// One request to a service.

@@ -83,6 +83,10 @@ void account_service::reload(const config::options& options) {
   resolver_->reload(options.operators.preloaded);
 }
 
+void account_service::describe_server() {
+  if (resolver_ != nullptr) resolver_->describe_server(description_of(snapshots_.now().identity));
+}
+
 void account_service::pin(const config::options& options) {
   const std::lock_guard guard(mutex_);
   pinned_ = options.operators.pinned_accounts;

@@ -42,6 +42,8 @@ class account_service final : public account_source {
   /// requires: the workers run.
   void start();
   void reload(const config::options&);
+  /// Passes the server's current identity to the resolver, for its replies.
+  void describe_server();
   /// For poll().
   [[nodiscard]] pollfd watched() const noexcept;
   /// After every poll().

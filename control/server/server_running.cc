@@ -46,6 +46,9 @@ void server::tell_client_urls() {
   auto made = snapshots_.copy();
   if (!cluster_.describe(made->identity)) return;
   snapshots_.publish(std::move(made), workers_, {.tells_clients = true});
+  // A cluster without a configured name may have got another one.
+  auth_service_.describe_server(snapshots_.now().identity);
+  accounts_.describe_server();
 }
 
 void server::show_engine() {
@@ -76,7 +79,7 @@ std::string server::try_reload() {
   auto made = snapshots_.copy();
   made->rules = rules_of(next, &made->rules);
   for (const std::string& note : fit(budget_, made->rules)) log_.warning(note);
-  made->identity.auth_required = next.authorization.required();
+  update_identity(next, made->identity);
   add_tls(next, *made);
   made->mqtt_rates = config::mqtt_rates_of(next, made->mqtt_rates != nullptr);
   if (std::string why_not = advertise(next, transport_.port(), made->identity); !why_not.empty())
@@ -98,6 +101,7 @@ void server::take_over(config::options next, std::unique_ptr<worker::snapshot> m
   made->successors = auth_service_.judge_by(next, made->identity);
   const bool tells_clients = says_else(snapshots_.now(), *made);
   snapshots_.publish(std::move(made), workers_, {.tells_clients = tells_clients});
+  accounts_.describe_server();
   for (const std::string& change : plan.changes) log_.info(change);
   for (const std::string& warning : plan.warnings) log_.warning(warning);
   if (next.ports_file_dir != options_.ports_file_dir) {

@@ -8,6 +8,7 @@
 #include "control/daemon/monitor/text/server_fields.hh"
 #include "control/daemon/monitor/text/times_text.hh"
 #include "control/daemon/monitor/text/token_text.hh"
+#include "protocol/server_description.hh"
 
 #include <algorithm>
 #include <string>
@@ -156,7 +157,7 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   out.end_object();
   out.add("config_load_time", go_time(from.load_ns()));
   out.add_unless_empty("config_digest", from.server.config_digest);
-  add_labels(out, from.server);
+  protocol::add_labels(out, from.server.tags, from.server.metadata);
   add_operators(out, from.server.operator_tokens);
   out.add_unless_empty("system_account", from.server.system_account);
   add_slow_consumer_stats(out, from, false);

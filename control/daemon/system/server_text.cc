@@ -4,6 +4,7 @@
 #include "control/daemon/monitor/gatewayz.hh"
 #include "control/daemon/monitor/text/account_text.hh"
 #include "control/daemon/monitor/text/server_fields.hh"
+#include "protocol/server_description.hh"
 
 #include <algorithm>
 #include <string_view>
@@ -38,35 +39,26 @@ void add_route_figures(json_text& out, const snapshot& from) {
   out.end_array();
 }
 
-void add_members(json_text& out, const snapshot& from, std::uint64_t number) {
-  out.add("name", from.server.peer_name());
-  out.add("host", from.server.host);
-  out.add("id", from.server.server_id);
-  out.add_unless_empty("cluster", from.cluster.name);
-  out.add("ver", from.server.version);
-  add_labels(out, from.server);
-  out.add("seq", number);
-  // A clustered engine speaks for itself, and its peers must not place streams on this name.
-  const bool has_jetstream = from.server.engine.is_on && from.server.engine.peer_name.empty();
-  out.add("jetstream", has_jetstream);
-  out.add("flags", has_jetstream ? 1 : 0);
-  out.add("time", go_time(from.now_ns));
-}
-
 }  // namespace
 
 void add_server(json_text& out, const snapshot& from, std::uint64_t number) {
-  out.begin_object("server");
-  add_members(out, from, number);
-  out.end_object();
+  out.add_json("server", server_message(from, number));
 }
 
 std::string server_message(const snapshot& from, std::uint64_t number) {
-  json_text out(0);
-  out.begin_object();
-  add_members(out, from, number);
-  out.end_object();
-  return std::move(out).take();
+  const settings& own = from.server;
+  // A clustered engine speaks for itself, and its peers must not place streams on this name.
+  const bool has_jetstream = own.engine.is_on && own.engine.peer_name.empty();
+  return protocol::server_object({.name = own.peer_name(),
+                                  .host = own.host,
+                                  .id = own.server_id,
+                                  .cluster = from.cluster.name,
+                                  .domain = own.engine.domain,
+                                  .version = own.version,
+                                  .tags = own.tags,
+                                  .metadata = own.metadata,
+                                  .has_jetstream = has_jetstream},
+                                 go_time(from.now_ns), number);
 }
 
 std::string envelope(const snapshot& from, std::uint64_t number, std::string_view data,

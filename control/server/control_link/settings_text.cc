@@ -180,9 +180,7 @@ void add_services(protocol::plane::settings_writer& text, const config::options&
   text.set(keys::services_no_via, from.no_via);
 }
 
-void add_engine(protocol::plane::settings_writer& text, const engine_status& engine,
-                const std::string& domain) {
-  text.set(keys::engine_domain, domain);
+void add_engine(protocol::plane::settings_writer& text, const engine_status& engine) {
   text.set(keys::engine_version, engine.version);
   text.set(keys::engine_id, engine.id);
   text.set(keys::engine_restarts, engine.restarts);
@@ -274,7 +272,9 @@ std::string settings_text(const config::options& options, const protocol::server
     text.set(keys::services_proxy_senders, options.proxy_protocol_trusted);
   text.set(keys::transport, options.nic.empty() ? "kernel" : "dpdk");
   add_links(text, options, identity, listens);
-  if (!listens.engine.version.empty()) add_engine(text, listens.engine, options.jetstream.domain);
+  if (!listens.engine.version.empty()) add_engine(text, listens.engine);
+  // A server without an engine may have a domain too.
+  if (!identity.domain.empty()) text.set(keys::engine_domain, identity.domain);
   if (options.services.is_on()) add_services(text, options);
   return std::move(text).finish();
 }

@@ -46,20 +46,22 @@ std::shared_ptr<const auth::user_mapping> auth_service::judge_by(
     return std::make_shared<const auth::user_mapping>();
   judge_ =
       std::make_shared<const auth::authenticator>(rules_to_judge_by(rules), options.generation);
-  if (rules.by_tokens || rules.callout) start_token_logins(options, identity);
+  if (rules.by_tokens || rules.callout) start_token_logins(identity);
   helper_->judge_by(judge_);
   if (!std::exchange(runs_, true)) helper_->start();
   return std::make_shared<const auth::user_mapping>(judge_->map_users(before));
 }
 
 /// A reload cannot turn operator mode or the callout on, so the helper's threads do not run yet.
-void auth_service::start_token_logins(const config::options& options,
-                                      const protocol::server_info& identity) {
+void auth_service::start_token_logins(const protocol::server_info& identity) {
   auto server = std::make_shared<const jwt::callout_server>(
-      jwt::callout_server{keys_, identity.server_name, identity.host, identity.version,
-                          identity.cluster, options.server_tags});
+      jwt::callout_server{description_of(identity), keys_});
   if (tokens_) return tokens_->describe_server(std::move(server));
   helper_->delegate_to(tokens_.emplace(threads_, *first_, accounts_, std::move(server)));
+}
+
+void auth_service::describe_server(const protocol::server_info& identity) {
+  if (tokens_) start_token_logins(identity);
 }
 
 void auth_service::stop() {

@@ -31,11 +31,13 @@ class auth_service {
   /// returns: which clients stay logged in; never null.
   std::shared_ptr<const auth::user_mapping> judge_by(const config::options&,
                                                      const protocol::server_info&);
+  /// Updates what callouts say about the server, between reloads.
+  void describe_server(const protocol::server_info&);
   /// Stops waking workers. Call it while they still run.
   void stop();
 
  private:
-  void start_token_logins(const config::options&, const protocol::server_info&);
+  void start_token_logins(const protocol::server_info&);
 
   const jwt::server_keys& keys_;
   account_source& accounts_;

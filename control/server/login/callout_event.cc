@@ -17,16 +17,7 @@ std::string callout_error_event(const jwt::callout_server& server,
   out.add("type", "io.nats.server.advisory.v1.client_disconnect");
   out.add("id", jwt::random_user_key().substr(8, 22));
   out.add("timestamp", time);
-  out.begin_object("server");
-  out.add("name", server.name);
-  out.add("host", server.host);
-  out.add("id", server.keys.signing.public_text());
-  out.add_unless_empty("cluster", server.cluster);
-  out.add("ver", server.version);
-  out.add_if_set("tags", server.tags);
-  out.add("seq", 0);  // only wirebird-control numbers its messages
-  out.add("time", time);
-  out.end_object();
+  out.add_json("server", protocol::server_object(server, time));
   out.begin_object("client");
   out.add("host", to_string(asked.from));
   out.add("id", asked.client);

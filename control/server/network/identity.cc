@@ -20,12 +20,18 @@ protocol::server_info new_identity(const config::options& options, const jwt::se
   identity.version =
       options.reported_version.empty() ? config::nats_version : options.reported_version;
   identity.go = "none";  // clients do not use it, but expect the key
-  identity.auth_required = options.authorization.required();
+  update_identity(options, identity);
   if (options.gateways.is_on()) identity.cluster = options.gateways.name;
   if (options.authorization.by_tokens || options.authorization.callout)
     identity.xkey = keys.curve.public_text();
   identity.wirebird_version = config::wirebird_version;
   return identity;
+}
+
+void update_identity(const config::options& options, protocol::server_info& identity) {
+  identity.auth_required = options.authorization.required();
+  identity.tags = options.server_tags;
+  identity.metadata = options.server_metadata;
 }
 
 std::string advertise(const config::options& options, std::uint16_t port,

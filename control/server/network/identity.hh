@@ -14,6 +14,9 @@ namespace wirebird::agent {
 /// the next function.
 [[nodiscard]] protocol::server_info new_identity(const config::options&, const jwt::server_keys&);
 
+/// Applies the options that a reload may change, except for addresses and TLS.
+void update_identity(const config::options&, protocol::server_info& identity);
+
 /// Writes into `identity` the address for clients: client_advertise, and the listener's host and
 /// port for what that leaves out. returns: one sentence on why it is invalid, or an empty text.
 [[nodiscard]] std::string advertise(const config::options&, std::uint16_t port,

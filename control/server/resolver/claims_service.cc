@@ -54,7 +54,7 @@ claims_service::claims_service(account_resolver& resolver, message_sender& clien
                                const protocol::server_info& server)
     : resolver_(resolver),
       client_(client),
-      server_(server),
+      server_(description_of(server)),
       inbox_("$SYS._INBOX.claims-" + server.server_id + ".") {
   for (const std::string_view prefix : {account_request_prefix, account_event_prefix})
     client_.subscribe(std::string(prefix) + "*.CLAIMS.UPDATE");
@@ -221,17 +221,8 @@ void claims_service::send(std::string_view subject, std::string_view body) {
 }
 
 void claims_service::add_server(protocol::json_text& out) {
-  out.begin_object("server");
-  out.add("name", server_.server_name);
-  out.add("host", server_.host);
-  out.add("id", server_.server_id);
-  out.add_unless_empty("cluster", server_.cluster);
-  out.add("ver", server_.version);
-  out.add("jetstream", false);
-  out.add("flags", 0);
-  out.add("seq", ++answers_);
-  out.add("time", broker::rfc3339_time(resolver_.clock().wall_time()));
-  out.end_object();
+  const std::string time = broker::rfc3339_time(resolver_.clock().wall_time());
+  out.add_json("server", protocol::server_object(server_, time, ++answers_));
 }
 
 void claims_service::run(instant now) {

@@ -3,7 +3,7 @@
 #include "control/server/resolver/account_resolver.hh"
 #include "control/server/workers/message_sender.hh"
 #include "protocol/json_writer.hh"
-#include "protocol/server_info.hh"
+#include "protocol/server_description.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -21,6 +21,7 @@ class claims_service {
   /// The resolver and the client, which is in the system account, outlive it.
   claims_service(account_resolver&, message_sender& client, const protocol::server_info&);
 
+  void describe_server(const protocol::server_description& server) { server_ = server; }
   void look_up(const std::string& key);
   /// Handles a message that the client has received.
   void on_message(const protocol::message_view&);
@@ -50,7 +51,7 @@ class claims_service {
 
   account_resolver& resolver_;
   message_sender& client_;
-  protocol::server_info server_;
+  protocol::server_description server_;
   std::string inbox_;  ///< ends with a dot
   std::uint64_t answers_ = 0;
   std::deque<pack> packs_;

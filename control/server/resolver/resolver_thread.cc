@@ -67,6 +67,11 @@ void resolver_thread::stop() {
   fetcher_.reset();
 }
 
+void resolver_thread::describe_server(protocol::server_description server) {
+  const std::lock_guard guard(mutex_);
+  requests_.server = std::move(server);
+}
+
 void resolver_thread::reload(account_resolver::preload tokens) {
   const std::lock_guard guard(mutex_);
   requests_.reload = std::move(tokens);
@@ -135,6 +140,7 @@ bool resolver_thread::take_requests() {
   if (is_stopping_) return false;
   const requests taken = std::exchange(requests_, {});
   guard.unlock();
+  if (taken.server && claims_) claims_->describe_server(*taken.server);
   if (taken.reload) resolver_.reload(*taken.reload);
   for (const url_fetcher::result& each : taken.responses)
     resolver_.on_lookup(each.key, jwt::token_in(each.token),

@@ -42,6 +42,7 @@ class resolver_thread final : public accounts::account_demand {
   }
   /// Applies the first round at once and starts the thread. The worker outlives stop().
   void start(worker::worker& first, const protocol::server_info&, const applier&);
+  void describe_server(protocol::server_description);
   void reload(account_resolver::preload);
   /// It is readable when serve() has work.
   [[nodiscard]] int descriptor() const noexcept { return to_main_; }
@@ -58,6 +59,7 @@ class resolver_thread final : public accounts::account_demand {
     std::vector<std::string> wanted;
     std::vector<url_fetcher::result> responses;
     std::optional<account_resolver::preload> reload;
+    std::optional<protocol::server_description> server;
   };
 
   void run();

@@ -6,6 +6,7 @@
 #include "protocol/headers.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/mapping/subject_transform.hh"
+#include "protocol/server_description.hh"
 #include "protocol/subject.hh"
 
 #include <map>
@@ -41,25 +42,10 @@ std::string describe_traced_message(std::string_view block, std::size_t size) {
 }  // namespace
 
 tracer::tracer(broker_state& shared, const protocol::server_info& identity)
-    : state_(shared), builder_(shared) {
-  set_identity(identity);
-}
+    : state_(shared), builder_(shared), identity_(&identity) {}
 
 tracer::~tracer() {
   for (const auto& each : traces_) static_cast<void>(each->finish());
-}
-
-void tracer::set_identity(const protocol::server_info& identity) {
-  protocol::json_object_writer server;
-  server.add("name", identity.server_name);
-  server.add("host", identity.host);
-  server.add("id", identity.server_id);
-  server.add_if_set("cluster", identity.cluster);
-  server.add("ver", identity.version);
-  server.add("jetstream", false);
-  server.add("flags", 0);
-  server_ = std::move(server).finish();
-  server_.pop_back();
 }
 
 void tracer::end_before_trace(protocol::publish_run& run, const account_state& account) noexcept {
@@ -159,7 +145,7 @@ std::string tracer::time_of(instant when) const {
 
 void tracer::publish_event(const trace_record& record, instant now) {
   protocol::json_object_writer event;
-  event.add_json("server", server_ + R"(,"time":")" + time_of(now) + R"("})");
+  event.add_json("server", protocol::server_object(description_of(*identity_), time_of(now)));
   event.add_json("request", record.request);
   event.add_unless_zero("hops", record.hops.load());
   event.add_json("events", "[" + record.first_entries + "]");

@@ -31,7 +31,8 @@ class tracer {
   tracer(const tracer&) = delete;
   tracer& operator=(const tracer&) = delete;
 
-  void set_identity(const protocol::server_info&);
+  /// The identity, here and in the constructor, has to live until the next one is set.
+  void set_identity(const protocol::server_info& identity) noexcept { identity_ = &identity; }
 
   /// Ends the run in front of the first message that asks for a trace; it may become empty.
   /// requires: a run with headers that lies in one piece.
@@ -64,7 +65,7 @@ class tracer {
   std::vector<std::unique_ptr<message_trace>> traces_;  ///< oldest first
   message_trace* arriving_ = nullptr;                   ///< between begin() and settle()
   std::string headers_;                                 ///< that read_request() has read
-  std::string server_;  ///< the JSON object `server` of an event, without its end
+  const protocol::server_info* identity_;
 };
 
 }  // namespace wirebird::broker

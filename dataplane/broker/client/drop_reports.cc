@@ -3,6 +3,7 @@
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/limits.hh"
 #include "protocol/json_writer.hh"
+#include "protocol/server_description.hh"
 
 #include <string>
 #include <utility>
@@ -34,15 +35,13 @@ bool drop_reports::report(instant now) {
   const session_summary described = owner_.summary();
   std::string client;
   append_json(client, {described, state_.names, offset, true});
-  protocol::json_object_writer server;
-  server.add("name", state_.names.server);
-  server.add("id", state_.identity->server_id);
+  const std::string time = rfc3339_time(now.time_since_epoch() + offset);
   protocol::json_object_writer event;
   event.add("type", "io.wirebird.advisory.v1.messages_dropped");
   const std::string first_half = token_of(state_.choices.next(), half_of_id);
   event.add("id", first_half + token_of(state_.choices.next(), half_of_id));
-  event.add("timestamp", rfc3339_time(now.time_since_epoch() + offset));
-  event.add("server", std::move(server));
+  event.add("timestamp", time);
+  event.add_json("server", protocol::server_object(description_of(*state_.identity), time));
   event.add_json("client", client);
   event.add("policy", policy_name(policy_));
   event.add("dropped_msgs", total.messages - before.messages);

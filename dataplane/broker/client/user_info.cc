@@ -3,6 +3,7 @@
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/json_writer.hh"
+#include "protocol/server_description.hh"
 
 #include <string>
 #include <utility>
@@ -43,17 +44,8 @@ std::string user_info_text(const client_state& server, const session_summary& cl
                            const auth::permissions* may, const auth::token_login* token,
                            const auth::account_logins* account, instant now) {
   protocol::json_object_writer out;
-  out.begin_object("server");
-  out.add("name", server.identity->server_name);
-  out.add("host", server.identity->host);
-  out.add("id", server.identity->server_id);
-  out.add_unless_empty("cluster", server.identity->cluster);
-  out.add("ver", server.identity->version);
-  out.add("jetstream", false);
-  out.add("flags", 0);
-  out.add("seq", 0);  // only wirebird-control numbers its messages
-  out.add("time", rfc3339_time(now.time_since_epoch() + server.rules.wall_clock_offset));
-  out.end_object();
+  const std::string time = rfc3339_time(now.time_since_epoch() + server.rules.wall_clock_offset);
+  out.add_json("server", protocol::server_object(description_of(*server.identity), time));
   out.begin_object("data");
   out.add("user", client.user);
   out.add("account", client.account);

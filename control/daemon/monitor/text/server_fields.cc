@@ -21,15 +21,6 @@ void add_by_kind(json_text& out, std::string_view key, std::uint64_t all, const 
 
 }  // namespace
 
-void add_labels(json_text& out, const settings& server) {
-  if (!server.tags.empty()) out.add("tags", server.tags);
-  if (server.metadata.empty()) return;
-  out.begin_object("metadata");
-  for (std::size_t i = 0; i + 1 < server.metadata.size(); i += 2)
-    out.add(server.metadata[i], server.metadata[i + 1]);
-  out.end_object();
-}
-
 void add_slow_consumer_stats(json_text& out, const snapshot& from, bool if_any) {
   const std::uint64_t all = from.slow_consumers();
   if (all > 0 || !if_any) add_by_kind(out, "slow_consumer_stats", all, from, "slow_consumers");

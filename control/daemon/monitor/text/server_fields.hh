@@ -6,9 +6,6 @@
 /// Members that /varz and the messages of the system account have in common.
 namespace wirebird::control {
 
-/// Adds `tags` and `metadata`, unless they are empty.
-void add_labels(json_text&, const settings&);
-
 /// Adds the slow consumers by kind of connection. `if_any`: only if there was one.
 void add_slow_consumer_stats(json_text&, const snapshot&, bool if_any);
 /// The same for connections that did not answer PINGs.
