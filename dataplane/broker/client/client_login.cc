@@ -7,14 +7,11 @@
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/subject.hh"
 
-#include <algorithm>
 #include <utility>
 
 namespace wirebird::broker {
 
 namespace {
-
-constexpr std::string_view authentication_timeout = "-ERR 'Authentication Timeout'\r\n";
 
 /// The same user in two configurations.
 bool is_same(const auth::user& one, const auth::user& other) noexcept {
@@ -26,21 +23,10 @@ std::string_view name_of(const client_login* login) noexcept {
   return user == nullptr ? std::string_view() : user->name;
 }
 
-auth::client_details details_of(const protocol::connect_options& said,
-                                const stream::tls_facts* tls) {
-  auth::client_details made{said.name, said.lang, said.version, said.protocol, {}, {}, {}};
-  if (tls == nullptr) return made;
-  made.tls_version = tls->version;
-  made.tls_cipher = tls->suite;
-  if (tls->peer != nullptr) made.certificates = tls->peer->chain;
-  return made;
-}
-
 }  // namespace
 
 void client_login::expect(instant now) {
-  pending_ = std::make_unique<pending_login>(*this);
-  owner_.state_.timers.arm(*pending_, now + owner_.state_.login_of(owner_).timeout);
+  pending_ = std::make_unique<pending_login>(*this, owner_, owner_.state_, now);
 }
 
 bool client_login::may_begin(char first, instant now) {
@@ -54,16 +40,9 @@ bool client_login::may_begin(char first, instant now) {
 
 void client_login::ask(bool said_connect, instant now) {
   if (!is_pending()) expect(now);
-  pending_->said_connect = said_connect;
-  if (const duration limit = owner_.state_.login_of(owner_).verdict_timeout;
-      limit != duration::zero())
-    owner_.state_.timers.arm(*pending_, now + limit);
+  said_connect_ = said_connect;
   owner_.pause(pause_reason::verdict);
-  owner_.state_.logins.ask(*pending_);
-}
-
-void client_login::ask_again() {
-  owner_.state_.logins.ask(*pending_);
+  pending_->ask(now);
 }
 
 void client_login::cancel() noexcept {
@@ -72,51 +51,41 @@ void client_login::cancel() noexcept {
   if (token_ != nullptr) token_->cancel();
 }
 
-auth::login_question client_login::question() const {
-  auth::login_question asked;
-  asked.client = owner_.id();
+const login_rules& client_login::rules_of_login() const noexcept {
+  return owner_.state_.login_of(owner_);
+}
+
+const stream::tls_facts* client_login::tls_of_login() const noexcept {
+  return owner_.connection_->tls();
+}
+
+void client_login::complete(auth::login_question& asked) const {
   if (owner_.terms_.is_websocket) asked.kind = auth::websocket;
-  asked.from = owner_.remote().address;
-  asked.expires = pending_->deadline();
-  if (owner_.state_.login_of(owner_).challenges)
-    asked.nonce = owner_.state_.logins.nonce_of(owner_.id());
-  if (const stream::tls_facts* const tls = owner_.connection_->tls(); tls != nullptr && tls->peer)
-    asked.certificate = {tls->peer->names(), tls->peer->subject};
+  if (rules_of_login().challenges) asked.nonce = owner_.state_.logins.nonce_of(owner_.id());
   const protocol::connect_options* const said = owner_.connect_.get();
-  if (said == nullptr) return asked;
-  asked.said.user = said->user;
-  asked.said.password = auth::secret(said->pass);
-  asked.said.token = auth::secret(said->auth_token);
-  asked.said.nkey = said->nkey;
-  asked.said.signature = said->sig;
-  asked.said.jwt = auth::secret(said->jwt);
-  if (owner_.state_.login_of(owner_).verdict_timeout != duration::zero())
-    asked.details = details_of(*said, owner_.connection_->tls());
-  return asked;
+  if (said == nullptr) return;
+  add_credentials(asked, *said);
+  if (rules_of_login().verdict_timeout == duration::zero()) return;
+  asked.details = {said->name, said->lang, said->version, said->protocol, {}, {}, {}};
+  add_tls_details(asked, tls_of_login());
+}
+
+void client_login::refuse_login(instant now) {
+  owner_.refuse_login(now);
 }
 
 void client_login::on_verdict(const auth::login_answer& answer, instant now) {
-  const bool said_connect = pending_->said_connect;
-  const bool has_user = answer.outcome == auth::verdict::accepted && answer.user != nullptr;
   account_state* const account =
-      has_user ? owner_.state_.tenants.find(answer.user->account) : nullptr;
-  pending_->refusal = has_user ? token_watch::refusal_of(*answer.user, account) : answer.reason;
-  const bool is_accepted =
-      account != nullptr && account->defined != nullptr && pending_->refusal.empty();
+      answer.user == nullptr ? nullptr : owner_.state_.tenants.find(answer.user->account);
+  const bool is_accepted = pending_->admits(answer, account);
   const bool moves = is_accepted && owner_.is_member_ && account != &owner_.account();
   // A reload has put its user into another account: no error, as in nats-server.
-  if (moves && !said_connect) return owner_.close(close_reason::client_closed, now);
+  if (moves && !said_connect_) return owner_.close(close_reason::client_closed, now);
   const bool is_another =
       moves || (is_accepted && user_ != nullptr && !is_same(*user_, *answer.user));
   // Subscriptions that one user made must not pass to another one.
-  if (!is_accepted || (is_another && owner_.subscriptions_.size() > 0)) {
-    pending_->is_refused = true;
-    if (answer.delay > duration::zero())
-      owner_.state_.timers.arm(*pending_, now + answer.delay);
-    else
-      owner_.refuse_login(now);
-    return;
-  }
+  if (!is_accepted || (is_another && owner_.subscriptions_.size() > 0))
+    return pending_->refuse(answer.delay, now);
   if (!owner_.join(*account, now)) return;
   pending_.reset();
   if (owner_.terms_.is_websocket) owner_.connection_->websocket()->awaits_login = false;
@@ -124,32 +93,8 @@ void client_login::on_verdict(const auth::login_answer& answer, instant now) {
     set_user(answer.user, user_ != nullptr && user_->may == answer.user->may);
   if (!follow_token(now)) return;
   owner_.apply_flow_rules(now);
-  if (said_connect) owner_.enter(now);
+  if (said_connect_) owner_.enter(now);
   owner_.resume(pause_reason::verdict, now);
-}
-
-void client_login::on_timeout(instant now) {
-  pending_login& login = *pending_;
-  if (login.is_refused) {
-    owner_.refuse_login(now);
-    return;
-  }
-  // The time begins after the TLS handshake, which has its own limit and may wait for a helper.
-  if (const stream::tls_facts* const tls = owner_.connection_->tls()) {
-    const instant due = std::min(tls->ready_at, now) + owner_.state_.login_of(owner_).timeout;
-    if (due > now) return owner_.state_.timers.arm(login, due);
-  }
-  // While the worker was stalled, a CONNECT that was sent in time stayed unread, and the thread
-  // that judges logins may have been stalled too: its answer is late, or there is none.
-  if (owner_.state_.stalls.was_stalled_at(login.deadline()) &&
-      !std::exchange(login.was_held_up, true)) {
-    owner_.state_.timers.arm(login, now + owner_.state_.login_of(owner_).timeout);
-    if (login.attempt != 0 && !login.list_hook<login_tag>::is_linked()) ask_again();
-    return;
-  }
-  owner_.state_.counts.login_timeouts.add();
-  owner_.close_with(authentication_timeout, "Authentication Timeout",
-                    close_reason::authentication_timeout, now);
 }
 
 bool client_login::may_publish(protocol::publish_run& run, instant now) {

@@ -40,14 +40,12 @@ class client_login final : public login_party {
   void cancel() noexcept;
 
   // login_party.
-  [[nodiscard]] auth::login_question question() const override;
-  [[nodiscard]] bool awaits(std::uint32_t attempt) const noexcept override {
-    return pending_ != nullptr && !pending_->is_refused && pending_->attempt == attempt;
-  }
-  [[nodiscard]] pending_login& pending() noexcept override { return *pending_; }
-  void ask_again() override;
+  [[nodiscard]] pending_login* pending() noexcept override { return pending_.get(); }
+  [[nodiscard]] const login_rules& rules_of_login() const noexcept override;
+  [[nodiscard]] const stream::tls_facts* tls_of_login() const noexcept override;
+  void complete(auth::login_question&) const override;
   void on_verdict(const auth::login_answer&, instant now) override;
-  void on_timeout(instant now) override;
+  void refuse_login(instant now) override;
 
   /// returns: null before the login.
   [[nodiscard]] const auth::user* user() const noexcept { return user_.get(); }
@@ -86,6 +84,7 @@ class client_login final : public login_party {
   std::unique_ptr<token_watch> token_;
   subscription_review review_;
   std::uint32_t streams_version_ = 0;  ///< of the account, when its subscriptions were last checked
+  bool said_connect_ = false;  ///< the pending login is judged by its CONNECT, not for sending none
 };
 
 /// returns: whether a client with these permissions may subscribe; `may`: null allows everything.

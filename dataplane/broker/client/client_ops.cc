@@ -84,7 +84,7 @@ void client_session::refuse_login(instant now, std::string_view reason) {
                                                         : " - Nkey \"[REDACTED]\"";
   else if (!user.empty())
     text += " - User " + quoted(user);
-  if (reason.empty() && is_before_login()) reason = login_->pending().refusal;
+  if (reason.empty() && is_before_login()) reason = login_->pending()->refusal();
   if (!reason.empty()) text.append(" - ").append(reason);
   state_.counts.authorization_violations.add();
   close_with("-ERR 'Authorization Violation'\r\n", text, close_reason::authentication_failure, now);

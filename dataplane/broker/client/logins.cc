@@ -19,10 +19,6 @@ constexpr std::size_t queued_logins_per_turn = 32;
 
 }  // namespace
 
-void pending_login::on_timer(instant now) {
-  owner.on_timeout(now);
-}
-
 logins::logins(client_state& shared, const siphash_key& secret) noexcept
     : state_(shared), secret_(secret) {}
 
@@ -49,8 +45,7 @@ std::string logins::nonce_of(std::uint64_t client) const {
 
 bool logins::submit(pending_login& login) {
   if (service_ == nullptr) return false;
-  auth::login_question question = login.owner.question();
-  question.attempt = login.attempt;
+  auth::login_question question = login.question();
   if (!service_->ask(question)) return false;
   ++unanswered_;
   return true;
@@ -58,7 +53,7 @@ bool logins::submit(pending_login& login) {
 
 void logins::ask(pending_login& login) {
   if (++attempts_ == 0) ++attempts_;
-  login.attempt = attempts_;
+  login.begin_attempt(attempts_);
   state_.counts.logins_requested.add();
   if (!waiting_.empty() || !submit(login)) {
     state_.counts.logins_queued.add();
@@ -76,18 +71,19 @@ bool logins::receive(instant now) {
     --unanswered_;
     client_session* const client = state_.find_client(answer->client);
     publisher* const link = client == nullptr ? state_.find_publisher(answer->client) : nullptr;
-    login_party* const login =
+    login_party* const party =
         client != nullptr ? client->login() : (link == nullptr ? nullptr : link->party());
+    pending_login* const login = party == nullptr ? nullptr : party->pending();
     if (login == nullptr || !login->awaits(answer->attempt))
       state_.counts.login_results_unused.add();
     else if (answer->outcome == auth::verdict::later)
-      postpone(login->pending(), now);
+      postpone(*login, now);
     else if (answer->outcome == auth::verdict::none)
       state_.counts.logins_skipped.add();  // the login timeout is almost over, and ends it
     else if (answer->generation != state_.rules.generation)
-      login->ask_again();
+      ask(*login);
     else
-      login->on_verdict(*answer, now);
+      party->on_verdict(*answer, now);
   }
   std::size_t questions = 0;
   for (; questions < queued_logins_per_turn && !waiting_.empty() && submit(waiting_.front());

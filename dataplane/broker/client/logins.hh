@@ -5,6 +5,7 @@
 #include "dataplane/base/siphash.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/broker/client/pending_login.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -12,10 +13,6 @@
 #include <string>
 
 namespace wirebird::broker {
-
-class pending_login;
-struct client_state;
-struct login_tag;
 
 /// The worker's access to the service that judges logins on other threads. Called on the worker's
 /// thread; does not wait.
@@ -28,37 +25,6 @@ class auth_client {
 
  protected:
   ~auth_client() = default;
-};
-
-/// A connection that logs in: a client or a leaf node.
-class login_party {
- public:
-  /// returns: what is to be checked, without the number of the attempt.
-  [[nodiscard]] virtual auth::login_question question() const = 0;
-  [[nodiscard]] virtual bool awaits(std::uint32_t attempt) const noexcept = 0;
-  /// requires: there is no verdict yet.
-  [[nodiscard]] virtual pending_login& pending() noexcept = 0;
-  virtual void ask_again() = 0;
-  virtual void on_verdict(const auth::login_answer&, instant now) = 0;
-  virtual void on_timeout(instant now) = 0;
-
- protected:
-  ~login_party() = default;
-};
-
-/// A login that is not decided: from the greeting on, and again while a second CONNECT is judged.
-/// Its timer ends the login timeout, or the delay before a refusal is sent.
-class pending_login final : public timer, public list_hook<login_tag> {
- public:
-  explicit pending_login(login_party& owner_) noexcept : owner(owner_) {}
-  void on_timer(instant now) override;
-
-  login_party& owner;
-  std::uint32_t attempt = 0;  ///< number of the question; 0: not asked yet
-  bool said_connect = false;  ///< judged by its CONNECT, not for sending none
-  bool was_held_up = false;   ///< the timeout restarted after a stall, once
-  bool is_refused = false;    ///< the client gets the error when the timer fires
-  std::string refusal;        ///< why, for the log; may be empty
 };
 
 /// The logins of one worker that are being judged. One worker.

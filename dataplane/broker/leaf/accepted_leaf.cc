@@ -108,9 +108,7 @@ void accepted_leaf::on_connect(std::string_view json, instant now) {
     return account == nullptr ? refuse_login(now) : admit(*account, now);
   }
   pause(pause_reason::verdict);
-  if (rules().login.verdict_timeout != duration::zero())
-    state_.timers.arm(*pending_, now + rules().login.verdict_timeout);
-  ask_again();
+  pending_->ask(now);
 }
 
 void accepted_leaf::admit(account_state& account, instant now) {

@@ -48,16 +48,13 @@ class accepted_leaf final : public leaf_session, private login_party {
   void publish(publication&, std::string_view queues, instant now) override;
 
   // accepted_leaf_login.cc
-  [[nodiscard]] auth::login_question question() const override;
-  [[nodiscard]] bool awaits(std::uint32_t attempt) const noexcept override {
-    return pending_ != nullptr && !pending_->is_refused && pending_->attempt == attempt;
-  }
-  [[nodiscard]] pending_login& pending() noexcept override { return *pending_; }
-  void ask_again() override;
+  [[nodiscard]] pending_login* pending() noexcept override { return pending_.get(); }
+  [[nodiscard]] const login_rules& rules_of_login() const noexcept override;
+  [[nodiscard]] const stream::tls_facts* tls_of_login() const noexcept override;
+  void complete(auth::login_question&) const override;
   void on_verdict(const auth::login_answer&, instant now) override;
-  void on_timeout(instant now) override;
+  void refuse_login(instant now) override;
   void expect_login(instant now);
-  void refuse_login(instant now);
   /// returns: the account of this user's leaf nodes; null if it does not exist. `user`: may be
   /// null.
   [[nodiscard]] account_state* account_for(const auth::user* user);
