@@ -3,6 +3,7 @@
 
 #include "dataplane/broker/broker_state.hh"
 #include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
 #include "protocol/writer.hh"
 
@@ -143,13 +144,8 @@ std::string_view account_bridge::exported_subject(const publication& message,
     subject_.assign(service.rule->to_exporter.apply(message.run.subject(), state_.subject_buffer));
   }
   const account_state& exporter = state_.tenants[service.exporter];
-  const protocol::subject_mapping* const mapping =
-      maps && exporter.is_inspected ? exporter.defined->mappings.find(subject_) : nullptr;
-  if (mapping == nullptr) return subject_;
-  const protocol::subject_transform* const chosen =
-      mapping->choose(state_.names.cluster, state_.choices.next());
-  return chosen == nullptr ? std::string_view()
-                           : chosen->apply(subject_, state_.subject_buffer, state_.choices.next());
+  const protocol::subject_mapping* const mapping = maps ? mapping_for(exporter, subject_) : nullptr;
+  return mapping == nullptr ? std::string_view(subject_) : map_message(state_, *mapping, subject_);
 }
 
 /// The requester's own import decides what later accounts learn about it.

@@ -2,6 +2,7 @@
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/bridge/routed_responses.hh"
 #include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/usual_fanout.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
@@ -213,7 +214,10 @@ bool client_session::may_trace_to(std::string_view destination) const noexcept {
 }
 
 [[gnu::noinline]] void client_session::publish_inspected(publication& next, instant now) {
-  const std::string_view subject = map_subject(next.run);
+  const protocol::subject_mapping* const mapping = mapping_for(account(), next.run.subject());
+  const std::string_view subject =
+      mapping == nullptr ? next.run.subject()
+                         : map_run(state_, *mapping, next.run, id(), traffic_.in_msgs);
   if (subject == next.run.subject()) {
     const bool is_tracked = account().tracks_latency && latency_tracker::is_tracked_reply(subject);
     if (publish_as_named(next, now) && is_tracked)
@@ -240,32 +244,6 @@ bool client_session::may_trace_to(std::string_view destination) const noexcept {
   publication mapped = builder.finish(next);
   publish_as_named(mapped, now);
   next.run.keep(mapped.run.size());
-}
-
-std::string_view client_session::map_subject(protocol::publish_run& run) {
-  const protocol::subject_mapping* const mapping = account().defined->mappings.find(run.subject());
-  if (mapping == nullptr) return run.subject();
-  // Each message has a draw of its own that stays the same wherever the run is cut. Drawing again
-  // for the first message of the rest would favor the destination of the part before it.
-  const auto choose = [&](std::size_t index) {
-    const std::uint64_t number = traffic_.in_msgs + index;
-    const std::string_view bytes(reinterpret_cast<const char*>(&number), sizeof number);
-    return mapping->choose(state_.names.cluster,
-                           mapping->is_random() ? state_.interest.hash()(bytes, id()) : 0);
-  };
-  const protocol::subject_transform* const chosen = choose(0);
-  if (mapping->is_random()) {
-    std::size_t count = 1;
-    while (chosen != nullptr && !chosen->is_random() && count < run.size() &&
-           choose(count) == chosen)
-      ++count;
-    run.keep(count);
-  }
-  if (chosen == nullptr) return {};
-  const std::string_view subject =
-      chosen->apply(run.subject(), state_.subject_buffer, state_.choices.next());
-  if (subject.empty()) state_.counts.import_messages_lost.add();  // the caller drops one message
-  return subject;
 }
 
 inline bool client_session::permits(protocol::publish_run& run, std::string_view subject,

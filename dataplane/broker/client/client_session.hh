@@ -141,9 +141,6 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   bool publish_as_named(publication&, instant now);
   /// The same in an account with mappings or latency tracking.
   void publish_inspected(publication&, instant now);
-  /// Leaves the messages in the run that get the same subject. returns: that subject, or an empty
-  /// one if they are to be dropped.
-  [[nodiscard]] std::string_view map_subject(protocol::publish_run&);
   /// Publishes messages that reach another account.
   void publish_across(publication&, match_result& targets, instant now);
   /// returns: whether it is the response to a request from another cluster, and is published.

@@ -1,6 +1,7 @@
 // Interest and messages that the peer of a link sends.
 #include "dataplane/broker/bridge/routed_responses.hh"
 #include "dataplane/broker/link/link_session.hh"
+#include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/run_builder.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "protocol/route/gateway.hh"
@@ -137,8 +138,7 @@ std::size_t link_session::count_together(const publication& message, bool for_gr
   const account_state& account = *message.from.account;
   const match_ref targets = state_.interest.match(message.run.subject(), account.id);
   if (is_account_edge(terms_.link) &&
-      (!targets->services().empty() ||
-       (account.is_inspected && account.defined->mappings.find(message.run.subject()) != nullptr)))
+      (!targets->services().empty() || mapping_for(account, message.run.subject()) != nullptr))
     return 1;
   return state_.fanouts.count_from_link(message, *targets, for_groups);
 }
@@ -164,19 +164,15 @@ void link_session::publish(publication& message, std::string_view queues, instan
 
 void link_session::publish_at_edge(publication& message, std::string_view queues, instant now) {
   const account_state& account = *message.from.account;
-  const protocol::subject_mapping* const mapping =
-      account.is_inspected ? account.defined->mappings.find(message.run.subject()) : nullptr;
+  const protocol::subject_mapping* const mapping = mapping_for(account, message.run.subject());
   if (mapping == nullptr) return publish_mapped(message, queues, now);
-  const protocol::subject_transform* const chosen =
-      mapping->choose(state_.names.cluster, state_.choices.next());
-  if (chosen == nullptr) return;
-  const std::string_view subject =
-      chosen->apply(message.run.subject(), state_.subject_buffer, state_.choices.next());
+  const std::string_view subject = map_message(state_, *mapping, message.run.subject());
+  if (subject.empty()) return;
   if (subject == message.run.subject()) return publish_mapped(message, queues, now);
   if (message.from.trace != nullptr) message.from.trace->add_mapping(subject);
   run_builder& builder = links_.mapped();
   builder.begin(subject);
-  if (subject.empty() || !builder.add(message, 0, message.run.reply(0)))
+  if (!builder.add(message, 0, message.run.reply(0)))
     return state_.counts.import_messages_lost.add();
   publication mapped = builder.finish(message);
   // The peer has not seen it under this subject, and could name no groups of that.

@@ -214,6 +214,16 @@ TEST_P(services, mappings_of_the_exporter_apply_after_the_import) {
   EXPECT_EQ(responder->message().subject, "svc.x");
 }
 
+TEST_P(services, a_request_that_the_exporter_maps_to_too_long_a_subject_counts_as_lost) {
+  protocol::subject_mapping one("svc.*");
+  EXPECT_EQ(one.add(std::string(control_line_bytes_max - 100, 'x') + ".$1", 100, ""), "");
+  cluster["S"].mappings = protocol::subject_mappings({one});
+  cluster.reload();
+  requester->publish("ask." + std::string(200, 'y'), "q");
+  EXPECT_EQ(responder->take(), "");
+  EXPECT_EQ(cluster.worker(0).counts().import_messages_lost.value(), 1U);
+}
+
 TEST_P(services, a_reload_keeps_open_mappings_and_the_system_imports) {
   const std::string reply = ask();
   cluster["A"].service_imports.clear();
