@@ -6,7 +6,7 @@ auth_lib = static_library('auth', auth_sources,
 auth_dep = declare_dependency(link_with: auth_lib, include_directories: root_include,
   dependencies: [base_dep, protocol_dep])
 
-# Judging logins needs cryptography, which the packet path does not link.
+# Checking passwords and signatures needs cryptography, which the other files do not.
 openssl_dep = dependency('openssl', version: '>=3')
 crypt_dep = dependency('libcrypt')
 sodium_dep = dependency('libsodium')

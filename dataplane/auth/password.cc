@@ -51,9 +51,13 @@ unsigned cost_of_bcrypt(const secret& kept) noexcept {
   return static_cast<unsigned>(text[4] - '0') * 10 + static_cast<unsigned>(text[5] - '0');
 }
 
+bool is_clear_password(std::string_view kept, std::string_view said) noexcept {
+  return !kept.empty() && are_equal(kept, said);
+}
+
 bool is_password(const secret& kept, const secret& said) {
   if (kept.empty() || said.empty()) return false;
-  if (!is_bcrypt(kept)) return are_equal(kept.reveal(), said.reveal());
+  if (!is_bcrypt(kept)) return is_clear_password(kept.reveal(), said.reveal());
   // crypt() reads up to a NUL: what is behind it would not count.
   const bool whole = said.reveal().find('\0') == std::string_view::npos;
   return has_hash(kept.reveal(), said.reveal()) && whole;

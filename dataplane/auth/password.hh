@@ -2,6 +2,8 @@
 
 #include "dataplane/auth/secret.hh"
 
+#include <string_view>
+
 /// Passwords and tokens as the configuration keeps them: clear, or as a bcrypt hash.
 namespace wirebird::auth {
 
@@ -11,6 +13,10 @@ namespace wirebird::auth {
 
 /// requires: is_bcrypt(). returns: the cost that it names, 0 to 99.
 [[nodiscard]] unsigned cost_of_bcrypt(const secret& kept) noexcept;
+
+/// Compares two clear passwords in a time that does not show how far they agree. An empty one is
+/// never right. A worker may call this.
+[[nodiscard]] bool is_clear_password(std::string_view kept, std::string_view said) noexcept;
 
 /// Whether the password that a client said is the kept one. An empty one, kept or said, is never
 /// right. A clear

@@ -1,5 +1,6 @@
 #include "dataplane/broker/engine/engine_session.hh"
 
+#include "dataplane/auth/password.hh"
 #include "dataplane/broker/engine/engine_links.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/route/connect.hh"
@@ -14,14 +15,6 @@ namespace wirebird::broker {
 namespace {
 
 constexpr duration engine_login_time_max = std::chrono::seconds(10);
-
-/// Its time does not tell how much of the secret was right.
-bool is_engine_secret(std::string_view said, std::string_view secret) noexcept {
-  if (secret.empty() || said.size() != secret.size()) return false;
-  int difference = 0;
-  for (std::size_t i = 0; i < said.size(); ++i) difference |= said[i] ^ secret[i];
-  return difference == 0;
-}
 
 /// The members that each INFO to the engine has.
 protocol::json_object_writer info_for_engine(const engine_gate& gate) {
@@ -79,7 +72,7 @@ bool engine_session::may_begin(char first, instant now) {
 void engine_session::on_connect(std::string_view json, instant now) {
   protocol::route_connect said;
   if (is_registered() || !protocol::read_connect(json, said) ||
-      !is_engine_secret(said.pass, gate_.secret))
+      !auth::is_clear_password(gate_.secret, said.pass))
     return refuse("Authorization Violation", now);
   login_timer_.disarm();
   terms_.headers = true;
