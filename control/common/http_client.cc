@@ -205,9 +205,7 @@ std::vector<http_endpoint> without_tls(const std::vector<host_port>& servers) {
 }
 
 CURLM* new_connection_cache() {
-  const curl_library& curl = curl_library::get();
-  static const CURLcode started = curl.global_init(CURL_GLOBAL_DEFAULT);
-  CURLM* const made = started == CURLE_OK ? curl.multi_init() : nullptr;
+  CURLM* const made = curl_library::get().multi_init();
   if (made == nullptr) throw std::runtime_error("libcurl cannot start");
   return made;
 }

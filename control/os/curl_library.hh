@@ -8,9 +8,9 @@
 
 namespace wirebird::control {
 
-/// The functions of libcurl. With its dependencies the library takes about 4 MiB, and in
-/// wirebird-control only the child process for etcd and Consul needs it, so it is loaded at its
-/// first use. It is never unloaded. Any thread.
+/// The functions of libcurl. With its dependencies the library takes about 4 MiB, and only URL
+/// resolvers, etcd, Consul and some commands need it, so it is loaded and initialized at its first
+/// use. It is never unloaded. Any thread.
 class curl_library {
   template <typename Function>
   [[nodiscard]] static Function* find(const char* name) {
@@ -30,6 +30,11 @@ class curl_library {
     }
   };
 
+  curl_library() {
+    if (find<decltype(curl_global_init)>("curl_global_init")(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+      throw std::runtime_error("libcurl cannot start");
+  }
+
  public:
   /// throws: std::runtime_error if the library cannot be loaded.
   [[nodiscard]] static const curl_library& get() {
@@ -37,7 +42,6 @@ class curl_library {
     return loaded;
   }
 
-  decltype(&curl_global_init) global_init = symbol{"curl_global_init"};
   decltype(&curl_easy_init) easy_init = symbol{"curl_easy_init"};
   decltype(&curl_easy_cleanup) easy_cleanup = symbol{"curl_easy_cleanup"};
   decltype(&curl_easy_setopt) easy_setopt = symbol{"curl_easy_setopt"};
@@ -48,6 +52,8 @@ class curl_library {
   decltype(&curl_multi_add_handle) multi_add_handle = symbol{"curl_multi_add_handle"};
   decltype(&curl_multi_remove_handle) multi_remove_handle = symbol{"curl_multi_remove_handle"};
   decltype(&curl_multi_perform) multi_perform = symbol{"curl_multi_perform"};
+  decltype(&curl_multi_setopt) multi_setopt = symbol{"curl_multi_setopt"};
+  decltype(&curl_multi_wakeup) multi_wakeup = symbol{"curl_multi_wakeup"};
   decltype(&curl_multi_poll) multi_poll = symbol{"curl_multi_poll"};
   decltype(&curl_multi_info_read) multi_info_read = symbol{"curl_multi_info_read"};
   decltype(&curl_multi_strerror) multi_strerror = symbol{"curl_multi_strerror"};

@@ -29,8 +29,8 @@ std::string resolver_thread::open(const config::options& options) {
     if (*each = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC); *each < 0) return cause_of(errno);
   const config::operator_options& mode = options.operators;
   if (mode.resolver.kind == config::resolver_kind::url)
-    if (std::string error = fetcher_.emplace(mode.resolver, mode.tls).open(); !error.empty())
-      return error;
+    if (const result<> opened = fetcher_.emplace(mode.resolver, mode.tls).open(); !opened)
+      return opened.error;
   return resolver_.open(mode.preloaded);
 }
 
@@ -40,7 +40,7 @@ void resolver_thread::start(worker::worker& first, const protocol::server_info& 
     claims_.emplace(resolver_, client_.emplace(first, resolver_.system_account()), server);
   if (fetcher_) {
     resolver_.look_up_with([this](const std::string& key) { fetcher_->fetch(key); });
-    fetcher_->start([this](url_fetcher::result response) {
+    fetcher_->start([this](url_fetcher::response response) {
       const std::lock_guard guard(mutex_);
       requests_.responses.push_back(std::move(response));
       eventfd_write(to_resolver_, 1);
@@ -142,7 +142,7 @@ bool resolver_thread::take_requests() {
   guard.unlock();
   if (taken.server && claims_) claims_->describe_server(*taken.server);
   if (taken.reload) resolver_.reload(*taken.reload);
-  for (const url_fetcher::result& each : taken.responses)
+  for (const url_fetcher::response& each : taken.responses)
     resolver_.on_lookup(each.key, jwt::token_in(each.token),
                         each.error.empty() ? "the response is empty" : each.error);
   for (const std::string& each : taken.fetched) resolver_.fetch(each);

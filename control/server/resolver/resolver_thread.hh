@@ -57,7 +57,7 @@ class resolver_thread final : public accounts::account_demand {
   struct requests {
     std::vector<std::string> fetched;
     std::vector<std::string> wanted;
-    std::vector<url_fetcher::result> responses;
+    std::vector<url_fetcher::response> responses;
     std::optional<account_resolver::preload> reload;
     std::optional<protocol::server_description> server;
   };

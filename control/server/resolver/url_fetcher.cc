@@ -3,68 +3,30 @@
 #include "control/config/file/file_reader.hh"
 #include "control/config/url.hh"
 #include "control/jwt/claims.hh"
+#include "control/os/curl_library.hh"
 #include "protocol/pem_labels.hh"
 
 #include <algorithm>
 #include <array>
 #include <chrono>
 #include <map>
+#include <stdexcept>
 #include <utility>
-
-#include <curl/curl.h>
-#include <dlfcn.h>
 
 namespace wirebird::agent {
 
 namespace {
 
-constexpr const char* curl_library_name = "libcurl.so.4";
 /// Further requests wait in libcurl, within their timeout.
 constexpr long account_server_connections_max = 32;
 constexpr long account_server_redirects_max = 5;
 
 }  // namespace
 
-/// The functions of libcurl that are used. The library is never unloaded.
-struct curl_functions {
-  decltype(&curl_easy_init) easy_init = nullptr;
-  decltype(&curl_easy_cleanup) easy_cleanup = nullptr;
-  decltype(&curl_easy_setopt) easy_setopt = nullptr;
-  decltype(&curl_easy_getinfo) easy_getinfo = nullptr;
-  decltype(&curl_easy_strerror) easy_strerror = nullptr;
-  decltype(&curl_multi_init) multi_init = nullptr;
-  decltype(&curl_multi_cleanup) multi_cleanup = nullptr;
-  decltype(&curl_multi_setopt) multi_setopt = nullptr;
-  decltype(&curl_multi_add_handle) multi_add_handle = nullptr;
-  decltype(&curl_multi_remove_handle) multi_remove_handle = nullptr;
-  decltype(&curl_multi_perform) multi_perform = nullptr;
-  decltype(&curl_multi_info_read) multi_info_read = nullptr;
-  decltype(&curl_multi_poll) multi_poll = nullptr;
-  decltype(&curl_multi_wakeup) multi_wakeup = nullptr;
-
-  [[nodiscard]] bool load() {
-    void* const library = dlopen(curl_library_name, RTLD_NOW | RTLD_LOCAL);
-    const auto find = [library]<typename Function>(Function& into, const char* name) {
-      into = reinterpret_cast<Function>(dlsym(library, name));
-      return into != nullptr;
-    };
-    decltype(&curl_global_init) global_init = nullptr;
-    return library != nullptr && find(global_init, "curl_global_init") &&
-           find(easy_init, "curl_easy_init") && find(easy_cleanup, "curl_easy_cleanup") &&
-           find(easy_setopt, "curl_easy_setopt") && find(easy_getinfo, "curl_easy_getinfo") &&
-           find(easy_strerror, "curl_easy_strerror") && find(multi_init, "curl_multi_init") &&
-           find(multi_cleanup, "curl_multi_cleanup") && find(multi_setopt, "curl_multi_setopt") &&
-           find(multi_add_handle, "curl_multi_add_handle") &&
-           find(multi_remove_handle, "curl_multi_remove_handle") &&
-           find(multi_perform, "curl_multi_perform") &&
-           find(multi_info_read, "curl_multi_info_read") && find(multi_poll, "curl_multi_poll") &&
-           find(multi_wakeup, "curl_multi_wakeup") && global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
-  }
-};
-
 /// The requests under way. One thread at a time, except for wake().
 class url_fetcher::transfers {
  public:
+  /// throws: std::runtime_error if libcurl cannot be loaded.
   transfers(const config::resolver_options& options, const config::resolver_tls& tls)
       : options_(options),
         tls_(tls),
@@ -76,8 +38,8 @@ class url_fetcher::transfers {
   transfers(const transfers&) = delete;
   transfers& operator=(const transfers&) = delete;
 
-  [[nodiscard]] bool load() {
-    if (curl_.load()) multi_ = curl_.multi_init();
+  [[nodiscard]] bool open() {
+    multi_ = curl_.multi_init();
     return multi_ != nullptr && curl_.multi_setopt(multi_, CURLMOPT_MAX_TOTAL_CONNECTIONS,
                                                    account_server_connections_max) == CURLM_OK;
   }
@@ -94,7 +56,7 @@ class url_fetcher::transfers {
   }
 
   /// Waits for progress or for wake(). returns: the requests that have ended.
-  [[nodiscard]] std::vector<result> run() {
+  [[nodiscard]] std::vector<response> run() {
     constexpr int wait_max_ms = 60'000;
     if (results_.empty()) curl_.multi_poll(multi_, nullptr, 0, wait_max_ms, nullptr);
     int count = 0;
@@ -174,23 +136,21 @@ class url_fetcher::transfers {
     open_.erase(handle);
   }
 
-  [[nodiscard]] result failure(const std::string& key, const std::string& why) const {
+  [[nodiscard]] response failure(const std::string& key, const std::string& why) const {
     return {key, "", "could not fetch <" + config::without_credentials(base_) + key + ">: " + why};
   }
 
   const config::resolver_options& options_;
   const config::resolver_tls& tls_;
   std::string base_;
-  curl_functions curl_;
+  const control::curl_library& curl_ = control::curl_library::get();
   CURLM* multi_ = nullptr;
   std::map<CURL*, transfer> open_;
-  std::vector<result> results_;
+  std::vector<response> results_;
 };
 
 url_fetcher::url_fetcher(const config::resolver_options& options, config::resolver_tls tls)
-    : options_(options),
-      tls_(std::move(tls)),
-      transfers_(std::make_unique<transfers>(options_, tls_)) {}
+    : options_(options), tls_(std::move(tls)) {}
 
 url_fetcher::~url_fetcher() {
   if (!thread_.joinable()) return;
@@ -199,26 +159,31 @@ url_fetcher::~url_fetcher() {
   thread_.join();
 }
 
-std::string url_fetcher::open() {
-  if (transfers_->load()) return "";
-  return std::string("a URL resolver needs ") + curl_library_name + " (apt install libcurl4)";
+result<> url_fetcher::open() {
+  try {
+    transfers_ = std::make_unique<transfers>(options_, tls_);
+  } catch (const std::runtime_error&) {
+    return error_result("a URL resolver needs libcurl.so.4 (apt install libcurl4)");
+  }
+  if (!transfers_->open()) return error_result("libcurl cannot start");
+  return {};
 }
 
 std::string url_fetcher::probe() {
   transfers_->begin("");
   for (;;)
-    if (const std::vector<result> ended = transfers_->run(); !ended.empty())
+    if (const std::vector<response> ended = transfers_->run(); !ended.empty())
       return ended.front().error;
 }
 
-void url_fetcher::start(std::function<void(result)> on_result) {
+void url_fetcher::start(std::function<void(response)> on_result) {
   thread_ = std::thread([this, tell = std::move(on_result)] {
     while (!is_stopping_) {
       std::unique_lock guard(mutex_);
       const std::vector<std::string> keys = std::exchange(queued_, {});
       guard.unlock();
       for (const std::string& each : keys) transfers_->begin(each);
-      for (result& each : transfers_->run()) tell(std::move(each));
+      for (response& each : transfers_->run()) tell(std::move(each));
     }
   });
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/config/operator_options.hh"
+#include "dataplane/base/result.hh"
 
 #include <atomic>
 #include <functional>
@@ -17,7 +18,7 @@ namespace wirebird::agent {
 /// uses no proxy, whatever the environment says.
 class url_fetcher {
  public:
-  struct result {
+  struct response {
     std::string key;
     std::string token;
     std::string error;
@@ -28,14 +29,14 @@ class url_fetcher {
   url_fetcher(const url_fetcher&) = delete;
   url_fetcher& operator=(const url_fetcher&) = delete;
 
-  /// Loads libcurl. returns: why it failed, or an empty text.
-  [[nodiscard]] std::string open();
-  /// Requests the URL itself and waits for the response. Between open() and start(). returns: as
-  /// open().
+  /// Loads libcurl.
+  result<> open();
+  /// Requests the URL itself and waits for the response. Between open() and start(). returns: why
+  /// it failed, or an empty text.
   [[nodiscard]] std::string probe();
   /// `on_result` is called on the fetcher's thread. requires: open().
-  void start(std::function<void(result)> on_result);
-  /// Any thread. A result follows within the timeout. `key`: a valid account key.
+  void start(std::function<void(response)> on_result);
+  /// Any thread. A response follows within the timeout. `key`: a valid account key.
   void fetch(std::string key);
 
  private:
