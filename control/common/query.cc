@@ -1,6 +1,7 @@
 #include "control/common/query.hh"
 
 #include "control/common/go_text.hh"
+#include "protocol/percent_encoding.hh"
 
 #include <algorithm>
 #include <charconv>
@@ -8,13 +9,6 @@
 namespace wirebird::control {
 
 namespace {
-
-[[nodiscard]] int hex_value(char digit) noexcept {
-  if (digit >= '0' && digit <= '9') return digit - '0';
-  if (digit >= 'a' && digit <= 'f') return digit - 'a' + 10;
-  if (digit >= 'A' && digit <= 'F') return digit - 'A' + 10;
-  return -1;
-}
 
 /// `kind` and `function`: type and Go function that the error text names.
 template <typename Number>
@@ -43,10 +37,9 @@ std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_b
     } else if (text[i] != '%') {
       made += text[i];
     } else {
-      const int high = i + 1 < text.size() ? hex_value(text[i + 1]) : -1;
-      const int low = i + 2 < text.size() ? hex_value(text[i + 2]) : -1;
-      if (high < 0 || low < 0) return std::nullopt;
-      made += static_cast<char>(high * 16 + low);
+      const auto byte = protocol::read_percent_escape(text.substr(i));
+      if (!byte) return std::nullopt;
+      made += *byte;
       i += 2;
     }
   }

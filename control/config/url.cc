@@ -2,9 +2,9 @@
 
 #include "control/config/file/value.hh"
 #include "control/config/letters.hh"
+#include "protocol/percent_encoding.hh"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <stdexcept>
 
@@ -48,14 +48,11 @@ std::string unescape(std::string_view text, part of) {
   for (std::size_t i = 0; i < text.size(); ++i) {
     const char one = text[i];
     if (one == '%') {
-      const std::string_view digits = text.substr(i + 1, 2);
-      unsigned code = 0;
-      const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), code, 16);
-      const bool good = digits.size() == 2 && read.ptr == digits.data() + 2;
+      const auto byte = protocol::read_percent_escape(text.substr(i));
       // A host has no escaped ASCII characters, except for the `%` of an IPv6 zone.
-      if (!good || (of == part::host && code < 0x80 && digits != "25"))
+      if (!byte || (of == part::host && static_cast<unsigned char>(*byte) < 0x80 && *byte != '%'))
         throw malformed("invalid URL escape " + quoted(text.substr(i, 3)));
-      result += static_cast<char>(code);
+      result += *byte;
       i += 2;
       continue;
     }

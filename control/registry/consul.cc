@@ -1,9 +1,9 @@
 #include "control/registry/consul.hh"
 
 #include "control/common/secret_file.hh"
+#include "protocol/percent_encoding.hh"
 
 #include <algorithm>
-#include <cctype>
 #include <set>
 #include <stdexcept>
 #include <utility>
@@ -44,16 +44,7 @@ std::string checks_target(const std::string& service, const std::string& tag) {
   const std::string filter = "ServiceName == \"" + service + "\" or \"" + tag +
                              R"(" in ServiceTags or CheckID == "_node_maintenance" or )"
                              R"((CheckID == "serfHealth" and Status != "passing"))";
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string target = "/v1/health/state/any?filter=";
-  for (const char each : filter) {
-    const auto byte = static_cast<unsigned char>(each);
-    if (std::isalnum(byte) != 0)
-      target += each;
-    else
-      target += {'%', digits[byte / 16U], digits[byte % 16U]};
-  }
-  return target;
+  return "/v1/health/state/any?filter=" + protocol::percent_encoded(filter);
 }
 
 http_client::answer require_success(const std::string& target, http_client::answer answer) {

@@ -2,8 +2,8 @@
 
 #include "control/common/secret_file.hh"
 #include "control/jwt/keys.hh"
+#include "protocol/percent_encoding.hh"
 
-#include <charconv>
 #include <stdexcept>
 #include <string>
 
@@ -15,11 +15,8 @@ namespace {
 std::string decoded(std::string_view text) {
   std::string made;
   for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned value = 0;
-    const char* const digits = text.data() + i + 1;
-    if (text[i] == '%' && i + 2 < text.size() &&
-        std::from_chars(digits, digits + 2, value, 16).ptr == digits + 2) {
-      made += static_cast<char>(value);
+    if (const auto byte = protocol::read_percent_escape(text.substr(i))) {
+      made += *byte;
       i += 2;
     } else {
       made += text[i];

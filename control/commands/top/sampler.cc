@@ -1,6 +1,7 @@
 #include "control/commands/top/sampler.hh"
 
 #include "control/commands/json_fields.hh"
+#include "protocol/percent_encoding.hh"
 
 #include <algorithm>
 #include <functional>
@@ -13,16 +14,6 @@ namespace wirebird::commands {
 namespace json = boost::json;
 
 namespace {
-
-std::string query_value(std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char each : text) {
-    const auto byte = static_cast<unsigned char>(each);
-    encoded.append({'%', digits[byte >> 4U], digits[byte & 15U]});
-  }
-  return encoded;
-}
 
 json::value document_at(const control::http_endpoint& where, const control::tls_files& tls,
                         const std::string& target) {
@@ -50,9 +41,9 @@ json::value top_sampler::fetch(const source& from, const std::string& endpoint,
                                const std::string& query) const {
   const std::string target = '/' + endpoint + '?' + query;
   if (from.is_entry) return document_at(from.entry, tls_, target);
-  json::value found = document_at(
-      from.entry, tls_,
-      "/tierz?node=" + query_value(from.server.id) + "&endpoint=" + endpoint + '&' + query);
+  json::value found = document_at(from.entry, tls_,
+                                  "/tierz?node=" + protocol::percent_encoded(from.server.id) +
+                                      "&endpoint=" + endpoint + '&' + query);
   if (found.is_null())
     found = document_at({control::host_port::parse(from.server.monitor), from.entry.is_secure},
                         tls_, target);
@@ -86,7 +77,8 @@ std::optional<json::object> top_sampler::row_of(const source& from) {
 }
 
 void top_sampler::add_traffic(const source& from, json::object& row) {
-  const std::string filter = wanted_.account.empty() ? "" : "&acc=" + query_value(wanted_.account);
+  const std::string filter =
+      wanted_.account.empty() ? "" : "&acc=" + protocol::percent_encoded(wanted_.account);
   const json::value traffic =
       fetch(from, "trafficz",
             "limit=" + std::to_string(wanted_.limit) + "&sort=" + wanted_.sort + filter);

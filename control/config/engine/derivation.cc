@@ -5,6 +5,7 @@
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/jetstream.hh"
 #include "control/config/rows/types.hh"
+#include "protocol/percent_encoding.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -191,13 +192,8 @@ void add_engine_limits(map& file, const options& run) {
 }
 
 std::string link_url(std::string_view user, const engine_terms& terms) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string made = "nats://";
-  for (const char one : user) {
-    const auto code = static_cast<unsigned char>(one);
-    made += {'%', digits[code >> 4], digits[code & 15]};
-  }
-  return made + ":" + terms.secret + "@127.0.0.1:" + std::to_string(terms.link_port);
+  return "nats://" + protocol::percent_encoded(user) + ":" + terms.secret +
+         "@127.0.0.1:" + std::to_string(terms.link_port);
 }
 
 /// The servers that a new cluster waits for before it elects its first leader.

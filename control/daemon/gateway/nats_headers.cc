@@ -1,6 +1,7 @@
 #include "control/daemon/gateway/nats_headers.hh"
 
 #include "control/daemon/gateway/message.hh"
+#include "protocol/percent_encoding.hh"
 #include "protocol/utf8.hh"
 
 #include <cstddef>
@@ -35,17 +36,6 @@ std::string canonical_name(std::string_view name) {
   return made;
 }
 
-void append_as_ascii(std::string& to, std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  for (const char each : text) {
-    const std::size_t byte = static_cast<unsigned char>(each);
-    if (byte < 0x80)
-      to += each;
-    else
-      to += {'%', digits[byte / 16], digits[byte % 16]};
-  }
-}
-
 }  // namespace
 
 std::optional<std::string> nats_headers_of(std::string_view fields,
@@ -57,7 +47,8 @@ std::optional<std::string> nats_headers_of(std::string_view fields,
   for_each_field(fields, [&](std::string_view name, std::string_view value) {
     const auto append_as = [&](std::string_view spelling) {
       if (settings.utf8_headers) return append_field(made, spelling, value);
-      append_as_ascii(made.append(spelling).append(": "), value);
+      made.append(spelling).append(": ").append(
+          protocol::percent_encoded(value, protocol::unescaped_bytes::ascii));
       made += "\r\n";
     };
     const std::string first = wants_canonical ? canonical_name(name) : std::string(name);

@@ -1,0 +1,30 @@
+#include "protocol/percent_encoding.hh"
+
+#include <charconv>
+
+namespace wirebird::protocol {
+
+std::string percent_encoded(std::string_view text, unescaped_bytes kept) {
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  std::string encoded;
+  for (const char each : text) {
+    const unsigned byte = static_cast<unsigned char>(each);
+    const bool is_alphanumeric = (each >= '0' && each <= '9') || (each >= 'a' && each <= 'z') ||
+                                 (each >= 'A' && each <= 'Z');
+    if (kept == unescaped_bytes::ascii ? byte < 0x80 : is_alphanumeric)
+      encoded += each;
+    else
+      encoded += {'%', digits[byte / 16], digits[byte % 16]};
+  }
+  return encoded;
+}
+
+std::optional<char> read_percent_escape(std::string_view text) noexcept {
+  if (text.size() < 3 || text.front() != '%') return std::nullopt;
+  const char* const end = text.data() + 3;
+  unsigned byte = 0;
+  if (std::from_chars(text.data() + 1, end, byte, 16).ptr != end) return std::nullopt;
+  return static_cast<char>(byte);
+}
+
+}  // namespace wirebird::protocol

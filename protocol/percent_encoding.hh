@@ -1,0 +1,24 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace wirebird::protocol {
+
+/// The bytes that percent_encoded() leaves as they are.
+enum class unescaped_bytes : std::uint8_t {
+  alphanumeric,  ///< the result is safe in every part of a URL
+  ascii,         ///< for text that is already a part of a URL
+};
+
+/// Replaces all other bytes by `%XX`.
+[[nodiscard]] std::string percent_encoded(std::string_view text,
+                                          unescaped_bytes kept = unescaped_bytes::alphanumeric);
+
+/// returns: the byte that the `%XX` at the beginning of the text stands for; nothing if the text
+/// begins otherwise.
+[[nodiscard]] std::optional<char> read_percent_escape(std::string_view text) noexcept;
+
+}  // namespace wirebird::protocol
