@@ -18,6 +18,10 @@ void append_operation(std::string& output, const Op& op) {
 
 }  // namespace
 
+void append_connect(std::string& output, std::string_view json) {
+  output.append("CONNECT ").append(json).append("\r\n");
+}
+
 void append_publish(std::string& output, const message_view& message) {
   const auto header_size = static_cast<std::uint32_t>(message.headers.size());
   const auto body_size = static_cast<std::uint32_t>(message.body.size());

@@ -20,6 +20,8 @@ struct message_view {
   std::string_view body;
 };
 
+/// Appends CONNECT with this JSON object.
+void append_connect(std::string& output, std::string_view json);
 /// Appends PUB or HPUB, with its payload.
 void append_publish(std::string& output, const message_view& message);
 /// Appends SUB. `queue` is empty for a plain subscription.

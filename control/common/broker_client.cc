@@ -24,7 +24,7 @@ broker_client::broker_client(socket connected, receiver receive)
 void broker_client::log_in(std::string_view json, user_events events) {
   user_ = std::move(events);
   reader_.limit_messages_to(SIZE_MAX);
-  waiting_.append("CONNECT ").append(json).append("\r\n");
+  protocol::append_connect(waiting_, json);
 }
 
 void broker_client::start(const std::vector<std::string>& subjects) {

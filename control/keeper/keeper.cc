@@ -243,7 +243,8 @@ class keeper {
   }
 
   void restart_if_harmless(instant now) {
-    if (!may_have_memory_streams(engine_->client_port, engine_->id, setup_->secret)) {
+    const auto would_lose = has_memory_streams(engine_->client_port, engine_->id, setup_->secret);
+    if (would_lose && !*would_lose) {
       report(keeper_report::info, "Restarting the storage engine");
       return end(now);
     }
@@ -251,7 +252,8 @@ class keeper {
     if (!std::exchange(engine_->has_told_postponement, true))
       report(keeper_report::warning,
              "The storage engine needs a restart, which would lose its memory streams: that waits "
-             "until there are none, or until Wirebird is restarted");
+             "until there are none, or until Wirebird is restarted" +
+                 (would_lose ? "" : " (its streams are unknown: " + would_lose.error + ")"));
   }
 
   void read_log() {

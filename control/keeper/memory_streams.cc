@@ -1,46 +1,48 @@
 #include "control/keeper/memory_streams.hh"
 
-#include "control/config/engine/derivation.hh"
-#include "control/os/descriptor.hh"
+#include "control/keeper/engine_request.hh"
 
-#include <array>
 #include <charconv>
 #include <cstdint>
-#include <string_view>
+#include <exception>
+#include <span>
 
-#include <netinet/in.h>
-#include <sys/socket.h>
+#include <boost/json/parse.hpp>
 
 namespace wirebird::agent {
 
-bool may_have_memory_streams(const std::string& port, const std::string& server_id,
-                             const std::string& secret) {
+namespace {
+
+/// The engine leaves out empty lists. throws: if a value has another type.
+std::span<const boost::json::value> jsz_list(const boost::json::value& parent, const char* key) {
+  const boost::json::value* const list = parent.as_object().if_contains(key);
+  if (list == nullptr || list->is_null()) return {};
+  return {list->as_array().data(), list->as_array().size()};
+}
+
+}  // namespace
+
+result<bool> lists_memory_streams(std::string_view reply) {
+  try {
+    const boost::json::value document = boost::json::parse(reply);
+    for (const boost::json::value& account : jsz_list(document.at("data"), "account_details"))
+      for (const boost::json::value& detail : jsz_list(account, "stream_detail"))
+        if (detail.at("config").at("storage").as_string() != "file") return {true};
+    return {false};
+  } catch (const std::exception&) {
+    return error_result("the reply has no list of streams");
+  }
+}
+
+result<bool> has_memory_streams(const std::string& port, const std::string& server_id,
+                                const std::string& secret) {
   std::uint16_t number = 0;
   std::from_chars(port.data(), port.data() + port.size(), number);
-  const owned_descriptor connection(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  const timeval timeout{.tv_sec = 3, .tv_usec = 0};
-  for (const int which : {SO_RCVTIMEO, SO_SNDTIMEO})
-    setsockopt(connection.get(), SOL_SOCKET, which, &timeout, sizeof timeout);
-  const sockaddr_in address{AF_INET, htons(number), {htonl(INADDR_LOOPBACK)}, {}};
-  const std::string options = R"({"accounts":true,"streams":true,"config":true,"limit":10000000})";
-  const std::string request =
-      R"(CONNECT {"verbose":false,"user":")" + std::string(config::engine_supervisor_user) +
-      R"(","pass":")" + secret + "\"}\r\nSUB _INBOX.keeper 1\r\nPUB $SYS.REQ.SERVER." + server_id +
-      ".JSZ _INBOX.keeper " + std::to_string(options.size()) + "\r\n" + options + "\r\n";
-  if (connect(connection.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-      send(connection.get(), request.data(), request.size(), MSG_NOSIGNAL) != std::ssize(request))
-    return true;
-  std::string received;
-  std::array<char, 16 * 1024> piece{};
-  for (;;) {
-    const ssize_t size = recv(connection.get(), piece.data(), piece.size(), 0);
-    if (size <= 0) return true;
-    received.append(piece.data(), static_cast<std::size_t>(size));
-    const std::size_t body = received.find("\r\n{");
-    if (body != received.npos && received.find("\r\n", body + 1) != received.npos) break;
-  }
-  return received.find(R"("data":{)") == received.npos ||
-         received.find(R"("storage":"memory")") != received.npos;
+  const auto reply =
+      request_from_engine(number, secret, "$SYS.REQ.SERVER." + server_id + ".JSZ",
+                          R"({"accounts":true,"streams":true,"config":true,"limit":10000000})");
+  if (!reply) return error_result(reply.error);
+  return lists_memory_streams(*reply);
 }
 
 }  // namespace wirebird::agent

@@ -69,7 +69,7 @@ void connection::log_in(const server_url& to, const connect_settings& settings) 
   options.add("headers", true);
   options.add("no_responders", true);
   add_login(options, settings.login, to, info_.nonce);
-  out_ = "CONNECT " + std::move(options).finish() + "\r\n";
+  protocol::append_connect(out_, std::move(options).finish());
   flush();
 }
 

@@ -1,0 +1,67 @@
+#include "control/keeper/engine_request.hh"
+
+#include "control/config/engine/derivation.hh"
+#include "control/os/descriptor.hh"
+#include "protocol/client_protocol.hh"
+#include "protocol/json_writer.hh"
+
+#include <array>
+#include <chrono>
+#include <utility>
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+namespace wirebird::agent {
+
+namespace {
+
+constexpr std::chrono::seconds engine_request_timeout{3};
+
+/// The connection ends too soon to have to answer a PING.
+result<std::string> read_engine_reply(int connection) {
+  const auto deadline = std::chrono::steady_clock::now() + 2 * engine_request_timeout;
+  protocol::server_reader reader;
+  std::array<char, 16 * 1024> buffer{};
+  while (std::chrono::steady_clock::now() < deadline) {
+    const ssize_t size = recv(connection, buffer.data(), buffer.size(), 0);
+    if (size <= 0) break;
+    std::string_view input(buffer.data(), static_cast<std::size_t>(size));
+    for (auto event = reader.next(input); event != protocol::event::need_more;
+         event = reader.next(input)) {
+      if (event == protocol::event::message) return {std::string(reader.message().body)};
+      if (event == protocol::event::err)
+        return error_result(std::string(reader.parser().err().text));
+      if (event == protocol::event::error) return error_result("the reply is malformed");
+    }
+  }
+  return error_result("there is no reply");
+}
+
+}  // namespace
+
+result<std::string> request_from_engine(std::uint16_t port, std::string_view secret,
+                                        std::string_view subject, std::string_view body) {
+  constexpr std::string_view inbox = "_INBOX.keeper";
+  protocol::json_object_writer login;
+  login.add("verbose", false);
+  login.add("user", config::engine_supervisor_user);
+  login.add("pass", secret);
+  std::string request;
+  protocol::append_connect(request, std::move(login).finish());
+  protocol::append_subscribe(request, inbox, {}, 1);
+  protocol::append_publish(request,
+                           {.subject = subject, .reply = inbox, .headers = {}, .body = body});
+
+  const owned_descriptor connection(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const timeval timeout{.tv_sec = engine_request_timeout.count(), .tv_usec = 0};
+  for (const int which : {SO_RCVTIMEO, SO_SNDTIMEO})
+    setsockopt(connection.get(), SOL_SOCKET, which, &timeout, sizeof timeout);
+  const sockaddr_in address{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
+  if (connect(connection.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+      send(connection.get(), request.data(), request.size(), MSG_NOSIGNAL) != std::ssize(request))
+    return error_result("the request cannot be sent");
+  return read_engine_reply(connection.get());
+}
+
+}  // namespace wirebird::agent
