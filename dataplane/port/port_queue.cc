@@ -44,9 +44,7 @@ port_queue::port_queue(place at, const device_facts& device, frame_pool_dpdk& po
   if (driver_ != nullptr) driver_->use_pool(pool);
 }
 
-port_queue::~port_queue() {
-  if (wake_ >= 0) close(wake_);
-}
+port_queue::~port_queue() = default;
 
 void port_queue::meet_thread() noexcept {
   // The main thread only polls until it has a DHCP lease; the worker comes later.
@@ -261,7 +259,7 @@ void port_queue::wait(duration longest) noexcept {
   // A negative descriptor is passed over.
   const int arp = place_.arp != nullptr ? place_.arp->descriptor() : -1;
   std::array<pollfd, 4> descriptors{{{.fd = packets, .events = POLLIN, .revents = 0},
-                                     {.fd = wake_, .events = POLLIN, .revents = 0},
+                                     {.fd = wake_.get(), .events = POLLIN, .revents = 0},
                                      {.fd = arp, .events = POLLIN, .revents = 0},
                                      {.fd = guest_, .events = POLLIN, .revents = 0}}};
   ppoll(descriptors.data(), descriptors.size(), &timeout, nullptr);
@@ -269,12 +267,12 @@ void port_queue::wait(duration longest) noexcept {
   if ((descriptors[0].revents & (POLLERR | POLLHUP | POLLNVAL)) != 0) place_.queue = nullptr;
   if (descriptors[1].revents == 0) return;
   std::uint64_t times = 0;
-  static_cast<void>(!read(wake_, &times, sizeof times));
+  static_cast<void>(!read(wake_.get(), &times, sizeof times));
 }
 
 void port_queue::wake() noexcept {
   const std::uint64_t once = 1;
-  static_cast<void>(!write(wake_, &once, sizeof once));
+  static_cast<void>(!write(wake_.get(), &once, sizeof once));
 }
 
 }  // namespace wirebird::port

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/counter_visitor.hh"
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/packet_queue.hh"
 #include "dataplane/port/counters.hh"
 #include "dataplane/port/driver.hh"
@@ -90,8 +91,8 @@ class port_queue final : public lone_queue {
   /// Small after a full ring, because packets that the device does not take were built in vain.
   std::size_t burst_limit_ = burst_frames;
   bool thread_met_ = false;
-  int wake_;        ///< readable when another thread wants this one awake; -1: there is none
-  int guest_ = -1;  ///< of wake_by()
+  owned_descriptor wake_;  ///< readable when another thread wants this one awake; may be empty
+  int guest_ = -1;         ///< of wake_by()
   counters counts_;
   loss_counters lost_;
 };

@@ -140,9 +140,7 @@ route_channel::route_channel()
       events_(route_ring_bytes),
       bell_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {}
 
-route_channel::~route_channel() {
-  if (bell_ >= 0) close(bell_);
-}
+route_channel::~route_channel() = default;
 
 bool route_channel::give(std::string_view packet) noexcept {
   return put(orders_, packet);
@@ -150,7 +148,7 @@ bool route_channel::give(std::string_view packet) noexcept {
 
 void route_channel::silence_bell() noexcept {
   eventfd_t rings = 0;
-  static_cast<void>(eventfd_read(bell_, &rings));
+  static_cast<void>(eventfd_read(bell_.get(), &rings));
 }
 
 void route_channel::obey(broker::broker& hosts, stream::dialer* dialer, tls_stages& stages,
@@ -181,7 +179,7 @@ void route_channel::push_always(std::string packet) noexcept {
 void route_channel::push_backlog() noexcept {
   for (; !backlog_.empty() && put(events_, backlog_.front()); backlog_.pop_front())
     backlog_bytes_ -= backlog_.front().size();
-  static_cast<void>(eventfd_write(bell_, 1));
+  static_cast<void>(eventfd_write(bell_.get(), 1));
 }
 
 bool route_channel::on_route_opened(const broker::route_identity& route) noexcept {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/bytes.hh"
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/broker/broker.hh"
 #include "dataplane/crossing/byte_ring.hh"
 #include "dataplane/stream/dialer.hh"
@@ -33,7 +34,7 @@ class route_channel final : public broker::route_sink {
   /// returns: false if there is no room. It does not wake the worker.
   [[nodiscard]] bool give(std::string_view packet) noexcept;
   /// Readable when events wait; for poll().
-  [[nodiscard]] int descriptor() const noexcept { return bell_; }
+  [[nodiscard]] int descriptor() const noexcept { return bell_.get(); }
   /// Calls `user(packet)` for each waiting event.
   template <std::invocable<const protocol::plane::message_view&> User>
   void take_events(User&& user) {
@@ -76,7 +77,7 @@ class route_channel final : public broker::route_sink {
   std::deque<std::string> backlog_;  ///< events without room in the ring, in order
   std::atomic<std::size_t> backlog_bytes_{0};
   websocket::dial_stage* upgrades_ = nullptr;
-  int bell_;
+  owned_descriptor bell_;
 };
 
 }  // namespace wirebird::worker

@@ -5,6 +5,7 @@
 #include "control/commands/commands.hh"
 #include "control/commands/connect/options.hh"
 #include "control/commands/registry_options.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <cerrno>
 #include <chrono>
@@ -104,12 +105,11 @@ void replace_file(const std::string& path, const std::string& text) {
   };
   struct stat old {};
   const mode_t mode = stat(path.c_str(), &old) == 0 ? old.st_mode & 0777 : 0644;
-  const int file = open(next.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-  check(file >= 0);
+  const owned_descriptor file(open(next.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
+  check(file.get() >= 0);
   const bool is_written =
-      write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size());
-  const bool is_safe = is_written && fsync(file) == 0;
-  close(file);
+      write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size());
+  const bool is_safe = is_written && fsync(file.get()) == 0;
   check(is_safe && rename(next.c_str(), path.c_str()) == 0);
 }
 

@@ -105,33 +105,32 @@ transport::transport(const server_url& to, std::chrono::seconds timeout)
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> all(found, &freeaddrinfo);
   int error = 0;
   for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
-    socket_ = socket(one->ai_family, one->ai_socktype | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    socket_.reset(socket(one->ai_family, one->ai_socktype | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     const int on = 1;
-    setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    error = connect(socket_, one->ai_addr, one->ai_addrlen) == 0 ? 0 : errno;
+    setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    error = connect(socket_.get(), one->ai_addr, one->ai_addrlen) == 0 ? 0 : errno;
     if (error == EINPROGRESS) error = finish_connecting();
     if (error == 0) return;
-    close(std::exchange(socket_, -1));
+    socket_.reset();
   }
   throw failure("cannot connect to " + place + ": " + std::strerror(error));
 }
 
 transport::~transport() {
   if (tls_) SSL_shutdown(tls_.get());
-  close(socket_);
 }
 
 int transport::finish_connecting() const {
   int error = ETIMEDOUT;
   socklen_t size = sizeof error;
   if (wait_for(POLLOUT, clock::now() + timeout_))
-    getsockopt(socket_, SOL_SOCKET, SO_ERROR, &error, &size);
+    getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size);
   return error;
 }
 
 void transport::start_tls(const server_url& to, const control::tls_files& files) {
   tls_.reset(new_tls_client(files, to.certified_name.empty() ? to.host : to.certified_name));
-  SSL_set_fd(tls_.get(), socket_);
+  SSL_set_fd(tls_.get(), socket_.get());
   const auto end = clock::now() + timeout_;
   const std::string start = "the TLS handshake with " + terminal_text(to.text()) + " failed: ";
   try {
@@ -164,7 +163,7 @@ short transport::awaited_events(long result, short without_tls) const {
 bool transport::wait_for(short events, clock::time_point end) const {
   for (;;) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - clock::now()).count();
-    pollfd waited{socket_, events, 0};
+    pollfd waited{socket_.get(), events, 0};
     if (poll(&waited, 1, static_cast<int>(std::clamp<std::int64_t>(left, 0, INT_MAX))) > 0)
       return true;
     if (clock::now() >= end) return false;
@@ -176,7 +175,7 @@ void transport::send(std::string_view bytes) {
     const std::size_t size = std::min<std::size_t>(bytes.size(), INT_MAX);
     ERR_clear_error();
     const long sent = tls_ ? SSL_write(tls_.get(), bytes.data(), static_cast<int>(size))
-                           : ::send(socket_, bytes.data(), size, MSG_NOSIGNAL);
+                           : ::send(socket_.get(), bytes.data(), size, MSG_NOSIGNAL);
     if (sent > 0)
       bytes.remove_prefix(static_cast<std::size_t>(sent));
     else if (const short events = awaited_events(sent, POLLOUT);
@@ -189,7 +188,7 @@ std::size_t transport::receive(std::span<char> room, clock::time_point end) {
   for (;;) {
     ERR_clear_error();
     const long size = tls_ ? SSL_read(tls_.get(), room.data(), static_cast<int>(room.size()))
-                           : recv(socket_, room.data(), room.size(), 0);
+                           : recv(socket_.get(), room.data(), room.size(), 0);
     if (size > 0) return static_cast<std::size_t>(size);
     if (!wait_for(awaited_events(size, POLLIN), end)) return 0;
   }

@@ -2,6 +2,7 @@
 
 #include "control/commands/command_line.hh"
 #include "control/commands/connect/settings.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <chrono>
 #include <cstddef>
@@ -46,7 +47,7 @@ class transport {
   [[nodiscard]] bool wait_for(short events, clock::time_point end) const;
 
   std::chrono::seconds timeout_;
-  int socket_ = -1;
+  owned_descriptor socket_;
   std::unique_ptr<ssl_st, void (*)(ssl_st*)> tls_;
 };
 

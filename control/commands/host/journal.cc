@@ -78,14 +78,9 @@ journal_lock::journal_lock(const system_files& files) {
   std::filesystem::create_directories(path, error);
   if (access(path.c_str(), W_OK) != 0)
     throw std::runtime_error("cannot write to " + path.string() + ": run this command as root");
-  directory_ = open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (flock(directory_, LOCK_EX | LOCK_NB) == 0) return;
-  close(directory_);
+  directory_.reset(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (flock(directory_.get(), LOCK_EX | LOCK_NB) == 0) return;
   throw std::runtime_error("another wirebird host command is changing this machine");
-}
-
-journal_lock::~journal_lock() {
-  close(directory_);
 }
 
 }  // namespace wirebird::commands::host

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/commands/host/change.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <map>
 #include <string>
@@ -25,12 +26,11 @@ class journal_lock {
  public:
   /// Throws if another run holds the lock, or without the right to write.
   explicit journal_lock(const system_files&);
-  ~journal_lock();
   journal_lock(const journal_lock&) = delete;
   journal_lock& operator=(const journal_lock&) = delete;
 
  private:
-  int directory_ = -1;
+  owned_descriptor directory_;
 };
 
 }  // namespace wirebird::commands::host

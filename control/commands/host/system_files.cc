@@ -1,5 +1,7 @@
 #include "control/commands/host/system_files.hh"
 
+#include "dataplane/base/owned_descriptor.hh"
+
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -32,16 +34,15 @@ bool system_files::exists(const std::string& path) const {
 
 std::string system_files::read(const std::string& path) const {
   constexpr std::size_t bytes_max = std::size_t{1} << 20;
-  const int file = open(located(path).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-  if (file < 0) return "";
+  const owned_descriptor file(open(located(path).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  if (!file) return "";
   std::string content;
   std::array<char, 4096> block{};
   while (content.size() < bytes_max) {
-    const ssize_t size = ::read(file, block.data(), block.size());
+    const ssize_t size = ::read(file.get(), block.data(), block.size());
     if (size <= 0) break;
     content.append(block.data(), static_cast<std::size_t>(size));
   }
-  close(file);
   if (content.ends_with('\n')) content.pop_back();
   return content;
 }
@@ -73,10 +74,9 @@ std::vector<std::string> system_files::list(const std::string& path,
 
 void system_files::write(const std::string& path, const std::string& value) const {
   const std::string line = value + "\n";
-  const int file = open(located(path).c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC);
-  const bool is_written = file >= 0 && ::write(file, line.data(), line.size()) >= 0;
+  const owned_descriptor file(open(located(path).c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC));
+  const bool is_written = file && ::write(file.get(), line.data(), line.size()) >= 0;
   const int error = errno;
-  if (file >= 0) close(file);
   if (!is_written)
     throw std::system_error(error, std::generic_category(),
                             "cannot write " + shell_word(value) + " to " + shell_word(path));

@@ -32,11 +32,6 @@ std::string text_of(int file) {
 usage::usage(boost::asio::io_context& loop, std::uint64_t pid, const memory_view& memory)
     : times_(open_of(pid, "stat")), sizes_(open_of(pid, "statm")), memory_(memory), timer_(loop) {}
 
-usage::~usage() {
-  for (const int each : {times_, sizes_})
-    if (each >= 0) close(each);
-}
-
 void usage::start() {
   sampled_at_ = std::chrono::steady_clock::now();
   used_ = processor_time();
@@ -68,7 +63,7 @@ void usage::sample_workers() {
 }
 
 std::uint64_t usage::memory_bytes() const {
-  std::istringstream fields(text_of(sizes_));
+  std::istringstream fields(text_of(sizes_.get()));
   std::uint64_t total = 0;
   std::uint64_t resident = 0;
   fields >> total >> resident;
@@ -78,7 +73,7 @@ std::uint64_t usage::memory_bytes() const {
 // proc(5): the name in parentheses may hold anything; the 12th and 13th words behind it are ticks
 // of user and system time.
 std::chrono::duration<double> usage::processor_time() const {
-  const std::string text = text_of(times_);
+  const std::string text = text_of(times_.get());
   std::istringstream fields(text.substr(std::min(text.rfind(')') + 1, text.size())));
   std::string skipped;
   for (int i = 0; i < 11; ++i) fields >> skipped;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/daemon/plane/memory_view.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <chrono>
 #include <cstdint>
@@ -17,7 +18,6 @@ class usage {
  public:
   /// Opens the files that it reads later. `memory` outlives this.
   usage(boost::asio::io_context& loop, std::uint64_t pid, const memory_view& memory);
-  ~usage();
   usage(const usage&) = delete;
   usage& operator=(const usage&) = delete;
 
@@ -36,8 +36,8 @@ class usage {
   [[nodiscard]] std::chrono::duration<double> processor_time() const;
   void sample_workers();
 
-  int times_;  ///< /proc/PID/stat; -1 if it cannot be opened, like the next
-  int sizes_;  ///< /proc/PID/statm
+  owned_descriptor times_;  ///< /proc/PID/stat; empty if it cannot be opened, like the next
+  owned_descriptor sizes_;  ///< /proc/PID/statm
   const memory_view& memory_;
   boost::asio::steady_timer timer_;
   std::chrono::steady_clock::time_point sampled_at_;

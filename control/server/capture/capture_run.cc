@@ -2,6 +2,7 @@
 
 #include "control/config/version.hh"
 #include "control/server/capture/pcapng.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <algorithm>
 #include <cerrno>
@@ -48,9 +49,7 @@ std::string comment_on(const tcp::flow_status& status) {
 }  // namespace
 
 // The workers and their taps have ended.
-capture_run::~capture_run() {
-  if (file_ >= 0) close(file_);
-}
+capture_run::~capture_run() = default;
 
 instant capture_run::next_tick() const noexcept {
   return next_;
@@ -59,19 +58,18 @@ instant capture_run::next_tick() const noexcept {
 /// returns: why not, or an empty text.
 std::string capture_run::open_file() {
   constexpr unsigned names_max = 1000;
-  const int folder = ::open(folder_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  for (unsigned i = 0; folder >= 0 && file_ < 0 && i < names_max; ++i) {
+  const owned_descriptor folder(::open(folder_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  for (unsigned i = 0; folder && !file_ && i < names_max; ++i) {
     const std::string name =
         "wirebird-" + std::to_string(getpid()) + "-" + std::to_string(++files_) + ".pcapng";
     constexpr mode_t ours_only = 0600;
-    file_ = openat(folder, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
-                   ours_only);
+    file_.reset(openat(folder.get(), name.c_str(),
+                       O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, ours_only));
     path_ = folder_ + "/" + name;
-    if (file_ < 0 && errno != EEXIST) break;
+    if (!file_ && errno != EEXIST) break;
   }
   const int error = errno;
-  if (folder >= 0) close(folder);
-  return file_ >= 0 ? "" : "cannot make a file in " + folder_ + ": " + std::strerror(error);
+  return file_ ? "" : "cannot make a file in " + folder_ + ": " + std::strerror(error);
 }
 
 order_outcome capture_run::begin(const capture_order& order, instant now) {
@@ -96,13 +94,12 @@ order_outcome capture_run::begin(const capture_order& order, instant now) {
 
 void capture_run::write(const std::string& bytes) {
   std::size_t done = 0;
-  while (done < bytes.size() && file_ >= 0) {
-    const ssize_t count = ::write(file_, bytes.data() + done, bytes.size() - done);
+  while (done < bytes.size() && file_) {
+    const ssize_t count = ::write(file_.get(), bytes.data() + done, bytes.size() - done);
     if (count < 0 && errno == EINTR) continue;
     if (count <= 0) {
       log_.error("capture: cannot write " + path_ + ": " + std::strerror(errno));
-      close(file_);
-      file_ = -1;
+      file_.reset();
       frames_left_ = 0;
       return;
     }
@@ -144,8 +141,7 @@ void capture_run::end(instant now) {
   running_.clear();
   const std::int64_t at = now.time_since_epoch().count() + wall_offset_ns_;
   write(pcapng_tail(static_cast<std::uint64_t>(at), lost));
-  if (file_ >= 0) close(file_);
-  file_ = -1;
+  file_.reset();
   log_.info("Captured " + std::to_string(written_) + " frames, " + std::to_string(lost) +
             " lost: " + path_);
 }

@@ -2,6 +2,7 @@
 
 #include "control/server/log/log.hh"
 #include "control/server/workers/order_outcome.hh"
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/worker/capture.hh"
 
@@ -58,7 +59,7 @@ class capture_run {
   std::vector<std::unique_ptr<worker::capture>> running_;  ///< one per queue; empty: none
   std::vector<std::unique_ptr<worker::capture>> ending_;   ///< workers may still hold these
   std::string path_;
-  int file_ = -1;
+  owned_descriptor file_;
   unsigned files_ = 0;  ///< names tried for this capture
   std::uint64_t frames_left_ = 0;
   std::uint64_t written_ = 0;

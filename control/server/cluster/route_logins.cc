@@ -18,7 +18,6 @@ route_logins::~route_logins() {
   }
   asked_.notify_all();
   if (thread_.joinable()) thread_.join();
-  if (bell_ >= 0) close(bell_);
 }
 
 bool route_logins::is_proven(const auth::secret& kept, const auth::secret& said) {
@@ -55,7 +54,7 @@ std::optional<std::pair<std::uint64_t, bool>> route_logins::next_answer() {
   const std::lock_guard held(lock_);
   if (answers_.empty()) {
     eventfd_t rings = 0;
-    static_cast<void>(eventfd_read(bell_, &rings));
+    static_cast<void>(eventfd_read(bell_.get(), &rings));
     return std::nullopt;
   }
   const auto found = answers_.back();
@@ -74,7 +73,7 @@ void route_logins::run() {
     held.lock();
     answers_.emplace_back(next.route, is_right);
     if (is_right) proven_ = std::move(next);
-    static_cast<void>(eventfd_write(bell_, 1));
+    static_cast<void>(eventfd_write(bell_.get(), 1));
   }
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/auth/secret.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <condition_variable>
 #include <cstdint>
@@ -25,7 +26,7 @@ class route_logins {
   route_logins& operator=(const route_logins&) = delete;
 
   /// Readable when answers wait; for poll().
-  [[nodiscard]] int descriptor() const noexcept { return bell_; }
+  [[nodiscard]] int descriptor() const noexcept { return bell_.get(); }
   /// Whether this password was right before: then it needs no question.
   [[nodiscard]] bool is_proven(const auth::secret& kept, const auth::secret& said);
   /// requires: one question for each route. `address`: of the peer.
@@ -46,7 +47,7 @@ class route_logins {
   /// requires: one waits, and the lock.
   [[nodiscard]] question take_next();
 
-  int bell_;
+  owned_descriptor bell_;
   std::mutex lock_;  // of what follows, but for the thread itself
   std::condition_variable asked_;
   std::deque<question> questions_;

@@ -30,18 +30,15 @@ control_connection::control_connection(int descriptor, order_handler handler, st
       state_(std::move(state)),
       heard_at_(now) {}
 
-control_connection::~control_connection() {
-  close(descriptor_);
-}
-
 bool control_connection::send_hello(std::span<const int> descriptors) {
-  return sockets::send_descriptors(descriptor_, plane::encode(plane::hello{.state = state_}),
+  return sockets::send_descriptors(descriptor_.get(), plane::encode(plane::hello{.state = state_}),
                                    descriptors);
 }
 
 bool control_connection::send_now(std::string_view packet) const {
   // On a closed link, sending counts as done: receive() notices the end.
-  return ::send(descriptor_, packet.data(), packet.size(), MSG_NOSIGNAL | MSG_DONTWAIT) >= 0 ||
+  return ::send(descriptor_.get(), packet.data(), packet.size(), MSG_NOSIGNAL | MSG_DONTWAIT) >=
+             0 ||
          (errno != EAGAIN && errno != ENOBUFS);
 }
 
@@ -84,7 +81,8 @@ void control_connection::answer(std::uint32_t id, const order_outcome& outcome) 
 bool control_connection::receive(instant now) {
   std::array<char, plane::packet_bytes_max> packet;
   for (int i = 0; i < receives_max; ++i) {
-    const ssize_t count = recv(descriptor_, packet.data(), packet.size(), MSG_DONTWAIT | MSG_TRUNC);
+    const ssize_t count =
+        recv(descriptor_.get(), packet.data(), packet.size(), MSG_DONTWAIT | MSG_TRUNC);
     if (count == 0) return false;  // no message is empty
     if (count < 0) return errno == EAGAIN || errno == EINTR;
     const auto size = static_cast<std::size_t>(count);

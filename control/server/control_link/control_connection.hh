@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/server/workers/order_outcome.hh"
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/time.hh"
 #include "protocol/plane/messages.hh"
 
@@ -27,11 +28,10 @@ class control_connection {
   /// Takes ownership of `descriptor`, a connected seqpacket socket. `state`: what the previous
   /// control had kept.
   control_connection(int descriptor, order_handler, std::string state, instant now);
-  ~control_connection();
   control_connection(const control_connection&) = delete;
   control_connection& operator=(const control_connection&) = delete;
 
-  [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
+  [[nodiscard]] int descriptor() const noexcept { return descriptor_.get(); }
   /// Sends `plane::hello` with its descriptors. returns: whether it was sent.
   [[nodiscard]] bool send_hello(std::span<const int> descriptors);
   /// Reads the messages that have arrived, up to a limit. returns: false when control has ended.
@@ -64,7 +64,7 @@ class control_connection {
   [[nodiscard]] bool send_now(std::string_view packet) const;
   void answer(std::uint32_t id, const order_outcome&);
 
-  int descriptor_;
+  owned_descriptor descriptor_;
   order_handler handler_;
   std::string state_;
   instant heard_at_;

@@ -1,5 +1,7 @@
 #include "control/server/control_link/control_listener.hh"
 
+#include "dataplane/base/owned_descriptor.hh"
+
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -26,9 +28,9 @@ std::string control_listener::open(const std::string& path) {
 
 int control_listener::accept() noexcept {
   if (listener_.descriptor() < 0) return -1;
-  const int made = accept4(listener_.descriptor(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
-  if (made < 0 || may_come_in(made)) return made;
-  close(made);
+  owned_descriptor made(
+      accept4(listener_.descriptor(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+  if (!made || may_come_in(made.get())) return made.release();
   return -1;
 }
 

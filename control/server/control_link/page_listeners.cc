@@ -5,6 +5,7 @@
 #include "dataplane/sockets/listening/listener.hh"
 #include "protocol/plane/messages.hh"
 
+#include <array>
 #include <cstring>
 #include <optional>
 
@@ -16,20 +17,16 @@ namespace wirebird::agent {
 namespace {
 
 /// returns: one sentence on why it failed, or an empty text.
-std::string listen_if_set(const std::string& option, const std::optional<endpoint>& at, int& into) {
+std::string listen_if_set(const std::string& option, const std::optional<endpoint>& at,
+                          owned_descriptor& into) {
   if (!at) return "";
   const sockets::open_result opened = sockets::open_listener(*at);
-  into = opened.descriptor;
+  into.reset(opened.descriptor);
   if (opened.error == 0) return "";
   return option + ": cannot listen at " + to_string(*at) + ": " + std::strerror(opened.error);
 }
 
 }  // namespace
-
-page_listeners::~page_listeners() {
-  if (network_ >= 0) close(network_);
-  if (gateway_ >= 0) close(gateway_);
-}
 
 std::string page_listeners::open(const config::options& options) {
   const config::control_plane& wanted = options.control;
@@ -44,15 +41,15 @@ std::string page_listeners::open(const config::options& options) {
 }
 
 void page_listeners::pass_gateway(int handover) const {
-  if (gateway_ < 0) return;
+  if (!gateway_) return;
   // If the queue is full, control asks again.
   static_cast<void>(sockets::send_descriptors(handover, {&protocol::plane::listener_of_gateway, 1},
-                                              {&gateway_, 1}));
+                                              std::array{gateway_.get()}));
 }
 
 std::vector<int> page_listeners::descriptors() const {
   std::vector<int> open;
-  for (const int each : {operators_.descriptor(), network_})
+  for (const int each : {operators_.descriptor(), network_.get()})
     if (each >= 0) open.push_back(each);
   return open;
 }

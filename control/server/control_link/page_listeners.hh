@@ -2,6 +2,7 @@
 
 #include "control/config/options.hh"
 #include "control/server/control_link/unix_listener.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <string>
 #include <vector>
@@ -14,7 +15,6 @@ namespace wirebird::agent {
 class page_listeners {
  public:
   page_listeners() = default;
-  ~page_listeners();
   page_listeners(const page_listeners&) = delete;
   page_listeners& operator=(const page_listeners&) = delete;
 
@@ -27,8 +27,8 @@ class page_listeners {
 
  private:
   unix_listener operators_;
-  int network_ = -1;
-  int gateway_ = -1;
+  owned_descriptor network_;
+  owned_descriptor gateway_;
 };
 
 }  // namespace wirebird::agent

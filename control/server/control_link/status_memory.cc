@@ -70,20 +70,21 @@ status_memory::status_memory(const shape& wanted)
                            wanted.workers * plane::closed_token_records);
   bytes_ = end;
 
-  descriptor_ = memfd_create("wirebird-plane", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-  if (descriptor_ < 0 || ftruncate(descriptor_, static_cast<off_t>(bytes_)) != 0) {
+  descriptor_.reset(memfd_create("wirebird-plane", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+  if (!descriptor_ || ftruncate(descriptor_.get(), static_cast<off_t>(bytes_)) != 0) {
     error_ = errno;
     return;
   }
-  void* const mapped =
-      mmap(nullptr, bytes_, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_NORESERVE, descriptor_, 0);
+  void* const mapped = mmap(nullptr, bytes_, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_NORESERVE,
+                            descriptor_.get(), 0);
   if (mapped == MAP_FAILED) {
     error_ = errno;
     return;
   }
   memory_ = static_cast<std::uint8_t*>(mapped);
   // After this, only this mapping can write.
-  fcntl(descriptor_, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_FUTURE_WRITE | F_SEAL_SEAL);
+  fcntl(descriptor_.get(), F_ADD_SEALS,
+        F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_FUTURE_WRITE | F_SEAL_SEAL);
   write_text(names_, wanted.counter_names);
   write_text(settings_, "{}");
   write_header();
@@ -91,7 +92,6 @@ status_memory::status_memory(const shape& wanted)
 
 status_memory::~status_memory() {
   if (memory_ != nullptr) munmap(memory_, bytes_);
-  if (descriptor_ >= 0) close(descriptor_);
 }
 
 void status_memory::write_header() noexcept {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/worker/status_writer.hh"
 
 #include <cstddef>
@@ -35,7 +36,7 @@ class status_memory {
 
   /// errno of the failed creation; 0 on success.
   [[nodiscard]] int error() const noexcept { return error_; }
-  [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
+  [[nodiscard]] int descriptor() const noexcept { return descriptor_.get(); }
   /// requires: no error; worker < shape.workers.
   [[nodiscard]] worker::status_area share(std::size_t worker) const noexcept;
   /// JSON that describes the server (protocol/plane/settings.hh). At most settings_bytes_max.
@@ -68,7 +69,7 @@ class status_memory {
   region settings_, names_, workers_, counters_, connections_, closed_, lists_, latency_, loops_,
       steps_, routes_, nic_, directory_, accounts_;
   region subjects_, busy_clients_, history_, details_, open_tokens_, closed_tokens_;
-  int descriptor_ = -1;
+  owned_descriptor descriptor_;
   int error_ = 0;
   std::uint8_t* memory_ = nullptr;
 };

@@ -11,9 +11,8 @@
 namespace wirebird::agent {
 
 unix_listener::~unix_listener() {
-  if (descriptor_ < 0) return;
+  if (!descriptor_) return;
   unlink(path_.c_str());
-  close(descriptor_);
 }
 
 std::string unix_listener::open(const std::string& path, int type, int waiting_max) {
@@ -35,7 +34,7 @@ std::string unix_listener::open(const std::string& path, int type, int waiting_m
     return why;
   }
   path_ = path;
-  descriptor_ = made;
+  descriptor_.reset(made);
   return listen(made, waiting_max) == 0 ? "" : failed();
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/base/owned_descriptor.hh"
+
 #include <string>
 
 namespace wirebird::agent {
@@ -19,11 +21,11 @@ class unix_listener {
   /// returns: one sentence on why not, or an empty text.
   [[nodiscard]] std::string open(const std::string& path, int type, int waiting_max);
   /// Non-blocking; -1 while it is not open.
-  [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
+  [[nodiscard]] int descriptor() const noexcept { return descriptor_.get(); }
 
  private:
   std::string path_;
-  int descriptor_ = -1;
+  owned_descriptor descriptor_;
 };
 
 }  // namespace wirebird::agent

@@ -35,18 +35,14 @@ std::string backup_name(const std::string& path, std::chrono::system_clock::time
 file_target::file_target(log_file_settings settings, int file)
     : settings_(std::move(settings)), file_(file) {
   struct stat now {};
-  if (::fstat(file_, &now) != 0) return;
+  if (::fstat(file_.get(), &now) != 0) return;
   has_name_ = S_ISREG(now.st_mode) && now.st_nlink > 0;
   size_ = static_cast<std::uint64_t>(now.st_size);
 }
 
-file_target::~file_target() {
-  ::close(file_);
-}
-
 int file_target::write(const log_record& record) {
   struct stat now {};
-  if (has_name_ && ::fstat(file_, &now) == 0 && now.st_nlink == 0)
+  if (has_name_ && ::fstat(file_.get(), &now) == 0 && now.st_nlink == 0)
     if (const int error = begin_anew(); error != 0) return error;
   if (const int error = append(record); error != 0) return error;
   if (has_name_ && settings_.size_limit != 0 && size_ > settings_.size_limit) rotate(record);
@@ -56,7 +52,7 @@ int file_target::write(const log_record& record) {
 int file_target::append(const log_record& record) {
   std::string line = line_of(record);
   const std::size_t size = line.size();
-  const int error = lines_.write(file_, std::move(line));
+  const int error = lines_.write(file_.get(), std::move(line));
   if (error == 0) size_ += size;
   return error;
 }
@@ -67,7 +63,7 @@ int file_target::begin_anew() {
       ::open(settings_.path.c_str(),
              O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, may_group_read);
   if (fresh < 0) return errno;
-  ::close(std::exchange(file_, fresh));
+  file_.reset(fresh);
   size_ = 0;
   lines_ = {};
   return 0;

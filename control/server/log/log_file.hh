@@ -2,6 +2,7 @@
 
 #include "control/server/log/log_stream.hh"
 #include "control/server/log/log_target.hh"
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/result.hh"
 
 #include <cstdint>
@@ -23,7 +24,6 @@ class file_target final : public log_target {
  public:
   /// `file`: an open descriptor that now belongs to this object.
   file_target(log_file_settings, int file);
-  ~file_target() override;
   [[nodiscard]] int write(const log_record&) override;
 
  private:
@@ -35,7 +35,7 @@ class file_target final : public log_target {
   void remove_oldest(log_record& notice);
 
   log_file_settings settings_;
-  int file_;
+  owned_descriptor file_;
   bool has_name_ = false;  ///< a regular file that can be deleted and moved
   std::uint64_t size_ = 0;
   line_stream lines_;

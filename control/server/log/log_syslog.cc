@@ -2,6 +2,7 @@
 
 #include "control/config/host_port.hh"
 #include "control/server/process/files.hh"
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/worker/clock.hh"
 
 #include <array>
@@ -34,13 +35,11 @@ struct connected {
 
 /// returns: a socket whose connect() and send() time out after `syslog_timeout`, or -1 with errno.
 int connect_socket(int family, int kind, const sockaddr* address, socklen_t size) {
-  const int made = ::socket(family, kind | SOCK_CLOEXEC, 0);
-  if (made < 0) return -1;
-  ::setsockopt(made, SOL_SOCKET, SO_SNDTIMEO, &syslog_timeout, sizeof syslog_timeout);
-  if (::connect(made, address, size) == 0) return made;
-  const int error = errno == EINPROGRESS ? ETIMEDOUT : errno;
-  ::close(made);
-  errno = error;
+  owned_descriptor made(::socket(family, kind | SOCK_CLOEXEC, 0));
+  if (!made) return -1;
+  ::setsockopt(made.get(), SOL_SOCKET, SO_SNDTIMEO, &syslog_timeout, sizeof syslog_timeout);
+  if (::connect(made.get(), address, size) == 0) return made.release();
+  if (errno == EINPROGRESS) errno = ETIMEDOUT;
   return -1;
 }
 
@@ -95,16 +94,12 @@ syslog_target::syslog_target(std::string url)
     : url_(url.empty() ? std::string("unix://") + _PATH_LOG : std::move(url)),
       host_(url_.ends_with(_PATH_LOG) ? "" : name_of_machine()) {}
 
-syslog_target::~syslog_target() {
-  if (socket_ >= 0) ::close(socket_);
-}
-
 std::string syslog_target::open() {
   connected there = connect_to(url_);
-  socket_ = there.socket;
+  socket_.reset(there.socket);
   error_ = there.cause;
   next_try_ = worker::read_clock() + retry_after;
-  if (socket_ >= 0) return "";
+  if (socket_) return "";
   return "error connecting to syslog: " +
          (host_.empty() ? "\"Unix syslog delivery error\"" : there.error);
 }
@@ -113,11 +108,11 @@ int syslog_target::write(const log_record& record) {
   const std::string line = syslog_line_of(record, host_);
   // A syslog that has restarted accepts connections at once.
   for (int attempt = 0; attempt < 2; ++attempt) {
-    if (socket_ < 0 && worker::read_clock() >= next_try_) static_cast<void>(open());
-    if (socket_ < 0) return error_;
+    if (!socket_ && worker::read_clock() >= next_try_) static_cast<void>(open());
+    if (!socket_) return error_;
     error_ = send(line);
     if (error_ == 0) return 0;
-    ::close(std::exchange(socket_, -1));
+    socket_.reset();
   }
   return error_;
 }
@@ -125,7 +120,7 @@ int syslog_target::write(const log_record& record) {
 int syslog_target::send(const std::string& line) const {
   std::string_view rest = line;
   while (!rest.empty()) {
-    const ssize_t sent = ::send(socket_, rest.data(), rest.size(), MSG_NOSIGNAL);
+    const ssize_t sent = ::send(socket_.get(), rest.data(), rest.size(), MSG_NOSIGNAL);
     if (sent < 0 && errno == EINTR) continue;
     if (sent < 0) return errno == EAGAIN ? ETIMEDOUT : errno;
     rest.remove_prefix(static_cast<std::size_t>(sent));

@@ -2,6 +2,7 @@
 
 #include "control/server/log/log_stream.hh"
 #include "control/server/log/log_target.hh"
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/time.hh"
 
 #include <string>
@@ -15,7 +16,6 @@ class syslog_target final : public log_target {
   /// `url`: `udp://HOST:PORT`, `tcp://HOST:PORT` (port 514 if there is none) or `unix://PATH`;
   /// empty: the syslog of this machine, which has a format of its own.
   explicit syslog_target(std::string url);
-  ~syslog_target() override;
   [[nodiscard]] std::string open() override;
   [[nodiscard]] int write(const log_record&) override;
 
@@ -24,7 +24,7 @@ class syslog_target final : public log_target {
 
   std::string url_;
   std::string host_;  ///< this machine's name; empty: the local format
-  int socket_ = -1;
+  owned_descriptor socket_;
   int error_ = 0;  ///< why there is no socket
   instant next_try_{};
 };

@@ -26,7 +26,7 @@ callout_link::callout_link(worker::worker& first)
     : first_(first),
       inbox_("$SYS._INBOX." + jwt::random_user_key().substr(8, 8) + "."),
       wake_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
-  if (wake_ < 0) throw std::system_error(errno, std::generic_category());
+  if (!wake_) throw std::system_error(errno, std::generic_category());
   thread_ = std::thread([this] { run(); });
 }
 
@@ -35,14 +35,13 @@ callout_link::~callout_link() {
     const std::lock_guard guard(mutex_);
     is_stopping_ = true;
   }
-  static_cast<void>(eventfd_write(wake_, 1));
+  static_cast<void>(eventfd_write(wake_.get(), 1));
   thread_.join();
-  close(wake_);
 }
 
 void callout_link::post(std::function<void(instant)> action) {
   const std::lock_guard guard(mutex_);
-  if (posted_.empty()) static_cast<void>(eventfd_write(wake_, 1));
+  if (posted_.empty()) static_cast<void>(eventfd_write(wake_.get(), 1));
   posted_.push_back(std::move(action));
 }
 
@@ -79,7 +78,7 @@ bool callout_link::run_posted() {
     const std::lock_guard guard(mutex_);
     if (is_stopping_) return false;
     eventfd_t count = 0;
-    static_cast<void>(eventfd_read(wake_, &count));
+    static_cast<void>(eventfd_read(wake_.get(), &count));
     actions.swap(posted_);
   }
   const instant now = worker::read_clock();
@@ -89,7 +88,7 @@ bool callout_link::run_posted() {
 
 void callout_link::wait() {
   instant next = schedule_.empty() ? never : schedule_.begin()->first;
-  std::vector<pollfd> watched{{wake_, POLLIN, 0}};
+  std::vector<pollfd> watched{{wake_.get(), POLLIN, 0}};
   for (const auto& [account, each] : clients_) {
     watched.push_back(each.client.watched());
     next = std::min({next, each.unused_at, each.client.next_time()});

@@ -2,6 +2,7 @@
 
 #include "control/jwt/callout.hh"
 #include "control/server/workers/internal_client.hh"
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/time.hh"
 
 #include <functional>
@@ -65,8 +66,8 @@ class callout_link {
   void finish(request_map::iterator, jwt::result<std::string>);
 
   worker::worker& first_;
-  std::string inbox_;  ///< the prefix of reply subjects
-  int wake_;           ///< an eventfd
+  std::string inbox_;      ///< the prefix of reply subjects
+  owned_descriptor wake_;  ///< an eventfd
 
   std::mutex mutex_;  ///< guards the next two
   std::vector<std::function<void(instant)>> posted_;

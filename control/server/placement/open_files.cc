@@ -1,5 +1,6 @@
 #include "control/server/placement/open_files.hh"
 
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/relay/limits.hh"
 
 #include <algorithm>
@@ -38,13 +39,11 @@ std::size_t raise_limit_of_open_files() {
 }
 
 void make_room_for_open_files(std::size_t connections, std::size_t most) {
-  const int some = open("/dev/null", O_RDONLY | O_CLOEXEC);
-  if (some < 0) return;
+  const owned_descriptor some(open("/dev/null", O_RDONLY | O_CLOEXEC));
+  if (!some) return;
   // The size of the table depends on the largest number ever used.
   const auto last = static_cast<int>(std::min({most, connections + other_files, table_max})) - 1;
-  const int high = fcntl(some, F_DUPFD_CLOEXEC, last);
-  if (high >= 0) close(high);
-  close(some);
+  const owned_descriptor high(fcntl(some.get(), F_DUPFD_CLOEXEC, last));
 }
 
 file_budget share_files(std::size_t most, std::size_t workers, std::size_t monitored) noexcept {

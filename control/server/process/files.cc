@@ -3,6 +3,7 @@
 #include "control/config/host_port.hh"
 #include "control/server/process/listen_address.hh"
 #include "dataplane/base/address.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <array>
 #include <cerrno>
@@ -26,12 +27,11 @@ constexpr mode_t ports_file_mode = 0666;
 /// Opens the file without following a link: a user with write permission on the folder could point
 /// it at one of our files. A FIFO without a reader is an error, so this never waits.
 std::string write_file(const std::string& path, const std::string& text, mode_t mode) {
-  const int file = ::open(path.c_str(),
-                          O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, mode);
-  if (file < 0) return "open " + path + ": " + cause_of(errno);
-  const auto written = ::write(file, text.data(), text.size());
+  const owned_descriptor file(::open(
+      path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, mode));
+  if (!file) return "open " + path + ": " + cause_of(errno);
+  const auto written = ::write(file.get(), text.data(), text.size());
   const int error = errno;
-  ::close(file);
   if (written == static_cast<ssize_t>(text.size())) return "";
   return "write " + path + ": " + cause_of(written < 0 ? error : ENOSPC);
 }

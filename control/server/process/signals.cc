@@ -16,17 +16,13 @@ signals::signals() {
   sigemptyset(&handled);
   for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2}) sigaddset(&handled, number);
   check(sigprocmask(SIG_BLOCK, &handled, nullptr) == 0);
-  descriptor_ = signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC);
-  check(descriptor_ >= 0, "no signalfd");
-}
-
-signals::~signals() {
-  close(descriptor_);
+  descriptor_.reset(signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC));
+  check(descriptor_.get() >= 0, "no signalfd");
 }
 
 std::optional<int> signals::next() noexcept {
   signalfd_siginfo info{};
-  if (read(descriptor_, &info, sizeof info) != sizeof info) return std::nullopt;
+  if (read(descriptor_.get(), &info, sizeof info) != sizeof info) return std::nullopt;
   return static_cast<int>(info.ssi_signo);
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/base/owned_descriptor.hh"
+
 #include <optional>
 #include <string_view>
 
@@ -11,17 +13,16 @@ namespace wirebird::agent {
 class signals {
  public:
   signals();
-  ~signals();
   signals(const signals&) = delete;
   signals& operator=(const signals&) = delete;
 
   /// Readable when a signal waits; for poll().
-  [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
+  [[nodiscard]] int descriptor() const noexcept { return descriptor_.get(); }
   /// returns: the number of a received signal, or nothing.
   [[nodiscard]] std::optional<int> next() noexcept;
 
  private:
-  int descriptor_;
+  owned_descriptor descriptor_;
 };
 
 /// The text that Go prints for one of those signals.

@@ -20,13 +20,11 @@ resolver_thread::resolver_thread(const config::options& options)
 
 resolver_thread::~resolver_thread() {
   stop();
-  for (const int each : {to_resolver_, to_main_})
-    if (each >= 0) close(each);
 }
 
 std::string resolver_thread::open(const config::options& options) {
-  for (int* const each : {&to_resolver_, &to_main_})
-    if (*each = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC); *each < 0) return cause_of(errno);
+  for (owned_descriptor* const each : {&to_resolver_, &to_main_})
+    if (each->reset(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)); !*each) return cause_of(errno);
   const config::operator_options& mode = options.operators;
   if (mode.resolver.kind == config::resolver_kind::url)
     if (const result<> opened = fetcher_.emplace(mode.resolver, mode.tls).open(); !opened)
@@ -43,7 +41,7 @@ void resolver_thread::start(worker::worker& first, const protocol::server_info& 
     fetcher_->start([this](url_fetcher::response response) {
       const std::lock_guard guard(mutex_);
       requests_.responses.push_back(std::move(response));
-      eventfd_write(to_resolver_, 1);
+      eventfd_write(to_resolver_.get(), 1);
     });
   } else if (resolver_.options().has_directory()) {
     resolver_.look_up_with([this](const std::string& key) { claims_->look_up(key); });
@@ -61,7 +59,7 @@ void resolver_thread::stop() {
       is_stopping_ = true;
     }
     applied_.notify_one();
-    eventfd_write(to_resolver_, 1);
+    eventfd_write(to_resolver_.get(), 1);
     thread_.join();
   }
   fetcher_.reset();
@@ -75,26 +73,26 @@ void resolver_thread::describe_server(protocol::server_description server) {
 void resolver_thread::reload(account_resolver::preload tokens) {
   const std::lock_guard guard(mutex_);
   requests_.reload = std::move(tokens);
-  eventfd_write(to_resolver_, 1);
+  eventfd_write(to_resolver_.get(), 1);
 }
 
 void resolver_thread::fetch(std::string key) {
   const std::lock_guard guard(mutex_);
   requests_.fetched.push_back(std::move(key));
-  eventfd_write(to_resolver_, 1);
+  eventfd_write(to_resolver_.get(), 1);
 }
 
 bool resolver_thread::want(std::span<const std::string> names) noexcept {
   const std::unique_lock guard(mutex_, std::try_to_lock);
   if (!guard.owns_lock()) return false;
   requests_.wanted.insert(requests_.wanted.end(), names.begin(), names.end());
-  eventfd_write(to_resolver_, 1);
+  eventfd_write(to_resolver_.get(), 1);
   return true;
 }
 
 void resolver_thread::serve(const applier& apply) {
   eventfd_t ignored = 0;
-  if (eventfd_read(to_main_, &ignored) != 0) return;
+  if (eventfd_read(to_main_.get(), &ignored) != 0) return;
   std::unique_lock guard(mutex_);
   std::optional<resolver_news> news = std::exchange(news_, std::nullopt);
   guard.unlock();
@@ -127,7 +125,7 @@ void resolver_thread::wait() {
   instant next = resolver_.next_time();
   if (claims_) next = std::min({next, claims_->next_time(), client_->next_time()});
   const duration left = std::clamp(next, now, now + wait_max) - now;
-  std::array<pollfd, 2> waited{pollfd{to_resolver_, POLLIN, 0},
+  std::array<pollfd, 2> waited{pollfd{to_resolver_.get(), POLLIN, 0},
                                client_ ? client_->watched() : pollfd{-1, 0, 0}};
   poll(waited.data(), waited.size(),
        static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count()));
@@ -135,7 +133,7 @@ void resolver_thread::wait() {
 
 bool resolver_thread::take_requests() {
   eventfd_t ignored = 0;
-  eventfd_read(to_resolver_, &ignored);
+  eventfd_read(to_resolver_.get(), &ignored);
   std::unique_lock guard(mutex_);
   if (is_stopping_) return false;
   const requests taken = std::exchange(requests_, {});
@@ -155,7 +153,7 @@ bool resolver_thread::hand_over(resolver_news news) {
   std::unique_lock guard(mutex_);
   news_ = std::move(news);
   is_applied_ = false;
-  eventfd_write(to_main_, 1);
+  eventfd_write(to_main_.get(), 1);
   applied_.wait(guard, [this] { return is_applied_ || is_stopping_; });
   return !is_stopping_;
 }

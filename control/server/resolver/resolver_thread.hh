@@ -6,6 +6,7 @@
 #include "control/server/resolver/url_fetcher.hh"
 #include "control/server/workers/internal_client.hh"
 #include "dataplane/accounts/account_table.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <condition_variable>
 #include <functional>
@@ -45,7 +46,7 @@ class resolver_thread final : public accounts::account_demand {
   void describe_server(protocol::server_description);
   void reload(account_resolver::preload);
   /// It is readable when serve() has work.
-  [[nodiscard]] int descriptor() const noexcept { return to_main_; }
+  [[nodiscard]] int descriptor() const noexcept { return to_main_.get(); }
   void serve(const applier&);
   void stop();
 
@@ -72,8 +73,8 @@ class resolver_thread final : public accounts::account_demand {
   account_resolver resolver_;
   std::optional<internal_client> client_;  ///< with a system account, as the next
   std::optional<claims_service> claims_;
-  int to_resolver_ = -1;  ///< an eventfd, as the next
-  int to_main_ = -1;
+  owned_descriptor to_resolver_;  ///< an eventfd, as the next
+  owned_descriptor to_main_;
 
   std::mutex mutex_;  ///< guards the next four members
   requests requests_;

@@ -4,6 +4,7 @@
 #include "control/server/process/files.hh"
 #include "dataplane/auth/nkey.hh"
 #include "dataplane/base/check.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <cerrno>
 #include <chrono>
@@ -39,10 +40,6 @@ bool write_whole_token(int descriptor, std::string_view rest) noexcept {
 
 }  // namespace
 
-token_directory::~token_directory() {
-  if (descriptor_ >= 0) close(descriptor_);
-}
-
 std::string token_directory::failure(std::string_view action, std::string_view name) const {
   const std::string cause = cause_of(errno);
   return std::string(action) + " " + path_ + (name.empty() ? "" : "/") + std::string(name) + ": " +
@@ -57,9 +54,9 @@ std::string token_directory::open() {
   std::error_code error;
   std::filesystem::create_directories(path_, error);
   if (error) return "mkdir " + path_ + ": " + cause_of(error.value());
-  descriptor_ = ::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (descriptor_ < 0) return failure("open", "");
-  return faccessat(descriptor_, ".", W_OK, AT_EACCESS) == 0 ? "" : failure("write to", "");
+  descriptor_.reset(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!descriptor_) return failure("open", "");
+  return faccessat(descriptor_.get(), ".", W_OK, AT_EACCESS) == 0 ? "" : failure("write to", "");
 }
 
 std::string token_directory::list(const std::function<void(std::string_view)>& visit) const {
@@ -71,25 +68,26 @@ std::string token_directory::list(const std::function<void(std::string_view)>& v
     if (!auth::read_nkey(auth::key_role::account, key)) continue;
     const std::string_view suffix = std::string_view(name).substr(key.size());
     if (suffix == token_suffix) visit(key);
-    if (suffix == unfinished_suffix) unlinkat(descriptor_, name.c_str(), 0);
+    if (suffix == unfinished_suffix) unlinkat(descriptor_.get(), name.c_str(), 0);
   }
   return error ? "read " + path_ + ": " + cause_of(error.value()) : "";
 }
 
 token_directory::file token_directory::read_file(const std::string& name) const {
   // O_NONBLOCK: opening a FIFO must not wait.
-  const int opened = openat(descriptor_, name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (opened < 0) return {.token = "", .error = failure("open", name)};
+  const owned_descriptor opened(
+      openat(descriptor_.get(), name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  if (!opened) return {.token = "", .error = failure("open", name)};
   file made;
   struct stat status {};
-  if (fstat(opened, &status) != 0 || !S_ISREG(status.st_mode) ||
+  if (fstat(opened.get(), &status) != 0 || !S_ISREG(status.st_mode) ||
       static_cast<std::size_t>(status.st_size) > jwt::token_bytes_max) {
     made.error = path_ + "/" + name + " is not a regular file of at most 1 MiB";
   } else {
     made.modified = std::chrono::seconds(status.st_mtim.tv_sec) +
                     std::chrono::nanoseconds(status.st_mtim.tv_nsec);
     made.token.resize(static_cast<std::size_t>(status.st_size));
-    const ssize_t size = ::read(opened, made.token.data(), made.token.size());
+    const ssize_t size = ::read(opened.get(), made.token.data(), made.token.size());
     if (size < 0) made.error = failure("read", name);
     made.token.resize(size < 0 ? 0 : static_cast<std::size_t>(size));
     made.token = std::string(jwt::token_in(made.token));
@@ -98,7 +96,6 @@ token_directory::file token_directory::read_file(const std::string& name) const 
       made.error = path_ + "/" + name + " is encoded in UTF-16 or UTF-32: save it as UTF-8";
   }
   if (!made.error.empty()) made.token.clear();
-  close(opened);
   return made;
 }
 
@@ -109,7 +106,8 @@ token_directory::file token_directory::read(std::string_view key) const {
 bool token_directory::lacks(std::string_view key) const {
   const std::string name = token_file_name(key, token_suffix);
   struct stat status {};
-  return fstatat(descriptor_, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
+  return fstatat(descriptor_.get(), name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0 &&
+         errno == ENOENT;
 }
 
 std::optional<std::string> token_directory::read_deleted(std::string_view key) const {
@@ -122,26 +120,27 @@ std::string token_directory::write(std::string_view key, std::string_view token,
                                    bool is_durable) const {
   const std::string name = token_file_name(key, token_suffix);
   const std::string unfinished = token_file_name(key, unfinished_suffix);
-  unlinkat(descriptor_, unfinished.c_str(), 0);
+  unlinkat(descriptor_.get(), unfinished.c_str(), 0);
   const int opened =
-      openat(descriptor_, unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+      openat(descriptor_.get(), unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (opened < 0) return failure("create", unfinished);
   std::string error;
   if (!write_whole_token(opened, token) || (is_durable && fsync(opened) != 0))
     error = failure("write", unfinished);
   if (close(opened) != 0 && error.empty()) error = failure("write", unfinished);
-  if (error.empty() && renameat(descriptor_, unfinished.c_str(), descriptor_, name.c_str()) != 0)
+  if (error.empty() &&
+      renameat(descriptor_.get(), unfinished.c_str(), descriptor_.get(), name.c_str()) != 0)
     error = failure("replace", name);
-  if (!error.empty()) unlinkat(descriptor_, unfinished.c_str(), 0);
-  if (error.empty() && is_durable) fsync(descriptor_);
+  if (!error.empty()) unlinkat(descriptor_.get(), unfinished.c_str(), 0);
+  if (error.empty() && is_durable) fsync(descriptor_.get());
   return error;
 }
 
 std::string token_directory::remove(std::string_view key, bool keeps_copy) const {
   const std::string name = token_file_name(key, token_suffix);
-  const int result = keeps_copy ? renameat(descriptor_, name.c_str(), descriptor_,
+  const int result = keeps_copy ? renameat(descriptor_.get(), name.c_str(), descriptor_.get(),
                                            token_file_name(key, deleted_suffix).c_str())
-                                : unlinkat(descriptor_, name.c_str(), 0);
+                                : unlinkat(descriptor_.get(), name.c_str(), 0);
   return result == 0 || errno == ENOENT ? "" : failure("remove", name);
 }
 

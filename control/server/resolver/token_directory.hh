@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/time.hh"
 
 #include <functional>
@@ -23,7 +24,6 @@ class token_directory {
   };
 
   explicit token_directory(std::string path) : path_(std::move(path)) {}
-  ~token_directory();
   token_directory(const token_directory&) = delete;
   token_directory& operator=(const token_directory&) = delete;
 
@@ -48,7 +48,7 @@ class token_directory {
   [[nodiscard]] std::string failure(std::string_view action, std::string_view name) const;
 
   std::string path_;
-  int descriptor_ = -1;
+  owned_descriptor descriptor_;
 };
 
 }  // namespace wirebird::agent

@@ -70,11 +70,7 @@ event_log::event_log(log& sink, line_limit& limit, event_feed& feed)
       debug_(sink.debug_enabled()),
       events_(worker::events_bytes_max),
       bell_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
-  check(bell_ >= 0, "no eventfd");
-}
-
-event_log::~event_log() {
-  close(bell_);
+  check(bell_.get() >= 0, "no eventfd");
 }
 
 void event_log::push(head event, const broker::client_identity& client,
@@ -111,7 +107,7 @@ void event_log::push(head event, const broker::client_identity& client,
   // Non-blocking. write() fails only if the count is at its maximum, and then it is readable
   // anyway.
   const std::uint64_t one = 1;
-  [[maybe_unused]] const auto written = ::write(bell_, &one, sizeof one);
+  [[maybe_unused]] const auto written = ::write(bell_.get(), &one, sizeof one);
 }
 
 void event_log::on_client_created(const broker::client_identity& client) noexcept {
@@ -163,7 +159,7 @@ void event_log::on_trace(const broker::client_identity& client, std::string_view
 
 void event_log::write_all(instant now) {
   std::uint64_t rings = 0;
-  [[maybe_unused]] const auto taken = read(bell_, &rings, sizeof rings);
+  [[maybe_unused]] const auto taken = read(bell_.get(), &rings, sizeof rings);
   const std::uint64_t end = events_.arrived();
   while (events_.taken() != end) {
     write(events_.front(), now);

@@ -5,6 +5,7 @@
 #include "control/server/workers/event_feed.hh"
 #include "dataplane/base/bytes.hh"
 #include "dataplane/base/counter.hh"
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/broker/events.hh"
 #include "dataplane/crossing/byte_ring.hh"
 #include "dataplane/worker/limits.hh"
@@ -24,7 +25,6 @@ class event_log final : public broker::event_sink {
  public:
   /// All arguments outlive this object. `limit`: the limit of client errors, shared by all workers.
   event_log(log& sink, line_limit& limit, event_feed& feed);
-  ~event_log();
   event_log(const event_log&) = delete;
   event_log& operator=(const event_log&) = delete;
 
@@ -44,7 +44,7 @@ class event_log final : public broker::event_sink {
 
   // The main thread's side.
   /// Readable when events wait; for poll().
-  [[nodiscard]] int descriptor() const noexcept { return bell_; }
+  [[nodiscard]] int descriptor() const noexcept { return bell_.get(); }
   /// Writes the events that had arrived when the call began. `now`: their time, as far as is known.
   void write_all(instant now);
   /// Whether to pass on events that only the debug log shows.
@@ -93,7 +93,7 @@ class event_log final : public broker::event_sink {
   crossing::byte_ring events_;
   counter dropped_;
   std::uint64_t dropped_told_ = 0;
-  int bell_;
+  owned_descriptor bell_;
 };
 
 }  // namespace wirebird::agent

@@ -33,13 +33,9 @@ internal_client::internal_client(worker::worker& first, std::string account,
       message_bytes_max_(message_bytes_max),
       input_(internal_read_bytes) {}
 
-internal_client::~internal_client() {
-  if (socket_ >= 0) close(socket_);
-}
-
 void internal_client::subscribe(std::string_view subject, std::string_view queue) {
   protocol::append_subscribe(subscriptions_, subject, queue, ++sids_);
-  if (socket_ >= 0) protocol::append_subscribe(output_, subject, queue, sids_);
+  if (socket_) protocol::append_subscribe(output_, subject, queue, sids_);
 }
 
 bool internal_client::publish(const protocol::message_view& message) {
@@ -59,7 +55,7 @@ void internal_client::connect(instant now) {
     for (const int each : ends) close(each);
     return;
   }
-  socket_ = ends[0];
+  socket_.reset(ends[0]);
   reader_.emplace().limit_messages_to(message_bytes_max_);
   output_.insert(0, subscriptions_);
   wake_for_internal_client(worker_);
@@ -67,7 +63,7 @@ void internal_client::connect(instant now) {
 
 /// The output may begin in the middle of a message, so it is dropped.
 void internal_client::disconnect() {
-  close(std::exchange(socket_, -1));
+  socket_.reset();
   output_.clear();
   written_ = 0;
 }
@@ -77,8 +73,8 @@ void internal_client::notify() {
 }
 
 void internal_client::receive(const receiver& on_message) {
-  if (socket_ < 0) return;
-  const ssize_t size = recv(socket_, input_.data(), input_.size(), 0);
+  if (!socket_) return;
+  const ssize_t size = recv(socket_.get(), input_.data(), input_.size(), 0);
   if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
   if (size <= 0) return disconnect();
   notify();
@@ -95,9 +91,9 @@ void internal_client::receive(const receiver& on_message) {
 }
 
 void internal_client::flush(instant now) {
-  if (socket_ < 0 && now >= retry_at_) connect(now);
-  if (socket_ < 0 || queued_bytes() == 0) return;
-  const ssize_t size = send(socket_, output_.data() + written_, queued_bytes(), MSG_NOSIGNAL);
+  if (!socket_ && now >= retry_at_) connect(now);
+  if (!socket_ || queued_bytes() == 0) return;
+  const ssize_t size = send(socket_.get(), output_.data() + written_, queued_bytes(), MSG_NOSIGNAL);
   if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
   if (size < 0) return disconnect();
   notify();
@@ -106,7 +102,7 @@ void internal_client::flush(instant now) {
 }
 
 pollfd internal_client::watched() const noexcept {
-  return {socket_, static_cast<short>(queued_bytes() > 0 ? POLLIN | POLLOUT : POLLIN), 0};
+  return {socket_.get(), static_cast<short>(queued_bytes() > 0 ? POLLIN | POLLOUT : POLLIN), 0};
 }
 
 }  // namespace wirebird::agent

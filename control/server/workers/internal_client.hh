@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/server/workers/message_sender.hh"
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/time.hh"
 #include "protocol/client_protocol.hh"
 
@@ -32,7 +33,6 @@ class internal_client final : public message_sender {
   /// outlives this object. Longer messages than `message_bytes_max` are ignored.
   internal_client(worker::worker& first, std::string account,
                   std::size_t message_bytes_max = 2 * 1024 * 1024);
-  ~internal_client();
   internal_client(const internal_client&) = delete;
   internal_client& operator=(const internal_client&) = delete;
 
@@ -47,7 +47,7 @@ class internal_client final : public message_sender {
   /// For poll(); the descriptor is -1 without a connection.
   [[nodiscard]] pollfd watched() const noexcept;
   /// When flush() is due even without an event.
-  [[nodiscard]] instant next_time() const noexcept { return socket_ < 0 ? retry_at_ : never; }
+  [[nodiscard]] instant next_time() const noexcept { return socket_ ? never : retry_at_; }
   [[nodiscard]] std::size_t queued_bytes() const noexcept override {
     return output_.size() - written_;
   }
@@ -64,7 +64,7 @@ class internal_client final : public message_sender {
   std::size_t message_bytes_max_;
   std::string subscriptions_;  ///< their SUB lines
   std::size_t sids_ = 0;
-  int socket_ = -1;
+  owned_descriptor socket_;
   instant retry_at_{};
   std::optional<protocol::server_reader> reader_;
   std::vector<char> input_;

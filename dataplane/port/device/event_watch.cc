@@ -1,3 +1,4 @@
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/port/device/device_watch.hh"
 
 #include <algorithm>
@@ -48,15 +49,14 @@ class event_watch final : public device_watch {
     for (const std::string& name : bus_names_)
       while (rte_dev_event_callback_unregister(name.c_str(), on_device_event, this) == -EAGAIN) {
       }
-    if (descriptor_ >= 0) close(descriptor_);
   }
   event_watch(const event_watch&) = delete;
   event_watch& operator=(const event_watch&) = delete;
 
-  [[nodiscard]] int descriptor() const noexcept override { return descriptor_; }
+  [[nodiscard]] int descriptor() const noexcept override { return descriptor_.get(); }
   [[nodiscard]] bool is_gone() noexcept override {
     std::uint64_t times = 0;
-    static_cast<void>(!read(descriptor_, &times, sizeof times));
+    static_cast<void>(!read(descriptor_.get(), &times, sizeof times));
     return removed_ != 0 && have_all_failed();
   }
   [[nodiscard]] device_events events() const noexcept override {
@@ -101,12 +101,12 @@ class event_watch final : public device_watch {
     }
     ++count_;
     const std::uint64_t once = 1;
-    static_cast<void>(!write(descriptor_, &once, sizeof once));
+    static_cast<void>(!write(descriptor_.get(), &once, sizeof once));
   }
 
   std::vector<std::uint16_t> devices_;
   std::vector<std::string> bus_names_;
-  int descriptor_;
+  owned_descriptor descriptor_;
   std::atomic<std::uint64_t> count_{0};
   std::atomic<std::uint64_t> resets_{0};
   // These have a bit for each device.

@@ -1,6 +1,7 @@
 #include "dataplane/port/device/interface_facts.hh"
 
 #include "dataplane/base/bytes.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <algorithm>
 #include <array>
@@ -84,8 +85,8 @@ std::optional<interface_facts> facts_in(byte_view answer) {
 }  // namespace
 
 std::optional<interface_facts> facts_of_interface(const std::string& name) {
-  const int descriptor = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
-  if (descriptor < 0) return std::nullopt;
+  const owned_descriptor descriptor(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE));
+  if (!descriptor) return std::nullopt;
   link_request request{};
   request.header.nlmsg_len = sizeof(request);
   request.header.nlmsg_type = RTM_GETLINK;
@@ -96,22 +97,19 @@ std::optional<interface_facts> facts_of_interface(const std::string& name) {
   name.copy(request.name, IFNAMSIZ - 1);
 
   std::array<std::uint8_t, 32 * 1024> answer{};
-  ssize_t size = send(descriptor, &request, sizeof(request), 0);
-  if (size > 0) size = recv(descriptor, answer.data(), answer.size(), 0);
-  close(descriptor);
+  ssize_t size = send(descriptor.get(), &request, sizeof(request), 0);
+  if (size > 0) size = recv(descriptor.get(), answer.data(), answer.size(), 0);
   if (size <= 0) return std::nullopt;
   return facts_in({answer.data(), static_cast<std::size_t>(size)});
 }
 
 bool ask_ethtool(const std::string& name, void* command) {
-  const int descriptor = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (descriptor < 0) return false;
+  const owned_descriptor descriptor(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (!descriptor) return false;
   ifreq request{};
   name.copy(request.ifr_name, IFNAMSIZ - 1);
   request.ifr_data = static_cast<char*>(command);
-  const bool has_answered = ioctl(descriptor, SIOCETHTOOL, &request) == 0;
-  close(descriptor);
-  return has_answered;
+  return ioctl(descriptor.get(), SIOCETHTOOL, &request) == 0;
 }
 
 unsigned receive_queues_of(const std::string& name) {

@@ -35,37 +35,33 @@ sockaddr address_from(std::uint32_t host_order) {
 interface_setter::interface_setter(const std::string& interface)
     : interface_(interface), socket_(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)) {}
 
-interface_setter::~interface_setter() {
-  close(socket_);
-}
-
 bool interface_setter::set_mtu(std::uint32_t bytes) const {
   ifreq request = request_for(interface_);
   request.ifr_mtu = static_cast<int>(bytes);
-  return ioctl(socket_, SIOCSIFMTU, &request) == 0;
+  return ioctl(socket_.get(), SIOCSIFMTU, &request) == 0;
 }
 
 bool interface_setter::set_mac(const mac_address& mac) const {
   ifreq request = request_for(interface_);
   request.ifr_hwaddr.sa_family = ARPHRD_ETHER;
   std::memcpy(request.ifr_hwaddr.sa_data, mac.octets.data(), mac.octets.size());
-  return ioctl(socket_, SIOCSIFHWADDR, &request) == 0;
+  return ioctl(socket_.get(), SIOCSIFHWADDR, &request) == 0;
 }
 
 bool interface_setter::set_address(const interface_address& wanted) const {
   ifreq request = request_for(interface_);
   request.ifr_addr = address_from(wanted.address.v4());
-  if (ioctl(socket_, SIOCSIFADDR, &request) != 0) return false;
+  if (ioctl(socket_.get(), SIOCSIFADDR, &request) != 0) return false;
   const unsigned length = wanted.prefix_length;
   request.ifr_netmask = address_from(length == 0 ? 0 : ~std::uint32_t{0} << (32 - length));
-  return ioctl(socket_, SIOCSIFNETMASK, &request) == 0;
+  return ioctl(socket_.get(), SIOCSIFNETMASK, &request) == 0;
 }
 
 bool interface_setter::bring_up() const {
   ifreq request = request_for(interface_);
-  if (ioctl(socket_, SIOCGIFFLAGS, &request) != 0) return false;
+  if (ioctl(socket_.get(), SIOCGIFFLAGS, &request) != 0) return false;
   request.ifr_flags = static_cast<short>(request.ifr_flags | IFF_UP);
-  return ioctl(socket_, SIOCSIFFLAGS, &request) == 0;
+  return ioctl(socket_.get(), SIOCSIFFLAGS, &request) == 0;
 }
 
 bool interface_setter::add_default_route(const ip_address& gateway) const {
@@ -75,7 +71,7 @@ bool interface_setter::add_default_route(const ip_address& gateway) const {
   route.rt_gateway = address_from(gateway.v4());
   route.rt_flags = RTF_UP | RTF_GATEWAY;
   route.rt_dev = device.data();
-  return ioctl(socket_, SIOCADDRT, &route) == 0 || errno == EEXIST;
+  return ioctl(socket_.get(), SIOCADDRT, &route) == 0 || errno == EEXIST;
 }
 
 }  // namespace wirebird::port

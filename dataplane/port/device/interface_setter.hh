@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/address.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <cstdint>
 #include <string>
@@ -12,7 +13,6 @@ namespace wirebird::port {
 class interface_setter {
  public:
   explicit interface_setter(const std::string& interface);
-  ~interface_setter();
   interface_setter(const interface_setter&) = delete;
   interface_setter& operator=(const interface_setter&) = delete;
 
@@ -25,7 +25,7 @@ class interface_setter {
 
  private:
   std::string interface_;
-  int socket_;
+  owned_descriptor socket_;
 };
 
 }  // namespace wirebird::port

@@ -1,3 +1,4 @@
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/port/device/device_watch.hh"
 
 #include <array>
@@ -17,13 +18,12 @@ namespace {
 
 /// returns: a socket that hears of every change to an interface; -1 when there is none to be had.
 int listen_to_links() noexcept {
-  const int made = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+  owned_descriptor made(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));
   sockaddr_nl address{};
   address.nl_family = AF_NETLINK;
   address.nl_groups = RTMGRP_LINK;
-  if (made < 0 || bind(made, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
-    return made;
-  close(made);
+  if (!made || bind(made.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
+    return made.release();
   return -1;
 }
 
@@ -31,20 +31,17 @@ class interface_watch final : public device_watch {
  public:
   explicit interface_watch(const std::string& name) noexcept
       : descriptor_(listen_to_links()), index_(if_nametoindex(name.c_str())), gone_(index_ == 0) {}
-  ~interface_watch() override {
-    if (descriptor_ >= 0) close(descriptor_);
-  }
   interface_watch(const interface_watch&) = delete;
   interface_watch& operator=(const interface_watch&) = delete;
 
-  [[nodiscard]] int descriptor() const noexcept override { return descriptor_; }
+  [[nodiscard]] int descriptor() const noexcept override { return descriptor_.get(); }
 
   [[nodiscard]] bool is_gone() noexcept override {
     if (gone_) return true;
     // The kernel sends one notice a datagram; only its front matters here.
     alignas(nlmsghdr) std::array<std::uint8_t, 256> notice{};
     ssize_t size = 0;
-    while ((size = recv(descriptor_, notice.data(), notice.size(), 0)) > 0)
+    while ((size = recv(descriptor_.get(), notice.data(), notice.size(), 0)) > 0)
       if (says_deleted(notice, static_cast<std::size_t>(size))) return gone_ = true;
     if (errno != EAGAIN) gone_ = !exists();  // notices were lost, or there are none
     return gone_;
@@ -68,7 +65,7 @@ class interface_watch final : public device_watch {
     return if_indextoname(index_, name.data()) != nullptr;
   }
 
-  int descriptor_;
+  owned_descriptor descriptor_;
   unsigned index_;
   bool gone_;
 };

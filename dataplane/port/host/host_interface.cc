@@ -45,8 +45,4 @@ std::string host_interface::limit_mtu(std::uint32_t mtu_max) {
          std::to_string(mtu_max) + "; " + result + ". Add mtu=" + raised + " to --nic to use it";
 }
 
-host_interface::~host_interface() {
-  if (descriptor_ >= 0) close(descriptor_);
-}
-
 }  // namespace wirebird::port

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/result.hh"
 #include "dataplane/port/own_traffic.hh"
 
@@ -22,12 +23,11 @@ class host_interface {
                                                                     const mac_address&,
                                                                     std::uint32_t mtu,
                                                                     const own_traffic&);
-  ~host_interface();
   host_interface(const host_interface&) = delete;
   host_interface& operator=(const host_interface&) = delete;
 
   /// Reads and writes whole frames, one a call, and never waits.
-  [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
+  [[nodiscard]] int descriptor() const noexcept { return descriptor_.get(); }
 
   /// Lowers the interface's MTU again if a DHCP client or an operator has raised it above what the
   /// NIC can carry: the kernel's longer frames would be dropped, and its connections would hang.
@@ -39,7 +39,7 @@ class host_interface {
       : name_(std::move(name)), descriptor_(descriptor) {}
 
   std::string name_;
-  int descriptor_;
+  owned_descriptor descriptor_;
   std::uint32_t reported_mtu_ = 0;
 };
 

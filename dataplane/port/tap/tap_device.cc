@@ -63,15 +63,13 @@ result<std::unique_ptr<driver>> tap_device::attach(const nic_spec& spec,
   return {std::move(made)};
 }
 
-tap_device::~tap_device() {
-  for (const int descriptor : descriptors_) close(descriptor);
-}
+tap_device::~tap_device() = default;
 
 /// returns: why not, or an empty text.
 std::string tap_device::open_descriptor() {
   const int descriptor = open(tun_path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
   if (descriptor < 0) return why_not_open(errno);
-  descriptors_.push_back(descriptor);
+  descriptors_.emplace_back(descriptor);
   const bool existed = if_nametoindex(spec_.name.c_str()) != 0;
   ifreq request{};
   spec_.name.copy(request.ifr_name, IFNAMSIZ - 1);
@@ -91,8 +89,8 @@ std::string tap_device::start(pools frames, const rss_key&, eal_log&) {
   if (!set_up_interface(macs.kernels)) return why_not_attach(spec_.name, false, errno);
   memories_.resize(frames.size());
   for (std::size_t i = 0; i < frames.size(); ++i)
-    queues_.push_back(
-        std::make_unique<tap_queue>(descriptors_[i], *frames[i], memories_[i], spec_.offloads));
+    queues_.push_back(std::make_unique<tap_queue>(descriptors_[i].get(), *frames[i], memories_[i],
+                                                  spec_.offloads));
   drops_before_ = send_drops_of(spec_.name);
   facts_.mac = macs.ours;
   facts_.capabilities = {.verifies_checksums = spec_.offloads,
@@ -110,9 +108,10 @@ bool tap_device::set_up_interface(const mac_address& mac) const {
   const int header_bytes = sizeof(virtio_header);
   const unsigned long offloads = spec_.offloads ? TUN_F_CSUM | TUN_F_TSO4 | TUN_F_TSO6 : 0;
   const interface_setter interface(spec_.name);
-  return ioctl(descriptors_.front(), TUNSETVNETHDRSZ, &header_bytes) == 0 &&
-         ioctl(descriptors_.front(), TUNSETOFFLOAD, offloads) == 0 && interface.set_mac(mac) &&
-         (!spec_.mtu || interface.set_mtu(*spec_.mtu)) && interface.bring_up();
+  return ioctl(descriptors_.front().get(), TUNSETVNETHDRSZ, &header_bytes) == 0 &&
+         ioctl(descriptors_.front().get(), TUNSETOFFLOAD, offloads) == 0 &&
+         interface.set_mac(mac) && (!spec_.mtu || interface.set_mtu(*spec_.mtu)) &&
+         interface.bring_up();
 }
 
 device_losses tap_device::losses() const {

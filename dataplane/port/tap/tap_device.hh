@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/result.hh"
 #include "dataplane/port/driver.hh"
 #include "dataplane/port/nic_spec.hh"
@@ -41,7 +42,7 @@ class tap_device final : public driver {
   nic_spec spec_;
   std::vector<arena*> memories_;
   device_facts facts_;
-  std::vector<int> descriptors_;  ///< one for each queue
+  std::vector<owned_descriptor> descriptors_;  ///< one for each queue
   std::vector<std::unique_ptr<tap_queue>> queues_;
   std::uint64_t drops_before_ = 0;  ///< of the kernel's, when we opened the device
 };

@@ -74,16 +74,16 @@ int choose_copies(int descriptor, unsigned interface, const own_traffic& ours) {
 
 int arp_copies::share_memory() noexcept {
   constexpr int version = TPACKET_V2;
-  if (setsockopt(descriptor_, SOL_PACKET, PACKET_VERSION, &version, sizeof version) != 0)
+  if (setsockopt(descriptor_.get(), SOL_PACKET, PACKET_VERSION, &version, sizeof version) != 0)
     return errno;
   const tpacket_req wanted{.tp_block_size = copies_block_bytes,
                            .tp_block_nr = ring_bytes / copies_block_bytes,
                            .tp_frame_size = copy_bytes,
                            .tp_frame_nr = copies};
-  if (setsockopt(descriptor_, SOL_PACKET, PACKET_RX_RING, &wanted, sizeof wanted) != 0)
+  if (setsockopt(descriptor_.get(), SOL_PACKET, PACKET_RX_RING, &wanted, sizeof wanted) != 0)
     return errno;
   void* const mapped =
-      mmap(nullptr, ring_bytes, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor_, 0);
+      mmap(nullptr, ring_bytes, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor_.get(), 0);
   if (mapped == MAP_FAILED) return errno;
   ring_ = static_cast<std::uint8_t*>(mapped);
   return 0;
@@ -108,7 +108,6 @@ result<std::unique_ptr<arp_copies>> arp_copies::open(unsigned interface, const o
 
 arp_copies::~arp_copies() {
   if (ring_ != nullptr) munmap(ring_, ring_bytes);
-  if (descriptor_ >= 0) close(descriptor_);
 }
 
 std::size_t arp_copies::receive(std::span<frame> into, frame_pool& pool) noexcept {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/frame.hh"
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/result.hh"
 #include "dataplane/port/own_traffic.hh"
 
@@ -26,7 +27,7 @@ class arp_copies {
   arp_copies& operator=(const arp_copies&) = delete;
 
   /// Readable while a copy waits.
-  [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
+  [[nodiscard]] int descriptor() const noexcept { return descriptor_.get(); }
   /// Fills `into` from its front with frames of the pool. returns: how many; the rest of the copies
   /// waits.
   [[nodiscard]] std::size_t receive(std::span<frame> into, frame_pool& pool) noexcept;
@@ -36,7 +37,7 @@ class arp_copies {
   /// returns: errno, or 0.
   [[nodiscard]] int share_memory() noexcept;
 
-  int descriptor_;
+  owned_descriptor descriptor_;
   std::uint8_t* ring_ = nullptr;
   std::size_t next_ = 0;
 };

@@ -1,5 +1,6 @@
 #include "dataplane/port/xdp/xdp_claim.hh"
 
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/port/device/interface_facts.hh"
 #include "dataplane/port/xdp/xdp_rights.hh"
 
@@ -17,11 +18,8 @@ namespace {
 
 std::string why_no_sockets() {
   if (std::string missing = missing_xdp_capabilities(); !missing.empty()) return missing;
-  const int descriptor = socket(AF_XDP, SOCK_RAW | SOCK_CLOEXEC, 0);
-  if (descriptor >= 0) {
-    close(descriptor);
-    return {};
-  }
+  const owned_descriptor descriptor(socket(AF_XDP, SOCK_RAW | SOCK_CLOEXEC, 0));
+  if (descriptor) return {};
   if (errno == EAFNOSUPPORT)
     return "this kernel has no AF_XDP sockets (CONFIG_XDP_SOCKETS), or the service manager forbids "
            "them (systemd: add AF_XDP to RestrictAddressFamilies)";
@@ -41,18 +39,17 @@ bool is_held_by_a_reader(int descriptor, const sockaddr* address, socklen_t size
 /// Takes the name for this interface. returns: a descriptor, which holds it unless a process
 /// without rights does; or -1.
 int hold_name(unsigned interface_index) {
-  const int descriptor = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (descriptor < 0) return -1;
+  owned_descriptor descriptor(socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!descriptor) return -1;
   const std::string name = "wirebird-af_xdp-" + std::to_string(interface_index);
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   name.copy(address.sun_path + 1, sizeof(address.sun_path) - 2);  // a leading 0: abstract
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name.size());
   const auto* const at = reinterpret_cast<const sockaddr*>(&address);
-  if (bind(descriptor, at, size) == 0 ? listen(descriptor, SOMAXCONN) == 0
-                                      : !is_held_by_a_reader(descriptor, at, size))
-    return descriptor;
-  close(descriptor);
+  if (bind(descriptor.get(), at, size) == 0 ? listen(descriptor.get(), SOMAXCONN) == 0
+                                            : !is_held_by_a_reader(descriptor.get(), at, size))
+    return descriptor.release();
   return -1;
 }
 
@@ -91,10 +88,6 @@ result<std::unique_ptr<xdp_claim>> xdp_claim::take(const nic_spec& spec, unsigne
   if (std::string why = obstacle(spec, *facts, queues); !why.empty())
     return error_result(std::move(why));
   return {std::move(claim)};
-}
-
-xdp_claim::~xdp_claim() {
-  close(descriptor_);
 }
 
 }  // namespace wirebird::port

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/result.hh"
 #include "dataplane/port/nic_spec.hh"
 
@@ -17,14 +18,13 @@ class xdp_claim {
   /// Errors: no such interface, not up, no rights, no AF_XDP in this kernel, another process, an
   /// XDP program that is not ours, queues that nothing would read.
   [[nodiscard]] static result<std::unique_ptr<xdp_claim>> take(const nic_spec&, unsigned queues);
-  ~xdp_claim();
   xdp_claim(const xdp_claim&) = delete;
   xdp_claim& operator=(const xdp_claim&) = delete;
 
  private:
   explicit xdp_claim(int descriptor) noexcept : descriptor_(descriptor) {}
 
-  int descriptor_;
+  owned_descriptor descriptor_;
 };
 
 }  // namespace wirebird::port

@@ -1,5 +1,6 @@
 #include "dataplane/port/xdp/xdp_link.hh"
 
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/port/device/interface_facts.hh"
 #include "dataplane/port/xdp/bpf.hh"
 #include "dataplane/port/xdp/xdp_sockets.hh"
@@ -41,8 +42,8 @@ struct detach_request {
 };
 
 int detach(unsigned interface_index, std::uint32_t flags) {
-  const int descriptor = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
-  if (descriptor < 0) return errno;
+  const owned_descriptor descriptor(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE));
+  if (!descriptor) return errno;
   detach_request request{};
   request.header.nlmsg_len = sizeof(request);
   request.header.nlmsg_type = RTM_SETLINK;
@@ -55,10 +56,9 @@ int detach(unsigned interface_index, std::uint32_t flags) {
   request.flags_head = {RTA_LENGTH(sizeof(request.flags)), IFLA_XDP_FLAGS};
   request.flags = flags;
   std::array<std::uint8_t, 4096> answer{};
-  ssize_t size = send(descriptor, &request, sizeof(request), 0);
-  if (size > 0) size = recv(descriptor, answer.data(), answer.size(), 0);
+  ssize_t size = send(descriptor.get(), &request, sizeof(request), 0);
+  if (size > 0) size = recv(descriptor.get(), answer.data(), answer.size(), 0);
   const int error = size < 0 ? errno : 0;
-  close(descriptor);
   if (error != 0) return error;
   nlmsgerr result{};
   if (static_cast<std::size_t>(size) < NLMSG_LENGTH(sizeof(result.error))) return EPROTO;
@@ -91,10 +91,6 @@ result<std::unique_ptr<xdp_link>> xdp_link::take_over(const std::string& interfa
   if (link < 0)
     return failure(std::string("cannot tie our XDP program to it: ") + std::strerror(error));
   return {std::unique_ptr<xdp_link>(new xdp_link(std::move(program.value), link, native))};
-}
-
-xdp_link::~xdp_link() {
-  close(descriptor_);
 }
 
 }  // namespace wirebird::port

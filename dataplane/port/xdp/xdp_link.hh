@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/result.hh"
 #include "dataplane/port/xdp/xdp_program.hh"
 
@@ -21,7 +22,6 @@ class xdp_link {
   /// requires: DPDK has just put its program on the interface.
   [[nodiscard]] static result<std::unique_ptr<xdp_link>> take_over(const std::string& interface,
                                                                    const own_traffic&);
-  ~xdp_link();
   xdp_link(const xdp_link&) = delete;
   xdp_link& operator=(const xdp_link&) = delete;
 
@@ -34,7 +34,7 @@ class xdp_link {
       : program_(std::move(program)), descriptor_(descriptor), native_(native) {}
 
   std::unique_ptr<xdp_program> program_;
-  int descriptor_;
+  owned_descriptor descriptor_;
   bool native_;
 };
 

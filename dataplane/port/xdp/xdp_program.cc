@@ -229,10 +229,10 @@ int xdp_program::map_ports() noexcept {
   arguments.value_size = port_set::bytes;
   arguments.max_entries = 1;
   arguments.map_flags = BPF_F_MMAPABLE;
-  ports_map_ = bpf(BPF_MAP_CREATE, arguments);
-  if (ports_map_ < 0) return errno;
+  ports_map_.reset(bpf(BPF_MAP_CREATE, arguments));
+  if (!ports_map_) return errno;
   void* const mapped =
-      mmap(nullptr, port_set::bytes, PROT_READ | PROT_WRITE, MAP_SHARED, ports_map_, 0);
+      mmap(nullptr, port_set::bytes, PROT_READ | PROT_WRITE, MAP_SHARED, ports_map_.get(), 0);
   if (mapped == MAP_FAILED) return errno;
   ports_ = static_cast<std::uint8_t*>(mapped);
   return 0;
@@ -242,8 +242,8 @@ result<std::unique_ptr<xdp_program>> xdp_program::load(int sockets, const own_tr
   std::unique_ptr<xdp_program> made(new xdp_program);
   int error = made->map_ports();
   if (error == 0) {
-    made->program_ = load_text(text_for(sockets, made->ports_map_, wanted).finish());
-    if (made->program_ < 0) error = errno;
+    made->program_.reset(load_text(text_for(sockets, made->ports_map_.get(), wanted).finish()));
+    if (!made->program_) error = errno;
   }
   if (error == 0) return {std::move(made)};
   const std::string remedy = error == EACCES || error == EPERM ? verifier_remedy() : "";
@@ -253,8 +253,6 @@ result<std::unique_ptr<xdp_program>> xdp_program::load(int sockets, const own_tr
 
 xdp_program::~xdp_program() {
   if (ports_ != nullptr) munmap(ports_, port_set::bytes);
-  if (ports_map_ >= 0) close(ports_map_);
-  if (program_ >= 0) close(program_);
 }
 
 }  // namespace wirebird::port

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/result.hh"
 #include "dataplane/port/host/port_set.hh"
 #include "dataplane/port/own_traffic.hh"
@@ -23,7 +24,7 @@ class xdp_program {
   xdp_program(const xdp_program&) = delete;
   xdp_program& operator=(const xdp_program&) = delete;
 
-  [[nodiscard]] int descriptor() const noexcept { return program_; }
+  [[nodiscard]] int descriptor() const noexcept { return program_.get(); }
   /// The TCP ports that are ours, shared with the program. To change it needs no rights.
   [[nodiscard]] port_set ports() const noexcept { return port_set(ports_); }
 
@@ -31,8 +32,8 @@ class xdp_program {
   xdp_program() noexcept = default;
   [[nodiscard]] int map_ports() noexcept;
 
-  int program_ = -1;
-  int ports_map_ = -1;
+  owned_descriptor program_;
+  owned_descriptor ports_map_;
   std::uint8_t* ports_ = nullptr;  ///< memory of the map
 };
 

@@ -1,6 +1,7 @@
 #include "control/commands/host/interface/ethtool.hh"
 
 #include "control/commands/host/interface/netlink.hh"
+#include "dataplane/base/owned_descriptor.hh"
 
 #include <array>
 #include <cerrno>
@@ -25,9 +26,8 @@ int call_driver(const std::string& interface, std::string& request) {
   ifreq call{};
   interface.copy(call.ifr_name, IFNAMSIZ - 1);
   call.ifr_data = request.data();
-  const int any_socket = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  const int error = ioctl(any_socket, SIOCETHTOOL, &call) < 0 ? errno : 0;
-  close(any_socket);
+  const owned_descriptor any_socket(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  const int error = ioctl(any_socket.get(), SIOCETHTOOL, &call) < 0 ? errno : 0;
   return error;
 }
 

@@ -70,16 +70,12 @@ std::string value_in(std::string_view attributes, int type) {
 route_socket::route_socket()
     : socket_(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE)) {}
 
-route_socket::~route_socket() {
-  close(socket_);
-}
-
 int route_socket::ask(const link_message& request, int flags, link_messages& answers) const {
   const std::string sent = with_header(request, NLM_F_REQUEST | flags);
-  if (send(socket_, sent.data(), sent.size(), 0) < 0) return errno;
+  if (send(socket_.get(), sent.data(), sent.size(), 0) < 0) return errno;
   std::string buffer(std::size_t{1} << 16, '\0');
   for (;;) {
-    const ssize_t size = recv(socket_, buffer.data(), buffer.size(), 0);
+    const ssize_t size = recv(socket_.get(), buffer.data(), buffer.size(), 0);
     if (size < 0) return errno;
     for (link_message& answer : messages_in({buffer.data(), static_cast<std::size_t>(size)})) {
       if (answer.type == NLMSG_DONE || answer.type == NLMSG_ERROR)

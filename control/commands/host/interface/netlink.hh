@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/base/owned_descriptor.hh"
+
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
@@ -80,7 +82,6 @@ template <typename Header>
 class route_socket {
  public:
   route_socket();
-  ~route_socket();
   route_socket(const route_socket&) = delete;
   route_socket& operator=(const route_socket&) = delete;
 
@@ -100,7 +101,7 @@ class route_socket {
   }
 
  private:
-  int socket_;
+  owned_descriptor socket_;
 };
 
 }  // namespace wirebird::commands::host
