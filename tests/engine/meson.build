@@ -1,7 +1,8 @@
 # `jetstream` and `mqtt`, with real releases of nats-server as the storage engine.
 engine_environment = pages_environment
 engine_programs = [wirebird_exe, control_exe]
-engine_scripts = ['start', 'store', 'accounts', 'mqtt', 'mqtt_rates', 'sites', 'settled']
+engine_scripts = ['start', 'store', 'accounts', 'mqtt', 'mqtt_rates', 'sites', 'settled',
+  'server_object']
 if have_port
   engine_environment.set('WIREBIRD_HAVE_PORT', 'yes')
 endif
