@@ -78,7 +78,10 @@ stream::handler* broker::on_internal(stream::connection& connection, std::string
 
 bool broker::receive(instant now) {
   state_->stalls.note(now);
-  if (state_->recent != nullptr) state_->recent->set_time(now);
+  if (state_->recent != nullptr) {  // it has gateways
+    state_->recent->set_time(now);
+    state_->bridge.latency().subscribe_to_reports();
+  }
   state_->make_room_for_replies(now);
   state_->weigh_output();
   const bool judged = state_->logins.receive(now);

@@ -64,6 +64,10 @@ inline constexpr class_set all_classes = 0xff;
 /// offered its own is part of a loop.
 inline constexpr std::string_view loop_detection_prefix = "$LDS.";
 
+/// An origin counts only within one account. What a leaf node wants from another account through a
+/// stream import has this origin, which no message has. nats-server uses the same name on routes.
+inline constexpr std::string_view no_origin = "_";
+
 /// The link that a message came from.
 struct link_source {
   [[nodiscard]] link_class of() const noexcept { return static_cast<link_class>(text.front()); }

@@ -54,6 +54,7 @@ bool account_bridge::publish(publication& message, match_result& targets,
 void account_bridge::import_from_link(const publication& message, const match_result& targets,
                                       const session_summary& link, instant now) {
   passage way{*message.from.account, &link, waiter::connection, now};
+  way.link = message.from.link;
   // The storage engine has the system account's imports itself, and has applied them already.
   const auto is_applied = [&link](const service_target& service) {
     return link.link == link_class::inner &&
@@ -120,6 +121,7 @@ std::optional<message_set> account_bridge::forward(const publication& message,
 
   publication request = step->builder.finish(message);
   request.from.account = &state_.tenants[service.exporter];
+  request.from.link = source_in(service.exporter, way);
   request.from.trace = trace;
   request.from.is_imported = true;
   request.from.has_responder = message.from.has_responder || !reports;
@@ -133,6 +135,19 @@ std::optional<message_set> account_bridge::forward(const publication& message,
       abandon(*mapping, way.now);
   }
   return taken;
+}
+
+const link_source* account_bridge::source_in(account_id exporter, const passage& way) {
+  if (way.link == nullptr || !is_leaf_connection(way.link->of())) return nullptr;
+  if (exporter == way.origin.id) return way.link;
+  // The leaf node has not seen it in the exporter's account, so it may go there.
+  if (way.link->of() == link_class::leaf) return nullptr;
+  // The hub sends it to every server of this cluster, and each one applies the import.
+  if (!state_.names.cluster.empty()) return way.link;
+  // A server without a cluster has the only copy, and may pass it to another hub.
+  lone_source_ = *way.link;
+  lone_source_.text.front() = static_cast<char>(link_class::leaf);
+  return &lone_source_;
 }
 
 std::string_view account_bridge::exported_subject(const publication& message,

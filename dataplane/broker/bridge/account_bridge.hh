@@ -71,9 +71,10 @@ class account_bridge {
     const session_summary* client;  ///< null: it came from another worker or server
     waiter waits;
     instant now;
-    std::size_t depth = 0;     ///< imports between the origin and the present account
-    std::size_t forwards = 0;  ///< in all branches
-    bool is_response = false;  ///< no service import applies to it
+    std::size_t depth = 0;              ///< imports between the origin and the present account
+    std::size_t forwards = 0;           ///< in all branches
+    bool is_response = false;           ///< no service import applies to it
+    const link_source* link = nullptr;  ///< that a request came from
   };
   /// What one step of a passage needs while the following steps run.
   struct level {
@@ -91,6 +92,8 @@ class account_bridge {
   /// returns: the subject after the import and the exporter's mappings; empty to drop the request.
   [[nodiscard]] std::string_view exported_subject(const publication&, const service_target&,
                                                   bool maps);
+  /// returns: the link that a request counts as coming from in the exporter's account.
+  [[nodiscard]] const link_source* source_in(account_id exporter, const passage&);
   /// Sets info_ to the value of `Nats-Request-Info`.
   void describe(const publication&, const service_target&, const passage&);
   /// Adds one request to the builder. returns: false if it has to be dropped.
@@ -123,6 +126,7 @@ class account_bridge {
   latency_tracker latency_;
   reply_mappings replies_;
   std::array<std::unique_ptr<level>, import_depth_max> levels_;
+  link_source lone_source_;  ///< see source_in()
   // For reuse; each is valid only until the next copy is published.
   std::string subject_;
   std::string reply_;

@@ -81,6 +81,7 @@ bool account_bridge::return_response(const publication& responses, std::size_t i
   }
   publication response = step->builder.finish(responses);
   response.from.account = &requester;
+  response.from.link = nullptr;  // only this server has the mapping, so it may go anywhere
   response.from.trace = nullptr;
   response.from.is_imported = true;
   response.from.has_responder = true;
@@ -97,7 +98,7 @@ void account_bridge::take_latency_reports(const publication& reports, instant no
   for (std::size_t i = 0; i < reports.run.size(); ++i) {
     std::string reply;
     auto half = latency_tracker::read_report(payload_of(reports, i, old_headers_), reply);
-    reply_mapping* const mapping = half ? replies_.find(reply) : nullptr;
+    reply_mapping* const mapping = half ? replies_.find(protocol::bare_reply(reply)) : nullptr;
     if (mapping == nullptr || mapping->sample == nullptr) continue;
     mapping->sample->responder = std::move(half);
     complete(*mapping, now);

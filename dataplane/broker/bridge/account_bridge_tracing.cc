@@ -28,7 +28,8 @@ std::string account_bridge::headers_for_exporter(const publication& message, std
   replies_.renew(*mapping, way.now);
   std::string subject;
   replies_.append_subject(subject, *mapping);
-  if (state_.names.cluster.empty()) replies_.close(*mapping);  // no other server can answer
+  const bool is_alone = state_.names.cluster.empty() && state_.linked.empty();
+  if (is_alone) replies_.close(*mapping);  // no other server can answer
   return protocol::with_header(block, protocol::trace_destination_header, subject);
 }
 

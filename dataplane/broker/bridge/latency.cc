@@ -5,6 +5,7 @@
 #include "dataplane/broker/limits.hh"
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
+#include "protocol/route/gateway.hh"
 
 #include <algorithm>
 #include <array>
@@ -69,6 +70,12 @@ std::string latency_tracker::time_of(instant at) const {
   return rfc3339_time(at.time_since_epoch() + state_.rules.wall_clock_offset);
 }
 
+void latency_tracker::subscribe_to_reports() {
+  if (has_interest_ || !state_.tenants.has_system()) return;
+  has_interest_ = true;
+  state_.interest.add_own_interest(report_subject_, state_.tenants.system().id);
+}
+
 std::unique_ptr<latency_sample> latency_tracker::begin(const service_target& service,
                                                        const session_summary& requester,
                                                        std::string_view headers, instant now) {
@@ -78,8 +85,7 @@ std::unique_ptr<latency_sample> latency_tracker::begin(const service_target& ser
     return nullptr;
   std::string sampled = tracking->sampling == 0 ? sampled_trace_headers(headers) : std::string();
   if (sampled.empty() && !state_.choices.chance(tracking->sampling, 100)) return nullptr;
-  if (!std::exchange(has_interest_, true))
-    state_.interest.add_own_interest(report_subject_, state_.tenants.system().id);
+  subscribe_to_reports();
   auto made = std::make_unique<latency_sample>();
   made->exporter = &state_.tenants[service.exporter];
   made->subject = tracking->subject;
@@ -140,13 +146,14 @@ bool latency_tracker::is_tracked_reply(std::string_view subject) noexcept {
 
 void latency_tracker::note_arrivals(const publication& requests, instant now) {
   for (std::size_t i = 0; i < requests.run.size(); ++i) {
-    if (!is_tracked_reply(requests.run.reply(i))) continue;
+    const std::string_view reply = protocol::bare_reply(requests.run.reply(i));
+    if (!is_tracked_reply(reply)) continue;
     arrivals& known = arrivals_[requests.from.account->id];
     if (known.order.size() == tracked_arrivals_max) {
       known.by_hash.erase(known.order.front());
       known.order.pop_front();
     }
-    known.order.push_back(state_.interest.hash()(requests.run.reply(i)));
+    known.order.push_back(state_.interest.hash()(reply));
     known.by_hash.emplace(known.order.back(), now);
   }
 }

@@ -56,6 +56,10 @@ class latency_tracker {
   latency_tracker(broker_state&, std::string_view worker_name);
 
   // The requester's side.
+  /// Announces the interest in report_subject(), once. On a route it is early enough in front of
+  /// the first request, but between clusters it takes another connection, so it must not wait for
+  /// that.
+  void subscribe_to_reports();
   /// returns: null if this request is not sampled. `headers`: its header block.
   [[nodiscard]] std::unique_ptr<latency_sample> begin(const service_target&,
                                                       const session_summary& requester,

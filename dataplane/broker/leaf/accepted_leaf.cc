@@ -48,6 +48,11 @@ protocol::leaf_info accepted_leaf::own_info() const {
   info.jetstream = own.has_jetstream;
   info.client_id = id();
   info.cluster = own_cluster();
+  // As in its CONNECT. Without a name, nats-server sends messages for queue groups back here.
+  if (info.cluster.empty() && !own.remotes.empty()) {
+    info.cluster = self.server_name;
+    std::ranges::replace(info.cluster, ' ', '_');
+  }
   info.domain = own.domain;
   info.compression = "off";
   info.info_on_connect = true;

@@ -1,6 +1,5 @@
 #include "dataplane/broker/leaf/leaf_session.hh"
 
-#include "dataplane/broker/bridge/reply_mappings.hh"
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/leaf/leaves.hh"
@@ -23,14 +22,6 @@ std::string origin_named(std::string_view name) {
   return origin;
 }
 
-/// It is the same on all workers, and differs between servers and accounts.
-std::string loop_subject(std::string_view server_id, const account_state& account) {
-  constexpr std::size_t letters = 10;
-  const std::string text = std::string(server_id).append(" ").append(account.name);
-  return std::string(loop_detection_prefix) + token_of(siphash({1, 0}, as_bytes(text)), letters) +
-         token_of(siphash({2, 0}, as_bytes(text)), letters);
-}
-
 }  // namespace
 
 leaf_session::leaf_session(leaves& all, client_state& shared, links& shared_links,
@@ -38,7 +29,8 @@ leaf_session::leaf_session(leaves& all, client_state& shared, links& shared_link
     : link_session(shared_links, shared, connection, of, shared.ids.next_client_id(), now),
       leaves_(all),
       server_(shared),
-      start_(now) {
+      start_(now),
+      loops_(shared, *this) {
   speak_as_leaf();
   terms_.is_websocket = connection.websocket() != nullptr;
   output_form_.filter = &permissions_;
@@ -110,12 +102,13 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
   set_border(account, peer.domain);
   input_.set_limits(all_links().limits());
   std::string origin = origin_named(peer.cluster.empty() ? peer.name : peer.cluster);
-  if (origin.empty()) origin = "leaf" + std::to_string(id());
+  if (origin.empty() || origin == no_origin) origin = "leaf" + std::to_string(id());
   static_cast<void>(
       register_link({.origin = origin, .account = &account, .is_isolated = peer.is_isolated}));
   ++account.leaf_nodes;
   leaves_.on_joined();
-  write("LS+ " + loop_subject(server_.identity->server_id, account) + "\r\n");
+  loops_.start(server_.identity->server_id, account, now);
+  write("LS+ " + loops_.own_subject() + "\r\n");
   keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
   state_.events.on_account_client(describe(), nullptr, now);
 }
@@ -145,6 +138,7 @@ void leaf_session::on_protocol_error(protocol::protocol_error error, instant now
 }
 
 void leaf_session::on_closed(std::string_view /*reason*/) {
+  loops_.stop();
   if (account_state* const account = only_account()) {
     --account->leaf_nodes;
     state_.leaf_subscriptions -= wanted();
@@ -166,9 +160,22 @@ void leaf_session::on_work() noexcept {
   leaves_.wake(*this);
 }
 
-bool leaf_session::is_own_loop_subject(std::string_view subject) const {
-  return subject.starts_with(loop_detection_prefix) &&
-         subject == loop_subject(server_.identity->server_id, *only_account());
+void leaf_session::on_loop(instant now) {
+  state_.counts.leaf_loops.add();
+  refuse("Loop detected for leafnode account=" + quoted(only_account()->name) +
+             ". Delaying attempt to reconnect for 30s",
+         now, "Loop detected");
+}
+
+void leaf_session::on_loop_subject_released(std::string_view subject, instant now) {
+  protocol::route_subscribe_op op;
+  op.subject = subject;
+  if (is_open()) on_subscribe(op, now);
+}
+
+void leaf_session::on_unsubscribe(const protocol::route_unsubscribe_op& op, instant now) {
+  if (op.queue.empty()) loops_.on_unsubscribe(op.subject);
+  link_session::on_unsubscribe(op, now);
 }
 
 /// nats-server sends these subjects whatever the allow lists say, so they close no connection.
@@ -182,12 +189,7 @@ bool leaf_session::report_if_mqtt(std::string_view subject) {
 }
 
 void leaf_session::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
-  if (is_own_loop_subject(op.subject)) {
-    state_.counts.leaf_loops.add();
-    return refuse("Loop detected for leafnode account=" + quoted(only_account()->name) +
-                      ". Delaying attempt to reconnect for 30s",
-                  now, "Loop detected");
-  }
+  if (op.queue.empty() && !loops_.on_subscribe(op.subject, now)) return;
   const leaf_permissions::verdict verdict = permissions_.takes_interest(op.subject, op.queue);
   if (verdict != leaf_permissions::verdict::passes && report_if_mqtt(op.subject)) return;
   switch (verdict) {

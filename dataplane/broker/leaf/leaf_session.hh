@@ -4,6 +4,7 @@
 #include "dataplane/broker/client/client_state.hh"
 #include "dataplane/broker/leaf/leaf_permissions.hh"
 #include "dataplane/broker/leaf/leaf_rules.hh"
+#include "dataplane/broker/leaf/loop_detector.hh"
 #include "dataplane/broker/link/link_session.hh"
 
 #include <cstddef>
@@ -18,7 +19,7 @@ struct busy_leaf_tag;
 
 /// One leaf connection: what is the same at both of its ends once the handshake is over. It joins
 /// one account here to one account of the peer. The worker's `leaves` owns it, on its thread.
-class leaf_session : public link_session, public list_hook<busy_leaf_tag> {
+class leaf_session : public link_session, public list_hook<busy_leaf_tag>, private loop_listener {
  public:
   // stream::handler and subscriber.
   void on_ended(stream::end_reason, instant now) final;
@@ -73,11 +74,14 @@ class leaf_session : public link_session, public list_hook<busy_leaf_tag> {
   void append_interest_line(std::string& lines, std::string_view account,
                             const announcement&) const final;
   void set_border(const account_state&, std::string_view peer_domain);
-  [[nodiscard]] bool is_own_loop_subject(std::string_view subject) const;
+  void on_unsubscribe(const protocol::route_unsubscribe_op&, instant now) final;
+  void on_loop(instant now) final;
+  void on_loop_subject_released(std::string_view subject, instant now) final;
   /// Logs the first subject of MQTT that does not pass. returns: whether this is such a subject.
   bool report_if_mqtt(std::string_view subject);
 
   instant start_;
+  loop_detector loops_;
   bool has_reported_mqtt_ = false;
 };
 

@@ -30,6 +30,14 @@ class_set shown_for(const interest_view& view, subject_role role) noexcept {
   return is_account_edge(view.of) ? view.shown & classes(fixed, hub, leaf) : 0;
 }
 
+/// returns: the classes in which interest with the peer's origin is the peer's own. A cluster that
+/// is both a hub and a leaf node of this one forms a loop, and must get its subject back.
+class_set own_side_of(const interest_view& view, subject_role role) noexcept {
+  using enum link_class;
+  if (role != subject_role::loop_detection || !is_leaf_connection(view.of)) return all_classes;
+  return view.of == hub ? classes(hub) : classes(leaf, routed_leaf);
+}
+
 /// A route without `lnocu` cannot keep origins apart. A subject for loop detection has only one.
 bool names_origins(const interest_view& view, subject_role role) noexcept {
   return view.of == link_class::route &&
@@ -47,17 +55,22 @@ std::uint32_t weight_for(const interest_view& view, std::string_view queue,
       std::min(members, takes_weights(view, queue) ? announced_weight_max : 1));
 }
 
-/// Whether so many origins of the changed class hold this plain interest that no link can notice
+/// Whether so many peers of the changed class hold this plain interest that no link can notice
 /// the change. That saves counting thousands of leaf nodes for each one that comes or goes.
 bool is_saturated(const subject_table& table, const share_change& changed) {
   if (!changed.queue.empty() || changed.origin == 0) return false;
   const queue_group* const group = table.find_group(changed.subject, {});
   if (group == nullptr) return false;
   std::uint64_t first = 0;
+  std::uint64_t alike = 0;
   for (const subscription* const entry : group->remotes.items()) {
     const link_peer& peer = peer_of(*entry);
-    if (peer.of != changed.of || peer.origin == changed.origin || peer.origin == first) continue;
-    if (std::exchange(first, peer.origin) != 0) return true;
+    if (peer.of != changed.of) continue;
+    if (peer.origin == changed.origin) {
+      if (++alike > changed.after) return true;
+    } else if (peer.origin != first && std::exchange(first, peer.origin) != 0) {
+      return true;
+    }
   }
   return false;
 }
@@ -128,14 +141,17 @@ void announcer::tell(const audience& to, const share_change& changed, bool& is_c
   for (const interest_view& view : to.views) {
     class_set shown = shown_for(view, role);
     if (names_origins(view, role)) shown &= static_cast<class_set>(~classes(link_class::leaf));
-    if (!contains(shown, changed.of) || changed.origin == view.origin) continue;
+    const class_set own_side = own_side_of(view, role);
+    if (!contains(shown, changed.of) ||
+        (changed.origin == view.origin && contains(own_side, changed.of)))
+      continue;
     std::uint64_t after = changed.after;
     if (view.of != link_class::route || !state_.linked.empty()) {
       if (!std::exchange(is_counted, true)) {
         tally_.count(state_.interest.table(), changed.subject, changed.queue);
         if (changed.of == link_class::none) tally_.set_clients(changed.after);
       }
-      after = tally_.members(shown, view.origin);
+      after = tally_.members(shown, view.origin, own_side);
     }
     const std::uint64_t before = after - changed.after + changed.before;
     if (takes_weights(view, changed.queue) || (after > 0) != (before > 0))
@@ -182,7 +198,7 @@ void announcer::send_tally(link_session& link, std::string_view table_subject,
     for (const interest_tally::share& each : tally_.shares())
       if (each.of == link_class::leaf) send(each.members, each.origin_name);
   }
-  send(tally_.members(shown, view.origin), {});
+  send(tally_.members(shown, view.origin, own_side_of(view, role)), {});
 }
 
 template <typename ForEachLink>

@@ -55,12 +55,13 @@ void interest_tally::add_links(const queue_group& group) {
   shares_.erase(last + 1, shares_.end());
 }
 
-std::uint64_t interest_tally::members(class_set shown, std::uint64_t left_out) const noexcept {
+std::uint64_t interest_tally::members(class_set shown, std::uint64_t left_out,
+                                      class_set among) const noexcept {
   std::uint64_t sum = 0;
   for (std::size_t i = 0; i < link_classes; ++i)
     if (contains(shown, static_cast<link_class>(i))) sum += totals_[i];
   for (const share& own : std::ranges::equal_range(shares_, left_out, {}, &share::origin))
-    if (contains(shown, own.of)) sum -= own.members;
+    if (contains(shown, own.of) && contains(among, own.of)) sum -= own.members;
   return sum;
 }
 

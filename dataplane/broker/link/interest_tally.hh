@@ -29,8 +29,9 @@ class interest_tally {
   void count(const subject_table&, std::string_view subject, std::string_view queue);
   void set_clients(std::uint64_t members) noexcept { totals_.front() = members; }
 
-  /// returns: the members of these classes, without those of one origin.
-  [[nodiscard]] std::uint64_t members(class_set, std::uint64_t left_out) const noexcept;
+  /// returns: the members of these classes, without those of one origin in the classes `among`.
+  [[nodiscard]] std::uint64_t members(class_set, std::uint64_t left_out,
+                                      class_set among) const noexcept;
   /// Link interest: one share for each origin and class.
   [[nodiscard]] std::span<const share> shares() const noexcept { return shares_; }
 

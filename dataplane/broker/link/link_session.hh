@@ -141,6 +141,7 @@ class link_session : public publisher,
                                     const announcement&) const = 0;
   /// A valid RS+ has come. The default applies it.
   virtual void on_subscribe(const protocol::route_subscribe_op&, instant now);
+  virtual void on_unsubscribe(const protocol::route_unsubscribe_op&, instant now);
   /// The first list of interest is complete.
   virtual void on_interest_sent(instant /*now*/) {}
 
@@ -191,7 +192,6 @@ class link_session : public publisher,
   /// returns: whether the peer is registered. If not, the link is closed.
   [[nodiscard]] bool expects_registered(instant now);
   void take_subscribe(const protocol::route_subscribe_op&, instant now);
-  void on_unsubscribe(const protocol::route_unsubscribe_op&, instant now);
   /// Applies one line of interest. `origin`: empty for the peer's own clients.
   void on_interest_line(std::string_view account, std::string_view origin, const interest_change&);
   /// After each change: the peer waits if it may cause no more of them now, because other workers

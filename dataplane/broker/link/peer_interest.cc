@@ -84,20 +84,23 @@ void peer_interest::change_import(account_state& importer, const stream_source& 
                                   std::string_view subject, std::string_view queue,
                                   std::uint32_t step) {
   const accounts::import_rule& rule = *source.rule;
-  if (!protocol::overlap(subject, rule.local())) return;
+  if (subject.starts_with(loop_detection_prefix) || !protocol::overlap(subject, rule.local()))
+    return;
   const std::string exported =
       rule.to_importer.sources_of(protocol::intersection(subject, rule.local()));
   // No message can have a longer subject, and a peer would close the link for such a line.
   if (exported.empty() || exported.size() + queue.size() > control_line_bytes_max) return;
+  const bool loses_origin = is_leaf_connection(own_->of) && source.exporter != importer.id;
   link_peer*& peer = imports_[&rule];
   if (peer == nullptr)
-    peer = &state_.linked.add({.link = own_->link,
-                               .of = own_->of,
-                               .is_import = true,
-                               .origin_name = own_->origin_name,
-                               .output = own_->output,
-                               .rule = source.rule,
-                               .importer = &importer});
+    peer = &state_.linked.add(
+        {.link = own_->link,
+         .of = own_->of,
+         .is_import = true,
+         .origin_name = loses_origin ? std::string(no_origin) : own_->origin_name,
+         .output = own_->output,
+         .rule = source.rule,
+         .importer = &importer});
   std::string buffer;
   const std::string_view key = table_subject(exported, source.exporter, buffer);
   state_.linked.set(*peer, {key, queue, state_.linked.members(*peer, key, queue) + step});

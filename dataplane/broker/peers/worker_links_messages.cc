@@ -274,14 +274,21 @@ bool worker_links::pass_on(publication& message, const crossing::message& arrive
   const message_origin from{arrived.origin_worker, arrived.origin, arrived.tried | bit(self()),
                             arrived.question};
   another_.clear();
+  const match_ref targets = state_.interest.match(message.run.subject(), arrived.account);
+  const subscription* const chosen =
+      choose_untried(targets->group_named(group), from.tried, state_.choices);
   if (!is_from_here) {
+    // This worker will not be asked again, so its links get their turn if no member is nearer.
+    const bool is_from_hub =
+        message.from.link != nullptr && message.from.link->of() == link_class::hub;
+    if (chosen == nullptr && (is_from_hub || targets->group_named(group).cluster().empty()) &&
+        state_.fanouts.pass_to_links(
+            message, group, {from.worker, from.client, ~std::uint64_t{0}, from.question}, now))
+      return true;
     // The publisher's worker decides: only it can tell when all workers have answered.
     static_cast<void>(another_.choose({subscriber_kind::worker, arrived.origin_worker}, group));
     return send(message, another_, from);
   }
-  const match_ref targets = state_.interest.match(message.run.subject(), arrived.account);
-  const subscription* const chosen =
-      choose_untried(targets->group_named(group), from.tried, state_.choices);
   if (chosen == nullptr)
     return state_.fanouts.pass_to_cluster(message, group, now) ||
            state_.fanouts.pass_to_links(message, group, from, now);

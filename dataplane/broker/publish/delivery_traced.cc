@@ -61,11 +61,33 @@ message_set delivery::deliver_traced(subscription& found) {
   return is_taken ? all_ : 0;
 }
 
+message_set route_delivery::to_with_header(const target& at, bool plain,
+                                           std::span<const chosen_group> groups, std::string& names,
+                                           std::string_view header, std::string_view value) {
+  std::string pieces;
+  run_builder builder(flow_);
+  builder.begin(message_.run.subject());
+  if (!builder.add(message_, 0, message_.run.reply(0),
+                   protocol::with_header(headers_of(message_, 0, pieces), header, value))) {
+    at.link.connection->on_delivery_failed(now_);
+    return 0;
+  }
+  publication copy = builder.finish(message_);
+  copy.from.trace = nullptr;
+  return route_delivery(flow_, copy, 1, now_).to(at, plain, groups, names);
+}
+
 message_set route_delivery::to_traced(const target& at, bool plain,
                                       std::span<const chosen_group> groups, std::string& names) {
   message_trace& trace = *message_.from.trace;
   if (at.link.connection == nullptr) return 0;
-  subscriber& route = *at.link.connection;
+  if (&at.account != message_.from.account) trace.add_stream_export(at.account.name, at.subject);
+  if (at.ends_trace) {
+    if (trace.is_trace_only()) return first_messages(1);
+    return to_with_header(at, plain, groups, names, protocol::trace_destination_header,
+                          protocol::trace_disabled);
+  }
+  const subscriber& route = *at.link.connection;
   const std::string hop = trace.next_hop();
   const bool can_trace = route.terms().traces && route.terms().headers;
   const auto note = [&](std::string_view error) {
@@ -75,19 +97,8 @@ message_set route_delivery::to_traced(const target& at, bool plain,
     note("Not delivered because remote does not support message tracing");
     return 0;
   }
-  std::string pieces;
-  run_builder builder(flow_);
-  builder.begin(message_.run.subject());
-  if (!builder.add(message_, 0, message_.run.reply(0),
-                   protocol::with_header(headers_of(message_, 0, pieces),
-                                         protocol::trace_hop_header, hop))) {
-    route.on_delivery_failed(now_);
-    note(egress_closed);
-    return 0;
-  }
-  publication copy = builder.finish(message_);
-  copy.from.trace = nullptr;
-  const message_set taken = route_delivery(flow_, copy, 1, now_).to(at, plain, groups, names);
+  const message_set taken =
+      to_with_header(at, plain, groups, names, protocol::trace_hop_header, hop);
   if (taken == 0)
     note(egress_closed);
   else

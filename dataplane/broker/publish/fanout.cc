@@ -90,7 +90,13 @@ message_set fanout::publish_copy(publication& message, match_result& targets, wa
     return all;
   }
   cursor at{&targets, targets.steps(), waits};
-  remote_.set_plain(targets);
+  if (contains(receivers_of(message), link_class::route)) {
+    remote_.set_plain(targets);
+  } else {
+    remote_.set_plain_without_routes(targets);
+    at.steps = targets.plain().size();
+    at.taken = serve_from_link(message, targets, std::nullopt, now);
+  }
   return run_in_order(at, message, now) ? at.taken : all;
 }
 

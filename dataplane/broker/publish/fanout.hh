@@ -182,8 +182,9 @@ class fanout {
   /// Routes of this worker that get messages, a bit each.
   [[nodiscard]] std::uint64_t open_routes() const noexcept;
   /// Delivers each message from a link to one member of each group in `queues`, or of all groups.
-  void serve_from_link(publication&, const match_result&, std::optional<std::string_view> queues,
-                       instant now);
+  /// returns: the messages that have found a member.
+  message_set serve_from_link(publication&, const match_result&,
+                              std::optional<std::string_view> queues, instant now);
   void pass_one_to_cluster(publication&, std::size_t index, std::string_view group, instant now);
   /// Sends it to routes of this worker and takes them out of the targets. returns: the messages
   /// that one of them has got.

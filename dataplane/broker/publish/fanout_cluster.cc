@@ -40,17 +40,15 @@ void fanout::publish_from_link(publication& message, std::optional<std::string_v
   if (is_for_plain && contains(receivers_of(message), link_class::route)) {
     remote_.set_plain(*targets);
   } else if (is_for_plain) {
-    remote_.add_plain(targets->workers());
-    remote_.add_cluster(0, targets->leaf_workers());
-    remote_.set_links_left(targets->links().size());
+    remote_.set_plain_without_routes(*targets);
   }
   if (is_for_groups) serve_from_link(message, *targets, queues, now);
   cursor at{&*targets, is_for_plain ? targets->plain().size() : 0};
   run_in_order(at, message, now);
 }
 
-void fanout::serve_from_link(publication& message, const match_result& targets,
-                             std::optional<std::string_view> queues, instant now) {
+message_set fanout::serve_from_link(publication& message, const match_result& targets,
+                                    std::optional<std::string_view> queues, instant now) {
   // All groups are looked up first: a member that takes its last message ends, maybe with its
   // group.
   named_.clear();
@@ -68,6 +66,7 @@ void fanout::serve_from_link(publication& message, const match_result& targets,
   budget_ -= std::min(budget_, named_.size() * message.run.size());
   const bool with_routes = contains(receivers_of(message), link_class::route);
   delivery next(state_, message, 1, false, now);
+  message_set taken = 0;
   for (const named_group& each : named_) {
     const group_members members = with_routes ? each.members : each.members.clients();
     for (std::size_t i = 0; i < message.run.size(); ++i) {
@@ -75,11 +74,14 @@ void fanout::serve_from_link(publication& message, const match_result& targets,
       const auto forward = [&](const subscription& elsewhere) {
         return !elsewhere.retired && is_reachable(elsewhere) && remote_.choose(elsewhere, i);
       };
-      if (!serve_one(members, state_.choices, deliver, forward) &&
-          !serve_at_link(message, i, each.at_links, remote_, any_link) && !with_routes)
+      if (serve_one(members, state_.choices, deliver, forward) ||
+          serve_at_link(message, i, each.at_links, remote_, any_link))
+        taken |= message_set{1} << i;
+      else if (!with_routes)
         pass_one_to_cluster(message, i, each.name, now);
     }
   }
+  return taken;
 }
 
 void fanout::pass_one_to_cluster(publication& all, std::size_t index, std::string_view group,
@@ -92,8 +94,7 @@ void fanout::pass_one_to_cluster(publication& all, std::size_t index, std::strin
 
 bool fanout::pass_to_cluster(publication& message, std::string_view group, instant now) {
   const link_source* const source = message.from.link;
-  if (source != nullptr && source->of() == link_class::hub && !message.from.is_imported)
-    return false;
+  if (source != nullptr && source->of() == link_class::hub) return false;
   const match_ref targets = state_.interest.match(message.run.subject(), message.from.account->id);
   const publisher* const from = message.from.here;
   const auto origin = std::ranges::find_if(state_.routes, [from](const link_output* route) {

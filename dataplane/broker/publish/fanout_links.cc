@@ -26,20 +26,16 @@ peer place_of(const link_peer& holder) noexcept {
 }  // namespace
 
 class_set fanout::receivers_of(const publication& message) noexcept {
-  const publisher_ref& from = message.from;
-  // In another account it begins anew.
-  return broker::receivers_of(from.link == nullptr || from.is_imported ? link_class::none
-                                                                       : from.link->of());
+  const link_source* const source = message.from.link;
+  return broker::receivers_of(source == nullptr ? link_class::none : source->of());
 }
 
 std::string_view fanout::subject_at(const link_peer& to, const publication& message,
                                     std::string_view queue) {
   const publisher_ref& from = message.from;
   if (!contains(receivers_of(message), to.of) || (to.is_import && from.is_imported)) return {};
-  // No message returns to its origin. Only one that has no name gets it back in another account.
-  if (from.link != nullptr && to.origin != 0 && from.link->origin == to.origin &&
-      !(from.is_imported && to.origin_name.empty()))
-    return {};
+  // No message returns to its origin.
+  if (from.link != nullptr && to.origin != 0 && from.link->origin == to.origin) return {};
   std::string_view subject = message.run.subject();
   if (!to.is_here) return subject;
   if (to.output->connection == nullptr) return {};
@@ -99,7 +95,8 @@ message_set fanout::send_to_link(route_delivery& next, const link_peer& to, bool
   if (!wants_all && !chosen_.empty()) subject = subject_at(to, message, chosen_.front().name);
   if (subject.empty()) return 0;
   account_state& account = to.is_import ? *to.importer : *message.from.account;
-  return next.to({*to.output, account, subject}, wants_all, chosen_, queues_);
+  const bool ends_trace = to.is_import && !to.rule->allows_trace;
+  return next.to({*to.output, account, subject, ends_trace}, wants_all, chosen_, queues_);
 }
 
 [[gnu::noinline]] bool fanout::send_to_links(cursor& at, publication& message, peer_targets& remote,

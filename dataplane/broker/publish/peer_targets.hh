@@ -31,8 +31,10 @@ class peer_targets {
   void set_plain(const match_result& targets) noexcept {
     plain_ = {targets.routes(), targets.workers(), targets.route_workers(), targets.links().size()};
   }
-  /// Clients of other workers, a bit for each worker.
-  void add_plain(std::uint64_t workers) noexcept { set_of(subscriber_kind::worker) |= workers; }
+  /// The same for a message that goes only to clients and leaf nodes.
+  void set_plain_without_routes(const match_result& targets) noexcept {
+    plain_ = {0, targets.workers(), targets.leaf_workers(), targets.links().size()};
+  }
   /// Routes of this worker, and other workers with routes, a bit each.
   void add_cluster(std::uint64_t routes, std::uint64_t route_workers) noexcept {
     set_of(subscriber_kind::route) |= routes;

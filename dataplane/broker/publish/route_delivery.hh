@@ -24,6 +24,7 @@ class route_delivery {
     const link_output& link;
     account_state& account;
     std::string_view subject;  ///< empty: their own
+    bool ends_trace = false;   ///< they cross a stream import without `allow_trace`
   };
 
   /// `links`: their number; a large payload for a single one is not shared.
@@ -41,6 +42,10 @@ class route_delivery {
   [[nodiscard]] message_set write(const target&, bool plain, std::span<const chosen_group> groups,
                                   std::string& names);
   // In delivery_traced.cc: these change headers.
+  /// As to(), for a traced message with one header replaced. It notes nothing.
+  [[nodiscard]] message_set to_with_header(const target&, bool plain,
+                                           std::span<const chosen_group> groups, std::string& names,
+                                           std::string_view header, std::string_view value);
   /// As to(), with the next `Nats-Trace-Hop`.
   [[nodiscard]] message_set to_traced(const target&, bool plain,
                                       std::span<const chosen_group> groups, std::string& names);
