@@ -35,7 +35,7 @@ void resolver_node::restart() {
   const std::chrono::sys_time<duration> written(clock_.wall_time());
   for (const auto& file : std::filesystem::directory_iterator(directory_.path()))
     std::filesystem::last_write_time(file, std::chrono::file_clock::from_sys(written));
-  resolver_ = std::make_unique<account_resolver>(options_, "$SYS", clock_);
+  resolver_ = std::make_unique<account_resolver>(options_, issuer_.keys[0], clock_);
   EXPECT_EQ(resolver_->open(options_.preloaded), "");
   protocol::server_info identity;
   identity.server_id = name;

@@ -118,7 +118,7 @@ class resolver_scenario {
 
   /// A server that has missed a deletion does not bring the account back, but a push does.
   void delete_account() {
-    const std::size_t deleted = choices_.below(account_count);
+    const std::size_t deleted = 1 + choices_.below(account_count - 1);
     resolver_node& absent = network_.nodes[0];
     absent.cut_until = network_.now + 1s;
     network_.publish({"$SYS.REQ.CLAIMS.DELETE", "", issuer_.deletion(deleted)});

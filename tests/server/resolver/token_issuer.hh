@@ -19,7 +19,7 @@ struct issued_token {
 /// and each revokes one more user.
 class token_issuer {
  public:
-  static constexpr std::size_t account_count = 5;
+  static constexpr std::size_t account_count = 5;  ///< the first is the system account
   /// Every token that expires or is not yet valid changes its state within this many seconds.
   static constexpr std::uint64_t seconds_ahead = 4;
 
