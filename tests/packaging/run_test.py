@@ -14,14 +14,13 @@ from tests.packaging.shipped import ROOT
 
 # Its only build step records its process ID and does not end.
 PROJECT = '''project('small')
-subdir('dataplane')
 subdir('control')
 subdir('perf/load')
 '''
 STEP = '''custom_target(output: {}, command: ['sh', '-c',
   'echo $$ >>' + meson.project_source_root() / 'steps' + '; exec sleep 600'])
 '''
-OUTPUTS = {'dataplane': ['wirebird'], 'control': ['wirebird-control', 'wirebird-client'],
+OUTPUTS = {'control': ['wirebird', 'wirebird-control', 'wirebird-client'],
            'perf/load': ['wirebird-bench']}
 STAND_INS = {
     'dpkg-query': 'shift 2; [ ! -e installed ] || printf "%s installed\\n" "$@"',
