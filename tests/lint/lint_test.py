@@ -44,10 +44,14 @@ class LintTest(unittest.TestCase):
                 self.assertEqual(code, 1, output)
                 self.assertIn(finding, output)
 
-    def test_exempt_files_stay_exempt_when_they_move(self):
-        files = {'a/old.py': 'import os\n', 'b/moved.py': 'import os\n'}
-        self.assertEqual(self.lint('flake8', files, ['a/old.py', 'a/moved.py']),
+    def test_exempt_file_is_not_linted(self):
+        self.assertEqual(self.lint('flake8', {'a/old.py': 'import os\n'}, ['a/old.py']),
                          (0, 'flake8: 0 files, clean\n'))
+
+    def test_exemption_of_a_file_that_is_gone_is_an_error(self):
+        code, output = self.lint('flake8', {'b/moved.py': ''}, ['a/moved.py'])
+        self.assertEqual(code, 1)
+        self.assertIn('do not exist: a/moved.py', output)
 
     def test_new_file_with_the_name_of_an_exempt_one_is_linted(self):
         code, output = self.lint('flake8', {'a/x.py': '', 'b/x.py': 'import os\n'}, ['a/x.py'])
