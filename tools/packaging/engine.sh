@@ -4,7 +4,7 @@
 # install_engine PROGRAM|newest PREFIX: puts nats-server where wirebird looks for it first.
 install_engine() {
   local program=$1 version
-  [[ $program != newest ]] || program=$("${BASH_SOURCE[0]%/*}/peers" | tail -n 1)
+  [[ $program != newest ]] || program=$("${BASH_SOURCE[0]%/*}/../lib/peers" | tail -n 1)
   [[ -f $program && -x $program ]] || fail "--engine: there is no program $1"
   version=$(WIREBIRD_IS_ENGINE=1 "$(realpath -- "$program")" --version) || true
   [[ $version == 'nats-server: v'* ]] || fail "--engine: $program is not nats-server"
