@@ -21,7 +21,7 @@ class resource_log {
     if (quiet_turns_++ == 0) {
       last_.clear();
     } else if (text != last_) {
-      log_.debug(text);
+      log_.about_client(log_level::debug, text);  // each client that comes or goes changes it
       last_ = std::move(text);
     }
   }
