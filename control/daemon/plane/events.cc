@@ -31,7 +31,14 @@ void event_list::add(plane_event event) {
   event.number = ++total_;
   lost_ += event.lost;
   kept_.push_back(std::move(event));
-  if (kept_.size() > kept_max) kept_.pop_front();
+  if (kept_.size() <= kept_max) return;
+  // The backlog that follows a resync can be longer than this list. The resync therefore replaces
+  // the next oldest event instead of leaving, so that readers still learn of the gap.
+  if (kept_[0].what == plane::message_type::resync && kept_[1].what != kept_[0].what) {
+    kept_[1] = kept_[0];
+    ++kept_[1].number;
+  }
+  kept_.pop_front();
 }
 
 }  // namespace wirebird::control
