@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <limits>
 #include <optional>
 #include <span>
 #include <string>
@@ -19,10 +18,9 @@ enum class run_size : std::uint8_t { ci, full };
 
 /// What the fault may cost the probe; judged in full size.
 struct probe_limits {
-  static constexpr double any_ratio = std::numeric_limits<double>::infinity();
-
-  double delivery_p999_ratio = 2;  ///< to the baseline of the same run
-  double rate_least = 0.9;         ///< of the probe's 5,000 messages a second
+  /// Relative to the baseline of the same run. Without a value, the percentile is only printed.
+  std::optional<double> delivery_p999_ratio = 2;
+  std::optional<double> rate_least = 0.9;  ///< of the probe's 5,000 messages a second
   std::optional<double> delivery_p999_ms = {};
   std::optional<double> login_p99_ms = {};
 };

@@ -182,12 +182,16 @@ void stage::judge_probe() {
   // A message passes three wake-ups: publisher, broker, subscriber. On a machine that wakes the
   // probe itself late, no broker can do better than three times that.
   const double floor = 3 * ms_of(hurt.lateness, 99.9);
-  const double wanted = std::max(limits.delivery_p999_ratio * ms_of(calm.delivery, 99.9), floor);
-  const double least = limits.rate_least * 5000;
-  verdict_.expect(ms_of(hurt.delivery, 99.9) <= wanted,
-                  "probe p99.9 at most " + milliseconds_text(wanted));
-  verdict_.expect(hurt.rate() >= least,
-                  "probe at " + std::to_string(static_cast<int>(least)) + " msg/s or more");
+  if (limits.delivery_p999_ratio) {
+    const double wanted = std::max(*limits.delivery_p999_ratio * ms_of(calm.delivery, 99.9), floor);
+    verdict_.expect(ms_of(hurt.delivery, 99.9) <= wanted,
+                    "probe p99.9 at most " + milliseconds_text(wanted));
+  }
+  if (limits.rate_least) {
+    const double least = *limits.rate_least * 5000;
+    verdict_.expect(hurt.rate() >= least,
+                    "probe at " + std::to_string(static_cast<int>(least)) + " msg/s or more");
+  }
   if (limits.delivery_p999_ms)
     verdict_.expect(ms_of(hurt.delivery, 99.9) <= std::max(*limits.delivery_p999_ms, floor),
                     "probe p99.9 at most " + milliseconds_text(*limits.delivery_p999_ms));

@@ -64,7 +64,7 @@ const scenario s01_control_killed{
     .configuration = with_monitoring,
     .run = run_s01,
     // Its baseline has the probe alone; here a machine of two cores has nothing left to be on time.
-    .limits = {.delivery_p999_ratio = probe_limits::any_ratio},
+    .limits = {.delivery_p999_ratio = std::nullopt},
 };
 
 }  // namespace wirebird::faults

@@ -79,9 +79,9 @@ void run_s08(stage& on) {
   if (on.is_full())
     on.judge().expect(took <= load::seconds_of(deadline) + 1, "within the deadline + 1 s");
   on.judge().expect(most - before <= growth_s08_bytes_max, "memory for output stays in its budget");
-  on.expect_counters(
-      {"slow_consumers", "slow_consumers_write_deadline", "slow_consumers_no_memory"}, count,
-      count);
+  on.expect_counters({"slow_consumers", "slow_consumers_write_deadline", "slow_consumers_no_memory",
+                      "slow_consumers_output_limit"},
+                     count, count);
 }
 
 }  // namespace

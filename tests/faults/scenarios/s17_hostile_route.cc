@@ -131,7 +131,11 @@ void run_s17(stage& on) {
     visit(on, dice, closed);
     good.say(0, "PONG\r\n");
     good.drive_for(milliseconds(1));
+    // The broker announces each hostile server here, and a crowd keeps only 1 MiB of input.
+    good.members()[0].received.clear();
   }
+  on.judge().figure("the other server received " +
+                    std::to_string(good.members()[0].received_bytes) + " bytes meanwhile");
   on.judge().figure(std::to_string(visits * attackers) + " hostile servers, of which " +
                     std::to_string(closed) + " were closed");
   on.judge().expect(closed > 0, "hostile routes are closed");

@@ -153,7 +153,7 @@ const scenario s25_slow_http{
     .configuration = configuration_s25,
     .run = run_s25,
     // Its baseline has the probe alone. What the broker adds is judged by residence.
-    .limits = {.delivery_p999_ratio = probe_limits::any_ratio},
+    .limits = {.delivery_p999_ratio = std::nullopt},
     .own_cpu = true,
 };
 
