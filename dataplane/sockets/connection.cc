@@ -17,12 +17,12 @@ connection::connection(transport_state& shared, precedence which, int descriptor
                        const endpoint& remote, const endpoint& local, std::uint32_t slot) noexcept
     : stream::connection(shared.memory),
       shared_(shared),
-      line_(shared.line_of(which)),
       deadline_(*this),
       remote_(remote),
       local_(local),
       descriptor_(descriptor),
-      slot_(slot) {}
+      slot_(slot),
+      line_(which == precedence::first ? line_kind::opening : line_kind::second) {}
 
 connection::~connection() {
   close_socket();
@@ -49,8 +49,13 @@ stream::path_facts connection::facts() const noexcept {
   return kernel_facts(descriptor_);
 }
 
+waiting_line& connection::line() noexcept {
+  const bool is_closing = phase_ != phase::open || ready_.has_end();
+  return shared_.line_of(is_closing && line_ != line_kind::second ? line_kind::closing : line_);
+}
+
 void connection::mark_due() noexcept {
-  if (!list_hook<due_tag>::is_linked()) line_.due.push_back(*this);
+  if (!list_hook<due_tag>::is_linked()) line().due.push_back(*this);
 }
 
 void connection::await_connected(int error) noexcept {
@@ -92,9 +97,10 @@ void connection::close(instant now) {
   mark_due();
 }
 
+// The reset waits for the connection's turn, because one eviction may abort hundreds of sockets.
 void connection::abort(instant) {
   if (phase_ != phase::open && phase_ != phase::closing) return;
-  reset_socket();
+  deadline_.disarm();
   end(stream::end_reason::aborted_by_us);
 }
 
@@ -138,6 +144,7 @@ connection::outcome connection::take_turn(instant now, std::size_t& moved_bytes)
   if (phase_ == phase::open) turn_while_open(now, moved_bytes);
   if (phase_ == phase::open) return outcome::stays;
 
+  if (reason_ == stream::end_reason::aborted_by_us) reset_socket();
   unread_.clear(shared_);
   if (ready_.is_readable() && descriptor_ >= 0) discard(moved_bytes);
   if (phase_ == phase::closing && (failure_ || output().empty())) finish_close(now);

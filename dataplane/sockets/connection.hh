@@ -75,6 +75,11 @@ class connection final : public stream::connection,
     connection& owner;
   };
 
+  /// returns: the line in which the connection waits for its next turn.
+  [[nodiscard]] waiting_line& line() noexcept;
+  void leave_opening_line() noexcept {
+    if (line_ == line_kind::opening) line_ = line_kind::established;
+  }
   /// returns: whether the connection is established.
   [[nodiscard]] bool finish_connecting();
   void turn_while_open(instant now, std::size_t& moved_bytes);
@@ -101,7 +106,6 @@ class connection final : public stream::connection,
   [[nodiscard]] stream::end_reason pending_error() const noexcept;
 
   transport_state& shared_;
-  waiting_line& line_;
   deadline deadline_;
   unread_input unread_;
   readiness ready_;
@@ -110,6 +114,7 @@ class connection final : public stream::connection,
   int descriptor_;
   std::uint32_t slot_;
   std::size_t discarded_ = 0;  ///< bytes since close()
+  line_kind line_;             ///< where it waits while it is open
   phase phase_ = phase::open;
   stream::end_reason reason_{};
   std::optional<stream::end_reason> failure_;  ///< writing failed; what was received still counts

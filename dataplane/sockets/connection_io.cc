@@ -29,7 +29,8 @@ bool connection::receive(instant now, std::size_t& moved_bytes) {
     shared_.counts.receives.add();
     const bool is_first = !std::exchange(has_spoken_, true);
     moved_bytes +=
-        is_first ? std::max<std::size_t>(size, line_.bounds.first_words_cost_bytes) : size;
+        is_first ? std::max<std::size_t>(size, line().bounds.first_words_cost_bytes) : size;
+    if (size >= established_read_bytes) leave_opening_line();
     if (peeks) {
       unread_.add_peeked(shared_.block.take(size));
     } else {
@@ -96,6 +97,7 @@ std::size_t connection::send(instant now) {
   }
   if (sent == 0) return 0;
   shared_.counts.sent_bytes.add(sent);
+  if (has_spoken_) leave_opening_line();
   progress_due_ = true;
   mark_due();
   return sent;

@@ -14,8 +14,8 @@ namespace wirebird::sockets {
 inline constexpr int listen_backlog = 4096;
 /// Readiness events taken from the kernel in one system call: 12 B each, 3 KiB inside the poller.
 inline constexpr std::size_t events_per_poll = 256;
-/// What one poll does at most for connections of one precedence. The others keep their place in the
-/// line. Bytes are read, and written in turns; what is more work than the bytes that it moves
+/// What one poll does at most for the connections of one waiting line. The others keep their
+/// place. Bytes are read, and written in turns; what is more work than the bytes that it moves
 /// counts as more of them.
 struct poll_bounds {
   std::size_t accepts;                 ///< connections taken from each listener
@@ -36,6 +36,17 @@ inline constexpr poll_bounds first_bounds{.accepts = 2,
                                           .memory = 1024 * 1024,
                                           .first_words_cost_bytes = 64 * 1024,
                                           .end_cost_bytes = 32 * 1024};
+/// The bounds for connections that are opening, and separately for those that are closing.
+/// Thousands of either kind then delay an established connection by about 0.1 ms in each poll.
+inline constexpr poll_bounds transition_bounds{
+    .accepts = 0,
+    .turns = 32,
+    .bytes = first_bounds.bytes,
+    .memory = first_bounds.memory,
+    .first_words_cost_bytes = first_bounds.first_words_cost_bytes,
+    .end_cost_bytes = first_bounds.end_cost_bytes};
+/// A connection is opening until its peer has been answered, or until one read returns this much.
+inline constexpr std::size_t established_read_bytes = 4096;
 /// A page of control that is relayed costs 17 µs per 16 KiB, a turn that moves less 7 µs, a
 /// newcomer 40 µs: a tenth of a millisecond together.
 inline constexpr poll_bounds second_bounds{.accepts = 2,

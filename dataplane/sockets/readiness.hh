@@ -33,6 +33,8 @@ class readiness {
 
   [[nodiscard]] bool is_readable() const noexcept { return readable_; }
   [[nodiscard]] bool is_writable() const noexcept { return writable_; }
+  /// The peer has closed its side, or the socket has an error.
+  [[nodiscard]] bool has_end() const noexcept { return has_end_; }
   /// The kernel has given the connection up: a reset, or no answer.
   [[nodiscard]] bool is_hung_up() const noexcept { return hung_up_; }
 

@@ -79,7 +79,8 @@ void transport::poll(instant now) {
       dispatch(event, now);
   }
   poller_.clear();
-  for (waiting_line& each : host_.lines) take_turns(each, now);
+  for (waiting_line& each : host_.lines)
+    if (!each.due.empty()) take_turns(each, now);
   host_.block.release();
 }
 
@@ -95,7 +96,8 @@ void transport::dispatch(const epoll_event& event, instant now) {
 }
 
 void transport::accept_from(listener& from, instant now) {
-  const std::size_t most = host_.line_of(from.connections()).bounds.accepts;
+  const std::size_t most =
+      (from.connections() == precedence::first ? first_bounds : second_bounds).accepts;
   for (std::size_t i = 0; i < most; ++i) {
     const accepted_socket socket = from.accept(now);
     if (socket.descriptor < 0) return;

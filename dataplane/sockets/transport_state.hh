@@ -40,7 +40,7 @@ struct transport_state {
   transport_state(arena&, timer_wheel&) noexcept;
   ~transport_state();
 
-  [[nodiscard]] waiting_line& line_of(precedence which) noexcept {
+  [[nodiscard]] waiting_line& line_of(line_kind which) noexcept {
     return lines[static_cast<std::size_t>(which)];
   }
 
@@ -59,7 +59,9 @@ struct transport_state {
   std::size_t unread_bytes = 0;  ///< memory of what all handlers have left
   accept_rests rests;
   read_block block;
-  std::array<waiting_line, 2> lines{{{first_bounds}, {second_bounds}}};  ///< by precedence
+  /// Indexed by line_kind.
+  std::array<waiting_line, 4> lines{
+      {{transition_bounds}, {transition_bounds}, {first_bounds}, {second_bounds}}};
   starved_list starved;
 };
 

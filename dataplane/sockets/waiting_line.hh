@@ -17,7 +17,12 @@ enum class precedence : std::uint8_t {
   second,  ///< what may take longer, and of which a little costs much
 };
 
-/// Connections of one precedence that wait for their turn, first come first served.
+/// The waiting lines, in the order in which a poll serves them. Connections of precedence::first
+/// change their line as they age, so that an established connection never queues behind thousands
+/// that come or go at once. A peer that has left is noticed before the input of the same poll.
+enum class line_kind : std::uint8_t { closing, opening, established, second };
+
+/// Connections of one kind that wait for their turn, first come first served.
 struct waiting_line {
   const poll_bounds& bounds;
   intrusive_list<connection, due_tag> due{};

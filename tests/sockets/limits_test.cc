@@ -102,17 +102,52 @@ TEST(limits, stale_event_does_not_reach_the_next_in_the_same_place) {
   EXPECT_EQ(session.ends, 0U) << "the other one's hang-up";
 }
 
+/// returns: a client that has sent something and has been answered.
+client establish(world& w) {
+  client peer = w.connect();
+  EXPECT_EQ(peer.write("x"), 1U);
+  EXPECT_TRUE(w.run_until([&] { return w.last().received == "x"; }));
+  w.last().received.clear();
+  w.last().say("y");
+  w.run();
+  return peer;
+}
+
+TEST(limits, established_connection_does_not_wait_for_a_crowd_that_comes_or_goes) {
+  world w;
+  client healthy = establish(w);
+  recorder& served = w.last();
+  std::vector<client> crowd;
+  for (int i = 0; i < 200; ++i) crowd.push_back(w.connect());
+  const auto expect_served_first = [&](const char* crowd_does) {
+    served.received.clear();
+    EXPECT_EQ(healthy.write("PING"), 4U);
+    EXPECT_TRUE(w.run_until([&] { return served.received == "PING"; }));
+    EXPECT_TRUE(w.transport.has_work()) << "it waited for a crowd that " << crowd_does;
+    served.say("PONG");  // carries the ACK, without which the client would hold back its next PING
+    w.run(200);
+  };
+  for (const char* crowd_does : {"begins its login", "continues its login"}) {
+    for (client& peer : crowd) EXPECT_EQ(peer.write("C"), 1U);
+    expect_served_first(crowd_does);
+  }
+  for (std::size_t i = 0; i < 100; ++i) crowd[i].reset();
+  expect_served_first("leaves");
+  for (std::size_t i = 101; i <= 200; ++i) w.handlers[i]->wire().abort(w.now());
+  expect_served_first("is evicted");
+  EXPECT_EQ(w.transport.connections(), 1U);
+}
+
 TEST(limits, one_poll_reads_a_bounded_amount_and_every_connection_has_its_turn) {
   world w;
   constexpr std::size_t each_bytes = 150'000;
   constexpr std::size_t count = 40;
   const std::string text = pattern(each_bytes);
   std::vector<client> peers;
-  for (std::size_t i = 0; i < count; ++i) peers.push_back(w.connect());
-  w.run();
+  for (std::size_t i = 0; i < count; ++i) peers.push_back(establish(w));
   for (client& peer : peers) ASSERT_EQ(peer.write(text), each_bytes);
   std::size_t least_offers = 0;
-  std::uint64_t before = 0;
+  std::uint64_t before = w.transport.counts().received_bytes.value();
   for (int polls = 0; polls < 100; ++polls) {
     w.step();
     const std::uint64_t total = w.transport.counts().received_bytes.value();

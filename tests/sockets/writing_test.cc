@@ -172,16 +172,16 @@ TEST(writing, reply_to_a_half_closed_peer_arrives) {
   EXPECT_EQ(w.transport.lingering(), 0U) << "the peer has nothing more to say";
 }
 
-TEST(writing, abort_resets_at_once_and_tells_later) {
+TEST(writing, abort_resets_and_reports_in_the_next_poll) {
   world w;
   client peer = w.connect();
   recorder& session = w.last();
   session.say("unread");
   session.wire().abort(w.now());
   EXPECT_EQ(session.ends, 0U);
+  w.step();
   peer.read();
   EXPECT_EQ(peer.error, ECONNRESET);
-  w.step();
   EXPECT_TRUE(session.ended());
   EXPECT_EQ(session.reason, stream::end_reason::aborted_by_us);
   EXPECT_EQ(w.transport.lingering(), 0U);
