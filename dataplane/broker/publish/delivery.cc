@@ -51,7 +51,9 @@ message_set delivery::to_each(std::span<subscription* const> targets) {
   return taken;
 }
 
-message_set delivery::deliver_singly(subscription& by, std::size_t begin, std::size_t end) {
+// Callers are flattened. A copy of this path in each of them would take minutes to compile.
+[[gnu::noinline]] message_set delivery::deliver_singly(subscription& by, std::size_t begin,
+                                                       std::size_t end) {
   written_to_ = nullptr;  // what follows may write to it, or close it
   if (by.retired) return 0;
   if (message_.from.trace != nullptr) return deliver_traced(by);
