@@ -57,8 +57,7 @@ std::uint64_t peer_targets::workers() const noexcept {
   return all;
 }
 
-std::size_t peer_targets::groups_of(peer at, std::size_t bytes_max, std::string& names) const {
-  names.clear();
+std::size_t peer_targets::append_groups(peer at, std::size_t bytes_max, std::string& names) const {
   std::size_t count = 0;
   for (const choice& one : chosen_) {
     if (one.at != at) continue;

@@ -65,7 +65,10 @@ class peer_targets {
   [[nodiscard]] std::uint64_t workers() const noexcept;
   /// Puts the names of groups chosen at this peer into `names`, up to `bytes_max` but at least one.
   /// returns: their number; 0: none is left.
-  std::size_t groups_of(peer, std::size_t bytes_max, std::string& names) const;
+  std::size_t groups_of(peer at, std::size_t bytes_max, std::string& names) const {
+    names.clear();
+    return chosen_.empty() ? 0 : append_groups(at, bytes_max, names);
+  }
   /// The same with all of them, and their messages. The names are valid until the next change.
   void groups_of(peer, std::vector<chosen_group>& groups) const;
   /// The peer has got the message for its plain subscriptions and its first `groups` groups.
@@ -102,6 +105,8 @@ class peer_targets {
   [[nodiscard]] std::uint64_t& set_of(subscriber_kind kind) noexcept {
     return plain_[index_of(kind)];
   }
+
+  std::size_t append_groups(peer, std::size_t bytes_max, std::string& names) const;
 
   /// Peers with plain subscriptions by kind, a bit each; for `link` see links_left().
   std::array<std::uint64_t, 4> plain_{};
