@@ -23,6 +23,11 @@ add_project_arguments(cpp.get_supported_arguments([
 # every clone and every build directory.
 add_project_arguments('-ffile-prefix-map=' + meson.project_build_root() + '/=', language: 'cpp')
 
+# GCC spends a seventh of its time on collecting garbage unless it may use 512 MiB first.
+if cpp.get_id() == 'gcc'
+  add_project_arguments('--param=ggc-min-heapsize=524288', language: 'cpp')
+endif
+
 # A build for checking is compiled often and run shortly. Reports need line tables and nothing else
 # of -g; and only the packet path is optimised, because the simulations run it for long. With full
 # -g and -O1 a sanitised server/server.cc took 33 s of processor time instead of 5.

@@ -12,17 +12,12 @@ commands_lib = static_library('commands', 'balancer/balance.cc', 'balancer/rende
   'registry_options.cc', 'register/announcer.cc',
   'register/child.cc', 'register/options.cc', 'register/presence.cc', 'register/register.cc',
   balancer_templates,
-  include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [protocol_dep, program_options_dep, threads_dep], override_options: in_groups)
-connect_lib = static_library('connect', 'connect/connection.cc', 'connect/context.cc',
-  'connect/login.cc', 'connect/options.cc', 'connect/server_pool.cc', 'connect/settings.cc',
-  'connect/subscriber.cc', 'connect/transport.cc',
-  include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [jwt_dep, openssl_dep, program_options_dep], override_options: in_groups)
-bundle_command_lib = static_library('bundle_command', 'bundle/archive.cc', 'bundle/bundle.cc',
-  'bundle/configuration.cc', 'bundle/redactor.cc',
-  include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [config_dep, program_options_dep, zlib_dep], override_options: in_groups)
+  'connect/connection.cc', 'connect/context.cc', 'connect/login.cc', 'connect/options.cc',
+  'connect/server_pool.cc', 'connect/settings.cc', 'connect/subscriber.cc', 'connect/transport.cc',
+  'bundle/archive.cc', 'bundle/bundle.cc', 'bundle/configuration.cc', 'bundle/redactor.cc',
+  include_directories: root_include, cpp_args: control_args,
+  dependencies: [config_dep, jwt_dep, openssl_dep, program_options_dep, threads_dep, zlib_dep],
+  override_options: control_groups)
 ena_polls = have_port and dpdk_dep.version().version_compare('>=24.03')
 host_command_lib = static_library('host_command', 'host/change.cc', 'host/cpu_set.cc',
   'host/host.cc', 'host/interface/ethtool.cc', 'host/interface/netlink.cc',
@@ -31,10 +26,10 @@ host_command_lib = static_library('host_command', 'host/change.cc', 'host/cpu_se
   'host/machine_checks.cc', 'host/nic_checks.cc', 'host/system_files.cc', 'host/users.cc',
   'host/driver_choice.cc',
   include_directories: root_include,
-  cpp_args: [off_path_args, '-DWIREBIRD_ENA_POLLS=' + ena_polls.to_string()],
-  dependencies: [protocol_dep, program_options_dep], override_options: in_groups)
+  cpp_args: [control_args, '-DWIREBIRD_ENA_POLLS=' + ena_polls.to_string()],
+  dependencies: [protocol_dep, program_options_dep], override_options: control_groups)
 # The programs load libcurl at run time. This link makes the package and the image include it.
 commands_dep = declare_dependency(
   link_args: '-Wl,--push-state,--no-as-needed,-lcurl,--pop-state',
-  link_with: [host_command_lib, bundle_command_lib, commands_lib, connect_lib],
+  link_with: [host_command_lib, commands_lib],
   dependencies: [config_dep, jwt_dep, registry_dep, program_options_dep, threads_dep, zlib_dep])

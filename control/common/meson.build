@@ -1,15 +1,15 @@
 # The commands link only this part, which needs neither an event loop nor the sandbox.
 common_lib = static_library('common',
   'host_port.cc', 'http_client.cc', 'secret_file.cc',
-  include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [os_dep, protocol_dep, asio_dep], override_options: in_groups)
+  include_directories: root_include, cpp_args: control_args,
+  dependencies: [os_dep, protocol_dep, asio_dep], override_options: control_groups)
 common_dep = declare_dependency(link_with: common_lib,
   dependencies: [os_dep, protocol_dep, asio_dep])
 
 common_async_lib = static_library('common_async',
   'broker_client.cc', 'connection_source.cc', 'dns.cc', 'go_text.cc', 'networks.cc', 'query.cc',
   'resolver.cc',
-  include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [common_dep, process_dep], override_options: in_groups)
+  include_directories: root_include, cpp_args: control_args,
+  dependencies: [common_dep, process_dep], override_options: control_groups)
 common_async_dep = declare_dependency(link_with: common_async_lib,
   dependencies: [common_dep, process_dep, cpp.find_library('resolv')])

@@ -20,16 +20,16 @@ config_sources = files('command_line.cc', 'cpu_list.cc', 'duration.cc', 'effecti
   'engine/derivation.cc', 'engine/domains.cc', 'engine/version.cc', 'access_warnings.cc')
 version_args = ['-DWIREBIRD_VERSION="@0@"'.format(meson.project_version())]
 # GCC 12 takes a variant's other members for uninitialised when sanitized (its bug 105562).
-config_args = off_path_args + version_args \
+config_args = control_args + version_args \
   + cpp.get_supported_arguments('-Wno-maybe-uninitialized')
 config_rows_lib = static_library('config_rows', config_rows,
   include_directories: root_include, cpp_args: config_args,
   dependencies: [accounts_dep, auth_dep, base_dep, protocol_dep],
-  override_options: in_groups)
+  override_options: control_groups)
 config_lib = static_library('config', config_sources,
   include_directories: root_include, cpp_args: config_args,
   dependencies: [accounts_dep, auth_dep, base_dep, protocol_dep],
-  link_with: config_rows_lib, override_options: in_groups)
+  link_with: config_rows_lib, override_options: control_groups)
 config_dep = declare_dependency(link_with: [config_lib, config_rows_lib],
   include_directories: root_include, compile_args: version_args,
   dependencies: [accounts_dep, auth_dep, jwt_dep, protocol_dep, tls_crypto_dep])

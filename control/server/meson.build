@@ -10,14 +10,8 @@ server_base_lib = static_library('server_base',
   'placement/memory_budget.cc', 'placement/open_files.cc', 'placement/placement.cc',
   'log/line_limit.cc', 'log/log.cc', 'log/log_file.cc', 'log/log_record.cc', 'log/log_stream.cc',
   'log/log_syslog.cc', 'log/log_writer.cc', 'log/shorten.cc', 'process/thread_privileges.cc',
-  include_directories: root_include, cpp_args: off_path_args,
-  dependencies: server_deps, override_options: in_groups)
-resolver_lib = static_library('resolver',
-  'resolver/account_resolver.cc', 'resolver/account_trust.cc', 'resolver/claims_service.cc',
-  'resolver/loaded_accounts.cc', 'resolver/resolver_thread.cc', 'resolver/token_account.cc',
-  'resolver/token_directory.cc', 'resolver/token_store.cc', 'resolver/url_fetcher.cc',
-  include_directories: root_include, cpp_args: off_path_args,
-  dependencies: server_deps, override_options: in_groups)
+  include_directories: root_include, cpp_args: control_args,
+  dependencies: server_deps, override_options: control_groups)
 server_lib = static_library('server',
   'network/dhcp_session.cc', 'network/identity.cc', 'network/nic_news.cc', 'network/port_news.cc',
   'network/transport.cc', 'network/websocket_listener.cc',
@@ -39,9 +33,12 @@ server_lib = static_library('server',
   'server_running.cc', 'service_manager.cc', 'topology.cc',
   have_port ? ['network/transport_port.cc', 'network/port_addresses.cc']
     : 'network/transport_no_port.cc',
-  include_directories: root_include, cpp_args: off_path_args,
-  dependencies: server_deps, override_options: in_groups)
-server_dep = declare_dependency(link_with: [server_lib, resolver_lib, server_base_lib],
+  'resolver/account_resolver.cc', 'resolver/account_trust.cc', 'resolver/claims_service.cc',
+  'resolver/loaded_accounts.cc', 'resolver/resolver_thread.cc', 'resolver/token_account.cc',
+  'resolver/token_directory.cc', 'resolver/token_store.cc', 'resolver/url_fetcher.cc',
+  include_directories: root_include, cpp_args: control_args,
+  dependencies: server_deps, override_options: control_groups)
+server_dep = declare_dependency(link_with: [server_lib, server_base_lib],
   dependencies: server_deps)
 
 # `git archive` replaces this placeholder. --git-dir keeps Git out of an enclosing repository.

@@ -9,7 +9,8 @@ load_lib = static_library('load',
   'modes/churn.cc', 'modes/idle.cc', 'modes/jitter.cc', 'modes/latency.cc', 'modes/pubsub.cc',
   'modes/request.cc', 'modes/throughput.cc',
   'wire/connection.cc', 'wire/wire.cc',
-  include_directories: root_include, cpp_args: off_path_args, dependencies: program_options_dep)
+  include_directories: root_include, cpp_args: off_path_args, dependencies: program_options_dep,
+  override_options: in_groups)
 load_dep = declare_dependency(link_with: load_lib, include_directories: root_include,
   dependencies: program_options_dep)
 
@@ -18,4 +19,4 @@ port_wire = have_port ? ['wire/port_wire.cc', 'wire/flow.cc'] : ['wire/port_wire
 wirebird_bench = executable('wirebird-bench', 'main.cc', port_wire,
   'wire/tls_client.cc', 'wire/tls_wire.cc',
   dependencies: [load_dep, tls_crypto_dep, cpu_check_dep, have_port ? [worker_dep, port_dep] : []],
-  cpp_args: off_path_args, install: true)
+  cpp_args: off_path_args, override_options: in_groups, install: true)

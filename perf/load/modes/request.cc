@@ -19,7 +19,7 @@ namespace wirebird::load {
 
 namespace {
 
-constexpr nanoseconds patience = 20'000'000;
+constexpr nanoseconds idle_wait = 20'000'000;
 
 // A connection with bytes that the socket did not take yet.
 struct peer {
@@ -232,7 +232,7 @@ void run_request(const options& settings, report& out) {
   usage_meter usage(settings.server_pid);
   conversation talk(settings);
   const auto round_trips = std::make_unique<histogram>();
-  const nanoseconds idle = settings.spin ? 0 : patience;
+  const nanoseconds idle = settings.spin ? 0 : idle_wait;
   constexpr std::uint64_t endless = ~std::uint64_t{0};
   const std::uint64_t limit = settings.count != 0 ? settings.count : endless;
 
