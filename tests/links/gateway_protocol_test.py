@@ -137,8 +137,9 @@ def test_lines_of_messages_and_the_prefix_of_replies():
         return outbound.line(('RMSG A _GR_', 'RMSG A plain'))
 
     server.wait_for('a response with the prefix', lambda: response() == f'RMSG A {theirs} 2')
-    inbound.send(f'RMSG A deliver _GR_.{hash_of("west")}.abcdef.$JS.ACK.s.c.1@stored 0\r\n\r\n')
-    expect(client.take(lambda each: each.subject == 'stored').reply, '$JS.ACK.s.c.1')
+    ack = '$JS.ACK.s.c.1.1.1.1.0'
+    inbound.send(f'RMSG A deliver _GR_.{hash_of("west")}.abcdef.{ack}@stored 0\r\n\r\n')
+    expect(client.take(lambda each: each.subject == 'stored').reply, ack)
     assert not any(each.subject.startswith('_GR_') for each in client.messages)
 
 

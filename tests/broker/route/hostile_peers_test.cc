@@ -44,7 +44,7 @@ class hostile_peers : public route {
         "$G", "$G", "$G", "$SYS", "X", "a",  "a.b", "*",  ">",           "a..b", "q",
         "|",  "+",  "0",  "1",    "5", "-1", "7x",  "99", "99999999999", "",     "_R_.NTEST.6162"};
     if (choices_.chance(1, 40)) return std::string(choices_.below(70'000), 'l');
-    return choices_.chance(1, 20) ? "$JS.ACK.x@a" : any_of(words);
+    return choices_.chance(1, 20) ? "$JS.ACK.S.C.1.1.1.1.0@a" : any_of(words);
   }
   /// Half of them are messages whose payload is as long as they say.
   std::string operation() {

@@ -106,16 +106,28 @@ TEST(routed_run, leaves_everything_else_to_the_parser) {
 }
 
 TEST(routed_run, ends_before_a_reply_that_names_another_subject) {
-  const routed_reading one("RMSG $G d $JS.ACK.S 0\r\n\r\nRMSG $G d $JS.ACK.S@a 0\r\n\r\n");
+  const routed_reading one(
+      "RMSG $G d $JS.ACK.S 0\r\n\r\nRMSG $G d $JS.ACK.S.C.1.1.1.1.0@a 0\r\n\r\n");
   EXPECT_EQ(one.run.messages.size(), 1U);
-  EXPECT_EQ(one.behind(one.run.messages), "RMSG $G d $JS.ACK.S@a 0\r\n\r\n");
-  const auto [subject, reply] = split_ack_reply("$JS.ACK.S.C.1.1.1.1.0@a@orders.new");
-  EXPECT_EQ(subject, "orders.new");
-  EXPECT_EQ(reply, "$JS.ACK.S.C.1.1.1.1.0@a");
+  EXPECT_EQ(one.behind(one.run.messages), "RMSG $G d $JS.ACK.S.C.1.1.1.1.0@a 0\r\n\r\n");
+}
+
+TEST(ack_reply, stream_consumer_and_subject_may_hold_the_separator) {
+  for (const std::string ack : {"$JS.ACK.S.C.1.1.1.1.0", "$JS.ACK.S@1.C@2.1.1.1.1.0",
+                                "$JS.ACK.d@0.hash.S@1.C@2.1.1.1.1.0"}) {
+    EXPECT_FALSE(names_subject(ack));
+    EXPECT_FALSE(names_subject(ack + "@"));
+    for (const char* subject : {"a", "@", "a@", "mail.alice@example.com"}) {
+      const std::string reply = ack + "@" + subject;
+      ASSERT_TRUE(names_subject(reply));
+      EXPECT_EQ(split_ack_reply(reply).subject, subject);
+      EXPECT_EQ(split_ack_reply(reply).reply, ack);
+    }
+  }
 }
 
 TEST(routed_run, has_only_one_message_if_its_reply_names_another_subject) {
-  const routed_reading one("RMSG $G d $JS.ACK.S@a 0\r\n\r\nRMSG $G d 0\r\n\r\n");
+  const routed_reading one("RMSG $G d $JS.ACK.S.C.1.1.1.1.0@a 0\r\n\r\nRMSG $G d 0\r\n\r\n");
   EXPECT_EQ(one.run.messages.size(), 1U);
   EXPECT_EQ(one.behind(one.run.messages), "RMSG $G d 0\r\n\r\n");
 }
@@ -158,7 +170,7 @@ TEST(routed_run, reads_the_same_messages_as_the_parser) {
 
 TEST(queue_run, takes_messages_for_the_same_groups_together) {
   const std::string same = "RMSG $G a | q p 1\r\nx\r\nRMSG $G a + r q p 2\r\nyy\r\n";
-  for (const char* other : {"| q 0", "| q p 7 0", "+ $JS.ACK.S@b q p 0", "0"}) {
+  for (const char* other : {"| q 0", "| q p 7 0", "+ $JS.ACK.S.C.1.1.1.1.0@b q p 0", "0"}) {
     routed_reading one(same + "RMSG $G a " + other + "\r\n\r\n");
     one.read_for_groups();
     const publish_run& run = one.run.messages;
