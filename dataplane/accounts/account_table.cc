@@ -1,5 +1,7 @@
 #include "dataplane/accounts/account_table.hh"
 
+#include "dataplane/accounts/exports.hh"
+
 #include <algorithm>
 #include <numeric>
 #include <unordered_set>
@@ -48,6 +50,7 @@ account_table::account_table(const account_table& previous, std::span<const acco
     if (each.defined != nullptr) {
       changed_.push_back(define(each.defined));
     } else if (const std::optional<account_id> id = id_of(each.name)) {
+      entries_[*id].exports = nullptr;
       entries_[*id].defined = nullptr;
       changed_.push_back(*id);
     }
@@ -85,6 +88,8 @@ account_id account_table::define(std::shared_ptr<const account> one) {
   const account_id id = id_of(one->name).value_or(static_cast<account_id>(entries_.size()));
   if (id == entries_.size())
     entries_.push_back({std::make_shared<account_record>(one->name), nullptr});
+  const bool has_exports = !one->stream_exports.empty() || !one->service_exports.empty();
+  entries_[id].exports = has_exports ? std::make_shared<const account_exports>(*one) : nullptr;
   entries_[id].defined = std::move(one);
   return id;
 }
@@ -100,6 +105,14 @@ std::optional<account_id> account_table::id_of(std::string_view name) const noex
 const std::shared_ptr<const account>& account_table::find(account_id id) const noexcept {
   static const std::shared_ptr<const account> none;
   return id < entries_.size() ? entries_[id].defined : none;
+}
+
+const export_rule* account_table::find_export(const import_rule& wanted, bool is_service,
+                                              std::string_view importer) const {
+  const std::optional<account_id> id = id_of(wanted.account);
+  const account_exports* const exports = id ? entries_[*id].exports.get() : nullptr;
+  if (exports == nullptr) return nullptr;
+  return (is_service ? exports->services : exports->streams).find(wanted, importer);
 }
 
 }  // namespace wirebird::accounts

@@ -14,6 +14,8 @@
 
 namespace wirebird::accounts {
 
+struct account_exports;
+
 /// The number of an account in this process. A name keeps its id until the process ends, also
 /// while the configuration lacks that account.
 using account_id = std::uint32_t;
@@ -91,6 +93,9 @@ class account_table {
   [[nodiscard]] std::optional<account_id> id_of(std::string_view name) const noexcept;
   /// returns: null if the account has been removed, or if only a later table has this id.
   [[nodiscard]] const std::shared_ptr<const account>& find(account_id) const noexcept;
+  /// returns: the export that authorizes this import of `importer`, or null.
+  [[nodiscard]] const export_rule* find_export(const import_rule&, bool is_service,
+                                               std::string_view importer) const;
   /// requires: id < size().
   [[nodiscard]] account_record& record(account_id id) const noexcept {
     return *entries_[id].record;
@@ -109,6 +114,7 @@ class account_table {
   struct entry {
     std::shared_ptr<account_record> record;
     std::shared_ptr<const account> defined;
+    std::shared_ptr<const account_exports> exports{};  ///< of `defined`; null if it has none
   };
   /// Defines an account. Ids of new names are not in `by_name_` yet.
   account_id define(std::shared_ptr<const account>);

@@ -131,11 +131,9 @@ class account_linker {
     const std::string purpose = kind_name(one.is_service) + " import";
     const accounts::account* const exporter = find(rule.account, one.where, purpose);
     if (exporter == nullptr) return;
-    std::span rules(one.is_service ? exporter->service_exports : exporter->stream_exports);
-    // An exact export decides alone, which spares a search through thousands of others.
-    const auto exact = exports_.find(export_key(exporter, one.is_service, rule.subject));
-    if (exact != exports_.end()) rules = rules.subspan(exact->second, 1);
-    if (accounts::find_export(rules, rule.subject, owner.name) == nullptr)
+    const accounts::account_exports& offered =
+        indexes_.try_emplace(exporter, *exporter).first->second;
+    if ((one.is_service ? offered.services : offered.streams).find(rule, owner.name) == nullptr)
       return refuse_import(to_, one, purpose + " not authorized");
     (one.is_service ? owner.service_imports : owner.stream_imports).push_back(rule);
   }
@@ -163,6 +161,7 @@ class account_linker {
   std::vector<written_account>& all_;
   std::unordered_map<std::string_view, const accounts::account*> by_name_;
   std::map<export_key, std::size_t> exports_;  ///< positions in the lists of their accounts
+  std::unordered_map<const accounts::account*, accounts::account_exports> indexes_;
 };
 
 }  // namespace

@@ -1,7 +1,6 @@
 #include "control/server/control_link/directory_text.hh"
 
 #include "control/jwt/account_claims.hh"
-#include "dataplane/accounts/exports.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/plane/messages.hh"
 
@@ -72,15 +71,6 @@ void add_import(json_text& out, const accounts::import_rule& one, bool is_servic
   out.end_object();
 }
 
-bool is_authorized(const accounts::account_table& table, const accounts::account& importer,
-                   const accounts::import_rule& one, bool is_service) {
-  const auto id = table.id_of(one.account);
-  const accounts::account* const exporter = id ? table.find(*id).get() : nullptr;
-  return exporter != nullptr &&
-         accounts::find_export(is_service ? exporter->service_exports : exporter->stream_exports,
-                               one.subject, importer.name, one.is_activated) != nullptr;
-}
-
 void add_token_facts(json_text& out, const accounts::account& of) {
   const jwt::account_claims& claims = *of.claims;
   out.add("jwt", claims.token);
@@ -124,8 +114,9 @@ std::string line_of(const accounts::account_table& table, accounts::account_id i
     add_rules(out, "imports", defined->stream_imports, defined->service_imports,
               [&](json_text& to, const accounts::import_rule& one, bool is_service) {
                 // The configuration reader has checked the imports of a file.
-                add_import(to, one, is_service,
-                           !has_token || is_authorized(table, *defined, one, is_service));
+                add_import(
+                    to, one, is_service,
+                    !has_token || table.find_export(one, is_service, defined->name) != nullptr);
               });
     if (has_token) add_token_facts(out, *defined);
   }

@@ -1,6 +1,5 @@
 #include "dataplane/broker/tenants/local_accounts.hh"
 
-#include "dataplane/accounts/exports.hh"
 #include "dataplane/auth/nkey.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
 #include "protocol/subject.hh"
@@ -8,6 +7,7 @@
 #include <algorithm>
 #include <limits>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 namespace wirebird::broker {
@@ -27,14 +27,11 @@ struct authorization {
   const accounts::export_rule* offer = nullptr;  ///< null: the import is not authorized
 };
 
-/// `exports`: the exporter's list for this kind of import.
 authorization authorize(const accounts::account_table& table, const account_state& importer,
-                        const accounts::import_rule& rule,
-                        std::vector<accounts::export_rule> accounts::account::*exports) {
+                        const accounts::import_rule& rule, bool is_service) {
   const std::optional<account_id> id = table.id_of(rule.account);
-  if (!id || table.find(*id) == nullptr) return {};
-  return {*id, accounts::find_export((*table.find(*id)).*exports, rule.subject, importer.name,
-                                     rule.is_activated)};
+  if (!id) return {};
+  return {*id, table.find_export(rule, is_service, importer.name)};
 }
 
 std::optional<std::uint32_t> payload_limit_of(const account_state& account) noexcept {
@@ -142,18 +139,22 @@ void local_accounts::resolve(account_state& account) const {
 
 /// An unchanged import keeps its rule, and so its subscriptions keep their shadows.
 void local_accounts::resolve_streams(account_state& account) const {
-  const std::vector<stream_source> before = std::exchange(account.streams, {});
+  const auto key_of = [](const accounts::import_rule& one) {
+    return std::tie(one.account, one.subject);
+  };
+  const auto key_of_source = [&key_of](const stream_source& one) { return key_of(*one.rule); };
+  std::vector<stream_source> before = std::exchange(account.streams, {});
+  std::ranges::sort(before, {}, key_of_source);
   std::span<const accounts::import_rule> rules;
   if (account.defined != nullptr) rules = account.defined->stream_imports;
   std::size_t kept = 0;
   for (const accounts::import_rule& rule : rules) {
-    const authorization found =
-        authorize(*table_, account, rule, &accounts::account::stream_exports);
+    const authorization found = authorize(*table_, account, rule, false);
     if (found.offer == nullptr) continue;
     const auto is_same = [&rule](const stream_source& old) { return *old.rule == rule; };
-    auto same = before.begin() + static_cast<std::ptrdiff_t>(std::min(kept, before.size()));
-    if (same == before.end() || !is_same(*same)) same = std::ranges::find_if(before, is_same);
-    if (same == before.end()) {
+    const auto similar = std::ranges::equal_range(before, key_of(rule), {}, key_of_source);
+    const auto same = std::ranges::find_if(similar, is_same);
+    if (same == similar.end()) {
       account.streams.push_back({found.exporter, {account.defined, &rule}});
     } else {
       account.streams.push_back(*same);
@@ -167,8 +168,7 @@ void local_accounts::resolve_services(account_state& account) const {
   account.services.clear();
   if (account.defined == nullptr) return;
   for (const accounts::import_rule& rule : account.defined->service_imports) {
-    const authorization found =
-        authorize(*table_, account, rule, &accounts::account::service_exports);
+    const authorization found = authorize(*table_, account, rule, true);
     if (found.offer != nullptr)
       account.services.push_back(
           {literal_prefix(rule.local()), found.exporter, &rule, found.offer});
