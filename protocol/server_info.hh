@@ -59,6 +59,9 @@ struct server_info {
   std::string domain;
   std::vector<std::string> connect_urls;
   bool ldm = false;
+  bool connect_info = false;     ///< this INFO answers a CONNECT, and has the next two members
+  std::string remote_account{};  ///< the client's account
+  bool acc_is_sys = false;       ///< that is the system account
   std::string xkey;              ///< the public key that encrypts auth callout
   std::int64_t api_level = 0;    ///< of JetStream
   std::string wirebird_version;  ///< our own version under the key `wirebird`
@@ -79,6 +82,9 @@ struct server_info {
     of.add_if_set("domain", self.domain);
     of.add_if_set("connect_urls", self.connect_urls);
     of.add_if_set("ldm", self.ldm);
+    of.add_if_set("connect_info", self.connect_info);
+    of.add_if_set("remote_account", self.remote_account);
+    of.add_if_set("acc_is_sys", self.acc_is_sys);
     of.add_if_set("xkey", self.xkey);
     of.add_if_set("api_lvl", self.api_level);
     of.add_if_set("wirebird", self.wirebird_version);

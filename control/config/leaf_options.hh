@@ -51,6 +51,7 @@ struct leaf_options {
   bool isolates = false;
   bool allows_mqtt_subjects = false;  ///< all of `$MQTT.>` passes allow lists
   duration reconnect = std::chrono::seconds(1);
+  duration write_deadline{};  ///< 0: as for clients
   std::vector<remote_hub> remotes;
   /// For remotes without a block `tls`: it trusts the authorities of the system.
   std::optional<tls_block> usual_remote_tls;

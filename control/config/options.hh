@@ -94,6 +94,9 @@ struct cluster_options {
   duration backoff_max = duration::zero();   ///< pauses between attempts double up to this; 0: 1 s
   duration user_timeout = duration::zero();  ///< closes a route that leaves bytes unacknowledged so
                                              ///< long; 0: TCP's own limit
+  duration ping_interval{};                  ///< 0: as for clients; so for the next two
+  std::uint32_t ping_max = 0;
+  duration write_deadline{};
 };
 
 /// Another cluster that this server dials.
@@ -117,6 +120,7 @@ struct gateway_options {
   duration backoff_max{};             ///< as in cluster_options
   bool rejects_unknown = false;       ///< only the clusters of `remotes` may connect
   std::vector<remote_gateway> remotes;
+  duration write_deadline{};  ///< 0: as for clients
 
   [[nodiscard]] bool is_on() const noexcept { return port && !name.empty(); }
   [[nodiscard]] duration login_time() const noexcept {

@@ -66,6 +66,10 @@ broker::options rules_of(const config::options& options, const broker::options* 
   rules.route.login_timeout = options.cluster.auth_timeout;
   rules.route.imports = options.cluster.imports;
   rules.route.exports = options.cluster.exports;
+  rules.route.timeouts = {options.cluster.ping_interval, options.cluster.ping_max,
+                          options.cluster.write_deadline};
+  rules.gateway_write_deadline = options.gateways.write_deadline;
+  rules.leaf_write_deadline = options.leaf.write_deadline;
   rules.route.user_timeout =
       std::chrono::duration_cast<std::chrono::seconds>(options.cluster.user_timeout);
   if (options.gateways.is_on())

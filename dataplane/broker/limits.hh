@@ -59,13 +59,16 @@ inline constexpr std::size_t routes_max = 64;
 inline constexpr std::size_t route_connections_max = 4 * routes_max;
 /// The first PING measures the round trip: at most this long after the registration.
 inline constexpr duration first_route_ping_max = 1s;
+/// A dead server, or a dead storage engine, takes its share of requests until it is found.
+inline constexpr duration route_ping_interval_max = 30s;
 /// Gateways cross wide networks, and their round trip decides which one serves a queue group.
 inline constexpr duration gateway_ping_interval_max = 15s;
 /// This server's interest is sent to a new peer in steps of so many slots of the table, and the
 /// interest of a closed one forgotten: up to 20 us per iteration. The next step of sending waits
-/// while so many bytes of output wait for the peer.
+/// while so many bytes of output wait for the peer, or this part of max_pending.
 inline constexpr std::uint32_t interest_slots_per_turn = 128;
 inline constexpr std::size_t interest_output_max = std::size_t{1} << 20U;
+inline constexpr std::uint64_t interest_fraction_of_pending = 4;
 /// Leaf connections share such a walk: so many of them, and so many slots and lines per iteration.
 inline constexpr std::size_t shared_walk_links_max = 512;
 inline constexpr std::size_t shared_walk_work_per_turn = 1024;

@@ -26,7 +26,14 @@ struct login_rules {
   duration verdict_timeout{};
 };
 
-/// What a worker knows about logins of routes.
+/// When a peer counts as dead.
+struct peer_timeouts {
+  duration ping_interval{};
+  unsigned ping_max = 0;
+  duration write_deadline{};
+};
+
+/// What a worker knows about routes.
 struct route_rules {
   bool login_required = false;  ///< a peer sends CONNECT first
   /// From accepting a connection until its CONNECT.
@@ -35,6 +42,7 @@ struct route_rules {
   std::chrono::seconds user_timeout{};
   auth::permission imports;  ///< subjects whose interest peers learn
   auth::permission exports;  ///< subjects whose messages may go to peers
+  peer_timeouts timeouts{};  ///< a member that is 0: as for clients
 };
 
 /// What a worker knows about gateways to other clusters.
@@ -79,6 +87,8 @@ struct options {
 
   /// Time that output may wait for a client that acknowledges none of it.
   duration write_deadline = std::chrono::seconds(10);
+  duration gateway_write_deadline{};  ///< 0: write_deadline
+  duration leaf_write_deadline{};     ///< 0: write_deadline
 
   /// Steps of one iteration before wide fan-outs wait for the next: one for each delivery and for
   /// each 512 B of payload copied, about 50 ns. The other sessions of the worker wait so long.

@@ -67,6 +67,7 @@ struct message_rest {
 struct no_responders_head {
   record_kind kind;
   std::uint32_t reply_bytes;
+  std::uint32_t subject_bytes;
   std::uint64_t origin;
   std::uint64_t question;
 };
@@ -162,7 +163,7 @@ std::size_t size_of(const message& what) noexcept {
 }
 
 std::size_t size_of(const no_responders& what) noexcept {
-  return sizeof(no_responders_head) + what.reply.size();
+  return sizeof(no_responders_head) + what.reply.size() + what.subject.size();
 }
 
 std::size_t size_of(const backpressure&) noexcept {
@@ -227,9 +228,10 @@ void write(mutable_bytes into, const message& what) noexcept {
 
 void write(mutable_bytes into, const no_responders& what) noexcept {
   appender out(into);
-  out.head(no_responders_head{record_kind::no_responders, bytes_of(what.reply), what.origin,
-                              what.question});
+  out.head(no_responders_head{record_kind::no_responders, bytes_of(what.reply),
+                              bytes_of(what.subject), what.origin, what.question});
   out.text(what.reply);
+  out.text(what.subject);
 }
 
 void write(mutable_bytes into, const backpressure& what) noexcept {
@@ -314,6 +316,7 @@ no_responders read_no_responders(byte_view record) noexcept {
   what.origin = head.origin;
   what.question = head.question;
   what.reply = in.text(head.reply_bytes);
+  what.subject = in.text(head.subject_bytes);
   return what;
 }
 

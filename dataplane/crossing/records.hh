@@ -93,6 +93,7 @@ struct no_responders {
   std::uint64_t origin = 0;    ///< client id at the receiver
   std::uint64_t question = 0;  ///< of the message
   std::string_view reply;      ///< of the message
+  std::string_view subject;    ///< of the message
 };
 
 /// A subscriber at the sender lags behind what this publisher sends. Rates in bytes a second.

@@ -244,8 +244,7 @@ TEST_F(full_output, costs_no_request_its_reply) {
     responder.send("PUB inbox 3\r\nyes\r\n");
     ASSERT_EQ(asker.take(), "MSG inbox 1 3\r\nyes\r\n");
   }
-  EXPECT_EQ(asker.ask("PUB none inbox 2\r\nhi\r\n"),
-            "HMSG inbox 1 16 16\r\nNATS/1.0 503\r\n\r\n\r\n");
+  EXPECT_EQ(asker.ask("PUB none inbox 2\r\nhi\r\n"), support::no_responders_for("none", "inbox 1"));
   EXPECT_EQ(asker.ask("PING\r\n"), "PONG\r\n");
 }
 

@@ -10,7 +10,7 @@
 namespace wirebird::broker {
 namespace {
 
-const std::string no_responders_503 = "HMSG _INBOX.1 5 16 16\r\nNATS/1.0 503\r\n\r\n\r\n";
+const std::string no_responders_503 = support::no_responders_for("none", "_INBOX.1 5");
 
 class dialect : public testing::TestWithParam<std::size_t> {
  protected:

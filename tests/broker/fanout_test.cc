@@ -124,7 +124,7 @@ TEST_F(wide, own_maximum_and_503_hold_across_iterations) {
   for (client& each : readers) each.send("UNSUB 1 1\r\n");
   client writer = around.connect_quiet();
   writer.send("SUB in 9\r\nPUB wide in 1\r\n1\r\nPUB wide in 1\r\n2\r\n");
-  EXPECT_EQ(writer.take(), "HMSG in 9 16 16\r\nNATS/1.0 503\r\n\r\n\r\n") << "for the second";
+  EXPECT_EQ(writer.take(), support::no_responders_for("wide", "in 9")) << "for the second";
   for (client& each : readers) EXPECT_EQ(each.take(), "MSG wide 1 in 1\r\n1\r\n");
 }
 

@@ -186,7 +186,7 @@ TEST(lifecycle, pong_keeps_a_client_alive) {
   EXPECT_TRUE(one.is_open());
 }
 
-TEST(lifecycle, activity_in_either_direction_makes_a_ping_unnecessary) {
+TEST(lifecycle, only_input_makes_a_ping_unnecessary) {
   for (const bool publishes : {true, false}) {
     world_options given;
     given.rules.ping_interval = 1s;
@@ -204,7 +204,7 @@ TEST(lifecycle, activity_in_either_direction_makes_a_ping_unnecessary) {
       writer.send("PUB a 0\r\n\r\n");
     }
     const std::string got = publishes ? writer.take() : reader.take();
-    EXPECT_EQ(got.find("PING"), std::string::npos) << publishes;
+    EXPECT_EQ(got.find("PING") == std::string::npos, publishes);
   }
 }
 
@@ -265,7 +265,7 @@ TEST(lifecycle, closed_clients_leave_the_table_step_by_step) {
   EXPECT_TRUE(around.broker_->has_work());
   client two = around.connect_quiet();
   EXPECT_EQ(two.ask("SUB in 1\r\nPUB s.2999 in 0\r\n\r\n"),
-            "HMSG in 1 16 16\r\nNATS/1.0 503\r\n\r\n\r\n")
+            support::no_responders_for("s.2999", "in 1"))
       << "they no longer count";
   EXPECT_EQ(around.broker_->subscriptions(), 1U);
 }

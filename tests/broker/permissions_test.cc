@@ -104,7 +104,7 @@ TEST_F(restricted, subscriber_without_permission_is_no_responder) {
   client asker = open().connect(
       R"({"verbose":false,"headers":true,"no_responders":true,"user":"root","pass":"root"})");
   EXPECT_EQ(asker.ask("SUB inbox 1\r\nPUB service inbox 0\r\n\r\n"),
-            "HMSG inbox 1 16 16\r\nNATS/1.0 503\r\n\r\n\r\n");
+            support::no_responders_for("service", "inbox 1"));
 }
 
 TEST_F(restricted, publishes_replies_to_its_requests_and_nothing_else) {

@@ -29,7 +29,10 @@ TEST(snapshot, sends_new_info_once_to_clients_that_understand_it) {
   EXPECT_THAT(told.take(), StartsWith("INFO {"));
   EXPECT_EQ(without_protocol.take(), "");
   EXPECT_EQ(early.take(), "") << "nothing may come before the first PONG";
-  EXPECT_THAT(early.ask("PING\r\n"), StartsWith("PONG\r\nINFO {"));
+  early.send("PING\r\n");
+  EXPECT_THAT(early.on_wire().received, StartsWith("PONG\r\nINFO {"));
+  EXPECT_THAT(early.on_wire().received, HasSubstr("elsewhere"));
+  EXPECT_EQ(early.take(), "PONG\r\n");
   EXPECT_EQ(early.ask("PING\r\n"), "PONG\r\n");
   EXPECT_THAT(around.connect().take(), HasSubstr("\"host\":\"elsewhere\""));
   EXPECT_EQ(around.counts().infos_sent.value(), 2U);

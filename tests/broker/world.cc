@@ -67,7 +67,13 @@ void client::send(std::string_view text) {
 }
 
 std::string client::take() {
-  return std::exchange(wire_.received, {});
+  std::string bytes = std::exchange(wire_.received, {});
+  if (const std::size_t key = bytes.find(R"("connect_info":true)"); key != std::string::npos) {
+    const std::size_t begin = bytes.rfind("INFO {", key);
+    const std::size_t end = bytes.find('\n', key);
+    if (begin != std::string::npos && end != std::string::npos) bytes.erase(begin, end + 1 - begin);
+  }
+  return bytes;
 }
 
 world::world(const world_options& given)

@@ -7,6 +7,7 @@
 #include "dataplane/broker/broker.hh"
 #include "dataplane/broker/client/logins.hh"
 #include "dataplane/stream/filter.hh"
+#include "tests/support/no_responders.hh"
 
 #include <chrono>
 #include <cstdint>
@@ -22,8 +23,8 @@ namespace wirebird::broker {
 
 using namespace std::chrono_literals;
 
-/// What a client gets for a request with reply `inbox` that reaches no subscriber.
-inline constexpr std::string_view no_responders = "HMSG inbox 9 16 16\r\nNATS/1.0 503\r\n\r\n\r\n";
+/// What a client gets for a request to `service` with reply `inbox` that reaches no subscriber.
+inline const std::string no_responders = support::no_responders_for("service", "inbox 9");
 /// What a client gets whose login is refused.
 inline constexpr std::string_view violation = "-ERR 'Authorization Violation'\r\n";
 
@@ -152,7 +153,7 @@ class client {
 
   /// Sends text, then runs the broker until it is idle.
   void send(std::string_view text);
-  /// The bytes received since the last call.
+  /// The bytes received since the last call, without the INFO that follows the first PONG.
   [[nodiscard]] std::string take();
   /// Sends text and takes the answer.
   [[nodiscard]] std::string ask(std::string_view text) {

@@ -70,7 +70,7 @@ TEST_P(gossip, clients_learn_the_urls_of_peers_that_join_and_leave) {
 
 TEST_P(gossip, client_that_has_not_pinged_learns_the_urls_after_its_first_pong) {
   start();
-  raw_client late(server().host(), server().port());
+  raw_client late(server().host(), server().port(), support::pings::shown);
   route_peer peer = join({.in_info = urls("\"10.1.1.1:4222\"")});
   EXPECT_EQ(late.connect(R"({"verbose":false,"protocol":1})"), "PONG\r\n");
   EXPECT_THAT(late.read_through("\r\n"), HasSubstr("10.1.1.1:4222"));

@@ -1,5 +1,6 @@
 // What a node tells its peers about subscriptions, and what it makes of theirs.
 #include "tests/cluster/route_test.hh"
+#include "tests/support/no_responders.hh"
 
 #include <string>
 
@@ -122,7 +123,8 @@ TEST_P(interest, interest_of_a_peer_ends_with_its_route) {
   start();
   raw_client requester = client();
   const std::string request = "PUB svc in 0\r\n\r\n";
-  const std::string no_responders = "HMSG in 1 16 16\r\nNATS/1.0 503\r\n\r\n\r\n";
+  std::string no_responders = support::no_responders_for("svc", "in 1");
+  if (GetParam() == transport::oracle) no_responders = support::without_503_subject(no_responders);
   EXPECT_EQ(ask(requester, "SUB in 1\r\n" + request), no_responders);
   {
     route_peer peer = join();

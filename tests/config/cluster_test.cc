@@ -41,7 +41,7 @@ TEST(cluster_options, options_of_newer_servers_are_accepted_with_a_note) {
   const options run = options_of(
       "cluster { name: c, port: 6222, pool_size: 3, accounts: [\"A\"], compression: {mode: "
       "s2_auto}, "
-      "ping_interval: \"10s\" }");
+      "write_timeout: close }");
   EXPECT_EQ(run.notes.size(), 4U);
   EXPECT_EQ(run.cluster.port, 6222);
 }

@@ -92,13 +92,14 @@ TEST(records, interest_and_refusals_come_across) {
   EXPECT_EQ(read_interest(record).members, 3U);
   EXPECT_TRUE(read_interest(record).filtered);
 
-  const no_responders none{11, 12, "inbox"};
+  const no_responders none{11, 12, "inbox", "service"};
   record.resize(size_of(none));
   write(record, none);
   EXPECT_EQ(kind_of(record), record_kind::no_responders);
   EXPECT_EQ(read_no_responders(record).origin, 11U);
   EXPECT_EQ(read_no_responders(record).question, 12U);
   EXPECT_EQ(read_no_responders(record).reply, "inbox");
+  EXPECT_EQ(read_no_responders(record).subject, "service");
 }
 
 TEST(records, what_subscribers_that_lag_tell_publishers_comes_across) {

@@ -1,6 +1,7 @@
 #include "tests/differential/answers.hh"
 
 #include "tests/differential/dialogue.hh"
+#include "tests/support/no_responders.hh"
 
 #include <algorithm>
 #include <array>
@@ -104,7 +105,7 @@ void step_answers::add(char connection, std::string_view bytes, bool closed,
                members.contains(std::string(1, connection) + "/" + message.sid())) {
       pile_.insert(without_receiver(message, operation));
     } else {
-      kept.push_back(operation);
+      kept.push_back(support::without_503_subject(operation));
     }
   }
   order_runs(kept);

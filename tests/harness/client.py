@@ -66,6 +66,8 @@ class Client(Connection):
         """Waits for the next PONG or error, and returns the outcome."""
         pongs, errors = self.pongs, len(self.errors)
         self.wait(lambda: self.pongs > pongs or self.errors[errors:])
+        if self.received.startswith(b'INFO '):  # `connect_info` arrives with the first PONG
+            self.read_operation()
         self.outcome = 'PONG' if self.pongs > pongs else (self.errors[errors:] or ['closed'])[0]
         return self.outcome
 

@@ -1,5 +1,7 @@
 #include "tests/support/dialect.hh"
 
+#include "tests/support/no_responders.hh"
+
 // Rows that close the connection end with the byte at which the broker can know it.
 namespace wirebird::support {
 namespace {
@@ -10,7 +12,6 @@ const std::string unknown_operation = "-ERR 'Unknown Protocol Operation'\r\n";
 const std::string too_long = "-ERR 'maximum control line exceeded'\r\n";
 const std::string too_large = "-ERR 'Maximum Payload Violation'\r\n";
 const std::string block = "NATS/1.0\r\nBar: Baz\r\n\r\n";
-const std::string no_responders = "16 16\r\nNATS/1.0 503\r\n\r\n\r\n";
 
 std::vector<dialect_row> lexing_rows() {
   return {
@@ -174,7 +175,7 @@ std::vector<dialect_row> header_rows() {
 std::vector<dialect_row> no_responder_rows() {
   return {
       {"no subscriber gives a 503", ordinary, "SUB _INBOX.* 5\r\nPUB none _INBOX.1 0\r\n\r\n",
-       "HMSG _INBOX.1 5 " + no_responders},
+       no_responders_for("none", "_INBOX.1 5")},
       {"a queue subscription gets no 503", ordinary,
        "SUB _INBOX.* q 5\r\nPUB none _INBOX.1 0\r\n\r\n", ""},
       {"a client that did not ask gets no 503", plain,
@@ -184,11 +185,11 @@ std::vector<dialect_row> no_responder_rows() {
       {"without a subscribed inbox there is no 503", ordinary, "PUB none _INBOX.1 0\r\n\r\n", ""},
       {"no subscriber gives a 503, with headers", ordinary,
        "SUB _INBOX.* 5\r\nHPUB none _INBOX.1 22 22\r\n" + block + "\r\n",
-       "HMSG _INBOX.1 5 " + no_responders},
+       no_responders_for("none", "_INBOX.1 5")},
       {"a subscriber gets the request", ordinary,
        "SUB _INBOX.* 5\r\nSUB svc 6\r\nPUB svc _INBOX.1 0\r\n\r\n", "MSG svc 6 _INBOX.1 0\r\n\r\n"},
       {"an own subscription without echo is no responder", echo_off,
-       "SUB foo 1\r\nSUB in 3\r\nPUB foo in 1\r\na\r\n", "HMSG in 3 " + no_responders},
+       "SUB foo 1\r\nSUB in 3\r\nPUB foo in 1\r\na\r\n", no_responders_for("foo", "in 3")},
   };
 }
 

@@ -9,7 +9,8 @@
 namespace wirebird::support {
 
 /// What a broker says, without the PINGs that measure a client's round trip: the first comes some
-/// two seconds after CONNECT, in the middle of whatever a late machine is still at.
+/// two seconds after CONNECT, in the middle of whatever a late machine is still at. The INFO
+/// with `connect_info` is left out too, because nats-server 2.9.10 sends none.
 class ping_filter {
  public:
   /// Appends to `kept` what of `bytes`, the next ones of the stream, belongs to no PING. A line is
@@ -40,7 +41,9 @@ class ping_filter {
       std::from_chars(size, line_.data() + line_.size(), payload_left_);
       payload_left_ += std::string_view("\r\n").size();
     }
-    if (line_ != "PING\r\n") kept += line_;
+    const bool is_connect_info =
+        line_.starts_with("INFO ") && line_.find(R"("connect_info":true)") != std::string::npos;
+    if (line_ != "PING\r\n" && !is_connect_info) kept += line_;
     line_.clear();
   }
 

@@ -13,7 +13,7 @@ namespace wirebird::support {
 [[nodiscard]] bool can_connect(const std::string& host, std::uint16_t port,
                                milliseconds limit = seconds(2));
 
-/// The broker's own PINGs.
+/// The broker's own PINGs, and its INFO with `connect_info`.
 enum class pings : std::uint8_t { hidden, shown };
 
 /// The first line of the peer: read by the constructor into info(), or left to the test.

@@ -1,4 +1,5 @@
 #include "tests/support/dialect.hh"
+#include "tests/support/no_responders.hh"
 #include "tests/support/raw_client.hh"
 #include "tests/system/system_test.hh"
 
@@ -19,7 +20,7 @@ class protocol : public system_test {
     raw_client client = new_client();
     if (row.connect != nothing) client.connect(row.connect);
     std::string input = row.input;
-    std::string answer = row.answer;
+    std::string answer = is_oracle() ? support::without_503_subject(row.answer) : row.answer;
     if (row.end == then::stays_open) {  // the PONG shows that nothing more comes
       input += "PING\r\n";
       answer += "PONG\r\n";

@@ -118,7 +118,10 @@ class Peer:
     def login(self, **options):
         """Returns whether the server accepts it."""
         said = json.dumps({'verbose': False, 'protocol': 1} | options)
-        return self.command(f'CONNECT {said}\r\n'.encode()) == b'PONG\r\n'
+        is_accepted = self.command(f'CONNECT {said}\r\n'.encode()) == b'PONG\r\n'
+        if is_accepted and self.unread.startswith(b'INFO '):
+            self.next_info()  # `connect_info` arrives in the frame of the first PONG
+        return is_accepted
 
 
 def logged_in(to, headers=None, **options):

@@ -51,6 +51,15 @@ void store_port(reading& to, const entry& one, std::int64_t port, std::uint16_t&
     field = static_cast<std::uint16_t>(port < 0 ? 0 : port);
 }
 
+void read_seconds_or_duration(reading& to, const entry& one, duration& length) {
+  constexpr std::int64_t year = 365 * 24 * 3600;
+  if (const auto* whole = one.content.as<std::int64_t>())
+    length = std::chrono::seconds(std::clamp(*whole, -year, year));
+  else
+    length = std::min<duration>(to.length(one).value_or(duration{}), std::chrono::seconds(year));
+  if (length < duration::zero()) to.error(one.content.where, one.key + " needs to be positive");
+}
+
 void read_deadline(reading& to, const entry& one, duration& field, duration usual) {
   duration length{};
   if (one.content.as<std::string>() != nullptr) {

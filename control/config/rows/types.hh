@@ -137,6 +137,16 @@ inline constexpr value_type as_deadline{"duration; 0: the default", flag_kind::t
                                         },
                                         current<Path...>};
 
+/// The same without a warning, and up to a year. Zero stays zero.
+void read_seconds_or_duration(reading&, const entry&, duration& length);
+template <auto... Path>
+inline constexpr value_type as_seconds_or_duration{"seconds or duration", flag_kind::text,
+                                                   [](reading& to, const entry& one) {
+                                                     read_seconds_or_duration(
+                                                         to, one, field<Path...>(to.into));
+                                                   },
+                                                   current<Path...>};
+
 /// The same type with another name in the documentation.
 constexpr value_type named(std::string_view name, value_type of) noexcept {
   of.name = name;

@@ -61,22 +61,6 @@ void read_origins(reading& to, const entry& one) {
                    std::string(list != nullptr ? "in array " : "").append(type_name(each)));
 }
 
-void read_seconds_or_duration(reading& to, const entry& one, duration& length) {
-  constexpr std::int64_t year = 365 * 24 * 3600;
-  if (const auto* whole = one.content.as<std::int64_t>())
-    length = std::chrono::seconds(std::clamp(*whole, -year, year));
-  else
-    length = std::min<duration>(to.length(one).value_or(duration{}), std::chrono::seconds(year));
-  if (length < duration::zero()) to.error(one.content.where, one.key + " needs to be positive");
-}
-
-template <auto Field>
-constexpr value_type as_ws_duration{"seconds or duration", flag_kind::text,
-                                    [](reading& to, const entry& one) {
-                                      read_seconds_or_duration(to, one, to.into.websocket.*Field);
-                                    },
-                                    current<&options::websocket, Field>};
-
 void read_ws_headers(reading& to, const entry& one) {
   const map* const fields = to.fields(one.content);
   if (fields == nullptr) return;
@@ -163,9 +147,9 @@ constexpr std::array websocket_table{
            "A browser's page must come from one of these (default: from anywhere)"),
     ws_row("compression compress", as_boolean<&options::websocket, &ws::compression>,
            "Agree to permessage-deflate"),
-    ws_row("handshake_timeout", as_ws_duration<&ws::handshake_timeout>,
+    ws_row("handshake_timeout", as_seconds_or_duration<&options::websocket, &ws::handshake_timeout>,
            "Time for the HTTP request (0: 10s)"),
-    ws_row("ping_interval", as_ws_duration<&ws::ping_interval>,
+    ws_row("ping_interval", as_seconds_or_duration<&options::websocket, &ws::ping_interval>,
            "Time between PINGs (0: as for other clients)"),
     ws_row("authorization authentication",
            {"block: user, password, token, timeout", flag_kind::text, read_ws_authorization,

@@ -206,7 +206,7 @@ bool account_bridge::add_request(run_builder& builder, const publication& messag
 
 reply_mapping* account_bridge::open_mapping(const publication& message, std::string_view reply,
                                             account_state& responder, const passage& way) {
-  reply_mapping* const mapping = replies_.open(way.origin, reply);
+  reply_mapping* const mapping = replies_.open(way.origin, message.run.subject(), reply);
   if (mapping == nullptr) return nullptr;
   mapping->requester = message.from.account;
   mapping->responder = &responder;
@@ -222,12 +222,15 @@ void account_bridge::abandon(reply_mapping& mapping, instant now) {
   replies_.close(mapping);
 }
 
-void account_bridge::send_no_responders(publisher& to, std::string_view reply, instant now) {
-  static constexpr std::string_view status = "NATS/1.0 503\r\n\r\n";
+void account_bridge::send_no_responders(publisher& to, std::string_view subject,
+                                        std::string_view reply, instant now) {
+  static constexpr std::string_view status = "NATS/1.0 503\r\nNats-Subject: ";
+  static constexpr std::string_view end_of_headers = "\r\n\r\n";
   std::string original;
   while (reply_mapping* const mapping = replies_.find(reply)) {
-    original = mapping->reply;
-    reply = original;
+    original = mapping->names;
+    reply = std::string_view(original).substr(0, mapping->reply.size());
+    subject = std::string_view(original).substr(reply.size());
     abandon(*mapping, now);
   }
   const match_ref repliers = state_.interest.match(reply, to.terms().account->id);
@@ -239,11 +242,12 @@ void account_bridge::send_no_responders(publisher& to, std::string_view reply, i
   protocol::message_op line;
   line.subject = reply;
   line.sid = (*own)->sid();
-  line.header_size = line.total_size = status.size();
+  line.header_size = line.total_size =
+      static_cast<std::uint32_t>(status.size() + subject.size() + end_of_headers.size());
   line.has_headers = true;
   new_headers_.resize(protocol::size_of(line));
   protocol::write(new_headers_.data(), line);
-  new_headers_.append(status).append("\r\n");
+  new_headers_.append(status).append(subject).append(end_of_headers).append("\r\n");
   state_.counts.no_responders.add();
   to.reply(new_headers_, now);
 }

@@ -53,9 +53,10 @@ class account_bridge {
       requests.from.needs_checks = true;
     if (requests.from.account->tracks_latency) latency_.note_arrivals(requests, now);
   }
-  /// Sends the 503 for a request to its publisher. `reply`: the request's own, or the one that an
-  /// import gave it.
-  void send_no_responders(publisher& to, std::string_view reply, instant now);
+  /// Sends the 503 for a request to its publisher. `subject` and `reply`: the request's own, or
+  /// those that an import gave it.
+  void send_no_responders(publisher& to, std::string_view subject, std::string_view reply,
+                          instant now);
   /// A subscription of a client in this account has ended.
   void on_unsubscribed(const account_state& account) {
     if (account.open_responses > 0) replies_.on_unsubscribed(account);

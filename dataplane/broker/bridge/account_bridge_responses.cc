@@ -37,7 +37,7 @@ bool account_bridge::take_response(const publication& responses, std::size_t ind
       sample->responder = latency_.measure(*way.client, sample->asked, way.now);
   }
   // The response may open a mapping of its own, which may displace this one.
-  const std::string reply = mapping->reply;
+  const std::string reply(mapping->reply);
   const bool is_taken = return_response(responses, index, *mapping->requester, reply, way);
   mapping = replies_.find(subject);
   if (mapping == nullptr) return is_taken;

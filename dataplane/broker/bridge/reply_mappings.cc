@@ -16,9 +16,9 @@ constexpr std::size_t id_letters = 11;
 constexpr std::uint64_t id_context = 0x796c706572;  // "reply"
 
 /// With its slot in the index and the allocator's overhead.
-std::size_t heap_bytes_of(std::string_view reply) noexcept {
+std::size_t heap_bytes_of(std::size_t name_bytes) noexcept {
   constexpr std::size_t overhead = 64;
-  return sizeof(reply_mapping) + reply.size() + overhead;
+  return sizeof(reply_mapping) + name_bytes + overhead;
 }
 
 }  // namespace
@@ -54,16 +54,17 @@ void reply_mappings::clear() {
   }
 }
 
-reply_mapping* reply_mappings::open(account_state& payer, std::string_view reply) {
+reply_mapping* reply_mappings::open(account_state& payer, std::string_view subject,
+                                    std::string_view reply) {
   debts& owed = debts_of(payer);
-  const std::size_t bytes = heap_bytes_of(reply);
+  const std::size_t bytes = heap_bytes_of(reply.size() + subject.size());
   const auto has_room = [&] {
     return payer.open_responses < reply_mappings_max && state_.heap.may_take(owed.bytes, bytes);
   };
   // Others may have filled the heap, so a new mapping displaces no more than twice its size.
   std::size_t freed = 0;
   while (!has_room() && freed < 2 * bytes && owed.oldest() != nullptr) {
-    freed += heap_bytes_of(owed.oldest()->reply);
+    freed += heap_bytes_of(owed.oldest()->names.size());
     state_.counts.reply_mappings_evicted.add();
     close(*owed.oldest());
   }
@@ -76,7 +77,9 @@ reply_mapping* reply_mappings::open(account_state& payer, std::string_view reply
       (64 - id_letters * bits_per_letter);
   made->number = opened_;
   made->payer = &payer;
-  made->reply.assign(reply);
+  made->names.reserve(reply.size() + subject.size());
+  made->names.append(reply).append(subject);
+  made->reply = std::string_view(made->names).substr(0, reply.size());
   by_id_.insert(made->id, *made);
   owed.mappings.push_back(*made);
   owed.bytes += bytes;
@@ -113,7 +116,7 @@ reply_mapping* reply_mappings::find(std::string_view subject) const noexcept {
 void reply_mappings::close(reply_mapping& mapping) {
   const std::unique_ptr<reply_mapping> owned(&mapping);
   by_id_.erase(mapping.id, mapping);
-  debts_of(*mapping.payer).bytes -= heap_bytes_of(mapping.reply);
+  debts_of(*mapping.payer).bytes -= heap_bytes_of(mapping.names.size());
   --mapping.payer->open_responses;
 }
 

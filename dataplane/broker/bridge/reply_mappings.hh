@@ -33,7 +33,8 @@ struct reply_mapping final : timer, list_hook<reply_mapping_tag> {
   account_state* responder = nullptr;  ///< the only account that may use it
   account_state* requester = nullptr;  ///< the account of `reply`
   account_state* payer = nullptr;      ///< where the first request began; it counts there
-  std::string reply;
+  std::string names;       ///< the reply of the request, then its subject, which a 503 names
+  std::string_view reply;  ///< the front of `names`
   duration threshold = accounts::default_response_threshold;
   bool is_streamed = false;
   std::unique_ptr<latency_sample> sample;  ///< null: the request is not tracked
@@ -56,7 +57,8 @@ class reply_mappings {
   [[nodiscard]] const std::string& prefix() const noexcept { return prefix_; }
   /// Opens a mapping, whose other members the caller sets before renew(). returns: null if there
   /// is no memory, even after the payer has lost its older ones.
-  [[nodiscard]] reply_mapping* open(account_state& payer, std::string_view reply);
+  [[nodiscard]] reply_mapping* open(account_state& payer, std::string_view subject,
+                                    std::string_view reply);
   /// Its threshold begins again.
   void renew(reply_mapping&, instant now) noexcept;
   void append_subject(std::string& out, const reply_mapping&) const;

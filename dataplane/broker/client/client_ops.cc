@@ -20,7 +20,8 @@ constexpr std::string_view system_queue = "_sys_";
 }  // namespace
 
 void client_session::on_connect(std::string_view json, instant now) {
-  last_activity_ = now;
+  last_input_ = now;
+  keepalive_.estimate_round_trip(now - start_);
   if (!state_.heap.may_take(subscriptions_.held_bytes(), json.size())) {
     refuse_for_memory(now);
     return;
@@ -122,7 +123,7 @@ void client_session::refuse_subject(protocol::publish_run& run, instant now) {
 }
 
 void client_session::on_subscribe(const protocol::subscribe_op& op, instant now) {
-  last_activity_ = now;
+  last_input_ = now;
   const auth::subscribe_verdict may = may_subscribe(terms_.may, op.subject, op.queue);
   if (op.queue == system_queue || may == auth::subscribe_verdict::refused) {
     refuse_subscription(op, now);
@@ -179,7 +180,7 @@ void client_session::on_interest_changed() {
 }
 
 void client_session::on_unsubscribe(const protocol::unsubscribe_op& op, instant now) {
-  last_activity_ = now;
+  last_input_ = now;
   subscription* const known = subscriptions_.find(op.sid, subscriptions_.hash_of(op.sid));
   if (known == nullptr || op.max > known->delivered) {
     if (known != nullptr) known->max = op.max;
@@ -217,8 +218,12 @@ void client_session::on_ping(instant now) {
 
 void client_session::pong(instant now) {
   reply(protocol::pong_line, now);
+  if (has_ponged_ || !is_connected_) return tell_info(now);
   has_ponged_ = true;
-  tell_info(now);
+  if (!is_open() || !takes_info()) return;
+  if (std::exchange(info_known_, state_.info_number) != state_.info_number)
+    state_.counts.infos_sent.add();
+  reply(state_.info_line(*this, info_purpose::connected), now);
 }
 
 void client_session::on_client_error(std::string_view text, instant now) {

@@ -16,8 +16,7 @@ namespace wirebird::broker {
 
 namespace {
 
-/// Only servers may publish to it (replies that cross clusters).
-constexpr std::string_view gateway_reply_prefix = "_GR_.";
+constexpr std::string_view raft_prefix = "$NRG.";
 constexpr std::string_view acknowledgement_prefix = "$JS.ACK.";
 constexpr std::string_view service_reply_prefix = "_R_.";
 
@@ -26,10 +25,15 @@ bool lies_under(std::string_view subject, std::string_view prefix) noexcept {
   return subject.size() > prefix.size() && subject.starts_with(prefix);
 }
 
+/// A reply that crosses clusters, in the present form or in that of early nats-servers.
+bool is_gateway_reply(std::string_view subject) noexcept {
+  return lies_under(subject, "_GR_.") || lies_under(subject, "$GR.");
+}
+
 /// A client's own reply must not look like one that servers make; here the bare `_R_.` counts.
 bool is_reserved_reply(std::string_view reply) noexcept {
   return reply.starts_with(service_reply_prefix) || lies_under(reply, acknowledgement_prefix) ||
-         lies_under(reply, gateway_reply_prefix);
+         is_gateway_reply(reply);
 }
 
 /// returns: the number of messages in front of the first one with a reserved reply.
@@ -125,7 +129,7 @@ bool client_session::may_begin_message(const protocol::publish_op& op, instant n
 }
 
 inline void client_session::publish(publication& next, instant now) {
-  last_activity_ = now;
+  last_input_ = now;
   next.from.here = this;
   next.received = now;
   if (const wait_rule* const rule = pace(); rule != nullptr) [[unlikely]] {
@@ -183,9 +187,15 @@ void client_session::publish_gathered(publication& next, instant now) {
   state_.traces.settle(now);
 }
 
+inline bool client_session::is_reserved(std::string_view subject) const noexcept {
+  if (!subject.starts_with('_') && !subject.starts_with('$')) return false;
+  return is_gateway_reply(subject) ||
+         (subject.starts_with(raft_prefix) && &account() != &state_.tenants.system());
+}
+
 bool client_session::may_trace_to(std::string_view destination) const noexcept {
   if (destination.empty()) return true;
-  return !lies_under(destination, gateway_reply_prefix) &&
+  return !is_reserved(destination) &&
          (terms_.may == nullptr || auth::may_publish(*terms_.may, destination));
 }
 
@@ -248,7 +258,7 @@ bool client_session::may_trace_to(std::string_view destination) const noexcept {
 
 inline bool client_session::permits(protocol::publish_run& run, std::string_view subject,
                                     instant now) {
-  if (lies_under(subject, gateway_reply_prefix) && !terms_.is_control) {
+  if (is_reserved(subject) && !terms_.is_control) {
     refuse_reserved(run, "to ", subject, now);
     return false;
   }

@@ -67,7 +67,7 @@ session_summary client_session::summary() const noexcept {
   return {id(),
           remote(),
           start_,
-          last_activity_,
+          last_activity(),
           keepalive_.round_trip(),
           pending_bytes(),
           traffic_,
@@ -97,7 +97,7 @@ void client_session::tell_info(instant now) {
 void client_session::ask_to_leave(instant now) {
   if (!is_open() || !takes_info()) return;
   state_.counts.infos_sent.add();
-  reply(state_.info_line(*this, true), now);
+  reply(state_.info_line(*this, info_purpose::leave), now);
 }
 
 void client_session::refuse_for_memory(instant now) {

@@ -135,6 +135,8 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   void publish(publication&, instant now);
   /// The same for client_input: a message that arrived in pieces, or in another spelling.
   void publish_gathered(publication&, instant now);
+  /// Whether only servers may publish there, whatever the permissions say.
+  [[nodiscard]] bool is_reserved(std::string_view subject) const noexcept;
   /// Whether the server may publish trace events there for this client.
   [[nodiscard]] bool may_trace_to(std::string_view destination) const noexcept;
   /// The same after any subject mapping. returns: whether the messages were permitted.
@@ -199,7 +201,7 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   bool is_connected_ : 1 = false;      ///< its CONNECT was accepted
   bool verbose_ : 1 = true;
   bool pedantic_ : 1 = true;
-  bool has_ponged_ : 1 = false;             ///< to the client
+  bool has_ponged_ : 1 = false;             ///< to the client, after its CONNECT
   bool is_counted_out_ : 1 = false;         ///< it is off the number of open clients already
   bool is_member_ : 1 = false;              ///< it has joined account()
   bool is_counted_in_account_ : 1 = false;  ///< towards the limit of connections
@@ -207,6 +209,6 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   client_meter meter_;
 };
 
-static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1344);
+static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1360);
 
 }  // namespace wirebird::broker

@@ -39,10 +39,15 @@ const login_rules& client_state::login_of(const client_session& client) const no
   return client.terms().is_websocket ? rules.websocket_login : rules.login;
 }
 
-std::string client_state::info_line(const client_session& client, bool asks_to_leave) const {
+std::string client_state::info_line(const client_session& client, info_purpose purpose) const {
   const login_rules& login = login_of(client);
   protocol::server_info info = *identity;
-  info.ldm = info.ldm || asks_to_leave;
+  info.ldm = info.ldm || purpose == info_purpose::leave;
+  if (purpose == info_purpose::connected) {
+    info.connect_info = true;
+    info.remote_account = client.account().name;
+    info.acc_is_sys = tenants.table().system() == client.account().id;
+  }
   info.headers = rules.headers;
   info.max_payload = client.limits().max_payload;
   info.auth_required = login.required && (!login.without_connect || login.is_announced);

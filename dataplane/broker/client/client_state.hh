@@ -22,6 +22,12 @@ namespace wirebird::broker {
 class client_session;
 struct ending_tag;
 
+enum class info_purpose : std::uint8_t {
+  state,      ///< the greeting, or a change of the server
+  connected,  ///< follows the first PONG, and names the client's account
+  leave,      ///< asks the client to move to another server
+};
+
 /// What all clients of one worker share. Owned by the broker, on its thread.
 struct client_state : broker_state {
   client_state(const options&, const protocol::server_info&, arena&, timer_wheel&, random&,
@@ -30,7 +36,8 @@ struct client_state : broker_state {
   /// Another snapshot of the configuration applies from now on. Between iterations.
   void apply(const options&, const protocol::server_info&);
   /// returns: INFO for one client.
-  [[nodiscard]] std::string info_line(const client_session&, bool asks_to_leave = false) const;
+  [[nodiscard]] std::string info_line(const client_session&,
+                                      info_purpose = info_purpose::state) const;
   /// returns: the rules of the listener that the client came through.
   [[nodiscard]] const login_rules& login_of(const client_session&) const noexcept;
   /// returns: the client with this id, or null.

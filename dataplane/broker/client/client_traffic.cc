@@ -5,7 +5,7 @@ namespace wirebird::broker {
 
 [[gnu::noinline]] void client_session::sample_published(const protocol::publish_run& run) noexcept {
   state_.traffic.sample(run, account().id, id(), terms_.is_control ? nullptr : &meter_,
-                        last_activity_);
+                        last_input_);
 }
 
 [[gnu::noinline]] void client_session::note_if_unmatched(const publication& message,
@@ -16,7 +16,7 @@ namespace wirebird::broker {
 void client_session::note_unmatched(const publication& message) noexcept {
   const bool is_probe = message.from.trace != nullptr && message.from.trace->is_trace_only();
   if (terms_.is_control || is_probe) return;
-  state_.traffic.on_unmatched(message.run, account().id, id(), last_activity_);
+  state_.traffic.on_unmatched(message.run, account().id, id(), last_input_);
 }
 
 void client_session::rank_traffic() noexcept {

@@ -29,6 +29,7 @@ void engine_links::run(instant now) {
       if (each->is_outdated()) each->close_for({}, "Disk Space", now);
   if (!sessions_.empty() && !gate_->cluster.empty())
     for (const auto& each : sessions_) each->follow_reloads();
+  if (is_any_walking_) may_have_work_ = true;  // the engine may have read
   if (!may_have_work_) return;
   for (const auto& each : sessions_)
     if (each->is_open()) each->run(now);
@@ -44,6 +45,8 @@ void engine_links::clean_up() {
   });
   may_have_work_ =
       std::ranges::any_of(sessions_, [](const auto& each) { return each->has_work(); });
+  is_any_walking_ =
+      std::ranges::any_of(sessions_, [](const auto& each) { return each->is_walking(); });
 }
 
 void engine_links::shutdown(instant now) {

@@ -51,7 +51,8 @@ class engine_links final : public stream::acceptor {
   engine_gate* gate_ = nullptr;
   std::vector<std::unique_ptr<engine_session>> sessions_;
   std::size_t connected_ = 0;
-  bool may_have_work_ = false;  ///< there may be a link for each of many accounts, mostly idle
+  bool is_any_walking_ = false;  ///< a list of interest is not complete
+  bool may_have_work_ = false;   ///< there may be a link for each of many accounts, mostly idle
 };
 
 }  // namespace wirebird::broker

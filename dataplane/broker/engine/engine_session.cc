@@ -98,6 +98,7 @@ void engine_session::admit_leaf(const std::string& account_name, instant now) {
 }
 
 void engine_session::on_interest_sent(instant now) {
+  if (is_open()) keepalive_.start(state_, now);
   reply(protocol::ping_line, now);
 }
 

@@ -9,40 +9,50 @@ namespace wirebird::broker {
 
 namespace {
 
-duration ping_interval_of(const publisher& peer) noexcept {
-  const options& rules = peer.flow().rules;
-  if (peer.terms().link == link_class::gateway)
-    return std::min(rules.ping_interval, gateway_ping_interval_max);
-  const bool has_own =
-      peer.terms().is_websocket && rules.websocket_ping_interval > duration::zero();
-  return has_own ? rules.websocket_ping_interval : rules.ping_interval;
+/// These links get PINGs whatever they send, so one that works in a single direction is found too.
+bool is_always_pinged(link_class link) noexcept {
+  return link == link_class::route || link == link_class::gateway || link == link_class::hub;
+}
+
+/// A slow reader cannot answer a PING that lies behind its backlog. A frozen one takes no output
+/// once it has a backlog, because its buffers are full by then.
+bool takes_backlog(const publisher& peer, instant since) noexcept {
+  const auto backlog = std::min<std::uint64_t>(backlog_bytes_min, peer.flow().marks.backlog);
+  return peer.output().size() > peer.unflushed_bytes() + backlog && peer.waits_since() > since;
 }
 
 }  // namespace
 
 void keepalive::start(flow_state& shared, instant now) {
-  shared.timers.arm(*this, now + ping_interval_of(owner_));
+  shared.timers.arm(*this, now + owner_.timeouts().ping_interval);
 }
 
 void keepalive::measure_soon(flow_state& shared, duration most, random& choices, instant now) {
-  const duration wait = std::min(ping_interval_of(owner_), most);
+  const duration wait = std::min(owner_.timeouts().ping_interval, most);
   const auto spread = static_cast<std::uint64_t>(wait.count()) * first_ping_jitter_percent / 100;
   const auto later = static_cast<duration::rep>(choices.below(spread + 1));
   shared.timers.arm(*this, now + wait + duration(later));
 }
 
+void keepalive::estimate_round_trip(duration handshake) noexcept {
+  // Both ends of the handshake may lie in one iteration, which has one time.
+  if (round_trip_ == duration::zero()) round_trip_ = std::max<duration>(handshake, 1us);
+}
+
 void keepalive::on_timer(instant now) {
   flow_state& shared = owner_.flow();
-  const duration interval = ping_interval_of(owner_);
-  const bool was_active = now - owner_.last_activity() < interval || now - last_ping_in_ < interval;
-  const bool wants_round_trip = !has_pinged_ || owner_.terms().link == link_class::gateway ||
-                                now - last_ping_out_ > round_trip_age_max;
-  shared.timers.arm(*this, now + interval);
+  const peer_timeouts timeouts = owner_.timeouts();
+  const bool is_silent =
+      now - std::max(owner_.last_input(), last_ping_in_) >= timeouts.ping_interval;
+  const bool wants_round_trip = !has_pinged_ || now - last_ping_out_ > round_trip_age_max;
+  const bool is_due = is_silent || wants_round_trip || is_always_pinged(owner_.terms().link);
+  shared.timers.arm(*this, now + timeouts.ping_interval);
   // While the connection waits, answers to earlier PINGs stay unread.
   const bool waits =
       owner_.is_paused_for(pause_reason::subscriber) || owner_.is_paused_for(pause_reason::rate);
-  if (waits || (was_active && !wants_round_trip)) return;
-  if (unanswered_ + 1 > shared.rules.ping_max) {
+  if (waits || !is_due) return;
+  if (unanswered_ > 0 && takes_backlog(owner_, now - timeouts.ping_interval)) return;
+  if (unanswered_ + 1 > timeouts.ping_max) {
     owner_.close_as_stale(now);
     return;
   }

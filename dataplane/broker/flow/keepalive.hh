@@ -12,7 +12,8 @@ class publisher;
 struct flow_state;
 
 /// The PINGs that this server sends to one peer: they measure the round trip, and a peer that
-/// answers none of `ping_max` in a row is closed. Lives in its publisher.
+/// answers none of `ping_max` in a row is closed. Only input postpones a PING: the kernel of a
+/// frozen peer still accepts output. Lives in its publisher.
 class keepalive final : public timer {
  public:
   explicit keepalive(publisher& owner) noexcept : owner_(owner) {}
@@ -22,6 +23,8 @@ class keepalive final : public timer {
   /// The peer is ready: the first PING is due after `most` or `ping_interval`, whichever is sooner,
   /// and up to a fifth later, so that peers that connect together are spread.
   void measure_soon(flow_state&, duration most, random& choices, instant now);
+  /// The time from INFO to CONNECT stands for the round trip until a PING has measured it.
+  void estimate_round_trip(duration handshake) noexcept;
   void on_ping(instant now) noexcept { last_ping_in_ = now; }
   void on_pong(instant now) noexcept {
     if (unanswered_ > 0) round_trip_ = now - last_ping_out_;

@@ -30,7 +30,7 @@ subscriber::subscriber(flow_state& shared, stream::connection& connection, subsc
                        std::uint64_t id, instant now) noexcept
     : flow_(shared),
       connection_(&connection),
-      last_activity_(now),
+      last_input_(now),
       output_(&connection.output()),
       marks_(&shared.marks),
       id_(id),
@@ -38,6 +38,29 @@ subscriber::subscriber(flow_state& shared, stream::connection& connection, subsc
       kind_(kind) {}
 
 subscriber::~subscriber() = default;
+
+peer_timeouts subscriber::timeouts() const noexcept {
+  const options& rules = flow_.rules;
+  peer_timeouts own;
+  duration interval_max = duration::max();
+  if (terms_.link == link_class::route) {
+    own = rules.route.timeouts;
+    interval_max = route_ping_interval_max;
+  } else if (terms_.link == link_class::inner) {
+    interval_max = route_ping_interval_max;
+  } else if (terms_.link == link_class::gateway) {
+    own.write_deadline = rules.gateway_write_deadline;
+    interval_max = gateway_ping_interval_max;
+  } else if (is_leaf_connection(terms_.link)) {
+    own.write_deadline = rules.leaf_write_deadline;
+  }
+  if (terms_.is_websocket) own.ping_interval = rules.websocket_ping_interval;
+  if (own.ping_interval <= duration::zero()) own.ping_interval = rules.ping_interval;
+  if (own.ping_max == 0) own.ping_max = rules.ping_max;
+  if (own.write_deadline <= duration::zero()) own.write_deadline = rules.write_deadline;
+  own.ping_interval = std::min(own.ping_interval, interval_max);
+  return own;
+}
 
 void subscriber::on_output(instant now) {
   flow_.flushes.add(*this);
@@ -117,7 +140,7 @@ void subscriber::flush(instant now) {
   if (output_->size() > marks_->backlog) [[unlikely]]
     static_cast<void>(note_backlog(now));
   flow_.eviction.add(*this);
-  if (!write_watch_.is_armed()) flow_.timers.arm(write_watch_, now + flow_.rules.write_deadline);
+  if (!write_watch_.is_armed()) flow_.timers.arm(write_watch_, now + timeouts().write_deadline);
 }
 
 void subscriber::on_write_watch(instant now) {
@@ -125,7 +148,7 @@ void subscriber::on_write_watch(instant now) {
   // Nothing waits: the next flush that leaves something arms the timer again.
   if (output_->begin_position() >= flushed_to_) return;
   if (flow_.stalls.was_stalled_at(write_watch_.deadline())) progress_at_ = now;
-  const instant deadline = progress_at_ + flow_.rules.write_deadline;
+  const instant deadline = progress_at_ + timeouts().write_deadline;
   if (now < deadline) {
     flow_.timers.arm(write_watch_, deadline);
     return;
@@ -150,7 +173,7 @@ void subscriber::close_as_slow(counter& count, close_reason reason, instant now)
   if (is_leaf_connection(terms_.link)) flow_.counts.leaf_slow_consumers.add();
   slow_consumer why;
   if (reason == close_reason::slow_consumer_write_deadline)
-    why.deadline = flow_.rules.write_deadline;
+    why.deadline = timeouts().write_deadline;
   else
     why.limit_bytes = flow_.rules.max_pending;
   why.chunks = output_->pieces();

@@ -12,6 +12,7 @@
 #include "dataplane/broker/summaries.hh"
 #include "dataplane/stream/connection.hh"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -65,7 +66,13 @@ class subscriber : public stream::handler,
   [[nodiscard]] bool is_open() const noexcept { return phase_ == phase::open; }
   [[nodiscard]] flow_state& flow() const noexcept { return flow_; }
   [[nodiscard]] const delivery_terms& terms() const noexcept { return terms_; }
-  [[nodiscard]] instant last_activity() const noexcept { return last_activity_; }
+  /// When the peer last sent an operation other than PING and PONG.
+  [[nodiscard]] instant last_input() const noexcept { return last_input_; }
+  /// For monitoring. It includes deliveries, so it does not show that the peer is alive.
+  [[nodiscard]] instant last_activity() const noexcept {
+    return std::max(last_input_, last_delivery_);
+  }
+  [[nodiscard]] peer_timeouts timeouts() const noexcept;
 
   // For deliveries.
   [[nodiscard]] stream::send_queue& output() const noexcept { return *output_; }
@@ -73,7 +80,7 @@ class subscriber : public stream::handler,
   /// for more before they are flushed. `received`: when their publisher's last byte had arrived.
   void on_delivered(std::size_t messages, std::size_t bytes, bool is_bulk, instant received,
                     instant now) {
-    last_activity_ = now;
+    last_delivery_ = now;
     if (unflushed_messages_ == 0 || received < unflushed_since_) unflushed_since_ = received;
     unflushed_messages_ += static_cast<std::uint32_t>(messages);
     traffic_.out_msgs += messages;
@@ -158,7 +165,7 @@ class subscriber : public stream::handler,
   stream::connection* connection_;
   delivery_terms terms_;
   session_traffic traffic_;
-  instant last_activity_;
+  instant last_input_;
 
  private:
   enum class phase : std::uint8_t { open, closing, ended };
@@ -208,6 +215,7 @@ class subscriber : public stream::handler,
     return flushed_to_ - output_->begin_position();
   }
 
+  instant last_delivery_{};
   stream::send_queue* output_;
   const backlog_marks* marks_;  ///< the worker's, or `own_marks_`
   backlog_marks own_marks_;

@@ -15,7 +15,7 @@ subscriber_backlog& subscriber::note_backlog(instant now) {
 }
 
 duration subscriber::alive_for(instant now) const noexcept {
-  const duration most = flow_.rules.write_deadline / stopped_fraction_of_deadline;
+  const duration most = timeouts().write_deadline / stopped_fraction_of_deadline;
   return waiting_bytes() == 0 ? most : progress_at_ + most - now;
 }
 

@@ -97,7 +97,7 @@ std::string accepted_leaf::objection_to(const protocol::leaf_connect& said) cons
 }
 
 void accepted_leaf::on_connect(std::string_view json, instant now) {
-  last_activity_ = now;
+  last_input_ = now;
   if (is_registered() || said_ != nullptr)
     return refuse("Protocol Violation: a second CONNECT", now);
   said_ = std::make_unique<protocol::leaf_connect>();

@@ -58,7 +58,7 @@ void dialled_leaf::on_connect(std::string_view /*json*/, instant now) {
 }
 
 void dialled_leaf::on_info(std::string_view json, instant now) {
-  last_activity_ = now;
+  last_input_ = now;
   if (!is_registered() && first_ == nullptr) return on_first_info(json, now);
   protocol::leaf_info info;
   if (!protocol::read_info(json, info)) return refuse("Protocol Violation: malformed INFO", now);

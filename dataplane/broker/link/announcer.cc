@@ -13,6 +13,8 @@ namespace {
 
 /// The greatest weight that a line can carry: nine digits.
 constexpr std::uint64_t announced_weight_max = 999'999'999;
+/// A walk can stop after so many slots of the table.
+constexpr std::uint32_t slots_per_step = 8;
 
 /// Subjects whose interest follows rules of its own.
 enum class subject_role : std::uint8_t { usual, loop_detection, gateway_reply };
@@ -224,9 +226,16 @@ bool announcer::walk_some(subject_walk& walk, std::uint32_t slots, ForEachLink&&
 
 bool announcer::send_some(link_session& link, subject_walk& walk) {
   const account_state* const only = link.only_account();
-  return walk_some(walk, interest_slots_per_turn, [&](account_id account, const auto& send) {
-    if (only == nullptr || only->id == account) send(link);
-  });
+  bool has_room = true;
+  const auto for_link = [&](account_id account, const auto& send) {
+    if (only != nullptr && only->id != account) return;
+    send(link);
+    has_room = link.has_room_for_interest();
+  };
+  for (std::uint32_t slots = 0; has_room && slots < interest_slots_per_turn;
+       slots += slots_per_step)
+    if (walk_some(walk, slots_per_step, for_link)) return true;
+  return false;
 }
 
 void announcer::begin_shared_walk() {
@@ -242,23 +251,26 @@ void announcer::begin_shared_walk() {
 void announcer::run(instant now) {
   if (walking_.empty()) begin_shared_walk();
   if (walking_.empty()) return;
-  constexpr std::uint32_t slots_per_step = 8;
+  bool have_room = true;
   std::size_t work = 0;
   const auto for_each_link = [&](account_id account, const auto& send) {
     for (const walker& each : std::ranges::equal_range(walking_, account, {}, &walker::account)) {
       ++work;
-      if (each.link != nullptr) send(*each.link);
+      if (each.link == nullptr) continue;
+      link_session& link = *each.link;
+      send(link);
+      have_room = have_room && link.has_room_for_interest();
     }
   };
   bool is_at_end = false;
-  for (; !is_at_end && work < shared_walk_work_per_turn; work += slots_per_step)
+  for (; !is_at_end && have_room && work < shared_walk_work_per_turn; work += slots_per_step)
     is_at_end = walk_some(shared_walk_, slots_per_step, for_each_link);
   // A link that closes meanwhile only leaves a null here.
   for (walker& each : walking_) {
     if (each.link == nullptr) continue;
     if (is_at_end)
       std::exchange(each.link, nullptr)->end_first_list(now);
-    else if (each.link->output().size() > interest_output_max)
+    else if (!each.link->has_room_for_interest())
       std::exchange(each.link, nullptr)->walk_alone(shared_walk_);
   }
   if (is_at_end) walking_.clear();

@@ -36,7 +36,7 @@ void link_session::on_bytes(slice_queue& unread, instant now) {
 }
 
 bool link_session::expects_registered(instant now) {
-  last_activity_ = now;
+  last_input_ = now;
   if (is_registered()) return true;
   close_for({}, "Protocol Violation: interest or a message before the greeting", now);
   return false;
@@ -147,7 +147,7 @@ void link_session::publish(publication& message, std::string_view queues, instan
   message.from.here = this;
   message.from.link = &source_;
   message.from.does_not_wait = true;
-  message.received = last_activity_ = now;
+  message.received = last_input_ = now;
   const std::size_t count = message.run.size();
   const std::size_t bytes = message.run.total_size();
   count_link_input(state_.counts, *message.from.account, terms_.link, count, bytes);
@@ -200,7 +200,7 @@ session_summary link_session::describe() const noexcept {
   session_summary self;
   self.id = id();
   self.remote = remote();
-  self.last_activity = last_activity_;
+  self.last_activity = last_activity();
   self.round_trip = keepalive_.round_trip();
   self.pending_bytes = has_connection() ? output().size() : 0;
   self.traffic = traffic_;

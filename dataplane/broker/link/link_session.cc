@@ -128,6 +128,12 @@ void link_session::follow_accounts() {
   });
 }
 
+bool link_session::has_room_for_interest() const noexcept {
+  const std::size_t pending = output().size();
+  return pending <= interest_output_max &&
+         pending <= state_.rules.max_pending / interest_fraction_of_pending;
+}
+
 void link_session::walk_alone(const subject_walk& from) {
   to_send_ = from;
   on_work();

@@ -77,6 +77,8 @@ class link_session : public publisher,
   }
   /// Tells the peer of this interest, if it may learn of it.
   void announce(account_id, const announcement&);
+  /// Whether its first list may go on without making it a slow consumer.
+  [[nodiscard]] bool has_room_for_interest() const noexcept;
   /// It gets the rest of its first list at its own pace.
   void walk_alone(const subject_walk& from);
   /// The peer knows all interest, so it gets messages from now on: requests follow the interest in
@@ -170,7 +172,7 @@ class link_session : public publisher,
   void on_closing(close_reason, instant now) final;
   void on_barrier_passed(barrier_wait, instant) final {}
   [[nodiscard]] bool may_send_interest() const noexcept {
-    return to_send_.has_value() && output().size() <= interest_output_max;
+    return to_send_.has_value() && has_room_for_interest();
   }
 
   // link_ops.cc, for link_input.

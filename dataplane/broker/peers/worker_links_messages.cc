@@ -183,7 +183,7 @@ void worker_links::on_no_responders(const crossing::no_responders& told, instant
   if (now_known != pending_requests::outcome::refused) return;
   publisher* const asker = state_.find_publisher(told.origin);
   if (asker != nullptr && asker->is_open())
-    state_.bridge.send_no_responders(*asker, told.reply, now);
+    state_.bridge.send_no_responders(*asker, told.subject, told.reply, now);
 }
 
 void worker_links::on_message(worker_link& from, const crossing::message& arrived, instant now) {
@@ -248,8 +248,9 @@ void worker_links::forward_to_cluster(publication& message, const crossing::mess
   std::string groups(arrived.cluster_groups);
   const bool has_peer = state_.fanouts.forward_to_cluster(message, arrived.to_cluster, groups, now);
   if (arrived.to_cluster && !has_peer && arrived.question != 0)
-    tell_no_responders(arrived.origin_worker,
-                       {arrived.origin, arrived.question, message.run.reply(0)}, now);
+    tell_no_responders(
+        arrived.origin_worker,
+        {arrived.origin, arrived.question, message.run.reply(0), message.run.subject()}, now);
   for (std::string_view left = groups; !left.empty();) {
     const std::string_view name = crossing::take_name(left);
     if (!state_.fanouts.serve_group(message, name, now)) try_another(message, arrived, name, now);
@@ -264,8 +265,9 @@ void worker_links::try_another(publication& message, const crossing::message& ar
   if (!state_.is_shut_down && pass_on(message, arrived, group, now)) return;
   state_.counts.queue_messages_lost.add();
   if (arrived.question != 0)
-    tell_no_responders(arrived.origin_worker,
-                       {arrived.origin, arrived.question, message.run.reply(0)}, now);
+    tell_no_responders(
+        arrived.origin_worker,
+        {arrived.origin, arrived.question, message.run.reply(0), message.run.subject()}, now);
 }
 
 bool worker_links::pass_on(publication& message, const crossing::message& arrived,

@@ -328,10 +328,10 @@ void fanout::finish(const cursor& at, const publication& message, instant now) {
     const std::string_view reply =
         message.run.reply(static_cast<std::size_t>(std::countr_zero(missed)));
     if (at.waits == waiter::lane && at.question != 0)
-      state_.peers.tell_no_responders(at.from_worker, {message.from.remote, at.question, reply},
-                                      now);
+      state_.peers.tell_no_responders(
+          at.from_worker, {message.from.remote, at.question, reply, message.run.subject()}, now);
     if (has_asker && !reply.empty())
-      state_.bridge.send_no_responders(*message.from.here, reply, now);
+      state_.bridge.send_no_responders(*message.from.here, message.run.subject(), reply, now);
   }
 }
 

@@ -3,6 +3,7 @@
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/route/routes.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
+#include "protocol/route/connect.hh"
 #include "protocol/route/gateway.hh"
 #include "protocol/route/info.hh"
 
@@ -56,15 +57,17 @@ bool gateway_session::may_begin(char first, instant now) {
 }
 
 void gateway_session::on_connect(std::string_view json, instant now) {
-  last_activity_ = now;
+  last_input_ = now;
   if (is_outbound() || std::exchange(has_sent_connect_, true))
-    close_for({}, "Protocol Violation: a second CONNECT", now);
-  else if (!routes_.tell_connect(*this, json))
-    close_for({}, "Too Many Events", now);
+    return close_for({}, "Protocol Violation: a second CONNECT", now);
+  // A client's PING must not get another error than the one that names the wrong port.
+  if (protocol::route_connect said; protocol::read_connect(json, said) && said.gateway.empty())
+    hold(pause_reason::verdict);
+  if (!routes_.tell_connect(*this, json)) close_for({}, "Too Many Events", now);
 }
 
 void gateway_session::on_info(std::string_view json, instant now) {
-  last_activity_ = now;
+  last_input_ = now;
   protocol::gateway_info info;
   const bool is_read = protocol::read_info(json, info);
   if (!has_sent_info_) terms_.traces = is_read && info.proto >= protocol::tracing_route_proto;

@@ -24,6 +24,13 @@ std::string info_implied_by(std::string_view connect_json) {
   return protocol::to_json(info);
 }
 
+/// Whether wirebird-control may accept this CONNECT on a route.
+bool is_connect_of_route(std::string_view json) {
+  protocol::route_connect connect;
+  return protocol::read_connect(json, connect) && connect.lang.empty() && connect.gateway.empty() &&
+         connect.account.empty();
+}
+
 /// RS+, RS-, RMSG, their forms for leaf nodes, and HMSG.
 bool begins_interest_or_message(char first) noexcept {
   return std::string_view("RrLlHh").find(first) != std::string_view::npos;
@@ -46,18 +53,20 @@ bool route_session::may_begin(char first, instant now) {
 }
 
 void route_session::on_connect(std::string_view json, instant now) {
-  last_activity_ = now;
+  last_input_ = now;
   // Each CONNECT may cost a password hash, and one is enough.
   if (std::exchange(has_sent_connect_, true)) {
     close_for({}, "Protocol Violation: a second CONNECT", now);
     return;
   }
   if (dial_ == 0 && !has_sent_info_) implied_info_ = info_implied_by(json);
+  // A client would take a PONG in front of its refusal for a successful login.
+  if (!has_sent_info_ && !is_connect_of_route(json)) hold(pause_reason::verdict);
   if (!routes_.tell_connect(*this, json)) close_for({}, "Too Many Events", now);
 }
 
 void route_session::on_info(std::string_view json, instant now) {
-  last_activity_ = now;
+  last_input_ = now;
   implied_info_ = {};
   // Later INFOs are about other servers, or repeat this.
   if (protocol::route_info info; !has_sent_info_ && protocol::read_info(json, info)) {

@@ -35,8 +35,8 @@ route_identity route_session::name() const noexcept {
 }
 
 route_summary route_session::summary() const noexcept {
-  return {name(),         is_registered(),         peer_id_,        peer_name_, start_,
-          last_activity_, keepalive_.round_trip(), output().size(), traffic_,   wanted()};
+  return {name(),          is_registered(),         peer_id_,        peer_name_, start_,
+          last_activity(), keepalive_.round_trip(), output().size(), traffic_,   wanted()};
 }
 
 void route_session::register_peer(const route_peer& peer, instant now) {

@@ -72,7 +72,8 @@ TEST_P(forged_identity, is_removed_from_a_response_while_the_request_keeps_the_r
   requester.send("SUB inbox 1\r\n");
   requester.publish("svc", "q", "inbox", forged);
   const received request = responder.message();
-  EXPECT_EQ(request.headers, "NATS/1.0\r\nKept: 1\r\nNats-Request-Info: {\"acc\":\"A\"}\r\n\r\n");
+  EXPECT_EQ(request.headers,
+            "NATS/1.0\r\nKept: 1\r\nNats-Request-Info: {\"acc\":\"A\",\"rtt\":1000}\r\n\r\n");
   responder.publish(request.reply, "a", "", forged);
   EXPECT_EQ(requester.message().headers, clean);
 }

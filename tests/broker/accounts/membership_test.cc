@@ -58,7 +58,8 @@ TEST_F(membership, subscriptions_and_payloads_are_limited_for_each_client) {
   cluster.reload();
   auto limited = cluster.connect("A");
   limited.send("PING\r\n");
-  EXPECT_THAT(limited.take(), HasSubstr(R"("max_payload":4,)"));
+  EXPECT_THAT(limited.on_wire().received, HasSubstr(R"("max_payload":4,)"));
+  EXPECT_EQ(limited.take(), "PONG\r\n");
   limited.send("SUB a 1\r\nSUB b 2\r\nPUB a 4\r\nfour\r\n");
   EXPECT_EQ(limited.take(), "-ERR 'maximum subscriptions exceeded'\r\nMSG a 1 4\r\nfour\r\n");
   limited.publish("a", "large");

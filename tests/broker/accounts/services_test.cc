@@ -45,7 +45,7 @@ class services : public placed {
 TEST_P(services, a_request_names_its_account_and_gets_one_response) {
   requester->publish("ask.x", "q", "in.1");
   const received request = responder->message();
-  EXPECT_EQ(request.headers, "NATS/1.0\r\nNats-Request-Info: {\"acc\":\"A\"}\r\n\r\n");
+  EXPECT_EQ(request.headers, "NATS/1.0\r\nNats-Request-Info: {\"acc\":\"A\",\"rtt\":1000}\r\n\r\n");
   EXPECT_EQ(request.payload, "q");
   EXPECT_THAT(request.reply, StartsWith("_R_."));
   responder->publish(request.reply, "1");
@@ -130,9 +130,21 @@ TEST_P(services, mappings_end_with_the_subscription_to_their_reply_subject) {
   EXPECT_EQ(requester->message().subject, "kept");
 }
 
+TEST(late_503, names_the_subject_of_the_importer) {
+  tenancy cluster(1, 2);
+  cluster["S"].service_exports = {{"svc.*"}};
+  cluster["A"].service_imports = {import_of("S", "svc.*", "ask.*")};
+  cluster.reload();
+  tenancy::member responder = cluster.connect("S", 1);
+  tenancy::member requester = cluster.connect("A", 0);
+  responder.send("SUB svc.x 1\r\nUNSUB 1 1\r\n");
+  requester.send("SUB in.* 9\r\nPUB ask.x in.1 0\r\n\r\nPUB ask.x in.2 0\r\n\r\n");
+  EXPECT_EQ(requester.take(), support::no_responders_for("ask.x", "in.2 9"));
+}
+
 TEST_P(services, without_a_responder_the_requester_gets_a_503) {
   requester->publish("ask.y", "q", "in.1");
-  EXPECT_EQ(requester->take(), "HMSG in.1 9 16 16\r\nNATS/1.0 503\r\n\r\n\r\n");
+  EXPECT_EQ(requester->take(), support::no_responders_for("ask.y", "in.1 9"));
   EXPECT_EQ(open_responses(), 0U);
   auto local = importer();
   local.send("SUB ask.* 1\r\n");
@@ -148,7 +160,7 @@ TEST_P(services, a_client_cannot_forge_its_identity) {
         "X: Nats-Request-Info: {\"acc\":\"B\"}\r\n", "X: 1\n\n\r\n", "\r\n"}) {
     requester->publish("ask.x", "q", "in.1", "NATS/1.0\r\n" + forged + "Kept: 1\r\n\r\n");
     EXPECT_EQ(responder->message().headers,
-              "NATS/1.0\r\nKept: 1\r\nNats-Request-Info: {\"acc\":\"A\"}\r\n\r\n");
+              "NATS/1.0\r\nKept: 1\r\nNats-Request-Info: {\"acc\":\"A\",\"rtt\":1000}\r\n\r\n");
   }
 }
 
@@ -158,9 +170,9 @@ TEST_P(services, a_shared_import_describes_the_client) {
   requester->publish("ask.x", "q");
   EXPECT_THAT(
       responder->message().headers,
-      ContainsRegex(
-          R"("start":"1970-01-01T01:00:00Z","host":"10.0.0.2","id":[0-9]+,"acc":"A",)"
-          R"("user":"A","name":"app","server":"NTEST","kind":"Client","client_type":"nats")"));
+      ContainsRegex(R"("start":"1970-01-01T01:00:00Z","host":"10.0.0.2","id":[0-9]+,"acc":"A",)"
+                    R"("user":"A","name":"app","rtt":1000,)"
+                    R"("server":"NTEST","kind":"Client","client_type":"nats")"));
 }
 
 TEST_P(services, a_chain_names_the_first_account_and_the_last) {
@@ -171,7 +183,7 @@ TEST_P(services, a_chain_names_the_first_account_and_the_last) {
   first.send("SUB inbox 1\r\n");
   first.publish("far.x", "q", "inbox");
   const received request = responder->message();
-  EXPECT_THAT(request.headers, HasSubstr(R"({"acc":"B","svc":"A"})"));
+  EXPECT_THAT(request.headers, HasSubstr(R"({"acc":"B","svc":"A","rtt":1000})"));
   responder->publish(request.reply, "a");
   EXPECT_EQ(first.message().payload, "a");
   first.publish("far.y", "q", "inbox");
@@ -261,8 +273,9 @@ TEST_P(services, latency_is_published_in_the_exporter) {
   responder->publish(reply, "a");
   EXPECT_EQ(requester->message().payload, "a");
   EXPECT_THAT(watcher.message().payload,
-              ContainsRegex(R"("status":200,"requestor":."acc":"A".,"responder":.*"acc":"S".*)"
-                            R"("service":5000000,"system":0,"total":5000000)"));
+              ContainsRegex(R"("status":200,"requestor":."acc":"A","rtt":1000.,)"
+                            R"("responder":.*"acc":"S".*)"
+                            R"("service":4999000,"system":0,"total":5001000)"));
   EXPECT_EQ(open_responses(), 0U);
 }
 

@@ -123,7 +123,7 @@ TEST_F(of_little_pending, slow_consumer_closed_here_gets_nothing_after_reconnect
   there.advance(6s);  // it has stopped reading, so its publisher does not wait
   writer.send("PUB service 2000\r\n" + std::string(2000, 'x') + "\r\n");
   EXPECT_FALSE(taker.is_open());
-  EXPECT_EQ(answer, "HMSG inbox 9 16 16\r\nNATS/1.0 503\r\n\r\n\r\n");
+  EXPECT_EQ(answer, support::no_responders_for("service", "inbox 9"));
   EXPECT_EQ(here.counts().worker_messages_sent.value(), 0U);
 }
 

@@ -25,7 +25,8 @@ TEST_F(route_with_permissions, denied_subject_reaches_no_wildcard_of_a_peer) {
   peer.send("RS+ $G open.>\r\nRS+ $G open.*.* q 1000\r\n");
   static_cast<void>(peer.take());
   for (int i = 0; i < 3; ++i)  // the third time from the cache
-    EXPECT_EQ(writer.ask("PUB open.not.a inbox 0\r\n\r\n"), no_responders);
+    EXPECT_EQ(writer.ask("PUB open.not.a inbox 0\r\n\r\n"),
+              support::no_responders_for("open.not.a", "inbox 9"));
   peer.send("RMSG $G open.not.a | q 0\r\n\r\n");
   writer.send("PUB open.b.a 0\r\n\r\n");
   EXPECT_EQ(peer.take(), "RMSG $G open.b.a | q 0\r\n\r\n");

@@ -14,7 +14,7 @@ TEST_F(route, client_cannot_forge_the_identity_in_a_request_to_jetstream) {
   client asker = around.connect_quiet();
   static_cast<void>(peer.take());
   const std::string expected =
-      "NATS/1.0\r\nKept: yes\r\nNats-Request-Info: {\"acc\":\"$G\"}\r\n\r\n";
+      "NATS/1.0\r\nKept: yes\r\nNats-Request-Info: {\"acc\":\"$G\",\"rtt\":1000}\r\n\r\n";
   const std::string size = std::to_string(expected.size());
   const std::string tail = " " + size + " " + size + "\r\n" + expected + "\r\n";
   for (const std::string headers : {
