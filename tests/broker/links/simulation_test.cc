@@ -59,9 +59,11 @@ class link_scenario {
       step_with_traffic(true);
     }
   }
+  /// Messages keep flowing, because sending to a dead peer must not keep its link alive.
   void recover() {
     for (const instant end = network_.now + 40s; !network_.is_whole(); step()) {
       ASSERT_TRUE(network_.now < end) << "a broken link is still open";
+      if (choices_.chance(1, 10)) traffic_.publish_any();
     }
     settle();
   }
