@@ -119,8 +119,10 @@ wire& linked_server::accept(link_kind kind) {
 }
 
 wire& linked_server::dial(link_kind kind, const std::string& account) {
+  std::string greeting = kind == link_kind::leaf ? login_as(account) : "{}";
+  if (kind == link_kind::gateway) greeting = R"({"gateway":")" + cluster_name(cluster) + "\"}";
   return connect([&](broker& at, wire& made, instant now) {
-    at.host_of(kind)->expect(++dials_, login_as(account), account);
+    at.host_of(kind)->expect(++dials_, greeting, account);
     return at.host_of(kind)->on_dialled(dials_, made, now);
   });
 }
