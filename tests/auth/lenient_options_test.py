@@ -125,6 +125,18 @@ def test_mqtt_deliveries_pass_allow_lists():
     expect_to_cross(WIREBIRD, WIREBIRD, DELIVERIES)
 
 
+def test_a_wildcard_at_the_spoke_gets_no_mqtt_deliveries():
+    hub = start_hub(WIREBIRD, LIMITED)
+    subscriber = start_spoke(WIREBIRD, hub, 'leaf:leaf@').client()
+    subscriber.subscribe('>').subscribe('down.last', 'last')
+    wait_for_interest(hub, 'down.last')
+    publisher = hub.client()
+    for subject in *DELIVERIES, 'down.first', 'down.last':
+        publisher.publish(subject)
+    subscriber.take('down.last')
+    expect({each.subject for each in subscriber.messages} - {'down.last'}, {'down.first'})
+
+
 def test_an_older_hub_gets_no_subject_for_which_it_would_close():
     expect_to_cross(NEWER[0], WIREBIRD, [])
 

@@ -94,6 +94,7 @@ protocol::subject_rules as_subject_rules(const auth::permission& rules) {
 }
 
 const auth::permissions& leaf_permissions::set_user(auth::permissions may, mqtt_subjects added) {
+  configured_subscribe_ = added == mqtt_subjects::deliveries ? may.subscribe : auth::permission{};
   allow_mqtt_subjects(may, added);
   user_ = std::make_unique<const auth::permissions>(std::move(may));
   return *user_;
@@ -132,6 +133,11 @@ bool leaf_permissions::lets_out(std::string_view subject, std::string_view queue
     return false;
   return is_server_reply(subject) ||
          (permits_all(outgoing_, subject, queue) && permits_all(learnt_.publish, subject, {}));
+}
+
+bool leaf_permissions::needs_literal_interest(std::string_view subject,
+                                              std::string_view queue) const {
+  return subject.starts_with("$MQTT.") && !permits_all(configured_subscribe_, subject, queue);
 }
 
 leaf_permissions::verdict leaf_permissions::lets_in(std::string_view subject) const {

@@ -32,7 +32,7 @@ enum class mqtt_subjects : std::uint8_t {
 /// What may cross one leaf connection, in each direction. The permissions of the user on the
 /// accepting side are enforced there; the dialling side learns them and filters what it sends.
 /// Deny lists and the border of JetStream drop messages silently. Lives in the session.
-class leaf_permissions final : public link_filter {
+class leaf_permissions {
  public:
   enum class verdict : std::uint8_t {
     passes,
@@ -49,7 +49,10 @@ class leaf_permissions final : public link_filter {
   void deny_outgoing(std::span<const std::string> subjects);
   void set_border(jetstream_border border) noexcept { border_ = border; }
 
-  [[nodiscard]] bool lets_out(std::string_view subject, std::string_view queue) const override;
+  [[nodiscard]] bool lets_out(std::string_view subject, std::string_view queue) const;
+  /// Whether the user may receive this subject only because it is the delivery subject of an MQTT
+  /// session. The peer must then name it, so that a wildcard cannot read other sites' sessions.
+  [[nodiscard]] bool needs_literal_interest(std::string_view subject, std::string_view queue) const;
   /// For a message of the peer.
   [[nodiscard]] verdict lets_in(std::string_view subject) const;
   /// For interest of the peer. A wildcard is no violation: its messages are filtered.
@@ -63,6 +66,8 @@ class leaf_permissions final : public link_filter {
 
   std::unique_ptr<const auth::permissions> user_;  ///< null: everything is permitted
   auth::permissions learnt_;                       ///< of this server's user on the other side
+  /// The user's rules for subscribing, before mqtt_subjects::deliveries extended them.
+  auth::permission configured_subscribe_;
   auth::permission incoming_;
   auth::permission outgoing_;
   jetstream_border border_ = jetstream_border::api;

@@ -33,7 +33,7 @@ leaf_session::leaf_session(leaves& all, client_state& shared, links& shared_link
       loops_(shared, *this) {
   speak_as_leaf();
   terms_.is_websocket = connection.websocket() != nullptr;
-  output_form_.filter = &permissions_;
+  output_form_.filter = this;
 }
 
 client_identity leaf_session::identity() const noexcept {
@@ -216,9 +216,16 @@ void leaf_session::publish(publication& message, std::string_view queues, instan
     refuse("Permissions Violation for Publish to " + quoted(subject), now, "Permissions Violation");
 }
 
+bool leaf_session::lets_out(std::string_view subject, std::string_view queue) const {
+  return permissions_.lets_out(subject, queue) &&
+         (!permissions_.needs_literal_interest(subject, queue) ||
+          interest_of_peer().has(*only_account(), subject, queue));
+}
+
 bool leaf_session::may_trace_to(std::string_view destination) const {
   return permissions_.lets_in(destination) == leaf_permissions::verdict::passes &&
-         !destination.starts_with("_GR_.") && !destination.starts_with("$JS.ACK.");
+         !destination.starts_with("_GR_.") && !destination.starts_with("$GR.") &&
+         !destination.starts_with("$NRG.") && !destination.starts_with("$JS.ACK.");
 }
 
 void leaf_session::append_interest_line(std::string& lines, std::string_view /*account*/,

@@ -32,7 +32,8 @@ class peer_interest {
   /// returns: an origin for which the route has plain interest in the subject; empty if none.
   [[nodiscard]] std::string origin_with(const account_state&, std::string_view subject);
   /// requires: it is not a route.
-  [[nodiscard]] bool has(const account_state&, std::string_view subject, std::string_view queue);
+  [[nodiscard]] bool has(const account_state&, std::string_view subject,
+                         std::string_view queue) const;
   /// returns: null unless is_open(). It has none of a route's entries.
   [[nodiscard]] const link_peer* own() const noexcept { return own_; }
   /// The stream imports of accounts may have changed.
@@ -70,8 +71,8 @@ class peer_interest {
   std::map<const accounts::import_rule*, link_peer*> imports_;
   std::map<account_id, account_part> accounts_;
   std::size_t size_ = 0;
-  subject_walk to_forget_;  ///< over the bits of a route
-  std::string key_;         ///< for reuse
+  subject_walk to_forget_;   ///< over the bits of a route
+  mutable std::string key_;  ///< for reuse
 };
 
 }  // namespace wirebird::broker
