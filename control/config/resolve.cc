@@ -36,7 +36,7 @@ std::string settle_open_server(reading& to) {
   const auth::rules& rules = to.into.authorization;
   if (rules.required() || (!rules.mentioned && !to.has_accounts)) return "";
   // The accounts of a hub may be for its leaf nodes alone.
-  if (to.has_empty_user_list && !to.into.leaf.is_on())
+  if (to.has_empty_user_list && (rules.mentioned || !to.into.leaf.is_on()))
     return "accounts names no user: leave the empty list out to admit every client";
   to.note(std::string(rules.mentioned ? "authorization names no user and no token"
                                       : "accounts names no user") +

@@ -23,7 +23,9 @@ def test_empty_credentials_and_emptied_blocks_open_nothing():
         assert not server.reload(config)
     expect(Client(server).outcome, 'Authorization Violation')
     for config in ('authorization { users: [] }', 'authorization { token: "" }',
-                   'accounts { A { users: [] } }'):
+                   'accounts { A { users: [] } }',
+                   'authorization { timeout: 2 }, accounts { A { users: [] } }\n'
+                   'leafnodes { listen: "127.0.0.1:-1" }'):
         refused = Server(config=config, wait=None)
         expect(refused.wait_for_end(), 1)
         assert 'to admit every client' in refused.log
@@ -35,6 +37,12 @@ def test_max_connections_below_one(binary):
         server = Server(binary, config=f'max_connections: {limit}')
         expect(Client(server).outcome == 'PONG', server.is_ours)
         expect(server.has_logged('admits no client'), server.is_ours)
+
+
+def test_invalid_link_timeouts_that_a_release_ignored_only_warn():
+    server = Server(config='cluster { name: c, listen: "127.0.0.1:-1"\n'
+                           'write_deadline: -1, ping_max: "2", ping_interval: soon }')
+    expect(server.log.count('; using the default'), 3)
 
 
 def test_a_reload_warns_of_a_listener_that_falls_behind():

@@ -240,9 +240,10 @@ constexpr std::array gateway_table{
             current<&options::gateways, &gateway_options::backoff_max>},
            applied_to_gateways,
            "Pauses between attempts to connect double up to this (0: always 1s)"},
-    option{"write_deadline", "", "",
-           as_seconds_or_duration<&options::gateways, &gateway_options::write_deadline>,
-           applied_to_gateways, "Time for a gateway to take its output (0: as for clients)"},
+    option{
+        "write_deadline", "", "",
+        or_default<as_seconds_or_duration<&options::gateways, &gateway_options::write_deadline>>(),
+        applied_to_gateways, "Time for a gateway to take its output (0: as for clients)"},
     option{"write_timeout",
            "",
            "",

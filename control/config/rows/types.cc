@@ -57,7 +57,9 @@ void read_seconds_or_duration(reading& to, const entry& one, duration& length) {
     length = std::chrono::seconds(std::clamp(*whole, -year, year));
   else
     length = std::min<duration>(to.length(one).value_or(duration{}), std::chrono::seconds(year));
-  if (length < duration::zero()) to.error(one.content.where, one.key + " needs to be positive");
+  if (length >= duration::zero()) return;
+  to.error(one.content.where, one.key + " needs to be positive");
+  length = {};
 }
 
 void read_deadline(reading& to, const entry& one, duration& field, duration usual) {

@@ -158,4 +158,18 @@ constexpr value_type command(flag_kind flag) noexcept {
   return {"", flag, [](reading&, const entry&) {}};
 }
 
+/// For an option of which a release accepted any value: an invalid one only causes a warning.
+template <const value_type& Type>
+constexpr value_type or_default() noexcept {
+  value_type lenient = Type;
+  lenient.read = [](reading& to, const entry& one) {
+    const std::size_t first_error = to.errors.size();
+    Type.read(to, one);
+    for (std::size_t i = first_error; i < to.errors.size(); ++i)
+      to.note(to.errors[i] + "; using the default");
+    to.errors.resize(first_error);
+  };
+  return lenient;
+}
+
 }  // namespace wirebird::config

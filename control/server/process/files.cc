@@ -36,6 +36,15 @@ std::string write_file(const std::string& path, const std::string& text, mode_t 
   return "write " + path + ": " + cause_of(written < 0 ? error : ENOSPC);
 }
 
+/// Launchers of nats-server expect that name, also if it is only a symbolic link to this program.
+std::string executable_name() {
+  if (std::string_view(program_invocation_short_name) == "nats-server") return "nats-server";
+  std::array<char, 4096> path{};
+  const auto size = ::readlink("/proc/self/exe", path.data(), path.size());
+  const std::string text(path.data(), size > 0 ? static_cast<std::size_t>(size) : 0);
+  return text.substr(text.rfind('/') + 1);
+}
+
 }  // namespace
 
 std::vector<std::string> own_addresses() {
@@ -84,8 +93,7 @@ std::string write_pid_file(const std::string& path) {
 
 ports_file::ports_file(const std::string& folder) {
   if (!folder.empty())
-    path_ =
-        folder + "/" + program_invocation_short_name + "_" + std::to_string(::getpid()) + ".ports";
+    path_ = folder + "/" + executable_name() + "_" + std::to_string(::getpid()) + ".ports";
 }
 
 ports_file::~ports_file() {
