@@ -3,12 +3,12 @@ load_engine = files('figures/histogram.cc', 'messages/message_reader.cc',
   'messages/sequence_check.cc', 'wire/connection.cc', 'wire/wire.cc')
 
 load_lib = static_library('load',
-  'options.cc', 'quantity.cc',
+  'options.cc',
   'figures/histogram.cc', 'figures/report.cc', 'figures/server_usage.cc',
   'messages/batch.cc', 'messages/message_reader.cc', 'messages/sequence_check.cc',
   'modes/churn.cc', 'modes/idle.cc', 'modes/jitter.cc', 'modes/latency.cc', 'modes/pubsub.cc',
   'modes/request.cc', 'modes/throughput.cc',
-  'wire/connection.cc', 'wire/wire.cc',
+  'wire/connection.cc', 'wire/wire.cc', 'quantity.cc',
   include_directories: root_include, cpp_args: off_path_args, dependencies: program_options_dep,
   override_options: in_groups)
 load_dep = declare_dependency(link_with: load_lib, include_directories: root_include,

@@ -11,7 +11,7 @@ namespace wirebird::load {
 
 namespace {
 
-constexpr nanoseconds patience = 20'000'000;
+constexpr nanoseconds poll_timeout = 20'000'000;
 // After the last message: a duplicate would come right behind it.
 constexpr nanoseconds grace = 20'000'000;
 
@@ -34,7 +34,7 @@ class driver {
   driver(const options& settings, pubsub& world)
       : world_(world),
         ahead_(settings.ahead != 0 ? settings.ahead : default_ahead(settings)),
-        patience_(settings.spin ? 0 : patience),
+        patience_(settings.spin ? 0 : poll_timeout),
         stuck_after_(settings.drain) {
     if (settings.churn > 0) churn_.emplace(settings);
   }
