@@ -123,5 +123,23 @@ def test_cluster_member_without_jetstream_serves_the_domain(binary):
         expect_the_domain(servers[0].client(login))
 
 
+@on_both
+def test_spoke_without_jetstream_serves_the_domain(binary):
+    address = f'127.0.0.1:{free_port()}'
+    Server(newest(), config=ACCOUNTS + with_store() + f'leafnodes {{ listen: "{address}" }}')
+    accounts = ACCOUNTS.replace('{ A {', '{ A { users: [{user: b, password: b}] }, LOCAL {')
+    spoke = Server(binary, workers=2, config=accounts + WITHOUT_STORE + f'''leafnodes {{ remotes: [
+        {{url: "nats://a:a@{address}", account: LOCAL}}
+        {{url: "nats://s:s@{address}", account: SYS}}] }}''')
+    wait_for('both connections', lambda: spoke.json_of('/leafz')['leafnodes'] == 2)
+    client = spoke.client('a')
+    expect_the_domain(client)
+    stranger = spoke.client('b')  # its account has no remote, and only shares a name with the hub's
+    stranger.publish('$JS.API.STREAM.CREATE.T', '{"name": "T"}', 'answer')
+    stranger.flush()
+    assert client.request('$JS.API.STREAM.CREATE.S', '{"name": "S"}').json['did_create']
+    expect(client.request('$JS.API.STREAM.NAMES').json['streams'], ['S'])
+
+
 if __name__ == '__main__':
     main(globals())

@@ -63,7 +63,7 @@ void cluster::use(const config::options& options) {
   if (!routes_.is_serving()) return;
   route_policy_.use(options.cluster);
   gateway_policy_.use(options.gateways);
-  leaf_policy_.use(options.leaf);
+  leaf_policy_.use(options);
 }
 
 std::string cluster::listen(transport& connections) {

@@ -136,6 +136,7 @@ dial_terms leaf_policy::dial(const protocol::plane::dial_route& order) const {
   }
   dial_terms made = with_server_names(order, remote->urls);
   made.connect = protocol::to_json(said);
+  if (uses_one_worker_) made.worker = 0;
   return made;
 }
 

@@ -24,7 +24,10 @@ void add_leaf_settings(protocol::plane::settings_writer&, const config::options&
 /// The secrets of dialled leaf connections. Accepted ones never reach the registry. Main thread.
 class leaf_policy final : public link_policy {
  public:
-  void use(const config::leaf_options& next) { remotes_ = next.remotes; }
+  void use(const config::options& next) {
+    remotes_ = next.leaf.remotes;
+    uses_one_worker_ = !next.jetstream.is_on && !next.jetstream.domain.empty();
+  }
 
   [[nodiscard]] std::size_t links_max() const override { return 4096; }
   [[nodiscard]] std::optional<link_login> login() const override { return std::nullopt; }
@@ -34,6 +37,7 @@ class leaf_policy final : public link_policy {
 
  private:
   std::vector<config::remote_hub> remotes_;
+  bool uses_one_worker_ = false;  ///< the connections share its broker::remote_accounts
 };
 
 }  // namespace wirebird::agent

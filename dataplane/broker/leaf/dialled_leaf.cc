@@ -112,6 +112,12 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
   permissions_.deny_outgoing(remote_rules_.denied_exports);
   output_form_.remote_account = confirmation.remote_account.substr(0, control_line_bytes_max);
   output_form_.replaces_requester = !output_form_.remote_account.empty();
+  is_in_domain_ = output_form_.replaces_requester && rules().extends(first->domain);
+  if (is_in_domain_) {
+    leaves_.accounts_in_domain().add(remote_rules_.account, output_form_.remote_account);
+    if (account == &state_.tenants.system())
+      output_form_.requesters = &leaves_.accounts_in_domain();
+  }
   join(*account,
        {.name = peer_name_,
         .cluster = first->cluster,
@@ -132,6 +138,8 @@ void dialled_leaf::tell_urls(const protocol::leaf_info& info, instant now) {
 
 void dialled_leaf::on_closed(std::string_view reason) {
   disarm();
+  if (is_in_domain_)
+    leaves_.accounts_in_domain().remove(remote_rules_.account, output_form_.remote_account);
   reason = reason.substr(0, leaf_reason_bytes_max);
   if (is_reported_)
     leaves_.sink().on_route_closed(name(), reason);

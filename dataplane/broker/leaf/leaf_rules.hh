@@ -55,6 +55,11 @@ struct leaf_rules {
   std::string domain;  ///< of JetStream
   /// Accounts whose JetStream API crosses leaf connections: their `default_js_domain` is empty.
   std::vector<std::string> accounts_without_domain;
+
+  /// Whether this server stores nothing itself and belongs to the JetStream domain of that peer.
+  [[nodiscard]] bool extends(std::string_view peer_domain) const noexcept {
+    return !has_jetstream && !domain.empty() && domain == peer_domain;
+  }
 };
 
 }  // namespace wirebird::broker

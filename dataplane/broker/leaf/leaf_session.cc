@@ -81,8 +81,7 @@ void leaf_session::set_peer_name(std::string_view name) {
 void leaf_session::set_border(const account_state& account, std::string_view peer_domain) {
   const leaf_rules& own = rules();
   const bool is_system = &account == &state_.tenants.system();
-  const bool is_one_domain = !own.has_jetstream && !own.domain.empty() &&
-                             own.domain == peer_domain && state_.tenants.has_system();
+  const bool is_one_domain = own.extends(peer_domain) && state_.tenants.has_system();
   if (is_system) {
     const bool extends = is_one_domain && own.accounts_without_domain.empty();
     return permissions_.set_border(extends ? jetstream_border::none : jetstream_border::cluster);

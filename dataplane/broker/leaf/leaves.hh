@@ -7,6 +7,7 @@
 #include "dataplane/broker/leaf/leaf_rules.hh"
 #include "dataplane/broker/link/links.hh"
 #include "dataplane/broker/route/link_host.hh"
+#include "dataplane/broker/tenants/remote_accounts.hh"
 #include "protocol/limits.hh"
 
 #include <chrono>
@@ -99,6 +100,7 @@ class leaves final : public link_host, private leaf_join_listener {
   // For the sessions.
   [[nodiscard]] route_sink& sink() const noexcept { return *sink_; }
   [[nodiscard]] const std::vector<std::string>& urls() const noexcept { return urls_; }
+  [[nodiscard]] remote_accounts& accounts_in_domain() noexcept { return accounts_in_domain_; }
   /// It may have work, or has closed.
   void wake(leaf_session&) noexcept;
   void on_joined() noexcept { ++joined_; }
@@ -136,6 +138,7 @@ class leaves final : public link_host, private leaf_join_listener {
   std::string reviewed_cluster_;
   std::vector<std::string> urls_;
   std::vector<std::string> websocket_urls_;  ///< as leaf nodes were told last
+  remote_accounts accounts_in_domain_;
   std::map<std::uint64_t, expected_dial> dials_;
   std::unordered_map<std::string_view, accepted_leaf*> by_duplicate_key_;
   intrusive_list<leaf_session, busy_leaf_tag> busy_;

@@ -5,6 +5,7 @@
 #include "dataplane/broker/publish/run_builder.hh"
 #include "dataplane/broker/subjects/shadow.hh"
 #include "dataplane/broker/tenants/client_info.hh"
+#include "dataplane/broker/tenants/remote_accounts.hh"
 #include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/trace_headers.hh"
 
@@ -135,7 +136,9 @@ message_set route_delivery::to_other_account(const target& at, bool plain,
     const std::string_view block = headers_of(message_, i, pieces);
     const std::size_t size = message_.run[i].total_size;
     std::string headers(block);
-    if (!at.link.is_storage_engine)
+    if (at.link.requesters != nullptr)
+      headers = with_requester_account(block, at.link.requesters->of_requester(block, account));
+    else if (!at.link.is_storage_engine)
       headers = with_requester_account(block, account);
     else if ((is_api || size > size_max) && mentions_request_info(block))
       headers = without_requester(block);

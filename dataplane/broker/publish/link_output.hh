@@ -10,6 +10,7 @@
 
 namespace wirebird::broker {
 
+class remote_accounts;
 class subscriber;
 
 /// The permissions of a link that has any.
@@ -40,6 +41,8 @@ struct link_output {
   std::string remote_account{};
   std::string reply_prefix{};       ///< of a gateway: for replies that recent_interest covers
   bool takes_bare_replies = false;  ///< like a client, the peer gets replies without `_GR_`
+  /// With `replaces_requester`: these accounts get their own remote names instead. May be null.
+  const remote_accounts* requesters = nullptr;
 };
 
 /// Counts messages that came from a link of this class.

@@ -137,19 +137,26 @@ void append_request_headers(std::string& out, std::string_view block, std::strin
   out.append("Nats-Request-Info: ").append(info_json).append("\r\n\r\n");
 }
 
-std::string with_requester_account(std::string_view block, std::string_view account) {
+std::string_view requester_account(std::string_view block) noexcept {
   constexpr std::string_view member = R"("acc":")";
   const std::size_t header = block.find("\r\nNats-Request-Info:");
-  if (header == std::string_view::npos) return std::string(block);
+  if (header == std::string_view::npos) return {};
   const std::string_view front = block.substr(0, block.find('\r', header + 1));
   const std::size_t begin = front.find(member, header);
-  if (begin == std::string_view::npos) return std::string(block);
-  std::size_t end = begin + member.size();
+  if (begin == std::string_view::npos) return {};
+  const std::size_t quote = begin + member.size() - 1;
+  std::size_t end = quote + 1;
   while (end < front.size() && front[end] != '"') end += front[end] == '\\' ? 2U : 1U;
-  if (end >= front.size()) return std::string(block);
-  std::string changed(block.substr(0, begin + member.size() - 1));
+  return end < front.size() ? front.substr(quote, end + 1 - quote) : std::string_view();
+}
+
+std::string with_requester_account(std::string_view block, std::string_view account) {
+  const std::string_view old = requester_account(block);
+  if (old.empty()) return std::string(block);
+  const auto begin = static_cast<std::size_t>(old.data() - block.data());
+  std::string changed(block.substr(0, begin));
   protocol::append_json_string(changed, account);
-  return changed.append(block.substr(end + 1));
+  return changed.append(block.substr(begin + old.size()));
 }
 
 }  // namespace wirebird::broker
