@@ -45,6 +45,17 @@ def test_invalid_link_timeouts_that_a_release_ignored_only_warn():
     expect(server.log.count('; using the default'), 3)
 
 
+@on_both
+def test_a_no_break_space_does_not_disable_a_deny_rule(binary):
+    for rule in '\u00a0secret', '[other,\u00a0secret]':
+        server = Server(binary, config='authorization { timeout: 60, users: [{user: a, password: a,'
+                        f' permissions {{ publish {{ deny:{rule} }} }} }}] }}')
+        client = server.client('a')
+        client.publish('secret')
+        client.wait(lambda: client.errors)
+        assert 'Permissions Violation' in client.errors[0]
+
+
 def test_a_reload_warns_of_a_listener_that_falls_behind():
     leaf = f'ignore_unsupported: true\nleafnodes {{ listen: "127.0.0.1:{free_port()}" }}\n'
     warning = 'The leafnodes port is less protected than the client port: it requires no TLS'

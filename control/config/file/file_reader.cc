@@ -61,9 +61,9 @@ class reader {
   map read() {
     growing_map content;
     scopes_.push_back(&content);
-    at_.skip_to_key();
+    at_.skip_between();
     if (at_.peek() == '{') at_.take();
-    for (at_.skip_to_key(); !at_.at_end(); at_.skip_to_key()) {
+    for (at_.skip_between(); !at_.at_end(); at_.skip_between()) {
       read_entry(content, false);
       end_top_value();
     }
@@ -133,7 +133,7 @@ class reader {
     }
     at_.take();
     at_.skip_blanks();
-    while (in_map && (at_.at_blank() || at_.peek() == '\n')) at_.take();
+    if (in_map) at_.skip_space();
     if (at_.peek() == '\n') {
       at_.take();
       at_.fail("Expected value but found new line");
@@ -213,7 +213,7 @@ class reader {
     growing_map content;
     scopes_.push_back(&content);
     for (;;) {
-      at_.skip_to_key();
+      at_.skip_between();
       if (at_.peek() == '}') break;
       if (at_.at_end()) fail_in_map();
       if (content.empty()) result.where = at_.here();

@@ -31,17 +31,6 @@ void text_cursor::skip_comment() noexcept {
   while (!at_end() && peek() != '\n') take();
 }
 
-void text_cursor::skip_between() noexcept {
-  for (;;) {
-    if (at_blank() || peek() == '\n')
-      take();
-    else if (at_comment())
-      skip_comment();
-    else
-      return;
-  }
-}
-
 std::size_t text_cursor::space_size() const noexcept {
   const char first = peek();
   if (first == ' ' || (first >= '\t' && first <= '\r')) return 1;
@@ -58,7 +47,7 @@ void text_cursor::skip_space() noexcept {
     for (std::size_t i = 0; i < size; ++i) take();
 }
 
-void text_cursor::skip_to_key() noexcept {
+void text_cursor::skip_between() noexcept {
   for (skip_space(); at_comment(); skip_space()) skip_comment();
 }
 

@@ -38,11 +38,9 @@ class text_cursor {
   }
 
   void skip_blanks() noexcept;
-  /// Blanks, line ends and comments.
+  /// Comments, and all white space of Unicode.
   void skip_between() noexcept;
   void skip_comment() noexcept;
-  /// Like skip_between(), and also the other white space of Unicode, which may surround a key.
-  void skip_to_key() noexcept;
   /// returns: the bytes of the white space character that stands here; 0: there is none.
   [[nodiscard]] std::size_t space_size() const noexcept;
   void skip_space() noexcept;
