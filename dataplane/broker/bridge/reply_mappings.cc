@@ -4,6 +4,7 @@
 #include "dataplane/broker/limits.hh"
 
 #include <array>
+#include <span>
 #include <utility>
 
 namespace wirebird::broker {
@@ -21,14 +22,18 @@ std::size_t heap_bytes_of(std::size_t name_bytes) noexcept {
   return sizeof(reply_mapping) + name_bytes + overhead;
 }
 
-}  // namespace
-
-std::string token_of(std::uint64_t bits, std::size_t size) {
-  std::string token(size, ' ');
+void spell_bits(std::uint64_t bits, std::span<char> token) noexcept {
   for (char& letter : token) {
     letter = letters[bits % letters.size()];
     bits >>= bits_per_letter;
   }
+}
+
+}  // namespace
+
+std::string token_of(std::uint64_t bits, std::size_t size) {
+  std::string token(size, ' ');
+  spell_bits(bits, token);
   return token;
 }
 
@@ -92,7 +97,9 @@ void reply_mappings::renew(reply_mapping& mapping, instant now) noexcept {
 }
 
 void reply_mappings::append_subject(std::string& out, const reply_mapping& mapping) const {
-  out.append(prefix_).append(token_of(mapping.id, id_letters));
+  std::array<char, id_letters> token{};
+  spell_bits(mapping.id, token);
+  out.append(prefix_).append(token.data(), token.size());
   if (mapping.sample != nullptr) out.append(latency_.reply_suffix());
 }
 

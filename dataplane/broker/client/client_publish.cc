@@ -32,6 +32,7 @@ bool is_gateway_reply(std::string_view subject) noexcept {
 
 /// A client's own reply must not look like one that servers make; here the bare `_R_.` counts.
 bool is_reserved_reply(std::string_view reply) noexcept {
+  if (reply.starts_with("_I")) return false;  // nearly every reply is an _INBOX
   return reply.starts_with(service_reply_prefix) || lies_under(reply, acknowledgement_prefix) ||
          is_gateway_reply(reply);
 }
