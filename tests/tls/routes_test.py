@@ -36,6 +36,7 @@ def exchange_messages(one, other):
         text = '0123456789' * 30_000 + '!'
         writer.send(f'PUB a {len(text)}\r\n{text}\r\n')
         assert reader.read_through(b'!').endswith(text.encode())
+        reader.close()  # it would not read the next round, and so delay the shutdown
 
 
 def test_mixed_cluster_forms_by_name_and_by_gossip():
