@@ -19,6 +19,13 @@ namespace wirebird::broker {
 
 namespace {
 
+/// It is out of line so that other messages do not pay for the registers of its search.
+[[gnu::noinline]] void restore_stored_subject(protocol::message_op& line) noexcept {
+  const protocol::delivered_names names = protocol::split_ack_reply(line.reply);
+  line.subject = names.subject;
+  line.reply = names.reply;
+}
+
 /// requires: the subscription is marked as filtered.
 bool may_receive(const subscriber& target, std::string_view subject, const subscription& by) {
   const auth::permissions* const rules = target.terms().may;
@@ -185,11 +192,7 @@ protocol::message_op delivery::line_of(const subscription& by, std::string_view 
   line.subject = subject;
   line.sid = by.sid();
   line.reply = protocol::bare_reply({message_.run.text() + next.tail, next.reply_bytes});
-  if (message_.from.names_subject) {
-    const protocol::delivered_names names = protocol::split_ack_reply(line.reply);
-    line.subject = names.subject;
-    line.reply = names.reply;
-  }
+  if (message_.from.names_subject) restore_stored_subject(line);
   line.has_headers = message_.run.has_headers() && by.owner->terms().headers;
   line.header_size = next.header_size;
   line.total_size = next.total_size - (line.has_headers ? 0 : next.header_size);
