@@ -172,7 +172,7 @@ def test_encryption():
     with serving(xkey) as (node, service):
         client = node.connect(wait=False, **{'user': 'x', 'pass': 'a password'})
         request, sealed = service.take(), service.message
-        server_key = client.info['xkey']
+        server_key = client.infos[0]['xkey']
         expect(request['server_id']['xkey'], server_key)
         assert f'Nats-Server-Xkey: {server_key}\r\n' in sealed.headers
         assert sealed.data.startswith(b'xkv1') and b'eyJ0eXAi' not in sealed.data
@@ -207,7 +207,7 @@ def test_service_sees_the_certificate_and_the_nonce():
     more = lab.block('verify: true') + 'allow_non_tls: true\n'
     with serving(more=more) as (node, service):
         client = lab.Client(node).greeted().secured(lab.terms('ann', '1.3'))
-        nonce = client.info.get('nonce', '')
+        nonce = client.infos[0].get('nonce', '')
         assert nonce or not IS_OURS
         options = {'nkey': user.public, 'sig': user.sign(nonce)}
         client.send(f'CONNECT {json.dumps(options)}\r\n')

@@ -44,7 +44,7 @@ def test_checks_of_a_login():
     trust.accounts[foreign.public] = m.account(foreign, m.Key('O'))
     good = m.user(user, account)
     with trust.serving(resolver='MEMORY') as node:
-        info = node.accepts(user, jwt=good).info
+        info = node.accepts(user, jwt=good).infos[0]
         assert info['auth_required'] and info['nonce']
         for token in (m.user(user, signer, account), m.user(user, account, top={'iat': now + 999}),
                       m.user(user, account, top={'algorithm': 'ed25519'}),
