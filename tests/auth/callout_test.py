@@ -207,7 +207,7 @@ def test_service_sees_the_certificate_and_the_nonce():
     more = lab.block('verify: true') + 'allow_non_tls: true\n'
     with serving(more=more) as (node, service):
         client = lab.Client(node).greeted().secured(lab.terms('ann', '1.3'))
-        nonce = client.infos[0].get('nonce', '')
+        nonce = client.info.get('nonce', '')
         assert nonce or not IS_OURS
         options = {'nkey': user.public, 'sig': user.sign(nonce)}
         client.send(f'CONNECT {json.dumps(options)}\r\n')
