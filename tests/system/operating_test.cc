@@ -141,10 +141,13 @@ TEST_P(operating, proxy_header_gives_the_address_of_the_client) {
   raw_client nameless(broker_->host(), broker_->port(), pings::shown, greeting::left);
   nameless.send("PING\r\n");
   EXPECT_EQ(nameless.read_until_closed(), "");
-  EXPECT_TRUE(eventually(
-      [&] { return broker_->child().output().find(" - no PROXY header\n") != std::string::npos; }));
+  // Different workers may report these lines, in either order.
+  for (const char* line :
+       {" - no PROXY header\n", "[DBG] 192.0.2.7:4711 - cid:4 - Client connection created\n"})
+    EXPECT_TRUE(eventually([&] {
+      return broker_->child().output().find(line) != std::string::npos;
+    })) << line;
   const std::string log = broker_->child().output();
-  EXPECT_THAT(log, HasSubstr("[DBG] 192.0.2.7:4711 - cid:4 - Client connection created\n"));
   EXPECT_EQ(log.find("[ERR]"), log.rfind("[ERR]")) << "probes are quiet";
 }
 
