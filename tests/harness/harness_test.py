@@ -40,5 +40,11 @@ def test_a_token_logs_in_over_tls(binary):
         expect(client.errors_of('SUB a..b 1\r\n'), ['Invalid Subject'])
 
 
+def test_tokens_that_differ_only_in_their_time_have_different_ids():
+    operator, account = minting.Key('O'), minting.Key('A')
+    tokens = [minting.account(account, operator, top={'iat': time}) for time in range(1, 6)]
+    expect(len({minting.decode(each)['jti'] for each in tokens}), len(tokens))
+
+
 if __name__ == '__main__':
     main(globals())

@@ -6,6 +6,7 @@ such as `exp` or `iat`."""
 import atexit
 import base64
 import functools
+import hashlib
 import json
 import os
 import pathlib
@@ -68,7 +69,12 @@ def base64url(data):
 
 
 def raw(signer, claims, header=None):
-    """Signs any claims, also invalid ones. Their issuer is the signer unless they name one."""
+    """Signs any claims, also invalid ones. Their issuer is the signer unless they name one.
+
+    A `jti` is computed again, because nats-server takes tokens with the same one for equal."""
+    if 'jti' in claims:
+        digest = hashlib.sha512(json.dumps(claims).encode()).digest()
+        claims = claims | {'jti': base64.b64encode(digest).decode()}
     parts = (header or HEADER, {'iss': signer.public} | claims)
     text = '.'.join(base64url(json.dumps(part, separators=(',', ':')).encode()) for part in parts)
     return text + '.' + signer.sign(text)

@@ -82,8 +82,8 @@ def test_directories_synchronise_in_both_directions():
         second = op.start_with(server.newest(), 'full', OFTEN, more=op.cluster(),
                                directory=theirs)
         accounts = [only_ours, only_theirs, newer_ours, newer_theirs, *many]
-        for node, account in itertools.product((first, second), accounts):
-            server.wait_for('the token', lambda: stores(node, account))
+        for node, (index, account) in itertools.product((first, second), enumerate(accounts)):
+            server.wait_for(f'token {index} at {node.binary}', lambda: stores(node, account))
         lab.expect(client.ending(), REVOKED)
 
 
