@@ -108,6 +108,8 @@ class back_pressure : public system_test {
 
 // Its speed is judged in virtual time, by the tests of whole workers.
 TEST_P(back_pressure, every_message_reaches_a_steady_reader) {
+  if (is_oracle())
+    GTEST_SKIP() << "nats-server stalls a publisher only briefly, and may close a steady reader";
   constexpr std::size_t mb = 1'000'000;
   expect_all_arrives({4 * mb, 1024, 1}, 5 * mb);
   expect_all_arrives({20 * mb, 16, 1}, 4 * mb);
