@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <cstring>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -21,6 +22,8 @@ namespace wirebird::broker {
 
 class silent final : public event_sink, public id_source {
  public:
+  explicit silent(unsigned worker_number = 0) : last_(std::uint64_t{worker_number} << 20U) {}
+
   void on_client_created(const client_identity&) noexcept override {}
   void on_client_closed(const client_identity&, close_reason) noexcept override {}
   void on_client_error(const client_identity&, std::string_view) noexcept override {}
@@ -29,20 +32,24 @@ class silent final : public event_sink, public id_source {
   std::uint64_t next_client_id() noexcept override { return ++last_; }
 
  private:
-  std::uint64_t last_ = 0;
+  std::uint64_t last_;
 };
 
 // A connection whose peer takes everything at once.
 class wire final : public stream::connection {
  public:
-  explicit wire(arena& memory) : connection(memory) {}
+  explicit wire(arena& memory, bool records = false) : connection(memory), records_(records) {}
 
   void flush(instant) override {
     taken_ += output().size();
+    if (records_) record();
     output().acknowledge(output().end_position());
   }
   void pause_reading() noexcept override { paused_ = true; }
-  void resume_reading() noexcept override { paused_ = false; }
+  void resume_reading() noexcept override {
+    paused_ = false;
+    is_resumed_ = true;
+  }
   void close(instant) override { is_closing_ = true; }
   void abort(instant) override {
     output().clear();
@@ -62,7 +69,16 @@ class wire final : public stream::connection {
   void offer(instant now) {
     if (!paused_ && !unread_.empty()) user().on_bytes(unread_, now);
   }
+  void offer_if_resumed(instant now) {
+    if (std::exchange(is_resumed_, false)) offer(now);
+  }
+  void move_output_to(std::string& text) {
+    for (const slice& piece : recorded_)
+      text.append(reinterpret_cast<const char*>(piece.data()), piece.size());
+    recorded_.clear();
+  }
   void end(instant now) {
+    recorded_.clear();
     unread_.clear();
     output().clear();
     user().on_ended(stream::end_reason::closed_by_us, now);
@@ -72,7 +88,16 @@ class wire final : public stream::connection {
   [[nodiscard]] std::uint64_t taken() const { return taken_; }
 
  private:
+  // Keeps references, because a copy would count as work of the broker.
+  [[gnu::noinline]] void record() {
+    for (auto at = output().begin_position(); at < output().end_position();)
+      at += recorded_.emplace_back(output().share(at, arena::block_bytes_max)).size();
+  }
+
   slice_queue unread_;
+  std::vector<slice> recorded_;
+  bool records_;
+  bool is_resumed_ = false;
   std::uint64_t taken_ = 0;
   bool paused_ = false;
   bool is_closing_ = false;
@@ -82,6 +107,7 @@ class worker {
  public:
   explicit worker(std::size_t clients, const crossing::peer_workers& place = {}, options rules = {})
       : rules_(std::move(rules)),
+        silent_(place.self),
         broker_(rules_, identity_, memory_, timers_, dice_, siphash_key{1, 2}, silent_, silent_,
                 place) {
     identity_.server_id = identity_.server_name = "BENCH";
@@ -134,6 +160,18 @@ class worker {
     }
   }
   [[nodiscard]] std::uint64_t taken(std::size_t client) const { return wires_[client]->taken(); }
+
+  // returns: the number of a new connection, which has no handler yet.
+  [[nodiscard]] std::size_t add_recording_wire() {
+    wires_.push_back(std::make_unique<wire>(memory_, true));
+    return wires_.size() - 1;
+  }
+  void offer_resumed() {
+    for (const auto& each : wires_) each->offer_if_resumed(now_);
+  }
+  [[nodiscard]] wire& wire_of(std::size_t number) { return *wires_[number]; }
+  [[nodiscard]] broker& core() { return broker_; }
+  [[nodiscard]] instant now() const { return now_; }
 
  private:
   static constexpr std::size_t piece_bytes = arena::block_bytes_max;

@@ -7,8 +7,9 @@ test('load_tool', find_program('python3'), suite: 'perf', timeout: 120,
     + (have_port ? [wirebird_exe] : []))
 
 # What perf/instructions counts.
-executable('message_path', 'message_path.cc', include_directories: root_include,
+executable('message_path', 'message_path.cc', 'mixed_path.cc', include_directories: root_include,
   implicit_include_directories: false, cpp_args: off_path_args,
+  link_with: mixed_traffic_lib, override_options: in_groups,
   dependencies: [broker_dep, threads_dep], build_by_default: false)
 executable('segment_path', 'segment_path.cc', include_directories: root_include,
   implicit_include_directories: false, cpp_args: off_path_args, dependencies: tcp_dep,

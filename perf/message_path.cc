@@ -3,6 +3,7 @@
 #include "dataplane/crossing/mesh.hh"
 #include "perf/bench_support.hh"
 #include "perf/broker_in_memory.hh"
+#include "perf/mixed_path.hh"
 
 #include <cstdint>
 #include <cstdio>
@@ -141,6 +142,12 @@ void run(const workload& what, std::size_t rounds) {
 int main(int count, char** arguments) {
   const std::string_view wanted = count > 1 ? arguments[1] : "";
   bool is_known = wanted.empty();
+  for (const auto& each : wirebird::broker::mixed_workloads()) {
+    if (wanted.empty()) std::printf("%zu %s\n", each.messages, std::string(each.name).c_str());
+    if (each.name != wanted) continue;
+    is_known = true;
+    wirebird::broker::run_mixed(each, count > 2);
+  }
   for (const auto& each : wirebird::broker::workloads) {
     if (wanted.empty())
       std::printf("%zu %s\n", each.rounds * each.messages, std::string(each.name).c_str());

@@ -2,6 +2,10 @@
 load_engine = files('figures/histogram.cc', 'messages/message_reader.cc',
   'messages/sequence_check.cc', 'wire/connection.cc', 'wire/wire.cc')
 
+mixed_traffic_lib = static_library('mixed_traffic', 'mixed/traffic.cc', 'mixed/ledger.cc',
+  include_directories: root_include, cpp_args: off_path_args, override_options: in_groups,
+  gnu_symbol_visibility: 'hidden')
+
 load_lib = static_library('load',
   'options.cc',
   'figures/histogram.cc', 'figures/report.cc', 'figures/server_usage.cc',

@@ -1,0 +1,94 @@
+#include "perf/load/mixed/ledger.hh"
+
+#include "perf/load/messages/batch.hh"
+
+#include <algorithm>
+#include <bit>
+#include <cstring>
+#include <utility>
+
+namespace wirebird::load {
+
+mixed_ledger::mixed_ledger(mixed_traffic traffic, std::size_t publishers, std::uint64_t window)
+    : traffic_(std::move(traffic)),
+      window_(window),
+      ring_mask_(std::bit_ceil(window) - 1),
+      sources_(publishers),
+      output_(mixed_traffic::write_bytes + mixed_traffic::frame_bytes_max) {
+  for (source& each : sources_) each.missing.resize(ring_mask_ + 1);
+}
+
+// Flattening inlines mixed_traffic, which the build puts into the same unity group.
+[[gnu::flatten]] std::string_view mixed_ledger::publish(std::size_t publisher,
+                                                        std::uint64_t limit) {
+  source& from = sources_[publisher];
+  while (from.oldest < from.next && from.missing[from.oldest & ring_mask_] == 0) ++from.oldest;
+  // Small writes at the edge of the window would cost the server more than the workload should.
+  constexpr std::uint64_t whole_write = 256;
+  if (from.oldest + window_ - from.next < std::min(whole_write, window_)) return {};
+
+  const std::uint64_t end = std::min(limit, from.oldest + window_);
+  char* at = output_.data();
+  const char* const full = at + mixed_traffic::write_bytes;
+  for (; from.next < end && at < full; ++from.next, ++published_) {
+    const auto what = traffic_.describe(stamp::encode(publisher, from.next));
+    at = traffic_.write_publish(at, what);
+    from.missing[from.next & ring_mask_] = what.subject->deliveries;
+    due_ += static_cast<std::uint64_t>(std::popcount(what.subject->deliveries));
+  }
+  return {output_.data(), at};
+}
+
+[[gnu::flatten]] bool mixed_ledger::check(std::size_t subscriber, std::string_view& bytes) {
+  constexpr std::string_view headers = mixed_traffic::headers;
+  constexpr std::size_t stamp_bytes = sizeof(std::uint64_t);
+  std::array<char, mixed_traffic::frame_bytes_max> line{};
+  while (bytes.size() > 1) {
+    const bool has_headers = bytes[0] == 'H';
+    if (bytes[has_headers] != 'M') break;
+    const std::size_t line_bytes = bytes.find('\n') + 1;
+    const std::size_t payload = line_bytes + headers.size() * has_headers;
+    if (line_bytes == 0 || bytes.size() < payload + stamp_bytes) return bytes.size() < line.size();
+
+    const auto what = traffic_.describe(stamp::read<std::uint64_t>(&bytes[payload]));
+    const std::string_view expected(line.data(),
+                                    traffic_.write_delivery_line(line.data(), what, subscriber));
+    const std::size_t end = payload + what.payload_bytes;
+    if (bytes.size() < end + 2) return bytes.starts_with(expected);
+    // An index selects what is compared, because a branch would often be mispredicted.
+    const std::array<const char*, 2> headers_at{headers.data(), &bytes[line_bytes]};
+    const bool is_intact =
+        std::memcmp(&bytes[payload + stamp_bytes], what.body, end - payload - stamp_bytes) == 0 &&
+        std::memcmp(headers_at[has_headers], headers.data(), headers.size()) == 0 &&
+        std::memcmp(&bytes[end], "\r\n", 2) == 0 && bytes.starts_with(expected) &&
+        (what.subject->receivers >> subscriber & 1) != 0;
+    if (!is_intact || !record(subscriber, what.stamp)) return false;
+    bytes.remove_prefix(end + 2);
+  }
+  return true;
+}
+
+bool mixed_ledger::record(std::size_t subscriber, std::uint64_t stamp_word) {
+  if (stamp::publisher_of(stamp_word) >= sources_.size()) return false;
+  source& from = sources_[stamp::publisher_of(stamp_word)];
+  const std::uint64_t sequence = stamp::sequence_of(stamp_word);
+  if (sequence >= from.next) return false;
+  mixed_traffic::delivery_set& missing = from.missing[sequence & ring_mask_];
+  if (sequence < from.oldest || (missing & traffic_.delivery_to(subscriber)) == 0) {
+    ++faults_.duplicated;
+    return true;
+  }
+  missing ^= traffic_.delivery_to(subscriber);
+  ++delivered_;
+  if (sequence < from.newest[subscriber]) ++faults_.reordered;
+  from.newest[subscriber] = std::max(from.newest[subscriber], sequence);
+  return true;
+}
+
+sequence_faults mixed_ledger::faults() const {
+  sequence_faults all = faults_;
+  all.lost = due_ - delivered_;
+  return all;
+}
+
+}  // namespace wirebird::load

@@ -1,0 +1,111 @@
+// Traffic as applications make it: subject, size and headers change with every message. A message
+// is a function of its stamp, so a subscriber can check every byte without a copy of it.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace wirebird::load {
+
+enum class traffic_kind : std::uint8_t {
+  ticks,    ///< 5,000 subjects, a few of them hot; wildcards and literals; 2.3 deliveries a message
+  jobs,     ///< the same subjects, eight queue groups of four, and a new reply subject each time
+  replies,  ///< a new subject below one of 32 inboxes each time
+};
+
+/// Short text that is copied with a move of fixed width.
+template <std::size_t Width>
+class padded_text {
+ public:
+  padded_text() = default;
+  explicit padded_text(std::string_view text) {
+    bytes_.back() = static_cast<char>(text.copy(bytes_.data(), Width - 1));
+  }
+  /// Overwrites `Width` bytes. returns: the end of the text.
+  [[nodiscard]] char* write(char* at) const {
+    std::memcpy(at, bytes_.data(), Width);
+    return at + bytes_.back();
+  }
+
+ private:
+  std::array<char, Width> bytes_{};  ///< the last one is the length
+};
+
+class mixed_traffic {
+ public:
+  static constexpr std::size_t subscribers = 32;
+  static constexpr std::size_t prefix_bytes_max = 31;
+  /// What a publisher writes at a time.
+  static constexpr std::size_t write_bytes = 32'000;
+  /// Exceeds every message with the padding that is written behind it.
+  static constexpr std::size_t frame_bytes_max = 512;
+  static constexpr std::string_view headers = "NATS/1.0\r\nTrace-Id: 4bf92f3577b34da6\r\n\r\n";
+
+  /// A message has up to three deliveries. A set of them has one bit for each.
+  using delivery_set = std::uint8_t;
+
+  struct subject_entry {
+    padded_text<24> suffix;
+    std::uint32_t receivers = 0;  ///< one bit for each subscriber that may get it
+    std::uint16_t literal_sid = 0;
+    delivery_set deliveries = 0;
+  };
+  struct description {
+    std::uint64_t stamp;  ///< the first eight bytes of the payload
+    const subject_entry* subject;
+    const char* body;  ///< the rest of the payload
+    std::size_t payload_bytes;
+    bool has_headers;
+  };
+
+  /// `prefix`: the first token of the subjects. Runs with different prefixes share no subject.
+  mixed_traffic(traffic_kind, std::string_view prefix);
+
+  /// returns: the SUB lines of a subscriber.
+  [[nodiscard]] const std::string& subscriptions(std::size_t subscriber) const {
+    return subscribers_[subscriber].lines;
+  }
+  /// returns: which of a message's deliveries this subscriber gets.
+  [[nodiscard]] delivery_set delivery_to(std::size_t subscriber) const {
+    return subscribers_[subscriber].delivery;
+  }
+  /// returns: a subject for a short-lived subscription that gets no messages. Most are siblings of
+  /// the ticks, and every eighth has a wildcard.
+  [[nodiscard]] static std::string churn_subject(const std::string& prefix, std::uint64_t number);
+
+  [[nodiscard]] description describe(std::uint64_t stamp_word) const;
+  /// Writes the PUB or HPUB. returns: its end. requires: room for frame_bytes_max.
+  [[nodiscard]] char* write_publish(char* at, const description&) const;
+  /// The same for the control line that a subscriber must get.
+  [[nodiscard]] char* write_delivery_line(char* at, const description&,
+                                          std::size_t subscriber) const;
+
+ private:
+  struct subscriber_entry {
+    std::string lines;
+    std::uint16_t last_sid = 0;
+    delivery_set delivery = 1;
+  };
+
+  void subscribe(std::size_t subscriber, const std::string& subject_and_queue, delivery_set);
+  void add_ticks(const std::string& prefix);
+  void add_jobs(const std::string& prefix);
+  void add_inboxes(std::string_view prefix);
+  [[nodiscard]] char* write_subject(char* at, std::string_view verb, const description&) const;
+  [[nodiscard]] char* write_reply_and_sizes(char* at, const description&) const;
+
+  traffic_kind kind_;
+  padded_text<prefix_bytes_max + 1> prefix_;
+  std::vector<subject_entry> subjects_;
+  std::array<subscriber_entry, subscribers> subscribers_;
+  std::array<padded_text<32>, subscribers> inboxes_;  ///< each behind a blank
+  std::array<padded_text<8>, 512> numbers_;           ///< each behind a blank
+  std::string letters_;                               ///< payloads are pieces of this
+};
+
+}  // namespace wirebird::load
