@@ -80,6 +80,28 @@ std::optional<command> judge(const resolved& result, const std::string& program,
   return std::nullopt;
 }
 
+/// Of the first `notes_of_text` notes, which concern the text of the file, it repeats those about
+/// options that have no effect. Otherwise it says the same about the text as nats-server.
+command finish_check(const options& run, std::size_t notes_of_text, const std::string& program,
+                     further_check check) {
+  std::string said;
+  const auto warn = [&](const std::string& text) {
+    said.append(program).append(": warning: ").append(text) += '\n';
+  };
+  for (std::size_t i = 0; i < run.notes.size(); ++i)
+    if (const std::string& note = run.notes[i];
+        i >= notes_of_text || note.find(" has no effect: ") != note.npos ||
+        (run.ignore_unsupported && note.ends_with(" ignored")))
+      warn(note);
+  if (check != nullptr) {
+    const auto warnings = check(run);
+    if (!warnings) return fail(program, warnings.error);
+    for (const std::string& each : *warnings) warn(each);
+  }
+  return {
+      {}, "", 0, "", said + program + ": configuration file " + run.config_file + " is valid\n"};
+}
+
 command read_options_of(const parsed_flags& flags, const std::string& program, const sources& from,
                         further_check check) {
   const std::string file = text_of(flags, "config");
@@ -98,15 +120,7 @@ command read_options_of(const parsed_flags& flags, const std::string& program, c
     if (std::string error = load_operators(result.run, from); !error.empty())
       result.conflicts.insert(result.conflicts.begin(), std::move(error));
   if (auto refusal = judge(result, program, is_check)) return *std::move(refusal);
-  if (is_check && check != nullptr)
-    if (const std::string fault = check(result.run); !fault.empty()) return fail(program, fault);
-  if (is_check) {
-    // It warns only of other files. On the text itself, it says the same as nats-server.
-    std::string said;
-    for (const std::string& note : std::span(result.run.notes).subspan(notes_of_text))
-      said.append(program).append(": warning: ").append(note) += '\n';
-    return {{}, "", 0, "", said + program + ": configuration file " + file + " is valid\n"};
-  }
+  if (is_check) return finish_check(result.run, notes_of_text, program, check);
   for (std::string& warning : access_warnings(result.run))
     result.run.notes.push_back(std::move(warning));
   result.run.show_topology = is_on(flags, "topology");

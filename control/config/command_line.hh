@@ -2,10 +2,12 @@
 
 #include "control/config/file/file_reader.hh"
 #include "control/config/options.hh"
+#include "dataplane/base/result.hh"
 
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace wirebird::config {
 
@@ -21,8 +23,8 @@ struct command {
       {};  ///< `error` without the program's name, where a file or its values are wrong
 };
 
-/// What `-t` checks beyond this module. returns: why a start would fail, or an empty text.
-using further_check = std::string (*)(const options&);
+/// What `-t` checks beyond this module. It fails if a start would. returns: the warnings.
+using further_check = result<std::vector<std::string>> (*)(const options&);
 
 /// Reads flags and the configuration file they name. Texts and exit codes are nats-server 2.9.10's:
 /// bad flags print usage and exit 0; a bad file or values that make no sense together exit 1. Main

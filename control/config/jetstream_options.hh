@@ -41,6 +41,7 @@ struct jetstream_options {
   std::string store_dir;  ///< empty: below the temporary directory
   std::string domain;     ///< also without `is_on`
   map passed;             ///< the other fields, which only the engine interprets
+  map feature_flags;      ///< of nats-server: booleans, sorted by name
   /// `default_js_domain`: accounts, and the domain that their plain API calls go to.
   std::vector<std::pair<std::string, std::string>> default_domains;
   std::vector<engine_account> accounts;  ///< those of the block `accounts` that enable it

@@ -27,6 +27,7 @@ class engine_process {
   [[nodiscard]] int output() const noexcept { return output_.get(); }
   /// returns: the next lines of its standard output and error; nothing once it has closed them.
   [[nodiscard]] std::optional<std::vector<std::string>> read_lines();
+  [[nodiscard]] pid_t pid() const noexcept { return pid_; }
   void signal(int number) const noexcept;
   /// Kills it if it still runs. returns: how it ended, such as `exit code 1`; empty for success.
   [[nodiscard]] std::string finish();

@@ -2,17 +2,57 @@
 
 #include "control/config/rows/address.hh"
 #include "control/keeper/engine_process.hh"
+#include "control/keeper/keeper.hh"
+#include "control/keeper/store_access.hh"
+#include "control/keeper/store_format.hh"
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <string_view>
 #include <system_error>
+
+#include <poll.h>
 
 namespace wirebird::agent {
 
 namespace {
 
 constexpr config::engine_version oldest_engine{2, 9, 0};
+
+/// Starts the program on an empty store, until it logs its API level. returns: 0 if it does not.
+unsigned logged_api_level(const std::string& program, const std::string& store_dir) {
+  constexpr std::string_view label = "API Level:";
+  constexpr int wait_ms_max = 20'000;
+  constexpr int reads_max = 1000;
+  engine_process child(program, {"-js", "-sd", store_dir, "-a", "127.0.0.1", "-p", "-1"}, {});
+  pollfd waited{child.output(), POLLIN, 0};
+  for (int reads = 0; reads < reads_max && poll(&waited, 1, wait_ms_max) > 0; ++reads) {
+    const auto lines = child.read_lines();
+    if (!lines) break;
+    for (const std::string& line : *lines) {
+      if (const std::size_t at = line.find(label); at != line.npos)
+        return static_cast<unsigned>(std::strtoul(line.c_str() + at + label.size(), nullptr, 10));
+      if (line.ends_with("Server is ready")) return 0;
+    }
+  }
+  return 0;
+}
+
+/// Even a patch release may raise the level, so a release that is unknown here is asked.
+unsigned api_level_of(const std::string& program, const config::engine_version& version) {
+  if (version <= config::newest_known_engine) return version.api_level();
+  // A container may have no writable temporary directory.
+  for (std::string scratch : {default_store_dir(), default_store_dir("/dev/shm")}) {
+    scratch += "-XXXXXX";
+    if (mkdtemp(scratch.data()) == nullptr) continue;
+    const unsigned level = logged_api_level(program, scratch);
+    std::error_code ignored;
+    std::filesystem::remove_all(scratch, ignored);
+    return std::max(level, version.api_level());
+  }
+  return version.api_level();
+}
 
 }  // namespace
 
@@ -46,7 +86,8 @@ engine_program choose_engine(const std::vector<std::string>& candidates,
     const auto version = said.has_succeeded && said.output.starts_with(greeting)
                              ? config::engine_version::parse(said.output.substr(greeting.size()))
                              : std::nullopt;
-    if (version && *version >= oldest_engine) return {path, *version, ""};
+    if (version && *version >= oldest_engine)
+      return {path, *version, "", api_level_of(path, *version)};
     rejected += " (" + path + " says: " + said.output.substr(0, 200) + ")";
   }
   return {.path = "",
@@ -56,6 +97,23 @@ engine_program choose_engine(const std::vector<std::string>& candidates,
                    (configured.empty() ? "none is installed" : configured + " is none") + rejected +
                    ". Install it with `apt install nats-server && systemctl disable --now "
                    "nats-server`, or name it with jetstream_engine"};
+}
+
+result<> check_store(const engine_program& program, const std::string& store_dir,
+                     bool is_clustered) {
+  const std::string conflict =
+      store_conflict(store_path(store_dir), program.version, program.api_level, is_clustered);
+  if (!conflict.empty()) return error_result(conflict);
+  return {};
+}
+
+result<> check_configuration(const engine_program& program, const std::string& text) {
+  const owned_descriptor trial = private_file(text);
+  const program_result checked =
+      run_briefly(program.path, {"-t", "--config", inherited_path(trial)}, {trial.get()});
+  if (checked.has_succeeded) return {};
+  return error_result("the storage engine, nats-server " + program.version.text() +
+                      ", refuses its configuration: " + checked.output);
 }
 
 }  // namespace wirebird::agent

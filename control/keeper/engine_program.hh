@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/config/engine/version.hh"
+#include "dataplane/base/result.hh"
 
 #include <string>
 #include <vector>
@@ -11,6 +12,7 @@ struct engine_program {
   std::string path;
   config::engine_version version;
   std::string error;  ///< not empty: there is none, and the other fields are not valid
+  unsigned api_level = 0;
 };
 
 /// The files that may be the engine, in order of preference, without this program itself.
@@ -20,5 +22,11 @@ struct engine_program {
 /// Runs the candidates until one turns out to be a nats-server that is recent enough.
 [[nodiscard]] engine_program choose_engine(const std::vector<std::string>& candidates,
                                            const std::string& configured);
+
+/// Fails if the program would lose something of the store. It changes no file.
+result<> check_store(const engine_program&, const std::string& store_dir, bool is_clustered);
+
+/// Lets the program check the text of a configuration file.
+result<> check_configuration(const engine_program&, const std::string& text);
 
 }  // namespace wirebird::agent

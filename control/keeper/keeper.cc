@@ -4,10 +4,11 @@
 #include "control/keeper/engine_log.hh"
 #include "control/keeper/engine_process.hh"
 #include "control/keeper/engine_program.hh"
+#include "control/keeper/engine_request.hh"
+#include "control/keeper/engine_watchdog.hh"
 #include "control/keeper/memory_streams.hh"
 #include "control/keeper/spare_keeper.hh"
 #include "control/keeper/store_access.hh"
-#include "control/keeper/store_format.hh"
 #include "control/os/affinity.hh"
 #include "control/os/restart_backoff.hh"
 #include "dataplane/worker/clock.hh"
@@ -64,6 +65,7 @@ struct running_engine {
         link_count(setup.link_count) {}
 
   engine_process process;
+  engine_watchdog watchdog{process.pid(), report};
   std::string links;
   std::string link_count;
   std::string id;
@@ -89,6 +91,7 @@ class keeper {
       report(keeper_report::failure, why_not);
       return 1;
     }
+    report(keeper_report::api_level, std::to_string(program_.api_level));
     report(keeper_report::version, program_.version.text() + " " + program_.path);
     while (engine_ || !is_stopping_) {
       if (store_.needs_spare && (!spare_ || spare_->descriptor() < 0))
@@ -127,8 +130,7 @@ class keeper {
     program_ = std::move(found);
     // Since the first check, only this release or an older one has written to the store.
     if (has_started_) return "";
-    return store_conflict(store_path(arguments_.store_dir), program_.version,
-                          arguments_.is_clustered);
+    return check_store(program_, arguments_.store_dir, arguments_.is_clustered).error;
   }
 
   [[nodiscard]] int timeout_ms() const {
@@ -152,6 +154,8 @@ class keeper {
       if (size < 0 && errno == EAGAIN) break;
       if (size <= 0) return false;
       if (type == static_cast<char>(keeper_command::stop)) is_stopping_ = true;
+      if (type == static_cast<char>(keeper_command::examine) && engine_)
+        engine_->watchdog.suspect(worker::read_clock());
       if (const cmsghdr* const rights = CMSG_FIRSTHDR(&message)) {
         int number = -1;
         std::memcpy(&number, CMSG_DATA(rights), sizeof number);
@@ -165,12 +169,8 @@ class keeper {
   void configure(std::vector<std::string> parts) {
     parts.resize(4);
     engine_setup next{parts[0], parts[1], parts[2], parts[3]};
-    const owned_descriptor trial = private_file(next.links + next.body);
-    const program_result checked =
-        run_briefly(program_.path, {"-t", "--config", inherited_path(trial)}, {trial.get()});
-    if (!checked.has_succeeded) {
-      const std::string why = "the storage engine, nats-server " + program_.version.text() +
-                              ", refuses its configuration: " + checked.output;
+    if (const result<> checked = check_configuration(program_, next.links + next.body); !checked) {
+      const std::string& why = checked.error;
       if (setup_) return report(keeper_report::error, why + "; it keeps the previous one");
       return fail(why);
     }
@@ -201,12 +201,22 @@ class keeper {
       engine.process.signal(SIGKILL);
     }
     if (now >= look_at_) look_at_disk(now);
+    if (!engine.is_ending && engine.watchdog.is_due(now)) examine(engine);
     if (now >= engine.restart_at) restart_if_harmless(now);
     if (engine.is_ready && !engine.is_current && !engine.is_reloading && !engine.is_ending) {
       engine.is_current = true;
       engine.is_reloading = overwrite(file_, engine.links + setup_->body);
       if (engine.is_reloading) engine.process.signal(SIGHUP);
     }
+  }
+
+  void examine(running_engine& engine) {
+    const auto probe = [&] {
+      const auto port = std::strtoul(engine.client_port.c_str(), nullptr, 10);
+      return static_cast<bool>(request_from_engine(static_cast<std::uint16_t>(port), setup_->secret,
+                                                   "$SYS.REQ.SERVER." + engine.id + ".JSZ", ""));
+    };
+    if (engine.watchdog.finds_hang(engine.is_ready, probe)) engine.process.signal(SIGKILL);
   }
 
   void look_at_disk(instant now) {

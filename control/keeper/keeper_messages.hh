@@ -18,6 +18,8 @@ enum class keeper_command : char {
   /// links and the body of config::engine_configuration. Starts the engine or reloads it.
   configure = 'c',
   stop = 's',  ///< ends the engine cleanly, and then the keeper
+  /// The engine has not answered wirebird-control: see engine_watchdog.hh.
+  examine = 'e',
 };
 
 enum class keeper_report : char {
@@ -28,6 +30,8 @@ enum class keeper_report : char {
   reloaded = 'L',  ///< the engine has applied a new configuration
   replaced = 'R',  ///< the keeper was killed; its spare takes over and needs a configuration
   disk = 'K',      ///< `full` or `free`; a new keeper assumes the latter
+  /// Comes before `version`: the level of the engine's JetStream API.
+  api_level = 'J',
   // Lines for the log.
   debug = 'D',
   info = 'I',

@@ -23,9 +23,21 @@ constexpr std::array<engine_version, 4> index_readers{{{2, 10}, {2, 11}, {2, 12}
 /// The oldest release with each API level, from level 1 on.
 constexpr std::array<engine_version, 5> level_releases{
     {{2, 11}, {2, 12}, {2, 12, 5}, {2, 14}, {2, 15}}};
-/// What a later format than those needs at least.
-constexpr engine_version unknown_release{2, 16};
+/// What a later format than those needs at least: even a patch release may bring one.
+constexpr engine_version unknown_release{config::newest_known_engine.major,
+                                         config::newest_known_engine.minor,
+                                         config::newest_known_engine.patch + 1};
 constexpr std::size_t metadata_bytes_max = std::size_t{16} << 20;
+
+struct store_needs {
+  engine_version release{};
+  unsigned api_level = 0;
+
+  void add(const store_needs& other) {
+    release = std::max(release, other.release);
+    api_level = std::max(api_level, other.api_level);
+  }
+};
 
 std::vector<path> entries_of(const path& directory) {
   std::vector<path> all;
@@ -53,7 +65,7 @@ engine_version release_for(const std::array<engine_version, Count>& known, unsig
 
 /// 2.10 stores any metadata that a client sends, also a level. So the level counts only beside a
 /// field that 2.10 does not know: each stream has one, and each consumer that needs a level.
-engine_version needed_by_metadata(const path& directory) {
+store_needs needed_by_metadata(const path& directory) {
   std::string level_text;
   std::string compression;
   std::string ack_policy;
@@ -81,31 +93,32 @@ engine_version needed_by_metadata(const path& directory) {
   unsigned level = 0;
   if (is_new_stream || is_new_consumer)
     std::from_chars(level_text.data(), level_text.data() + level_text.size(), level);
-  if (level > 0) return release_for(level_releases, level);
-  return compression.empty() ? engine_version{} : engine_version{2, 10};
+  if (level > 0) return {release_for(level_releases, level), level};
+  return {compression.empty() ? engine_version{} : engine_version{2, 10}};
 }
 
 /// `directory`: of a stream or of a Raft log.
-engine_version needed_by(const path& directory) {
-  engine_version needed = needed_by_metadata(directory);
+store_needs needed_by(const path& directory) {
+  store_needs needed = needed_by_metadata(directory);
   for (const path& consumer : entries_of(directory / "obs"))
-    needed = std::max(needed, needed_by_metadata(consumer));
+    needed.add(needed_by_metadata(consumer));
   const std::string index = beginning_of(directory / "msgs/index.db", 2);
   if (index.size() < 2) return needed;
   std::error_code error;
   const bool is_readable =
       index[0] == index_magic && !std::filesystem::exists(directory / "meta.key", error);
-  return std::max(
-      needed, release_for(index_readers, is_readable ? static_cast<unsigned char>(index[1]) : 1));
+  needed.add({release_for(index_readers, is_readable ? static_cast<unsigned char>(index[1]) : 1)});
+  return needed;
 }
 
 }  // namespace
 
-std::string store_conflict(const path& store, const engine_version& engine, bool is_clustered) {
+std::string store_conflict(const path& store, const engine_version& engine, unsigned api_level,
+                           bool is_clustered) {
   path some_stream;
   bool has_raft_logs = false;
   path newest;
-  engine_version needed;
+  store_needs needed;
   for (const path& account : entries_of(store))
     for (const bool is_log : {false, true})
       for (const path& each : entries_of(account / (is_log ? "_js_" : "streams"))) {
@@ -113,14 +126,18 @@ std::string store_conflict(const path& store, const engine_version& engine, bool
           has_raft_logs = true;
         else
           some_stream = each;
-        if (const engine_version own = needed_by(each); own > needed) {
-          needed = own;
+        const store_needs own = needed_by(each);
+        if (own.release > needed.release ||
+            (own.release == needed.release && own.api_level > needed.api_level))
           newest = each;
-        }
+        needed.add(own);
       }
-  if (needed > engine)
+  if (needed.release > engine || needed.api_level > api_level)
     return "nats-server " + engine.text() + " is too old for this store: " + newest.string() +
-           " needs " + needed.text() + " or later. Name such a program with jetstream_engine";
+           " needs " +
+           (needed.release > engine ? needed.release.text()
+                                    : "API level " + std::to_string(needed.api_level)) +
+           " or later. Name such a program with jetstream_engine";
   if (is_clustered && !has_raft_logs && !some_stream.empty())
     return "a server without a cluster wrote " + some_stream.string() +
            ", and a clustered engine would delete it as an orphan. Remove the cluster's port, or "

@@ -17,6 +17,7 @@ namespace wirebird::agent {
 /// An older engine opens such a stream without an error, and ignores its compression or TTLs.
 /// returns: why the engine must not start, or an empty text.
 [[nodiscard]] std::string store_conflict(const std::filesystem::path& store,
-                                         const config::engine_version&, bool is_clustered);
+                                         const config::engine_version&, unsigned api_level,
+                                         bool is_clustered);
 
 }  // namespace wirebird::agent

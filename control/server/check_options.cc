@@ -1,6 +1,7 @@
 #include "control/server/check_options.hh"
 
 #include "control/config/host_port.hh"
+#include "control/server/engine/engine_check.hh"
 #include "control/server/network/identity.hh"
 #include "control/server/process/listen_address.hh"
 #include "dataplane/net/address_plan.hh"
@@ -102,14 +103,14 @@ std::string shared_port_fault(const config::options& options) {
 
 }  // namespace
 
-std::string check_options(const config::options& options) {
+result<std::vector<std::string>> check_options(const config::options& options) {
   const std::string for_websocket = options.websocket.port ? options.websocket.advertise : "";
   for (const std::string& fault :
        {nic_fault(options), workers_fault(options), syslog_fault(options.log),
         advertised_fault("client_advertise", options.client_advertise),
         advertised_fault("websocket advertise", for_websocket), shared_port_fault(options)})
-    if (!fault.empty()) return fault;
-  return "";
+    if (!fault.empty()) return error_result(fault);
+  return check_engine(options);
 }
 
 }  // namespace wirebird::agent

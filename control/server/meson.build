@@ -36,6 +36,7 @@ server_lib = static_library('server',
   'resolver/account_resolver.cc', 'resolver/account_trust.cc', 'resolver/claims_service.cc',
   'resolver/loaded_accounts.cc', 'resolver/resolver_thread.cc', 'resolver/token_account.cc',
   'resolver/token_directory.cc', 'resolver/token_store.cc', 'resolver/url_fetcher.cc',
+  'engine/engine_check.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: server_deps, override_options: control_groups)
 server_dep = declare_dependency(link_with: [server_lib, server_base_lib],

@@ -39,7 +39,8 @@ server_orders server::orders() {
     tell_client_urls();
   };
   const auto table = [this]() -> const auto& { return *snapshots_.now().rules.account_table; };
-  return {leave, [this] { return order_outcome{.error = reload()}; }, set_urls, table};
+  return {leave, [this] { return order_outcome{.error = reload()}; }, set_urls, table,
+          [this] { engine_.examine(); }};
 }
 
 void server::tell_client_urls() {

@@ -156,6 +156,12 @@ struct end_is_told {
   static void fields(auto&, auto&) {}
 };
 
+/// The storage engine has not answered a request. wirebird finds out whether it hangs.
+struct engine_silent {
+  static constexpr message_type type = message_type::engine_silent;
+  static void fields(auto&, auto&) {}
+};
+
 /// Events are wanted from now on.
 struct watch {
   static constexpr message_type type = message_type::watch;
@@ -308,7 +314,7 @@ using from_control =
                  close_connection, capture, lame_duck, reload, follow_routes, route_texts,
                  dial_route, register_route, send_to_route, close_route, client_urls, log_line,
                  serve_requests, end_is_told, connect_client, pass_gateway, ask_to_leave,
-                 remote_connections, mqtt_limit_exceeded>;
+                 remote_connections, mqtt_limit_exceeded, engine_silent>;
 using from_wirebird =
     std::variant<malformed, unknown, unsupported, hello, taken, refused, resync, opened, closed,
                  slow_consumer, configured, account_client, route_opened, route_info, route_connect,

@@ -71,6 +71,7 @@ enum class message_type : std::uint16_t {
   lame_duck_began = 44,
   remote_connections = 45,
   mqtt_limit_exceeded = 46,
+  engine_silent = 50,
 };
 
 enum class field_tag : std::uint16_t {

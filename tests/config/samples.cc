@@ -80,6 +80,7 @@ const std::map<std::string_view, std::string> samples{
      "{store_dir: a, domain: b, max_mem: \"1G\", ek: c, limits: {max_ack_pending: 5}}, "
      "accounts {A: {users: [{user: a, password: a}], jetstream: {mem: 1MB, max_bytes: true}}}"},
     {"jetstream_engine", "program"},
+    {"feature_flags", "{js_ack_fc_v2: true}, jetstream: true"},
     {"default_js_domain", "{A: hub}"},
     {"mqtt",
      "{port: 1883, ack_wait: \"5s\", authorization {user: a, password: b}}, jetstream: true"},

@@ -81,7 +81,9 @@ class ExamplesTest(unittest.TestCase):
                 file = self.folder / 'example.conf'
                 file.write_text(text.replace('/etc/wirebird', str(self.folder)))
                 secrets = dict.fromkeys(re.findall(r'\$(\w+_PASSWORD)', text), 'secret')
-                self.run_program(self.wirebird, '-t', '-c', file, env=os.environ | secrets)
+                # The examples do not depend on the engine that this machine has.
+                self.run_program(self.wirebird, '-t', '-c', file, '--jetstream_engine', 'absent',
+                                 env=os.environ | secrets)
 
     def test_the_quick_start_delivers_its_message(self):
         text = section(manual.README, 'Quick start')

@@ -92,7 +92,8 @@ def test_waiting_clients_hold_little_memory_and_a_ban_discards_their_backlog():
 
 
 def test_tls_is_refused_only_if_a_limited_user_may_use_mqtt():
-    port = engines.settings(engines.folder()) + PORT % 'tls { cert_file: c, key_file: k }'
+    # An engine would look for the certificate.
+    port = engines.settings(engines.folder(), 'absent') + PORT % 'tls { cert_file: c, key_file: k }'
     for text, is_valid in ((RATE, False), (USERS % (RATE, ''), False), (USERS % ('', RATE), False),
                            (USERS % ('', RATE + ', allowed_connection_types: [STANDARD]'), True),
                            (RATE + '\n' + USERS % ('', ''), True)):

@@ -218,7 +218,7 @@ def test_each_format_names_the_release_that_introduced_it():
         return b'{%s,"metadata":{"_nats.req.level":"%d"}}' % (field, number)
     stream, paused = b'"allow_msg_ttl":false', b'"pause_until":"2100-01-01T00:00:00Z"'
     cases = [('msgs/index.db', bytes([11, number]), release) for number, release in enumerate(
-        ['2.10.0', '2.11.0', '2.12.0', '2.14.0', '2.16.0'], 1)]
+        ['2.10.0', '2.11.0', '2.12.0', '2.14.0', '2.15.2'], 1)]
     cases += [('meta.inf', level(number, stream), release) for number, release in enumerate(
         ['2.11.0', '2.12.0', '2.12.5', '2.14.0', '2.15.0'], 1)]
     cases += [('obs/C/meta.inf', level(1, paused), '2.11.0'),

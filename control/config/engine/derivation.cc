@@ -289,6 +289,8 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   std::vector<std::string> tags = run.server_tags;
   tags.emplace_back("wirebird-engine");  // the dashboard shows it as a part of its node
   put(file, "server_tags", list_of(tags));
+  if (!run.jetstream.feature_flags.empty() && terms.version.has_feature_flags())
+    put(file, "feature_flags", run.jetstream.feature_flags);
   put(file, "logtime", false);
   put(file, "debug", run.log.debug);
   // Nearly all subjects that the engine matches are unique, such as acknowledgements and inboxes.

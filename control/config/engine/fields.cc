@@ -8,13 +8,19 @@ namespace wirebird::config {
 
 namespace {
 
-/// A value that the file also uses as a variable would be printed as a reference to one.
-value without_variable_marks(value of) {
+/// The engine would refuse the definition of a variable as an unknown field. A field that the file
+/// also uses as a variable stays, but must not be printed as a reference to one.
+value without_variables(value of, std::string_view field_names) {
   of.is_variable = false;
   if (auto* const list = std::get_if<array>(&of.content))
-    for (value& each : *list) each = without_variable_marks(std::move(each));
-  if (auto* const fields = std::get_if<map>(&of.content))
-    for (entry& each : *fields) each.content = without_variable_marks(std::move(each.content));
+    for (value& each : *list) each = without_variables(std::move(each), field_names);
+  if (auto* const fields = std::get_if<map>(&of.content)) {
+    std::erase_if(*fields, [field_names](const entry& each) {
+      return each.content.is_variable && !is_named(field_names, each.key);
+    });
+    for (entry& each : *fields)
+      each.content = without_variables(std::move(each.content), field_names);
+  }
   return of;
 }
 
@@ -42,7 +48,7 @@ void pass_field(reading& to, const entry& one, std::span<const passed_field> kno
   const auto field = std::ranges::find_if(
       known, [&one](const passed_field& each) { return is_named(each.names, one.key); });
   if (field == known.end()) return to.unknown(one);
-  value content = without_variable_marks(one.content);
+  value content = without_variables(one.content, field->inner_names);
   using enum passed_field::type;
   switch (field->expected) {
     case size: content.content = read_storage_size(to, one); break;

@@ -15,6 +15,8 @@ struct passed_field {
   enum class type : std::uint8_t { size, number, boolean, text, duration, block, any };
   std::string_view names;
   type expected;
+  /// Of a block: the names of its fields at any depth, which tell them from its variables.
+  std::string_view inner_names{};
 };
 
 /// Adds the entry to `into` under the first of its names, or reports it as unknown or mistyped.

@@ -15,7 +15,13 @@ namespace wirebird::config {
 namespace {
 
 constexpr std::array passed_mqtt_fields{
-    passed_field{"tls", passed_field::type::block},
+    passed_field{"tls", passed_field::type::block,
+                 "cert_file key_file ca_file certs certificates insecure verify verify_and_map "
+                 "verify_cert_and_check_known_urls cipher_suites allow_insecure_cipher_suites "
+                 "curve_preferences timeout connection_rate_limit pinned_certs min_version "
+                 "handshake_first first immediate ocsp_peer allowed_clockskew ca_timeout "
+                 "cache_ttl_when_next_update_unset warn_only unknown_is_good "
+                 "allow_when_ca_unreachable"},
     passed_field{"ack_wait ackwait", passed_field::type::duration},
     passed_field{"js_api_timeout api_timeout", passed_field::type::duration},
     passed_field{"max_ack_pending max_pending max_inflight", passed_field::type::number},

@@ -34,4 +34,8 @@ bool engine_version::has_advisories() const noexcept {
   return *this < engine_version{2, 14, 3};
 }
 
+bool engine_version::has_feature_flags() const noexcept {
+  return *this >= engine_version{2, 14, 0};
+}
+
 }  // namespace wirebird::config

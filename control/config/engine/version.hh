@@ -20,9 +20,13 @@ struct engine_version {
   [[nodiscard]] unsigned api_level() const noexcept;
   /// Whether the NATS project has published security advisories that this release does not fix.
   [[nodiscard]] bool has_advisories() const noexcept;
+  [[nodiscard]] bool has_feature_flags() const noexcept;
 
   [[nodiscard]] auto operator<=>(const engine_version&) const = default;
 };
+
+/// The API level and the store formats of later releases are not known in advance.
+inline constexpr engine_version newest_known_engine{2, 15, 1};
 
 /// The first releases of their lines without known advisories, for messages.
 inline constexpr std::string_view repaired_engines = "2.12.12, 2.14.3 or a later release";

@@ -21,7 +21,9 @@ constexpr std::array passed_jetstream_fields{
     passed_field{"sync_interval sync", passed_field::type::any},
     passed_field{"strict", passed_field::type::boolean},
     passed_field{"unique_tag", passed_field::type::text},
-    passed_field{"limits", passed_field::type::block},
+    passed_field{"limits", passed_field::type::block,
+                 "max_ack_pending max_ha_assets max_request_batch duplicate_window batch "
+                 "max_inflight_per_stream max_inflight_total max_msgs timeout"},
     passed_field{"max_outstanding_catchup", passed_field::type::size},
     passed_field{"max_buffered_size", passed_field::type::size},
     passed_field{"max_buffered_msgs", passed_field::type::number},
@@ -45,7 +47,8 @@ constexpr std::array account_limit_fields{
     account_limit_field{"max_ack_pending", &jetstream_limits::max_ack_pending},
     account_limit_field{"memory_max_stream_bytes mem_max_stream_bytes",
                         &jetstream_limits::memory_max_stream_bytes},
-    account_limit_field{"disk_max_stream_bytes", &jetstream_limits::disk_max_stream_bytes},
+    account_limit_field{"disk_max_stream_bytes store_max_stream_bytes",
+                        &jetstream_limits::disk_max_stream_bytes},
 };
 
 /// A block enables JetStream, even an empty one, unless it says `enabled: false`.
@@ -132,6 +135,25 @@ void read_default_domains(reading& to, const entry& one) {
   }
 }
 
+void read_feature_flags(reading& to, const entry& one) {
+  const map* const fields = one.content.as<map>();
+  if (!to.into.jetstream.is_on) return to.without_effect(one, "jetstream is not enabled");
+  if (fields == nullptr) return to.without_effect(one, "it is not a block");
+  map& flags = to.into.jetstream.feature_flags;
+  for (const entry& field : *fields) {
+    if (const bool* const is_on = field.content.as<bool>())
+      put(flags, field.key, *is_on);
+    else
+      to.without_effect(field, "a feature flag must be true or false");
+  }
+  std::ranges::sort(flags, {}, &entry::key);
+}
+
+std::optional<value> feature_flags_value(const options& of) {
+  if (of.jetstream.feature_flags.empty()) return std::nullopt;
+  return value{of.jetstream.feature_flags, {}, false};
+}
+
 std::string jetstream_conflict(const options& run) {
   if (!is_domain_name(run.jetstream.domain))
     return "invalid domain name: may not contain ., * or > or white space";
@@ -175,6 +197,7 @@ void read_engine_entries(reading& to, const reading::engine_entries& given) {
   } else {
     read_domain_of_others(to, given);
   }
+  for (const entry& one : given.feature_flags) read_feature_flags(to, one);
   for (const entry& one : given.mqtt)
     if (asks_for_mqtt(one)) read_mqtt_block(to, one);
   if (std::string conflict = run.mqtt.port ? mqtt_conflict(run) : ""; !conflict.empty())
@@ -206,6 +229,29 @@ std::optional<value> default_domains_value(const options& of) {
   return value{std::move(fields), {}, false};
 }
 
+/// As in nats-server, a limit of the store may only rise. Without one, it follows from the machine.
+void judge_store_limit(reload_plan& plan, const std::string& name, const map& now,
+                       const map& next) {
+  const auto limit = [&name](const map& fields) -> std::int64_t {
+    const auto found = std::ranges::find(fields, name, &entry::key);
+    return found == fields.end() ? -1 : *found->content.as<std::int64_t>();
+  };
+  if (limit(now) == limit(next)) return;
+  if (limit(now) >= 0 && limit(next) > limit(now))
+    plan.add_change("Reloaded: jetstream " + name + " = " + std::to_string(limit(next)));
+  else if (plan.refusal.empty())
+    plan.refusal =
+        std::string("config reload not supported for ") +
+        (limit(now) < 0 || limit(next) < 0 ? "jetstream dynamic" : "decreasing jetstream") +
+        " max memory and store: " + name + " can only be raised";
+}
+
+void judge_feature_flags(reload_plan& plan, const options& now, const options& next) {
+  if (now.jetstream.is_on && next.jetstream.is_on)
+    plan.refuse_change("FeatureFlags", printed({now.jetstream.feature_flags, {}, false}),
+                       printed({next.jetstream.feature_flags, {}, false}));
+}
+
 void judge_jetstream(reload_plan& plan, const options& now, const options& next) {
   const jetstream_options& before = now.jetstream;
   const jetstream_options& after = next.jetstream;
@@ -220,7 +266,7 @@ void judge_jetstream(reload_plan& plan, const options& now, const options& next)
     };
     if (text(before.passed) == text(after.passed)) continue;
     if (name == "max_memory_store" || name == "max_file_store")
-      plan.add_change("Reloaded: jetstream " + name + " = " + text(after.passed));
+      judge_store_limit(plan, name, before.passed, after.passed);
     else if (plan.refusal.empty())  // without the values, since some are keys
       plan.refusal = "config reload not supported for JetStream: its " + name + " has changed";
   }
@@ -256,6 +302,13 @@ constexpr std::array jetstream_table{
            {"block of texts", flag_kind::text, read_default_domains, default_domains_value},
            applied,
            "For accounts without JetStream, the domain that serves their API calls"},
+    option{"feature_flags",
+           "",
+           "",
+           {"block of booleans", flag_kind::text, defer<&deferred::feature_flags>,
+            feature_flags_value},
+           judged_by(judge_feature_flags, "refused"),
+           "Feature flags of the storage engine, from its release 2.14 on"},
     option{"mqtt",
            "",
            "",

@@ -52,8 +52,6 @@ constexpr std::array rows_without_effect{
     option{"trace_headers", "", "", any_value, stateless,
            "Headers are not traced on their own; trace logs whole messages"},
     option{"prof_block_rate", "", "", any_value, stateless, "There is no Go profiler"},
-    option{"feature_flags", "", "", any_value, stateless,
-           "The flags switch features of nats-server"},
 };
 
 void read_without_effect(reading& to, const entry& one) {

@@ -79,6 +79,7 @@ class reading {
     map jetstream;
     map store_dirs;
     map mqtt;
+    map feature_flags;
     map accounts;  ///< the value of `jetstream` by the name of its account
   } for_engine;
 

@@ -102,6 +102,10 @@ struct control_orders::visitor {
   }
   answer operator()(const plane::lame_duck&) const { return self.server_.lame_duck(); }
   answer operator()(const plane::reload&) const { return self.server_.reload(); }
+  answer operator()(const plane::engine_silent&) const {
+    if (self.server_.examine_engine) self.server_.examine_engine();
+    return {};
+  }
   answer operator()(const plane::client_urls& order) const {
     self.server_.set_client_urls(order);
     return {};

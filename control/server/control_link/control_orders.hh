@@ -23,6 +23,7 @@ struct server_orders {
   std::function<void(const protocol::plane::client_urls&)> set_client_urls;
   /// returns: the accounts of the configuration in use.
   std::function<const accounts::account_table&()> account_table{};
+  std::function<void()> examine_engine{};
   std::function<void()> connect_client{};
   std::function<void()> pass_gateway{};
   /// `keys`: as in protocol::plane::refresh.

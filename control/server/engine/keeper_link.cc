@@ -59,4 +59,9 @@ void keeper_link::stop() {
   send(socket_.get(), &type, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
+void keeper_link::examine() {
+  const char type = static_cast<char>(keeper_command::examine);
+  send(socket_.get(), &type, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
 }  // namespace wirebird::agent

@@ -35,6 +35,7 @@ class keeper_link {
   /// returns: false if it could not be sent.
   [[nodiscard]] bool configure(std::string_view parts);
   void stop();
+  void examine();
 
  private:
   owned_descriptor socket_;

@@ -4,6 +4,7 @@
 #include "control/config/rows/jetstream.hh"
 #include "control/config/version.hh"
 #include "control/keeper/keeper.hh"
+#include "control/server/engine/engine_check.hh"
 #include "control/server/network/identity.hh"
 #include "control/server/process/files.hh"
 #include "dataplane/worker/clock.hh"
@@ -31,17 +32,6 @@ std::string new_link_secret() {
   std::ostringstream text;
   for (const auto part : new_secret()) text << std::hex << std::uint64_t{part} << 'x';
   return text.str();
-}
-
-/// Whether requests of more than one account reach the engine. In a cluster all accounts' do.
-bool serves_several_accounts(const config::options& run) {
-  if (!config::has_clustered_engine(run)) return config::jetstream_accounts(run).size() > 1;
-  std::set<std::string> names;
-  for (const auth::user& one : run.authorization.users) names.insert(one.account);
-  for (const config::engine_account& one : run.jetstream.accounts) names.insert(one.name);
-  if (run.authorization.is_open()) names.insert("");
-  names.erase(run.system_account);
-  return names.size() > 1;
 }
 
 }  // namespace
@@ -79,9 +69,7 @@ std::string storage_engine::start(protocol::server_info& identity) {
   if (const std::string why_not = refusal_of(options_); !why_not.empty()) return give_up(why_not);
   const std::string name = "nats-server " + terms_.version.text();
   log_.info("Starting the storage engine, " + name + " (" + program_ + ")");
-  if (terms_.version.has_advisories())
-    log_.warning("The storage engine, " + name + ", has known security advisories: install " +
-                 std::string(config::repaired_engines));
+  for (const std::string& each : engine_warnings(options_, terms_.version)) log_.warning(each);
   if (options_.jetstream.store_dir.empty())
     log_.warning("Temporary storage directory used, data could be lost on system reboot");
   if (!options_.operators.is_on() && config::jetstream_accounts(options_).empty())
@@ -133,7 +121,7 @@ std::string storage_engine::listen(transport& connections,
 
 void storage_engine::describe(protocol::server_info& identity) const {
   identity.jetstream = true;
-  identity.api_level = terms_.version.api_level();
+  identity.api_level = api_level_;
   // Clients choose JetStream features by this number.
   if (options_.reported_version.empty() &&
       terms_.version < config::engine_version::parse(config::nats_version))
@@ -141,11 +129,7 @@ void storage_engine::describe(protocol::server_info& identity) const {
 }
 
 std::string storage_engine::refusal_of(const config::options& run) const {
-  if (!keeper_ || !terms_.version.has_advisories()) return "";
-  if (!run.operators.is_on() && !serves_several_accounts(run)) return "";
-  return "nats-server " + terms_.version.text() + " (" + program_ +
-         ") has known security advisories and may not serve several accounts: install " +
-         std::string(config::repaired_engines) + ", and set jetstream_engine to its path";
+  return keeper_ ? check_advisories(run, terms_.version, program_).error : "";
 }
 
 void storage_engine::configure() {
@@ -241,6 +225,7 @@ void storage_engine::on_report(const keeper_link::packet& report) {
       terms_.version = config::engine_version::parse(text).value_or(terms_.version);
       program_ = text.substr(text.find(' ') + 1);
       break;
+    case keeper_report::api_level: std::istringstream(text) >> api_level_; break;
     case keeper_report::failure: failure_ = text; break;
     case keeper_report::started: {
       std::uint16_t mqtt_port = 0;

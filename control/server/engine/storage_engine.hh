@@ -51,6 +51,10 @@ class storage_engine {
   /// Passes the options on after a reload.
   void reload();
   void on_lame_duck();
+  /// The engine has not answered. The keeper restarts it if it hangs.
+  void examine() {
+    if (keeper_) keeper_->examine();
+  }
 
   /// There is no engine, or its streams can be reached through the workers.
   [[nodiscard]] bool is_ready() const noexcept { return !is_on() || !status_.id.empty(); }
@@ -89,6 +93,7 @@ class storage_engine {
   config::engine_terms terms_;
   std::optional<std::vector<config::engine_account>> token_accounts_;
   std::string program_;
+  unsigned api_level_ = 0;
   std::string failure_;  ///< that the keeper has reported
   engine_status status_;
   std::string started_id_;  ///< of an engine that has recovered its streams; else empty

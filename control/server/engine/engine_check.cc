@@ -1,0 +1,76 @@
+#include "control/server/engine/engine_check.hh"
+
+#include "control/config/engine/derivation.hh"
+#include "control/config/rows/jetstream.hh"
+#include "control/keeper/engine_program.hh"
+#include "control/keeper/keeper.hh"
+
+#include <set>
+
+namespace wirebird::agent {
+
+namespace {
+
+/// Whether requests of more than one account reach the engine. In a cluster all accounts' do.
+bool serves_several_accounts(const config::options& run) {
+  if (!config::has_clustered_engine(run)) return config::jetstream_accounts(run).size() > 1;
+  std::set<std::string> names;
+  for (const auth::user& one : run.authorization.users) names.insert(one.account);
+  for (const config::engine_account& one : run.jetstream.accounts) names.insert(one.name);
+  if (run.authorization.is_open()) names.insert("");
+  names.erase(run.system_account);
+  return names.size() > 1;
+}
+
+result<> check_engine_program(const config::options& run, const engine_program& program) {
+  if (!program.error.empty()) return error_result(program.error);
+  if (auto safe = check_advisories(run, program.version, program.path); !safe) return safe;
+  config::engine_terms terms;
+  terms.version = program.version;
+  terms.store_dir = run.jetstream.store_dir.empty() ? default_store_dir() : run.jetstream.store_dir;
+  terms.link_port = 1;
+  terms.secret = "unused";
+  terms.accounts = config::jetstream_accounts(run);
+  if (auto fits = check_store(program, terms.store_dir, config::has_clustered_engine(run)); !fits)
+    return fits;
+  return check_configuration(program, config::derive_engine_configuration(run, terms).body);
+}
+
+}  // namespace
+
+result<> check_advisories(const config::options& run, const config::engine_version& version,
+                          const std::string& program) {
+  if (!version.has_advisories() || (!run.operators.is_on() && !serves_several_accounts(run)))
+    return {};
+  return error_result(
+      "nats-server " + version.text() + " (" + program +
+      ") has known security advisories and may not serve several accounts: install " +
+      std::string(config::repaired_engines) + ", and set jetstream_engine to its path");
+}
+
+std::vector<std::string> engine_warnings(const config::options& run,
+                                         const config::engine_version& version) {
+  std::vector<std::string> all;
+  const std::string name = "nats-server " + version.text();
+  if (version.has_advisories())
+    all.push_back("The storage engine, " + name + ", has known security advisories: install " +
+                  std::string(config::repaired_engines));
+  if (!run.jetstream.feature_flags.empty() && !version.has_feature_flags())
+    all.push_back("feature_flags has no effect: the storage engine, " + name +
+                  ", is older than 2.14");
+  return all;
+}
+
+result<std::vector<std::string>> check_engine(const config::options& run) {
+  using warnings = std::vector<std::string>;
+  if (!run.jetstream.is_on) return {warnings()};
+  const std::vector<std::string> candidates = engine_candidates(run.jetstream.engine);
+  const engine_program program = choose_engine(candidates, run.jetstream.engine);
+  if (candidates.empty()) return {warnings{"on this machine, " + program.error}};
+  const result<> checked = check_engine_program(run, program);
+  if (checked) return {engine_warnings(run, program.version)};
+  if (run.ignore_unsupported) return {warnings{checked.error + "; jetstream and mqtt are ignored"}};
+  return error_result(checked.error);
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,101 @@
+#!/usr/bin/env python3
+"""The options that reach the storage engine, and what `wirebird -t` says about the engine."""
+
+import subprocess
+
+from tests.engine import engines
+from tests.engine.engines import NEWEST, OLDEST, Node, add_stream, api, call, settings
+from tests.harness import PATIENCE, WIREBIRD, Server, expect, folder, nodes, on_both
+
+FLAGS = 'feature_flags { js_ack_fc_v2: true }\n'
+
+
+def start(binary, inside='', more=''):
+    engine = f'jetstream_engine: "{NEWEST}"\n' if binary == WIREBIRD else ''
+    return Server(binary, workers=1,
+                  config=f'jetstream {{ store_dir: "{folder()}"\n{inside} }}\n{engine}{more}')
+
+
+def check(text, code, part, *flags):
+    done = subprocess.run([WIREBIRD, '-t', '-c', nodes.configuration(text), *flags], text=True,
+                          capture_output=True, timeout=PATIENCE, check=False)
+    assert done.returncode == code and part in done.stderr, done
+    expect(done.stderr.endswith(' is valid\n'), code == 0)
+    return done.stderr
+
+
+def store_of_level(level):
+    store = folder()
+    file = store / 'jetstream/OTHER/streams/S/meta.inf'
+    file.parent.mkdir(parents=True)
+    file.write_text('{"allow_msg_ttl":false,"metadata":{"_nats.req.level":"%d"}}' % level)
+    return store
+
+
+@on_both
+def test_limits_with_variables_and_feature_flags_take_effect(binary):
+    server = start(
+        binary, 'limits { MOST: 7, max_ack_pending: $MOST, max_request_batch: $max_ack_pending }',
+        FLAGS + """accounts { A { users: [{user: a, password: a}]
+                                  jetstream { store_max_stream_bytes: 5000 } } }""")
+    client = server.client('a')
+    expect(api(client, 'STREAM.CREATE.S', name='S', max_bytes=5001)['error']['err_code'], 10122)
+    add_stream(client, 'S', max_bytes=5000)
+    config = call(client, 'CONSUMER.DURABLE.CREATE.S.C', stream_name='S',
+                  config={'durable_name': 'C', 'ack_policy': 'explicit'})['config']
+    expect((config['max_ack_pending'], config['max_batch']), (7, 7))
+    engines.store_message(client, 'S')
+    client.subscribe('inbox')
+    client.publish('$JS.API.CONSUMER.MSG.NEXT.S.C', '1', 'inbox')
+    reply = client.take('S').reply
+    assert reply.startswith('$JS.ACK._.'), reply
+    assert not client.request(reply, '+ACK').is_no_responders
+    assert not server.reload_with('v2: true', 'v2: false')
+
+
+@on_both
+def test_a_reload_may_only_raise_a_limit_of_the_store(binary):
+    server = start(binary, 'max_file_store: 9MB')
+    config = server.file.read_text()
+    for limits in 'max_file_store: 8MB', '', 'max_file_store: 9MB, max_memory_store: 1MB':
+        assert not server.reload(config.replace('max_file_store: 9MB', limits)), limits
+    assert 'not supported for decreasing jetstream max memory and store' in server.log
+    assert server.reload(config.replace('9MB', '10MB'))
+
+
+def test_the_check_refuses_what_the_start_would():
+    store = folder()
+    assert 'warning' not in check(settings(store) + FLAGS, 0, '')
+    too_new = settings(store, OLDEST, 'sync_interval: always')
+    check(too_new, 1, 'unknown field "sync_interval"')
+    check(too_new, 0, 'jetstream and mqtt are ignored', '--ignore_unsupported')
+    check(settings(store, engines.script('echo nats-server: v2.8.4')), 1, '2.9.0 or later')
+    check(settings(store, OLDEST) + 'accounts { A { jetstream: true }, B { jetstream: true } }', 1,
+          'may not serve several accounts')
+    check(settings(store_of_level(2), OLDEST), 1, 'needs 2.12.0 or later')
+    expect(list(store.iterdir()), [])
+
+
+def test_the_check_warns_of_an_absent_engine_and_of_options_without_effect():
+    check(settings(folder(), folder() / 'absent'), 0, 'warning: on this machine, JetStream needs')
+    check(settings(folder(), OLDEST) + FLAGS, 0, 'warning: feature_flags has no effect')
+    check('store_dir: here', 0, 'warning: store_dir has no effect')
+
+
+def test_a_later_patch_release_is_asked_for_its_api_level():
+    later = engines.script(f"""case "$1" in
+        --version) echo nats-server: v2.15.99;;
+        -js) echo '[1] [INF]   API Level:       6';;
+        *) exec {NEWEST} "$@";;
+    esac""")
+    expect(Node('', later).client().info['api_lvl'], 6)
+    check(settings(store_of_level(6), later), 0, '')
+    check(settings(store_of_level(7), later), 1, 'needs API level 7')
+    check(settings(store_of_level(6)), 1, 'too old for this store')
+    # A real release logs its level in that form.
+    node = Node()
+    assert f'API Level:       {node.client().info["api_lvl"]}' in node.read_log()
+
+
+if __name__ == '__main__':
+    engines.main(globals())
