@@ -66,6 +66,7 @@ struct counters {
   counter rate_limit_pauses;     ///< times that reading from a client stopped: its rate limit
   counter policy_dropped_msgs;   ///< messages dropped by a slow-consumer policy
   counter policy_dropped_bytes;  ///< headers and payload of messages dropped by such a policy
+  counter engine_dropped_msgs;   ///< messages dropped because the storage engine did not keep up
 
   counter worker_messages_sent;       ///< messages sent to other workers, once for each worker
   counter worker_messages_received;   ///< messages received from other workers
@@ -198,6 +199,7 @@ struct counters {
     visit("rate_limit_pauses", rate_limit_pauses);
     visit("policy_dropped_msgs", policy_dropped_msgs);
     visit("policy_dropped_bytes", policy_dropped_bytes);
+    visit("engine_dropped_msgs", engine_dropped_msgs);
     visit("route_in_msgs", route_in_msgs);
     visit("route_in_bytes", route_in_bytes);
     visit("route_out_msgs", route_out_msgs);

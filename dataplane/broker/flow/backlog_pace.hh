@@ -1,10 +1,12 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/flow/engine_backlog.hh"
 
 #include <array>
 #include <cstdint>
 #include <limits>
+#include <memory>
 
 namespace wirebird::broker {
 
@@ -65,7 +67,8 @@ struct subscriber_backlog {
   /// Publishers that asked for its pace during the backlog. A few are enough: one that reads on
   /// takes a stopped subscriber to its limit, which ends the wait of all.
   std::array<remote_publisher, 8> uninformed{};
-  bool owes_pace = false;  ///< `uninformed` has one
+  bool owes_pace = false;                  ///< `uninformed` has one
+  std::unique_ptr<engine_backlog> engine;  ///< only of a link to the storage engine
 };
 
 }  // namespace wirebird::broker

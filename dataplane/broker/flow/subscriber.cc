@@ -75,7 +75,7 @@ void subscriber::check_pending(instant now) {
     pending += held_->reply_bytes();
     under_way = flow_.under_way_max() + flow_.limits.max_payload;
   }
-  if (pending > flow_.rules.max_pending + under_way)
+  if (pending > flow_.rules.max_pending + under_way && !is_engine())
     close_as_slow(flow_.counts.slow_consumers, close_reason::slow_consumer_pending_bytes, now);
 }
 
@@ -113,7 +113,7 @@ void subscriber::on_progress(instant now) {
 
 void subscriber::on_delivery_failed(instant now) {
   if (!is_open()) return;
-  if (output_->size() > backlog_bytes_min)
+  if (output_->size() > backlog_bytes_min && !is_engine())
     close_as_slow(flow_.counts.slow_consumers_no_memory, close_reason::slow_consumer_pending_bytes,
                   now);
   else
@@ -145,6 +145,7 @@ void subscriber::flush(instant now) {
 
 void subscriber::on_write_watch(instant now) {
   if (has_policy()) return follow_policy(now);  // it has no write deadline
+  if (is_engine()) return;                      // only unanswered PINGs end its link
   // Nothing waits: the next flush that leaves something arms the timer again.
   if (output_->begin_position() >= flushed_to_) return;
   if (flow_.stalls.was_stalled_at(write_watch_.deadline())) progress_at_ = now;

@@ -106,6 +106,11 @@ class subscriber : public stream::handler,
   /// It lags and has got a message of this publisher. The publisher waits, or this subscriber is
   /// closed if too much is pending.
   void throttle_publisher(const publisher_ref&, instant now);
+  /// It is a link to the storage engine, which is no slow consumer however much it lags.
+  [[nodiscard]] bool is_engine() const noexcept { return terms_.link == link_class::inner; }
+  /// Asked before messages are written to a link that lags. returns: true if they must be left out
+  /// (engine_backlog.hh). They are counted then, and their publisher gets no 503.
+  [[nodiscard]] bool drops_for_engine(const offered_publishes&, const publisher_ref&, instant now);
   /// It has got a message of this publisher, which wants to know how fast this subscriber is.
   void show_pace(const publisher_ref&, instant now);
   /// A message did not fit: the arena has no free block.
@@ -199,6 +204,10 @@ class subscriber : public stream::handler,
   void write_all_held(std::uint64_t bytes_max, instant now);
   /// Refills the output after the peer has taken some.
   void follow_policy(instant now);
+
+  // subscriber_engine.cc
+  [[nodiscard]] bool is_engine_output_full(bool is_stalled) const noexcept;
+  void throttle_for_engine(publisher_ref, instant now);
 
   // subscriber_pace.cc
   [[nodiscard]] subscriber_backlog& note_backlog(instant now);

@@ -21,6 +21,7 @@ duration subscriber::alive_for(instant now) const noexcept {
 
 void subscriber::throttle_publisher(const publisher_ref& from, instant now) {
   backlog_pace& pace = note_backlog(now).pace;
+  if (is_engine()) return throttle_for_engine(from, now);
   pace.on_lag(output_->end_position(), now);
   const duration alive = alive_for(now);
   // Only a watched message shows its publisher which other subscribers a long wait would starve.

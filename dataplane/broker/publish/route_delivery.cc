@@ -62,8 +62,14 @@ message_set route_delivery::write(const target& at, bool plain,
                                   std::span<const chosen_group> groups, std::string& names) {
   if (at.link.connection == nullptr) return 0;
   subscriber& route = *at.link.connection;
-  if (!make_room(route)) return 0;
   const protocol::publish_run& run = message_.run;
+  if (route.lags()) [[unlikely]] {
+    const std::string_view subject = at.subject.empty() ? run.subject() : at.subject;
+    if (route.drops_for_engine({subject, run.reply(0), run.size(), run.total_size()}, message_.from,
+                               now_))
+      return first_messages(run.size());
+  }
+  if (!make_room(route)) return 0;
   const message_set too_long = too_long_with(at.subject, run);
   // Names of groups, a prefix, or the header size of LMSG would stand within a tail with a reply.
   const bool fits_the_front =

@@ -29,9 +29,15 @@ bool slow_consumer_eviction::make_room(instant now, const account_state* only) {
   std::size_t worst_stuck = 0;
   intrusive_list<subscriber, waiting_tag> looked_at;
   intrusive_list<subscriber, waiting_tag> spared;
+  subscriber* engine = nullptr;  // the stuck link to the storage engine with the most output
+  std::size_t engine_bytes = 0;  // of all its links
   for (std::size_t i = 0; i < eviction_candidates_max && !waiting_.empty(); ++i) {
     subscriber& one = waiting_.pop_front();
-    const bool is_candidate = only == nullptr || one.terms().account == only;
+    if (one.is_engine()) engine_bytes += one.output().pinned_bytes();
+    if (one.is_engine() && is_stuck(one, now) &&
+        (engine == nullptr || one.output().pinned_bytes() > engine->output().pinned_bytes()))
+      engine = &one;
+    const bool is_candidate = !one.is_engine() && (only == nullptr || one.terms().account == only);
     (is_candidate ? looked_at : spared).push_back(one);
     if (!is_candidate) continue;
     const std::size_t pinned = one.output().pinned_bytes();
@@ -39,6 +45,12 @@ bool slow_consumer_eviction::make_room(instant now, const account_state* only) {
     if (is_stuck(one, now)) worst_stuck = std::max(worst_stuck, pinned);
   }
   waiting_.splice_back(spared);
+  // Only traffic that may neither wait nor be dropped takes it this far. Clients must not pay.
+  if (only == nullptr && engine != nullptr && engine_bytes > share_ - share_ / 8) {
+    waiting_.splice_back(looked_at);
+    engine->evict(now);
+    return true;
+  }
   const bool only_stuck = worst_stuck > 0;
   // A subscriber that reads and has little output waiting is not the reason.
   const bool has_victims = only_stuck || worst >= backlog_bytes_min;
