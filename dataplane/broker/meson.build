@@ -39,7 +39,7 @@ broker_lib = static_library('broker',
   'client/token_watch.cc', 'client/pending_login.cc', 'publish/mapped_subject.cc',
   'leaf/loop_detector.cc',
   'tenants/remote_accounts.cc',
-  'flow/engine_backlog.cc', 'flow/subscriber_engine.cc',
+  'bridge/pull_inboxes.cc', 'flow/engine_backlog.cc', 'flow/subscriber_engine.cc',
   include_directories: root_include, cpp_args: packet_path_args,
   dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep],
   override_options: in_groups)

@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """Storage engines behind gateways and leaf connections."""
 
+import itertools
+import json
+
 from tests import harness as server
 from tests.engine import engines
 from tests.engine.engines import NEWEST, Node, add_stream, call, read_stream, store_when_heard
@@ -14,6 +17,7 @@ ACCOUNTS = f'''accounts {{
 }}
 system_account: SYS
 '''
+NOT_EXTENDED = 'JetStream cannot be extended over a leaf connection'
 
 
 def wait_for_domain(session, domain, prefix=None):
@@ -67,6 +71,7 @@ def test_a_hub_and_a_leaf_node_have_a_domain_each():
     add_stream(guest, 'OF_B')
     assert call(Client(hub, 'b'), 'STREAM.NAMES')['streams'] == ['OF_B']
     assert 'default_js_domain' not in hub.read_log() + edge.read_log()
+    assert NOT_EXTENDED not in hub.log + edge.log
 
 
 def test_engines_and_nats_server_form_one_jetstream_across_gateways():
@@ -82,7 +87,7 @@ def test_engines_and_nats_server_form_one_jetstream_across_gateways():
     east = Node(site('east'), name='e1', route_port=route_port, **how)
     nodes.Node(NEWEST, 'e2', site('east').replace(str(ports['east']), str(server.free_port()), 1)
                + f'jetstream {{ store_dir: "{engines.folder()}" }}', **how)
-    west = Node(site('west'), name='w1', cluster='west', is_healthy=False)
+    west = Node(site('west') + 'server_tags: [sunset]', name='w1', cluster='west', is_healthy=False)
     in_east, in_west = Client(east, 'a'), Client(west, 'a')
     engines.insist(in_west, 'STREAM.CREATE.E', name='E', num_replicas=2,
                    placement={'cluster': 'east'})
@@ -90,9 +95,42 @@ def test_engines_and_nats_server_form_one_jetstream_across_gateways():
     assert store_when_heard(in_east, 'E', 'from the east') == 2
     pull_until(in_west, 'E', 'from the east')
     engines.insist(in_east, 'STREAM.CREATE.W', name='W', mirror={'name': 'E'},
-                   placement={'cluster': 'west'})
+                   placement={'tags': ['sunset']})
     engines.repeat(in_east, '$JS.API.STREAM.INFO.W', lambda each: '"leader":"w1"' in each.body)
     pull_until(in_east, 'W', 'from the east')
+
+
+def test_a_source_is_retried_whenever_a_leaf_node_connects():
+    port = server.free_port()
+    hub = Node(ACCOUNTS % '' + f'leafnodes {{ listen: "127.0.0.1:{port}" }}')
+    origin = hub.client('a').subscribe('$JS.far.API.>')
+    add_stream(origin, 'COPY', sources=[{'name': 'S', 'external': {'api': '$JS.far.API'}}])
+    names = itertools.count()
+
+    def is_asked_after_a_visit():
+        leaf = server.Connection(hub, port).greeted()
+        name = f'edge{next(names)}'
+        leaf.send(f'CONNECT {json.dumps({"user": "a", "pass": "a", "name": name})}\r\n')
+        leaf.line('LS+ $LDS.')
+        leaf.lines_after(f'LS+ $LDS.{name}\r\n')
+        server.take_arrived([origin], 0.5)
+        leaf.close()
+        return origin.flush().messages
+
+    # By itself, the engine waits 10 s after the first failure and 20 s after the second.
+    for _ in range(2):
+        origin.publish(origin.take().reply, '{"error": {"code": 404, "err_code": 10059}}')
+        server.retry('a leaf connection', is_asked_after_a_visit, 24)
+
+
+def test_the_log_says_that_jetstream_cannot_be_extended():
+    port = server.free_port()
+    hub = Node(ACCOUNTS % '' + f'leafnodes {{ listen: "127.0.0.1:{port}" }}', name='hub')
+    remote = (ACCOUNTS % '' + 'leafnodes { remotes: '
+              f'[{{url: "nats://sys:sys@127.0.0.1:{port}", account: SYS}}] }}')
+    engines.plain_server(NEWEST, engines.folder(), more=remote)
+    hub.wait_for_line(NOT_EXTENDED)
+    Node(remote, name='edge', cluster='edge', is_healthy=False).wait_for_line(NOT_EXTENDED)
 
 
 if __name__ == '__main__':

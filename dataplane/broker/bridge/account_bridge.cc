@@ -4,6 +4,7 @@
 #include "dataplane/broker/broker_state.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
+#include "dataplane/broker/subjects/other_clusters.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
 #include "protocol/writer.hh"
 
@@ -19,6 +20,11 @@ namespace {
 constexpr std::size_t reply_name_bytes = 6;
 /// What append_request_headers() adds to a block besides the JSON.
 constexpr std::size_t request_header_bytes = 40;
+
+/// The reply subject of such a JetStream publish holds its batch and its place in that.
+bool is_fast_batch(std::string_view reply) noexcept {
+  return reply.ends_with("$FI");
+}
 
 }  // namespace
 
@@ -39,6 +45,8 @@ std::size_t account_bridge::count_together(const match_result& targets, const pu
   const std::size_t count = std::min(state_.fanouts.count_together(targets, message),
                                      state_.fanouts.count_together(*exported, message));
   if (count == 1) return 1;
+  for (std::size_t i = 0; i < count; ++i)
+    if (is_fast_batch(message.run.reply(i))) return 1;
   describe(message, service, {*message.from.account, &client, waiter::connection, {}});
   const std::size_t growth =
       subject.size() + reply_mappings::subject_bytes_max + request_header_bytes + info_.size();
@@ -111,10 +119,13 @@ std::optional<message_set> account_bridge::forward(const publication& message,
     if (!service.offer->allows_trace && std::exchange(trace, nullptr)->is_trace_only())
       return std::nullopt;
   }
+  const bool is_pull = pull_inboxes::is_pull(subject);
+  if (way.depth == 0 && is_fast_batch(message.run.reply(0))) way.batch_reply = message.run.reply(0);
   step->builder.begin(subject);
   describe(message, service, way);
   std::size_t count = 0;
-  while (count < message.run.size() && add_request(step->builder, message, count, service, way))
+  while (count < message.run.size() &&
+         add_request(step->builder, message, count, service, is_pull, way))
     ++count;
   state_.counts.import_messages_lost.add(message.run.size() - count);
   if (count == 0) return std::nullopt;
@@ -167,6 +178,8 @@ std::string_view account_bridge::exported_subject(const publication& message,
 void account_bridge::describe(const publication& message, const service_target& service,
                               const passage& way) {
   const service_target& first = way.depth == 0 ? service : *levels_.front()->service;
+  std::vector<std::string_view> clusters;
+  if (state_.rules.gateway.is_on()) clusters = other_clusters(state_.interest.table());
   info_.clear();
   append_json(info_, {.client = *way.client,
                       .names = state_.names,
@@ -174,11 +187,13 @@ void account_bridge::describe(const publication& message, const service_target& 
                       .is_detailed = first.rule->shares,
                       .names_server =
                           service.rule->shares || service.exporter == state_.tenants.system().id,
-                      .service = way.depth == 0 ? std::string_view() : message.from.account->name});
+                      .service = way.depth == 0 ? std::string_view() : message.from.account->name,
+                      .other_clusters = clusters,
+                      .reply = way.batch_reply});
 }
 
 bool account_bridge::add_request(run_builder& builder, const publication& message,
-                                 std::size_t index, const service_target& service,
+                                 std::size_t index, const service_target& service, bool is_pull,
                                  const passage& way) {
   std::string_view headers = headers_of(message, index, old_headers_);
   if (message.from.trace != nullptr)
@@ -189,6 +204,9 @@ bool account_bridge::add_request(run_builder& builder, const publication& messag
   if (const std::string_view reply = message.run.reply(index); !reply.empty()) {
     mapping = open_mapping(message, reply, state_.tenants[service.exporter], way);
     if (mapping == nullptr) return false;
+    if (is_pull)
+      mapping->inbox =
+          pulls_.announce(way.client->id, message.from.account->id, reply, service.exporter);
     mapping->threshold = service.offer->response_threshold;
     mapping->is_streamed = service.offer->responses != accounts::response_type::singleton;
     mapping->sample = std::move(sample);
@@ -211,8 +229,11 @@ reply_mapping* account_bridge::open_mapping(const publication& message, std::str
   mapping->requester = message.from.account;
   mapping->responder = &responder;
   // The interest precedes the request on every lane and route.
-  if (!std::exchange(responder.has_reply_interest, true))
-    state_.interest.add_own_interest(replies_.prefix() + ">", responder.id);
+  if (!std::exchange(responder.has_reply_interest, true)) {
+    std::string prefix;
+    replies_.append_prefix(prefix, 0);
+    state_.interest.add_own_interest(prefix + ">", responder.id);
+  }
   return mapping;
 }
 

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/bridge/latency.hh"
+#include "dataplane/broker/bridge/pull_inboxes.hh"
 #include "dataplane/broker/bridge/reply_mappings.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/publish/fanout.hh"
@@ -64,6 +65,7 @@ class account_bridge {
   void shutdown() { replies_.clear(); }
 
   [[nodiscard]] latency_tracker& latency() noexcept { return latency_; }
+  [[nodiscard]] pull_inboxes& pulls() noexcept { return pulls_; }
 
  private:
   /// The way of one published message through the accounts.
@@ -76,6 +78,7 @@ class account_bridge {
     std::size_t forwards = 0;           ///< in all branches
     bool is_response = false;           ///< no service import applies to it
     const link_source* link = nullptr;  ///< that a request came from
+    std::string_view batch_reply{};     ///< the requester's reply subject, if that of a fast batch
   };
   /// What one step of a passage needs while the following steps run.
   struct level {
@@ -99,7 +102,7 @@ class account_bridge {
   void describe(const publication&, const service_target&, const passage&);
   /// Adds one request to the builder. returns: false if it has to be dropped.
   [[nodiscard]] bool add_request(run_builder&, const publication&, std::size_t index,
-                                 const service_target&, const passage&);
+                                 const service_target&, bool is_pull, const passage&);
   /// Opens a mapping from `responder` back to `reply`, without starting its threshold.
   [[nodiscard]] reply_mapping* open_mapping(const publication&, std::string_view reply,
                                             account_state& responder, const passage&);
@@ -126,6 +129,7 @@ class account_bridge {
   broker_state& state_;
   latency_tracker latency_;
   reply_mappings replies_;
+  pull_inboxes pulls_{state_, replies_};
   std::array<std::unique_ptr<level>, import_depth_max> levels_;
   link_source lone_source_;  ///< see source_in()
   // For reuse; each is valid only until the next copy is published.

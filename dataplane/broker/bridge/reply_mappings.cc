@@ -14,6 +14,7 @@ namespace {
 constexpr std::string_view letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 constexpr unsigned bits_per_letter = 5;
 constexpr std::size_t id_letters = 11;
+constexpr std::size_t inbox_letters = 7;
 constexpr std::uint64_t id_context = 0x796c706572;  // "reply"
 
 /// With its slot in the index and the allocator's overhead.
@@ -46,7 +47,7 @@ reply_mappings::reply_mappings(broker_state& shared, latency_tracker& latency,
     : state_(shared),
       latency_(latency),
       secret_(secret),
-      prefix_(std::string("_R_.").append(worker_name).append(".")) {}
+      prefix_(std::string("_R_.").append(worker_name)) {}
 
 reply_mappings::~reply_mappings() {
   clear();
@@ -96,16 +97,26 @@ void reply_mappings::renew(reply_mapping& mapping, instant now) noexcept {
   state_.timers.arm(mapping, mapping.threshold < never - now ? now + mapping.threshold : never);
 }
 
+void reply_mappings::append_prefix(std::string& out, std::uint32_t inbox) const {
+  out.append(prefix_);
+  if (inbox != 0) out.append("-").append(token_of(inbox, inbox_letters));
+  out.push_back('.');
+}
+
 void reply_mappings::append_subject(std::string& out, const reply_mapping& mapping) const {
   std::array<char, id_letters> token{};
   spell_bits(mapping.id, token);
-  out.append(prefix_).append(token.data(), token.size());
+  append_prefix(out, mapping.inbox);
+  out.append(token.data(), token.size());
   if (mapping.sample != nullptr) out.append(latency_.reply_suffix());
 }
 
 reply_mapping* reply_mappings::find(std::string_view subject) const noexcept {
-  if (subject.size() < prefix_.size() + id_letters || !subject.starts_with(prefix_)) return nullptr;
+  if (!subject.starts_with(prefix_)) return nullptr;
   subject.remove_prefix(prefix_.size());
+  const std::size_t dot = subject.starts_with('-') ? 1 + inbox_letters : 0;
+  if (subject.size() <= dot + id_letters || subject[dot] != '.') return nullptr;
+  subject.remove_prefix(dot + 1);
   std::uint64_t id = 0;
   for (std::size_t i = id_letters; i > 0; --i) {
     const char letter = subject[i - 1];

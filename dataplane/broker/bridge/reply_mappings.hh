@@ -36,12 +36,14 @@ struct reply_mapping final : timer, list_hook<reply_mapping_tag> {
   std::string names;       ///< the reply of the request, then its subject, which a 503 names
   std::string_view reply;  ///< the front of `names`
   duration threshold = accounts::default_response_threshold;
+  std::uint32_t inbox = 0;  ///< see pull_inboxes.hh; 0: it has the ordinary prefix
   bool is_streamed = false;
   std::unique_ptr<latency_sample> sample;  ///< null: the request is not tracked
 };
 
 /// The open reply mappings of one worker. The reply subject of a forwarded request is
 /// `_R_.<worker>.<id>`, so that responses find this worker from anywhere in the cluster.
+/// That of a pull is `_R_.<worker>-<inbox>.<id>`.
 ///
 /// An account that has too many, by count or by the rules of the heap, loses its own oldest ones.
 class reply_mappings {
@@ -53,8 +55,8 @@ class reply_mappings {
   reply_mappings(const reply_mappings&) = delete;
   reply_mappings& operator=(const reply_mappings&) = delete;
 
-  /// What all reply subjects begin with, up to the last dot before the id.
-  [[nodiscard]] const std::string& prefix() const noexcept { return prefix_; }
+  /// Appends what the reply subjects for this reply_mapping::inbox have in front of the id.
+  void append_prefix(std::string& out, std::uint32_t inbox) const;
   /// Opens a mapping, whose other members the caller sets before renew(). returns: null if there
   /// is no memory, even after the payer has lost its older ones.
   [[nodiscard]] reply_mapping* open(account_state& payer, std::string_view subject,
@@ -102,7 +104,7 @@ class reply_mappings {
   broker_state& state_;
   latency_tracker& latency_;
   siphash_key secret_;
-  std::string prefix_;
+  std::string prefix_;  ///< `_R_.<worker>`
   std::uint64_t opened_ = 0;
   hash_index<reply_mapping> by_id_;
   std::unordered_map<account_id, debts> by_payer_;

@@ -73,6 +73,9 @@ void client_subscriptions::remove(subscription& leaving) {
   const delivery_terms& terms = leaving.owner->terms();
   if (!terms.is_control) --terms.account->subscriptions;
   state_.bridge.on_unsubscribed(*terms.account);
+  if (queue.empty())
+    state_.bridge.pulls().on_unsubscribed(leaving.owner->id(),
+                                          plain_subject(leaving.subject->text()));
   state_.shadows.update(leaving, {}, bytes);
   hold(*leaving.owner, bytes);
   state_.interest.retire(leaving);

@@ -4,6 +4,8 @@
 #include "dataplane/broker/engine/engine_links.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/route/connect.hh"
+#include "protocol/route/info.hh"
+#include "protocol/route/leaf.hh"
 #include "protocol/writer.hh"
 
 #include <chrono>
@@ -36,6 +38,7 @@ engine_session::engine_session(engine_links& owner, engine_gate& gate, broker_st
       owner_(owner),
       gate_(gate) {
   if (!is_route()) speak_as_leaf();
+  has_clients_ = gate.has_mqtt;
 }
 
 bool engine_session::greet(const endpoint& local, instant now) {
@@ -69,6 +72,11 @@ bool engine_session::may_begin(char first, instant now) {
   return false;
 }
 
+void engine_session::on_info(std::string_view json, instant) {
+  if (protocol::route_info info; is_route() && protocol::read_info(json, info))
+    terms_.traces = terms_.traces || info.proto >= protocol::tracing_route_proto;
+}
+
 void engine_session::on_connect(std::string_view json, instant now) {
   protocol::route_connect said;
   if (is_registered() || !protocol::read_connect(json, said) ||
@@ -76,6 +84,8 @@ void engine_session::on_connect(std::string_view json, instant now) {
     return refuse("Authorization Violation", now);
   login_timer_.disarm();
   terms_.headers = true;
+  if (protocol::leaf_connect leaf; !is_route() && protocol::read_connect(json, leaf))
+    terms_.traces = leaf.protocol >= protocol::tracing_route_proto;
   if (is_route())
     static_cast<void>(register_link());
   else
@@ -165,6 +175,13 @@ bool engine_session::accepts_interest(std::string_view subject) const {
 
 void engine_session::append_interest_line(std::string& lines, std::string_view account,
                                           const announcement& told) const {
+  // A leaf connection has come up, on any worker. On each INFO of a leaf connection, nats-server
+  // retries the account's mirrors and sources, which may otherwise wait for two minutes.
+  if (told.subject.starts_with(loop_detection_prefix) && told.members > 0 && !is_route()) {
+    protocol::json_object_writer info = info_for_engine(gate_);
+    info.add("remote_account", account);
+    lines.append("INFO ").append(std::move(info).finish()).append("\r\n");
+  }
   if (told.subject.starts_with(loop_detection_prefix) || !lets_out(told.subject, {})) return;
   announcement plain = told;
   plain.origin = {};

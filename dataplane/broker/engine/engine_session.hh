@@ -50,7 +50,7 @@ class engine_session final : public link_session, private link_filter {
   // link_session.
   [[nodiscard]] bool may_begin(char first, instant now) override;
   void on_connect(std::string_view json, instant now) override;
-  void on_info(std::string_view, instant) override {}
+  void on_info(std::string_view json, instant now) override;
   void on_peer_error(std::string_view text, instant now) override;
   void on_protocol_error(protocol::protocol_error, instant now) override;
   void on_closed(std::string_view reason) override;

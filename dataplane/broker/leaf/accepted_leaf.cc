@@ -149,6 +149,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
        {.name = said->name,
         .cluster = said->cluster,
         .domain = said->domain,
+        .has_jetstream = said->jetstream,
         .has_headers = said->headers,
         .traces = said->protocol >= protocol::tracing_route_proto,
         .is_isolated = rules().isolates || said->isolate},

@@ -122,6 +122,7 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
        {.name = peer_name_,
         .cluster = first->cluster,
         .domain = first->domain,
+        .has_jetstream = first->jetstream,
         .has_headers = first->headers,
         .traces = first->proto >= protocol::tracing_route_proto,
         .is_isolated = remote_rules_.is_isolated},

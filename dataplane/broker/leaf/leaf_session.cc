@@ -95,10 +95,26 @@ void leaf_session::set_border(const account_state& account, std::string_view pee
   }
 }
 
+void leaf_session::report_extension(const account_state& account, const peer_description& peer) {
+  const leaf_rules& own = rules();
+  if (!own.has_jetstream || own.domain != peer.domain || !own.accounts_without_domain.empty() ||
+      &account != &state_.tenants.system())
+    return;
+  constexpr std::string_view text =
+      "JetStream cannot be extended over a leaf connection: if both sides use it, give each its "
+      "own jetstream { domain }";
+  // The CONNECT of nats-server does not say whether the server has JetStream.
+  if (peer.has_jetstream || !peer.domain.empty())
+    state_.events.on_client_error(identity(), text);
+  else
+    state_.events.on_link_news(identity(), text);
+}
+
 void leaf_session::join(account_state& account, const peer_description& peer, instant now) {
   terms_.headers = peer.has_headers && state_.rules.headers;
   terms_.traces = peer.traces;
   set_border(account, peer.domain);
+  report_extension(account, peer);
   input_.set_limits(all_links().limits());
   std::string origin = origin_named(peer.cluster.empty() ? peer.name : peer.cluster);
   if (origin.empty() || origin == no_origin) origin = "leaf" + std::to_string(id());

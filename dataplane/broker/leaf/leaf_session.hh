@@ -42,6 +42,7 @@ class leaf_session : public link_session,
     std::string_view name;
     std::string_view cluster;  ///< empty: it has none
     std::string_view domain;
+    bool has_jetstream = false;
     bool has_headers = false;
     bool traces = false;
     bool is_isolated = false;
@@ -78,6 +79,8 @@ class leaf_session : public link_session,
   void append_interest_line(std::string& lines, std::string_view account,
                             const announcement&) const final;
   void set_border(const account_state&, std::string_view peer_domain);
+  /// Writes to the log where two nats-servers would form one JetStream over this connection.
+  void report_extension(const account_state&, const peer_description&);
   void on_unsubscribe(const protocol::route_unsubscribe_op&, instant now) final;
   void on_loop(instant now) final;
   void on_loop_subject_released(std::string_view subject, instant now) final;

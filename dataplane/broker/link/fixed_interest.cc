@@ -12,14 +12,15 @@ namespace wirebird::broker {
 namespace {
 
 /// returns: the subjects, sorted and without duplicates.
-std::vector<std::string_view> fixed_subjects(broker_state& state, const account_state& account) {
+std::vector<std::string_view> fixed_subjects(broker_state& state, const account_state& account,
+                                             bool with_mappings) {
   std::vector<std::string_view> subjects;
   if (account.defined == nullptr) return subjects;
   // Responses to requests from other clusters are addressed to these, whatever their inbox.
   if (state.rules.gateway.is_on()) subjects = {"_GR_.>", "$GR.*.>"};
   for (const service_target& each : account.services) subjects.emplace_back(each.rule->local());
   for (const protocol::subject_mapping& each : account.defined->mappings.all())
-    subjects.emplace_back(each.source());
+    if (with_mappings || each.source().starts_with("$JS.")) subjects.emplace_back(each.source());
   if (state.tenants.has_system() && &account != &state.tenants.system())
     for (const system_import& each : system_imports())
       if (each.rule.local().starts_with("$SYS.") && each.rule.local() != user_info_subject)
@@ -30,6 +31,11 @@ std::vector<std::string_view> fixed_subjects(broker_state& state, const account_
 }
 
 }  // namespace
+
+void fixed_interest::include_mappings() {
+  if (std::exchange(has_mappings_, true)) return;
+  for (auto& [account, known] : subjects_) update(account, known);
+}
 
 void fixed_interest::cover(account_id account) {
   if (peer_ == nullptr) peer_ = &state_.linked.add({.of = link_class::fixed});
@@ -59,7 +65,8 @@ void fixed_interest::follow_accounts() {
 }
 
 void fixed_interest::update(account_id account, std::vector<std::string>& known) {
-  const std::vector<std::string_view> wanted = fixed_subjects(state_, state_.tenants[account]);
+  const std::vector<std::string_view> wanted =
+      fixed_subjects(state_, state_.tenants[account], has_mappings_);
   if (std::ranges::equal(wanted, known)) return;
   std::string key;
   for (const std::string_view subject : wanted)

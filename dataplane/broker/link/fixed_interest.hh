@@ -16,6 +16,9 @@ class fixed_interest {
  public:
   explicit fixed_interest(broker_state& shared) noexcept : state_(shared) {}
 
+  /// Until this is called, the sources of mappings outside `$JS.` are left out: the storage engine
+  /// would take them for subscribers, and push messages in vain.
+  void include_mappings();
   void cover(account_id);
   /// Covers every account, also those of later snapshots.
   void cover_all();
@@ -31,6 +34,7 @@ class fixed_interest {
   std::map<account_id, std::vector<std::string>> subjects_;
   std::uint64_t table_number_ = 0;  ///< of the last table that was followed
   bool covers_all_ = false;
+  bool has_mappings_ = false;
 };
 
 }  // namespace wirebird::broker

@@ -22,6 +22,26 @@ std::size_t counted_origin_bytes(std::string_view origin) noexcept {
   return origin.size() > added_bytes_max ? origin.size() : 0;
 }
 
+/// The storage engine gives the publish of an MQTT client this one header. What it has stored and
+/// sends again has a reply subject or more headers.
+bool is_mqtt_publish(const publication& message) {
+  constexpr std::string_view front = "NATS/1.0\r\nNmqtt-Pub:";
+  constexpr std::string_view end = "\r\n\r\n";
+  std::string pieces;
+  const std::string_view block = headers_of(message, 0, pieces);
+  return message.run.reply(0).empty() && block.starts_with(front) &&
+         block.find('\r', front.size()) == block.size() - end.size();
+}
+
+/// Mappings do not apply to the output of streams. They do to the engine's MQTT clients, and to its
+/// own API requests, which may name this server's domain.
+bool is_mapped_for_engine(const publication& message) {
+  const std::string_view subject = message.run.subject();
+  return (subject.starts_with("$JS.") && subject.find(".API.") != std::string_view::npos &&
+          !message.run.reply(0).empty()) ||
+         is_mqtt_publish(message);
+}
+
 }  // namespace
 
 void link_session::on_bytes(slice_queue& unread, instant now) {
@@ -100,6 +120,7 @@ void link_session::set_interest(account_state& account, std::string_view origin,
     return;
   if (wanted_.set(account, origin, told))
     charges_.on_change(account, told.subject, told.queue, is_wanted);
+  if (!is_wanted && told.queue.empty()) state_.bridge.pulls().on_unsubscribed(id(), told.subject);
 }
 
 void link_session::pace_changes() {
@@ -165,7 +186,8 @@ void link_session::publish(publication& message, std::string_view queues, instan
 void link_session::publish_at_edge(publication& message, std::string_view queues, instant now) {
   const account_state& account = *message.from.account;
   const protocol::subject_mapping* const mapping = mapping_for(account, message.run.subject());
-  if (mapping == nullptr) return publish_mapped(message, queues, now);
+  if (mapping == nullptr || (is_engine() && !is_mapped_for_engine(message)))
+    return publish_mapped(message, queues, now);
   const std::string_view subject = map_message(state_, *mapping, message.run.subject());
   if (subject.empty()) return;
   if (subject == message.run.subject()) return publish_mapped(message, queues, now);
@@ -214,7 +236,8 @@ void link_session::publish_gathered(publication& message, std::string_view queue
       message.run.has_headers() ? state_.traces.read_request(message, false) : std::nullopt;
   if (!request) return publish(message, queues, now);
   // A server without tracing passes the header on unchecked, also through its service imports.
-  if (!terms().traces) request->destination = {};
+  // The storage engine does so with the headers of stored messages.
+  if (!terms().traces || is_engine()) request->destination = {};
   if (!request->destination.empty() && !may_trace_to(request->destination))
     state_.counts.publishes_refused.add();
   else if (state_.traces.begin(message, *request, identity(), now))

@@ -3,6 +3,7 @@
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/link/fixed_interest.hh"
 #include "dataplane/broker/subjects/account.hh"
+#include "dataplane/broker/subjects/other_clusters.hh"
 #include "protocol/route/writer.hh"
 #include "protocol/writer.hh"
 
@@ -77,10 +78,15 @@ bool link_session::register_link(const link_role& role) {
   if (role.is_isolated)
     view_.shown &= static_cast<class_set>(
         ~classes(link_class::leaf, link_class::routed_leaf, link_class::hub));
+  if (is_account_edge(of) && has_clients_) links_.fixed().include_mappings();
   if (is_account_edge(of) && role.account != nullptr) links_.fixed().cover(role.account->id);
   if (is_account_edge(of) && role.account == nullptr) links_.fixed().cover_all();
   links_.announcements().add(*this);
   return true;
+}
+
+void link_session::lead_to_cluster(std::string_view name) {
+  wanted_.add_hidden(other_clusters_subject, name);
 }
 
 bool link_session::append(std::string_view lines) noexcept {
@@ -181,6 +187,7 @@ void link_session::on_closing(close_reason reason, instant now) {
   output_form_.connection = nullptr;
   links_.announcements().remove(*this);
   wanted_.uncount();
+  state_.bridge.pulls().on_closed(id());
   on_closed(reason_.empty() ? to_string(reason) : reason_);
 }
 

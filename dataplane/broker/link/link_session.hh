@@ -102,6 +102,8 @@ class link_session : public publisher,
   void set_rank(std::uint32_t rank) { wanted_.set_rank(rank); }
   /// `_GR_` responses for this target go to this link (reply_targets.hh). requires: likewise.
   void lead_to(std::string_view reply_target) { wanted_.add_hidden(reply_target); }
+  /// See other_clusters.hh. requires: likewise.
+  void lead_to_cluster(std::string_view name);
   /// `origin`: on a route, the cluster of leaf nodes; empty for the peer's own clients. Without
   /// effect unless the link takes interest.
   void set_interest(account_state&, std::string_view origin, interest_change);
@@ -159,6 +161,7 @@ class link_session : public publisher,
   broker_state& state_;
   link_input input_;
   link_output output_form_;
+  bool has_clients_ = true;  ///< the peer may send messages that mappings apply to
 
  private:
   friend class link_input;

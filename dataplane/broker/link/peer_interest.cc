@@ -43,11 +43,11 @@ bool peer_interest::has(const account_state& account, std::string_view subject,
          state_.linked.members(*own_, table_subject(subject, account.id, key_), queue) > 0;
 }
 
-void peer_interest::add_hidden(std::string_view subject) {
+void peer_interest::add_hidden(std::string_view subject, std::string_view queue) {
   if (route_)
-    static_cast<void>(set_behind_route({}, {subject, {}, 1}));
+    static_cast<void>(set_behind_route({}, {subject, queue, 1}));
   else
-    state_.linked.set(*own_, {subject, {}, 1});
+    state_.linked.set(*own_, {subject, queue, 1});
 }
 
 bool peer_interest::set_behind_route(std::string_view origin, const interest_change& told) {

@@ -46,7 +46,7 @@ class peer_interest {
   /// Forgets about so many entries. returns: whether nothing is left.
   [[nodiscard]] bool forget_some(std::uint32_t count);
   /// Adds an entry that belongs to no account and is not counted. requires: is_open().
-  void add_hidden(std::string_view subject);
+  void add_hidden(std::string_view subject, std::string_view queue = {});
 
  private:
   struct account_part {

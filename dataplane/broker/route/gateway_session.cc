@@ -18,6 +18,8 @@ namespace {
 
 /// Until its round trip is measured, a gateway is the last choice for a queue group.
 constexpr std::uint32_t last_rank = std::numeric_limits<std::uint32_t>::max();
+/// A longer name is not passed on with requests.
+constexpr std::size_t cluster_name_bytes_max = 256;
 
 }  // namespace
 
@@ -71,6 +73,7 @@ void gateway_session::on_info(std::string_view json, instant now) {
   protocol::gateway_info info;
   const bool is_read = protocol::read_info(json, info);
   if (!has_sent_info_) terms_.traces = is_read && info.proto >= protocol::tracing_route_proto;
+  if (!has_sent_info_ && info.gateway.size() <= cluster_name_bytes_max) cluster_ = info.gateway;
   // Every account is in interest-only mode anyway, and there may be thousands.
   const bool is_about_mode = is_read && info.gateway_cmd > protocol::gateway_info::gossip;
   if (!has_sent_info_ || !is_about_mode) tell_info(json, now);
@@ -84,6 +87,7 @@ void gateway_session::register_peer(const route_peer& peer, instant now) {
     state_.recent->note_all();
     set_rank(last_rank);
     lead_to(reply_target(peer.terms));
+    if (!cluster_.empty()) lead_to_cluster(cluster_);
   }
   keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
   admit(peer, now);

@@ -41,6 +41,7 @@ class gateway_session final : public route_session {
                             const announcement&) const override;
 
   std::string greeting_;  ///< of an outbound gateway, until it is registered
+  std::string cluster_;   ///< the peer's, from its first INFO
   /// The accounts that the peer knows to be in interest-only mode.
   mutable std::set<std::string, std::less<>> announced_accounts_;
 };

@@ -66,6 +66,18 @@ void subscriptions::add_own_interest(std::string_view subject, account_id accoun
   if (others_ != nullptr) others_->on_interest(wanted);
 }
 
+void subscriptions::remove_own_interest(std::string_view subject, account_id account) {
+  std::string buffer;
+  interest_change left{table_subject(subject, account, buffer), {}, 0};
+  set_interest(worker_, left);
+  const subject_entry* const entry = table_.find_entry(left.subject);
+  if (entry != nullptr && !entry->plain.empty()) {  // a client has the same subject
+    left.members = 1;
+    left.filtered = entry->filtered == entry->plain.size();
+  }
+  if (others_ != nullptr) others_->on_interest(left);
+}
+
 void subscriptions::add(subscription& added, std::string_view subject, std::string_view queue) {
   table_.add(added, subject, queue);
   note_recent(subject);

@@ -111,6 +111,7 @@ class subscriptions {
 
   /// This worker wants the subject for itself from now on; see match_result::has_responses().
   void add_own_interest(std::string_view subject, account_id);
+  void remove_own_interest(std::string_view subject, account_id);
   /// requires: a subject that SUB accepts, as the table has it.
   void add(subscription&, std::string_view subject, std::string_view queue);
   /// Takes it out of the table, at once and for good; freed by a later release_retired().

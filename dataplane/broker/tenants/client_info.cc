@@ -28,6 +28,17 @@ void append_member(std::string& out, std::string_view key, std::uint64_t value) 
     out.append("\"").append(key).append("\":").append(std::to_string(value)).push_back(',');
 }
 
+void append_list_member(std::string& out, std::string_view key, const auto& values) {
+  if (values.empty()) return;
+  out.append("\"").append(key).append("\":[");
+  for (const std::string_view value : values) {
+    protocol::append_json_string(out, value);
+    out.push_back(',');
+  }
+  out.back() = ']';
+  out.push_back(',');
+}
+
 void append_user_token(std::string& out, const session_summary& client) {
   const auth::token_login& token = *client.token;
   // A bearer token is a complete login, and a callout's token is not the client's.
@@ -35,14 +46,7 @@ void append_user_token(std::string& out, const session_summary& client) {
   append_member(out, "issuer_key",
                 token.signer.key.empty() ? client.account : std::string_view(token.signer.key));
   append_member(out, "name_tag", token.name);
-  if (token.tags.empty()) return;
-  out.append("\"tags\":[");
-  for (const std::string& tag : token.tags) {
-    protocol::append_json_string(out, tag);
-    out.push_back(',');
-  }
-  out.back() = ']';
-  out.push_back(',');
+  append_list_member(out, "tags", token.tags);
 }
 
 }  // namespace
@@ -85,6 +89,7 @@ void append_json(std::string& out, const client_info& info) {
   if (info.is_detailed || info.names_server) {
     append_member(out, "server", info.names.server);
     append_member(out, "cluster", info.names.cluster);
+    append_list_member(out, "alts", info.other_clusters);
   }
   if (info.is_detailed) {
     if (client.token != nullptr) append_user_token(out, client);
@@ -92,6 +97,7 @@ void append_json(std::string& out, const client_info& info) {
     append_member(out, "kind", is_client ? "Client" : "Leafnode");
     if (is_client) append_member(out, "client_type", client.is_websocket ? "websocket" : "nats");
   }
+  append_member(out, "reply", info.reply);
   if (out.back() == ',') out.pop_back();
   out.push_back('}');
 }

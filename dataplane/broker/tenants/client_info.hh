@@ -3,6 +3,7 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/summaries.hh"
 
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -26,6 +27,9 @@ struct client_info {
   bool is_detailed = false;    ///< all that is known; otherwise its account and round trip time
   bool names_server = false;   ///< server and cluster, even without details
   std::string_view service{};  ///< the account that passes its request on; empty: none
+  /// Named with the server. JetStream tries them in turn for a stream that does not fit here.
+  std::span<const std::string_view> other_clusters{};
+  std::string_view reply{};  ///< the original one, where the responder needs it
 };
 
 /// Appends a JSON object.

@@ -1,0 +1,154 @@
+"""Mappings, imports and traces on the way to streams and from them."""
+
+from tests.engine import engines, mqtt
+from tests.engine.engines import add_stream, call, store_when_heard
+from tests.harness import (WIREBIRD, Server, expect, folder, free_port, main, newest, on_both,
+                           repeat, wait_for)
+
+ACCOUNTS = '''accounts {
+  A { jetstream: true, users: [{user: a, password: a}]
+      mappings: {"orders.>": "stored.orders.>", pushed: elsewhere}
+      exports: [{service: "$JS.API.>", response_type: stream}, {service: S, response_type: stream}]
+  }
+  B { users: [{user: b, password: b}]
+      exports: [{service: "a.>", response_type: stream}, {service: S, response_type: stream}]
+      imports: [{service: {account: A, subject: "$JS.API.>"}, to: "a.>"}
+                {service: {account: A, subject: S}}] }
+  C { users: [{user: c, password: c}]
+      imports: [{service: {account: B, subject: "a.>"}}, {service: {account: B, subject: S}}] }
+}
+authorization { timeout: 60 }
+'''
+
+
+def start(binary, more=''):
+    if binary == WIREBIRD:
+        return engines.Node(ACCOUNTS + more, newest())
+    return engines.plain_server(binary, folder(), more=ACCOUNTS + more)
+
+
+def add_consumer(client, name, **config):
+    return call(client, f'CONSUMER.CREATE.S.{name}', stream_name='S',
+                config={'durable_name': name, 'ack_policy': 'explicit'} | config)
+
+
+def add_republisher(client):
+    client.subscribe('orders.>')
+    add_stream(client, 'S', subjects=['stored.>'],
+               republish={'src': 'stored.orders.>', 'dest': 'orders.>'})
+    store_when_heard(client, 'orders.1')
+    expect(client.take('orders.1').fields['Nats-Sequence'], '1')
+
+
+@on_both
+def test_the_output_of_a_stream_is_not_mapped(binary):
+    node = start(binary)
+    client = node.client('a')
+    add_republisher(client)
+    add_consumer(client.subscribe('pushed'), 'PUSH', deliver_subject='pushed')
+    assert client.take('stored.orders.1').reply.startswith('$JS.ACK.')
+    expect(engines.store_message(client, 'orders.2'), 2)
+    client.close()
+    client = node.client('a')  # the source of a mapping is no subscriber
+    wait_for('the end of the interest',
+             lambda: not call(client, 'CONSUMER.INFO.S.PUSH').get('push_bound'))
+
+
+def test_an_mqtt_publish_is_mapped_once():
+    node = start(WIREBIRD, 'mqtt { listen: "127.0.0.1:-1" }')
+    client, login = node.client('a'), ('-u', 'a', '-P', 'a')
+    add_republisher(client)
+    mqtt.prepare(node, *login)
+    assert mqtt.publish(node, 'orders/2', 'x', *login)
+    expect(client.take('orders.2').fields['Nats-Subject'], 'stored.orders.2')
+    expect(engines.store_message(client, 'orders.3'), 3)
+
+
+@on_both
+def test_a_subject_with_an_at_sign_is_delivered_and_acknowledged(binary):
+    client = start(binary).client('a').subscribe('pushed')
+    add_stream(client, 'S', subjects=['mail.>'])
+    store_when_heard(client, 'mail.alice@example.com')
+    add_consumer(client, 'PUSH', deliver_subject='pushed')
+    repeat(client, client.take('mail.alice@example.com').reply, lambda each: not each.headers)
+    expect(call(client, 'CONSUMER.INFO.S.PUSH')['num_ack_pending'], 0)
+
+
+@on_both
+def test_a_pull_through_imports_ends_with_its_subscription(binary):
+    port = free_port()
+    node = start(binary, f'leafnodes {{ listen: "127.0.0.1:{port}" }}')
+    leaf, lost_leaf = (Server(newest(), config=(
+        f'leafnodes {{ remotes: [{{url: "nats://b:b@127.0.0.1:{port}"}}] }}')) for _ in range(2))
+    owner, fetch = node.client('a'), 'a.CONSUMER.MSG.NEXT.S.C'
+    add_stream(owner, 'S')
+    add_consumer(owner, 'C', max_deliver=1)
+
+    def wait_for_pulls(count):
+        wait_for(f'{count} pulls',
+                 lambda: call(owner, 'CONSUMER.INFO.S.C')['num_waiting'] == count)
+
+    workers = [*map(node.client, 'bbc'), leaf.client(), lost_leaf.client(), node.client('c')]
+    for number, worker in enumerate(workers):
+        repeat(worker, fetch, lambda each: ' 400 ' in each.headers, '{')
+        worker.subscribe(f'work.{number}.*', 'work').publish(fetch, '5', f'work.{number}.x')
+    wait_for_pulls(len(workers))
+    workers[0].send('UNSUB work\r\n')
+    for worker in workers[1:4]:
+        worker.close()
+    lost_leaf.kill()
+    wait_for_pulls(1)
+    for body in 'abcde':
+        store_when_heard(owner, 'S', body)
+        expect(workers[-1].take(lambda each: each.sid == 'work').body, body)
+
+
+@on_both
+def test_a_fast_batch_crosses_imports(binary):
+    node = start(binary)
+    add_stream(node.client('a'), 'S', allow_batched=True)
+    for user in 'bc':
+        client = node.client(user).subscribe('batch.>')
+        stored = store_when_heard(client, 'S')
+        client.send(''.join(f'PUB S batch.{user}.10.fail.{number}.{operation}.$FI 1\r\nx\r\n'
+                            for number, operation in ((1, 0), (2, 1), (3, 2))))
+        answer = client.take(lambda each: '"count"' in each.body).json
+        expect(answer, {'stream': 'S', 'seq': stored + 3, 'batch': user, 'count': 3})
+
+
+def check_trace(client, stream):
+    stored = store_when_heard(client, stream)
+    client.subscribe('events')
+    client.publish(stream, 'x', headers={'Nats-Trace-Dest': 'events', 'Nats-Trace-Only': 'true'})
+    events = [client.event('events')]
+    while len(events) <= sum(each.get('hops', 0) for each in events):
+        events.append(client.event('events'))
+    steps = [step for each in events for step in each['events']]
+    expect([step['stream'] for step in steps if step['type'] == 'js'], [stream])
+    expect([step for step in steps if 'error' in step], [])
+    expect(client.request(stream, 'y', {'Nats-Trace-Dest': 'events'}).json['seq'], stored + 1)
+
+
+@on_both
+def test_a_trace_reaches_the_stream(binary):
+    client = start(binary).client('a')
+    add_stream(client, 'S')
+    check_trace(client, 'S')
+    expect(engines.read_stream(client, 'S'), ['x', 'y'])
+
+
+def test_a_trace_reaches_the_stream_in_a_cluster():
+    check_trace(engines.cluster(2, ACCOUNTS, newest(), user='a')[0].client('a'), 'PROBE')
+
+
+def test_an_engine_without_tracing_stores_no_trace():
+    client = engines.Node(engine=engines.OLDEST).client().subscribe('events')
+    add_stream(client, 'S')
+    store_when_heard(client, 'S')
+    client.publish('S', 'x', headers={'Nats-Trace-Dest': 'events', 'Nats-Trace-Only': 'true'})
+    assert 'does not support' in client.take('events').body
+    expect(engines.store_message(client, 'S'), 2)
+
+
+if __name__ == '__main__':
+    main(globals())
