@@ -20,6 +20,9 @@ SOCKETS = ('loopback', 'veth, offloads on', 'veth, offloads off')
 class Server:
     """What to start on a path, and how."""
 
+    nodes = 1
+    port = PORT
+
     def __init__(self, name, program, command, paths, own_stack=False, wildcards=True, workers=0,
                  control_socket=None):
         self.name = name
@@ -50,7 +53,7 @@ class Server:
                 return
             time.sleep(0.05)
         probe = path.generator_side.command(
-            'bash', '-c', f'exec 3<>/dev/tcp/{path.address}/{PORT} && head -c 4 <&3')
+            'bash', '-c', f'exec 3<>/dev/tcp/{path.address}/{self.port} && head -c 4 <&3')
         deadline = time.monotonic() + READY_SECONDS_MAX
         while time.monotonic() < deadline and process.poll() is None:
             try:
@@ -62,6 +65,62 @@ class Server:
                 pass  # not yet
             time.sleep(0.05)
         raise RuntimeError(f'{self.name} does not answer on {path.name}')
+
+
+class Processes(list):
+    """The nodes of a cluster, which stop() treats like one process."""
+
+    @property
+    def pid(self) -> int:
+        return self[0].pid
+
+    def cpu_ticks(self) -> list[int]:
+        """The user and system time of each node so far."""
+        lines = (pathlib.Path(f'/proc/{each.pid}/stat').read_text() for each in self)
+        return [sum(map(int, line.rpartition(')')[2].split()[11:13])) for line in lines]
+
+    def terminate(self) -> None:
+        for each in self:
+            each.terminate()
+
+    def kill(self) -> None:
+        for each in self:
+            each.kill()
+
+    def wait(self, seconds: float | None = None) -> None:
+        for each in self:
+            each.wait(seconds)
+
+
+class Cluster(Server):
+    """Three nodes on loopback and on one CPU, with consecutive ports."""
+
+    nodes = 3
+
+    def __init__(self, name: str, program: pathlib.Path, *flags: str, workers: int = 0) -> None:
+        super().__init__(name, program, None, SOCKETS[:1], workers=workers)
+        self.flags = flags
+
+    def node(self, number: int) -> Server:
+        *earlier, own = (f'nats://127.0.0.1:{PORT + 2000 + i}' for i in range(number + 1))
+        made = Server(self.name, self.program, lambda path: [
+            str(self.program), '-a', path.address, '-p', str(PORT + number), '--cluster', own,
+            '--cluster_name', 'compare', *(['--routes', earlier[0]] if earlier else []),
+            *self.flags], self.paths)
+        made.port = PORT + number
+        return made
+
+    def start(self, path, log):
+        processes = Processes()
+        try:
+            for number in range(self.nodes):
+                processes.append(self.node(number).start(path, log))
+            # The load tool waits for a path between all nodes, but not for duplicate routes to end.
+            time.sleep(0.5)
+        except BaseException:
+            stop(processes)
+            raise
+        return processes
 
 
 def stop(process):
@@ -100,6 +159,10 @@ def wirebirds(name, program, flags, xdp_options):
         return [*on_sockets(path), '--workers', '2']
 
     return (Server(name, program, on_sockets, SOCKETS),
+            Server(name, program, lambda path: [*on_sockets(path), '--workers', '4'], SOCKETS[:1],
+                   workers=4),
+            Cluster(name, program, *flags),
+            Cluster(name, program, *flags, '--workers', '4', workers=4),
             Server(f'{name}, 2 workers', program, with_two, SOCKETS[:1], workers=2),
             Server(f'{name}, own stack', program, on_memory, ('dataplane only',), own_stack=True,
                    control_socket=socket),
@@ -110,12 +173,13 @@ def wirebirds(name, program, flags, xdp_options):
 def nats_servers():
     """The one that is installed, and what `tools/setup peers` has fetched."""
     def server(name, program):
-        return Server(name, program,
-                      lambda path: [str(program), '-a', path.address, '-p', str(PORT)], SOCKETS)
+        yield Server(name, program,
+                     lambda path: [str(program), '-a', path.address, '-p', str(PORT)], SOCKETS)
+        yield Cluster(name, program)
 
-    yield server(NATS_SERVER, shutil.which('nats-server'))
+    yield from server(NATS_SERVER, shutil.which('nats-server'))
     for program in sorted((ROOT / 'build/peers').glob('nats-server-*')):
-        yield server(program.name.replace('server-', 'server '), program)
+        yield from server(program.name.replace('server-', 'server '), program)
 
 
 def known(arguments):

@@ -4,6 +4,7 @@ import statistics
 
 import memory_nic
 import servers
+import workloads
 
 # Where only our own stack runs, it is held against the kernel's.
 BASELINE_PATH = {'TAP': 'veth, offloads on', 'dataplane only': 'loopback',
@@ -63,12 +64,13 @@ def cpu_cell(reports, _keys, _baseline):
 def table(results, path, title, cell):
     """results: {(path, server, workload): [report, ...]}; one path's table as lines."""
     names = list(dict.fromkeys(server for at, server, _ in results if at == path))
-    workloads = list(dict.fromkeys(workload for at, _, workload in results if at == path))
+    measured = {workload for at, _, workload in results if at == path}
     yield f'\n{title}, {path}\n\n| workload | ' + ' | '.join(names) + ' |'
     yield '|---' * (len(names) + 1) + '|'
     baseline_path = BASELINE_PATH.get(path, path)
-    for workload in workloads:
-        baseline = {key: best_nats_server(results, baseline_path, workload.name, key)
+    for workload in sorted(measured, key=workloads.WORKLOADS.index):
+        peer_row = workload.peer_row or workload.name
+        baseline = {key: best_nats_server(results, baseline_path, peer_row, key)
                     for key in workload.keys}
         cells = [cell(results[path, name, workload], workload.keys, baseline)
                  if (path, name, workload) in results else '–' for name in names]

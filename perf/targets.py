@@ -1,9 +1,11 @@
 """What Wirebird is meant to reach, and whether a comparison says that it does."""
 
 import dataclasses
+from collections.abc import Iterator
 
 import memory_nic
 import tables
+import workloads
 
 SOCKETS, MEMORY = 'loopback', 'dataplane only'
 BEST_PEER = 'the best nats-server'
@@ -49,6 +51,8 @@ class Target:
             return name, bound, 'failed', 'no'
         value, *other = (tables.median_and_spread(reports, figure.key)[0]
                          for reports, figure in zip(runs, figures))
+        if other == [0]:
+            return None
         value /= other[0] if other else 1
         is_met = value <= self.bound if self.is_most else value >= self.bound
         return name, bound, self.shown(value), 'yes' if is_met else 'no'
@@ -68,6 +72,59 @@ class Target:
         return f'{value:.2f}×' if self.over else f'{tables.short(value)}{self.unit}'
 
 
+@dataclasses.dataclass(frozen=True)
+class Either:
+    """Is met if one of two targets for the same figure is."""
+    first: Target
+    second: Target
+
+    def row(self, results):
+        one, other = self.first.row(results), self.second.row(results)
+        if not one or not other:
+            return one or other
+        return (f'{one[0]} or {self.second.over.workload}', f'{one[1]} or {other[1]}',
+                f'{one[2]}, {other[2]}', 'yes' if 'yes' in (one[3], other[3]) else 'no')
+
+
+def over_before(bound: float, figure: Figure, **more) -> Target:
+    earlier = dataclasses.replace(figure, server=figure.server.replace(WIREBIRD, 'before'))
+    return Target(figure, bound, earlier, **more)
+
+
+# The gains of mixed traffic and of a quiet client are over release c6165be, given as --before.
+MIXED_GAINS = {'1 worker': 1.5, '4 workers': 2, '3 nodes': 2, '3 nodes of 4 workers': 2.75}
+TRANSPORTS = ((WIREBIRD, SOCKETS), (OWN_STACK, 'TAP'), (OWN_STACK, MEMORY))
+
+
+def mixed_targets() -> Iterator[Target]:
+    for layout, gain in MIXED_GAINS.items():
+        yield over_before(gain, Figure(f'ticks, {layout}'))
+        yield over_before(gain, Figure(f'jobs, {layout}'))
+        yield over_before(1, Figure(f'replies, {layout}'))
+        yield over_before(1 + (gain - 1) / 2, Figure(f'ticks with churn, {layout}'))
+
+
+def quiet_targets() -> Iterator[Target | Either]:
+    for transport in TRANSPORTS:
+        idle = Figure(workloads.IDLE, 'round_trip_p50_us', *transport)
+        for row in workloads.BESIDE:
+            median = Figure(row, 'round_trip_p50_us', *transport)
+            yield Either(over_before(0.1, median, is_most=True),
+                         Target(median, 3, idle, is_most=True))
+            yield over_before(0.25, Figure(row, 'round_trip_p99_us', *transport), is_most=True)
+
+
+def regression_targets() -> Iterator[Target]:
+    """No other rate falls by more than 5 %, and no latency rises."""
+    for transport in (*TRANSPORTS, ('wirebird, 2 workers', SOCKETS)):
+        for row in workloads.WORKLOADS:
+            for key in row.keys if row.group == 'uniform' else ():
+                if key.endswith('_per_second'):
+                    yield over_before(0.95, Figure(row.name, key, *transport))
+                elif key.endswith('_us'):
+                    yield over_before(1, Figure(row.name, key, *transport), is_most=True)
+
+
 def over_peer(bound, workload, key='delivered_per_second', peer=BEST_PEER, **more):
     return Target(Figure(workload, key), bound, Figure(workload, key, peer), **more)
 
@@ -85,6 +142,9 @@ def nic_over_sockets(bound, workload, variant):
 NIC_BOUNDS = {'1→1 128 B': 2, '1→1 1 KiB': 2.5, '1→1 64 KiB': 3, '1→1000 128 B': 5}
 
 TARGETS = (
+    *mixed_targets(),
+    *quiet_targets(),
+    *(over_peer(0.9, f'1→1 {size} KiB', peer=REFERENCE) for size in (8, 16, 32, 64)),
     *(nic_over_sockets(bound, row, memory_nic.WARM) for row, bound in NIC_BOUNDS.items()),
     *(nic_over_sockets(1.2, row, memory_nic.COLD) for row in NIC_BOUNDS),
     over_peer(12, '1→1 16 B'),
@@ -115,6 +175,7 @@ TARGETS = (
     over_kernel('1→8 16 B'),
     over_kernel('1→1000 128 B'),
     over_kernel('1000 req / 4 resp', 'requests_per_second'),
+    *regression_targets(),
 )
 
 

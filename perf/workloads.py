@@ -2,6 +2,8 @@
 
 import dataclasses
 
+GROUPS = ('mixed', 'quiet', 'uniform')
+
 
 @dataclasses.dataclass(frozen=True)
 class Workload:
@@ -10,6 +12,9 @@ class Workload:
     keys: tuple            # figures of its report that the tables show
     wildcards: bool = False  # the reference broker has none
     workers: int = 0       # for a Wirebird with so many workers only; 0: as it starts by itself
+    nodes: int = 1         # for a cluster of so many servers only
+    group: str = 'uniform'  # one of GROUPS
+    peer_row: str = ''     # the row of nats-server that it is compared with, if not the same
     path: str = ''         # on this path only
     neighbour: bool = False  # another process uses a fifth of the server's CPU meanwhile
     series: str = ''       # plotted together with the other rows of this name...
@@ -17,7 +22,7 @@ class Workload:
 
     def suits(self, path, server):
         return (self.path in ('', path.name) and self.workers == server.workers
-                and (server.wildcards or not self.wildcards)
+                and self.nodes == server.nodes and (server.wildcards or not self.wildcards)
                 and (server.control_socket or not self.wants_residence()))
 
     def wants_residence(self):
@@ -39,11 +44,41 @@ def rate_of(name, *words, **more):
     return Workload(name, words, ('delivered_per_second',), **more)
 
 
+# Workers and nodes.
+LAYOUTS = {'1 worker': (0, 1), '4 workers': (4, 1), '3 nodes': (0, 3),
+           '3 nodes of 4 workers': (4, 3)}
+MIXED = {'ticks': 'ticks', 'jobs': 'jobs', 'replies': 'replies',
+         'ticks with churn': 'ticks --churn 10k'}
+IDLE = 'quiet client alone'
+BESIDE = {
+    'quiet client beside 1 publisher': '',
+    'quiet client beside 200 k subjects': '--subjects 200k --in-turn',
+    'quiet client beside 32 publishers': '--publishers 32 --subscribers 32 --subjects 32',
+}
+
+
+def mixed(traffic: str, layout: str) -> Workload:
+    workers, nodes = LAYOUTS[layout]
+    return rate_of(f'{traffic}, {layout}', *MIXED[traffic].split(), '--spread', wildcards=True,
+                   workers=workers, nodes=nodes, group='mixed',
+                   peer_row=f'{traffic}, {"1 worker" if nodes == 1 else "3 nodes"}')
+
+
+def quiet(name: str, load: str) -> Workload:
+    return Workload(name, ('quiet', '--size', '16', *load.split()),
+                    ('round_trip_p50_us', 'round_trip_p99_us'), wildcards=True, group='quiet')
+
+
 WORKLOADS = (
+    *(mixed(traffic, layout) for layout in LAYOUTS for traffic in MIXED),
+    quiet(IDLE, '--publishers 0'),
+    *(quiet(name, load) for name, load in BESIDE.items()),
     one_to_one('16 B', 16),
     one_to_one('128 B', 128),
     one_to_one('1 KiB', 1 << 10),
     one_to_one('8 KiB', 1 << 13),
+    one_to_one('16 KiB', 1 << 14),
+    one_to_one('32 KiB', 1 << 15),
     one_to_one('64 KiB', 1 << 16),
     one_to_one('1 MiB', 1 << 20),
     # The two connections belong to different workers, because workers take them in turn.

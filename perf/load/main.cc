@@ -1,10 +1,8 @@
 // wirebird-bench: loads a server that speaks the NATS protocol, and checks every message.
+#include "perf/load/access.hh"
 #include "perf/load/figures/report.hh"
 #include "perf/load/modes/modes.hh"
 #include "perf/load/options.hh"
-#include "perf/load/wire/port_wire.hh"
-#include "perf/load/wire/tls_wire.hh"
-#include "perf/load/wire/wire.hh"
 
 #include <cerrno>
 #include <cstring>
@@ -39,6 +37,11 @@ void run(const options& settings, report& out) {
     case run_mode::latency: return run_latency(settings, out);
     case run_mode::idle: return run_idle(settings, out);
     case run_mode::jitter: return run_jitter(settings, out);
+    case run_mode::ticks:
+    case run_mode::jobs:
+    case run_mode::replies: return run_mixed(settings, out);
+    case run_mode::quiet: return run_quiet(settings, out);
+    case run_mode::verify: return run_verify(settings, out);
   }
 }
 
@@ -46,21 +49,17 @@ void run(const options& settings, report& out) {
 
 int main(int argument_count, char** arguments) {
   try {
-    const auto settings = wirebird::load::parse_options(argument_count, arguments);
+    auto settings = wirebird::load::parse_options(argument_count, arguments);
     if (!settings) {
       std::cout << wirebird::load::help_text();
       return 0;
     }
     if (settings->pin_cpu) pin_to(*settings->pin_cpu);
-    if (settings->tls) wirebird::load::use_wire(wirebird::load::open_tls_wire());
-    if (!settings->nic.empty()) {
-      if (settings->tls) throw wirebird::load::start_error("--tls is not for --nic");
-      wirebird::load::use_wire(wirebird::load::open_port_wire(settings->nic, settings->ip));
-    }
     report out;
     out.add("mode", wirebird::load::name_of(settings->mode));
     if (settings->mode != run_mode::jitter) {
-      out.add("server", settings->host + ":" + settings->port);
+      open_access(*settings);
+      out.add("server", settings->server().host + ":" + settings->server().port);
     }
     run(*settings, out);
     if (settings->json) {
@@ -69,7 +68,7 @@ int main(int argument_count, char** arguments) {
       out.print_text(std::cout);
     }
     return out.failed() ? exit_fault : 0;
-  } catch (const start_error& error) {
+  } catch (const std::runtime_error& error) {
     std::cerr << "wirebird-bench: " << error.what() << '\n';
     return exit_usage;
   }

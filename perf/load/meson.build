@@ -12,15 +12,18 @@ load_lib = static_library('load',
   'messages/batch.cc', 'messages/message_reader.cc', 'messages/sequence_check.cc',
   'modes/churn.cc', 'modes/idle.cc', 'modes/jitter.cc', 'modes/latency.cc', 'modes/pubsub.cc',
   'modes/request.cc', 'modes/throughput.cc',
-  'wire/connection.cc', 'wire/wire.cc', 'quantity.cc',
-  include_directories: root_include, cpp_args: off_path_args, dependencies: program_options_dep,
-  override_options: in_groups)
+  'wire/connection.cc', 'wire/wire.cc',
+  'wire/client_set.cc', 'modes/mixed.cc', 'modes/quiet.cc', 'modes/verify.cc', 'verify/sizes.cc',
+  'verify/sweep.cc', 'quantity.cc',
+  include_directories: root_include, cpp_args: off_path_args, link_with: mixed_traffic_lib,
+  dependencies: [program_options_dep, protocol_dep], override_options: in_groups)
 load_dep = declare_dependency(link_with: load_lib, include_directories: root_include,
   dependencies: program_options_dep)
 
 # Over our own stack the generator is as busy as the server: it is built like the packet path.
 port_wire = have_port ? ['wire/port_wire.cc', 'wire/flow.cc'] : ['wire/port_wire_missing.cc']
 wirebird_bench = executable('wirebird-bench', 'main.cc', port_wire,
-  'wire/tls_client.cc', 'wire/tls_wire.cc',
-  dependencies: [load_dep, tls_crypto_dep, cpu_check_dep, have_port ? [worker_dep, port_dep] : []],
+  'wire/tls_client.cc', 'wire/tls_wire.cc', 'access.cc', link_with: commands_lib,
+  dependencies: [load_dep, registry_dep, tls_crypto_dep, cpu_check_dep,
+    have_port ? [worker_dep, port_dep] : []],
   cpp_args: off_path_args, override_options: in_groups, install: true)

@@ -1,8 +1,11 @@
 #include "perf/load/options.hh"
 
+#include "perf/load/mixed/traffic.hh"
+#include "perf/load/usage.hh"
+
 #include <algorithm>
 #include <array>
-#include <cstdlib>
+#include <cstring>
 #include <functional>
 #include <limits>
 #include <sstream>
@@ -17,13 +20,18 @@ namespace {
 
 namespace po = boost::program_options;
 
-constexpr std::array<std::pair<std::string_view, run_mode>, 6> modes{{
+constexpr std::array<std::pair<std::string_view, run_mode>, 11> modes{{
     {"throughput", run_mode::throughput},
     {"fanout", run_mode::fanout},
     {"request", run_mode::request},
     {"latency", run_mode::latency},
     {"idle", run_mode::idle},
     {"jitter", run_mode::jitter},
+    {"ticks", run_mode::ticks},
+    {"jobs", run_mode::jobs},
+    {"replies", run_mode::replies},
+    {"quiet", run_mode::quiet},
+    {"verify", run_mode::verify},
 }};
 
 // In which modes an option means something, a bit each.
@@ -36,14 +44,17 @@ constexpr mode_set publishing = closed_loop | bit(run_mode::latency);
 constexpr mode_set requesting = bit(run_mode::request);
 constexpr mode_set sending = publishing | requesting;
 constexpr mode_set subscribing = publishing | bit(run_mode::idle);
-constexpr mode_set with_server = sending | subscribing;
+constexpr mode_set mixing = bit(run_mode::ticks) | bit(run_mode::jobs) | bit(run_mode::replies);
+constexpr mode_set probing = bit(run_mode::quiet);
+constexpr mode_set verifying = bit(run_mode::verify);
+constexpr mode_set with_messages = sending | mixing | probing | verifying;
+constexpr mode_set with_server = with_messages | subscribing;
 constexpr mode_set everywhere = with_server | bit(run_mode::jitter);
 
 constexpr auto connections_max = std::uint32_t{1'000'000};
 constexpr auto endless = std::numeric_limits<std::int64_t>::max();
 
-void read_server(std::string_view address, const char* option, std::string& into_host,
-                 std::string& into_port) {
+server_address read_server(std::string_view address, std::string_view option) {
   const std::string_view given = address;
   if (address.starts_with("nats://")) address.remove_prefix(7);
   // The error must not repeat a password.
@@ -54,10 +65,8 @@ void read_server(std::string_view address, const char* option, std::string& into
   std::string_view host = address.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   if (host.empty()) refuse(option, given, "HOST:PORT is wanted");
-  into_host = host;
-  if (colon != std::string_view::npos) {
-    into_port = std::to_string(parse_bounded(address.substr(colon + 1), option, 1, 65'535));
-  }
+  const std::string_view port = colon == address.npos ? "4222" : address.substr(colon + 1);
+  return {std::string(host), std::to_string(parse_bounded(port, option, 1, 65'535))};
 }
 
 std::string_view checked_subject(std::string_view subject, std::string_view option) {
@@ -79,7 +88,9 @@ std::string_view checked_login(std::string_view login, std::string_view option) 
 class command_line {
  public:
   explicit command_line(options& result) : result_(result) {
-    add_where_and_what();
+    add_where();
+    add_credentials();
+    add_what();
     add_how_long();
     add_how();
   }
@@ -100,7 +111,6 @@ class command_line {
       po::notify(found);
       if (found.count("publisher-subject") == 0) result_.publisher_subject = result_.subject;
       if (found.count("publisher-login") == 0) result_.publisher_login = result_.login;
-      if (found.count("server") == 0 && (with_server & bit(result_.mode)) != 0) read_environment();
     } catch (const po::error& error) {
       throw start_error(std::string(error.what()) + "; see wirebird-bench --help");
     }
@@ -113,11 +123,27 @@ class command_line {
   using setter = std::function<void(std::string_view text, std::string_view option)>;
 
   void add(const char* name, const char* value, mode_set meaning, const char* help, setter set) {
-    const std::string option = "--" + std::string(name);
+    const std::string option = "--" + std::string(name, std::strcspn(name, ","));
     auto* text = po::value<std::string>()->value_name(value)->notifier(
         [option, set = std::move(set)](const std::string& given) { set(given, option); });
     group_->add_options()(name, text, help);
-    meaning_.emplace_back(name, meaning);
+    meaning_.emplace_back(option.substr(2), meaning);
+  }
+  // The code of the other commands interprets these two kinds.
+  void add_shared(const char* name, const char* value, const char* help,
+                  mode_set meaning = with_server) {
+    add(name, value, meaning, help, [this](auto text, auto option) {
+      result_.connect_words.emplace_back(option);
+      result_.connect_words.emplace_back(text);
+    });
+  }
+  void add_shared_switch(const char* name, const char* help) {
+    const auto pass_on = [this, name](bool) {
+      result_.connect_words.push_back(std::string("--") + name);
+    };
+    group_->add_options()(
+        name, po::value<bool>()->zero_tokens()->implicit_value(true)->notifier(pass_on), help);
+    meaning_.emplace_back(name, with_server);
   }
   void add_switch(const char* name, mode_set meaning, const char* help, bool& target) {
     group_->add_options()(name, po::value<bool>(&target)->zero_tokens()->implicit_value(true),
@@ -138,31 +164,31 @@ class command_line {
   void open_group(const char* title) { group_.emplace(title, line_length); }
   void close_group() { all_.add(*group_); }
 
-  void add_where_and_what() {
+  void add_where() {
     open_group("where");
-    add("server", "HOST:PORT", with_server,
-        "default $NATS_URL, or 127.0.0.1:4222; nats://HOST:PORT works too",
-        [this](auto text, auto) { read_server(text, "--server", result_.host, result_.port); });
-    add("publish-to", "HOST:PORT", publishing,
+    add_shared("server,s", "URL",
+               "[tls://][USER:PASSWORD@]HOST[:PORT]; of several, separated by commas, the first "
+               "gets the load (default: $NATS_URL, the context, or 127.0.0.1:4222)");
+    add_switch("spread", mixing, "clients connect to all of these servers in turn", result_.spread);
+    add("publish-to", "HOST:PORT", publishing | mixing,
         "publishers connect to this server instead, which has a route to the other",
-        [this](auto text, auto) {
-          result_.publisher_port = "4222";
-          read_server(text, "--publish-to", result_.publisher_host, result_.publisher_port);
-        });
-    add("subject", "NAME", sending, "default bench",
+        [this](auto text, auto option) { result_.publish_to = read_server(text, option); });
+    add("subject", "NAME", with_messages, "default bench",
         [this](auto text, auto option) { result_.subject = checked_subject(text, option); });
     add("publisher-subject", "NAME", sending,
         "publishers and requesters use this subject, which the server renames to the other",
         [this](auto text, auto option) {
           result_.publisher_subject = checked_subject(text, option);
         });
-    add("login", "USER:PASSWORD", sending, "default: none",
+    add("login", "USER:PASSWORD", with_messages, "outranks the credentials below",
         [this](auto text, auto option) { result_.login = checked_login(text, option); });
-    add("publisher-login", "USER:PASSWORD", sending,
+    add("publisher-login", "USER:PASSWORD", sending | mixing | probing,
         "publishers and requesters log in as this user instead, for example in another account",
         [this](auto text, auto option) { result_.publisher_login = checked_login(text, option); });
     add_switch("tls", with_server,
-               "speak TLS behind INFO, and trust any certificate; not with --nic", result_.tls);
+               "speak TLS behind INFO, and trust any certificate unless an authority or tls:// is "
+               "given; not with --nic",
+               result_.tls);
     add("nic", "SPEC", with_server,
         "connect over a port of DPDK with our own TCP/IP stack, as wirebird --nic does, instead of "
         "the kernel's sockets",
@@ -170,15 +196,37 @@ class command_line {
     add("ip", "ADDRESS/LENGTH", with_server, "our address on that port",
         [this](auto text, auto) { result_.ip = text; });
     close_group();
+  }
 
+  void add_credentials() {
+    open_group("credentials");
+    add_shared("user", "NAME", "user, or a token if there is no password ($NATS_USER)");
+    add_shared("password", "TEXT", "the user's password ($NATS_PASSWORD)");
+    add_shared("token", "TEXT", "authentication token ($NATS_TOKEN)");
+    add_shared("creds", "FILE", "user JWT and seed ($NATS_CREDS)");
+    add_shared("nkey", "FILE", "seed of a user's nkey ($NATS_NKEY)");
+    add_shared("tlsca", "FILE", "trusted certificate authorities ($NATS_CA)");
+    add_shared("tlscert", "FILE", "client certificate ($NATS_CERT)");
+    add_shared("tlskey", "FILE", "its key ($NATS_KEY; default: in the certificate's file)");
+    add_shared_switch("tlsfirst", "begin with the TLS handshake, before the server's INFO");
+    add_shared("context", "NAME", "context of the nats CLI ($NATS_CONTEXT)");
+    add_shared_switch("no-context", "use no context");
+    add_shared("inbox-prefix", "SUBJECT", "of requesters; default _INBOX", requesting);
+    close_group();
+  }
+
+  void add_what() {
     open_group("what");
-    add_number("publishers", subscribing, "default 1", result_.publishers, 1U, publishers_max);
-    add_number("subscribers", subscribing, "default 1 (fanout: 1000); one connection each",
-               result_.subscribers, 1U, connections_max);
-    add_number("subjects", publishing,
+    add_number("publishers", subscribing | mixing | probing,
+               "default 1 (ticks, jobs, replies: 8); quiet also takes 0", result_.publishers,
+               result_.mode == run_mode::quiet ? 0U : 1U, publishers_max);
+    add_number("subscribers", subscribing | probing | verifying,
+               "default 1 (fanout: 1000, verify: 16); one connection each", result_.subscribers, 1U,
+               connections_max);
+    add_number("subjects", publishing | probing,
                "default 1; with more, publisher and subscriber I use subject I modulo N",
                result_.subjects, 1U, connections_max);
-    add_switch("in-turn", publishing,
+    add_switch("in-turn", publishing | probing,
                "each publisher goes through all subjects, message by message; each subscriber "
                "gets all of them",
                result_.in_turn);
@@ -186,18 +234,26 @@ class command_line {
                result_.in_groups);
     add_number("requesters", requesting, "default 1000", result_.requesters, 1U, connections_max);
     add_number("responders", requesting, "default 4", result_.responders, 1U, connections_max);
-    add_number("size", sending,
+    add_number("size", sending | probing,
                "payload bytes; default 128, at least 8 (latency: 16); k M and KiB MiB are known",
                result_.size_bytes, std::size_t{8}, std::size_t{64} << 20U);
+    add_number(
+        "max-size", verifying,
+        "the largest payload of verify; default 1MiB, or the server's max_payload if that is less",
+        result_.size_max, std::size_t{1}, std::size_t{64} << 20U);
+    add_number("connections", verifying, "in the last phase of verify; default 512",
+               result_.connections, 2U, 10'000U);
+    add_number("mtu", verifying, "verify covers this MTU besides the usual ones; default 9216",
+               result_.mtu, std::size_t{576}, std::size_t{65'535});
     add("rate", "N", bit(run_mode::latency),
         "messages per second over all publishers; default 100k", [this](auto text, auto option) {
           result_.rate = parse_bounded(text, option, 1, 100'000'000);
         });
-    add("churn", "N", closed_loop, "beside the messages: so many SUB and UNSUB per second",
+    add("churn", "N", closed_loop | mixing, "beside the messages: so many SUB and UNSUB per second",
         [this](auto text, auto option) {
           result_.churn = parse_bounded(text, option, 1, 10'000'000);
         });
-    add("ahead", "N", closed_loop,
+    add("ahead", "N", closed_loop | mixing | probing,
         "how many messages a publisher may be ahead of the slowest subscriber; default: 4 MiB "
         "worth, less beyond 64 subscribers. Without this window the fastest sender would fill the "
         "server's queues, and the run would measure its slow-consumer rule",
@@ -210,16 +266,16 @@ class command_line {
 
   void add_how_long() {
     open_group("how long");
-    add_duration("seconds", everywhere, "measured time; default 5 (250ms, 1.5s and 1m are known)",
-                 result_.duration);
-    add_duration("warm-up", with_server, "sent before and not measured; default 1",
+    add_duration("seconds", everywhere & ~verifying,
+                 "measured time; default 5 (250ms, 1.5s and 1m are known)", result_.duration);
+    add_duration("warm-up", with_server & ~verifying, "sent before and not measured; default 1",
                  result_.warm_up);
-    add("count", "N", sending, "instead of the two above: N messages or requests in all",
+    add("count", "N", sending | mixing, "instead of the two above: N messages or requests in all",
         [this](auto text, auto option) {
           result_.count =
               static_cast<std::uint64_t>(parse_bounded(text, option, std::int64_t{1}, endless));
         });
-    add_duration("drain", sending, "how long to wait for what is still under way; default 10",
+    add_duration("drain", with_messages, "how long to wait for what is still under way; default 10",
                  result_.drain);
     close_group();
   }
@@ -228,11 +284,11 @@ class command_line {
     open_group("how");
     add("pin", "CPU", everywhere, "run on this CPU only; give the server another one",
         [this](auto text, auto option) { result_.pin_cpu = parse_bounded(text, option, 0, 1023); });
-    add_switch("spin", sending,
+    add_switch("spin", sending | mixing | probing,
                "poll without ever sleeping: takes wake-up time out of the figures, and a whole "
-               "CPU. Always on in latency mode. Use it with --pin",
+               "CPU. Always on in the modes latency and quiet. Use it with --pin",
                result_.spin);
-    add("server-pid", "PID", with_server,
+    add("server-pid", "PID", with_server & ~verifying,
         "also report the server's CPU time and, where the kernel permits perf events, its cycles "
         "and instructions per delivered message",
         [this](auto text, auto option) {
@@ -244,14 +300,6 @@ class command_line {
   }
 
   // An option that would be ignored is refused: the user expects something of it.
-  // Of a list of URLs, the first one gets the load.
-  void read_environment() {
-    const char* const value = std::getenv("NATS_URL");
-    if (value == nullptr || *value == '\0') return;
-    const std::string_view urls = value;
-    read_server(urls.substr(0, urls.find(',')), "NATS_URL", result_.host, result_.port);
-  }
-
   void refuse_what_means_nothing(const po::variables_map& found) const {
     for (const auto& [name, meaning] : meaning_) {
       if (found.count(name) > 0 && (meaning & bit(result_.mode)) == 0) {
@@ -269,7 +317,9 @@ class command_line {
 run_mode mode_named(std::string_view name) {
   const auto* const known = std::ranges::find(modes, name, &decltype(modes)::value_type::first);
   if (known != modes.end()) return known->second;
-  refuse("mode", name, "throughput, fanout, request, latency, idle or jitter; see --help");
+  refuse("mode", name,
+         "ticks, jobs, replies, quiet, verify, throughput, fanout, request, latency, idle or "
+         "jitter; see --help");
 }
 
 void check_together(const options& result) {
@@ -278,46 +328,19 @@ void check_together(const options& result) {
   }
   if (result.count == 0 && result.duration == 0) throw start_error("--seconds: more than 0");
   if (result.nic.empty() != result.ip.empty()) throw start_error("--nic and --ip go together");
-  if (!result.in_turn && result.subjects > std::min(result.publishers, result.subscribers)) {
+  if (result.tls && !result.nic.empty()) throw start_error("--tls is not for --nic");
+  if ((bit(result.mode) & mixing) != 0) {
+    if (result.subject.size() > mixed_traffic::prefix_bytes_max)
+      refuse("--subject", result.subject, "at most 31 bytes in this mode");
+    if (result.ahead > 100'000'000 / result.publishers)
+      refuse("--ahead", "", "at most 100M over all publishers in this mode");
+  }
+  if (!result.in_turn &&
+      result.subjects > std::min(std::max(result.publishers, 1U), result.subscribers)) {
     throw start_error(
         "--subjects: each needs a publisher and a subscriber; add them, or --in-turn");
   }
 }
-
-constexpr std::string_view introduction =
-    R"(wirebird-bench - load a server that speaks the NATS protocol, and check every message
-
-usage: wirebird-bench MODE [options]
-
-modes
-  throughput   P publishers -> S subscribers, as fast as the server takes it (closed loop)
-  fanout       the same with 1 publisher -> 1000 subscribers unless told otherwise
-  request      N requesters, each with one request outstanding, R responders in a queue group
-  latency      open loop: messages at a fixed rate, however slow the server is. Latency counts from
-               the moment a message was due, so a stalled server cannot hide the wait (no
-               coordinated omission)
-  idle         publishers and subscribers that say nothing: what a quiet server takes of its CPU
-  jitter       no server: how long this machine takes the CPU away from a busy loop. No latency
-               figure can be better than this floor
-
-)";
-
-constexpr std::string_view conclusion = R"(
-Every subscriber checks every message: header, framing, and a sequence number per publisher. A
-message lost, duplicated, reordered or garbled, an -ERR or a closed connection is a FAULT.
-exit code: 0 all well, 1 a fault, 2 wrong usage or no server.
-
-units: rates are messages per second; bytes are payload bytes unless the key says wire; latencies
-are microseconds, upper edges of buckets at most 0.8 % wide; cpu_percent 100 is one whole CPU.
-
-examples
-  wirebird-bench throughput --size 16 --seconds 10 --server-pid $(pidof nats-server)
-  wirebird-bench throughput --publishers 10 --subscribers 100 --subjects 10
-  wirebird-bench fanout --subscribers 1000
-  wirebird-bench request --requesters 100 --responders 1 --size 64
-  wirebird-bench latency --rate 50k --size 64 --pin 1
-  wirebird-bench jitter --pin 1 --seconds 10
-)";
 
 }  // namespace
 
@@ -341,6 +364,8 @@ std::optional<options> parse_options(int argument_count, char** arguments) {
   options result;
   result.mode = mode_named(words[0]);
   if (result.mode == run_mode::fanout) result.subscribers = 1000;
+  if (result.mode == run_mode::verify) result.subscribers = 16;
+  if ((bit(result.mode) & mixing) != 0) result.publishers = 8;
   if (result.mode == run_mode::latency) result.spin = true;
   if (!command_line(result).read({words.begin() + 1, words.end()})) return std::nullopt;
   check_together(result);

@@ -8,20 +8,42 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace wirebird::load {
 
-enum class run_mode : std::uint8_t { throughput, fanout, request, latency, idle, jitter };
+enum class run_mode : std::uint8_t {
+  throughput,
+  fanout,
+  request,
+  latency,
+  idle,
+  jitter,
+  ticks,
+  jobs,
+  replies,
+  quiet,
+  verify
+};
+
+struct server_address {
+  std::string host;
+  std::string port;
+
+  [[nodiscard]] bool operator==(const server_address&) const = default;
+};
 
 struct options {
   run_mode mode = run_mode::throughput;
-  std::string host = "127.0.0.1";
-  std::string port = "4222";
+  // The options that all commands share. open_access() derives the next two from them.
+  std::vector<std::string> connect_words;
+  std::vector<server_address> servers;
+  std::string inbox_prefix;
+  bool spread = false;  // clients use all servers in turn, instead of the first
   // Where publishers connect, if not there: another server of the same cluster.
-  std::string publisher_host;
-  std::string publisher_port;
+  std::optional<server_address> publish_to;
   std::string subject = "bench";
-  // USER:PASSWORD; empty: no login.
+  // USER:PASSWORD; empty: the login of `connect_words`.
   std::string login;
   // Of publishers and requesters. They differ from the above to pass an import or a mapping.
   std::string publisher_subject = "bench";
@@ -38,6 +60,10 @@ struct options {
   std::uint32_t requesters = 1000;
   std::uint32_t responders = 4;
   std::size_t size_bytes = 128;
+  // Of verify.
+  std::uint32_t connections = 512;
+  std::size_t size_max = 1024 * 1024;
+  std::size_t mtu = 9216;
 
   nanoseconds duration = 5 * nanoseconds_per_second;
   nanoseconds warm_up = nanoseconds_per_second;
@@ -56,6 +82,11 @@ struct options {
   std::optional<int> server_pid;
   bool spin = false;
   bool json = false;
+
+  [[nodiscard]] const server_address& server() const { return servers.front(); }
+  [[nodiscard]] const server_address& publishers_server() const {
+    return publish_to ? *publish_to : server();
+  }
 };
 
 // A publisher's number lies in 16 bits of each payload.

@@ -27,7 +27,7 @@ if get_option('b_sanitize').contains('thread')
 endif
 foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages',
   'commands/register', 'discovery', 'discovery_dns', 'registry', 'service_manager',
-  'commands/balancer_options', 'commands/host', 'commands/host_devices',
+  'commands/balancer_options', 'commands/host', 'commands/host_devices', 'commands/bench',
   'commands/connect', 'commands/diagnosis', 'json_log',
   'insight/dashboard', 'insight/tier', 'insight/traffic',
   'flow', 'notify', 'services/contracts',

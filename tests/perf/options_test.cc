@@ -1,6 +1,5 @@
 #include "perf/load/options.hh"
 
-#include <cstdlib>
 #include <initializer_list>
 #include <string>
 #include <vector>
@@ -28,18 +27,17 @@ std::string refusal_of(std::initializer_list<std::string> words) {
   }
 }
 
-TEST(load_options, the_environment_names_the_server_unless_the_command_line_does) {
-  setenv("NATS_URL", "nats://[::1]:4333/,nats://127.0.0.3", 1);
-  EXPECT_EQ(parse({"throughput"})->host, "::1");
-  EXPECT_EQ(parse({"throughput"})->port, "4333");
-  EXPECT_EQ(parse({"throughput", "--server", "127.0.0.2"})->host, "127.0.0.2");
-  EXPECT_EQ(parse({"throughput", "--server", "127.0.0.2"})->port, "4222");
-  setenv("NATS_URL", "nats://user:sesame@127.0.0.1", 1);
-  EXPECT_NE(refusal_of({"throughput"}).find("NATS_URL"), std::string::npos);
-  EXPECT_EQ(refusal_of({"throughput"}).find("sesame"), std::string::npos);
-  EXPECT_EQ(refusal_of({"jitter"}), "accepted");
-  unsetenv("NATS_URL");
-  EXPECT_EQ(parse({"throughput"})->host, "127.0.0.1");
+TEST(load_options, connection_options_are_passed_on) {
+  EXPECT_EQ(parse({"ticks", "-s", "a,b", "--tlsfirst"})->connect_words,
+            (std::vector<std::string>{"--server", "a,b", "--tlsfirst"}));
+  EXPECT_EQ(refusal_of({"jitter", "-s", "a"}), "--server: has no meaning in mode jitter");
+}
+
+TEST(load_options, mixed_traffic_has_limits) {
+  EXPECT_EQ(refusal_of({"jobs", "--subject", std::string(31, 'a')}), "accepted");
+  EXPECT_NE(refusal_of({"jobs", "--subject", std::string(32, 'a')}), "accepted");
+  EXPECT_NE(refusal_of({"ticks", "--ahead", "1G"}), "accepted");
+  EXPECT_NE(refusal_of({"ticks", "--publishers", "0"}), "accepted");
 }
 
 TEST(load_options, publishers_follow_the_subject_and_the_login_unless_they_have_their_own) {
@@ -62,10 +60,12 @@ TEST(load_options, modes_have_their_defaults) {
 }
 
 TEST(load_options, server_address_comes_in_three_spellings) {
-  EXPECT_EQ(parse({"throughput", "--server", "nats://10.0.0.1:4333"})->host, "10.0.0.1");
-  EXPECT_EQ(parse({"throughput", "--server", "nats://10.0.0.1:4333"})->port, "4333");
-  EXPECT_EQ(parse({"throughput", "--server", "box"})->port, "4222");
-  EXPECT_EQ(parse({"throughput", "--server", "[::1]:5000"})->host, "::1");
+  EXPECT_EQ(parse({"throughput", "--publish-to", "nats://10.0.0.1:4333"})->publish_to->host,
+            "10.0.0.1");
+  EXPECT_EQ(parse({"throughput", "--publish-to", "nats://10.0.0.1:4333"})->publish_to->port,
+            "4333");
+  EXPECT_EQ(parse({"throughput", "--publish-to", "box"})->publish_to->port, "4222");
+  EXPECT_EQ(parse({"throughput", "--publish-to", "[::1]:5000"})->publish_to->host, "::1");
 }
 
 TEST(load_options, quantities_and_durations_know_their_suffixes) {
@@ -95,7 +95,8 @@ TEST(load_options, an_option_that_would_be_ignored_is_refused) {
 
 TEST(load_options, nonsense_is_refused_with_its_name) {
   EXPECT_EQ(refusal_of({"through"}),
-            "mode through: throughput, fanout, request, latency, idle or jitter; see --help");
+            "mode through: ticks, jobs, replies, quiet, verify, throughput, fanout, request, "
+            "latency, idle or jitter; see --help");
   EXPECT_EQ(refusal_of({"throughput", "--size", "7"}), "--size 7: between 8 and 67108864");
   EXPECT_EQ(refusal_of({"throughput", "--subject", "a.*"}),
             "--subject a.*: a subject without blanks and wildcards is wanted");

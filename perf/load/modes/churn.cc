@@ -1,5 +1,6 @@
 #include "perf/load/modes/churn.hh"
 
+#include "perf/load/mixed/traffic.hh"
 #include "perf/load/wire/wire.hh"
 
 #include <algorithm>
@@ -21,9 +22,10 @@ struct pings {
 }  // namespace
 
 churn::churn(const options& settings)
-    : link_(settings.host, settings.port),
+    : link_(settings.server().host, settings.server().port),
       scratch_(131'072),
-      subject_(settings.subject + ".churn."),
+      subject_(settings.subject),
+      is_among_ticks_(settings.mode == run_mode::ticks || settings.mode == run_mode::jobs),
       per_nanosecond_(settings.churn / static_cast<double>(nanoseconds_per_second)),
       start_(now_ns()) {
   link_.set_up("", settings.login);
@@ -36,10 +38,17 @@ bool churn::step(nanoseconds now) {
   if (output_.size() > scratch_.size()) return flush() && read();  // the server is behind
   for (; next_ < end; ++next_) {
     const std::string number = std::to_string(next_);
-    output_ += "SUB " + subject_ + number + " " + number + "\r\n";
+    const std::string subject = is_among_ticks_ ? mixed_traffic::churn_subject(subject_, next_)
+                                                : subject_ + ".churn." + number;
+    output_ += "SUB " + subject + " " + number + "\r\n";
     if (next_ >= alive) output_ += "UNSUB " + std::to_string(next_ - alive) + "\r\n";
   }
   return flush() && read();
+}
+
+void churn::add_to(report& out) const {
+  out.add("churned_subscriptions", next_);
+  if (!fault_.empty()) out.fault("the churning client: " + fault_);
 }
 
 bool churn::flush() {

@@ -2,6 +2,7 @@
 // get no messages. One thread.
 #pragma once
 
+#include "perf/load/figures/report.hh"
 #include "perf/load/messages/message_reader.hh"
 #include "perf/load/options.hh"
 #include "perf/load/wire/connection.hh"
@@ -19,8 +20,7 @@ class churn {
 
   // Sends the pairs of SUB and UNSUB that are due. returns: false when the connection is lost.
   [[nodiscard]] bool step(nanoseconds now);
-  [[nodiscard]] std::uint64_t pairs() const { return next_; }
-  [[nodiscard]] const std::string& fault() const { return fault_; }
+  void add_to(report& out) const;
 
  private:
   // Subscriptions that exist at once: each ends when so many later ones have begun.
@@ -36,6 +36,7 @@ class churn {
   std::vector<char> scratch_;
   std::string output_;
   std::string subject_;
+  bool is_among_ticks_;
   std::string fault_;
   double per_nanosecond_;
   nanoseconds start_;

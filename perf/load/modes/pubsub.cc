@@ -25,13 +25,29 @@ std::size_t frames_per_batch(const options& settings) {
                                  batch_frames_max);
 }
 
+}  // namespace
+
+// The window is 4 MiB of payload and framing for each subscriber, and 256 MiB over all of them:
+// enough to keep both sides busy, well below every server's slow-consumer limit.
+std::uint64_t window_of(const options& settings) {
+  if (settings.ahead != 0) return settings.ahead;
+  constexpr std::uint64_t bytes_each = std::uint64_t{4} << 20U;
+  constexpr std::uint64_t bytes_all = std::uint64_t{256} << 20U;
+  constexpr std::uint64_t around_payload = 24;
+  const std::uint64_t frame = settings.size_bytes + around_payload;
+  const std::uint64_t joined = settings.in_turn ? 1 : settings.subjects;
+  const std::uint64_t queues = std::max<std::uint64_t>(
+      std::uint64_t{settings.publishers} * settings.subscribers / joined, 1);
+  return std::max<std::uint64_t>(std::min(bytes_each, bytes_all / queues) / frame, 16);
+}
+
 // Interest travels in order: when a message for the newest subscription arrives, publishers' server
 // knows all of them.
-void wait_for_route(const options& settings) {
+void wait_for_route(const options& settings, const server_address& from, const server_address& to) {
   const std::string subject = "route." + settings.subject;
-  connection reader(settings.host, settings.port);
+  connection reader(to.host, to.port);
   reader.set_up("SUB " + subject + " 1\r\n", settings.login);
-  connection writer(settings.publisher_host, settings.publisher_port);
+  connection writer(from.host, from.port);
   writer.set_up("", settings.login);
   reader.start();
   writer.start();
@@ -46,8 +62,6 @@ void wait_for_route(const options& settings) {
   }
   throw start_error("no message comes over a route from the server that publishers connect to");
 }
-
-}  // namespace
 
 std::uint64_t schedule::due_by(nanoseconds now) const {
   if (now < start) return 0;
@@ -107,8 +121,7 @@ struct pubsub::listener {
 };
 
 pubsub::publisher::publisher(const options& settings, const subjects& names, std::uint64_t number)
-    : link(settings.publisher_host.empty() ? settings.host : settings.publisher_host,
-           settings.publisher_host.empty() ? settings.port : settings.publisher_port),
+    : link(settings.publishers_server().host, settings.publishers_server().port),
       frames(
           settings.publisher_subject + names.of_publisher(number).substr(settings.subject.size()),
           "", settings.size_bytes, number, frames_per_batch(settings)) {
@@ -118,7 +131,7 @@ pubsub::publisher::publisher(const options& settings, const subjects& names, std
 }
 
 pubsub::subscriber::subscriber(const options& settings, const subjects& names, std::uint64_t number)
-    : link(settings.host, settings.port), checks(settings.publishers) {
+    : link(settings.server().host, settings.server().port), checks(settings.publishers) {
   reader.expect(names.of_publisher(number), "1", settings.size_bytes,
                 names.in_turn() ? names.digits() : 0);
   const std::string queue = settings.in_groups ? " q" + std::to_string(number) : "";
@@ -137,7 +150,7 @@ pubsub::pubsub(const options& settings)
     subscriber& added = subscribers_.emplace_back(settings, subjects_, i);
     the_wire().add(added.link.number(), EPOLLIN, settings.publishers + i);
   }
-  if (!settings.publisher_host.empty()) wait_for_route(settings);
+  if (settings.publish_to) wait_for_route(settings, *settings.publish_to, settings.server());
   for (std::uint32_t i = 0; i < settings.publishers; ++i) {
     publisher& added = publishers_.emplace_back(settings, subjects_, i);
     the_wire().add(added.link.number(), EPOLLIN | EPOLLOUT | EPOLLET, i);
@@ -200,6 +213,7 @@ bool pubsub::publish(std::uint64_t ahead, std::uint64_t limit) {
       each.frames.stamp_next(static_cast<std::size_t>(count));
     }
     send(each);
+    if (interleaved_) interleaved_();
     can_go_on |= each.writable;
   }
   return can_go_on;
@@ -231,6 +245,7 @@ void pubsub::receive(nanoseconds patience) {
     const std::size_t index = event.data.u64;
     if (index >= publishers_.size()) {
       read_subscriber(subscribers_[index - publishers_.size()]);
+      if (interleaved_) interleaved_();
       continue;
     }
     publisher& from = publishers_[index];
@@ -276,6 +291,12 @@ std::uint64_t pubsub::published() const {
   return sum;
 }
 
+std::uint64_t pubsub::published_by_slowest() const {
+  std::uint64_t least = published();
+  for (const publisher& each : publishers_) least = std::min(least, each.frames.stamped());
+  return least;
+}
+
 bool pubsub::all_sent() const {
   return std::all_of(publishers_.begin(), publishers_.end(),
                      [](const publisher& each) { return each.frames.is_empty(); });
@@ -313,15 +334,19 @@ void pubsub::add_faults_to(report& out) const {
       sum += check.faults(publishers_[i].frames.stamped());
     });
   }
+  if (!broken_.empty()) out.fault(broken_);
+  add_message_faults(out, sum, garbled_);
+}
+
+void add_message_faults(report& out, const sequence_faults& sum, std::uint64_t garbled) {
   out.add("lost", sum.lost);
   out.add("duplicated", sum.duplicated);
   out.add("reordered", sum.reordered);
-  out.add("garbled", garbled_);
-  if (!broken_.empty()) out.fault(broken_);
+  out.add("garbled", garbled);
   if (sum.lost > 0) out.fault(std::to_string(sum.lost) + " messages lost");
   if (sum.duplicated > 0) out.fault(std::to_string(sum.duplicated) + " messages duplicated");
   if (sum.reordered > 0) out.fault(std::to_string(sum.reordered) + " messages out of order");
-  if (garbled_ > 0) out.fault(std::to_string(garbled_) + " messages that were not sent like that");
+  if (garbled > 0) out.fault(std::to_string(garbled) + " messages that were not sent like that");
 }
 
 }  // namespace wirebird::load

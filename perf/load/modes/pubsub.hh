@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -33,6 +34,12 @@ struct schedule {
   [[nodiscard]] std::uint64_t due_by(nanoseconds now) const;
 };
 
+// How many messages a publisher may be ahead of its slowest subscriber.
+[[nodiscard]] std::uint64_t window_of(const options& settings);
+// Until one server knows the subscriptions that another one has now. throws: start_error.
+void wait_for_route(const options& settings, const server_address& from, const server_address& to);
+void add_message_faults(report& out, const sequence_faults& sum, std::uint64_t garbled);
+
 class pubsub {
  public:
   // Connects everybody and subscribes. throws: start_error.
@@ -45,6 +52,8 @@ class pubsub {
   void publish_due(const schedule& plan, nanoseconds now, histogram& lateness);
   // Reads what has arrived; waits for it at most `patience`.
   void receive(nanoseconds patience);
+  // publish() and receive() call this after each write and read.
+  void interleave(std::function<void()> task) { interleaved_ = std::move(task); }
 
   // From now on, the latency of messages due at or after `from` goes to `latency`.
   void measure_latency(histogram& latency, nanoseconds from);
@@ -52,6 +61,7 @@ class pubsub {
   // Messages handed to the server by all publishers; messages checked by all subscribers.
   [[nodiscard]] std::uint64_t published() const;
   [[nodiscard]] std::uint64_t delivered() const { return delivered_; }
+  [[nodiscard]] std::uint64_t published_by_slowest() const;
   [[nodiscard]] bool all_sent() const;
   // Everything published has come to every subscriber.
   [[nodiscard]] bool all_delivered() const;
@@ -104,6 +114,7 @@ class pubsub {
   std::uint64_t delivered_ = 0;
   std::uint64_t garbled_ = 0;
   std::string broken_;
+  std::function<void()> interleaved_;
   histogram* latency_ = nullptr;
   nanoseconds latency_from_ = 0;
 };

@@ -24,7 +24,7 @@ constexpr nanoseconds idle_wait = 20'000'000;
 // A connection with bytes that the socket did not take yet.
 struct peer {
   peer(const options& settings, std::string_view subscription, std::string_view login)
-      : link(settings.host, settings.port) {
+      : link(settings.server().host, settings.server().port) {
     link.set_up(subscription, login);
     link.start();
   }
@@ -153,7 +153,7 @@ conversation::conversation(const options& settings) : scratch_(262'144) {
     the_wire().add(added.link.number(), events, i);
   }
   // Inboxes of two load tools at one server must not meet.
-  const std::string inbox = "_INBOX.bench" + std::to_string(now_ns()) + ".";
+  const std::string inbox = settings.inbox_prefix + ".bench" + std::to_string(now_ns()) + ".";
   for (std::uint32_t i = 0; i < settings.requesters; ++i) {
     requester& added = requesters_.emplace_back(settings, i, inbox + std::to_string(i));
     the_wire().add(added.link.number(), events, settings.responders + i);

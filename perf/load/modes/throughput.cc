@@ -15,25 +15,12 @@ constexpr nanoseconds poll_timeout = 20'000'000;
 // After the last message: a duplicate would come right behind it.
 constexpr nanoseconds grace = 20'000'000;
 
-// The window is 4 MiB of payload and framing for each subscriber, and 256 MiB over all of them:
-// enough to keep both sides busy, well below every server's slow-consumer limit.
-std::uint64_t default_ahead(const options& settings) {
-  constexpr std::uint64_t bytes_each = std::uint64_t{4} << 20U;
-  constexpr std::uint64_t bytes_all = std::uint64_t{256} << 20U;
-  constexpr std::uint64_t around_payload = 24;
-  const std::uint64_t frame = settings.size_bytes + around_payload;
-  const std::uint64_t joined = settings.in_turn ? 1 : settings.subjects;
-  const std::uint64_t queues = std::max<std::uint64_t>(
-      std::uint64_t{settings.publishers} * settings.subscribers / joined, 1);
-  return std::max<std::uint64_t>(std::min(bytes_each, bytes_all / queues) / frame, 16);
-}
-
 // Steps the publishers and subscribers, and knows when nothing moves any more.
 class driver {
  public:
   driver(const options& settings, pubsub& world)
       : world_(world),
-        ahead_(settings.ahead != 0 ? settings.ahead : default_ahead(settings)),
+        ahead_(window_of(settings)),
         patience_(settings.spin ? 0 : poll_timeout),
         stuck_after_(settings.drain) {
     if (settings.churn > 0) churn_.emplace(settings);
@@ -73,9 +60,7 @@ class driver {
   [[nodiscard]] std::uint64_t ahead() const { return ahead_; }
   [[nodiscard]] nanoseconds now() const { return now_; }
   void add_churn_to(report& out) const {
-    if (!churn_) return;
-    out.add("churned_subscriptions", churn_->pairs());
-    if (!churn_->fault().empty()) out.fault("the churning client: " + churn_->fault());
+    if (churn_) churn_->add_to(out);
   }
 
  private:

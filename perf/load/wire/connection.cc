@@ -20,7 +20,16 @@ std::string error_text() {
   return std::strerror(errno);
 }
 
+std::unique_ptr<const handshake>& current_handshake() {
+  static std::unique_ptr<const handshake> one;
+  return one;
+}
+
 }  // namespace
+
+void use_handshake(std::unique_ptr<const handshake> other) {
+  current_handshake() = std::move(other);
+}
 
 descriptor::~descriptor() {
   if (number_ >= 0) ::close(number_);
@@ -32,18 +41,27 @@ connection::~connection() {
 
 connection::connection(const std::string& host, const std::string& port)
     : number_(the_wire().connect(host, port)) {
-  if (const std::string line = read_line(); !line.starts_with("INFO")) {
+  const handshake* const steps = current_handshake().get();
+  if (steps != nullptr) steps->before_info(number_, {host, port});
+  const std::string line = read_line();
+  if (!line.starts_with("INFO")) {
     throw start_error("the server greets with \"" + line + "\" instead of INFO");
   }
+  info_ = line.substr(4);
+  if (steps != nullptr) credentials_ = steps->after_info(number_, {host, port}, info_);
 }
 
-void connection::set_up(std::string_view subscriptions, std::string_view login) {
+void connection::set_up(std::string_view subscriptions, std::string_view login,
+                        bool takes_headers) {
   std::string text = R"(CONNECT {"verbose":false,"pedantic":false,"lang":"c++","version":"0.1.0",)"
                      R"("name":"wirebird-bench","protocol":0)";
   if (const std::size_t colon = login.find(':'); colon != std::string_view::npos) {
     text.append(R"(,"user":")").append(login.substr(0, colon));
     text.append(R"(","pass":")").append(login.substr(colon + 1)).append("\"");
+  } else if (!credentials_.empty()) {
+    text.append(",").append(credentials_);
   }
+  if (takes_headers) text += R"(,"headers":true)";
   text += "}\r\n";
   text += subscriptions;
   text += "PING\r\n";
@@ -52,6 +70,7 @@ void connection::set_up(std::string_view subscriptions, std::string_view login) 
     const std::string line = read_line();
     if (line == "PONG") return;
     if (line == "PING") send_all("PONG\r\n");
+    if (line.starts_with("INFO ")) info_ = line.substr(4);
     if (line.starts_with("-ERR")) throw start_error("the server says " + line);
   }
 }

@@ -112,6 +112,7 @@ class port_wire final : public wire {
     } while (events_.empty() && now_ns() < end);
     return events_;
   }
+  void advance() override { turn(); }
 
  private:
   [[nodiscard]] flow& at(int connection) { return *flows_[static_cast<std::size_t>(connection)]; }

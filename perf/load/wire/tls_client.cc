@@ -12,11 +12,13 @@ namespace wirebird::load {
 
 using tls::outcome;
 
-tls_client::tls_client(shared& with, int connection) : shared_(with), connection_(connection) {
-  const std::array<std::string, 1> no_name{"0.0.0.0"};
+tls_client::tls_client(shared& with, int connection, const std::string& host)
+    : shared_(with), connection_(connection) {
   do {
-    state_ = engine_.shake_hands(shared_.terms, no_name, *this);
+    state_ = engine_.shake_hands(shared_.terms, {&host, 1}, *this);
   } while (flush() && state_ == outcome::needs_input && fetch() > 0);
+  if (state_ == outcome::failed)
+    throw start_error("the TLS handshake has failed: " + engine_.take_error());
   if (state_ != outcome::done) throw start_error("the TLS handshake has failed");
   static_cast<void>(engine_.finish_handshake());
   decrypt_rest();

@@ -25,7 +25,7 @@ class tls_client final : private tls::wire {
   };
 
   // Does the handshake. throws: start_error.
-  tls_client(shared&, int connection);
+  tls_client(shared&, int connection, const std::string& host);
 
   // As those of load::wire. The caller offers bytes that were not taken again.
   [[nodiscard]] ssize_t send(std::string_view bytes);

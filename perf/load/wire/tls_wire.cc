@@ -4,6 +4,7 @@
 #include "perf/load/wire/tls_client.hh"
 
 #include <cstddef>
+#include <optional>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -14,32 +15,47 @@ namespace wirebird::load {
 
 namespace {
 
-std::shared_ptr<const tls::context> trusting_context() {
+std::shared_ptr<const tls::context> client_context(const tls::credentials& files, bool verifies) {
   tls::settings rules;
-  rules.verifies_servers = false;
-  const auto result = tls::context::make(rules, {});
+  rules.verifies_servers = verifies;
+  const auto result = tls::context::make(rules, files);
   if (!result.value) throw start_error("TLS: " + result.error);
   return result.value;
 }
 
 class tls_sockets final : public wire {
  public:
+  tls_sockets(tls::credentials files, bool verifies)
+      : files_(std::move(files)), verifies_(verifies) {}
+
   [[nodiscard]] int connect(const std::string& host, const std::string& port) override {
     return below_->connect(host, port);
   }
+  void start_tls(int connection, const std::string& host) override {
+    if (!shared_) {
+      context_ = client_context(files_, verifies_);
+      shared_.emplace(tls_client::shared{*below_, *context_});
+    }
+    secured_.emplace(connection, secured{std::make_unique<tls_client>(*shared_, connection, host)});
+  }
   void start(int connection) override { below_->start(connection); }
   void close(int connection) noexcept override {
-    secured_.erase(connection);
+    if (const auto gone = secured_.extract(connection); gone && gone.mapped().readable.events != 0)
+      std::erase_if(unread_, [&](const auto& one) {
+        return one.data.u64 == gone.mapped().readable.data.u64;
+      });
     below_->close(connection);
   }
 
   [[nodiscard]] ssize_t send(int connection, std::string_view bytes) override {
-    return secured_.at(connection).client->send(bytes);
+    const auto found = secured_.find(connection);
+    if (found == secured_.end()) return below_->send(connection, bytes);
+    return found->second.client->send(bytes);
   }
 
   [[nodiscard]] ssize_t receive(int connection, std::span<char> into, bool looks) override {
     const auto found = secured_.find(connection);
-    if (found == secured_.end()) return receive_greeting(connection, into, looks);
+    if (found == secured_.end()) return below_->receive(connection, into, looks);
     const auto& [client, readable] = found->second;
     const ssize_t got = client->receive(into, looks);
     if (got > 0 && client->has_more() && readable.events != 0) unread_.push_back(readable);
@@ -47,12 +63,13 @@ class tls_sockets final : public wire {
   }
 
   void add(int connection, std::uint32_t events, std::uint64_t index) override {
-    secured_.at(connection).readable = {EPOLLIN, {.u64 = index}};
+    if (secured_.contains(connection)) secured_.at(connection).readable = {EPOLLIN, {.u64 = index}};
     below_->add(connection, events, index);
   }
 
   [[nodiscard]] std::span<const epoll_event> wait(nanoseconds patience) override {
-    const auto ready = below_->wait(unread_.empty() ? patience : 0);
+    if (unread_.empty()) return below_->wait(patience);
+    const auto ready = below_->wait(0);
     for (const epoll_event& each : ready)
       if ((each.events & EPOLLIN) != 0)
         std::erase_if(unread_, [&](const auto& one) { return one.data.u64 == each.data.u64; });
@@ -67,16 +84,11 @@ class tls_sockets final : public wire {
     epoll_event readable{};
   };
 
-  ssize_t receive_greeting(int connection, std::span<char> into, bool looks) {
-    const ssize_t got = below_->receive(connection, into, looks);
-    if (looks || got <= 0 || into[static_cast<std::size_t>(got) - 1] != '\n') return got;
-    secured_.emplace(connection, secured{std::make_unique<tls_client>(shared_, connection)});
-    return got;
-  }
-
   std::unique_ptr<wire> below_ = open_kernel_wire();
-  std::shared_ptr<const tls::context> context_ = trusting_context();
-  tls_client::shared shared_{*below_, *context_};
+  tls::credentials files_;
+  bool verifies_;
+  std::shared_ptr<const tls::context> context_;  // made for the first handshake, as the next
+  std::optional<tls_client::shared> shared_;
   std::unordered_map<int, secured> secured_;
   std::vector<epoll_event> unread_;  // these may have input which epoll cannot see
   std::vector<epoll_event> events_;
@@ -84,10 +96,10 @@ class tls_sockets final : public wire {
 
 }  // namespace
 
-std::unique_ptr<wire> open_tls_wire() {
+std::unique_ptr<wire> open_tls_wire(tls::credentials files, bool verifies) {
   // The wire ends after main(), and needs OpenSSL until then.
   OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
-  return std::make_unique<tls_sockets>();
+  return std::make_unique<tls_sockets>(std::move(files), verifies);
 }
 
 }  // namespace wirebird::load

@@ -100,6 +100,10 @@ std::unique_ptr<wire>& current() {
 
 }  // namespace
 
+void wire::start_tls(int, const std::string&) {
+  throw start_error("TLS is not available with --nic");
+}
+
 std::unique_ptr<wire> open_kernel_wire() {
   return std::make_unique<kernel_sockets>();
 }

@@ -24,6 +24,8 @@ class wire {
   // Until start() the connection's reads and writes wait, 10 s at most.
   // throws: start_error when there is no server.
   [[nodiscard]] virtual int connect(const std::string& host, const std::string& port) = 0;
+  // Does the handshake, before start(). throws: start_error, also if this wire has no TLS.
+  virtual void start_tls(int connection, const std::string& host);
   virtual void start(int connection) = 0;
   virtual void close(int connection) noexcept = 0;
 
@@ -35,6 +37,8 @@ class wire {
   // an event. `patience`: 0: does not wait. lifetime: until the next call. throws: start_error.
   virtual void add(int connection, std::uint32_t events, std::uint64_t index) = 0;
   [[nodiscard]] virtual std::span<const epoll_event> wait(nanoseconds patience) = 0;
+  // Moves bytes where no kernel does. Events are left for wait().
+  virtual void advance() {}
 };
 
 [[nodiscard]] std::unique_ptr<wire> open_kernel_wire();

@@ -1,0 +1,125 @@
+#include "perf/load/verify/sweep.hh"
+
+#include "dataplane/base/random.hh"
+
+#include <algorithm>
+#include <cstring>
+
+namespace wirebird::load {
+
+namespace {
+
+/// returns: a dot and the last six digits.
+std::string token_of(std::uint64_t number) {
+  std::string text = std::to_string(1'000'000 + number % 1'000'000);
+  text.front() = '.';
+  return text;
+}
+
+/// PING, PONG, INFO, +OK or -ERR.
+bool begins_other_line(char first) {
+  return first == 'P' || first == 'I' || first == '+' || first == '-';
+}
+
+}  // namespace
+
+sweep::sweep(const options& settings, const sweep_shape& shape, std::span<const std::size_t> sizes,
+             std::uint64_t seed)
+    : settings_(settings),
+      shape_(shape),
+      sizes_(sizes),
+      seed_(seed),
+      clients_([this](std::size_t client, std::string_view& input) { check(client, input); }) {
+  for (std::size_t i = 0; i < shape.publishers * shape.fan_out; ++i) {
+    const std::size_t publisher = i % shape.publishers;
+    receivers_.push_back({.message = publisher});
+    clients_.add(settings.server(), "SUB " + subject_of(publisher) + ".* 1\r\n", settings.login);
+  }
+  for (std::size_t i = 0; i < shape.publishers; ++i)
+    clients_.add(settings.server(), "", settings.login);
+  clients_.watch();
+}
+
+std::string sweep::subject_of(std::size_t publisher) const {
+  return settings_.subject + token_of(seed_) + token_of(publisher);
+}
+
+std::string sweep::frame_of(std::size_t message, bool is_delivery) const {
+  std::string frame = is_delivery ? "MSG " : "PUB ";
+  frame += subject_of(message % shape_.publishers) + token_of(message) +
+           (is_delivery ? " 1 " : " ") + std::to_string(sizes_[message]) + "\r\n";
+  const std::size_t begin = frame.size();
+  const std::size_t end = begin + sizes_[message];
+  frame.resize(end + sizeof(std::uint64_t));
+  random pattern(random(seed_ << 32U | message).next());
+  for (std::size_t at = begin; at < end; at += sizeof(std::uint64_t)) {
+    const std::uint64_t word = pattern.next();
+    std::memcpy(&frame[at], &word, sizeof word);
+  }
+  frame.resize(end);
+  frame += "\r\n";
+  return frame;
+}
+
+std::string sweep::position_of(const receiver& at) const {
+  return "message " + std::to_string(at.message) + " with a payload of " +
+         std::to_string(sizes_[at.message]) + " bytes, at byte " + std::to_string(at.offset) +
+         " of its MSG: ";
+}
+
+void sweep::publish() {
+  for (; published_ < sizes_.size() && bytes_under_way_ <= shape_.window_bytes; ++published_) {
+    clients_.send(receivers_.size() + published_ % shape_.publishers, frame_of(published_, false));
+    bytes_under_way_ += (sizes_[published_] + 1) * shape_.fan_out;
+  }
+}
+
+void sweep::check(std::size_t client, std::string_view& input) {
+  const bool subscribes = client < receivers_.size();
+  while (!input.empty()) {
+    if ((!subscribes || receivers_[client].offset == 0) && begins_other_line(input[0])) return;
+    if (!subscribes || receivers_[client].message >= published_)
+      return clients_.fail(client, "expected nothing, received " + excerpt_of(input, 40));
+    receiver& to = receivers_[client];
+    if (to.offset == 0) to.expected = frame_of(to.message, true);
+    const std::string_view wanted = std::string_view(to.expected).substr(to.offset, input.size());
+    if (!input.starts_with(wanted)) {
+      std::size_t same = 0;
+      while (wanted[same] == input[same]) ++same;
+      to.offset += same;
+      return clients_.fail(client, position_of(to) + "expected " +
+                                       excerpt_of(wanted.substr(same), 16) + ", received " +
+                                       excerpt_of(input.substr(same), 16));
+    }
+    input.remove_prefix(wanted.size());
+    checked_bytes_ += wanted.size();
+    to.offset += wanted.size();
+    if (to.offset < to.expected.size()) return;
+    bytes_under_way_ -= sizes_[to.message] + 1;
+    ++delivered_;
+    to = {.message = to.message + shape_.publishers};
+  }
+}
+
+void sweep::fail_for_silence() {
+  const auto slowest = std::ranges::min_element(receivers_, {}, &receiver::message);
+  clients_.fail(static_cast<std::size_t>(slowest - receivers_.begin()),
+                position_of(*slowest) + "nothing more arrived within the time of --drain");
+}
+
+bool sweep::run() {
+  nanoseconds moved_at = now_ns();
+  while (delivered_ < sizes_.size() * shape_.fan_out && !clients_.has_failed()) {
+    const std::uint64_t before = checked_bytes_;
+    publish();
+    clients_.poll(true);
+    if (checked_bytes_ != before)
+      moved_at = now_ns();
+    else if (now_ns() - moved_at > settings_.drain)
+      fail_for_silence();
+  }
+  clients_.finish(settings_.drain);
+  return !clients_.has_failed();
+}
+
+}  // namespace wirebird::load

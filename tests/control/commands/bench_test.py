@@ -1,0 +1,128 @@
+#!/usr/bin/env python3
+"""`wirebird bench`: mixed traffic, the quiet client, verify, and how it connects."""
+
+import json
+
+from tests.control.commands.invoking import DONE, FAILED, USAGE, file_with, finish, run, start
+from tests.harness import Server, certificates, expect, free_port, main, minting, on_both, wait_for
+
+USER = 'authorization { user: ann, password: "se\\"same", timeout: 30 }\n'
+SHORT = 'throughput', '--count', 10
+PHASES = 'single', 'burst', 'fanout', 'parallel'
+
+
+def url_of(*servers):
+    return ','.join(f'127.0.0.1:{each.port}' for each in servers)
+
+
+def bench(*words, code=DONE, **how):
+    return json.loads(finish(start('bench', *words, '--json', **how), code)[0])
+
+
+def refusal(*words, **how):
+    return run('bench', *SHORT, *words, code=USAGE, **how)
+
+
+def verify(server, *words, **how):
+    return bench('verify', '-s', url_of(server), '--subscribers', 3, '--connections', 8, *words,
+                 **how)
+
+
+def run_mixed_modes(*words):
+    report = bench('ticks', '--count', 4000, '--churn', '1k', *words)
+    assert report['published'] == 4000 and 9000 < report['delivered'] < 9600, report
+    for mode in 'jobs', 'replies':
+        expect(bench(mode, '--count', 4000, '--subject', mode, *words)['delivered'], 4000)
+
+
+@on_both
+def test_mixed_traffic_arrives_intact(binary):
+    run_mixed_modes('-s', url_of(Server(binary, workers=2)))
+
+
+def test_mixed_traffic_spreads_over_a_cluster():
+    first = Server(config='cluster { name: c, listen: "127.0.0.1:%d" }' % (port := free_port()))
+    second = Server(config=f'cluster {{ name: c, listen: "127.0.0.1:{free_port()}", '
+                    f'routes: ["nats://127.0.0.1:{port}"] }}')
+    wait_for('the route', lambda: first.routes() and second.routes())
+    run_mixed_modes('-s', url_of(first, second), '--spread')
+    wait_for('the messages', lambda: second.json_of('/varz')['in_msgs'] >= 6000)
+
+
+def test_changed_and_lost_messages_are_faults():
+    server = Server(config='''mappings {
+        "bench.v1.*.*": "bench.v2.$1.$2", "lossy.>": "elsewhere.>"
+        "bench.*.*.000007": "bench.$1.$2.000008" }''')
+    report = bench('ticks', '-s', url_of(server), '--count', 1000, code=FAILED)
+    assert 'a wrong message' in report['faults'][0], report
+    lossy = '-s', url_of(server), '--subject', 'lossy', '--drain', '100ms'
+    expect(bench('jobs', '--count', 80, *lossy, code=FAILED)['faults'], ['80 messages lost'])
+    assert 'was lost' in bench('quiet', '--publishers', 0, *lossy, code=FAILED)['faults'][0]
+    assert 'nothing more arrived' in verify(server, *lossy[2:], '--max-size', 9,
+                                            code=FAILED)['faults'][0]
+    report = verify(server, '--max-size', 100, code=FAILED)
+    expect([report[key] for key in (*PHASES, 'result')], ['fail'] * 5)
+    assert 'message 7 with a payload of 7 bytes, at byte 29' in report['faults'][0], report
+
+
+def test_a_quiet_client_is_measured_alone_and_beside_publishers():
+    words = 'quiet', '-s', url_of(Server()), '--seconds', '50ms', '--warm-up', 0, '--ahead', 500
+    for publishers in 0, 2:
+        report = bench(*words, '--publishers', publishers)
+        assert report['round_trips'] > 0 and report['round_trip_p50_us'] > 0, report
+        expect(report['delivered'] > 0, publishers > 0)
+
+
+@on_both
+def test_verify_passes_up_to_max_payload(binary):
+    report = verify(Server(binary, config='max_payload: 299'))
+    expect((report['result'], report['largest_size_bytes']), ('pass', 299))
+    expect([report[phase + '_delivered'] for phase in PHASES], [300, 300, 900, 300])
+
+
+def test_logins_come_from_options_urls_and_variables():
+    url = url_of(Server(config=USER))
+    bench(*SHORT, '-s', url, '--user', 'ann', '--password', 'se"same')
+    bench(*SHORT, env={'NATS_URL': f'nats://ann:se%22same@{url}/'})
+    known = {'NATS_USER': 'ann', 'NATS_PASSWORD': 'se"same'}
+    bench('idle', '--seconds', '1ms', '--warm-up', 0, '-s', url, env=known)
+    assert 'Authorization Violation' in refusal('-s', url, '--login', 'bob:other', env=known)
+    assert 'sesame' not in refusal('-s', 'ann:sesame/@' + url)
+    bench(*SHORT, '-s', url_of(Server(config='authorization { token: t, timeout: 30 }')),
+          '--token', 't')
+
+
+def test_each_connection_signs_its_nonce():
+    operator, account, user = (minting.Key(role) for role in 'OAU')
+    url = url_of(Server(config=f'authorization {{ timeout: 30, users: [{{nkey: {user.public}}}]}}'))
+    bench(*SHORT, '-s', url, '--nkey', file_with('user.nk', user.seed))
+    url = url_of(Server(config=f'''operator: {minting.operator(operator)}
+        authorization {{ timeout: 30 }}
+        resolver: MEMORY
+        resolver_preload: {{ {account.public}: {minting.account(account, operator)} }}'''))
+    creds = file_with('user.creds', minting.creds(minting.user(user, account), user))
+    bench(*SHORT, '-s', url, '--creds', creds)
+    assert 'cannot read' in refusal('-s', url, '--creds', creds + '.missing')
+
+
+def test_tls_verifies_the_server_unless_the_switch_stands_alone():
+    ca = '--tlsca', certificates.pair('ca')[0]
+    url = url_of(Server(config=certificates.block(name='elsewhere')))
+    bench(*SHORT, '-s', url, '--tls')
+    for words in ('-s', url), ('-s', url, '--tls', *ca), ('-s', 'tls://' + url, '--tls'):
+        assert 'TLS handshake has failed' in refusal(*words)
+    assert 'does not offer TLS' in refusal('-s', url_of(Server()), *ca)
+
+
+def test_a_context_gives_server_login_and_tls_files():
+    server = Server(config=USER + certificates.block('verify: true', 'handshake_first: true'))
+    ca, (certificate, key) = certificates.pair('ca')[0], certificates.pair('bob')
+    context = {'url': url_of(server), 'user': 'ann', 'password': 'se"same', 'ca': ca,
+               'cert': certificate, 'key': key, 'tls_first': True}
+    bench(*SHORT, '--context', file_with('bench.json', json.dumps(context, default=str)))
+    verify(server, '--max-size', 50, '--user', 'ann', '--password', 'se"same', '--tlsfirst',
+           '--tlsca', ca, '--tlscert', certificate, '--tlskey', key)
+
+
+if __name__ == '__main__':
+    main(globals())
