@@ -17,6 +17,10 @@ namespace wirebird::broker {
 namespace {
 
 constexpr duration engine_login_time_max = std::chrono::seconds(10);
+/// The engine's monitoring responses have no bound. One that is too large for a link is skipped,
+/// because closing the link would interrupt all streams.
+constexpr protocol::limits engine_parser_limits{
+    .max_control_line = protocol::route_limits.max_control_line, .max_payload = 999'999'999};
 
 /// The members that each INFO to the engine has.
 protocol::json_object_writer info_for_engine(const engine_gate& gate) {
@@ -82,6 +86,7 @@ void engine_session::on_connect(std::string_view json, instant now) {
   if (is_registered() || !protocol::read_connect(json, said) ||
       !auth::is_clear_password(gate_.secret, said.pass))
     return refuse("Authorization Violation", now);
+  input_.parser().set_limits(engine_parser_limits);
   login_timer_.disarm();
   terms_.headers = true;
   if (protocol::leaf_connect leaf; !is_route() && protocol::read_connect(json, leaf))

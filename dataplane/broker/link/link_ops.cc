@@ -146,6 +146,11 @@ bool link_session::may_begin_message(const protocol::route_message_op& op, insta
   if (!expects_registered(now) ||
       refuse_long(counted_origin_bytes(op.origin) + op.subject.size() + reply_bytes, now))
     return false;
+  // Only the parser of the storage engine's link lets such a message through.
+  if (op.total_size > links_.limits().max_payload) {
+    state_.counts.deliveries_no_memory.add();
+    return false;
+  }
   set_origin(op.origin);
   return true;
 }
