@@ -18,7 +18,7 @@ namespace wirebird::agent {
 namespace {
 
 constexpr duration watchdog_pause = std::chrono::seconds(1);
-/// A probe that fails sooner was refused, as at `max_connections`. That is an answer too.
+/// A probe that fails sooner was refused, as at `max_connections`, or the engine has ended.
 constexpr duration refusal_time_max = std::chrono::seconds(2);
 /// About 20 s, with the timeouts of the probes.
 constexpr unsigned idle_rounds_max = 5;
@@ -76,8 +76,10 @@ bool engine_watchdog::has_worked(instant now) {
 
 bool engine_watchdog::finds_hang(bool is_ready, const std::function<bool()>& probe) {
   const instant began = worker::read_clock();
-  if (is_ready && (probe() || worker::read_clock() - began < refusal_time_max)) {
-    if (unanswered_rounds_ > 0) log_(keeper_report::info, "The storage engine answers again");
+  const bool has_answered = is_ready && probe();
+  if (is_ready && (has_answered || worker::read_clock() - began < refusal_time_max)) {
+    if (has_answered && unanswered_rounds_ > 0)
+      log_(keeper_report::info, "The storage engine answers again");
     unanswered_rounds_ = 0;
     next_round_at_ = never;
     return false;
