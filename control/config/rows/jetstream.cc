@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <utility>
 
 namespace wirebird::config {
@@ -139,14 +140,14 @@ void read_feature_flags(reading& to, const entry& one) {
   const map* const fields = one.content.as<map>();
   if (!to.into.jetstream.is_on) return to.without_effect(one, "jetstream is not enabled");
   if (fields == nullptr) return to.without_effect(one, "it is not a block");
-  map& flags = to.into.jetstream.feature_flags;
+  std::map<std::string, bool> sorted;
   for (const entry& field : *fields) {
     if (const bool* const is_on = field.content.as<bool>())
-      put(flags, field.key, *is_on);
+      sorted[field.key] = *is_on;
     else
       to.without_effect(field, "a feature flag must be true or false");
   }
-  std::ranges::sort(flags, {}, &entry::key);
+  for (const auto& [name, is_on] : sorted) put(to.into.jetstream.feature_flags, name, is_on);
 }
 
 std::optional<value> feature_flags_value(const options& of) {
