@@ -115,7 +115,8 @@ void balancer_settings::add_to(command_line& line) {
   line.add("gateway_port", value_of(gateway_port, "PORT"),
            "balance the HTTP gateways, too, which all have this port");
   line.add("check", value_of(check, "PAGE"),
-           "what HAProxy asks of each server (default: /healthz; /varz misses lame duck mode)");
+           "what HAProxy asks of each server (default: whether it can serve core clients; "
+           "/healthz also requires JetStream; /varz misses lame duck mode)");
   line.add("round_robin", round_robin, "servers in turn, not by least connections");
   line.add("proxy_protocol", proxy_protocol,
            "tell the servers the addresses of clients; they need the same option");

@@ -15,6 +15,10 @@ namespace wirebird::commands {
 inline constexpr std::array<std::string_view, 4> balancer_listeners{"clients", "websocket",
                                                                     "gateway", "monitoring"};
 
+/// Passes while a server can serve core clients, whatever the state of JetStream. nats-server knows
+/// only the second parameter.
+inline constexpr const char* core_health_check = "/healthz?core-only=true&js-server-only=true";
+
 /// What the configuration of a balancer says besides the servers.
 struct balancer_settings {
   std::string bind = "*";
@@ -23,7 +27,7 @@ struct balancer_settings {
   std::uint16_t gateway_port = 0;            ///< of the balancer and of every HTTP gateway; 0: none
   std::uint16_t websocket_port = 0;          ///< likewise
   std::vector<std::string> monitor_allow{};  ///< networks; empty: all
-  std::string check = "/healthz";            ///< the endpoint that HAProxy asks of each server
+  std::string check = core_health_check;     ///< the endpoint that HAProxy asks of each server
   bool round_robin = false;                  ///< false: least connections
   bool proxy_protocol = false;               ///< for NATS clients
   std::vector<std::string> proxy_protocol_for{};  ///< further listeners

@@ -1,5 +1,6 @@
 #include "control/commands/balancer/tier.hh"
 
+#include "control/commands/balancer/settings.hh"
 #include "control/commands/command_line.hh"
 #include "control/commands/json_fields.hh"
 
@@ -19,7 +20,9 @@ using control::server_entry;
 namespace {
 
 boost::json::value page_of(control::http_client& server, const std::string& target) {
-  const auto answer = server.ask(boost::beast::http::verb::get, target);
+  // /varz waits up to 2 s for a storage engine.
+  const auto answer =
+      server.ask(boost::beast::http::verb::get, target, {}, std::chrono::seconds(4));
   if (answer.status != 200) throw failure(target + ": status " + std::to_string(answer.status));
   return boost::json::parse(answer.body);
 }
@@ -61,7 +64,8 @@ std::vector<server_entry> monitored_tier::ask(const control::http_endpoint& wher
   };
   std::vector<server_entry> all{entry(text_in(varz, "server_id"), where.host)};
   all[0].name = text_in(varz, "server_name");
-  if (wanted_.only_healthy && server.ask(boost::beast::http::verb::get, "/healthz").status == 503)
+  if (wanted_.only_healthy &&
+      server.ask(boost::beast::http::verb::get, core_health_check).status == 503)
     all.clear();
   if (wanted_.instances != wishes::never && !add_instances(server, all) &&
       wanted_.instances == wishes::always)
