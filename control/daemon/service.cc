@@ -96,6 +96,7 @@ void service::on_hello(const link::greeting& from) {
                       show(std::move(plan), std::move(user));
                     });
   start_observer(server.server_id);
+  start_stream_watch();
   serve(
       relayed_connections(loop_, from.relayed,
                           [this](char purpose, auto made) { on_socket(purpose, std::move(made)); }),
@@ -172,6 +173,21 @@ void service::start_services() {
           .on_wants_client = [this] { link_.send(plane::encode(plane::connect_client{})); },
           .on_wants_listener = [this] { link_.send(plane::encode(plane::pass_gateway{})); },
           .on_end = [this] { end("the services process has ended", 1); }});
+}
+
+void service::start_stream_watch() {
+  const auto engine = [this] {
+    engine_requests* const requests = system_ ? system_->engine() : nullptr;
+    return requests != nullptr && engine_settings::parse(memory_->settings()).is_on ? requests
+                                                                                    : nullptr;
+  };
+  streams_.emplace(
+      loop_,
+      stream_watch::surroundings{
+          .engine = engine,
+          .max_pending = [this] { return settings::parse(memory_->settings()).max_pending; },
+          .on_silence = [this] { link_.send(plane::encode(plane::engine_silent{})); },
+          .run_off_loop = [this](std::function<void()> work) { arena_.enqueue(std::move(work)); }});
 }
 
 void service::start_observer(const std::string& server_id) {
@@ -304,6 +320,8 @@ std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted
   if (cluster_) made->cluster = cluster_->view();
   if (finder_) made->discovery = finder_->sources();
   if (services_) made->services = services_->report();
+  if (streams_) made->stored = streams_->latest();
+  made->is_engine_silent = system_ && system_->engine() && system_->engine()->is_silent();
   made->cpu_percent = usage_->cpu_percent();
   made->busy = usage_->busy();
   made->memory_bytes = usage_->memory_bytes();

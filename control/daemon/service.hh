@@ -12,6 +12,7 @@
 #include "control/daemon/plane/refresher.hh"
 #include "control/daemon/plane/usage.hh"
 #include "control/daemon/services_process/services_link.hh"
+#include "control/daemon/system/stream_watch.hh"
 #include "control/daemon/system/system_service.hh"
 #include "control/daemon/tier/observer.hh"
 #include "control/process/own_log.hh"
@@ -52,6 +53,7 @@ class service {
   void on_route_event(const protocol::plane::from_wirebird&);
   void start_discovery();
   void start_services();
+  void start_stream_watch();
   void start_observer(const std::string& server_id);
   /// A socket from wirebird that is no HTTP client's.
   void on_socket(char purpose, connection_source::socket);
@@ -78,6 +80,7 @@ class service {
   std::optional<cluster_link> cluster_;  ///< absent without links to other servers
   std::optional<finder> finder_;         ///< absent without options of discovery
   std::optional<system_service> system_;
+  std::optional<stream_watch> streams_;
   std::optional<tier::observer> observer_;
   std::optional<services_link> services_;  ///< absent without a catalogue
   std::optional<router> router_;

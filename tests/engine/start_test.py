@@ -100,6 +100,7 @@ def test_metrics_show_its_storage_and_its_api():
             (found := at.metrics()).get('api_errors_total') == 1 and found))
         assert 5000 < shown.pop('stored_bytes{storage="file"}') < 5100
         assert 1000 < shown.pop('stored_bytes{storage="memory"}') < 1100
+        assert shown.pop('resident_memory_bytes') > 0
         assert shown == {'up': 1, 'restarts_total': 0, 'disk_full': 0, 'api_requests_total': 3,
                          'api_errors_total': 1, 'store_limit_bytes{storage="file"}': 7000000,
                          'store_limit_bytes{storage="memory"}': 3000000}

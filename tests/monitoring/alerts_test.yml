@@ -55,6 +55,66 @@ tests:
           - exp_labels: {severity: warning, instance: b}
             exp_annotations: {summary: "The storage engine of b restarts repeatedly."}
 
+  # A stream gets one alert for all its replicas, and none for an election or a burst.
+  - interval: 1m
+    input_series:
+      - series: wirebird_jetstream_no_quorum{instance="a"}
+        values: 1x8
+      - series: wirebird_stream_no_quorum{instance="a",account="A",stream="S"}
+        values: 1x8
+      - series: wirebird_stream_no_quorum{instance="a",account="A",stream="T"}
+        values: 0x6 1
+      - series: wirebird_stream_no_quorum{instance="b",account="A",stream="S"}
+        values: 1x8
+      - series: wirebird_stream_full{instance="a",account="A",stream="S"}
+        values: 1x8
+      - series: wirebird_stream_degraded{instance="a",account="A",stream="S"}
+        values: 1x8
+      - series: wirebird_consumer_no_quorum{instance="a",account="A",stream="S",consumer="C"}
+        values: 1x8
+      - series: wirebird_consumer_behind{instance="a",account="A",stream="S",consumer="C"}
+        values: 1x8
+      - series: wirebird_consumer_behind{instance="a",account="A",stream="T",consumer="C"}
+        values: 0x6 1
+      - series: wirebird_jetstream_partial{instance="a"}
+        values: 1x8
+    alert_rule_test:
+      - alertname: WirebirdJetStreamWithoutQuorum
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "JetStream has no quorum at a."}
+      - alertname: WirebirdStreamWithoutQuorum
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, account: A, stream: S}
+            exp_annotations: {summary: "Stream S in A has no quorum."}
+      - alertname: WirebirdStreamFull
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, account: A, stream: S}
+            exp_annotations: {summary: "Stream S in A refuses messages."}
+      - alertname: WirebirdStreamLacksReplica
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, account: A, stream: S}
+            exp_annotations: {summary: "Stream S in A lacks a replica."}
+      - alertname: WirebirdConsumerWithoutQuorum
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, account: A, stream: S, consumer: C}
+            exp_annotations: {summary: "Consumer C of S has no quorum."}
+      - alertname: WirebirdConsumerFallsBehind
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, account: A, stream: S, consumer: C}
+            exp_annotations: {summary: "Consumer C of S falls behind."}
+      - alertname: WirebirdStreamsNotMonitored
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations: {summary: "a has too many streams and consumers to list."}
+
   # Each kind of storage is compared with its own limit.
   - interval: 1m
     input_series:

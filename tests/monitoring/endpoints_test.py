@@ -90,7 +90,8 @@ def test_other_sites_read_the_endpoints_of_nats_server_unless_access_is_limited(
                  'healthz ipqueuesz').split():
         for method in 'GET', 'HEAD':
             expect((name, server.get('/' + name, method).headers.get(ORIGIN)), (name, '*'))
-    for name in ',metrics,workerz,servicez,eventz,trafficz,historyz,tierz,connz?sort=x'.split(','):
+    for name in ['', 'connz?sort=x',
+                 *'metrics workerz servicez eventz trafficz historyz streamz tierz'.split()]:
         assert ORIGIN not in server.get('/' + name).headers, name
     if server.is_ours:
         assert server.reload('monitor_allow: ["127.0.0.1"]')

@@ -63,7 +63,8 @@ def test_the_manual_lists_every_metric():
         *others, streams = surface.start_nodes(cleanup)
         # A response lacks most metrics of an engine that needs more than 2 s.
         of_engine = server.wait_for('the storage engine', lambda: (
-            'wirebird_engine_up 1' in (found := streams.metrics()) and found))
+            'wirebird_engine_up 1' in (found := streams.metrics())
+            and 'consumer="C"' in found and found))
         text = metric_list.render([of_engine, *(node.metrics() for node in others)])
     if os.environ.get('WIREBIRD_UPDATE'):
         METRIC_LIST.write_text(text)

@@ -2,6 +2,7 @@
 
 Each name is one line of text, in the format of the lists beside this file."""
 
+import contextlib
 import http.client
 import json
 import os
@@ -12,11 +13,13 @@ import subprocess
 import tempfile
 
 from tests import harness as server
+from tests.engine import engines
 from tests.harness import certificates
 
 ENDPOINTS = ('varz', 'connz', 'connz?subs=detail&auth=1', 'connz?state=closed', 'routez?subs=1',
              'subsz?subs=1', 'accountz', 'accstatz', 'healthz', 'gatewayz', 'leafz', 'jsz',
-             'workerz', 'eventz', 'servicez', 'trafficz', 'historyz', 'tierz', 'accountz?acc=$G')
+             'workerz', 'eventz', 'servicez', 'trafficz', 'historyz', 'tierz', 'accountz?acc=$G',
+             'streamz')
 # The values of the other labels name workers, peers, connections and services.
 ENUMERATED_LABELS = ('what', 'reason', 'result', 'transport')
 COMMANDS = ('pub', 'sub', 'req', 'reply', 'services', 'register', 'top', 'lb', 'bench', 'trace',
@@ -60,7 +63,9 @@ def knows_option(path):
     with tempfile.NamedTemporaryFile('w', suffix='.conf') as file:
         file.write(text + '\n')
         file.flush()
-        return not re.search('unknown field', run_program('-t', '-c', file.name).stderr, re.I)
+        # An installed engine may be too old for the field.
+        checked = run_program('-t', '-c', file.name, '--jetstream_engine', 'absent')
+        return not re.search('unknown field', checked.stderr, re.I)
 
 
 def json_keys(value, path):
@@ -126,6 +131,13 @@ class Node(server.Server):
         return names
 
 
+def add_consumer(node):
+    with contextlib.closing(node.client()) as client:
+        engines.insist(client, 'STREAM.CREATE.S', name='S')
+        engines.insist(client, 'CONSUMER.DURABLE.CREATE.S.C', stream_name='S',
+                       config={'durable_name': 'C', 'ack_policy': 'explicit'})
+
+
 def start_nodes(cleanup):
     """Starts servers that between them use every transport and every feature with metrics."""
     if not shutil.which('nats-server', path=os.environ['PATH'] + ':/usr/sbin'):
@@ -144,6 +156,7 @@ def start_nodes(cleanup):
     subprocess.run(['ip', 'link', 'set', 'wbnames', 'up'], check=True)
     store = cleanup.enter_context(tempfile.TemporaryDirectory())
     streams = Node(cleanup, '127.0.0.1', '', '-a', '127.0.0.1', '-js', '-sd', store)
+    add_consumer(streams)
     first.connect_clients()
     second.connect_clients(b'PROXY TCP4 127.0.0.9 127.0.0.1 1000 4222\r\n')
     tap.connect_clients()

@@ -62,6 +62,55 @@ groups:
         annotations:
           summary: "The {{ $labels.storage }} store of {{ $labels.instance }} is over 90 % full."
 
+      - alert: WirebirdJetStreamWithoutQuorum
+        expr: wirebird_jetstream_no_quorum == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "JetStream has no quorum at {{ $labels.instance }}."
+
+      - alert: WirebirdStreamWithoutQuorum
+        expr: max without (instance) (wirebird_stream_no_quorum) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Stream {{ $labels.stream }} in {{ $labels.account }} has no quorum."
+
+      - alert: WirebirdStreamFull
+        expr: max without (instance) (wirebird_stream_full) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Stream {{ $labels.stream }} in {{ $labels.account }} refuses messages."
+
+      - alert: WirebirdStreamLacksReplica
+        expr: max without (instance) (wirebird_stream_degraded) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Stream {{ $labels.stream }} in {{ $labels.account }} lacks a replica."
+
+      - alert: WirebirdConsumerWithoutQuorum
+        expr: max without (instance) (wirebird_consumer_no_quorum) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Consumer {{ $labels.consumer }} of {{ $labels.stream }} has no quorum."
+
+      - alert: WirebirdConsumerFallsBehind
+        expr: avg_over_time(max without (instance) (wirebird_consumer_behind)[5m:1m]) > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Consumer {{ $labels.consumer }} of {{ $labels.stream }} falls behind."
+
+      - alert: WirebirdStreamsNotMonitored
+        expr: wirebird_jetstream_partial == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has too many streams and consumers to list."
+
       - alert: WirebirdMessagesDropped
         expr: >
           sum by (instance, reason) (increase(wirebird_drops_total{what="message",

@@ -111,7 +111,9 @@ page render_engine_jsz(const snapshot& from, const engine_query& asked) {
 }
 
 std::shared_ptr<engine_query> engine_varz_query() {
-  return make_engine_query("VARZ", "", 2s);
+  auto made = make_engine_query("VARZ", "", 2s);
+  made->is_optional = true;
+  return made;
 }
 
 void add_engine_object(json_text& out, const char* key, const snapshot& from,
@@ -126,6 +128,19 @@ void add_engine_object(json_text& out, const char* key, const snapshot& from,
   out.end_object();
 }
 
+void add_engine_statistics(json_text& out, const engine_query& varz) {
+  boost::json::object members = take_engine_member(engine_response(varz), "jetstream");
+  if (members.empty()) return;
+  if (boost::json::object* const config = members["config"].if_object()) config->erase("store_dir");
+  out.begin_object("jetstream");
+  add_engine_members(out, members);
+  out.end_object();
+}
+
+std::uint64_t memory_with_engine(const snapshot& from, const engine_query& varz) {
+  return from.memory_bytes + engine_count(engine_response(varz), "mem");
+}
+
 void add_engine_state(json_text& out, const snapshot& from) {
   const engine_settings& engine = from.server.engine;
   if (!engine.is_on) return;
@@ -134,6 +149,8 @@ void add_engine_state(json_text& out, const snapshot& from) {
   out.add("ready", !engine.id.empty());
   out.add_unless_empty("server_id", engine.id);
   out.add("restarts", engine.restarts);
+  out.add("silent", from.is_engine_silent);
+  out.add("disk_full", engine.is_disk_full);
   out.end_object();
 }
 
@@ -154,6 +171,8 @@ void add_engine_metrics(metrics_text& out, const snapshot& from, const engine_qu
       "1 while publishes to streams are refused because the disk is full",
       engine.is_disk_full ? 1 : 0);
   if (jetstream.empty()) return;
+  add("engine_resident_memory_bytes", metric_type::gauge, "resident memory of the storage engine",
+      engine_count(engine_response(varz), "mem"));
   const boost::json::object limits = take_engine_member(jetstream, "config");
   const boost::json::object used = take_engine_member(jetstream, "stats");
   out.begin("engine_stored_bytes", metric_type::gauge, "size of the streams on this server");

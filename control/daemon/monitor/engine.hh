@@ -21,6 +21,10 @@ namespace wirebird::control {
 [[nodiscard]] std::shared_ptr<engine_query> engine_varz_query();
 /// Adds the engine's object of this name, `jetstream` or `mqtt`, or else an empty one.
 void add_engine_object(json_text&, const char* key, const snapshot&, const engine_query&);
+/// Adds the member `jetstream` of STATSZ, if the engine has answered.
+void add_engine_statistics(json_text&, const engine_query& varz);
+/// The resident memory of the server, and of its engine if that has answered.
+[[nodiscard]] std::uint64_t memory_with_engine(const snapshot&, const engine_query& varz);
 /// Adds the member `engine` if there is one.
 void add_engine_state(json_text&, const snapshot&);
 /// Adds nothing if there is no engine, and only its state if it has not answered.

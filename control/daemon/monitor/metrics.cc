@@ -6,6 +6,7 @@
 #include "control/daemon/monitor/gatewayz.hh"
 #include "control/daemon/monitor/http/page.hh"
 #include "control/daemon/monitor/servicez.hh"
+#include "control/daemon/monitor/streams/stream_metrics.hh"
 #include "control/daemon/monitor/text/account_metrics.hh"
 #include "control/daemon/monitor/text/certificate_expiry.hh"
 #include "control/daemon/monitor/text/metrics_text.hh"
@@ -118,7 +119,7 @@ void add_workers(metrics_text& out, const snapshot& from) {
                 "time from the arrival of a message until its output is flushed", from.latency);
 }
 
-void add_server(metrics_text& out, const snapshot& from) {
+void add_server(metrics_text& out, const snapshot& from, const engine_query& engine) {
   out.begin("build_info", metric_type::gauge, "version and transport; the value is always 1");
   out.add({{"version", from.server.wirebird}, {"transport", from.server.transport}},
           std::uint64_t{1});
@@ -126,8 +127,9 @@ void add_server(metrics_text& out, const snapshot& from) {
   out.add({}, static_cast<double>(from.start_ns()) / ns_per_second);
   out.begin("cpu_seconds_total", metric_type::counter, "processor time that the server has used");
   out.add({}, from.cpu_seconds);
-  out.begin("resident_memory_bytes", metric_type::gauge, "resident memory of the server");
-  out.add({}, from.memory_bytes);
+  out.begin("resident_memory_bytes", metric_type::gauge,
+            "resident memory of the server and its storage engine");
+  out.add({}, memory_with_engine(from, engine));
 }
 
 /// One sample for each route. `value_of`: from the figures of a route.
@@ -167,9 +169,10 @@ void add_routes(metrics_text& out, const snapshot& from) {
 }
 
 page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t accounts_max,
-                    std::uint64_t top, bool with_auth, const engine_query& engine) {
+                    std::uint64_t streams_max, std::uint64_t top, bool with_auth,
+                    const engine_query& engine) {
   metrics_text out;
-  add_server(out, from);
+  add_server(out, from, engine);
   add_workers(out, from);
   add_nic_metrics(out, from.nic_metrics);
   add_routes(out, from);
@@ -180,6 +183,7 @@ page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t
   }
   add_certificate_metrics(out, from.server.tls, mqtt_certificate_expiry(engine));
   add_engine_metrics(out, from, engine);
+  if (from.stored && !from.is_engine_down()) streams::add_metrics(out, *from.stored, streams_max);
   add_account_metrics(out, from, accounts_max);
   add_service_metrics(out, from);
   add_traffic_metrics(out, from, top, with_auth);
@@ -198,11 +202,14 @@ page_plan plan_metrics(const query& asked) {
   constexpr std::uint64_t accounts_default = 100;
   const std::uint64_t accounts_max =
       asked.text("accounts").empty() ? accounts_default : asked.unsigned_integer("accounts");
+  constexpr std::uint64_t streams_default = 100;
+  const std::uint64_t streams_max =
+      asked.text("streams").empty() ? streams_default : asked.unsigned_integer("streams");
   constexpr std::uint64_t top_default = 10;
   const std::uint64_t top = asked.text("top").empty() ? top_default : asked.unsigned_integer("top");
   const auto engine = engine_varz_query();
   const auto render = [=, with_auth = asked.boolean("auth")](const snapshot& from) {
-    return render_metrics(from, paths_max, accounts_max, top, with_auth, *engine);
+    return render_metrics(from, paths_max, accounts_max, streams_max, top, with_auth, *engine);
   };
   return {{.open = paths_max > 0, .paths = paths_max > 0, .accounts = true, .traffic = true},
           render,

@@ -1,6 +1,7 @@
 // What the dashboards of other Wirebird servers need to know beyond nats-server's endpoints.
 #include "control/common/json_text.hh"
 #include "control/daemon/monitor/drops.hh"
+#include "control/daemon/monitor/engine.hh"
 #include "control/daemon/monitor/http/page.hh"
 
 #include <algorithm>
@@ -45,6 +46,7 @@ page render_nodez(const snapshot& from) {
   out.add("warnings", from.cluster.warnings);
   out.add("configured_routes", from.cluster.urls);
   add_discovery(out, from);
+  add_engine_state(out, from);
   out.end_object();
   return {.body = std::move(out).take()};
 }

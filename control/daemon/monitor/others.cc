@@ -29,13 +29,14 @@ page_plan plan_of(Fill fill) {
 }
 
 /// `with_code`: the status is part of the text, because the answer does not travel over HTTP.
-page render_healthz(const snapshot& from, const engine_query& engine, bool with_code) {
+/// `engine`: null if only the service of core clients counts.
+page render_healthz(const snapshot& from, const engine_query* engine, bool with_code) {
   const bool is_alive = std::ranges::all_of(from.workers, [&](const auto& worker) {
     return from.monotonic_now_ns - static_cast<std::int64_t>(worker.heartbeat_ns) <
            heartbeat_age_max_ns;
   });
   const bool is_healthy = is_alive && !from.server.lame_duck;
-  if (auto failure = is_healthy ? engine_failure(from, engine, with_code) : std::nullopt)
+  if (auto failure = is_healthy && engine ? engine_failure(from, *engine, with_code) : std::nullopt)
     return *std::move(failure);
   page made =
       is_healthy ? page{} : page{.status = 503, .content_type = "text/plain; charset=utf-8"};
@@ -84,9 +85,9 @@ page_plan plan_health(const query& asked, bool with_code) {
     page refusal = incomplete_probe(outer, inner, asked.boolean("details"), with_code);
     return {{}, [made = std::move(refusal)](const snapshot&) { return made; }, true};
   }
-  const auto engine = engine_healthz_query(asked);
+  const auto engine = asked.boolean("core-only") ? nullptr : engine_healthz_query(asked);
   const auto render = [engine, with_code](const snapshot& from) {
-    return render_healthz(from, *engine, with_code);
+    return render_healthz(from, engine.get(), with_code);
   };
   return {{}, render, true, engine};
 }

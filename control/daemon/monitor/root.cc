@@ -11,23 +11,12 @@ namespace wirebird::control {
 namespace {
 
 constexpr std::pair<const char*, const char*> links[] = {
-    {"varz", "General"},
-    {"jsz", "JetStream"},
-    {"connz", "Connections"},
-    {"accountz", "Accounts"},
-    {"accstatz", "Account Stats"},
-    {"subsz", "Subscriptions"},
-    {"routez", "Routes"},
-    {"leafz", "LeafNodes"},
-    {"gatewayz", "Gateways"},
-    {"healthz", "Health Probe"},
-    {"metrics", "Metrics"},
-    {"workerz", "Workers"},
-    {"eventz", "Events"},
-    {"servicez", "Services"},
-    {"trafficz", "Traffic"},
-    {"historyz", "History"},
-    {"tierz", "Tier"},
+    {"varz", "General"},         {"jsz", "JetStream"},          {"connz", "Connections"},
+    {"accountz", "Accounts"},    {"accstatz", "Account Stats"}, {"subsz", "Subscriptions"},
+    {"routez", "Routes"},        {"leafz", "LeafNodes"},        {"gatewayz", "Gateways"},
+    {"healthz", "Health Probe"}, {"metrics", "Metrics"},        {"workerz", "Workers"},
+    {"eventz", "Events"},        {"servicez", "Services"},      {"trafficz", "Traffic"},
+    {"historyz", "History"},     {"streamz", "Streams"},        {"tierz", "Tier"},
 };
 
 /// Escapes text for HTML, also within quotes.

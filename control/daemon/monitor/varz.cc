@@ -61,11 +61,11 @@ void add_limits(json_text& out, const settings& server) {
   out.add("max_pending", server.max_pending);
 }
 
-void add_usage(json_text& out, const snapshot& from) {
+void add_usage(json_text& out, const snapshot& from, const engine_query& engine) {
   out.add("start", go_time(from.start_ns()));
   out.add("now", go_time(from.now_ns));
   out.add("uptime", uptime(from.now_ns - from.start_ns()));
-  out.add("mem", from.memory_bytes);
+  out.add("mem", memory_with_engine(from, engine));
   out.add("cores", cores);
   out.add("gomaxprocs", from.server.workers);
   out.add("cpu", from.cpu_percent);
@@ -151,7 +151,7 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   add_engine_object(out, "jetstream", from, engine);
   out.add("tls_timeout", static_cast<double>(from.server.tls.timeout) / 1e9);
   out.add("write_deadline", from.server.write_deadline);
-  add_usage(out, from);
+  add_usage(out, from, engine);
   out.begin_object("http_req_stats");
   for (const auto& [path, count] : from.requests) out.add(path, count);
   out.end_object();

@@ -89,6 +89,8 @@ export function account(root, {name = ''}) {
       ['Subscriptions', exact(one.num_subscriptions)],
       ['Published', `${rate(one.in_msgs)}, ${byte_rate(one.in_bytes)}`],
       ['Delivered', `${rate(one.out_msgs)}, ${byte_rate(one.out_bytes)}`],
+      ['JetStream', tier.nodes.some(node => node.jetstream) &&
+        link('Streams', 'streams', {account: name})],
       ['Slow consumers', exact(one.slow_consumers)]]));
     const page = await ask(tier.self, 'accountz', {acc: name}).catch(() => ({}));
     rules.set(rules_of(page.account_detail || {}));

@@ -2,6 +2,7 @@
 
 import {h, link} from './dom.js';
 import {ago, count, percent, plural, rate, span} from './format.js';
+import {storage_alarm, storage_findings} from './storage_findings.js';
 import {is_down} from './tier.js';
 import {client_link, node_link, subject_link} from './traffic_tables.js';
 
@@ -12,6 +13,7 @@ const recent_ms = 60_000;
 const subjects_named_max = 3;
 
 const finding = (tone, ...content) => ({tone, content});
+export const finding_item = ({tone, content}) => h('li', {class: tone}, h('span', {}, content));
 
 function of_node(node, tier) {
   const name = () => node_link(node);
@@ -80,12 +82,12 @@ function of_losses(node, tier) {
 }
 
 export function findings(tier) {
-  const all = [...tier.nodes.flatMap(node => of_node(node, tier)), ...of_publishers(tier),
-    ...of_subjects(tier), ...tier.nodes.flatMap(node => of_losses(node, tier))];
+  const all = [...tier.nodes.flatMap(node => of_node(node, tier)), ...storage_findings(tier),
+    ...of_publishers(tier), ...of_subjects(tier),
+    ...tier.nodes.flatMap(node => of_losses(node, tier))];
   if (all.length === 0) all.push(finding('good', 'Nothing needs attention.'));
   const first = tone => all.filter(one => (one.tone === 'bad') === tone);
-  return [...first(true), ...first(false)]
-    .map(({tone, content}) => h('li', {class: tone}, h('span', {}, content)));
+  return [...first(true), ...first(false)].map(finding_item);
 }
 
 // Returns a text and its tone.
@@ -93,6 +95,8 @@ export function health(tier) {
   const down = tier.nodes.filter(is_down).length;
   if (down > 0) return [`${plural(down, 'node')} down`, 'bad'];
   if (tier.nodes.some(node => node.status?.stalled_workers)) return ['worker stalled', 'bad'];
+  const alarm = storage_alarm(tier);
+  if (alarm) return [alarm, 'bad'];
   return [`${plural(tier.nodes.filter(node => node.state !== 'left').length, 'node')} up`, 'good'];
 }
 

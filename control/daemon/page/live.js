@@ -15,6 +15,9 @@ import {nodes} from './nodes.js';
 import {overview} from './overview.js';
 import {services} from './services.js';
 import {has_websocket} from './session.js';
+import {tier_storage} from './storage.js';
+import {consumer, stream} from './stream.js';
+import {streams} from './streams.js';
 import {subject, subjects} from './subjects.js';
 import {Tier} from './tier.js';
 import {trace} from './trace.js';
@@ -30,6 +33,10 @@ const views = new Map([
   ['connection', {title: 'Connection', open: connection, under: 'connections'}],
   ['subjects', {title: 'Subjects', open: subjects, icon: 'M10 3L8 21M16 3l-2 18M4 9h17M3 15h17'}],
   ['subject', {title: 'Subject', open: subject, under: 'subjects'}],
+  ['streams', {title: 'Streams', open: streams,
+    icon: 'M4 6c0-4 16-4 16 0s-16 4-16 0v12c0 4 16 4 16 0V6M4 12c0 4 16 4 16 0'}],
+  ['stream', {title: 'Stream', open: stream, under: 'streams'}],
+  ['consumer', {title: 'Consumer', open: consumer, under: 'streams'}],
   ['accounts', {title: 'Accounts', open: accounts,
     icon: 'M12 3a4 4 0 100 8 4 4 0 000-8zM4 21c0-4 3-6 8-6s8 2 8 6'}],
   ['account', {title: 'Account', open: account, under: 'accounts'}],
@@ -96,6 +103,7 @@ async function refresh() {
       `This server does not answer (${error.message}). What you see is its last state.`));
     return;
   }
+  await tier_storage.update(tier);
   show_state(...health(tier));
   update_view();
 }

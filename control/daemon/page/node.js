@@ -2,8 +2,9 @@
 
 import {History, byte_series, client_series, message_series} from './charts.js';
 import {card, columns, facts, h, link, note, patch, with_bar} from './dom.js';
-import {bytes, count, date_time, duration, exact, percent, rate, sum} from './format.js';
+import {bytes, count, date_time, duration, exact, percent, plural, rate, sum} from './format.js';
 import {software, state_badge} from './nodes.js';
+import {engine_fault} from './storage.js';
 import {Table, minor, number_column, text_column} from './table.js';
 import {Rates, ask} from './tier.js';
 
@@ -13,9 +14,11 @@ function facts_of(node) {
   const known = (value, format) => value !== undefined && format(value);
   return facts([
     ['Name', node.name],
-    ['State', state_badge(node.state)],
+    ['State', state_badge(node)],
     ['Since', node.state !== 'up' && date_time(node.since)],
     ['Software', software(node)],
+    ['Storage engine', known(node.status?.engine, ({version, restarts}) =>
+      `${version}, ${plural(restarts, 'restart')}`)],
     ['Cluster', node.cluster],
     ['Transport', node.status?.transport],
     ['Started', date_time(node.start)],
@@ -108,7 +111,7 @@ export function node(root, {id}) {
   const charts = columns(history.chart('Message rate', message_series),
     history.chart('Data rate', byte_series), history.chart('Clients', client_series));
   const details = worker_details();
-  const jetstream = card('JetStream', null, streams);
+  const jetstream = card('JetStream', link('All streams', 'streams'), streams);
   jetstream.hidden = true;
   root.append(card('Summary', link('All nodes', 'nodes'), summary), charts, details.element,
     jetstream);
@@ -119,10 +122,10 @@ export function node(root, {id}) {
       : note('This server knows no such node. A node gets a new id when it restarts.'));
     charts.hidden = !is_readable;
     details.element.hidden = !is_readable || !one.traffic;
-    jetstream.hidden = !is_readable || !one.jetstream;
+    jetstream.hidden = !is_readable || !one.jetstream || Boolean(engine_fault(one));
     if (!is_readable) return;
     history.update([one]);
     if (one.traffic) details.update(await ask(one, 'workerz', {buckets: 1}));
-    if (one.jetstream) patch(streams, jetstream_facts(await ask(one, 'jsz')));
+    if (!jetstream.hidden) patch(streams, jetstream_facts(await ask(one, 'jsz')));
   };
 }

@@ -3,6 +3,7 @@
 import {badge, card, h, note, patch} from './dom.js';
 import {coverage} from './findings.js';
 import {bytes, duration, exact, nanoseconds, percent, rate, span} from './format.js';
+import {engine_fault} from './storage.js';
 import {Table, minor, number_column, text_column} from './table.js';
 import {is_down} from './tier.js';
 import {distinct_links, kind_names, topology} from './topology.js';
@@ -10,13 +11,16 @@ import {node_column, node_link} from './traffic_tables.js';
 
 const state_tones = {up: 'good', leaving: 'warn', silent: 'bad', lost: 'bad', left: ''};
 
-export const state_badge = state => badge(state, state_tones[state]);
+export const state_badge = node =>
+  engine_fault(node) ? badge(engine_fault(node), 'bad')
+    : badge(node.state, state_tones[node.state]);
 export const software = node => `${kind_names[node.kind]} ${node.version || ''}`;
 
 export function nodes_table(options) {
   return new Table('Nodes', [
     text_column('Node', node => node.label, {show: (_, node) => node_link(node)}),
-    text_column('State', node => node.state, {show: state_badge}),
+    text_column('State', node => engine_fault(node) || node.state,
+      {show: (_, node) => state_badge(node)}),
     minor(text_column('Software', software)),
     minor(text_column('Cluster', node => node.cluster)),
     number_column('Clients', node => node.connections, exact),

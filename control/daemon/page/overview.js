@@ -5,6 +5,7 @@ import {columns, h, link, note, patch, tile} from './dom.js';
 import {coverage, findings} from './findings.js';
 import {byte_rate, count, exact, plural, rate, sum} from './format.js';
 import {nodes_table} from './nodes.js';
+import {engine_fault} from './storage.js';
 import {is_down} from './tier.js';
 import {clients_table, subjects_table, unmatched_table} from './traffic_tables.js';
 
@@ -13,9 +14,11 @@ function tiles_of(tier) {
   const down = tier.nodes.filter(is_down).length;
   const present = tier.nodes.filter(node => node.state !== 'left').length;
   const unmatched = tier.rate('no_subscriber_msgs');
+  const faulty = tier.nodes.filter(engine_fault).length;
+  const of_others = faulty ? `JetStream fails on ${faulty}` : 'all up';
   return [
-    tile('Nodes', `${present - down} of ${present}`, down ? `${down} down` : 'all up',
-      down ? 'bad' : ''),
+    tile('Nodes', `${present - down} of ${present}`, down ? `${down} down` : of_others,
+      down || faulty ? 'bad' : ''),
     tile('Connections', exact(total(node => node.connections)),
       `on ${plural(tier.readable.length, 'node')}`),
     tile('Published', rate(tier.rate('in_msgs')), byte_rate(tier.rate('in_bytes'))),

@@ -37,6 +37,9 @@ export function recent_rates(node_id, cid) {
   });
 }
 
+// A clustered engine takes the configured name, under which the node also leads streams.
+const label_of = ({name, cluster}) => node_name(cluster ? name.replace(/-wirebird$/, '') : name);
+
 // One answer of /tierz.
 export class Tier {
   static async read() {
@@ -47,7 +50,7 @@ export class Tier {
 
   constructor({now, nodes, links, events}) {
     this.now = Date.parse(now);
-    this.nodes = nodes.map(node => ({...node, label: node_name(node.name),
+    this.nodes = nodes.map(node => ({...node, label: label_of(node),
       subscriptions: node.status?.client_subscriptions ?? node.subscriptions}))
       .sort((left, right) => left.name.localeCompare(right.name, undefined, {numeric: true}));
     this.by_id = new Map(this.nodes.map(node => [node.id, node]));

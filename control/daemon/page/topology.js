@@ -2,6 +2,7 @@
 
 import {address, svg} from './dom.js';
 import {plural, rate} from './format.js';
+import {engine_fault} from './storage.js';
 import {is_down} from './tier.js';
 
 const box = {width: 138, height: 58};
@@ -133,7 +134,8 @@ function draw_node(node, {x, y}) {
   const cut = (text, length) => text.length > length ? `${text.slice(0, length - 1)}…` : text;
   const load = node.connections === undefined ? ''
     : `${plural(node.connections, 'client')}, ${rate(node.rates?.in_msgs || 0)}`;
-  return svg('a', {href: address('node', {id: node.id}), class: `node ${node.state}`},
+  const state = engine_fault(node) ? 'silent' : node.state;
+  return svg('a', {href: address('node', {id: node.id}), class: `node ${state}`},
     svg('title', {}, node.name),
     svg('g', {transform: `translate(${x - box.width / 2} ${y - box.height / 2})`},
       svg('rect', {...box, rx: 8, class: node.is_self ? 'self' : undefined}),
@@ -141,7 +143,7 @@ function draw_node(node, {x, y}) {
       svg('text', {x: 24, y: 20, class: 'name'}, cut(node.label, 13)),
       svg('text', {x: 10, y: 36}, kind_names[node.kind], node.is_self && ', this one'),
       svg('text', {x: 10, y: 50, class: 'load'},
-        node.state === 'up' ? cut(load, 21) : node.state)));
+        state === 'up' ? cut(load, 21) : engine_fault(node) || state)));
 }
 
 export function topology(tier, width) {

@@ -24,6 +24,10 @@
 
 namespace wirebird::control {
 
+namespace streams {
+struct sample;
+}
+
 /// How a client has connected, in the words of pages and events.
 [[nodiscard]] inline const char* client_type(const protocol::plane::connection_row& row) noexcept {
   return row.is_websocket != 0 ? "websocket" : "nats";
@@ -142,7 +146,13 @@ struct snapshot {
   std::uint64_t events_lost = 0;                     ///< known to be missing
   double cpu_percent = 0;                            ///< 100 is one core
   double cpu_seconds = 0;
-  std::uint64_t memory_bytes = 0;
+  std::uint64_t memory_bytes = 0;                 ///< without the storage engine
+  std::shared_ptr<const streams::sample> stored;  ///< null until a storage engine has answered
+  bool is_engine_silent = false;
+
+  [[nodiscard]] bool is_engine_down() const noexcept {
+    return server.engine.is_on && (server.engine.id.empty() || is_engine_silent);
+  }
 
   /// `on_progress`: called after each worker's rows, because copying many takes time.
   [[nodiscard]] static snapshot take(

@@ -20,6 +20,7 @@ engine_requests::engine_requests(boost::asio::io_context& loop, const std::strin
 void engine_requests::ask(std::shared_ptr<engine_query> asked, std::function<void()> done) {
   const engine_settings engine = engine_();
   if (asked->needs_mqtt && engine.mqtt_port == 0) return done();
+  if (asked->is_optional && is_silent()) return done();
   const std::string& id = engine.id;
   const std::string inbox = inbox_ + std::to_string(next_number_++);
   if (id.empty() || waiting_.size() >= waiting_max ||
@@ -29,8 +30,10 @@ void engine_requests::ask(std::shared_ptr<engine_query> asked, std::function<voi
   waiting& added =
       waiting_.emplace(inbox, waiting{std::move(asked), std::move(done), std::move(timeout)})
           .first->second;
-  added.timeout.async_wait([this, inbox](boost::system::error_code error) {
-    if (!error) finish(inbox, "");
+  added.timeout.async_wait([this, inbox, id, sent = added.asked](boost::system::error_code error) {
+    if (error) return;
+    if (sent->proves_silence && sent->response.empty()) silent_id_ = id;
+    finish(inbox, "");
   });
 }
 
@@ -43,6 +46,7 @@ void engine_requests::finish(const std::string& inbox, std::string_view response
 
 bool engine_requests::on_message(const broker_client::message& one) {
   if (one.subject.starts_with(inbox_)) {
+    silent_id_.clear();
     finish(std::string(one.subject), one.body);
     return true;
   }

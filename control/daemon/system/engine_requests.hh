@@ -30,6 +30,8 @@ class engine_requests {
   /// Takes responses, and the requests about JetStream that the engine answers in this server's
   /// place. returns: whether it was such a message.
   [[nodiscard]] bool on_message(const broker_client::message&);
+  /// The running engine has sent nothing since a query with `proves_silence` timed out.
+  [[nodiscard]] bool is_silent() const { return !silent_id_.empty() && silent_id_ == engine_().id; }
 
   /// Further requests get no response.
   static constexpr std::size_t waiting_max = 1024;
@@ -51,6 +53,7 @@ class engine_requests {
   system_publisher publish_;
   std::map<std::string, waiting> waiting_;  ///< by inbox
   std::uint64_t next_number_;
+  std::string silent_id_;
 };
 
 }  // namespace wirebird::control

@@ -1,5 +1,6 @@
 #include "control/daemon/system/requests.hh"
 
+#include "control/daemon/monitor/engine.hh"
 #include "control/daemon/system/client_events.hh"
 #include "control/daemon/system/request_options.hh"
 #include "control/daemon/system/server_text.hh"
@@ -46,6 +47,7 @@ constexpr std::array of_servers{
     answer_kind{"WORKERZ", plan_workerz},
     answer_kind{"EVENTZ", plan_eventz},
     answer_kind{"SERVICEZ", plan_servicez},
+    answer_kind{"STREAMZ", plan_streamz},
     answer_kind{"NODEZ", plan_nodez},
 };
 
@@ -113,13 +115,16 @@ page_plan plan_idz(request_options options) {
 }
 
 // Both are rendered on the loop, so that the numbers of events grow.
-page_plan plan_statsz(request_options options, message_context& context) {
+page_plan plan_statsz(request_options options, message_context& context, audience to) {
+  const auto engine = engine_varz_query();
   return {{.accounts = true},
-          [options = std::move(options), &context](const snapshot& from) -> page {
+          [options = std::move(options), &context, to, engine](const snapshot& from) -> page {
             if (!options.names(from)) return {};
-            return {.body = statsz_message(from, ++context.number, context.active_servers)};
+            return {.body = statsz_message(from, ++context.number, context.active_servers, to,
+                                           *engine)};
           },
-          true};
+          true,
+          engine};
 }
 
 page_plan plan_connections(std::string account, message_context& context) {
@@ -160,7 +165,7 @@ std::string_view account_of_request(std::string_view subject) noexcept {
 }
 
 std::optional<page_plan> plan_answer(std::string_view subject, std::string_view body,
-                                     message_context& context, bool is_own_account) {
+                                     message_context& context, bool is_own_account, audience to) {
   if (subject == subscriber_count_subject) return plan_subscriber_count(body);
   const bool is_of_account = subject.starts_with(account_prefix);
   if (!is_of_account && !subject.starts_with(server_prefix)) return std::nullopt;
@@ -173,7 +178,7 @@ std::optional<page_plan> plan_answer(std::string_view subject, std::string_view 
   request_options options(is_of_account ? target : "");
   if (const std::string fault = options.read(name, body); !fault.empty())
     return plan_malformed(fault, context);
-  if (name == statsz && !is_of_account) return plan_statsz(std::move(options), context);
+  if (name == statsz && !is_of_account) return plan_statsz(std::move(options), context, to);
   if (name == idz && !is_of_account) return plan_idz(std::move(options));
   if (name == conns && is_of_account) return plan_connections(target, context);
   const std::span<const answer_kind> services =

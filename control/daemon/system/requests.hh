@@ -2,6 +2,7 @@
 
 #include "control/daemon/monitor/http/page.hh"
 #include "control/daemon/system/message_context.hh"
+#include "control/daemon/system/server_text.hh"
 
 #include <optional>
 #include <string>
@@ -22,6 +23,7 @@ namespace wirebird::control {
 /// is its name and does not stand for all accounts.
 [[nodiscard]] std::optional<page_plan> plan_answer(std::string_view subject, std::string_view body,
                                                    message_context& context,
-                                                   bool is_own_account = false);
+                                                   bool is_own_account = false,
+                                                   audience = audience::requester);
 
 }  // namespace wirebird::control

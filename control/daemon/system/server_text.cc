@@ -1,6 +1,7 @@
 #include "control/daemon/system/server_text.hh"
 
 #include "control/common/go_text.hh"
+#include "control/daemon/monitor/engine.hh"
 #include "control/daemon/monitor/gatewayz.hh"
 #include "control/daemon/monitor/text/account_text.hh"
 #include "control/daemon/monitor/text/server_fields.hh"
@@ -39,16 +40,19 @@ void add_route_figures(json_text& out, const snapshot& from) {
   out.end_array();
 }
 
-}  // namespace
-
-void add_server(json_text& out, const snapshot& from, std::uint64_t number) {
-  out.add_json("server", server_message(from, number));
+bool shows_jetstream(const snapshot& from, audience to) {
+  const engine_settings& engine = from.server.engine;
+  return engine.is_on && (to == audience::requester || engine.peer_name.empty());
 }
 
-std::string server_message(const snapshot& from, std::uint64_t number) {
+}  // namespace
+
+void add_server(json_text& out, const snapshot& from, std::uint64_t number, audience to) {
+  out.add_json("server", server_message(from, number, to));
+}
+
+std::string server_message(const snapshot& from, std::uint64_t number, audience to) {
   const settings& own = from.server;
-  // A clustered engine speaks for itself, and its peers must not place streams on this name.
-  const bool has_jetstream = own.engine.is_on && own.engine.peer_name.empty();
   return protocol::server_object({.name = own.peer_name(),
                                   .host = own.host,
                                   .id = own.server_id,
@@ -57,7 +61,7 @@ std::string server_message(const snapshot& from, std::uint64_t number) {
                                   .version = own.version,
                                   .tags = own.tags,
                                   .metadata = own.metadata,
-                                  .has_jetstream = has_jetstream},
+                                  .has_jetstream = shows_jetstream(from, to)},
                                  go_time(from.now_ns), number);
 }
 
@@ -65,7 +69,7 @@ std::string envelope(const snapshot& from, std::uint64_t number, std::string_vie
                      const std::optional<request_error>& error) {
   json_text out(0);
   out.begin_object();
-  add_server(out, from, number);
+  add_server(out, from, number, audience::requester);
   if (!data.empty()) out.add_json("data", data);
   if (error) {
     out.begin_object("error");
@@ -77,13 +81,14 @@ std::string envelope(const snapshot& from, std::uint64_t number, std::string_vie
   return std::move(out).take();
 }
 
-std::string statsz_message(const snapshot& from, std::uint64_t number, std::size_t servers) {
+std::string statsz_message(const snapshot& from, std::uint64_t number, std::size_t servers,
+                           audience to, const engine_query& varz) {
   json_text out(0);
   out.begin_object();
-  add_server(out, from, number);
+  add_server(out, from, number, to);
   out.begin_object("statsz");
   out.add("start", go_time(from.start_ns()));
-  out.add("mem", from.memory_bytes);
+  out.add("mem", memory_with_engine(from, varz));
   out.add("cores", machine_cores);
   out.add("cpu", from.cpu_percent);
   out.add("connections", from.clients());
@@ -104,6 +109,7 @@ std::string statsz_message(const snapshot& from, std::uint64_t number, std::size
   add_route_figures(out, from);
   add_gateway_statistics(out, from);
   out.add("active_servers", servers);
+  if (shows_jetstream(from, to)) add_engine_statistics(out, varz);
   out.add("gomaxprocs", from.server.workers);
   out.end_object();
   out.end_object();

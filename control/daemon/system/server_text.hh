@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/common/json_text.hh"
+#include "control/daemon/plane/engine_query.hh"
 #include "control/daemon/plane/snapshot.hh"
 
 #include <cstdint>
@@ -10,12 +11,17 @@
 
 namespace wirebird::control {
 
+/// Other servers must not see JetStream in the messages of a Wirebird with a clustered engine,
+/// which speaks for itself: they would count a second member of the meta group.
+enum class audience : std::uint8_t { servers, requester };
+
 /// Adds the object `server`, which begins every answer and event of a server. `number`: greater
 /// than that of the last message.
-void add_server(json_text&, const snapshot&, std::uint64_t number);
+void add_server(json_text&, const snapshot&, std::uint64_t number, audience = audience::servers);
 
 /// returns: the bare `server` object, which is the body of the SHUTDOWN and LAMEDUCK events.
-[[nodiscard]] std::string server_message(const snapshot&, std::uint64_t number);
+[[nodiscard]] std::string server_message(const snapshot&, std::uint64_t number,
+                                         audience = audience::servers);
 
 struct request_error {
   int code = 0;  ///< 400: the request is malformed; 500: it has failed
@@ -29,7 +35,7 @@ struct request_error {
 /// `statsz`: the figures that a server publishes every 30 s. `servers`: those of the cluster that
 /// are active, this one included. returns: a whole message. requires: the snapshot has the
 /// statistics of accounts.
-[[nodiscard]] std::string statsz_message(const snapshot&, std::uint64_t number,
-                                         std::size_t servers);
+[[nodiscard]] std::string statsz_message(const snapshot&, std::uint64_t number, std::size_t servers,
+                                         audience, const engine_query& varz);
 
 }  // namespace wirebird::control

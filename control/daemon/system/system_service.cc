@@ -163,18 +163,21 @@ void system_service::answer(const broker_client::message& one) {
     end_request(asker);
     if (!text.empty()) broker_->publish(to, headers, text);
   };
+  const audience readers =
+      is_for_all || one.reply.starts_with(event_prefix) ? audience::servers : audience::requester;
   if (commands_.serves(one.subject))
     commands_.run(one.subject, one.body, respond);
-  else if (auto plan = plan_answer(one.subject, one.body, context_, is_own_account))
+  else if (auto plan = plan_answer(one.subject, one.body, context_, is_own_account, readers))
     make_page_(std::move(*plan), [respond](const page& made) { respond(made.body); });
   else
     respond("");
 }
 
 void system_service::publish_statsz() {
-  auto plan = plan_answer("$SYS.REQ.SERVER.PING", "", context_);
+  auto plan = plan_answer("$SYS.REQ.SERVER.PING", "", context_, false, audience::servers);
   make_page_(std::move(*plan), [this, broker = broker_](const page& made) {
-    broker->publish(statsz_subject_, "", made.body);
+    // It may have waited for the storage engine, and must not follow the SHUTDOWN event.
+    if (!is_ending_) broker->publish(statsz_subject_, "", made.body);
   });
 }
 
@@ -197,6 +200,7 @@ void system_service::tell_lame_duck() {
 }
 
 void system_service::tell_end(std::function<void()> then) {
+  is_ending_ = true;
   if (!broker_) return then();
   with_snapshot({}, [this, then = std::move(then)](const snapshot& from) {
     publish_about_server(shutdown_suffix, from);

@@ -90,6 +90,7 @@ class system_service {
   std::optional<engine_requests> engine_;
   std::optional<mqtt_limits> mqtt_limits_;        ///< for a standalone engine with an MQTT port
   std::map<std::string, std::size_t> under_way_;  ///< requests by account
+  bool is_ending_ = false;
   boost::asio::steady_timer timer_;
   std::chrono::milliseconds pause_;  ///< until the next figures
 };

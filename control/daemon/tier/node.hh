@@ -66,7 +66,8 @@ struct node {
   std::string cluster{};
   std::string kind = "unknown";
   std::string version{};
-  std::string reporter{};  ///< id of a server with a link to it; empty for a server
+  std::string reporter{};   ///< id of a server with a link to it; empty for a server
+  std::string engine_id{};  ///< of its storage engine, which answers JSZ requests in its place
   node_state state = node_state::up;
   std::int64_t since_ns = 0;  ///< when it entered that state
 
@@ -74,6 +75,7 @@ struct node {
   bool had_route = false;   ///< to this server; then no other link counts
   bool was_linked = false;  ///< so that the end of its links means its loss
   bool is_leaving = false;
+  bool serves_streamz = false;
   unsigned unanswered = 0;  ///< rounds of requests
   std::chrono::steady_clock::time_point unanswered_since{};
 

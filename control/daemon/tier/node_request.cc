@@ -1,5 +1,6 @@
 #include "control/daemon/tier/node_request.hh"
 
+#include "control/daemon/monitor/streams/sample.hh"
 #include "control/daemon/system/request_options.hh"
 #include "protocol/json_writer.hh"
 
@@ -18,7 +19,7 @@ struct node_endpoint {
   bool is_wirebird_only = false;
 };
 
-constexpr std::array<node_endpoint, 15> node_endpoints{{
+constexpr std::array<node_endpoint, 16> node_endpoints{{
     {"varz", "VARZ"},
     {"connz", "CONNZ"},
     {"subsz", "SUBSZ"},
@@ -29,6 +30,7 @@ constexpr std::array<node_endpoint, 15> node_endpoints{{
     {"accountz", "ACCOUNTZ"},
     {"accstatz", ""},  // a request about accounts, which every server gets
     {"healthz", "HEALTHZ"},
+    {"streamz", "STREAMZ"},
     {"trafficz", "TRAFFICZ", true},
     {"historyz", "HISTORYZ", true},
     {"workerz", "WORKERZ", true},
@@ -37,6 +39,10 @@ constexpr std::array<node_endpoint, 15> node_endpoints{{
 }};
 
 }  // namespace
+
+bool is_listed_by_jsz(const node& of, const query& asked) {
+  return asked.text("endpoint") == "streamz" && !of.serves_streamz;
+}
 
 node_request request_for_endpoint(const node& of, const query& asked) {
   const std::string name(asked.text("endpoint"));
@@ -51,6 +57,8 @@ node_request request_for_endpoint(const node& of, const query& asked) {
   // The id is a peer's text, and becomes part of a protocol line.
   if (of.id.find_first_of(" \t\r\n.*>") != std::string::npos)
     throw bad_query("the id of " + of.name + " cannot be part of a subject");
+  if (is_listed_by_jsz(of, asked))
+    return {"$SYS.REQ.SERVER." + of.id + ".JSZ", streams::listing_options(true)};
   protocol::json_object_writer options;
   add_request_options(options, found->request, asked);
   if (!found->request.empty())

@@ -17,4 +17,7 @@ struct node_request {
 /// with the other parameters. Only requests that change nothing can result. throws: bad_query.
 [[nodiscard]] node_request request_for_endpoint(const node&, const query&);
 
+/// Whether /streamz is asked of a server that lacks it. It is then made of the response to JSZ.
+[[nodiscard]] bool is_listed_by_jsz(const node&, const query&);
+
 }  // namespace wirebird::control::tier

@@ -42,6 +42,10 @@ void observer::tick() {
     open_.extract(open_.begin())
         .mapped()
         .user(refusal(504, "the node has not answered in time, or its answer is above 2 MiB"));
+  std::erase_if(samples_, [&now](const auto& each) {
+    const std::chrono::milliseconds age(now.wall_ns / 1'000'000 - each.second.time_ms);
+    return age > std::chrono::minutes(5);
+  });
   tick_timer_.expires_after(std::chrono::seconds(1));
   tick_timer_.async_wait([this](boost::system::error_code error) {
     if (!error) tick();
@@ -127,6 +131,8 @@ void observer::ask_node(const query& asked, const viewer& asking, const respond&
   if (asked.text("endpoint") == "historyz" && !target->has_insight())
     return user({.body = render_observed_history(*target, history_seconds(asked), read_clocks())});
   const node_request request = request_for_endpoint(*target, asked);
+  std::optional<streams::selection> listing;
+  if (is_listed_by_jsz(*target, asked)) listing.emplace(asked);
   if (target->is_gone()) return user(refusal(502, target->name + " is not connected"));
   if (open_.size() == node_requests_max)
     return user(refusal(503, "too many requests wait for other nodes"));
@@ -134,7 +140,7 @@ void observer::ask_node(const query& asked, const viewer& asking, const respond&
   const bool is_self = target->id == roster_.own_id();
   if (!is_self && !around_.publish(request.subject, request.body, inbox_ + std::to_string(number)))
     return user(refusal(503, "this server cannot send requests in the system account now"));
-  open_[number] = {target->id, clock::now() + node_timeout, user};
+  open_[number] = {target->id, clock::now() + node_timeout, user, std::move(listing)};
   if (is_self)
     ask_self(request, [this, number](const page& made) { on_node_answer(number, made.body); });
 }
@@ -143,9 +149,24 @@ void observer::on_node_answer(std::uint64_t number, std::string_view json) {
   const auto found = open_.find(number);
   if (found == open_.end()) return;
   std::optional<opened_answer> opened = open_answer(json);
-  if (!opened || opened->server_id != found->second.node_id) return;
-  open_.extract(found).mapped().user(opened->error.empty() ? page{.body = std::move(opened->data)}
-                                                           : refusal(400, opened->error));
+  const node* const asked = roster_.find(found->second.node_id);
+  if (!opened || asked == nullptr ||
+      (opened->server_id != asked->id && opened->server_id != asked->engine_id))
+    return;
+  const open_request open = std::move(open_.extract(found).mapped());
+  if (!opened->error.empty()) return open.user(refusal(400, opened->error));
+  open.user({.body = open.listing ? list_streams(open, json) : std::move(opened->data)});
+}
+
+std::string observer::list_streams(const open_request& open, std::string_view jsz) {
+  const std::int64_t now_ns = read_clocks().wall_ns;
+  streams::sample unkept;
+  const bool is_kept = samples_.contains(open.node_id) || samples_.size() < samples_max;
+  streams::sample& latest = is_kept ? samples_[open.node_id] : unkept;
+  // Many readers must not fill the history with the last few seconds.
+  if (const std::int64_t now_ms = now_ns / 1'000'000; now_ms / 1000 != latest.time_ms / 1000)
+    latest = streams::read_sample(jsz, latest, now_ms);
+  return streams::render_streamz(latest, *open.listing, open.node_id, now_ns, false);
 }
 
 }  // namespace wirebird::control::tier

@@ -3,6 +3,7 @@
 #include "control/common/broker_client.hh"
 #include "control/common/query.hh"
 #include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/streams/streamz.hh"
 #include "control/daemon/system/message_context.hh"
 #include "control/daemon/system/system_access.hh"
 #include "control/daemon/tier/node_request.hh"
@@ -14,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -50,6 +52,8 @@ class observer {
   static constexpr auto round_wait = std::chrono::milliseconds(200);
   static constexpr auto node_timeout = std::chrono::seconds(3);
   static constexpr std::size_t node_requests_max = 128;
+  /// The streams of further servers without /streamz have no history.
+  static constexpr std::size_t samples_max = 16;
 
  private:
   using clock = std::chrono::steady_clock;
@@ -57,6 +61,7 @@ class observer {
     std::string node_id;
     clock::time_point deadline;
     respond user;
+    std::optional<streams::selection> listing;  ///< see is_listed_by_jsz()
   };
 
   void begin_round();
@@ -68,6 +73,7 @@ class observer {
   void on_node_answer(std::uint64_t number, std::string_view json);
   /// A server gets no message of its own, so its answer is rendered directly.
   void ask_self(const node_request&, respond);
+  [[nodiscard]] std::string list_streams(const open_request&, std::string_view jsz);
   void tick();
 
   surroundings around_;
@@ -81,7 +87,8 @@ class observer {
   std::size_t awaited_ = 0;                     ///< by the current round; 0: none is running
   std::vector<std::function<void()>> waiting_;  ///< for the end of the round
   std::map<std::uint64_t, open_request> open_;
-  std::uint64_t last_number_;  ///< of a request to one node
+  std::map<std::string, streams::sample> samples_;  ///< of servers without /streamz, by id
+  std::uint64_t last_number_;                       ///< of a request to one node
 };
 
 }  // namespace wirebird::control::tier

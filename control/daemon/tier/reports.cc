@@ -1,6 +1,7 @@
 #include "control/daemon/tier/reports.hh"
 
 #include "control/common/networks.hh"
+#include "control/daemon/monitor/peer_json.hh"
 #include "protocol/plane/traffic_layout.hh"
 
 #include <algorithm>
@@ -12,7 +13,6 @@
 #include <tuple>
 #include <utility>
 
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
 namespace wirebird::control::tier {
@@ -20,34 +20,11 @@ namespace wirebird::control::tier {
 namespace {
 
 namespace json = boost::json;
+using namespace peer_json;
 
-/// Longer texts of a peer are cut, and longer documents left out, which bounds the roster's memory.
-constexpr std::size_t name_bytes_max = 256;
+/// Longer documents are left out, which bounds the roster's memory.
 constexpr std::size_t member_bytes_max = 128 * 1024;
 constexpr std::size_t counted_links_max = 256;
-
-// A member that is missing or has another type reads as empty.
-const json::value& member(const json::value& of, std::string_view key) {
-  static const json::value missing;
-  const json::value* const found = of.is_object() ? of.get_object().if_contains(key) : nullptr;
-  return found != nullptr ? *found : missing;
-}
-const json::array& elements(const json::value& of) {
-  static const json::array none;
-  return of.is_array() ? of.get_array() : none;
-}
-std::string text(const json::value& of) {
-  return of.is_string() ? std::string(of.get_string().subview(0, name_bytes_max)) : "";
-}
-std::uint64_t number(const json::value& of) {
-  boost::system::error_code ignored;
-  return of.to_number<std::uint64_t>(ignored);
-}
-
-json::value parsed(std::string_view document) {
-  boost::system::error_code ignored;
-  return json::parse(document, ignored);
-}
 
 void keep(node& in, const std::string& key, const json::value& value) {
   std::string document = json::serialize(value);
@@ -123,8 +100,11 @@ void read_varz(node& of, const json::value& varz) {
   const std::string host = text(member(varz, "http_host"));
   of.access.is_known = true;
   of.access.is_public = has_port && !is_loopback(host.empty() ? text(member(varz, "host")) : host);
+  of.engine_id = text(member(member(member(varz, "wirebird"), "engine"), "server_id"));
   if (!is_wirebird) of.access.allowed.emplace();
-  keep(of, "jetstream", member(member(varz, "jetstream"), "config").is_object());
+  keep(of, "jetstream",
+       member(member(varz, "jetstream"), "config").is_object() ||
+           member(member(varz, "wirebird"), "engine").is_object());
 }
 
 void read_nodez(node& of, json::value nodez) {
@@ -133,6 +113,7 @@ void read_nodez(node& of, json::value nodez) {
   for (const json::value& each : elements(member(nodez, "monitor_allow")))
     of.access.allowed->push_back(text(each));
   nodez.get_object().erase("monitor_allow");
+  of.serves_streamz = member(nodez, "engine").is_object();
   keep(of, "status", nodez);
 }
 

@@ -55,6 +55,7 @@ struct page_plan {
 [[nodiscard]] page_plan plan_eventz(const query&);
 [[nodiscard]] page_plan plan_trafficz(const query&);
 [[nodiscard]] page_plan plan_historyz(const query&);
+[[nodiscard]] page_plan plan_streamz(const query&);
 [[nodiscard]] page_plan plan_root(const query&);
 /// returns: the script or style sheet of the dashboard at this path, or nothing.
 [[nodiscard]] std::optional<page> dashboard_file(std::string_view path);

@@ -42,6 +42,7 @@ constexpr endpoint endpoints[] = {
     {"/eventz", "", counting::never, plan_eventz, true},
     {"/trafficz", "", counting::never, plan_trafficz, true},
     {"/historyz", "", counting::never, plan_historyz, true},
+    {"/streamz", "", counting::never, plan_streamz, true},
 };
 
 page plain_error(unsigned status, std::string text, bool no_sniff = false) {

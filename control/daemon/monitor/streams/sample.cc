@@ -1,0 +1,278 @@
+#include "control/daemon/monitor/streams/sample.hh"
+
+#include "control/daemon/monitor/peer_json.hh"
+#include "protocol/json_writer.hh"
+
+#include <algorithm>
+#include <initializer_list>
+#include <map>
+#include <span>
+#include <tuple>
+#include <utility>
+
+namespace wirebird::control::streams {
+
+namespace {
+
+using namespace peer_json;
+using boost::json::value;
+using protocol::json_object_writer;
+
+constexpr std::int64_t minute_ms = 60'000;
+constexpr std::int64_t history_ms = 60 * minute_ms;
+/// Of older points, one a minute stays.
+constexpr std::size_t recent_points = 30;
+/// A Raft leader hears from each follower once a second.
+constexpr std::uint64_t replica_silence_max_ns = 5'000'000'000;
+constexpr std::uint64_t backlog_min = 1000;
+constexpr std::int64_t backlog_ms_min = 10'000;
+/// Of subjects, replicas and sources.
+constexpr std::size_t listed_max = 8;
+
+std::span<const value> first_elements(const value& list) {
+  return {elements(list).data(), std::min(elements(list).size(), listed_max)};
+}
+
+/// Copies texts, lists of texts and positive numbers.
+void copy_members(json_object_writer& out, const value& from,
+                  std::initializer_list<std::string_view> keys) {
+  for (const std::string_view key : keys) {
+    const value& content = member(from, key);
+    std::vector<std::string> texts;
+    for (const value& each : first_elements(content)) texts.push_back(text(each));
+    if (texts.size() < elements(content).size()) texts.emplace_back("…");
+    out.add_if_set(key, texts);
+    out.add_unless_empty(key, text(content));
+    out.add_unless_zero(key, number(content));
+  }
+}
+
+bool is_reachable(const value& replica) {
+  const std::uint64_t silence_ns = number(member(replica, "active"));  // 0: never heard
+  return !is_true(member(replica, "offline")) && silence_ns < replica_silence_max_ns &&
+         (silence_ns > 0 || is_true(member(replica, "current")));
+}
+
+/// A leader keeps its role for up to 20 s after it has lost its followers.
+condition condition_of_group(const value& group, const std::string& own_name) {
+  const std::string leader = text(member(group, "leader"));
+  if (leader.empty()) return condition::no_quorum;
+  if (leader != own_name) return condition::ok;
+  const boost::json::array& followers = elements(member(group, "replicas"));
+  const auto reachable = std::ranges::count_if(followers, is_reachable);
+  if (2 * (reachable + 1) <= std::ssize(followers) + 1) return condition::no_quorum;
+  return reachable < std::ssize(followers) ? condition::degraded : condition::ok;
+}
+
+/// The backlog has been large for a while, and has not shrunk in up to a minute.
+bool is_behind(const std::vector<point>& history) {
+  const point& now = history.back();
+  const point* first = &now;
+  for (auto each = history.rbegin(); each != history.rend() && each->values[0] >= backlog_min;
+       ++each) {
+    first = &*each;
+    if (now.time_ms - first->time_ms >= minute_ms) break;
+  }
+  return now.time_ms - first->time_ms >= backlog_ms_min && now.values[0] >= first->values[0];
+}
+
+double share_of(const value& used, const value& limit) {
+  return number(limit) == 0
+             ? 0
+             : static_cast<double>(number(used)) / static_cast<double>(number(limit));
+}
+
+/// returns: the limit that would refuse another message of average size, or an empty text.
+std::string_view reached_limit(const value& server, const value& account, const value& stream) {
+  const value& config = member(stream, "config");
+  const value& state = member(stream, "state");
+  const std::uint64_t average = number(member(state, "bytes")) /
+                                std::max<std::uint64_t>(number(member(state, "messages")), 1);
+  const auto exceeds = [](const value& used, std::uint64_t added, const value& limit) {
+    return number(limit) > 0 && number(used) + added > number(limit);
+  };
+  // With `discard: old`, a stream at its own limit makes room for each new message.
+  const bool refuses = text(member(config, "discard")) == "new";
+  if (exceeds(member(state, "messages"), 1, member(config, "max_msgs")))
+    return refuses ? "max_msgs" : "";
+  if (exceeds(member(state, "bytes"), average, member(config, "max_bytes")))
+    return refuses ? "max_bytes" : "";
+  const std::string kind = text(member(config, "storage")) == "memory" ? "memory" : "storage";
+  // Of an account, JSZ reports the limit under this name.
+  if (exceeds(member(account, kind), average, member(account, "reserved_" + kind)))
+    return "account";
+  return exceeds(member(server, kind), average, member(member(server, "config"), "max_" + kind))
+             ? "server"
+             : "";
+}
+
+void add_sources(json_object_writer& out, const value& stream) {
+  const value& mirror = member(stream, "mirror");
+  out.begin_array("sources");
+  for (const value& each : mirror.is_object() ? std::span<const value>(&mirror, 1)
+                                              : first_elements(member(stream, "sources"))) {
+    out.begin_object();
+    out.add("name", text(member(each, "name")));
+    out.add("lag", number(member(each, "lag")));
+    out.add_unless_empty("error", text(member(member(each, "error"), "description")));
+    out.end_object();
+  }
+  out.end_array();
+}
+
+class asset_reader {
+ public:
+  asset_reader(sample& into, const sample& previous) : into_(into) {
+    for (const auto* list : {&previous.streams, &previous.consumers})
+      for (const asset& each : *list) earlier_.emplace(key_of(each), &each);
+  }
+
+  void read_stream(const value& server, const value& account, const value& stream) {
+    if (is_full()) return;
+    const value& config = member(stream, "config");
+    const value& state = member(stream, "state");
+    asset made;
+    made.account = text(member(account, "id"));
+    made.stream = text(member(stream, "name"));
+    made.created = text(member(stream, "created"));
+    json_object_writer out;
+    const std::uint64_t lag = read_group(out, made, member(stream, "cluster"));
+    continue_history(made, {number(member(state, "messages")), number(member(state, "bytes")),
+                            number(member(state, "last_seq")), lag});
+    made.limit_ratio = std::max(share_of(member(state, "messages"), member(config, "max_msgs")),
+                                share_of(member(state, "bytes"), member(config, "max_bytes")));
+    const std::string_view limit = reached_limit(server, account, stream);
+    if (!limit.empty()) made.state = std::min(made.state, condition::full);
+    out.add_unless_empty("reached_limit", limit);
+    out.add("limit_ratio", made.limit_ratio);
+    copy_members(out, config,
+                 {"subjects", "storage", "retention", "discard", "num_replicas", "max_msgs",
+                  "max_bytes", "max_age", "max_msgs_per_subject", "max_msg_size", "max_consumers"});
+    copy_members(out, state, {"first_seq", "last_ts", "num_subjects", "consumer_count"});
+    add_sources(out, stream);
+    made.details = std::move(out).finish();
+    into_.streams.push_back(std::move(made));
+    for (const value& each : elements(member(stream, "consumer_detail")))
+      if (!is_full()) read_consumer(into_.streams.back(), each);
+  }
+
+ private:
+  using asset_key = std::array<std::string_view, 4>;
+  static asset_key key_of(const asset& one) {
+    return {one.account, one.stream, one.consumer, one.created};
+  }
+
+  [[nodiscard]] bool is_full() const noexcept {
+    return into_.streams.size() + into_.consumers.size() >= assets_max;
+  }
+
+  void read_consumer(const asset& stream, const value& consumer) {
+    const value& config = member(consumer, "config");
+    asset made;
+    made.account = stream.account;
+    made.stream = stream.stream;
+    made.consumer = text(member(consumer, "name"));
+    made.created = text(member(consumer, "created"));
+    made.is_durable = member(config, "durable_name").is_string();
+    json_object_writer out;
+    read_group(out, made, member(consumer, "cluster"));
+    continue_history(
+        made, {number(member(consumer, "num_pending")), number(member(consumer, "num_ack_pending")),
+               number(member(consumer, "num_redelivered")),
+               number(member(member(consumer, "delivered"), "consumer_seq"))});
+    if (is_true(member(consumer, "paused")))
+      made.state = std::min(made.state, condition::paused);
+    else if (made.is_leader && is_behind(made.history))
+      made.state = std::min(made.state, condition::behind);
+    out.add("durable", made.is_durable);
+    out.add("ack_floor", number(member(member(consumer, "ack_floor"), "stream_seq")));
+    copy_members(out, config,
+                 {"filter_subject", "filter_subjects", "deliver_subject", "ack_policy", "ack_wait",
+                  "max_deliver", "max_ack_pending"});
+    copy_members(out, consumer, {"num_waiting"});
+    copy_members(out, member(consumer, "delivered"), {"last_active"});
+    made.details = std::move(out).finish();
+    into_.consumers.push_back(std::move(made));
+  }
+
+  /// returns: the largest lag of a replica.
+  std::uint64_t read_group(json_object_writer& out, asset& of, const value& group) const {
+    const bool is_alone = !into_.is_clustered || !group.is_object();
+    const std::string leader = is_alone ? into_.server_name : text(member(group, "leader"));
+    of.is_leader = leader == into_.server_name;
+    if (!is_alone) of.state = condition_of_group(group, into_.server_name);
+    out.add_unless_empty("leader", leader);
+    std::uint64_t lag = 0;
+    out.begin_array("replicas");
+    for (const value& each : first_elements(member(group, "replicas"))) {
+      out.begin_object();
+      out.add("name", text(member(each, "name")));
+      if (of.is_leader) {
+        lag = std::max(lag, number(member(each, "lag")));
+        out.add("reachable", is_reachable(each));
+        out.add("lag", number(member(each, "lag")));
+        copy_members(out, each, {"active"});
+      }
+      out.end_object();
+    }
+    out.end_array();
+    return lag;
+  }
+
+  void continue_history(asset& of, const decltype(point::values)& values) const {
+    const auto found = earlier_.find(key_of(of));
+    // A follower does not know the backlog of a consumer.
+    if (found != earlier_.end() && (of.consumer.empty() || found->second->is_leader)) {
+      const std::vector<point>& points = found->second->history;
+      of.history.reserve(points.size() + 1);
+      for (std::size_t i = 0; i < points.size(); ++i) {
+        const std::int64_t age = into_.time_ms - points[i].time_ms;
+        const bool is_wanted = i + recent_points >= points.size() || of.history.empty() ||
+                               points[i].time_ms - of.history.back().time_ms >= minute_ms;
+        if (is_wanted && age > 0 && age <= history_ms) of.history.push_back(points[i]);
+      }
+    }
+    of.history.push_back({into_.time_ms, values});
+  }
+
+  sample& into_;
+  std::map<asset_key, const asset*> earlier_;
+};
+
+}  // namespace
+
+std::string listing_options(bool with_consumers) {
+  json_object_writer options;
+  for (const char* key : {"accounts", "streams", "config"}) options.add(key, true);
+  options.add("consumer", with_consumers);
+  options.add("limit", assets_max);
+  return std::move(options).finish();
+}
+
+sample read_sample(std::string_view response, const sample& previous, std::int64_t now_ms) {
+  const value whole = parsed(response);
+  const value& data = member(whole, "data");
+  const value& meta = member(data, "meta_cluster");
+  sample made;
+  made.time_ms = now_ms;
+  made.server_name = text(member(member(whole, "server"), "name"));
+  made.domain = text(member(member(whole, "server"), "domain"));
+  made.is_clustered = meta.is_object();
+  made.has_meta_quorum =
+      !made.is_clustered || condition_of_group(meta, made.server_name) != condition::no_quorum;
+  made.meta_leader = text(member(meta, "leader"));
+  made.stream_count = number(member(data, "streams"));
+  made.consumer_count = number(member(data, "consumers"));
+  asset_reader reader(made, previous);
+  for (const value& account : elements(member(data, "account_details")))
+    for (const value& stream : elements(member(account, "stream_detail")))
+      reader.read_stream(data, account, stream);
+  for (auto* list : {&made.streams, &made.consumers})
+    std::sort(list->begin(), list->end(), [](const asset& left, const asset& right) {
+      return std::tie(left.state, left.account, left.stream, left.consumer) <
+             std::tie(right.state, right.account, right.stream, right.consumer);
+    });
+  return made;
+}
+
+}  // namespace wirebird::control::streams

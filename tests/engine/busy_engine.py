@@ -1,0 +1,12 @@
+"""Runs the program of its arguments, and keeps a fifth of a core busy until it is killed."""
+
+import subprocess
+import sys
+import time
+
+child = subprocess.Popen(['setpriv', '--pdeathsig', 'KILL', *sys.argv[1:]], close_fds=False)
+while child.poll() is None:
+    until = time.process_time() + 0.01
+    while time.process_time() < until:
+        pass
+    time.sleep(0.04)
