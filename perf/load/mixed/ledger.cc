@@ -30,11 +30,19 @@ mixed_ledger::mixed_ledger(mixed_traffic traffic, std::size_t publishers, std::u
   const std::uint64_t end = std::min(limit, from.oldest + window_);
   char* at = output_.data();
   const char* const full = at + mixed_traffic::write_bytes;
-  for (; from.next < end && at < full; ++from.next, ++published_) {
-    const auto what = traffic_.describe(stamp::encode(publisher, from.next));
-    at = traffic_.write_publish(at, what);
-    from.missing[from.next & ring_mask_] = what.subject->deliveries;
-    due_ += static_cast<std::uint64_t>(std::popcount(what.subject->deliveries));
+  std::array<mixed_traffic::description, 16> ahead{};
+  while (from.next < end && at < full) {
+    // Each write waits for the length of the one before it; these computations need not.
+    for (std::size_t i = 0; i < ahead.size(); ++i) {
+      ahead[i] = traffic_.describe(stamp::encode(publisher, from.next + i));
+      __builtin_prefetch(ahead[i].subject);
+    }
+    for (std::size_t i = 0; i < ahead.size() && from.next < end && at < full; ++i, ++published_) {
+      const mixed_traffic::description what = ahead[i];
+      from.missing[from.next++ & ring_mask_] = what.subject->deliveries;
+      due_ += static_cast<std::uint64_t>(std::popcount(what.subject->deliveries));
+      at = traffic_.write_publish(at, what);
+    }
   }
   return {output_.data(), at};
 }
@@ -42,25 +50,28 @@ mixed_ledger::mixed_ledger(mixed_traffic traffic, std::size_t publishers, std::u
 [[gnu::flatten]] bool mixed_ledger::check(std::size_t subscriber, std::string_view& bytes) {
   constexpr std::string_view headers = mixed_traffic::headers;
   constexpr std::size_t stamp_bytes = sizeof(std::uint64_t);
-  std::array<char, mixed_traffic::frame_bytes_max> line{};
+  std::array<char, mixed_traffic::frame_bytes_max> padded{};
   while (bytes.size() > 1) {
     const bool has_headers = bytes[0] == 'H';
     if (bytes[has_headers] != 'M') break;
     const std::size_t line_bytes = bytes.find('\n') + 1;
     const std::size_t payload = line_bytes + headers.size() * has_headers;
-    if (line_bytes == 0 || bytes.size() < payload + stamp_bytes) return bytes.size() < line.size();
+    if (line_bytes == 0 || bytes.size() < payload + stamp_bytes)
+      return bytes.size() < padded.size();
 
     const auto what = traffic_.describe(stamp::read<std::uint64_t>(&bytes[payload]));
-    const std::string_view expected(line.data(),
-                                    traffic_.write_delivery_line(line.data(), what, subscriber));
+    const bool is_near_end = bytes.size() < padded.size();
+    if (is_near_end) bytes.copy(padded.data(), padded.size());
+    if (!traffic_.is_delivery_line(is_near_end ? padded.data() : bytes.data(), what, subscriber))
+      return false;
     const std::size_t end = payload + what.payload_bytes;
-    if (bytes.size() < end + 2) return bytes.starts_with(expected);
+    if (bytes.size() < end + 2) break;
     // An index selects what is compared, because a branch would often be mispredicted.
     const std::array<const char*, 2> headers_at{headers.data(), &bytes[line_bytes]};
     const bool is_intact =
         std::memcmp(&bytes[payload + stamp_bytes], what.body, end - payload - stamp_bytes) == 0 &&
         std::memcmp(headers_at[has_headers], headers.data(), headers.size()) == 0 &&
-        std::memcmp(&bytes[end], "\r\n", 2) == 0 && bytes.starts_with(expected) &&
+        std::memcmp(&bytes[end], "\r\n", 2) == 0 &&
         (what.subject->receivers >> subscriber & 1) != 0;
     if (!is_intact || !record(subscriber, what.stamp)) return false;
     bytes.remove_prefix(end + 2);

@@ -43,19 +43,14 @@ std::string random_letters(std::uint64_t seed, std::size_t count) {
   return text;
 }
 
-char* write_text(char* at, std::string_view text) {
-  std::memcpy(at, text.data(), text.size());
-  return at + text.size();
-}
-
-/// Writes eight letters that a publisher repeats only after 2^32 messages.
-char* write_token(char* at, std::uint64_t stamp_word) {
+/// Adds eight letters that a publisher repeats only after 2^32 messages.
+template <typename Text>
+void add_token(Text& text, std::uint64_t stamp_word) {
   const std::uint64_t number =
       (stamp_word + stamp::publisher_of(stamp_word) * 0x9e3779b9) & 0xffffffff;
   const std::uint64_t token =
       ((number | number << 28) & 0x0f0f0f0f00000000) + (number & 0x0f0f0f0f) + 0x6161616161616161;
-  std::memcpy(at, &token, sizeof token);
-  return at + sizeof token;
+  text.add(std::string_view(reinterpret_cast<const char*>(&token), sizeof token));
 }
 
 }  // namespace
@@ -66,6 +61,7 @@ mixed_traffic::mixed_traffic(traffic_kind kind, std::string_view prefix)
       letters_(random_letters(1, body_offsets + payload_bytes_max)) {
   for (std::size_t i = 0; i < numbers_.size(); ++i)
     numbers_[i] = padded_text<8>(std::string(" ").append(std::to_string(i)));
+  header_sizes_[1] = numbers_[headers.size()];
   for (std::uint16_t sid = 0; subscriber_entry & each : subscribers_) each.last_sid = sid++;
   add_inboxes(prefix);
   if (kind == traffic_kind::ticks) add_ticks(std::string(prefix));
@@ -138,35 +134,47 @@ mixed_traffic::description mixed_traffic::describe(std::uint64_t stamp_word) con
           payload_bytes_min + ((bits >> 32 & 0xffff) * sizes >> 16), (bits >> 48) < 0x10000 / 5};
 }
 
-// Headers come at random, so these functions write their parts without a branch.
-inline char* mixed_traffic::write_subject(char* at, std::string_view verb,
-                                          const description& what) const {
-  *at = 'H';
-  at = what.subject->suffix.write(prefix_.write(write_text(at + what.has_headers, verb)));
-  return kind_ == traffic_kind::replies ? write_token(at, what.stamp) : at;
+template <typename Text>
+void mixed_traffic::add_subject(Text& text, const description& what) const {
+  text.add(prefix_);
+  text.add(what.subject->suffix);
+  if (kind_ == traffic_kind::replies) add_token(text, what.stamp);
 }
 
-inline char* mixed_traffic::write_reply_and_sizes(char* at, const description& what) const {
-  if (kind_ == traffic_kind::jobs)
-    at = write_token(inboxes_[stamp::publisher_of(what.stamp) % subscribers].write(at), what.stamp);
-  at += (numbers_[headers.size()].write(at) - at) * what.has_headers;
-  at = numbers_[what.payload_bytes + headers.size() * what.has_headers].write(at);
-  return write_text(at, "\r\n");
+template <typename Text>
+void mixed_traffic::add_reply_and_sizes(Text& text, const description& what) const {
+  if (kind_ == traffic_kind::jobs) {
+    text.add(inboxes_[stamp::publisher_of(what.stamp) % subscribers]);
+    add_token(text, what.stamp);
+  }
+  text.add(header_sizes_[what.has_headers]);
+  text.add(numbers_[what.payload_bytes + headers.size() * what.has_headers]);
+  text.add("\r\n");
 }
 
 char* mixed_traffic::write_publish(char* at, const description& what) const {
-  at = write_reply_and_sizes(write_subject(at, "PUB ", what), what);
-  at += (write_text(at, headers) - at) * what.has_headers;
-  std::memcpy(at, &what.stamp, sizeof what.stamp);
-  std::memcpy(at + sizeof what.stamp, what.body, payload_bytes_max);
-  return write_text(at + what.payload_bytes, "\r\n");
+  text_writer text{at};
+  text.add(publish_verbs_[what.has_headers]);
+  add_subject(text, what);
+  add_reply_and_sizes(text, what);
+  char* const payload = text.at + headers.size() * what.has_headers;
+  text.add(headers);
+  std::memcpy(payload, &what.stamp, sizeof what.stamp);
+  std::memcpy(payload + sizeof what.stamp, what.body, payload_bytes_max);
+  text.at = payload + what.payload_bytes;
+  text.add("\r\n");
+  return text.at;
 }
 
-char* mixed_traffic::write_delivery_line(char* at, const description& what,
-                                         std::size_t subscriber) const {
+bool mixed_traffic::is_delivery_line(const char* at, const description& what,
+                                     std::size_t subscriber) const {
   const subscriber_entry& entry = subscribers_[subscriber];
-  const std::size_t sid = entry.delivery == by_literal ? what.subject->literal_sid : entry.last_sid;
-  return write_reply_and_sizes(numbers_[sid].write(write_subject(at, "MSG ", what)), what);
+  text_comparer text{at};
+  text.add(delivery_verbs_[what.has_headers]);
+  add_subject(text, what);
+  text.add(numbers_[entry.delivery == by_literal ? what.subject->literal_sid : entry.last_sid]);
+  add_reply_and_sizes(text, what);
+  return text.difference == 0;
 }
 
 }  // namespace wirebird::load

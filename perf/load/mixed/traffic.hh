@@ -2,10 +2,11 @@
 // is a function of its stamp, so a subscriber can check every byte without a copy of it.
 #pragma once
 
+#include "perf/load/mixed/padded_text.hh"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,24 +17,6 @@ enum class traffic_kind : std::uint8_t {
   ticks,    ///< 5,000 subjects, a few of them hot; wildcards and literals; 2.3 deliveries a message
   jobs,     ///< the same subjects, eight queue groups of four, and a new reply subject each time
   replies,  ///< a new subject below one of 32 inboxes each time
-};
-
-/// Short text that is copied with a move of fixed width.
-template <std::size_t Width>
-class padded_text {
- public:
-  padded_text() = default;
-  explicit padded_text(std::string_view text) {
-    bytes_.back() = static_cast<char>(text.copy(bytes_.data(), Width - 1));
-  }
-  /// Overwrites `Width` bytes. returns: the end of the text.
-  [[nodiscard]] char* write(char* at) const {
-    std::memcpy(at, bytes_.data(), Width);
-    return at + bytes_.back();
-  }
-
- private:
-  std::array<char, Width> bytes_{};  ///< the last one is the length
 };
 
 class mixed_traffic {
@@ -81,9 +64,10 @@ class mixed_traffic {
   [[nodiscard]] description describe(std::uint64_t stamp_word) const;
   /// Writes the PUB or HPUB. returns: its end. requires: room for frame_bytes_max.
   [[nodiscard]] char* write_publish(char* at, const description&) const;
-  /// The same for the control line that a subscriber must get.
-  [[nodiscard]] char* write_delivery_line(char* at, const description&,
-                                          std::size_t subscriber) const;
+  /// returns: whether `at` begins with the control line that the subscriber must get.
+  /// requires: frame_bytes_max may be read.
+  [[nodiscard]] bool is_delivery_line(const char* at, const description&,
+                                      std::size_t subscriber) const;
 
  private:
   struct subscriber_entry {
@@ -96,9 +80,16 @@ class mixed_traffic {
   void add_ticks(const std::string& prefix);
   void add_jobs(const std::string& prefix);
   void add_inboxes(std::string_view prefix);
-  [[nodiscard]] char* write_subject(char* at, std::string_view verb, const description&) const;
-  [[nodiscard]] char* write_reply_and_sizes(char* at, const description&) const;
+  template <typename Text>
+  void add_subject(Text&, const description&) const;
+  template <typename Text>
+  void add_reply_and_sizes(Text&, const description&) const;
 
+  // Headers come at random, so an index instead of a branch selects one text of each pair.
+  using text_pair = std::array<padded_text<8>, 2>;
+  text_pair publish_verbs_{padded_text<8>("PUB "), padded_text<8>("HPUB ")};
+  text_pair delivery_verbs_{padded_text<8>("MSG "), padded_text<8>("HMSG ")};
+  text_pair header_sizes_;
   traffic_kind kind_;
   padded_text<prefix_bytes_max + 1> prefix_;
   std::vector<subject_entry> subjects_;

@@ -101,6 +101,21 @@ void sweep::check(std::size_t client, std::string_view& input) {
   }
 }
 
+// If a NIC drops or spoils every packet of some shape, TCP may hide that with a retransmission in
+// another shape. Its timeout then shows. Large messages take as long on a slow link.
+void sweep::judge_round_trip(nanoseconds took) {
+  constexpr nanoseconds delay_max = 150'000'000;
+  constexpr std::size_t late_max = 32, judged_bytes_max = 32 * 1024;
+  const std::size_t message = published_ - 1;
+  fastest_ = std::min(fastest_, took);
+  const bool is_late = took > 3 * fastest_ + delay_max && sizes_[message] <= judged_bytes_max;
+  late_in_a_row_ = is_late ? late_in_a_row_ + 1 : 0;
+  if (late_in_a_row_ < late_max) return;
+  clients_.fail(0, "every payload from " + std::to_string(sizes_[published_ - late_max]) + " to " +
+                       std::to_string(sizes_[message]) +
+                       " bytes was over 150 ms late, as after the loss of its packets");
+}
+
 void sweep::fail_for_silence() {
   const auto slowest = std::ranges::min_element(receivers_, {}, &receiver::message);
   clients_.fail(static_cast<std::size_t>(slowest - receivers_.begin()),
@@ -109,10 +124,15 @@ void sweep::fail_for_silence() {
 
 bool sweep::run() {
   nanoseconds moved_at = now_ns();
+  nanoseconds sent_at = moved_at;
   while (delivered_ < sizes_.size() * shape_.fan_out && !clients_.has_failed()) {
     const std::uint64_t before = checked_bytes_;
     publish();
     clients_.poll(true);
+    if (shape_.window_bytes == 0 && bytes_under_way_ == 0) {
+      judge_round_trip(now_ns() - sent_at);
+      sent_at = now_ns();
+    }
     if (checked_bytes_ != before)
       moved_at = now_ns();
     else if (now_ns() - moved_at > settings_.drain)

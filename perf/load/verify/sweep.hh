@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <span>
 #include <string>
 #include <string_view>
@@ -47,6 +48,8 @@ class sweep {
   [[nodiscard]] std::string position_of(const receiver&) const;
   void publish();
   void check(std::size_t client, std::string_view& input);
+  /// For a message that has travelled alone.
+  void judge_round_trip(nanoseconds);
   void fail_for_silence();
 
   const options& settings_;
@@ -59,6 +62,8 @@ class sweep {
   std::size_t bytes_under_way_ = 0;  ///< of payloads, and one for each delivery
   std::uint64_t delivered_ = 0;
   std::uint64_t checked_bytes_ = 0;
+  nanoseconds fastest_ = std::numeric_limits<nanoseconds>::max();
+  std::size_t late_in_a_row_ = 0;
 };
 
 }  // namespace wirebird::load

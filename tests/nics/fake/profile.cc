@@ -169,6 +169,20 @@ profile gve() {
   return p;
 }
 
+/// The server takes this for the DQO format and uses TSO, whose TCP checksums are then wrong.
+profile gve_with_wrong_checksums() {
+  profile p = gve();
+  p.send_offloads |= RTE_ETH_TX_OFFLOAD_IPV4_CKSUM;
+  return p;
+}
+
+/// With right checksums, the stale bytes of the FIFO reach the clients.
+profile gve_with_tso() {
+  profile p = gve_with_wrong_checksums();
+  p.tcp_seed = seed::ignored;
+  return p;
+}
+
 /// The DQO descriptor format of DPDK 24.11.4, on a network with jumbo frames.
 profile gve_dqo() {
   profile p = gve();
@@ -220,7 +234,9 @@ profile profile_named(std::string_view name) {
   for (const auto& [known, make] :
        {row{"ixgbe", ixgbe}, row{"i40e", i40e}, row{"ice", ice}, row{"iavf", iavf},
         row{"mlx5", mlx5}, row{"bnxt", bnxt}, row{"ena", ena}, row{"ena_with_tso", ena_with_tso},
-        row{"gve", gve}, row{"gve_dqo", gve_dqo}, row{"netvsc", netvsc}, row{"vmxnet3", vmxnet3}})
+        row{"gve", gve}, row{"gve_with_tso", gve_with_tso},
+        row{"gve_with_wrong_checksums", gve_with_wrong_checksums}, row{"gve_dqo", gve_dqo},
+        row{"netvsc", netvsc}, row{"vmxnet3", vmxnet3}})
     if (known == name) return make();
   static_cast<void>(std::fputs("fake NIC: FAKE_NIC_PROFILE names no profile\n", stderr));
   std::abort();
