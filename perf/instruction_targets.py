@@ -12,6 +12,9 @@ MIXED = {
     'replies, route': 2000,
     'ticks, 1 worker, pedantic': 600,
     'ticks, 1 worker, account and four publish rules': 650,
+    # Half the gain of ticks, from the 2,114 and 4,512 instructions without batches.
+    'ticks with churn, 1 worker': 1370,
+    'ticks with churn, 4 workers': 2150,
 }
 UNIFORM = {
     'to 1': 64,

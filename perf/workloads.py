@@ -51,7 +51,8 @@ MIXED = {'ticks': 'ticks', 'jobs': 'jobs', 'replies': 'replies',
          'ticks with churn': 'ticks --churn 10k'}
 IDLE = 'quiet client alone'
 BESIDE = {
-    'quiet client beside 1 publisher': '',
+    # With one subject, the generator would be slower than the server.
+    'quiet client beside 1 publisher': '--subjects 50 --in-turn',
     'quiet client beside 200 k subjects': '--subjects 200k --in-turn',
     'quiet client beside 32 publishers': '--publishers 32 --subscribers 32 --subjects 32',
 }

@@ -18,7 +18,7 @@ class published_jobs : public testing::Test {
     for (std::size_t i = 1; i <= count; ++i) frames.emplace_back(ledger.publish(0, i));
   }
   [[nodiscard]] std::size_t member_for(std::size_t job) const {
-    return static_cast<std::size_t>(frames[job][frames[job].find(".v") + 2] - '0') * 4;
+    return std::stoul(frames[job].substr(frames[job].find(".v") + 2)) * 4;
   }
   [[nodiscard]] std::string delivery_of(std::size_t job, std::size_t subscriber) const {
     std::string text = frames[job];

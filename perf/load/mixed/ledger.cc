@@ -47,34 +47,46 @@ mixed_ledger::mixed_ledger(mixed_traffic traffic, std::size_t publishers, std::u
   return {output_.data(), at};
 }
 
+std::size_t mixed_ledger::find_messages(std::string_view bytes, std::span<arrival> found) const {
+  std::size_t count = 0;
+  while (count < found.size() && bytes.size() > 1) {
+    const bool has_headers = bytes[0] == 'H';
+    if (bytes[has_headers] != 'M') break;
+    const std::size_t line_bytes = bytes.find('\n') + 1;
+    const std::size_t payload = line_bytes + mixed_traffic::headers.size() * has_headers;
+    if (line_bytes == 0 || bytes.size() < payload + sizeof(std::uint64_t)) break;
+    const auto what = traffic_.describe(stamp::read<std::uint64_t>(&bytes[payload]));
+    __builtin_prefetch(what.subject);
+    found[count++] = {what, line_bytes, payload};
+    if (bytes.size() < payload + what.payload_bytes + 2) break;
+    bytes.remove_prefix(payload + what.payload_bytes + 2);
+  }
+  return count;
+}
+
 [[gnu::flatten]] bool mixed_ledger::check(std::size_t subscriber, std::string_view& bytes) {
   constexpr std::string_view headers = mixed_traffic::headers;
   constexpr std::size_t stamp_bytes = sizeof(std::uint64_t);
   std::array<char, mixed_traffic::frame_bytes_max> padded{};
-  while (bytes.size() > 1) {
-    const bool has_headers = bytes[0] == 'H';
-    if (bytes[has_headers] != 'M') break;
-    const std::size_t line_bytes = bytes.find('\n') + 1;
-    const std::size_t payload = line_bytes + headers.size() * has_headers;
-    if (line_bytes == 0 || bytes.size() < payload + stamp_bytes)
-      return bytes.size() < padded.size();
-
-    const auto what = traffic_.describe(stamp::read<std::uint64_t>(&bytes[payload]));
-    const bool is_near_end = bytes.size() < padded.size();
-    if (is_near_end) bytes.copy(padded.data(), padded.size());
-    if (!traffic_.is_delivery_line(is_near_end ? padded.data() : bytes.data(), what, subscriber))
-      return false;
-    const std::size_t end = payload + what.payload_bytes;
-    if (bytes.size() < end + 2) break;
-    // An index selects what is compared, because a branch would often be mispredicted.
-    const std::array<const char*, 2> headers_at{headers.data(), &bytes[line_bytes]};
-    const bool is_intact =
-        std::memcmp(&bytes[payload + stamp_bytes], what.body, end - payload - stamp_bytes) == 0 &&
-        std::memcmp(headers_at[has_headers], headers.data(), headers.size()) == 0 &&
-        std::memcmp(&bytes[end], "\r\n", 2) == 0 &&
-        (what.subject->receivers >> subscriber & 1) != 0;
-    if (!is_intact || !record(subscriber, what.stamp)) return false;
-    bytes.remove_prefix(end + 2);
+  std::array<arrival, 16> found{};
+  while (const std::size_t count = find_messages(bytes, found)) {
+    for (const auto& [what, line_bytes, payload] : std::span(found).first(count)) {
+      const bool is_near_end = bytes.size() < padded.size();
+      if (is_near_end) bytes.copy(padded.data(), padded.size());
+      if (!traffic_.is_delivery_line(is_near_end ? padded.data() : bytes.data(), what, subscriber))
+        return false;
+      const std::size_t end = payload + what.payload_bytes;
+      if (bytes.size() < end + 2) return true;
+      // An index selects what is compared, because a branch would often be mispredicted.
+      const std::array<const char*, 2> headers_at{headers.data(), &bytes[line_bytes]};
+      const bool is_intact =
+          std::memcmp(&bytes[payload + stamp_bytes], what.body, end - payload - stamp_bytes) == 0 &&
+          std::memcmp(headers_at[what.has_headers], headers.data(), headers.size()) == 0 &&
+          std::memcmp(&bytes[end], "\r\n", 2) == 0 &&
+          (what.subject->receivers >> subscriber & 1) != 0;
+      if (!is_intact || !record(subscriber, what.stamp)) return false;
+      bytes.remove_prefix(end + 2);
+    }
   }
   return true;
 }

@@ -8,6 +8,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -41,6 +42,15 @@ class mixed_ledger {
     std::array<std::uint64_t, mixed_traffic::subscribers> newest{};  ///< that each has received
   };
 
+  struct arrival {
+    mixed_traffic::description what;
+    std::size_t line_bytes;
+    std::size_t payload_offset;
+  };
+
+  /// Finds the first messages by their stamps, and prefetches their subjects. The last one may be
+  /// incomplete. returns: their number.
+  [[nodiscard]] std::size_t find_messages(std::string_view bytes, std::span<arrival> found) const;
   /// returns: false if there is no such message.
   [[nodiscard]] bool record(std::size_t subscriber, std::uint64_t stamp_word);
 

@@ -36,10 +36,7 @@ struct text_writer {
     std::memcpy(at, text.data(), Width);
     at += size;
   }
-  void add(std::string_view text) {
-    std::memcpy(at, text.data(), text.size());
-    at += text.size();
-  }
+  void add(std::string_view text) { at += text.copy(at, text.size()); }
 };
 
 /// Compares where text_writer writes, and reads as far.

@@ -32,7 +32,7 @@ class mixed_traffic {
   /// A message has up to three deliveries. A set of them has one bit for each.
   using delivery_set = std::uint8_t;
 
-  struct subject_entry {
+  struct alignas(32) subject_entry {
     padded_text<24> suffix;
     std::uint32_t receivers = 0;  ///< one bit for each subscriber that may get it
     std::uint16_t literal_sid = 0;
