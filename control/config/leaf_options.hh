@@ -4,6 +4,7 @@
 #include "control/config/tls_block.hh"
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/time.hh"
+#include "protocol/route/compression.hh"
 
 #include <chrono>
 #include <cstdint>
@@ -12,6 +13,12 @@
 #include <vector>
 
 namespace wirebird::config {
+
+/// An HTTP proxy through which a hub is dialled.
+struct http_proxy {
+  route_url address;  ///< with the login
+  duration timeout = std::chrono::seconds(5);
+};
 
 /// One hub that this server dials for one account.
 struct remote_hub {
@@ -28,10 +35,13 @@ struct remote_hub {
   std::vector<std::string> denied_imports;
   std::vector<std::string> denied_exports;
   duration first_info_timeout = std::chrono::seconds(1);
+  protocol::compression_settings compression;
+  std::optional<http_proxy> proxy;
   bool is_hub = false;  ///< the roles are swapped
   bool is_ordered = false;
   bool ignores_gossip = false;
   bool asks_for_no_masking = false;
+  bool asks_for_deflate = false;
   bool is_isolated = false;
   bool asks_for_isolation = false;
   bool is_disabled = false;
@@ -51,7 +61,8 @@ struct leaf_options {
   bool isolates = false;
   bool allows_mqtt_subjects = false;  ///< all of `$MQTT.>` passes allow lists
   duration reconnect = std::chrono::seconds(1);
-  duration write_deadline{};  ///< 0: as for clients
+  duration write_deadline{};                   ///< 0: as for clients
+  protocol::compression_settings compression;  ///< of accepted connections
   std::vector<remote_hub> remotes;
   /// For remotes without a block `tls`: it trusts the authorities of the system.
   std::optional<tls_block> usual_remote_tls;

@@ -97,6 +97,7 @@ struct cluster_options {
   duration ping_interval{};                  ///< 0: as for clients; so for the next two
   std::uint32_t ping_max = 0;
   duration write_deadline{};
+  protocol::compression_settings compression{protocol::compression_mode::not_supported};
 };
 
 /// Another cluster that this server dials.

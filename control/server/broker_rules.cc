@@ -66,6 +66,7 @@ broker::options rules_of(const config::options& options, const broker::options* 
   rules.route.login_timeout = options.cluster.auth_timeout;
   rules.route.imports = options.cluster.imports;
   rules.route.exports = options.cluster.exports;
+  rules.route.compression = options.cluster.compression;
   rules.route.timeouts = {options.cluster.ping_interval, options.cluster.ping_max,
                           options.cluster.write_deadline};
   rules.gateway_write_deadline = options.gateways.write_deadline;

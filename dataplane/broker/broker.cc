@@ -190,6 +190,7 @@ void broker::apply(const options& rules, const protocol::server_info& identity, 
   }
   if (changed.clients) state_->surplus.close(now);
   leaves_.follow_snapshot(changed.clients, now);
+  routes_.follow_compression(now);
   if (!tells && !changed.payload) return;
   ++state_->info_number;
   to_tell_ = sessions_.size();

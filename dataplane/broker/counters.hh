@@ -108,6 +108,7 @@ struct counters {
   counter leaf_slow_consumers;  ///< leaf connections closed as slow consumers
   counter leaf_stale_connections;    ///< leaf connections closed: PINGs unanswered
   counter leaf_connections_refused;  ///< leaf connections closed before they carried messages
+  counter link_compression_errors;   ///< routes and leaf connections closed: undecodable S2 frames
   counter leaf_loops;                ///< leaf connections closed: they are part of a loop
 
   counter gateway_in_msgs;            ///< messages received from gateways
@@ -214,6 +215,7 @@ struct counters {
     visit("leaf_slow_consumers", leaf_slow_consumers);
     visit("leaf_stale_connections", leaf_stale_connections);
     visit("leaf_connections_refused", leaf_connections_refused);
+    visit("link_compression_errors", link_compression_errors);
     visit("leaf_loops", leaf_loops);
     visit("gateway_in_msgs", gateway_in_msgs);
     visit("gateway_in_bytes", gateway_in_bytes);

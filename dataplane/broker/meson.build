@@ -40,8 +40,9 @@ broker_lib = static_library('broker',
   'leaf/loop_detector.cc',
   'tenants/remote_accounts.cc',
   'bridge/pull_inboxes.cc', 'flow/engine_backlog.cc', 'flow/subscriber_engine.cc',
+  'link/link_compression.cc',
   include_directories: root_include, cpp_args: packet_path_args,
-  dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep],
+  dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep, s2_dep],
   override_options: in_groups)
 broker_dep = declare_dependency(link_with: broker_lib,
-  dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep])
+  dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep, s2_dep])

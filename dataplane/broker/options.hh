@@ -4,6 +4,7 @@
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/time.hh"
 #include "protocol/limits.hh"
+#include "protocol/route/compression.hh"
 
 #include <chrono>
 #include <cstddef>
@@ -43,6 +44,7 @@ struct route_rules {
   auth::permission imports;  ///< subjects whose interest peers learn
   auth::permission exports;  ///< subjects whose messages may go to peers
   peer_timeouts timeouts{};  ///< a member that is 0: as for clients
+  protocol::compression_settings compression{protocol::compression_mode::not_supported};
 };
 
 /// What a worker knows about gateways to other clusters.

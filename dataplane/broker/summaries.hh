@@ -7,6 +7,7 @@
 #include "dataplane/broker/close_reason.hh"
 #include "dataplane/broker/link_class.hh"
 #include "dataplane/stream/connection.hh"
+#include "protocol/route/compression.hh"
 #include "protocol/slow_consumer_policy.hh"
 
 #include <cstdint>
@@ -62,6 +63,7 @@ struct session_summary {
   flow_summary flow{};
   const auth::token_login* token = nullptr;  ///< null: it has not logged in with a user token
   std::string_view jwt{};                    ///< from CONNECT
+  protocol::compression_mode compression{};
 };
 
 /// One subscription as monitoring lists it. Views are good during the call only.

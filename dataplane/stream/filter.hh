@@ -13,7 +13,7 @@ class filter : public connection, public handler {
   /// Puts itself between `below` and `above`: from now on `below` calls this filter, and this
   /// filter calls `above`.
   filter(connection& below, handler& above, arena& memory) noexcept
-      : connection(memory), below_(below) {
+      : connection(memory), below_(&below) {
     set_handler(above);
     below.set_handler(*this);
   }
@@ -26,26 +26,28 @@ class filter : public connection, public handler {
   void on_ended(end_reason reason, instant now) override { user().on_ended(reason, now); }
 
   // Towards the session.
-  [[nodiscard]] send_queue& output() noexcept override { return below_.output(); }
-  void flush(instant now) override { below_.flush(now); }
-  void pause_reading() noexcept override { below_.pause_reading(); }
-  void resume_reading() noexcept override { below_.resume_reading(); }
-  void close(instant now) override { below_.close(now); }
-  void abort(instant now) override { below_.abort(now); }
-  [[nodiscard]] const tls_facts* tls() const noexcept override { return below_.tls(); }
-  [[nodiscard]] endpoint remote() const noexcept override { return below_.remote(); }
-  [[nodiscard]] endpoint local() const noexcept override { return below_.local(); }
+  [[nodiscard]] send_queue& output() noexcept override { return below_->output(); }
+  void flush(instant now) override { below_->flush(now); }
+  void pause_reading() noexcept override { below_->pause_reading(); }
+  void resume_reading() noexcept override { below_->resume_reading(); }
+  void close(instant now) override { below_->close(now); }
+  void abort(instant now) override { below_->abort(now); }
+  [[nodiscard]] const tls_facts* tls() const noexcept override { return below_->tls(); }
+  [[nodiscard]] endpoint remote() const noexcept override { return below_->remote(); }
+  [[nodiscard]] endpoint local() const noexcept override { return below_->local(); }
   void set_user_timeout(std::chrono::seconds longest) noexcept override {
-    below_.set_user_timeout(longest);
+    below_->set_user_timeout(longest);
   }
-  [[nodiscard]] std::size_t sent_bytes() const noexcept override { return below_.sent_bytes(); }
-  [[nodiscard]] path_facts facts() const noexcept override { return below_.facts(); }
+  [[nodiscard]] std::size_t sent_bytes() const noexcept override { return below_->sent_bytes(); }
+  [[nodiscard]] path_facts facts() const noexcept override { return below_->facts(); }
+
+  [[nodiscard]] connection& below() noexcept { return *below_; }
 
  protected:
-  [[nodiscard]] connection& below() noexcept { return below_; }
+  void set_below(connection& inserted) noexcept { below_ = &inserted; }
 
  private:
-  connection& below_;
+  connection* below_;
 };
 
 }  // namespace wirebird::stream

@@ -213,6 +213,11 @@ void translating_filter::release_acknowledged() noexcept {
   marks_.shrink_if_empty_above(exact_marks_max);
 }
 
+void translating_filter::continue_on(connection& inserted) noexcept {
+  for (; !marks_.empty(); marks_.pop_front()) output().acknowledge(marks_.front().plain);
+  set_below(inserted);
+}
+
 // The end.
 
 void translating_filter::close(instant now) {

@@ -52,6 +52,10 @@ class translating_filter : public filter {
   void close(instant now) final;
   void abort(instant now) final;
 
+  /// Another filter has been put between below() and this one. Output that is encoded already
+  /// counts as acknowledged.
+  void continue_on(connection& inserted) noexcept;
+
  protected:
   /// Takes bytes from the front of `wire` and writes what they mean to `room`. Called until it
   /// returns 0, also without a session and with an empty `wire`. returns: bytes written; 0: it

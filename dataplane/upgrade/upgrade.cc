@@ -116,6 +116,22 @@ std::string_view origin_fault(const request& asked, const rules& by) {
   return "origin not allowed: not in the allowed list";
 }
 
+/// Whether a response accepts our offer as it is (RFC 7692 7.1.1.1).
+bool confirms_deflate(std::string_view extensions) {
+  bool has_no_context = false;
+  for (const auto& [name, parameters] : http::ext_list(extensions)) {
+    if (!iequals(name, "permessage-deflate")) return false;
+    for (const auto& parameter : parameters) {
+      if (iequals(parameter.first, "server_no_context_takeover"))
+        has_no_context = true;
+      else if (!iequals(parameter.first, "client_no_context_takeover") &&
+               !iequals(parameter.first, "server_max_window_bits"))
+        return false;
+    }
+  }
+  return has_no_context;
+}
+
 /// All connections of a worker share one compressor, so we decline an offer that limits its window
 /// (RFC 7692 7.1.2.1).
 bool offers_deflate(const request& asked) {
@@ -220,6 +236,10 @@ std::string request_for(const request_terms& terms) {
       "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: " + key_text(terms) +
       "\r\nSec-WebSocket-Version: 13\r\n";
   if (terms.asks_for_no_masking) text.append(no_masking_header).append(": true\r\n");
+  if (terms.asks_for_compression)
+    text +=
+        "Sec-WebSocket-Extensions: permessage-deflate; server_no_context_takeover; "
+        "client_no_context_takeover\r\n";
   return text + "\r\n";
 }
 
@@ -237,9 +257,11 @@ response_outcome read_response(std::string_view head, const request_terms& terms
       !http::token_list(said[http::field::connection]).exists("upgrade") ||
       said[http::field::sec_websocket_accept] != accept_key(key_text(terms)))
     return {"invalid websocket connection"};
-  if (!said[http::field::sec_websocket_extensions].empty())
+  const std::string_view extensions = said[http::field::sec_websocket_extensions];
+  const bool compresses = !extensions.empty();
+  if (compresses && !(terms.asks_for_compression && confirms_deflate(extensions)))
     return {"an extension that was not requested"};
-  return {{}, terms.asks_for_no_masking && iequals(said[no_masking_header], "true")};
+  return {{}, terms.asks_for_no_masking && iequals(said[no_masking_header], "true"), compresses};
 }
 
 }  // namespace wirebird::upgrade

@@ -51,12 +51,14 @@ struct request_terms {
   std::string host;  ///< with the port
   std::string path;  ///< in front of `/leafnode`
   bool asks_for_no_masking = false;
+  bool asks_for_compression = false;
   std::array<std::uint8_t, 16> key{};  ///< random
 };
 
 struct response_outcome {
   std::string fault;  ///< empty: the connection is upgraded
   bool has_no_masking = false;
+  bool compresses = false;
 };
 
 [[nodiscard]] std::string request_for(const request_terms&);

@@ -59,8 +59,8 @@ void connection::answer_request(instant now) {
   link_.is_leaf = answer.is_leaf;
   if (answer.has_no_masking) frames_.allow_unmasked();
   is_upgraded_ = true;
-  compresses_ = answer.compresses;
-  if (compresses_) frames_.allow_compression();
+  link_.compresses = answer.compresses;
+  if (link_.compresses) frames_.allow_compression();
   stream::handler* const session = is_written ? stage_.inside_.on_accepted(*this, now) : nullptr;
   if (session == nullptr) {
     counts.refused.add();
@@ -166,7 +166,7 @@ std::size_t connection::encode(std::uint64_t position, std::size_t count, instan
   const mutable_bytes payload = room.subspan(header_bytes(plain), plain);
   output().read(position, payload);
   byte_view compressed;
-  if (compresses_ && plain >= compressed_bytes_min)
+  if (link_.compresses && plain >= compressed_bytes_min)
     compressed = stage_.deflater_->compress(payload);
   const std::size_t size = compressed.empty() ? plain : compressed.size();
   std::ranges::copy(compressed, room.data() + header_bytes(size));

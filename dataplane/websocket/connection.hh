@@ -80,7 +80,6 @@ class connection final : public stream::translating_filter,
   expecting expecting_ = expecting::request;
   bool is_upgraded_ = false;
   bool was_stalled_ = false;
-  bool compresses_ = false;
 };
 
 }  // namespace wirebird::websocket

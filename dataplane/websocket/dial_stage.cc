@@ -1,5 +1,6 @@
 #include "dataplane/websocket/dial_stage.hh"
 
+#include "dataplane/stream/http_head.hh"
 #include "dataplane/stream/translating_filter.hh"
 #include "dataplane/stream/websocket_link.hh"
 #include "dataplane/websocket/frames.hh"
@@ -37,9 +38,18 @@ class dialled_connection final : public stream::translating_filter,
   [[nodiscard]] std::size_t encode(std::uint64_t position, std::size_t count, instant now) override;
   void encode_end(instant now) override;
   void on_gone(stream::end_reason, instant now) override;
-  void on_timer(instant now) override { give_up("no response in time", now); }
+  void on_timer(instant now) override {
+    if (is_upgraded_) return wake();
+    give_up("no response in time", now);
+  }
 
   void read_response(slice_queue& wire, instant now);
+  // These three advance `room` behind what they write. returns: whether to continue.
+  [[nodiscard]] bool read_frame(slice_queue& wire, mutable_bytes& room, instant now);
+  [[nodiscard]] bool read_compressed(slice_queue& wire, mutable_bytes& room, instant now);
+  [[nodiscard]] bool take_inflated(const inflater::step&, mutable_bytes& room);
+  /// Ends the connection for a fault of the peer. returns: false.
+  bool fail(stream::close_status, std::string_view reason);
   void write_owed_pong(instant now);
   /// Appends a frame, whose payload `fill(room)` writes. returns: false without memory.
   template <typename Fill>
@@ -52,6 +62,8 @@ class dialled_connection final : public stream::translating_filter,
   std::string response_;  ///< as far as it has arrived
   stream::websocket_link link_;
   frame_reader frames_;
+  inflater inflater_;
+  std::size_t turn_bytes_ = 0;  ///< compressed input since it last waited
   std::optional<control_payload> owed_pong_;
   std::uint64_t pong_end_ = 0;  ///< position in below().output()
   bool is_upgraded_ = false;
@@ -76,22 +88,17 @@ void dialled_connection::give_up(std::string_view why, instant now) {
 }
 
 void dialled_connection::read_response(slice_queue& wire, instant now) {
-  constexpr std::string_view empty_line = "\r\n\r\n";
-  std::size_t end = std::string::npos;
-  while (end == std::string::npos) {
-    if (response_.size() > upgrade::head_bytes_max) return give_up("response too long", now);
-    if (wire.empty()) return;
-    const std::size_t known = response_.size();
-    response_.append(as_text(wire.front().bytes()).substr(0, upgrade::head_bytes_max + 1 - known));
-    end = response_.find(empty_line, known - std::min(known, empty_line.size()));
-    if (end != std::string::npos) response_.resize(end + empty_line.size());
-    wire.consume(response_.size() - known);
-  }
+  const auto state = stream::gather_http_head(wire, response_, upgrade::head_bytes_max);
+  if (state == stream::head_state::incomplete) return;
+  if (state == stream::head_state::too_long) return give_up("response too long", now);
   const upgrade::response_outcome outcome =
       upgrade::read_response(std::exchange(response_, {}), terms_);
   if (!outcome.fault.empty()) return give_up(outcome.fault, now);
   disarm();
   masks_ = !outcome.has_no_masking;
+  link_.compresses = outcome.compresses;
+  if (link_.compresses) frames_.allow_compression();
+  if (link_.compresses && !stage_.deflater_) stage_.deflater_.emplace();
   is_upgraded_ = true;
   stream::handler* const session = std::exchange(user_, nullptr)->on_dialled(dial_, *this, now);
   if (session == nullptr) return abort(now);
@@ -100,42 +107,85 @@ void dialled_connection::read_response(slice_queue& wire, instant now) {
 
 std::size_t dialled_connection::decode(slice_queue& wire, mutable_bytes room, instant now) {
   if (user_ != nullptr) read_response(wire, now);
-  std::size_t filled = 0;
-  while (is_upgraded_ && is_open() && filled < room.size()) {
-    switch (frames_.next(wire)) {
-      case frame_reader::event::need_more: return filled;
-      case frame_reader::event::data: {
-        const std::size_t count = frames_.peek(wire, room.subspan(filled));
-        frames_.skip(wire, count);
-        filled += count;
-        break;
-      }
-      case frame_reader::event::message_end: break;
-      case frame_reader::event::ping:
-        owed_pong_ = frames_.control();
-        write_owed_pong(now);
-        break;
-      case frame_reader::event::close: end_input(stream::end_reason::peer_closed); return filled;
-      case frame_reader::event::error:
-        link_.status = stream::close_status::protocol_error;
-        link_.reason = frames_.fault();
-        end_input(stream::end_reason::peer_reset);
-        return filled;
+  mutable_bytes left = room;
+  while (is_upgraded_ && is_open() && !left.empty())
+    if (!read_frame(wire, left, now)) break;
+  return room.size() - left.size();
+}
+
+bool dialled_connection::read_frame(slice_queue& wire, mutable_bytes& room, instant now) {
+  if (inflater_.may_have_more()) return take_inflated(inflater_.run({}, room), room);
+  switch (frames_.next(wire)) {
+    case frame_reader::event::need_more: turn_bytes_ = 0; return false;
+    case frame_reader::event::data: {
+      if (frames_.is_compressed()) return read_compressed(wire, room, now);
+      const std::size_t count = frames_.peek(wire, room);
+      frames_.skip(wire, count);
+      room = room.subspan(count);
+      break;
     }
+    case frame_reader::event::message_end: {
+      const bool is_complete = !inflater_.has_begun() || inflater_.finish();
+      inflater_.release();
+      return take_inflated({.is_valid = is_complete}, room);
+    }
+    case frame_reader::event::ping:
+      owed_pong_ = frames_.control();
+      write_owed_pong(now);
+      break;
+    case frame_reader::event::close: end_input(stream::end_reason::peer_closed); return false;
+    case frame_reader::event::error:
+      return fail(stream::close_status::protocol_error, frames_.fault());
   }
-  return filled;
+  return true;
+}
+
+bool dialled_connection::read_compressed(slice_queue& wire, mutable_bytes& room, instant now) {
+  const bool has_inflater = inflater_.has_begun() || inflater_.begin(stage_.memory_);
+  if (!has_inflater || turn_bytes_ >= compressed_per_turn_max) {
+    turn_bytes_ = 0;
+    hold_input();
+    stage_.timers_.arm(*this, has_inflater ? instant{} : now + retry_time);
+    return false;
+  }
+  std::array<std::uint8_t, 2048> payload;
+  const inflater::step done = inflater_.run({payload.data(), frames_.peek(wire, payload)}, room);
+  frames_.skip(wire, done.taken);
+  return take_inflated(done, room);
+}
+
+bool dialled_connection::take_inflated(const inflater::step& done, mutable_bytes& room) {
+  room = room.subspan(done.written);
+  turn_bytes_ += done.taken;
+  return done.is_valid || fail(stream::close_status::invalid_payload, "invalid compressed data");
+}
+
+bool dialled_connection::fail(stream::close_status status, std::string_view reason) {
+  link_.status = status;
+  link_.reason = reason;
+  end_input(stream::end_reason::peer_reset);
+  return false;
 }
 
 template <typename Fill>
 bool dialled_connection::write_frame(opcode code, std::size_t size, const Fill& fill) {
   const auto mask = std::bit_cast<std::array<std::uint8_t, 4>>(
       masks_ ? static_cast<std::uint32_t>(stage_.draw()) : 0U);
-  const std::size_t front = header_bytes(size) + (masks_ ? mask.size() : 0);
+  const std::size_t mask_bytes = masks_ ? mask.size() : 0;
+  std::size_t front = header_bytes(size) + mask_bytes;
   const mutable_bytes room = below().output().reserve(static_cast<std::uint32_t>(front + size));
   if (room.empty()) return false;
-  write_header(room.data(), code, size, false);
+  fill(room.subspan(front, size));
+  byte_view compressed;
+  if (link_.compresses && code == opcode::binary && size >= compressed_bytes_min)
+    compressed = stage_.deflater_->compress(room.subspan(front, size));
+  if (!compressed.empty()) {
+    size = compressed.size();
+    front = header_bytes(size) + mask_bytes;
+    std::ranges::copy(compressed, room.data() + front);
+  }
+  write_header(room.data(), code, size, !compressed.empty());
   const mutable_bytes payload = room.subspan(front, size);
-  fill(payload);
   if (masks_) {
     constexpr std::uint8_t is_masked = 0x80;
     room[1] |= is_masked;
@@ -180,6 +230,8 @@ void dialled_connection::encode_end(instant) {
 
 void dialled_connection::on_gone(stream::end_reason reason, instant now) {
   give_up(to_string(reason), now);
+  disarm();
+  inflater_.release();
   stage_.connections_.retire(*this);
 }
 

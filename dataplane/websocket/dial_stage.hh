@@ -7,17 +7,19 @@
 #include "dataplane/stream/filter_stage.hh"
 #include "dataplane/stream/filter_table.hh"
 #include "dataplane/upgrade/upgrade.hh"
+#include "dataplane/websocket/compression.hh"
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 
 namespace wirebird::websocket {
 
 class dialled_connection;
 
-/// Makes dialled connections speak WebSocket as a client, without compression. Used by one worker;
-/// needs one flush() per iteration.
+/// Makes dialled connections speak WebSocket as a client. Used by one worker; needs one flush() per
+/// iteration.
 class dial_stage final : public stream::filter_stage, private stream::dial_user {
  public:
   /// All references outlive this object. `secret`: for keys and masks.
@@ -55,6 +57,7 @@ class dial_stage final : public stream::filter_stage, private stream::dial_user 
   arena& memory_;
   siphash_key secret_;
   std::uint64_t draws_ = 0;
+  std::optional<deflater> deflater_;  ///< from the first connection with compression on
   std::map<std::uint64_t, expected_dial> dials_;
   stream::filter_table<dialled_connection> connections_;
 };

@@ -1,11 +1,13 @@
 #include "dataplane/worker/route_channel.hh"
 
+#include "dataplane/proxy/tunnel_stage.hh"
 #include "dataplane/tls/tls_stage.hh"
 #include "dataplane/websocket/dial_stage.hh"
 #include "dataplane/worker/limits.hh"
 #include "protocol/plane/messages.hh"
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <cstring>
 #include <string>
@@ -53,7 +55,19 @@ upgrade::request_terms request_of(const plane::dial_route& order,
   if (host.find(':') != std::string::npos) host = "[" + host + "]";
   return {.host = host + ":" + std::to_string(order.port),
           .path = remote.paths[is_listed ? order.configured_route - 1 : 0],
-          .asks_for_no_masking = remote.asks_for_no_masking};
+          .asks_for_no_masking = remote.asks_for_no_masking,
+          .asks_for_compression = remote.asks_for_deflate};
+}
+
+/// returns: a dial through a proxy as TLS and WebSocket see it: with the host and port of the hub.
+plane::dial_route behind_proxy(plane::dial_route order) {
+  const std::size_t colon = order.target.rfind(':');
+  const std::string_view digits = order.target.substr(colon + 1);
+  std::from_chars(digits.data(), digits.data() + digits.size(), order.port);
+  order.address = order.target.substr(0, colon);
+  if (order.address.starts_with('['))
+    order.address = order.address.substr(1, order.address.size() - 2);
+  return order;
 }
 
 /// Carries out one order.
@@ -62,6 +76,7 @@ struct order_visitor {
   stream::dialer* dialer;
   tls_stages& stages;
   websocket::dial_stage* upgrades;
+  proxy::tunnel_stage* tunnels;
   instant now;
 
   /// returns: what gets the TCP connection of a dial, and passes it on to `inside`.
@@ -89,6 +104,12 @@ struct order_visitor {
         });
     return leaves;
   }
+  [[nodiscard]] stream::dial_user& towards_remote(const plane::dial_route& order,
+                                                  const broker::leaf_remote& remote) const {
+    if (!remote.has_proxy) return towards_hub(order, remote);
+    return tunnels->wrap({order.target, remote.proxy_login, remote.proxy_timeout},
+                         towards_hub(behind_proxy(order), remote));
+  }
 
   /// A command about one link goes to the hosts of all kinds; one of them has the link.
   void to_each_host(const auto& command) const {
@@ -103,14 +124,15 @@ struct order_visitor {
     broker::link_host* const host = hosts.host_of(order.kind);
     if (host == nullptr) return;
     const auto address = parse_ip(order.address);
-    const duration timeout =
+    duration timeout =
         order.timeout_ms == 0 ? dial_timeout : std::chrono::milliseconds(order.timeout_ms);
     host->expect(order.dial, order.connect, order.remote);
     const bool is_leaf = order.kind == protocol::link_kind::leaf;
     const auto* const remote = is_leaf ? hosts.leaf_nodes().find_remote(order.remote) : nullptr;
-    if (is_leaf && remote == nullptr)
+    if (is_leaf && (remote == nullptr || remote->has_proxy == order.target.empty()))
       return host->on_dial_failed(order.dial, "the remote is not configured", now);
-    stream::dial_user& user = is_leaf ? towards_hub(order, *remote) : secured(order, *host);
+    if (is_leaf && remote->has_proxy) timeout = remote->proxy_timeout;
+    stream::dial_user& user = is_leaf ? towards_remote(order, *remote) : secured(order, *host);
     if (!address || dialer == nullptr ||
         !dialer->dial(order.dial, {*address, order.port}, timeout, user, now))
       user.on_dial_failed(order.dial, "no room for another connection", now);
@@ -157,7 +179,7 @@ void route_channel::obey(broker::broker& hosts, stream::dialer* dialer, tls_stag
   for (byte_view record = orders_.front(); !record.empty(); record = orders_.front()) {
     const std::string_view text = as_text(record);
     if (const auto packet = plane::message_view::parse({text.data(), text.size()}))
-      std::visit(order_visitor{hosts, dialer, stages, upgrades_, now},
+      std::visit(order_visitor{hosts, dialer, stages, upgrades_, tunnels_, now},
                  plane::decode<plane::from_control>(*packet));
     orders_.pop();
     orders_.acknowledge();

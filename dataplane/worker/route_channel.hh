@@ -15,6 +15,9 @@
 #include <string>
 #include <string_view>
 
+namespace wirebird::proxy {
+class tunnel_stage;
+}
 namespace wirebird::websocket {
 class dial_stage;
 }
@@ -52,6 +55,8 @@ class route_channel final : public broker::route_sink {
 
   /// Dials leaf connections over WebSocket; outlives this object. At start.
   void upgrade_by(websocket::dial_stage& stage) noexcept { upgrades_ = &stage; }
+  /// The same for leaf connections through an HTTP proxy.
+  void tunnel_by(proxy::tunnel_stage& stage) noexcept { tunnels_ = &stage; }
 
   // The worker's side.
   /// Call it between iterations; without an order it costs a comparison. `dialer`: null if the
@@ -77,6 +82,7 @@ class route_channel final : public broker::route_sink {
   std::deque<std::string> backlog_;  ///< events without room in the ring, in order
   std::atomic<std::size_t> backlog_bytes_{0};
   websocket::dial_stage* upgrades_ = nullptr;
+  proxy::tunnel_stage* tunnels_ = nullptr;
   owned_descriptor bell_;
 };
 

@@ -71,6 +71,7 @@ void for_each_counter(const worker& self, Visitor&& visit) {
   row.start_ns = nanoseconds(from.start);
   row.last_activity_ns = nanoseconds(from.last_activity);
   row.rtt_ns = from.round_trip.count();
+  row.compression = static_cast<std::uint64_t>(from.compression);
   row.pending_bytes = from.pending_bytes;
   row.in_msgs = from.traffic.in_msgs;
   row.out_msgs = from.traffic.out_msgs;

@@ -62,6 +62,7 @@ struct dial_route {
   bool is_by_address = false;      ///< `address` will do, too
   link_kind kind = link_kind::route;
   std::string_view remote{};  ///< which remote of leaf nodes, or which gateway, has the URLs
+  std::string_view target{};  ///< `host:port` of the peer, if `address` is that of an HTTP proxy
   static void fields(auto& self, auto& of) {
     of.needs(field_tag::dial, self.dial);
     of.needs(field_tag::address, self.address, address_bytes_max);
@@ -72,6 +73,7 @@ struct dial_route {
     of.needs(field_tag::connect, self.connect, route_text_bytes_max);
     of.may_have(field_tag::peer_name, self.server_name, reason_bytes_max);
     of.may_have(field_tag::is_by_address, self.is_by_address);
+    of.may_have(field_tag::peer_id, self.target, 2 * reason_bytes_max);
     of.may_have(field_tag::link_kind, self.kind);
     of.may_have(field_tag::remote, self.remote, reason_bytes_max);
   }

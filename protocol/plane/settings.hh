@@ -162,6 +162,7 @@ inline constexpr setting<text_list> leaf_denied_imports{"leaf_denied_imports"};
 inline constexpr setting<text_list> leaf_denied_exports{"leaf_denied_exports"};
 /// The values: `no_randomize`, `ignore_discovered_servers`.
 inline constexpr setting<text_list> leaf_remote_flags{"leaf_remote_flags"};
+inline constexpr setting<text_list> leaf_remote_proxies{"leaf_remote_proxies"};
 
 // Gateways to other clusters; absent without them.
 inline constexpr setting<std::string> gateway_name{"gateway_name"};

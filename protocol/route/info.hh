@@ -61,6 +61,7 @@ struct route_info {
 
   // Only read: what newer servers and gateways add, and we never pass on.
   std::string gateway;
+  std::string compression;           ///< workers add our own mode
   std::string route_account;         ///< the connection is for this account alone
   std::int64_t route_pool_size = 0;  ///< connections that the sender would open to each peer
 
@@ -85,6 +86,7 @@ struct route_info {
     of.add_if_set("leafnode_urls", self.leafnode_urls);
     of.add_if_set("wirebird", self.wirebird);
     of.read_only("gateway", self.gateway);
+    of.read_only("compression", self.compression);
     of.read_only("route_account", self.route_account);
     of.read_only("route_pool_size", self.route_pool_size);
   }

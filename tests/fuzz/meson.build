@@ -52,6 +52,10 @@ fuzz_websocket_lib = static_library('fuzz_websocket', websocket_sources, upgrade
   include_directories: root_include, cpp_args: test_args + ['-fno-rtti'] + fuzz_lib_args,
   override_options: in_groups)
 
+fuzz_s2_lib = static_library('fuzz_s2', s2_sources,
+  include_directories: root_include, cpp_args: packet_path_args + fuzz_lib_args,
+  dependencies: snappy_dep, override_options: in_groups)
+
 fuzz_path_seeds = {
   'tcp_options_fuzz': ['syn', 'sack'],
   'tcp_segments_fuzz': ['passive', 'active', 'blocked_open', 'close',
@@ -60,13 +64,14 @@ fuzz_path_seeds = {
   'dhcp_fuzz': ['lease', 'overload'],
   'tap_fuzz': ['ipv4', 'tagged_ipv6'],
   'websocket_fuzz': ['request', 'frames', 'compressed'],
+  's2_fuzz': ['block', 'frames'],
 }
 
 foreach name, seeds : fuzz_seeds + fuzz_path_seeds
   target = executable(name, name + '.cc',
     include_directories: root_include, cpp_args: test_args + fuzz_args + version_args,
     link_args: fuzz_args, link_with: [fuzz_text_lib, fuzz_rows_lib, fuzz_tls_lib,
-      fuzz_websocket_lib, fuzz_tap_lib, fuzz_path_lib],
+      fuzz_websocket_lib, fuzz_s2_lib, fuzz_tap_lib, fuzz_path_lib],
     dependencies: [boost_json_dep, openssl_dep, ipsec_mb_dep, zlib_dep, sodium_dep, cctz_dep])
   paths = []
   foreach seed : seeds

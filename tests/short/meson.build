@@ -9,6 +9,7 @@ short_tests = {
     'revocation_pushed_to_either_kind_of_node_closes_the_user_on_both'],
   'gateways': ['links/gateways', 'messages_accounts_and_system_requests_cross_in_both_directions'],
   'leaf_nodes': ['links/leaf_links', 'messages_cross_in_both_directions_and_stay_in_their_account'],
+  'compression_and_proxy': ['links/leaf_proxy', 'each_scheme_with_compression'],
   'flow_control': ['control/flow', 'on_kernel_sockets'],
   'json_log': ['control/json_log', 'each_line_is_an_object_whatever_a_client_says'],
   'traffic': ['control/insight/tier', 'one_node_shows_the_traffic_and_the_endpoints_of_all'],

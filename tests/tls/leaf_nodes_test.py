@@ -51,7 +51,8 @@ def test_websocket_with_and_without_tls_and_masks():
 
 def test_both_roles_on_the_own_stack():
     peer, flags = lab.newest_oracle() or lab.ours(), ('--workers', '2', '--cores', 'any')
-    for tls, trust in (('', ''), (lab.block(), lab.block('insecure: true'))):
+    for tls, trust in (('', ''), (lab.block(), lab.block('insecure: true')),
+                       ('compression: s2_fast', 'compression: s2_fast')):
         port = server.free_port()
         hub = f'leafnodes {{ port: {port}, {LOGIN}\n{tls} }}'
         with (lab.Server(lab.ours(), hub, *flags, tap=True) as ours,

@@ -2,6 +2,7 @@
 #include "control/config/host_port.hh"
 #include "control/config/rows/address.hh"
 #include "control/config/rows/authorization.hh"
+#include "control/config/rows/compression.hh"
 #include "control/config/rows/link_fields.hh"
 #include "control/config/rows/permissions.hh"
 #include "control/config/rows/tls.hh"
@@ -200,6 +201,14 @@ void pass_over(reading& to, const entry& one) {
   to.note("cluster " + one.key + " has no effect: routes are as in nats-server 2.9");
 }
 
+void read_route_compression(reading& to, const entry& one) {
+  read_compression(to, one, protocol::compression_mode::fast, to.into.cluster.compression);
+}
+
+std::optional<value> route_compression(const options& of) {
+  return compression_value(of.cluster.compression);
+}
+
 constexpr std::array cluster_table{
     option{"routes",
            "routes",
@@ -288,7 +297,14 @@ constexpr std::array cluster_table{
         "write_deadline", "", "",
         or_default<as_seconds_or_duration<&options::cluster, &cluster_options::write_deadline>>(),
         applied_to_cluster, "Time for a route to take its output (0: as for clients)"},
-    option{"pool_size accounts compression write_timeout",
+    option{"compression",
+           "",
+           "",
+           {"mode, or block: mode, rtt_thresholds", flag_kind::text, read_route_compression,
+            route_compression},
+           applied_to_cluster,
+           "Of routes: off, accept, s2_fast (true), s2_better, s2_best or s2_auto"},
+    option{"pool_size accounts write_timeout",
            "",
            "",
            {"any", flag_kind::text, pass_over},

@@ -1,6 +1,7 @@
 // The list `remotes` in the block `leafnodes`.
 #include "control/config/host_port.hh"
 #include "control/config/rows/authorization.hh"
+#include "control/config/rows/compression.hh"
 #include "control/config/rows/leafnodes.hh"
 #include "control/config/rows/link_fields.hh"
 #include "control/config/rows/tls.hh"
@@ -94,6 +95,13 @@ void read_remote_seed(reading& to, const entry& one, remote_hub& into) {
   into.seed = auth::secret(std::move(seed));
 }
 
+/// Earlier releases accepted any value.
+void read_remote_deflate(reading& to, const entry& one, remote_hub& into) {
+  const std::size_t first_error = to.errors.size();
+  read_boolean(to, one, into.asks_for_deflate);
+  excuse_errors_from(to, first_error);
+}
+
 void read_remote_field(reading& to, const entry& one, remote_hub& into) {
   const auto is = [&one](std::string_view names) { return is_named(names, one.key); };
   if (const auto* const known = std::ranges::find_if(remote_switches, is, &remote_switch::names);
@@ -118,13 +126,13 @@ void read_remote_field(reading& to, const entry& one, remote_hub& into) {
   else if (is("first_info_timeout"))
     read_deadline(to, one, into.first_info_timeout, remote_hub().first_info_timeout);
   else if (is("compression"))
-    read_leaf_compression(to, one);
+    read_compression(to, one, protocol::compression_mode::automatic, into.compression);
   else if (is("ws_compress ws_compression websocket_compress websocket_compression"))
-    to.without_effect(one, "dialled leaf connections are not compressed");
+    read_remote_deflate(to, one, into);
   else if (is("jetstream_cluster_migrate js_cluster_migrate"))
     to.without_effect(one, "leaders stay where they are when a leaf connection ends");
   else if (is("proxy"))
-    refuse_guard_unless_variable(to, one);
+    into.proxy = read_leaf_proxy(to, one);
   else
     to.unknown(one);
 }
@@ -133,6 +141,7 @@ void read_remote_field(reading& to, const entry& one, remote_hub& into) {
 std::string identity_of(const remote_hub& one) {
   std::string text = one.account + "\n" + one.credentials + "\n";
   text.append(one.seed.reveal());
+  if (one.proxy) text.append("\n").append(one.proxy->address.text);
   for (const route_url& each : one.urls) text += "\n" + each.user + "@" + each.text;
   return std::to_string(std::hash<std::string>()(text));
 }
@@ -155,6 +164,12 @@ value remote_value(const remote_hub& one, std::size_t& secrets) {
   if (!one.seed.empty())
     fields.push_back({"nkey", secret_value(one.seed, "LEAF_SEED_" + std::to_string(++secrets))});
   if (one.tls) fields.push_back({"tls", *tls_value(one.tls)});
+  if (is_on(one.compression.mode))
+    fields.push_back({"compression", compression_value(one.compression)});
+  if (one.asks_for_deflate) fields.push_back({"ws_compression", *as_value(true)});
+  if (one.proxy)
+    fields.push_back({"proxy", leaf_proxy_value(*one.proxy, "LEAF_PROXY_PASSWORD_" +
+                                                                std::to_string(++secrets))});
   for (const auto& [names, field] : remote_switches)
     if (one.*field)
       fields.push_back({std::string(names.substr(0, names.find(' '))), *as_value(true)});
@@ -202,7 +217,8 @@ void judge_leaf_remotes(reload_plan& plan, const options& now, const options& ne
   if (!now.leaf.is_on() && !next.leaf.remotes.empty() && plan.refusal.empty())
     plan.refusal = "the first remote of leafnodes needs a restart";
   const auto is_same = [](const remote_hub& one, const remote_hub& other) {
-    return one.key == other.key && std::ranges::equal(one.urls, other.urls, is_same_url);
+    return one.key == other.key && std::ranges::equal(one.urls, other.urls, is_same_url) &&
+           (!one.proxy || !other.proxy || is_same_url(one.proxy->address, other.proxy->address));
   };
   if (!std::ranges::equal(now.leaf.remotes, next.leaf.remotes, is_same) ||
       printed(*leaf_remotes_value(now)) != printed(*leaf_remotes_value(next)))

@@ -3,6 +3,7 @@
 #include "control/config/host_port.hh"
 #include "control/config/rows/address.hh"
 #include "control/config/rows/authorization.hh"
+#include "control/config/rows/compression.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
 #include "dataplane/accounts/account.hh"
@@ -156,6 +157,14 @@ void read_leaf_reconnect(reading& to, const entry& one) {
     read_deadline(to, one, pause, leaf_options().reconnect);
 }
 
+void read_leaf_compression(reading& to, const entry& one) {
+  read_compression(to, one, protocol::compression_mode::automatic, to.into.leaf.compression);
+}
+
+std::optional<value> leaf_compression(const options& of) {
+  return compression_value(of.leaf.compression);
+}
+
 void pass_over_leaf_option(reading& to, const entry& one) {
   to.note("leafnodes " + one.key + " has no effect: the option at the top of the file applies");
 }
@@ -225,9 +234,10 @@ constexpr std::array leaf_table{
     option{"compression",
            "",
            "",
-           {"any", flag_kind::text, read_leaf_compression},
-           stateless,
-           "No effect: both ends agree on no compression"},
+           {"mode, or block: mode, rtt_thresholds", flag_kind::text, read_leaf_compression,
+            leaf_compression},
+           applied_to_leaves,
+           "Of accepted connections: off, accept, s2_fast, s2_better, s2_best or s2_auto (true)"},
     option{"write_deadline", "", "",
            or_default<as_seconds_or_duration<&options::leaf, &leaf_options::write_deadline>>(),
            applied_to_leaves, "Time for a leaf connection to take its output (0: as for clients)"},
@@ -292,12 +302,6 @@ void settle_leaf_logins(options& run) {
 
 std::span<const option> leaf_rows() noexcept {
   return leaf_table;
-}
-
-void read_leaf_compression(reading& to, const entry& one) {
-  const auto* const mode = one.content.as<std::string>();
-  if (!is_nothing(one.content) && (mode == nullptr || !is_named("off disabled false", *mode)))
-    to.without_effect(one, "leaf connections are not compressed");
 }
 
 void read_leaf_block(reading& to, const entry& one) {

@@ -21,7 +21,9 @@ void read_leaf_block(reading&, const entry&);
 void read_leaf_remotes(reading&, const entry&);
 [[nodiscard]] std::optional<value> leaf_remotes_value(const options&);
 void judge_leaf_remotes(reload_plan&, const options& now, const options& next);
-/// Checks the value of `compression`, and notes that it has no effect.
-void read_leaf_compression(reading&, const entry&);
+
+// leaf_proxy.cc
+[[nodiscard]] std::optional<http_proxy> read_leaf_proxy(reading&, const entry&);
+[[nodiscard]] value leaf_proxy_value(const http_proxy&, std::string password_variable);
 
 }  // namespace wirebird::config

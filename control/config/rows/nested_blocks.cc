@@ -202,10 +202,21 @@ constexpr std::array fields_of_leaf_remote{
     nested_field{"request_isolation", "boolean", "false",
                  "Ask the hub not to send the subscriptions of its other leaf nodes"},
     nested_field{"disabled", "boolean", "false", "Do not connect"},
-    nested_field{"compression ws_compression ws_compress websocket_compression websocket_compress "
-                 "js_cluster_migrate jetstream_cluster_migrate",
-                 "any; no effect", "", "Compression, and moving JetStream leaders"},
-    nested_field{"proxy", "not supported", "", "An HTTP proxy for WebSocket"},
+    nested_field{"compression", "mode, or block: mode, rtt_thresholds", "off",
+                 "off, accept, s2_fast, s2_better, s2_best or s2_auto (true)"},
+    nested_field{"ws_compression ws_compress websocket_compression websocket_compress", "boolean",
+                 "false", "Ask a WebSocket hub for permessage-deflate"},
+    nested_field{"js_cluster_migrate jetstream_cluster_migrate", "any; no effect", "",
+                 "Moving JetStream leaders"},
+    nested_field{"proxy", "block: see Leaf Proxy", "",
+                 "HTTP proxy through which the hub is dialled"},
+};
+
+constexpr std::array fields_of_leaf_proxy{
+    nested_field{"url", "URL", "", "The proxy, as http://host[:port]"},
+    nested_field{"username", "text", "", "User for Basic authentication"},
+    nested_field{"password", "text", "", "Password of that user"},
+    nested_field{"timeout", "duration", "5s", "Time to connect to the proxy, and for its response"},
 };
 
 constexpr std::array fields_of_websocket_login{
@@ -308,6 +319,8 @@ constexpr std::array all_nested_blocks{
                  "leafnodes {port: 1, authorization {@}}", fields_of_leaf_login},
     nested_block{"Leaf Remote", "One element of `remotes` in `leafnodes`.",
                  "leafnodes {remotes: [{@}]}", fields_of_leaf_remote},
+    nested_block{"Leaf Proxy", "The block `proxy` of a leaf remote.",
+                 "leafnodes {remotes: [{proxy {@}}]}", fields_of_leaf_proxy},
     nested_block{"WebSocket Authorization", "The block `authorization` in `websocket`.",
                  "websocket {authorization {@}}", fields_of_websocket_login},
 };

@@ -62,6 +62,12 @@ void read_seconds_or_duration(reading& to, const entry& one, duration& length) {
   length = {};
 }
 
+void excuse_errors_from(reading& to, std::size_t first) {
+  for (std::size_t i = first; i < to.errors.size(); ++i)
+    to.note(to.errors[i] + "; using the default");
+  to.errors.resize(first);
+}
+
 void read_deadline(reading& to, const entry& one, duration& field, duration usual) {
   duration length{};
   if (one.content.as<std::string>() != nullptr) {

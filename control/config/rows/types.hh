@@ -158,6 +158,9 @@ constexpr value_type command(flag_kind flag) noexcept {
   return {"", flag, [](reading&, const entry&) {}};
 }
 
+/// Turns the errors from index `first` on into notes which say that the default applies.
+void excuse_errors_from(reading&, std::size_t first);
+
 /// For an option of which a release accepted any value: an invalid one only causes a warning.
 template <const value_type& Type>
 constexpr value_type or_default() noexcept {
@@ -165,9 +168,7 @@ constexpr value_type or_default() noexcept {
   lenient.read = [](reading& to, const entry& one) {
     const std::size_t first_error = to.errors.size();
     Type.read(to, one);
-    for (std::size_t i = first_error; i < to.errors.size(); ++i)
-      to.note(to.errors[i] + "; using the default");
-    to.errors.resize(first_error);
+    excuse_errors_from(to, first_error);
   };
   return lenient;
 }

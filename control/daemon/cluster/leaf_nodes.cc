@@ -22,6 +22,7 @@ void leaf_nodes::configure(const std::string& settings, instant now) {
                          .connect_reports = server.connect_reports,
                          .reconnect_reports = server.reconnect_reports};
     for (const std::string& url : each.urls) made.urls.push_back(host_port::parse(url));
+    if (!each.proxies.empty()) made.proxy = host_port::parse(each.proxies.front());
     dialer_.configure(each.key, std::move(made), now);
   }
   announce_urls();

@@ -9,7 +9,8 @@ void remote_dialer::configure(const std::string& remote, remote_settings setting
   peer& one = remotes_.try_emplace(remote, peer{dial_plan(random_(), 0)}).first->second;
   cluster_settings of_plan;
   of_plan.server_id = "own";  // never the empty id of an address that has not answered
-  of_plan.routes = settings.urls;
+  of_plan.routes = settings.proxy ? std::vector{*settings.proxy} : settings.urls;
+  if (settings.proxy && settings.randomize) one.next_target = random_();
   of_plan.backoff_max = settings.backoff_max;
   of_plan.connect_reports = settings.connect_reports;
   of_plan.reconnect_reports = settings.reconnect_reports;
@@ -28,7 +29,15 @@ void remote_dialer::set_learnt_urls(const std::string& remote, const std::vector
     if (where.port != 0 && !where.is_unspecified() && learnt.size() < learnt_urls_max)
       learnt.insert(where);
   }
-  found->second.plan.on_found(learnt, now);
+  peer& one = found->second;
+  if (!one.settings.proxy) return one.plan.on_found(learnt, now);
+  // The host becomes part of an HTTP request.
+  const auto is_printable = [](char byte) { return byte > ' ' && byte <= '~'; };
+  one.learnt_targets.clear();
+  for (const host_port& each : learnt)
+    if (std::ranges::all_of(each.host, is_printable) &&
+        std::ranges::count(one.settings.urls, each) == 0)
+      one.learnt_targets.push_back(each);
 }
 
 bool remote_dialer::on_opened(const opened_link& opened) {
@@ -97,15 +106,31 @@ void remote_dialer::on_time(instant now) {
     if (due.dials.empty()) continue;
     const dial_plan::due_dial& next = due.dials.front();
     one.dial = next.dial;
-    actions_.dial({.dial = next.dial,
-                   .address = next.address.host,
-                   .port = next.address.port,
-                   .configured_route = next.configured_route,
-                   .connect = one.settings.connect,
-                   .server_name = next.name,
-                   .kind = kind_,
-                   .remote = name});
+    const protocol::plane::dial_route command{.dial = next.dial,
+                                              .address = next.address.host,
+                                              .port = next.address.port,
+                                              .configured_route = next.configured_route,
+                                              .connect = one.settings.connect,
+                                              .server_name = next.name,
+                                              .kind = kind_,
+                                              .remote = name};
+    if (one.settings.proxy && !one.settings.urls.empty())
+      dial_through_proxy(one, command);
+    else
+      actions_.dial(command);
   }
+}
+
+void remote_dialer::dial_through_proxy(peer& one, protocol::plane::dial_route command) {
+  const std::vector<host_port>& urls = one.settings.urls;
+  const std::size_t index = one.next_target++ % (urls.size() + one.learnt_targets.size());
+  const bool is_configured = index < urls.size();
+  const host_port& target = is_configured ? urls[index] : one.learnt_targets[index - urls.size()];
+  const std::string text = target.text();
+  command.target = text;
+  command.configured_route = is_configured ? static_cast<std::uint32_t>(index + 1) : 0;
+  command.server_name = target.is_address() ? std::string_view() : target.host;
+  actions_.dial(command);
 }
 
 instant remote_dialer::next_time() const {

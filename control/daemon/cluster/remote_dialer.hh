@@ -27,6 +27,8 @@ struct remote_settings {
   std::optional<std::uint64_t> attempts_max{};
   std::uint64_t connect_reports = 3600;  ///< as in cluster_settings, like the next
   std::uint64_t reconnect_reports = 1;
+  /// Only this HTTP proxy is resolved and dialled. It is asked for the URLs in turn.
+  std::optional<host_port> proxy{};
 };
 
 /// Keeps one connection to each remote, to any of its URLs. It tries one address at a time, by the
@@ -71,9 +73,13 @@ class remote_dialer {
     std::uint64_t link = 0;  ///< 0: none is open
     bool is_established = false;
     instant not_before{};
+    std::vector<host_port> learnt_targets{};  ///< with a proxy: the URLs from gossip
+    std::size_t next_target = 0;              ///< counts through the configured URLs and these
   };
   using peers = std::map<std::string, peer>;
 
+  /// Sends the command, with the remote's next URL as its target.
+  void dial_through_proxy(peer&, protocol::plane::dial_route);
   /// Logs the failure if it is due, and removes the remote if it has used up its attempts.
   void report(peers::iterator, const std::optional<dial_plan::report>&, std::string_view reason);
 

@@ -5,6 +5,7 @@
 #include "control/daemon/monitor/text/connection_text.hh"
 #include "control/daemon/monitor/text/page_head.hh"
 #include "control/daemon/monitor/text/subscription_text.hh"
+#include "protocol/route/compression.hh"
 
 #include <string>
 #include <vector>
@@ -29,7 +30,8 @@ void add_leaf(json_text& out, const snapshot& from, const protocol::plane::conne
   out.add("out_bytes", one.out_bytes);
   out.add("subscriptions", one.subscriptions);
   if (with_subjects) add_subscriptions(out, from.listed_of(one.cid), subscription_detail::subjects);
-  out.add("compression", "off");
+  const auto mode = static_cast<protocol::compression_mode>(one.compression);
+  out.add("compression", is_on(mode) ? compression_name(mode) : "off");
   if (one.is_websocket != 0) out.add("websocket", true);
   out.begin_object("wirebird");
   out.add("start", go_time(from.wall_ns(one.start_ns)));

@@ -4,6 +4,7 @@
 #include "control/daemon/monitor/text/page_head.hh"
 #include "control/daemon/monitor/text/rules_text.hh"
 #include "control/daemon/monitor/text/subscription_text.hh"
+#include "protocol/route/compression.hh"
 
 namespace wirebird::control {
 
@@ -38,7 +39,8 @@ void add_route(json_text& out, const snapshot& from, const cluster_view::route& 
   out.add("out_bytes", figures.out_bytes);
   out.add("subscriptions", figures.subscriptions);
   add_subscriptions(out, from.listed_of(one.id), detail);
-  out.add("compression", "not supported");
+  out.add("compression",
+          compression_name(static_cast<protocol::compression_mode>(figures.compression)));
   out.begin_object("wirebird");
   out.add("remote_name", one.peer_name);
   out.add("is_leaving", one.is_leaving);

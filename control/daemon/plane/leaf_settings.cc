@@ -10,7 +10,7 @@ namespace wirebird::control {
 leaf_settings leaf_settings::parse(const std::string& json) {
   namespace names = protocol::plane::keys;
   leaf_settings made;
-  std::vector<std::string> accounts, dialled, imports, exports, flags;
+  std::vector<std::string> accounts, dialled, imports, exports, flags, proxies;
   const auto wanted = {
       names::leaf_is_on.into(made.is_on),
       names::leaf_host.into(made.host),
@@ -26,6 +26,7 @@ leaf_settings leaf_settings::parse(const std::string& json) {
       names::leaf_denied_imports.into(imports),
       names::leaf_denied_exports.into(exports),
       names::leaf_remote_flags.into(flags),
+      names::leaf_remote_proxies.into(proxies),
   };
   protocol::plane::read_settings(json, wanted);
   std::map<std::string_view, std::size_t> places;
@@ -42,6 +43,7 @@ leaf_settings leaf_settings::parse(const std::string& json) {
   share_out(imports, &remote::denied_imports);
   share_out(exports, &remote::denied_exports);
   share_out(flags, &remote::flags);
+  share_out(proxies, &remote::proxies);
   return made;
 }
 

@@ -14,7 +14,8 @@ struct leaf_settings {
     std::vector<std::string> urls{};  ///< `host:port`
     std::vector<std::string> denied_imports{};
     std::vector<std::string> denied_exports{};
-    std::vector<std::string> flags{};  ///< the switches that are on, by their names in the file
+    std::vector<std::string> flags{};    ///< the switches that are on, by their names in the file
+    std::vector<std::string> proxies{};  ///< `host:port` of its HTTP proxy; one at most
   };
 
   bool is_on = false;

@@ -1,5 +1,6 @@
 #include "control/server/cluster/cluster.hh"
 
+#include "dataplane/proxy/tunnel_stage.hh"
 #include "dataplane/websocket/dial_stage.hh"
 
 #include <algorithm>
@@ -53,6 +54,9 @@ std::string cluster::open(const config::options& options, transport& connections
           std::make_unique<websocket::dial_stage>(each->timers, each->memory, each->secret);
       each->routes->upgrade_by(*stage);
       each->listeners.keep(std::move(stage));
+      auto tunnels = std::make_unique<proxy::tunnel_stage>(each->timers);
+      each->routes->tunnel_by(*tunnels);
+      each->listeners.keep(std::move(tunnels));
     }
   }
   use(options);

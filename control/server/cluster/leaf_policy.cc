@@ -35,18 +35,29 @@ bool sign_leaf_login(protocol::leaf_connect& said, std::string_view nonce) {
 }
 
 broker::leaf_remote leaf_remote_of(const config::remote_hub& from) {
-  return {.account = from.account,
-          .is_hub = from.is_hub,
-          .is_isolated = from.is_isolated,
-          .asks_for_isolation = from.asks_for_isolation,
-          .denied_imports = from.denied_imports,
-          .denied_exports = from.denied_exports,
-          .first_info_timeout = from.first_info_timeout,
-          .needs_tls = from.has_secure_url || from.tls.has_value(),
-          .has_tls_first = from.tls && from.tls->rules.greeting_delay != duration::zero(),
-          .is_websocket = from.is_websocket,
-          .asks_for_no_masking = from.asks_for_no_masking,
-          .paths = from.paths};
+  broker::leaf_remote made{
+      .account = from.account,
+      .is_hub = from.is_hub,
+      .is_isolated = from.is_isolated,
+      .asks_for_isolation = from.asks_for_isolation,
+      .denied_imports = from.denied_imports,
+      .denied_exports = from.denied_exports,
+      .first_info_timeout = from.first_info_timeout,
+      .needs_tls = from.has_secure_url || from.tls.has_value(),
+      .has_tls_first = from.tls && from.tls->rules.greeting_delay != duration::zero(),
+      .is_websocket = from.is_websocket,
+      .asks_for_no_masking = from.asks_for_no_masking,
+      .asks_for_deflate = from.asks_for_deflate,
+      .paths = from.paths,
+      .compression = from.compression};
+  if (!from.proxy) return made;
+  const config::route_url& address = from.proxy->address;
+  made.has_proxy = true;
+  if (!address.user.empty())
+    made.proxy_login = (address.user + ":").append(address.password.reveal());
+  // wirebird-control gives the whole handshake no more.
+  made.proxy_timeout = std::min<duration>(from.proxy->timeout, std::chrono::minutes(1));
+  return made;
 }
 
 }  // namespace
@@ -66,6 +77,7 @@ std::shared_ptr<const broker::leaf_rules> leaf_rules_of(const config::options& o
   static_cast<void>(use_advertised(from.advertise, made->advertised_host, made->advertised_port));
   made->min_version = from.min_version;
   made->isolates = from.isolates;
+  made->compression = from.compression;
   made->allows_mqtt_subjects = from.allows_mqtt_subjects;
   made->cluster = options.cluster.name;
   for (const config::remote_hub& each : from.remotes)
@@ -96,7 +108,7 @@ void add_leaf_settings(protocol::plane::settings_writer& text, const config::opt
     if (!from.no_advertise)
       text.set(names::leafnode_urls, std::vector{own_leaf_url(options, port)});
   }
-  std::vector<std::string> accounts, urls, imports, exports, flags;
+  std::vector<std::string> accounts, urls, imports, exports, flags, proxies;
   for (const config::remote_hub& each : from.remotes) {
     if (each.is_disabled) continue;
     const auto add = [&each](std::vector<std::string>& to, const std::string& value) {
@@ -109,12 +121,15 @@ void add_leaf_settings(protocol::plane::settings_writer& text, const config::opt
     for (const std::string& one : each.denied_exports) add(exports, one);
     if (each.is_ordered) add(flags, "no_randomize");
     if (each.ignores_gossip) add(flags, "ignore_discovered_servers");
+    if (each.proxy)
+      add(proxies, config::join_host_port(each.proxy->address.host, each.proxy->address.port));
   }
   text.set(names::leaf_remote_accounts, accounts);
   text.set(names::leaf_remote_urls, urls);
   text.set(names::leaf_denied_imports, imports);
   text.set(names::leaf_denied_exports, exports);
   text.set(names::leaf_remote_flags, flags);
+  text.set(names::leaf_remote_proxies, proxies);
 }
 
 /// A URL from gossip has the login of the first configured URL that has one.

@@ -194,6 +194,12 @@ void subscriber::stop_output() {
   if (backlog_ != nullptr) release_publishers();
 }
 
+void subscriber::use_connection(stream::connection& next) noexcept {
+  connection_ = &next;
+  output_ = &next.output();
+  flushed_to_ = output_->end_position();
+}
+
 void subscriber::forget_connection() noexcept {
   phase_ = phase::ended;
   connection_ = nullptr;

@@ -146,6 +146,8 @@ class subscriber : public stream::handler,
   void stop_output();
   /// The connection has ended.
   void forget_connection() noexcept;
+  /// A filter has been put on top of the connection. requires: all output is flushed.
+  void use_connection(stream::connection&) noexcept;
   [[nodiscard]] bool has_connection() const noexcept { return phase_ != phase::ended; }
   /// Messages have come or gone: the traffic insight looks at this connection when its window ends.
   void note_traffic() noexcept {

@@ -23,6 +23,7 @@ accepted_leaf::accepted_leaf(leaves& all, client_state& shared, links& shared_li
                              stream::connection& connection, instant now)
     : leaf_session(all, shared, shared_links, connection, link_class::leaf, now) {
   input_.set_limits(leaf_limits_before_login);
+  compression_.configure(rules().compression, connection);
   if (terms_.is_websocket) connection.websocket()->awaits_login = true;
 }
 
@@ -54,7 +55,7 @@ protocol::leaf_info accepted_leaf::own_info() const {
     std::ranges::replace(info.cluster, ' ', '_');
   }
   info.domain = own.domain;
-  info.compression = "off";
+  info.compression = compression_.offer();
   info.info_on_connect = true;
   info.leafnode_urls = leaves_.urls();
   // A leaf node takes an INFO without any for the wrong port.
@@ -66,10 +67,14 @@ protocol::leaf_info accepted_leaf::own_info() const {
   return info;
 }
 
-bool accepted_leaf::greet(instant now) {
+std::string accepted_leaf::greeting() const {
   protocol::leaf_info info = own_info();
   info.nonce = server_.logins.nonce_of(id());
-  if (!output().append_copy(as_bytes(line_of(info)))) return false;
+  return line_of(info);
+}
+
+bool accepted_leaf::greet(instant now) {
+  if (!output().append_copy(as_bytes(greeting()))) return false;
   expect_login(now);
   on_output(now);
   return true;
@@ -81,8 +86,18 @@ void accepted_leaf::tell_urls() {
 
 bool accepted_leaf::may_begin(char first, instant now) {
   if (is_registered() || first == 'C' || first == 'c') return true;
+  if (compression_.is_undecided() && (first == 'I' || first == 'i')) return true;
   refuse_login(now);
   return false;
+}
+
+void accepted_leaf::on_info(std::string_view json, instant now) {
+  if (!compression_.is_undecided()) return;
+  protocol::leaf_info info;
+  if (!protocol::read_info(json, info)) return refuse("Protocol Violation: malformed INFO", now);
+  if (!negotiate_compression(info.compression, {}, now)) return;
+  compression_.set_awaits_login(true);
+  write(greeting());
 }
 
 std::string accepted_leaf::objection_to(const protocol::leaf_connect& said) const {
@@ -100,6 +115,8 @@ void accepted_leaf::on_connect(std::string_view json, instant now) {
   last_input_ = now;
   if (is_registered() || said_ != nullptr)
     return refuse("Protocol Violation: a second CONNECT", now);
+  if (compression_.is_undecided())
+    static_cast<void>(compression_.agree(protocol::compression_mode::off));
   said_ = std::make_unique<protocol::leaf_connect>();
   if (!protocol::read_connect(json, *said_)) {
     state_.counts.bad_json.add();
@@ -126,6 +143,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
                   to_string(close_reason::maximum_account_connections_exceeded));
   }
   if (terms_.is_websocket) connection_->websocket()->awaits_login = false;
+  compression_.set_awaits_login(false);
   if (said->is_hub) terms_.link = link_class::hub;
   protocol::leaf_info info = own_info();
   info.connect_info = true;

@@ -17,7 +17,8 @@ namespace wirebird::broker {
 ///
 ///     INFO sent --CONNECT--> login --verdict--> second INFO sent, joined
 ///
-/// Before the login the peer can send one CONNECT and nothing else.
+/// Before the login the peer can send one CONNECT, and in front of it one INFO if compression is
+/// offered.
 class accepted_leaf final : public leaf_session, private login_party {
  public:
   accepted_leaf(leaves&, client_state&, links&, stream::connection&, instant now);
@@ -41,7 +42,7 @@ class accepted_leaf final : public leaf_session, private login_party {
   // link_session.
   [[nodiscard]] bool may_begin(char first, instant now) override;
   void on_connect(std::string_view json, instant now) override;
-  void on_info(std::string_view, instant) override {}
+  void on_info(std::string_view json, instant now) override;
   void on_closed(std::string_view reason) override;
   void on_subscribe(const protocol::route_subscribe_op&, instant now) override;
   [[nodiscard]] std::size_t count_together(const publication&, bool for_groups) override;
@@ -65,6 +66,7 @@ class accepted_leaf final : public leaf_session, private login_party {
   void admit(account_state&, instant now);
 
   [[nodiscard]] protocol::leaf_info own_info() const;
+  [[nodiscard]] std::string greeting() const;
   /// returns: the error for a peer that must not connect, whatever its login; empty if it may.
   [[nodiscard]] std::string objection_to(const protocol::leaf_connect&) const;
   [[nodiscard]] std::uint32_t max_payload() const noexcept {

@@ -38,6 +38,7 @@ dialled_leaf::dialled_leaf(leaves& all, client_state& shared, links& shared_link
       key_(std::move(key)),
       remote_rules_(std::move(configured)),
       login_(std::move(secrets)) {
+  compression_.configure(remote_rules_.compression, connection);
   state_.timers.arm(*this, now + remote_rules_.first_info_timeout);
 }
 
@@ -68,15 +69,28 @@ void dialled_leaf::on_info(std::string_view json, instant now) {
     finish_handshake(info, now);
 }
 
+stream::handler& dialled_leaf::begin_with(std::string_view first_info, instant now) {
+  on_info(first_info, now);
+  return compression_.lowest_handler(*this);
+}
+
 void dialled_leaf::on_first_info(std::string_view json, instant now) {
   auto info = std::make_unique<protocol::leaf_info>();
   if (const std::string_view fault = read_first_info(json, *info); !fault.empty())
     return close_for({}, fault, now);
   set_peer_name(info->server_name.empty() ? info->server_id : info->server_name);
+  const protocol::server_info& self = *server_.identity;
+  if (compression_.is_undecided()) {
+    protocol::leaf_info own;
+    own.server_id = self.server_id;
+    own.compression = compression_.offer();
+    state_.timers.arm(*this, now + remote_rules_.first_info_timeout);
+    if (negotiate_compression(info->compression, "INFO " + protocol::to_json(own) + "\r\n", now))
+      return;
+  }
   protocol::leaf_connect said;
   if (!protocol::read_connect(std::exchange(login_, {}), said) || !rules().sign(said, info->nonce))
     return close_for({}, "its credentials are unreadable or invalid", now);
-  const protocol::server_info& self = *server_.identity;
   cluster_ = own_cluster();
   said.version = self.version;
   said.server_id = self.server_id;
@@ -89,7 +103,7 @@ void dialled_leaf::on_first_info(std::string_view json, instant now) {
   said.jetstream = rules().has_jetstream;
   said.deny_pub = remote_rules_.denied_imports;
   said.isolate = remote_rules_.asks_for_isolation;
-  said.compress_mode = "off";
+  said.compress_mode = compression_name(compression_.mode());
   said.remote_account = remote_rules_.account;
   said.protocol = protocol::tracing_route_proto;
   write("CONNECT " + protocol::to_json(said) + "\r\n");
@@ -152,6 +166,8 @@ void dialled_leaf::on_closed(std::string_view reason) {
 void dialled_leaf::review(const auth::user_mapping* /*successors*/, instant now) {
   const auto configured = rules().remotes.find(key_);
   if (configured == rules().remotes.end()) return close_for({}, "Remote Removed", now);
+  remote_rules_.compression = configured->second.compression;
+  follow_compression(remote_rules_.compression, now);
   if (configured->second != remote_rules_) return close_for({}, "Remote Changed", now);
   if (is_registered() && only_account()->defined == nullptr)
     return close_for({}, "Account Removed", now);

@@ -27,6 +27,8 @@ class dialled_leaf final : public leaf_session, private timer {
                std::string key, leaf_remote, std::string login, instant now);
 
   void on_info(std::string_view json, instant now) override;
+  /// Takes an INFO that was read before this session existed. returns: the connection's handler.
+  [[nodiscard]] stream::handler& begin_with(std::string_view first_info, instant now);
   void review(const auth::user_mapping* successors, instant now) override;
 
  private:

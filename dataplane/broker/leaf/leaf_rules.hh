@@ -26,7 +26,12 @@ struct leaf_remote {
   bool has_tls_first = false;
   bool is_websocket = false;
   bool asks_for_no_masking = false;
+  bool asks_for_deflate = false;
   std::vector<std::string> paths{};  ///< of the WebSocket request, for each configured URL
+  bool has_proxy = false;
+  std::string proxy_login{};  ///< `user:password`; empty: none
+  duration proxy_timeout{};
+  protocol::compression_settings compression{};  ///< its level changes on an open connection
 
   [[nodiscard]] bool operator==(const leaf_remote&) const = default;
 };
@@ -42,6 +47,7 @@ struct leaf_rules {
   std::uint16_t advertised_port = 0;
   std::string min_version;  ///< empty: any
   bool isolates = false;    ///< leaf nodes do not learn each other's interest
+  protocol::compression_settings compression;
 
   bool allows_mqtt_subjects = false;  ///< all of `$MQTT.>` passes allow lists, in both roles
 

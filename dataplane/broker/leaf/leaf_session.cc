@@ -44,6 +44,7 @@ session_summary leaf_session::describe() const noexcept {
   session_summary self = link_session::describe();
   self.start = start_;
   self.name = peer_name_;
+  self.compression = compression_.mode();
   self.is_websocket = terms_.is_websocket;
   if (has_connection()) self.tls = connection_->tls();
   if (const account_state* const account = only_account()) {

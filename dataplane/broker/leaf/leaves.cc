@@ -152,8 +152,8 @@ stream::handler* leaves::on_dialled(std::uint64_t dial, stream::connection& conn
                                              std::move(expected.login), now);
   dialled_leaf& session = *made;
   add(std::move(made));
-  if (!expected.first_info.empty()) session.on_info(expected.first_info, now);
-  return &session;
+  if (expected.first_info.empty()) return &session;
+  return &session.begin_with(expected.first_info, now);
 }
 
 void leaves::on_first_info(std::uint64_t dial, stream::connection& connection, std::string json,

@@ -179,6 +179,30 @@ void link_session::close_for_error(protocol::protocol_error error, instant now) 
   close(close_reason::protocol_violation, now);
 }
 
+bool link_session::negotiate_compression(std::string_view peer_mode, std::string_view last_lines,
+                                         instant now) {
+  const auto mode = protocol::compression_named(peer_mode);
+  if (!mode) {
+    close_for("unsupported compression mode", "Protocol Violation: unsupported compression mode",
+              now);
+    return true;
+  }
+  if (!compression_.agree(*mode)) return false;
+  write(last_lines);
+  connection_->flush(now);
+  use_connection(compression_.start(links_.compression(), *connection_, *this));
+  return true;
+}
+
+void link_session::follow_compression(const protocol::compression_settings& next, instant now) {
+  if (is_open() && !compression_.follow(next)) close_for({}, "Compression Changed", now);
+}
+
+void link_session::on_pong(instant now) {
+  keepalive_.on_pong(now);
+  compression_.on_round_trip(keepalive_.round_trip());
+}
+
 void link_session::on_closing(close_reason reason, instant now) {
   why_closed_ = reason;
   closed_at_ = now;
@@ -192,6 +216,11 @@ void link_session::on_closing(close_reason reason, instant now) {
 }
 
 void link_session::end_connection(stream::end_reason reason, instant now) {
+  if (is_open() && !compression_.fault().empty()) {
+    reason_ = "Compression Error: " + std::string(compression_.fault());
+    state_.counts.link_compression_errors.add();
+    state_.events.on_client_error(identity(), reason_);
+  }
   if (is_open()) on_closing(close_reason_of(reason), now);
   forget_connection();
   state_.fanouts.forget(*this);

@@ -4,6 +4,7 @@
 #include "dataplane/broker/broker_state.hh"
 #include "dataplane/broker/flow/memory/interest_charges.hh"
 #include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/link/link_compression.hh"
 #include "dataplane/broker/link/link_input.hh"
 #include "dataplane/broker/link/links.hh"
 #include "dataplane/broker/link/peer_interest.hh"
@@ -89,6 +90,8 @@ class link_session : public publisher,
   // For links.
   /// The snapshot has other accounts: applies the interest that had to wait for them.
   void follow_accounts();
+  /// Applies reloaded settings, or closes the link if they need another handshake.
+  void follow_compression(const protocol::compression_settings&, instant now);
 
  protected:
   link_session(links&, broker_state&, stream::connection&, link_class, std::uint64_t id,
@@ -122,6 +125,11 @@ class link_session : public publisher,
   void end_connection(stream::end_reason, instant now);
   /// Answers with the error's line, if it has one, and closes.
   void close_for_error(protocol::protocol_error, instant now);
+  /// Decides by the mode in the peer's INFO. With compression, `last_lines` are sent in front of
+  /// it. returns: whether the handshake stops at this INFO, because the peer continues with
+  /// compression or the link is closed. requires: compression_.is_undecided().
+  [[nodiscard]] bool negotiate_compression(std::string_view peer_mode, std::string_view last_lines,
+                                           instant now);
 
   // The handshake.
   /// returns: whether an operation may begin with this byte. If not, the link is closed or paused.
@@ -132,7 +140,7 @@ class link_session : public publisher,
   virtual void on_protocol_error(protocol::protocol_error, instant now) = 0;
   /// Its end is decided; called once.
   virtual void on_closed(std::string_view reason) = 0;
-  virtual void on_pong(instant now) { keepalive_.on_pong(now); }
+  virtual void on_pong(instant now);
   /// has_work() may have become true, for an owner that does not ask each of its links.
   virtual void on_work() noexcept {}
 
@@ -162,6 +170,7 @@ class link_session : public publisher,
   link_input input_;
   link_output output_form_;
   bool has_clients_ = true;  ///< the peer may send messages that mappings apply to
+  link_compression compression_;
 
  private:
   friend class link_input;

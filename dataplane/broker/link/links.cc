@@ -6,6 +6,7 @@
 #include "dataplane/broker/publish/run_builder.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
+#include "dataplane/s2/connection.hh"
 
 #include <bit>
 #include <utility>
@@ -34,6 +35,14 @@ links::links(broker_state& shared)
 
 links::~links() = default;
 
+s2::stage& links::compression() {
+  // Clients can fill the heap up to its limit, and that must not close links.
+  if (compression_ == nullptr)
+    compression_ = std::make_unique<s2::stage>(state_.memory, state_.timers,
+                                               [this] { return state_.heap.is_overfull(); });
+  return *compression_;
+}
+
 void links::add(link_session& link) noexcept {
   all_.push_back(link);
 }
@@ -51,6 +60,7 @@ void links::remove_route(unsigned number) noexcept {
 }
 
 void links::run(instant now) {
+  if (compression_ != nullptr) compression_->sweep();
   const std::uint64_t messages = state_.counts.in_msgs.value() + state_.counts.out_msgs.value();
   const bool is_light = messages - std::exchange(messages_, messages) <
                         interest_changes_per_turn / interest_share_when_light;

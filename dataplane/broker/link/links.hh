@@ -16,6 +16,10 @@
 #include <string>
 #include <string_view>
 
+namespace wirebird::s2 {
+class stage;
+}
+
 namespace wirebird::broker {
 
 class fixed_interest;
@@ -70,6 +74,8 @@ class links final {
   [[nodiscard]] announcer& announcements() noexcept { return announcer_; }
   [[nodiscard]] interest_pacer& pacer() noexcept { return pacer_; }
   [[nodiscard]] fixed_interest& fixed() noexcept { return *fixed_; }
+  /// Made for the first compressed link.
+  [[nodiscard]] s2::stage& compression();
   /// For the copy of a message with its mapped subject.
   [[nodiscard]] run_builder& mapped() noexcept { return *mapped_; }
   /// For one line of interest.
@@ -87,6 +93,7 @@ class links final {
   announcer announcer_;
   interest_pacer pacer_;
   std::unique_ptr<fixed_interest> fixed_;
+  std::unique_ptr<s2::stage> compression_;
   std::unique_ptr<run_builder> mapped_;
   intrusive_list<link_session, any_link_tag> all_;
   std::array<std::uint64_t, routes_max> route_ids_{};  ///< by number

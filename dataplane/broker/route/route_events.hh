@@ -54,6 +54,7 @@ struct route_summary {
   std::uint64_t pending_bytes = 0;
   session_traffic traffic;
   std::size_t subscriptions = 0;  ///< subjects, and queue groups of subjects, that the peer wants
+  protocol::compression_mode compression{};
 };
 
 }  // namespace wirebird::broker

@@ -70,6 +70,11 @@ void route_session::on_info(std::string_view json, instant now) {
   implied_info_ = {};
   // Later INFOs are about other servers, or repeat this.
   if (protocol::route_info info; !has_sent_info_ && protocol::read_info(json, info)) {
+    if (compression_.is_undecided() &&
+        negotiate_compression(info.compression, dial_ == 0 ? "" : own_info_line(), now)) {
+      if (dial_ == 0) write(own_info_line());
+      return;
+    }
     if (info.lnocu) input_.parser().expect_unsubscribe_origins();
     output_form_.takes_origins = info.lnoc;
     terms_.traces = info.proto >= protocol::tracing_route_proto;
@@ -78,6 +83,7 @@ void route_session::on_info(std::string_view json, instant now) {
 }
 
 void route_session::tell_info(std::string_view json, instant now) {
+  finish_greeting(now);
   if (!has_sent_info_) hold(pause_reason::verdict);
   has_sent_info_ = true;
   if (!routes_.tell_info(*this, json)) close_for({}, "Too Many Events", now);

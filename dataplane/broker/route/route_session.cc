@@ -4,6 +4,8 @@
 #include "dataplane/broker/route/routes.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
 
+#include <utility>
+
 namespace wirebird::broker {
 
 route_session::route_session(routes& all, broker_state& shared, links& all_links,
@@ -15,11 +17,37 @@ route_session::route_session(routes& all, broker_state& shared, links& all_links
       start_(now) {
   const std::chrono::seconds longest = shared.rules.route.user_timeout;
   if (longest != duration::zero() && of == link_class::route) connection.set_user_timeout(longest);
+  if (of == link_class::route) compression_.configure(shared.rules.route.compression, connection);
+}
+
+std::string route_session::own_info_line() const {
+  const std::string& line = routes_.info_line();
+  const std::size_t end = line.rfind('}');
+  if (compression_.offer().empty() || end == std::string::npos) return line;
+  return line.substr(0, end)
+      .append(R"(,"compression":")")
+      .append(compression_.offer())
+      .append("\"")
+      .append(line, end);
+}
+
+void route_session::finish_greeting(instant now) {
+  if (!std::exchange(is_greeting_delayed_, false)) return;
+  if (compression_.is_undecided())
+    static_cast<void>(compression_.agree(protocol::compression_mode::not_supported));
+  if (dial_ != 0) write(own_info_line());
+  keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
 }
 
 bool route_session::greet(std::string_view lines, instant now) {
-  if (!output().append_copy(as_bytes(lines))) return false;
-  keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
+  // A peer expects compression right behind the INFO that agrees on it. So the dialling end sends
+  // its INFO second, and neither end sends a PING until then.
+  is_greeting_delayed_ = compression_.is_undecided();
+  std::string text(lines.substr(0, lines.size() - routes_.info_line().size()));
+  if (dial_ == 0 || !is_greeting_delayed_) text += own_info_line();
+  if (!output().append_copy(as_bytes(text))) return false;
+  if (!is_greeting_delayed_)
+    keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
   state_.timers.arm(greeting_timer_, now + (expects_connect() ? state_.rules.route.login_timeout
                                                               : route_greeting_time_max));
   on_output(now);
@@ -35,8 +63,17 @@ route_identity route_session::name() const noexcept {
 }
 
 route_summary route_session::summary() const noexcept {
-  return {name(),          is_registered(),         peer_id_,        peer_name_, start_,
-          last_activity(), keepalive_.round_trip(), output().size(), traffic_,   wanted()};
+  return {name(),
+          is_registered(),
+          peer_id_,
+          peer_name_,
+          start_,
+          last_activity(),
+          keepalive_.round_trip(),
+          output().size(),
+          traffic_,
+          wanted(),
+          compression_.mode()};
 }
 
 void route_session::register_peer(const route_peer& peer, instant now) {

@@ -37,7 +37,7 @@ class route_session : public link_session {
   // For routes.
   [[nodiscard]] route_identity name() const noexcept;
   [[nodiscard]] route_summary summary() const noexcept;
-  /// returns: false when there is no memory for the lines.
+  /// `lines` end with routes::info_line(). returns: false when there is no memory for them.
   [[nodiscard]] virtual bool greet(std::string_view lines, instant now);
   virtual void register_peer(const route_peer&, instant now);
 
@@ -70,6 +70,10 @@ class route_session : public link_session {
   void admit(const route_peer&, instant now);
   /// Passes an INFO on. After the first one the peer waits for the decision.
   void tell_info(std::string_view json, instant now);
+  /// This server's INFO line, with its mode of compression.
+  [[nodiscard]] std::string own_info_line() const;
+  /// Sends what had to wait for the decision about compression.
+  void finish_greeting(instant now);
 
   routes& routes_;
   std::uint64_t dial_;
@@ -80,6 +84,7 @@ class route_session : public link_session {
   std::string implied_info_;  ///< what the CONNECT says of the peer, until its first INFO
   bool has_sent_connect_ = false;
   bool has_sent_info_ = false;
+  bool is_greeting_delayed_ = false;
 };
 
 }  // namespace wirebird::broker

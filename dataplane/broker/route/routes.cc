@@ -91,6 +91,10 @@ void routes::close(std::uint64_t route, std::string_view error_text, std::string
   if (route_session* const found = find(route)) found->close_for(error_text, reason, now);
 }
 
+void routes::follow_compression(instant now) {
+  for (const auto& each : sessions_) each->follow_compression(state_.rules.route.compression, now);
+}
+
 void routes::shutdown(instant now) {
   for (const auto& each : sessions_) each->close(close_reason::server_shutdown, now);
 }

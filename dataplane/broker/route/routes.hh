@@ -56,6 +56,8 @@ class routes final : public link_host {
   void close(std::uint64_t route, std::string_view error_text, std::string_view reason,
              instant now) override;
   void shutdown(instant now);
+  /// The broker has another snapshot. requires: these are routes, not gateways.
+  void follow_compression(instant now);
 
   /// One past the highest place of a route; as broker::places().
   [[nodiscard]] std::size_t places() const noexcept { return sessions_.size(); }
@@ -82,6 +84,7 @@ class routes final : public link_host {
   [[nodiscard]] bool tell_connect(const route_session&, std::string_view json) noexcept;
   void on_closed(const route_session&, std::string_view reason) noexcept;
   void on_ended() noexcept { --connected_; }
+  [[nodiscard]] const std::string& info_line() const noexcept { return info_line_; }
   /// Something that is no server has sent bytes to the route port. returns: whether the log may say
   /// so: balancers that probe the port every second would fill it.
   [[nodiscard]] bool take_stranger(instant now) noexcept;
