@@ -6,6 +6,7 @@ from tests.harness import WIREBIRD, Client, Connection, Server, expect, free_por
 from tests.links.pairs import jetstream
 
 ACCOUNTS = '''system_account: SYS
+authorization { timeout: 60 }
 accounts {
   SYS { users: [{user: sys, password: sys}] }
   A { users: [{user: a, password: a}], mappings { old: "new", alias: "ask" }

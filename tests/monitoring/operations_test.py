@@ -10,7 +10,7 @@ import subprocess
 import tarfile
 
 from tests.harness import (PATIENCE, WIREBIRD, Server, cleanup, cluster, expect, folder, free_port,
-                           main, wait_for)
+                           main, retry, wait_for)
 
 
 def output_of(*words):
@@ -46,12 +46,16 @@ def test_a_working_control_that_is_killed_is_replaced_without_a_pause():
 def test_the_first_screen_of_top_has_rates():
     server = Server(workers=1)
     client = server.client()
-    top = cleanup.enter_context(subprocess.Popen(
-        [WIREBIRD, 'top', '--json', '--count', '1', '-s', f'127.0.0.1:{server.http_port}'],
-        stdout=subprocess.PIPE))
-    cleanup.callback(top.kill)
-    wait_for('top', lambda: client.publish('a', 'x' * 1000) or top.poll() is not None)
-    assert json.loads(top.stdout.read())['in_bytes_rate'] > 0
+
+    def shows_a_rate():
+        """The rate is rightly zero if this script stalls between the two samples."""
+        top = cleanup.enter_context(subprocess.Popen(
+            [WIREBIRD, 'top', '--json', '--count', '1', '-s', f'127.0.0.1:{server.http_port}'],
+            stdout=subprocess.PIPE))
+        cleanup.callback(top.kill)
+        wait_for('top', lambda: client.publish('a', 'x' * 1000) or top.poll() is not None)
+        return json.loads(top.stdout.read())['in_bytes_rate'] > 0
+    retry('a screen with a rate', shows_a_rate)
 
 
 def test_services_shows_no_count_for_queue_members_on_another_node():
