@@ -202,6 +202,7 @@ struct options {
   std::string ports_file_dir;
 
   std::optional<tls_block> tls;  ///< for clients
+  ocsp_options ocsp;
   bool allow_non_tls = false;
 
   client_limits limits;

@@ -8,6 +8,7 @@
 #include "control/config/rows/gateway.hh"
 #include "control/config/rows/jetstream.hh"
 #include "control/config/rows/leafnodes.hh"
+#include "control/config/rows/ocsp.hh"
 #include "control/config/rows/option.hh"
 #include "control/config/rows/proxy_protocol.hh"
 #include "control/config/rows/tls.hh"
@@ -235,6 +236,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
         services_conflict(run), discovery_conflict(run.discovery), place_workers(to, run)})
     if (!conflict.empty()) result.conflicts.push_back(std::move(conflict));
   settle_jetstream(to);
+  settle_ocsp(to);
   drop_unwanted_system_account(to);
   suit_transport(to, run);
   add_notes(run);

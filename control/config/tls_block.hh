@@ -1,8 +1,10 @@
 #pragma once
 
+#include "control/config/ocsp_options.hh"
 #include "dataplane/tls/settings.hh"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +30,9 @@ struct tls_block {
   std::string place;               ///< what complaints about the block begin with
   /// The rules with the content of the files; null until load_certificates().
   std::shared_ptr<const tls::context> loaded;
+  std::optional<ocsp_peer_options> ocsp_peer;
+
+  [[nodiscard]] bool checks_revocation() const noexcept { return ocsp_peer && ocsp_peer->verifies; }
 };
 
 }  // namespace wirebird::config

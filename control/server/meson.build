@@ -39,7 +39,13 @@ server_lib = static_library('server',
   'engine/engine_check.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: server_deps, override_options: control_groups)
-server_dep = declare_dependency(link_with: [server_lib, server_base_lib],
+server_ocsp_lib = static_library('server_ocsp',
+  'ocsp/events.cc', 'ocsp/messages.cc', 'ocsp/ocsp_service.cc', 'ocsp/ocsp_thread.cc',
+  'ocsp/peer_checker.cc', 'ocsp/responder_client.cc', 'ocsp/response_cache.cc', 'ocsp/setup.cc',
+  'ocsp/staples.cc', 'ocsp/stored_file.cc',
+  include_directories: root_include, cpp_args: control_args,
+  dependencies: server_deps, override_options: control_groups)
+server_dep = declare_dependency(link_with: [server_lib, server_ocsp_lib, server_base_lib],
   dependencies: server_deps)
 
 # `git archive` replaces this placeholder. --git-dir keeps Git out of an enclosing repository.

@@ -57,6 +57,8 @@ int server::run() {
   if (const std::string why_not = privileges_.drop(options_.nic); !why_not.empty())
     return fail(why_not);
   if (const std::string why_not = log_.renew(); !why_not.empty()) return fail(why_not);
+  if (const auto ready = ocsp_.start(options_, *workers_.all()[0]); !ready)
+    return fail(ready.error);
   check_nic(transport_, workers_, control_, log_);
   control_.wait_for_pages(signals_.descriptor());
   if (auto fault = listen_for_websocket(first.identity.websocket, transport_, log_); !fault.empty())
@@ -93,6 +95,7 @@ void server::shut_down() {
   accounts_.stop();
   auth_service_.stop();
   tls_service_.stop();
+  ocsp_.stop();
   workers_.stop();
   workers_.write_last_events();
   resources_.on_end(transport_);

@@ -11,6 +11,7 @@ inline constexpr int exit_after_sigint = 0;
 inline constexpr int exit_after_sigterm = 1;
 inline constexpr int exit_after_lame_duck = 0;
 inline constexpr int exit_after_failed_start = 1;
+inline constexpr int exit_after_revocation = 1;
 inline constexpr int exit_after_lost_device = 69;  // EX_UNAVAILABLE of sysexits(3)
 
 /// Runs a server on the calling (main) thread until a signal ends it. returns: nats-server 2.9.10's

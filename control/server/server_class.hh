@@ -8,6 +8,7 @@
 #include "control/server/log/log.hh"
 #include "control/server/login/auth_service.hh"
 #include "control/server/network/dhcp_session.hh"
+#include "control/server/ocsp/ocsp_service.hh"
 #include "control/server/placement/budget.hh"
 #include "control/server/placement/placement.hh"
 #include "control/server/process/files.hh"
@@ -67,6 +68,8 @@ class server {
   std::string try_reload();
   void take_over(config::options next, std::unique_ptr<worker::snapshot> made,
                  const config::reload_plan& plan);
+  /// returns: whether the server may go on.
+  bool serve_ocsp();
   void enter_lame_duck();
   [[nodiscard]] bool is_leaving() const noexcept { return snapshots_.now().identity.ldm; }
   /// Lame duck. returns: whether all clients have left.
@@ -94,6 +97,7 @@ class server {
   storage_engine engine_{options_, log_, signals_.descriptor()};
   worker_pool workers_{log_, control_.events()};
   account_service accounts_{log_, snapshots_, workers_, control_, engine_};
+  ocsp_service ocsp_{log_};
   auth_service auth_service_{keys_, accounts_};  // ends before the workers that it wakes
   tls_service tls_service_;                      // likewise
   resource_log resources_{log_, workers_};

@@ -82,6 +82,7 @@ std::string server::try_reload() {
   for (const std::string& note : fit(budget_, made->rules)) log_.warning(note);
   update_identity(next, made->identity);
   add_tls(next, *made);
+  if (const result<> prepared = ocsp_.prepare(next); !prepared) return prepared.error;
   made->mqtt_rates = config::mqtt_rates_of(next, made->mqtt_rates != nullptr);
   if (std::string why_not = advertise(next, transport_.port(), made->identity); !why_not.empty())
     return why_not;
@@ -97,6 +98,7 @@ std::string server::try_reload() {
 void server::take_over(config::options next, std::unique_ptr<worker::snapshot> made,
                        const config::reload_plan& plan) {
   workers_.show_debug(next.log.debug);
+  ocsp_.commit();
   tls_service_.prepare_for(*made);
   accounts_.reload(next);
   made->successors = auth_service_.judge_by(next, made->identity);
@@ -118,6 +120,14 @@ void server::take_over(config::options next, std::unique_ptr<worker::snapshot> m
   for (const std::string& change : plan.changes) lines += change + "\n";
   control_.events().on_configured(lines, worker::read_clock());
   log_.info("Reloaded server configuration");
+}
+
+bool server::serve_ocsp() {
+  const worker::snapshot& now = snapshots_.now();
+  const ocsp_service::changes found = ocsp_.serve(now.identity);
+  if (found.cache_statistics)
+    control_.on_ocsp_cache(*found.cache_statistics, options_, now.identity, now.rules);
+  return !found.must_stop;
 }
 
 void server::enter_lame_duck() {
@@ -175,6 +185,7 @@ int server::wait_for_the_end() {
                                accounts_.watched(),
                                engine_.watched()};
     workers_.watch(waited);
+    ocsp_.watch(waited);
     if (route_registry* const routes = cluster_.routes()) routes->watch(waited);
     const bool returns = options_.log.debug || transport_.may_have_news() ||
                          workers_.has_more_to_tell() || cluster_.has_late_orders();
@@ -200,6 +211,7 @@ int server::wait_for_the_end() {
     }
     for (const std::string& news : transport_.news(workers_.all(), worker::read_clock()))
       log_.warning(news);
+    if (!serve_ocsp()) return exit_after_revocation;
     workers_.write_events();
     if (route_registry* const routes = cluster_.routes()) routes->take_events();
     while (const auto signal = signals_.next()) {

@@ -15,7 +15,7 @@ struct counters {
   counter handshake_failures;    ///< connections closed: the TLS handshake failed
   counter handshake_timeouts;    ///< connections closed: the TLS handshake took too long
   counter throttled;             ///< connections closed: beyond connection_rate_limit
-  counter certificates_refused;  ///< connections closed: key not pinned, or name not expected
+  counter certificates_refused;  ///< connections closed: refused by a pin, a name or OCSP
   counter bad_records;  ///< connections closed: a TLS record was forged, malformed or a fatal alert
   counter renegotiations;        ///< connections closed: the peer began a second handshake
   counter records_no_memory;     ///< new peers closed: a part of a record while the heap was full

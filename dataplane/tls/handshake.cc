@@ -37,10 +37,20 @@ void handshake::step(instant now) {
   ++steps_;
   context_->tickets().rotate(now);
   last_.ended = engine_.shake_hands(*context_, server_names_, *this);
+  if (const revocation_source* const source = context_->revocation()) {
+    last_.needs_staple = last_.ended == outcome::needs_input && engine_.needs_staple();
+    if (last_.ended == outcome::done && source->checks_peers())
+      last_.verdict = source->check(engine_.evidence());
+  }
   if (last_.ended == outcome::done)
     last_.facts = engine_.finish_handshake();
   else if (last_.ended != outcome::needs_input)
     last_.error = last_.ended == outcome::closed ? "EOF" : engine_.take_error();
+}
+
+bool handshake::awaits_responder() const noexcept {
+  if (last_.verdict) return !last_.verdict->is_known;
+  return last_.needs_staple && context_->revocation()->awaits_staple();
 }
 
 mutable_bytes handshake::append(std::size_t count) {

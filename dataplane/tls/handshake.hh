@@ -27,9 +27,11 @@ class handshake final : private wire {
   /// What the last step has left for the worker.
   struct result {
     outcome ended = outcome::needs_input;
-    std::vector<std::uint8_t> answer;  ///< to send, also after a failure
-    std::string error;                 ///< unless it is done or needs input
-    stream::tls_facts facts;           ///< when it is done
+    std::vector<std::uint8_t> answer;                   ///< to send, also after a failure
+    std::string error;                                  ///< unless it is done or needs input
+    stream::tls_facts facts;                            ///< when it is done
+    std::shared_ptr<const revocation_verdict> verdict;  ///< likewise, if peers are checked
+    bool needs_staple = false;  ///< the next step follows without more input
   };
 
   /// `server_names`: see engine::shake_hands(). The references outlive this object.
@@ -43,6 +45,8 @@ class handshake final : private wire {
   /// On a helper. Takes a millisecond or so.
   void step(instant now);
   [[nodiscard]] result& last() noexcept { return last_; }
+  /// Whether the result of the last step cannot be used until an OCSP responder has answered.
+  [[nodiscard]] bool awaits_responder() const noexcept;
 
   /// Input that no step has used: after the last one, the beginning of the data.
   [[nodiscard]] byte_view unused() const noexcept { return byte_view(input_).subspan(taken_); }

@@ -120,7 +120,13 @@ void tls_connection::end_step(instant now) {
   is_with_helper_ = false;
   if (is_gone_) return stage_.connections_.retire(*this);
   if (state_ != state::stepping || !is_open()) return;
+  if (handshake_->awaits_responder()) return wait_for_responder(now);
   handshake::result& last = handshake_->last();
+  if (last.needs_staple) return stage_.enqueue(*this);
+  if (last.verdict && !last.verdict->is_admitted) {
+    wake();
+    return fail_handshake(counts().certificates_refused, last.verdict->reason, now);
+  }
   if (!below().output().append_copy(std::exchange(last.answer, {})))
     return fail_handshake(counts().handshake_failures, "no memory", now);
   below().flush(now);
@@ -130,6 +136,14 @@ void tls_connection::end_step(instant now) {
     return fail_handshake(counts().handshake_failures, last.error, now);
   state_ = state::gathering;
   stage_.around_.timers.arm(*this, now + patience_);
+}
+
+/// The connection polls, so it holds no place in the helpers' queue and may end at any time.
+void tls_connection::wait_for_responder(instant now) {
+  constexpr std::uint8_t pause_ms_max = 50;
+  if (handshake_->last().ended == outcome::done) leave_handshake(state::stepping);
+  if (responder_pause_ms_ < pause_ms_max) ++responder_pause_ms_;
+  stage_.around_.timers.arm(*this, now + std::chrono::milliseconds(responder_pause_ms_));
 }
 
 void tls_connection::finish_handshake(instant now) {
@@ -161,6 +175,7 @@ void tls_connection::review(instant now) {
 
 void tls_connection::on_timer(instant now) {
   if (!is_open()) return;
+  if (state_ == state::stepping) return end_step(now);
   if (std::exchange(greets_later_, false)) return greet(now);
   if (now - deadline() > stall_min && !std::exchange(was_held_up_, true))
     return stage_.around_.timers.arm(*this, now + handshake_->terms().rules().timeout);

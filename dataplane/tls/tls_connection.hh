@@ -62,6 +62,7 @@ class tls_connection final : public stream::translating_filter,
   [[nodiscard]] bool passes_rate_limit(instant now);
   void stay_plain(instant now);
   void gather(slice_queue&, instant now);
+  void wait_for_responder(instant now);
   void finish_handshake(instant now);
   void on_timer(instant now) override;
   void fail_handshake(counter&, std::string_view why, instant now);
@@ -94,6 +95,7 @@ class tls_connection final : public stream::translating_filter,
   std::size_t records_in_turn_ = 0;
   std::uint64_t decrypted_bytes_ = 0;
   state state_ = state::silent;
+  std::uint8_t responder_pause_ms_ = 0;
   bool was_dialled_ = false;
   bool has_own_terms_ = false;
   bool greets_later_ = false;  ///< the timer runs for greeting_delay

@@ -117,6 +117,9 @@ inline constexpr setting<text_list> monitor_allow{"monitor_allow"};
 /// Three texts for each use of TLS: its name, when its first certificate expires, and when the
 /// earliest of all its certificates does. The times are seconds since 1970.
 inline constexpr setting<text_list> certificate_expiries{"certificate_expiries"};
+/// The uses of TLS that have `ocsp_peer`, and the JSON object with the statistics of its cache.
+inline constexpr setting<text_list> ocsp_peer_uses{"ocsp_peer_uses"};
+inline constexpr setting<std::string> ocsp_peer_cache{"ocsp_peer_cache"};
 
 // The cluster; absent without a route listener.
 inline constexpr setting<std::string> cluster_name{"cluster_name"};

@@ -123,11 +123,11 @@ TEST(resolve, a_number_of_seconds_is_a_warning_that_a_check_counts) {
 }
 
 TEST(resolve, missing_features_are_refused_by_name_or_ignored_on_demand) {
-  EXPECT_EQ(read("ocsp: true", {}).error,
-            "wirebird: f:1:0: ocsp is not supported; ignore_unsupported starts without it\n\n");
+  EXPECT_EQ(read("proxies {trusted: [a]}", {}).error,
+            "wirebird: f:1:0: proxies is not supported; ignore_unsupported starts without it\n\n");
   EXPECT_EQ(read("", {"--profile", "5"}).error,
             "wirebird: prof_port is not supported; ignore_unsupported starts without it\n\n");
-  const command ignored = read("ocsp: true\nprof_port: 5\nignore_unsupported: yes", {});
+  const command ignored = read("proxies {trusted: [a]}\nprof_port: 5\nignore_unsupported: yes", {});
   ASSERT_TRUE(ignored.run) << ignored.error;
   EXPECT_EQ(ignored.run->notes.size(), 2U);
 }
@@ -152,7 +152,7 @@ TEST(resolve, options_of_missing_features_that_ask_for_nothing_are_accepted) {
 }
 
 TEST(resolve, missing_features_that_keep_clients_out_cannot_be_ignored) {
-  for (const char* guard : {"tls {ocsp_peer: true}", "accounts {A: {users: []}}", "operator: x"}) {
+  for (const char* guard : {"tls {cert_store: a}", "accounts {A: {users: []}}", "operator: x"}) {
     const command result = read(std::string(guard) + "\nignore_unsupported: true", {});
     EXPECT_FALSE(result.run) << guard;
     EXPECT_EQ(result.exit_code, 1);

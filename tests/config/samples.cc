@@ -45,6 +45,8 @@ const std::map<std::string_view, std::string> samples{
     {"https", "\"127.0.0.1:5001\", tls {cert_file: a, key_file: b}"},
     {"tls", "{cert_file: a, key_file: b, verify_and_map: true, first: auto, timeout: 0.5}"},
     {"allow_non_tls", "true"},
+    {"ocsp", R"({mode: must, urls: ["http://a", "https://b"]})"},
+    {"ocsp_cache", "{local_store: a, preserve_revoked: true, save_interval: 1.5}"},
     {"http_base_path", "\"/base\""},
     {"server_tags", "[a]"},
     {"user", "other"},

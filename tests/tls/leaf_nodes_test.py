@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Leaf connections with TLS and over WebSocket, in both roles and on both transports."""
 
+import os
 import sys
 
 from tests import harness as server
@@ -79,6 +80,16 @@ def test_a_certificate_names_the_user_and_wrong_ones_are_refused():
         with lab.Server(lab.ours(), spoke_of(url, lab.block(name='ann'))):
             leaves = server.wait_for('the leaf node', lambda: ours.page('/leafz')['leafs'])
             lab.expect(leaves[0]['account'], 'A')
+
+
+@server.on_both
+def test_a_remote_without_ca_file_trusts_the_authorities_of_the_system(binary):
+    address = f'127.0.0.1:{server.free_port()}'
+    hub = server.Server(config=f'leafnodes {{ listen: "{address}", {lab.block()} }}')
+    for scheme, more in ('nats', ''), ('tls', 'tls { timeout: 60 }'):
+        spoke = server.Server(binary, config=spoke_of(f'{scheme}://{address}', more),
+                              env=os.environ | {'SSL_CERT_FILE': lab.pair('ca')[0]})
+        server.settle([hub.client()], [spoke.client()])
 
 
 def test_websocket_needs_the_block_leafnodes():

@@ -4,7 +4,8 @@ test('tls', executable('tls_test', 'records_test.cc', 'stage_test.cc', tls_world
   override_options: in_test_groups),
   timeout: 120)
 
-foreach name : ['certificates', 'gateways', 'leaf_nodes', 'options', 'peers', 'routes']
+foreach name : ['certificates', 'gateways', 'leaf_nodes', 'ocsp_peers', 'ocsp_staples', 'options',
+    'peers', 'routes']
   test('tls_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: pages_environment, depends: [wirebird_exe, control_exe], suite: ['system', 'tls'],
     timeout: 600)

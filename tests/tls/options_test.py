@@ -298,7 +298,7 @@ def test_flags_and_file_give_the_same_and_it_can_be_read_again():
 
 
 def test_what_we_lack_is_refused_by_name():
-    for name in ('ocsp_peer', 'cert_store'):
+    for name in ('cert_match', 'cert_store'):
         (_, code, text), = complaints(lab.ours(), [block(name + ': true')])
         assert code == 1 and f'{name} is not supported' in text.decode(), text
 

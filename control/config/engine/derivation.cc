@@ -4,6 +4,7 @@
 #include "control/config/engine/fields.hh"
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/jetstream.hh"
+#include "control/config/rows/ocsp.hh"
 #include "control/config/rows/types.hh"
 #include "protocol/percent_encoding.hh"
 
@@ -297,6 +298,7 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   // For the others, each connection has a cache of its own.
   put(file, "disable_sublist_cache", true);
   add_engine_limits(file, run);
+  for (entry& each : ocsp_of_engine(run)) file.push_back(std::move(each));
   map jetstream = run.jetstream.passed;
   put(jetstream, "store_dir", terms.store_dir);
   if (!run.jetstream.domain.empty()) put(jetstream, "domain", run.jetstream.domain);

@@ -348,7 +348,9 @@ void settle_jetstream(reading& to) {
     to.no_system_account = false;  // JetStream needs one, so nats-server makes one as well
     return;
   }
-  if (!given.store_dirs.empty() && !is_nothing(given.store_dirs.back().content))
+  if (!given.store_dirs.empty() && run.ocsp.mode.value_or(ocsp_mode::off) != ocsp_mode::off)
+    read_text(to, given.store_dirs.back(), run.ocsp.store_dir);
+  else if (!given.store_dirs.empty() && !is_nothing(given.store_dirs.back().content))
     to.without_effect(given.store_dirs.back(), "jetstream is not enabled");
   if (!given.accounts.empty() && run.jetstream.domain.empty())
     to.note(

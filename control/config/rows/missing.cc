@@ -18,9 +18,6 @@ void read_profiling(reading& to, const entry& one) {
 void read_proxies(reading& to, const entry& one) {
   if (!one.content.is_variable && !is_nothing(one.content)) to.unsupported(one);
 }
-void read_feature(reading& to, const entry& one) {
-  if (!is_nothing(one.content)) to.unsupported(one);
-}
 
 constexpr value_type missing(void (*read)(reading&, const entry&),
                              flag_kind flag = flag_kind::text) noexcept {
@@ -34,8 +31,6 @@ constexpr std::array profiling_rows{
 
 constexpr std::array other_rows{
     option{"proxies", "", "", missing(read_proxies), stateless, "Proxies that sign connections"},
-    option{"ocsp ocsp_cache", "", "", missing(read_feature), stateless,
-           "Revocation of certificates"},
 };
 
 /// The log gives the help text of the row as the reason.

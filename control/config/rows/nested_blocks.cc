@@ -40,9 +40,37 @@ constexpr std::array fields_of_tls{
                  "Accept weak suites in cipher_suites"},
     nested_field{"curve_preferences", "list; see --help_tls", "",
                  "Curves for the key exchange (default: all); those with ML-KEM are left out"},
-    nested_field{"ocsp_peer", "not supported", "", "Revocation of peers' certificates"},
+    nested_field{"ocsp_peer", "boolean or block: see OCSP Peer", "false",
+                 "Refuse peers whose certificates are revoked"},
     nested_field{"cert_store cert_match cert_match_by cert_match_skip_invalid ca_certs_match",
                  "not supported", "", "The certificate store of Windows"},
+};
+
+constexpr std::array fields_of_ocsp{
+    nested_field{"mode", "auto, must, always or never", "auto",
+                 "Which certificates get a staple, and whether a revocation ends the server"},
+    nested_field{"url urls", "URL or list of URLs", "",
+                 "Responders to ask (default: those that the certificate names)"},
+};
+
+constexpr std::array fields_of_ocsp_peer{
+    nested_field{"verify", "boolean", "false", "Check the certificates of peers"},
+    nested_field{"ca_timeout", "seconds or duration", "2s", "Time that each responder has"},
+    nested_field{"allowed_clockskew", "seconds or duration", "30s",
+                 "Tolerance for the times in a response"},
+    nested_field{"cache_ttl_when_next_update_unset", "seconds or duration", "1h",
+                 "Lifetime of a response that names none"},
+    nested_field{"warn_only", "boolean", "false", "Log a failed check and admit the peer"},
+    nested_field{"unknown_is_good", "boolean", "false", "Accept the status unknown"},
+    nested_field{"allow_when_ca_unreachable", "boolean", "false",
+                 "Admit the peer if no responder answers and no revocation is cached"},
+};
+
+constexpr std::array fields_of_ocsp_cache{
+    nested_field{"type", "local or none", "local", "With none, each handshake asks the responder"},
+    nested_field{"local_store", "path", "`_rc_`", "Directory of the cache file"},
+    nested_field{"preserve_revoked", "boolean", "false", "Keep revocations that have expired"},
+    nested_field{"save_interval", "seconds or duration", "5m", "Time between saves; at least 1s"},
 };
 
 constexpr nested_field user_field{"user username", "text", "", "Name of the user"};
@@ -282,6 +310,10 @@ constexpr std::array all_nested_blocks{
     nested_block{
         "TLS", "The block `tls` at the top of a file, and in the blocks of listeners and remotes.",
         "tls {@}", fields_of_tls},
+    nested_block{"OCSP Stapling", "The block `ocsp`.", "ocsp {@}", fields_of_ocsp},
+    nested_block{"OCSP Peer", "The block `ocsp_peer` in `tls`.", "tls {ocsp_peer {@}}",
+                 fields_of_ocsp_peer},
+    nested_block{"OCSP Cache", "The block `ocsp_cache`.", "ocsp_cache {@}", fields_of_ocsp_cache},
     nested_block{"Authorization", "The block `authorization` at the top of a file.",
                  "authorization {@}", fields_of_authorization},
     nested_block{"Auth Callout", "The block `auth_callout` in `authorization`.",

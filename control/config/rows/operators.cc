@@ -160,6 +160,7 @@ void read_resolver_tls(reading& to, const entry& one) {
   if (is_switched_off(one)) return;
   const std::optional<tls_block> block = read_tls_block(to, one, tls_use::client);
   if (!block) return;
+  if (block->checks_revocation()) to.note("ocsp_peer has no effect in resolver_tls");
   resolver_tls& made = to.into.operators.tls;
   made.ca_file = block->ca_file;
   made.is_insecure = !block->rules.verifies_servers;

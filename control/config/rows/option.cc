@@ -3,6 +3,7 @@
 #include "control/config/rows/gateway.hh"
 #include "control/config/rows/jetstream.hh"
 #include "control/config/rows/leafnodes.hh"
+#include "control/config/rows/ocsp.hh"
 #include "control/config/rows/websocket.hh"
 
 #include <algorithm>
@@ -22,6 +23,7 @@ std::span<const option_table> all_options() noexcept {
       option_table{"Authorization Options", "", login_rows()},
       option_table{"Operator Mode Options", "", operator_rows()},
       option_table{"TLS Options", "", tls_rows()},
+      option_table{"OCSP Options", "", ocsp_rows()},
       option_table{"Cluster Options", "cluster", cluster_rows()},
       option_table{"Gateway Options", "gateway", gateway_rows()},
       option_table{"Leaf Node Options", "leafnodes", leaf_rows(), "leaf"},

@@ -127,6 +127,7 @@ tls_block block_of_pages(tls_block block) {
   block.rules.greeting_delay = duration::max();
   block.rules.rate_limit = 0;
   block.rules.pins.clear();
+  block.ocsp_peer.reset();
   return block;
 }
 
@@ -134,6 +135,7 @@ tls_block block_of_pages(tls_block block) {
 /// such field is lost.
 const char* way_to_open(const tls_block& now, const tls_block& next) {
   if (!now.rules.pins.empty() && !next.mentions_pins) return "say pinned_certs: []";
+  if (now.checks_revocation() && !next.ocsp_peer) return "say ocsp_peer: false";
   if ((now.maps_users && !next.maps_users) || (now.checks_known_urls && !next.checks_known_urls))
     return "restart the server without the check of names";
   if (!now.rules.verifies_clients) return nullptr;
@@ -196,6 +198,7 @@ A block tls stands at the top of the file for clients and HTTPS, and in the bloc
         verify: true                 # clients need a certificate; routes always do
         verify_and_map: true         # and it names the user
         pinned_certs: ["..."]        # SHA-256 of each public key that a peer may have
+        ocsp_peer: true              # refuse peers whose certificates are revoked
         timeout: "2s"                # that a handshake waits for the peer
         connection_rate_limit: 1000  # handshakes a second (default: no limit)
         handshake_first: auto        # before INFO: true, or if the client begins within a time

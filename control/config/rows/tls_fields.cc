@@ -1,6 +1,7 @@
 // The fields of a block `tls`, wherever it stands.
 #include "control/config/duration.hh"
 #include "control/config/letters.hh"
+#include "control/config/rows/ocsp.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
 #include "dataplane/tls/names.hh"
@@ -39,7 +40,8 @@ class tls_reader {
     if (is("pinned_certs")) return read_pins(one);
     if (is("connection_rate_limit")) return read_rate(one);
     if (is("handshake_first first immediate")) return read_first(one);
-    if (is("ocsp_peer cert_store cert_match cert_match_by cert_match_skip_invalid ca_certs_match"))
+    if (is("ocsp_peer")) return read_revocation(one);
+    if (is("cert_store cert_match cert_match_by cert_match_skip_invalid ca_certs_match"))
       return refuse_guard(to_, one);
     complain(one.content, "unknown field [" + quoted(one.key) + "]");
   }
@@ -110,6 +112,8 @@ class tls_reader {
     made_.mentions_verify = true;
     read_switch(one, made_.rules.verifies_clients);
   }
+
+  void read_revocation(const entry& one) { made_.ocsp_peer = read_ocsp_peer(to_, one); }
 
   void read_known_urls(const entry& one) {
     read_switch(one, made_.checks_known_urls);
@@ -284,6 +288,7 @@ std::optional<value> tls_value(const std::optional<tls_block>& block) {
   if (!rules.suites.empty()) add("cipher_suites", rules.suites);
   if (!rules.curves.empty()) add("curve_preferences", rules.curves);
   if (!rules.pins.empty()) add("pinned_certs", rules.pins);
+  if (block->ocsp_peer) fields.push_back({"ocsp_peer", ocsp_peer_value(*block->ocsp_peer)});
   add("connection_rate_limit", rules.rate_limit);
   if (rules.greeting_delay == duration::zero() || rules.greeting_delay == duration::max())
     add("handshake_first", rules.greeting_delay != duration::zero());

@@ -128,11 +128,17 @@ void add_websocket(json_text& out, const websocket_settings& from) {
   if (from.compression) out.add("compression", true);
 }
 
+void add_certificate_facts(json_text& out, const tls_settings& tls, std::string_view use) {
+  for (const std::string& each : tls.ocsp_peer_uses)
+    if (each == use) out.add("tls_ocsp_peer_verify", true);
+  add_certificate_expiry(out, tls, use);
+}
+
 void add_listeners(json_text& out, const snapshot& from, const engine_query& engine) {
   const auto add = [&](const char* key, auto add_members, const auto& options) {
     out.begin_object(key);
     add_members(out, options);
-    add_certificate_expiry(out, from.server.tls, key);
+    add_certificate_facts(out, from.server.tls, key);
     out.end_object();
   };
   add("cluster", add_cluster, from);
@@ -165,7 +171,9 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   out.begin_object("disk_io_wait_stats");  // of JetStream's storage
   for (const char* none : {"waiters", "waits", "wait_time", "max_wait_time"}) out.add(none, 0);
   out.end_object();
-  add_certificate_expiry(out, from.server.tls, "client");
+  add_certificate_facts(out, from.server.tls, "client");
+  if (!from.server.tls.ocsp_peer_cache.empty())
+    out.add_json("ocsp_peer_cache", from.server.tls.ocsp_peer_cache);
   out.begin_object("wirebird");
   out.add("version", from.server.wirebird);
   out.add("transport", from.server.transport);

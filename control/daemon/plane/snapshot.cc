@@ -139,6 +139,8 @@ tls_settings parse_tls(const std::string& json) {
       keys::cluster_tls.into(made.is_on_routes),
       keys::cluster_tls_timeout.into(made.route_timeout),
       keys::certificate_expiries.into(made.expiries),
+      keys::ocsp_peer_uses.into(made.ocsp_peer_uses),
+      keys::ocsp_peer_cache.into(made.ocsp_peer_cache),
   };
   protocol::plane::read_settings(json, wanted);
   return made;

@@ -38,6 +38,8 @@ struct tls_settings {
   bool is_required = false, verifies = false, is_on_routes = false;
   std::uint64_t https_port = 0, timeout = 2'000'000'000, route_timeout = 2'000'000'000;
   std::vector<std::string> expiries;  ///< as keys::certificate_expiries says
+  std::vector<std::string> ocsp_peer_uses;
+  std::string ocsp_peer_cache;
 };
 
 /// The server's identity and options; see control/server/control_link/settings_text.

@@ -182,9 +182,9 @@ std::string control_link::prepare(const config::options& options,
 std::string control_link::describe(const config::options& options,
                                    const protocol::server_info& identity,
                                    const broker::options& rules, const server_times& times) {
-  settings_ =
-      settings_text(options, identity, rules, {host_, port_, link_ports_, cluster_name_, *engine_},
-                    times, workers_.size());
+  settings_ = settings_text(options, identity, rules,
+                            {host_, port_, link_ports_, cluster_name_, *engine_, ocsp_cache_},
+                            times, workers_.size());
   if (settings_.size() <= status_memory::settings_bytes_max) return "";
   return "monitoring pages cannot take this configuration: what they read of it has " +
          std::to_string(settings_.size()) + " bytes, more than " +
@@ -214,6 +214,14 @@ void control_link::publish(const config::options& options) {
 
 void control_link::on_engine(const config::options& options, const protocol::server_info& identity,
                              const broker::options& rules) {
+  if (memory_ && describe(options, identity, rules, times_).empty())
+    memory_->write_settings(settings_);
+}
+
+void control_link::on_ocsp_cache(const std::string& statistics, const config::options& options,
+                                 const protocol::server_info& identity,
+                                 const broker::options& rules) {
+  ocsp_cache_ = statistics;
   if (memory_ && describe(options, identity, rules, times_).empty())
     memory_->write_settings(settings_);
 }

@@ -71,6 +71,9 @@ class control_link {
   void show_nic(std::string_view metrics) {
     if (memory_) memory_->write_nic_metrics(metrics);
   }
+  /// `statistics`: as keys::ocsp_peer_cache says.
+  void on_ocsp_cache(const std::string& statistics, const config::options&,
+                     const protocol::server_info&, const broker::options&);
   /// The status of the storage engine has changed.
   void on_engine(const config::options&, const protocol::server_info&, const broker::options&);
   /// Lame duck: health checks report it from now on.
@@ -116,6 +119,7 @@ class control_link {
   server_times times_;
   server_times prepared_times_;  ///< of a reload that may still be refused
   const engine_status* engine_ = nullptr;
+  std::string ocsp_cache_;
   bool has_catalogue_ = false;
   std::string settings_;    ///< for the plane memory
   std::uint16_t port_ = 0;  ///< number of the monitoring port, also if the kernel chose it; 0: none

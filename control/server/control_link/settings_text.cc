@@ -76,6 +76,17 @@ std::vector<std::string> certificate_expiries_of(const config::options& options)
   return texts;
 }
 
+void add_ocsp_settings(protocol::plane::settings_writer& text, const config::options& options,
+                       const std::string& cache) {
+  std::vector<std::string> uses;
+  for (const auto& [use, block] :
+       {std::pair{"client", &options.tls}, std::pair{"leaf", &options.leaf.tls},
+        std::pair{"websocket", &options.websocket.tls}})
+    if (*block && (*block)->checks_revocation()) uses.emplace_back(use);
+  if (!uses.empty()) text.set(keys::ocsp_peer_uses, uses);
+  if (!cache.empty()) text.set(keys::ocsp_peer_cache, cache);
+}
+
 /// The account that the catalogue's login leads to.
 std::string services_account(const config::options& options) {
   const auth::rules& logins = options.authorization;
@@ -240,6 +251,7 @@ std::string settings_text(const config::options& options, const protocol::server
   text.set(keys::tls_verify, identity.tls_verify);
   if (options.tls) text.set(keys::tls_timeout, number(options.tls->rules.timeout.count()));
   text.set(keys::certificate_expiries, certificate_expiries_of(options));
+  add_ocsp_settings(text, options, listens.ocsp_cache);
   text.set(keys::lame_duck, identity.ldm);
   text.set(keys::connect_urls, identity.connect_urls);
   if (options.websocket.port) add_websocket(text, options, identity.websocket);

@@ -89,6 +89,11 @@ std::string read_identity(std::string_view chain, std::string_view key, identity
   return fits ? "" : "tls: private key does not match public key";
 }
 
+owned<X509> share(X509& certificate) noexcept {
+  X509_up_ref(&certificate);
+  return owned<X509>(&certificate);
+}
+
 bool is_for_host(X509& certificate, const std::string& host) {
   constexpr int no_address = -2;
   if (const int found = X509_check_ip_asc(&certificate, host.c_str(), 0); found != no_address)

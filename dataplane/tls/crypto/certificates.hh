@@ -22,6 +22,9 @@ struct identity {
 /// returns: the certificates in PEM text, maybe none.
 [[nodiscard]] owned<stack_st_X509> read_certificates(std::string_view);
 
+/// returns: another reference to the certificate.
+[[nodiscard]] owned<x509_st> share(x509_st&) noexcept;
+
 /// Whether an alternative name of the certificate is for this host name or address (RFC 9525).
 [[nodiscard]] bool is_for_host(x509_st&, const std::string& host);
 [[nodiscard]] stream::peer_certificate describe(const x509_st&);

@@ -1,6 +1,6 @@
 #include "dataplane/tls/crypto/chain_rules.hh"
 
-#include "dataplane/tls/crypto/library.hh"
+#include "dataplane/tls/crypto/certificates.hh"
 
 #include <cstdint>
 
@@ -90,6 +90,21 @@ int review_chain(int is_good, X509_STORE_CTX* chain) {
   if (!is_withdrawn) return 0;
   X509_STORE_CTX_set_error(chain, X509_V_OK);
   return 1;
+}
+
+owned<X509> find_issuer(const SSL_CTX& shared, X509& subject, const stack_st_X509* sent) {
+  for (int i = 0; i < sk_X509_num(sent); ++i)
+    if (X509* const one = sk_X509_value(sent, i); is_signed_by(&subject, one)) return share(*one);
+  X509* found = nullptr;
+  X509_STORE_CTX* const search = X509_STORE_CTX_new();
+  if (search != nullptr &&
+      X509_STORE_CTX_init(search, SSL_CTX_get_cert_store(&shared), &subject, nullptr) == 1)
+    X509_STORE_CTX_get1_issuer(&found, search, &subject);
+  X509_STORE_CTX_free(search);
+  ERR_clear_error();
+  owned<X509> issuer(found);
+  if (issuer && !is_signed_by(&subject, found)) issuer.reset();
+  return issuer;
 }
 
 }  // namespace wirebird::tls

@@ -1,6 +1,7 @@
 #pragma once
 
-struct ssl_ctx_st;
+#include "dataplane/tls/crypto/library.hh"
+
 struct x509_store_ctx_st;
 
 /// Makes OpenSSL accept the certificate chains that Go's crypto/x509, and so nats-server, accepts.
@@ -14,5 +15,10 @@ void use_chain_rules(ssl_ctx_st*);
 /// The callback for SSL_set_verify(): withdraws the objections that Go does not have. Any thread.
 /// returns: 1 if the verification goes on, else 0.
 [[nodiscard]] int review_chain(int is_good, x509_store_ctx_st*);
+
+/// returns: the certificate among `sent` or the context's authorities that has signed `subject`;
+/// null if there is none. `sent` may be null.
+[[nodiscard]] owned<x509_st> find_issuer(const ssl_ctx_st&, x509_st& subject,
+                                         const stack_st_X509* sent);
 
 }  // namespace wirebird::tls

@@ -86,6 +86,18 @@ bool use_identity(SSL* ssl, const identity& one) {
   return SSL_use_cert_and_key(ssl, one.certificate.get(), one.key.get(), one.issuers.get(), 1) == 1;
 }
 
+/// A server's staple is checked after the handshake, so a client accepts any here.
+int on_status_request(SSL* ssl, void* self) {
+  if (SSL_is_server(ssl) != 1) return 1;
+  const revocation_source& source = *static_cast<const context*>(self)->revocation();
+  const X509* const own = SSL_get_certificate(ssl);
+  const std::string staple = own == nullptr ? "" : source.staple_of(*own);
+  void* const copy = staple.empty() ? nullptr : OPENSSL_memdup(staple.data(), staple.size());
+  if (copy == nullptr) return SSL_TLSEXT_ERR_NOACK;
+  SSL_set_tlsext_status_ocsp_resp(ssl, copy, static_cast<long>(staple.size()));
+  return SSL_TLSEXT_ERR_OK;
+}
+
 }  // namespace
 
 result<std::shared_ptr<const context>> context::make(settings rules, const credentials& files) {
@@ -126,10 +138,19 @@ std::string context::set_identities(const credentials& files) {
     if (!error.empty()) return "error parsing X509 certificate/key pair: " + error;
   }
   const auto choose = [](SSL* ssl, void* self) -> int {
-    return static_cast<const context*>(self)->choose_identities(ssl);
+    return static_cast<const context*>(self)->on_certificate_needed(ssl);
   };
-  if (identities_.size() > 1) SSL_CTX_set_cert_cb(handle(), choose, this);
+  SSL_CTX_set_cert_cb(handle(), choose, this);
+  SSL_CTX_set_tlsext_status_arg(handle(), this);
   return "";
+}
+
+/// returns: 1 to go on, 0 to fail, and -1 to suspend the handshake.
+int context::on_certificate_needed(SSL* ssl) const {
+  if (revocation_ && SSL_is_server(ssl) == 1 &&
+      SSL_get_tlsext_status_type(ssl) == TLSEXT_STATUSTYPE_ocsp && revocation_->awaits_staple())
+    return -1;
+  return identities_.size() <= 1 || choose_identities(ssl) ? 1 : 0;
 }
 
 /// Offers the certificates for the name that the client asks for (RFC 6066 3), or else the first.
@@ -148,8 +169,9 @@ bool context::choose_identities(SSL* ssl) const {
 std::string context::set_authorities(const credentials& files) {
   use_chain_rules(handle());
   if (!files.authorities) {
-    const bool is_set = !rules_.verifies_clients || SSL_CTX_set_default_verify_paths(handle()) == 1;
-    return is_set ? "" : take_library_error();
+    trusts_system_ = true;
+    if (rules_.verifies_clients) complete_authorities();
+    return "";
   }
   const owned<stack_st_X509> all = read_certificates(*files.authorities);
   if (sk_X509_num(all.get()) <= 0) return "failed to parse root ca certificate";
@@ -162,12 +184,34 @@ std::string context::set_authorities(const credentials& files) {
   return "";
 }
 
+void context::complete_authorities() const {
+  if (trusts_system_)
+    std::call_once(authorities_once_, [this] { SSL_CTX_set_default_verify_paths(handle()); });
+}
+
 std::vector<std::int64_t> context::expiries() const {
   std::vector<std::int64_t> all;
   for (const identity& each : identities_)
     if (std::tm fields{}; ASN1_TIME_to_tm(X509_get0_notAfter(each.certificate.get()), &fields) == 1)
       all.push_back(timegm(&fields));
   return all;
+}
+
+owned<X509> context::issuer_of(const identity& own) const {
+  if (owned<X509> found = find_issuer(*handle_, *own.certificate, own.issuers.get())) return found;
+  const owned<SSL_CTX> of_system(SSL_CTX_new(TLS_method()));
+  if (!of_system || SSL_CTX_set_default_verify_paths(of_system.get()) != 1) return nullptr;
+  return find_issuer(*of_system, *own.certificate, nullptr);
+}
+
+void context::attach(std::unique_ptr<const revocation_source> source) const {
+  revocation_ = std::move(source);
+  SSL_CTX_set_tlsext_status_cb(handle(), on_status_request);
+  if (!revocation_->checks_peers()) return;
+  SSL_CTX_set_tlsext_status_type(handle(), TLSEXT_STATUSTYPE_ocsp);
+  // A resumed session has no chain to check.
+  SSL_CTX_set_options(handle(), SSL_OP_NO_TICKET);
+  SSL_CTX_set_num_tickets(handle(), 0);
 }
 
 bool context::admits_handshake(instant now) const noexcept {

@@ -5,12 +5,14 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/tls/crypto/certificates.hh"
 #include "dataplane/tls/crypto/library.hh"
+#include "dataplane/tls/crypto/revocation.hh"
 #include "dataplane/tls/crypto/ticket_keys.hh"
 #include "dataplane/tls/settings.hh"
 
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -41,7 +43,19 @@ class context {
   /// When each of our certificates expires, in seconds since 1970.
   [[nodiscard]] std::vector<std::int64_t> expiries() const;
 
+  // For OCSP.
+  [[nodiscard]] const std::vector<identity>& identities() const noexcept { return identities_; }
+  /// Looks in the identity's chain, then among our authorities and those of the system.
+  [[nodiscard]] owned<x509_st> issuer_of(const identity&) const;
+  /// At most once, before another thread gets this context.
+  void attach(std::unique_ptr<const revocation_source>) const;
+  /// Null without OCSP.
+  [[nodiscard]] const revocation_source* revocation() const noexcept { return revocation_.get(); }
+
   // For engine.
+  /// Loads the authorities of the system, once, unless the context has its own. That takes about
+  /// 50 ms, and the context of a leaf remote may never be used.
+  void complete_authorities() const;
   [[nodiscard]] ssl_ctx_st* handle() const noexcept { return handle_.get(); }
   [[nodiscard]] ticket_keys& tickets() const noexcept { return tickets_; }
 
@@ -51,12 +65,16 @@ class context {
   [[nodiscard]] std::string set_protocol();
   [[nodiscard]] std::string set_identities(const credentials&);
   [[nodiscard]] std::string set_authorities(const credentials&);
+  [[nodiscard]] int on_certificate_needed(ssl_st*) const;
   [[nodiscard]] bool choose_identities(ssl_st*) const;
 
   settings rules_;
   owned<ssl_ctx_st> handle_;
   std::vector<identity> identities_;
+  bool trusts_system_ = false;
+  mutable std::once_flag authorities_once_;
   mutable ticket_keys tickets_;
+  mutable std::unique_ptr<const revocation_source> revocation_;
   /// The second of the clock in the upper half, its handshakes in the lower one.
   mutable std::atomic<std::uint64_t> rate_{0};
 };

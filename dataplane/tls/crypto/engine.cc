@@ -142,7 +142,10 @@ bool engine::open(const context& by) {
     return true;
   }
   SSL_set_connect_state(ssl);
-  if (by.rules().verifies_servers) SSL_set_verify(ssl, SSL_VERIFY_PEER, callbacks::verify_server);
+  if (by.rules().verifies_servers) {
+    by.complete_authorities();
+    SSL_set_verify(ssl, SSL_VERIFY_PEER, callbacks::verify_server);
+  }
   std::string name = server_names_.front();  // an address is not sent (RFC 6066 3)
   if (name.ends_with('.')) name.pop_back();
   return parse_ip(name) || SSL_set_tlsext_host_name(ssl, name.data()) == 1;
@@ -152,6 +155,7 @@ outcome engine::outcome_of(int result) const {
   if (abuse_ != outcome::done) return abuse_;
   if (result == 1) return outcome::done;
   switch (SSL_get_error(handle_.get(), result)) {
+    case SSL_ERROR_WANT_X509_LOOKUP:
     case SSL_ERROR_WANT_READ: return outcome::needs_input;
     case SSL_ERROR_ZERO_RETURN: return outcome::closed;
     default: return outcome::failed;
@@ -164,6 +168,30 @@ outcome engine::shake_hands(const context& by, std::span<const std::string> serv
   server_names_ = server_names;
   if (!handle_ && !open(by)) return outcome::failed;
   return outcome_of(SSL_do_handshake(handle_.get()));
+}
+
+bool engine::needs_staple() const noexcept {
+  return handle_ && SSL_want(handle_.get()) == SSL_X509_LOOKUP;
+}
+
+peer_evidence engine::evidence() const {
+  SSL* const ssl = handle_.get();
+  peer_evidence made;
+  made.is_server = SSL_is_server(ssl) != 1;
+  // An unverified certificate could name any URL as its responder.
+  if (SSL_get_verify_mode(ssl) == SSL_VERIFY_NONE) return made;
+  const stack_st_X509* const chain = SSL_get0_verified_chain(ssl);
+  for (int i = 0; i < sk_X509_num(chain); ++i)
+    made.chain.push_back(share(*sk_X509_value(chain, i)));
+  if (made.chain.size() == 1) {  // OpenSSL omits an authority that has the subject of the peer
+    owned<X509> issuer = find_issuer(*SSL_get_SSL_CTX(ssl), *made.chain.front(), nullptr);
+    if (issuer && X509_cmp(issuer.get(), made.chain.front().get()) != 0)
+      made.chain.push_back(std::move(issuer));
+  }
+  char* staple = nullptr;
+  const long size = made.is_server ? SSL_get_tlsext_status_ocsp_resp(ssl, &staple) : 0;
+  if (size > 0) made.staple.assign(staple, static_cast<std::size_t>(size));
+  return made;
 }
 
 stream::tls_facts engine::finish_handshake() {

@@ -15,6 +15,7 @@ namespace wirebird::tls {
 
 class context;
 class record_layer;
+struct peer_evidence;
 
 /// The TLS state of one connection. OpenSSL does the handshake and the records of TLS 1.2; those of
 /// TLS 1.3 go to a record_layer. One thread at a time: helpers during the handshake, then the
@@ -42,6 +43,10 @@ class engine {
   /// returns: why the last call failed. requires: the thread of that call.
   [[nodiscard]] std::string take_error() const;
 
+  /// Whether the last call has stopped for our OCSP staple, and not for input.
+  [[nodiscard]] bool needs_staple() const noexcept;
+  /// When the handshake is done, before finish_handshake().
+  [[nodiscard]] peer_evidence evidence() const;
   /// Once, when the handshake is done. Frees what only the handshake needs. returns: its result.
   [[nodiscard]] stream::tls_facts finish_handshake();
 
