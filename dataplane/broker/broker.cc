@@ -96,17 +96,17 @@ bool broker::is_settled() const noexcept {
   return state_->peers.is_settled() && !state_->fanouts.has_unfinished();
 }
 
-void broker::flush(instant now) {
+void broker::flush(instant now, stream::work_budget& budget) {
   state_->peers.resume(now);
   state_->stopped.resume(now);
-  state_->fanouts.resume(now);
+  if (!budget.is_output_behind()) state_->fanouts.resume(now);
   if (state_->traces.has_traces()) state_->traces.settle(now);
   if (state_->own.has_posted()) state_->own.publish_posted(now);
   review_some(now);
   tell_some(now);
   if (!links_.empty()) run_links(now);
   state_->peers.publish();
-  state_->flushes.run(now, state_->fanouts.take_was_cut());
+  state_->flushes.run(now, state_->fanouts.take_was_cut(), budget);
   clean_up();
   state_->tenants.count_system_traffic(state_->counts);
   if (state_->tenants.has_unsent_demand()) state_->tenants.send_demand();

@@ -16,6 +16,7 @@
 #include "dataplane/broker/summaries.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "dataplane/stream/connection.hh"
+#include "dataplane/stream/work_budget.hh"
 #include "protocol/server_info.hh"
 
 #include <cstddef>
@@ -69,7 +70,12 @@ class broker final : public stream::acceptor, private client_closer {
   [[nodiscard]] bool is_settled() const noexcept;
   /// Continues wide fan-outs, then flushes each connection with new output once, within the budgets
   /// of the options.
-  void flush(instant now);
+  void flush(instant now, stream::work_budget&);
+  /// The same without a limit in time.
+  void flush(instant now) {
+    stream::work_budget untimed;
+    flush(now, untimed);
+  }
   /// Whether flush() left work for the next iteration.
   [[nodiscard]] bool has_work() const noexcept;
   /// Applies another snapshot, also to connected clients; a write deadline that runs ends as it

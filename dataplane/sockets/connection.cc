@@ -50,8 +50,11 @@ stream::path_facts connection::facts() const noexcept {
 }
 
 waiting_line& connection::line() noexcept {
-  const bool is_closing = phase_ != phase::open || ready_.has_end();
-  return shared_.line_of(is_closing && line_ != line_kind::second ? line_kind::closing : line_);
+  if (line_ == line_kind::second) return shared_.line_of(line_);
+  if (phase_ != phase::open || ready_.has_end()) return shared_.line_of(line_kind::closing);
+  const bool has_input = offer_due_ || ready_.is_readable();
+  const bool is_backlogged = has_input ? meter_.is_backlogged(shared_.polled_at) : send_due_;
+  return shared_.line_of(is_backlogged ? line_kind::backlogged : line_);
 }
 
 void connection::mark_due() noexcept {
@@ -139,9 +142,10 @@ void connection::wait_for_memory(instant now) {
   if (!list_hook<aside_tag>::is_linked()) shared_.starved.add(*this, now);
 }
 
-connection::outcome connection::take_turn(instant now, std::size_t& moved_bytes) {
+connection::outcome connection::take_turn(instant now, stream::work_budget& budget,
+                                          std::size_t& moved_bytes) {
   if (send_due_) moved_bytes += send(now);
-  if (phase_ == phase::open) turn_while_open(now, moved_bytes);
+  if (phase_ == phase::open) turn_while_open(now, budget, moved_bytes);
   if (phase_ == phase::open) return outcome::stays;
 
   if (reason_ == stream::end_reason::aborted_by_us) reset_socket();
@@ -168,15 +172,17 @@ bool connection::finish_connecting() {
   return true;
 }
 
-void connection::turn_while_open(instant now, std::size_t& moved_bytes) {
+void connection::turn_while_open(instant now, stream::work_budget& budget,
+                                 std::size_t& moved_bytes) {
   if (connecting_ && !finish_connecting()) return;
   if (std::exchange(progress_due_, false)) user().on_progress(now);
   if (phase_ != phase::open) return;
 
   if (offer_due_) {
     if (!paused_) offer(now);
+    if (meter_.is_backlogged(now)) budget.on_bulk_input();
   } else if (ready_.is_readable() && may_read()) {
-    if (receive(now, moved_bytes)) offer(now);
+    read_quantum(now, budget, moved_bytes);
   }
   if (phase_ != phase::open) return;
 

@@ -6,6 +6,7 @@
 #include "dataplane/sockets/transport_state.hh"
 #include "dataplane/sockets/unread_input.hh"
 #include "dataplane/stream/connection.hh"
+#include "dataplane/stream/input_meter.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -14,7 +15,7 @@
 namespace wirebird::sockets {
 
 /// One kernel socket behind the stream interface. Owned by its transport, on that worker's thread;
-/// under 350 bytes, and no memory for bytes while nothing is unread or unsent.
+/// under 400 bytes, and no memory for bytes while nothing is unread or unsent.
 ///
 /// What its handler does to it (flush, close, resume_reading, ...) writes to the socket at most and
 /// puts it in line for a turn; handlers are called from turns only, so calls never nest.
@@ -58,7 +59,7 @@ class connection final : public stream::connection,
   };
   /// Reads, writes and calls the handler, one time each at most. `moved_bytes` grows by what came
   /// and went.
-  [[nodiscard]] outcome take_turn(instant now, std::size_t& moved_bytes);
+  [[nodiscard]] outcome take_turn(instant now, stream::work_budget&, std::size_t& moved_bytes);
   /// Tells the handler that it is over. returns: whether the socket lingers; else destroy it.
   [[nodiscard]] bool report_end(instant now);
   /// The socket goes back to the kernel with a RST, at once.
@@ -82,10 +83,11 @@ class connection final : public stream::connection,
   }
   /// returns: whether the connection is established.
   [[nodiscard]] bool finish_connecting();
-  void turn_while_open(instant now, std::size_t& moved_bytes);
+  void turn_while_open(instant now, stream::work_budget&, std::size_t& moved_bytes);
   [[nodiscard]] bool may_read() const noexcept;
-  /// returns: whether new bytes wait to be offered.
-  [[nodiscard]] bool receive(instant now, std::size_t& moved_bytes);
+  /// returns: how many new bytes wait to be offered, `bytes_max` at most.
+  [[nodiscard]] std::size_t receive(instant now, std::size_t bytes_max, std::size_t& moved_bytes);
+  void read_quantum(instant now, stream::work_budget&, std::size_t& moved_bytes);
   void offer(instant now);
   /// Takes from the kernel what the handler has taken, and the rest unless the handler has paused.
   void take_peeked();
@@ -108,6 +110,7 @@ class connection final : public stream::connection,
   transport_state& shared_;
   deadline deadline_;
   unread_input unread_;
+  stream::input_meter meter_;
   readiness ready_;
   endpoint remote_;
   endpoint local_;

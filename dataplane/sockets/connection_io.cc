@@ -12,15 +12,25 @@
 
 namespace wirebird::sockets {
 
-bool connection::receive(instant now, std::size_t& moved_bytes) {
+void connection::read_quantum(instant now, stream::work_budget& budget, std::size_t& moved_bytes) {
+  const std::size_t bytes = receive(now, meter_.quantum(budget), moved_bytes);
+  if (bytes == 0) return;
+  if (line_ != line_kind::established) return offer(now);
+  meter_.measure(budget, bytes, [&] {
+    offer(now);
+    return !paused_;
+  });
+}
+
+std::size_t connection::receive(instant now, std::size_t bytes_max, std::size_t& moved_bytes) {
   const mutable_bytes room = shared_.block.room();
   if (room.empty()) {
     shared_.counts.reads_without_memory.add();
     wait_for_memory(now);
-    return false;
+    return 0;
   }
   const bool peeks = unread_.empty() && shared_.has_much_unread();
-  const std::size_t most = peeks ? std::min(room.size(), peek_bytes_max) : room.size();
+  const std::size_t most = std::min({room.size(), bytes_max, peeks ? peek_bytes_max : bytes_max});
   const ssize_t count = recv(descriptor_, room.data(), most, MSG_DONTWAIT | (peeks ? MSG_PEEK : 0));
   if (count > 0) {
     const auto size = static_cast<std::uint32_t>(count);
@@ -37,10 +47,10 @@ bool connection::receive(instant now, std::size_t& moved_bytes) {
       unread_.add(shared_.block.take(size));
       shared_.counts.received_bytes.add(size);
     }
-    return true;
+    return size;
   }
   const int error = count == 0 ? 0 : errno;
-  if (error == EINTR) return false;
+  if (error == EINTR) return 0;
   ready_.on_read_failed();
   if (failure_)
     lose(*failure_);
@@ -48,7 +58,7 @@ bool connection::receive(instant now, std::size_t& moved_bytes) {
     on_end_of_file(now);
   else if (error != EAGAIN)
     lose(to_end_reason(error));
-  return false;
+  return 0;
 }
 
 void connection::on_end_of_file(instant now) {

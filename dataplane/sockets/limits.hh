@@ -14,6 +14,9 @@ namespace wirebird::sockets {
 inline constexpr int listen_backlog = 4096;
 /// Readiness events taken from the kernel in one system call: 12 B each, 3 KiB inside the poller.
 inline constexpr std::size_t events_per_poll = 256;
+/// Such calls in one poll while they come back full. The kernel's list is a FIFO, so a connection
+/// can overtake a crowd only after all their events have been taken.
+inline constexpr std::size_t collects_per_poll = 16;
 /// What one poll does at most for the connections of one waiting line. The others keep their
 /// place. Bytes are read, and written in turns; what is more work than the bytes that it moves
 /// counts as more of them.
@@ -25,7 +28,7 @@ struct poll_bounds {
   std::size_t first_words_cost_bytes;  ///< the first bytes of a connection count for at least this
   std::size_t end_cost_bytes;          ///< an end counts for this
 };
-/// Four full blocks: small messages in so many bytes are about 0.7 ms of parsing and delivering. A
+/// Four full blocks at most; stream::work_budget limits the time that they may take. A
 /// newcomer costs 30 µs with its greeting, its first words, which ask for a login, and its end 10
 /// µs each, so a storm of them takes a tenth of a millisecond at a time from those that are served.
 /// A turn is 3 µs, and the more there are in a poll the more messages leave together. But 1 MiB of

@@ -68,20 +68,39 @@ void transport::wait(duration longest) noexcept {
   poller_.collect(longest);
 }
 
-void transport::poll(instant now) {
-  // A ring that ended a wait() has done its work; one that is found here must end the next.
-  const bool waited = !poller_.events().empty();
-  if (!waited) poller_.collect(duration::zero());
-  for (const epoll_event& event : poller_.events()) {
-    if (event.data.u64 == poller::bell_token)
-      woken_ = woken_ || !waited;
-    else
-      dispatch(event, now);
+void transport::poll(instant now, stream::work_budget& budget) {
+  host_.polled_at = now;
+  dispatch_events(now);
+  waiting_line& backlog = host_.line_of(line_kind::backlogged);
+  const instant began = backlog.due.empty() ? never : budget.read_clock();
+  for (const line_kind kind : {line_kind::closing, line_kind::opening, line_kind::established})
+    if (waiting_line& line = host_.line_of(kind); !line.due.empty()) take_turns(line, now, budget);
+  if (!backlog.due.empty()) {
+    const instant start = budget.read_clock();
+    const duration time = budget.grant_backlog(start - std::min(began, start));
+    if (time > duration::zero()) take_turns(backlog, now, budget, start + time);
+    if (!backlog.due.empty()) budget.on_input_left();
   }
-  poller_.clear();
-  for (waiting_line& each : host_.lines)
-    if (!each.due.empty()) take_turns(each, now);
+  if (waiting_line& second = host_.line_of(line_kind::second); !second.due.empty())
+    take_turns(second, now, budget, budget.read_clock() + budget.slice());
   host_.block.release();
+}
+
+void transport::dispatch_events(instant now) {
+  for (std::size_t i = 0; i < collects_per_poll; ++i) {
+    // A ring that ended a wait() has done its work; one that is found here must end the next.
+    const bool waited = !poller_.events().empty();
+    if (!waited) poller_.collect(duration::zero());
+    for (const epoll_event& event : poller_.events()) {
+      if (event.data.u64 == poller::bell_token)
+        woken_ = woken_ || !waited;
+      else
+        dispatch(event, now);
+    }
+    const bool was_full = poller_.events().size() == events_per_poll;
+    poller_.clear();
+    if (!was_full) return;
+  }
 }
 
 void transport::dispatch(const epoll_event& event, instant now) {
@@ -202,7 +221,8 @@ std::uint64_t transport::token_of(std::uint32_t slot) const noexcept {
   return std::uint64_t{places_[slot].generation} << 32 | slot;
 }
 
-void transport::take_turns(waiting_line& line, instant now) {
+void transport::take_turns(waiting_line& line, instant now, stream::work_budget& budget,
+                           instant deadline) {
   intrusive_list<connection, due_tag> turn;
   turn.splice_back(line.due);
   std::size_t moved_bytes = 0;
@@ -213,8 +233,9 @@ void transport::take_turns(waiting_line& line, instant now) {
     // Those with more to do have another turn: what they bring together leaves together.
     if (turn.empty()) turn.splice_back(line.due);
     if (turn.empty()) return;
+    if (i > 0 && deadline != never && budget.read_clock() >= deadline) break;
     connection& next = turn.pop_front();
-    const connection::outcome outcome = next.take_turn(now, moved_bytes);
+    const connection::outcome outcome = next.take_turn(now, budget, moved_bytes);
     if (outcome == connection::outcome::stays) continue;
     moved_bytes += line.bounds.end_cost_bytes;
     if (outcome == connection::outcome::ended)

@@ -96,7 +96,12 @@ class transport {
 
   /// Accepts, reads, completes writes and calls handlers, within the bounds of limits.hh. Never
   /// waits.
-  void poll(instant now);
+  void poll(instant now, stream::work_budget&);
+  /// The same without a limit in time.
+  void poll(instant now) {
+    stream::work_budget untimed;
+    poll(now, untimed);
+  }
   /// Sleeps until a socket is ready, wake() was called since the last wait() or `longest` has
   /// passed; not at all while there is work. The caller then polls, after looking at whatever a
   /// wake() may be about.
@@ -133,7 +138,9 @@ class transport {
   void accept_from(listener&, instant now);
   [[nodiscard]] int add_listener(listener::kind, precedence, int descriptor, stream::acceptor&);
   [[nodiscard]] bool is_for_another(listener&, const accepted_socket&) noexcept;
-  void take_turns(waiting_line&, instant now);
+  void dispatch_events(instant now);
+  /// No turn but the first begins after `deadline`, a time of the budget's clock.
+  void take_turns(waiting_line&, instant now, stream::work_budget&, instant deadline = never);
   void end(connection&, instant now);
   void release(connection&) noexcept;
   /// returns: the connection, watched, or null.

@@ -57,11 +57,12 @@ struct transport_state {
   timer_wheel& timers;
   counters counts;
   std::size_t unread_bytes = 0;  ///< memory of what all handlers have left
+  instant polled_at{};
   accept_rests rests;
   read_block block;
   /// Indexed by line_kind.
-  std::array<waiting_line, 4> lines{
-      {{transition_bounds}, {transition_bounds}, {first_bounds}, {second_bounds}}};
+  std::array<waiting_line, 5> lines{
+      {{transition_bounds}, {transition_bounds}, {first_bounds}, {first_bounds}, {second_bounds}}};
   starved_list starved;
 };
 

@@ -82,7 +82,7 @@ void connection::enter_time_wait(instant now) {
   end(stream::end_reason::closed_by_us);
 }
 
-bool connection::deliver(instant now) {
+bool connection::deliver(instant now, stream::work_budget& budget) {
   if (!has_user() && sending_.is_open() && !receiving_.is_closed() && !ended_) {
     stream::handler* user = acceptor_->on_accepted(*this, now);
     if (user != nullptr) {
@@ -97,7 +97,9 @@ bool connection::deliver(instant now) {
     user().on_progress(now);
   }
   if (has_user()) {
-    const std::uint32_t read_bytes = receiving_.offer(user(), now);
+    const std::uint32_t read_bytes = receiving_.offer(user(), now, budget, is_over());
+    if (receiving_.has_backlog() && !list_hook<ready_tag>::is_linked())
+      env_.backlog.push_back(*this);
     if (read_bytes > 0 && !is_over()) {
       receiving_.grow_window(read_bytes, sending_.shortest_round_trip(), now);
       if (receiving_.opens_window(sending_.numbers().mss)) owe_output();

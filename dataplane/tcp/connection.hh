@@ -48,7 +48,10 @@ class connection final : public stream::connection,
 
   /// Tells the handler what has happened. returns: true when on_ended() was the last of it: the
   /// object is to end.
-  [[nodiscard]] bool deliver(instant now);
+  [[nodiscard]] bool deliver(instant now, stream::work_budget&);
+  [[nodiscard]] bool is_backlogged(instant now) const noexcept {
+    return receiving_.is_backlogged(now);
+  }
 
   [[nodiscard]] state current_state() const noexcept { return state_; }
 

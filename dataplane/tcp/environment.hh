@@ -2,6 +2,7 @@
 
 #include "dataplane/base/arena.hh"
 #include "dataplane/base/intrusive_list.hh"
+#include "dataplane/base/slice_queue.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/tcp/counters.hh"
 #include "dataplane/tcp/demux.hh"
@@ -34,11 +35,17 @@ struct environment {
   std::size_t window_growth_left;  ///< bytes that grown receive windows may still pin
   std::size_t frames_low;  ///< with fewer frames left, unread input is copied out of its frames
 
-  intrusive_list<connection, ready_tag> ready;    ///< have something to tell their handlers
-  intrusive_list<connection, output_tag> output;  ///< owe segments
-  intrusive_list<connection, closed_tag> closed;  ///< after close(), the oldest first
+  intrusive_list<connection, ready_tag> ready;      ///< have something to tell their handlers
+  intrusive_list<connection, output_tag> output;    ///< owe segments
+  intrusive_list<connection, closed_tag> closed;    ///< after close(), the oldest first
+  intrusive_list<connection, ready_tag> backlog{};  ///< have input that waits for a slice of time
+  slice_queue offered{};  ///< the part of a backlog that its handler is reading
 
   [[nodiscard]] bool frames_are_low() const noexcept { return frames.available() < frames_low; }
+  /// Input cannot wait for its turn, because further segments would soon be dropped.
+  [[nodiscard]] bool input_is_crowded() const noexcept {
+    return input.used_bytes() > input.limit_bytes() / 4 || frames_are_low();
+  }
   [[nodiscard]] bool memory_is_low() const noexcept {
     return memory.used_bytes() > memory.limit_bytes() / limits::large_text_fraction;
   }

@@ -269,15 +269,34 @@ flow_status stack::status_of(const four_tuple& tuple) const noexcept {
   return {.is = open.current_state(), .path = open.facts()};
 }
 
-void stack::deliver(instant now) {
+void stack::remove(connection& ended) noexcept {
+  --used_;
+  delete &ended;
+}
+
+void stack::deliver_backlog(instant now, stream::work_budget& budget, instant began) {
+  const instant start = budget.read_clock();
+  const instant deadline = start + budget.grant_backlog(start - std::min(began, start));
+  for (instant at = start; at < deadline || env_.input_is_crowded(); at = budget.read_clock()) {
+    connection& next = env_.backlog.pop_front();
+    if (next.deliver(now, budget)) remove(next);
+    if (env_.backlog.empty()) return;
+  }
+  budget.on_input_left();
+}
+
+void stack::deliver(instant now, stream::work_budget& budget) {
+  const instant began = env_.backlog.empty() ? never : budget.read_clock();
   intrusive_list<connection, ready_tag> batch;
   batch.splice_back(env_.ready);
   while (!batch.empty()) {
     connection& next = batch.pop_front();
-    if (!next.deliver(now)) continue;
-    --used_;
-    delete &next;
+    if (next.is_backlogged(now))
+      env_.backlog.push_back(next);
+    else if (next.deliver(now, budget))
+      remove(next);
   }
+  if (!env_.backlog.empty()) deliver_backlog(now, budget, began);
   // Large segments only while text that stays unread can move out of the memory for output.
   env_.frames.may_attach_input = input_.used_bytes() < input_.limit_bytes() / 2 &&
                                  env_.memory.used_bytes() < env_.memory.limit_bytes() / 2;

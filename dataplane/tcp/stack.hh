@@ -52,12 +52,17 @@ class stack final : public path_error_sink {
   void on_path_error(const path_error&, instant now) override;
   /// Tells acceptors and handlers what has happened. What they bring about themselves is told the
   /// next time.
-  void deliver(instant now);
+  void deliver(instant now, stream::work_budget&);
+  /// The same without a limit in time.
+  void deliver(instant now) {
+    stream::work_budget untimed;
+    deliver(now, untimed);
+  }
   /// Sends what connections owe: ACKs, repetitions, data that found no room before.
   void flush(instant now);
   /// Something is left for deliver() or flush() without any new input.
   [[nodiscard]] bool has_work() const noexcept {
-    return !env_.ready.empty() || !env_.output.empty();
+    return !env_.ready.empty() || !env_.output.empty() || !env_.backlog.empty();
   }
 
   /// One lookup. A 4-tuple that this stack does not know is closed.
@@ -78,6 +83,9 @@ class stack final : public path_error_sink {
   void answer_with_cookie(const four_tuple&, const segment& syn, instant now);
   void open_by_cookie(const four_tuple&, const listener&, const segment&, frame&&, instant now);
   void to_time_wait(time_wait_entry&, const segment&, frame&& packet, instant now);
+  /// `began`: when the turns of the sparse connections began, by the budget's clock.
+  void deliver_backlog(instant now, stream::work_budget&, instant began);
+  void remove(connection&) noexcept;
   void add(connection&) noexcept;
   /// With connections_max in use a closed connection that lives on gives way to a new one.
   [[nodiscard]] bool has_place() const noexcept {

@@ -18,13 +18,12 @@ constexpr std::size_t burst_slack = 8;
 /// Passes received frames through Ethernet, IP and TCP; no session is called yet. It continues
 /// while bursts are full: one iteration may send a thousand segments, whose ACKs arrive together.
 /// returns: their bytes.
-std::size_t receive(port_path& port, instant now) {
+std::size_t receive(port_path& port, std::size_t bytes_max, instant now) {
   std::array<frame, burst_frames> burst;
   std::size_t frames = 0;
   std::size_t bytes = 0;
-  for (std::size_t count = burst_frames; count > burst_frames - burst_slack &&
-                                         frames < receive_frames_max &&
-                                         bytes < receive_bytes_max;) {
+  for (std::size_t count = burst_frames;
+       count > burst_frames - burst_slack && frames < receive_frames_max && bytes < bytes_max;) {
     count = port.queue.receive(burst);
     for (frame& received : std::span(burst).first(count)) {
       bytes += received.size() + received.attached_bytes();
@@ -43,28 +42,47 @@ std::uint64_t activity(const sockets::transport& sockets) noexcept {
   return counts.receives.value() + counts.accepted.value();
 }
 
+/// The receive ring is a FIFO. For a sparse client to overtake a backlog, the backlog has to move
+/// on to its connections, where their windows limit it.
+std::size_t receive_limit(const stream::work_budget& budget) noexcept {
+  return budget.has_sparse_clients() ? 4 * receive_bytes_max : receive_bytes_max;
+}
+
+/// returns: whether other workers or helpers had sent something.
+bool receive_from_threads(worker& self, instant now) {
+  // Lanes that bring this many messages in one iteration are backlogged.
+  constexpr std::uint64_t bulk_messages_min = 16;
+  if (self.mesh == nullptr) return self.broker.receive(now);
+  const counter& messages = self.broker.counts().worker_messages_received;
+  const std::uint64_t before = messages.value();
+  const bool has_received = self.broker.receive(now);
+  if (messages.value() - before >= bulk_messages_min) self.budget.on_bulk_input();
+  return has_received;
+}
+
 }  // namespace
 
 bool iterate(worker& self, instant now) {
+  self.budget.begin_iteration(now);
   // Other workers' records come first, so that they take effect before the operations of our own
   // clients.
-  bool busy = self.broker.receive(now);
+  bool busy = receive_from_threads(self, now);
   if (self.port) {
-    const std::size_t received_bytes = receive(*self.port, now);
+    const std::size_t received_bytes = receive(*self.port, receive_limit(self.budget), now);
     busy = received_bytes > 0 || self.port->queue.has_moved() || busy;
-    self.port->tcp.deliver(now);
+    self.port->tcp.deliver(now, self.budget);
     if (received_bytes >= early_ack_bytes_min) self.port->tcp.flush(now);
   }
   if (self.sockets) {
     const std::uint64_t before = activity(*self.sockets);
-    self.sockets->poll(now);
+    self.sockets->poll(now, self.budget);
     busy = busy || activity(*self.sockets) != before || self.sockets->has_work();
   }
   if (self.http) busy = self.http->poll(now) || busy;
   if (self.status) self.status->run_commands(self, now);
   self.timers.advance(now, timers_max);
   if (self.port) self.port_timers.advance(now, port_timers_max);
-  self.broker.flush(now);
+  self.broker.flush(now, self.budget);
   self.listeners.flush();
   if (self.http) {
     self.http->flush(now);

@@ -116,6 +116,7 @@ struct worker {
   std::optional<port_path> port;              ///< with --nic
   std::optional<sockets::transport> sockets;  ///< without --nic
   dialers dials;                              ///< opens connections over that transport
+  stream::work_budget budget;
   load_meter load;
   std::optional<status_writer> status;  ///< with a monitoring port, likewise the next
   std::optional<monitoring> http;

@@ -21,6 +21,10 @@ namespace {
 
 constexpr duration held_frames_rest_max = std::chrono::milliseconds(1);
 
+struct real_work_clock final : stream::work_clock {
+  instant read() noexcept override { return read_clock(); }
+};
+
 }  // namespace
 
 worker_thread::worker_thread(worker& self, bool may_sleep) noexcept
@@ -66,12 +70,15 @@ void worker_thread::run() {
   pthread_setname_np(pthread_self(), ("worker " + std::to_string(self_.number)).c_str());
   prctl(PR_SET_TIMERSLACK, 1);  // without this, the kernel ends sleeps 50 us late
   if (idle_.may_sleep()) request_short_time_slice();
+  real_work_clock clock;
+  self_.budget.set_clock(clock);
   frames_at_start_ = available_frames();
   while (!stopping_.load(std::memory_order_acquire)) iterate_once();
   drain();
   // ask_to_stop() wakes this thread through a transport, so the transport must outlive that call.
   while (!woken_.load(std::memory_order_acquire)) iterate_once();
   if (self_.mesh != nullptr) leave_others();
+  self_.budget = {};
   write_usage();
 }
 

@@ -1,6 +1,7 @@
 // When output is flushed: at once, within a budget, or gathered while more arrives.
 #include "dataplane/broker/limits.hh"
 #include "tests/broker/world.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <algorithm>
 #include <string>
@@ -153,6 +154,99 @@ TEST_F(flushes, fanouts_slow_down_while_flushing_is_behind) {
   EXPECT_GE(made, 100U);
   EXPECT_LE(made, 400U) << "a quarter of the budget in each step, once for new and once for old";
   around.settle();
+}
+
+/// Iterations with a clock, in which every flush takes a whole slice.
+class timed_flushes : public flushes {
+ protected:
+  timed_flushes() { budget.set_clock(clock); }
+  void add_readers(int count) {
+    subscribe(home, count);
+    for (client& each : readers) each.on_wire().on_flush = [this] { clock.spend(budget.slice()); };
+  }
+  /// One iteration, in which `text` is backlogged input. returns: the flushes of the readers.
+  std::size_t step(const std::string& text) {
+    before = total();
+    budget.begin_iteration(home.now);
+    if (!text.empty()) {
+      budget.on_bulk_input();
+      budget.on_input_left();
+      source.on_wire().send(text);
+    }
+    for (const auto& each : home.wires) each->poll(home.now);
+    home.broker_->flush(home.now, budget);
+    return total() - before;
+  }
+
+  sim::work_clock clock;
+  stream::work_budget budget;
+  world home;
+  client source = home.connect_quiet();
+};
+
+TEST_F(timed_flushes, busy_output_gathers_until_the_input_ends) {
+  add_readers(1);
+  EXPECT_EQ(step(messages(10, 100)), 1U) << "it was idle";
+  for (int i = 0; i < 5; ++i) EXPECT_EQ(step(messages(10, 100)), 0U);
+  EXPECT_TRUE(home.broker_->has_work());
+  EXPECT_EQ(step(""), 1U);
+  EXPECT_EQ(readers.front().take().size(), 60 * 118U);
+  EXPECT_FALSE(home.broker_->has_work());
+}
+
+TEST_F(timed_flushes, busy_output_leaves_by_age_by_size_and_with_a_reply) {
+  add_readers(1);
+  EXPECT_EQ(step(messages(10, 100)), 1U) << "it was idle";
+  EXPECT_EQ(step(messages(10, 100)), 0U);
+  home.now += 5ms;
+  EXPECT_EQ(step(messages(10, 100)), 1U);
+  EXPECT_EQ(step(messages(1100, 100)), 0U);
+  EXPECT_EQ(step(messages(1100, 100)), 1U);
+  EXPECT_EQ(step(messages(10, 100)), 0U);
+  readers.front().on_wire().send("PING\r\n");
+  EXPECT_EQ(step(messages(10, 100)), 1U);
+}
+
+TEST_F(timed_flushes, a_lone_message_and_the_output_of_an_idle_connection_do_not_wait) {
+  add_readers(1);
+  EXPECT_EQ(step(messages(1, 100)), 1U);
+  EXPECT_EQ(step(messages(1, 50'000)), 1U);
+  EXPECT_EQ(step(messages(10, 100)), 1U);
+  home.now += 100ms;
+  EXPECT_EQ(step(messages(10, 100)), 1U);
+}
+
+TEST_F(timed_flushes, a_lone_message_to_many_does_not_wait_for_more) {
+  add_readers(100);
+  EXPECT_EQ(step(messages(1, 100)), 1U);
+}
+
+TEST_F(timed_flushes, gathered_output_does_not_wait_behind_a_wide_fanout) {
+  client single = home.connect_quiet();
+  single.send("SUB one 1\r\n");
+  add_readers(100);
+  std::string burst;
+  for (int i = 0; i < 30; ++i) burst += "PUB one 1000\r\n" + std::string(1000, 'x') + "\r\n";
+  source.send(burst);
+  EXPECT_FALSE(single.take().empty());
+  EXPECT_EQ(step(burst + messages(2, 20'000)), 1U);
+  EXPECT_EQ(step(""), 1U);
+  EXPECT_FALSE(single.take().empty());
+  home.settle();
+}
+
+TEST_F(timed_flushes, large_outputs_take_turns_and_hold_input_back_for_a_bounded_time) {
+  add_readers(20);
+  source.send(messages(10, 100));
+  std::size_t flushed = step(messages(2000, 100));
+  EXPECT_EQ(flushed, 1U);
+  EXPECT_EQ(budget.grant_backlog({}), duration::zero());
+  EXPECT_EQ(step("PING\r\n"), 1U);
+  EXPECT_EQ(source.take(), "PONG\r\n");
+  for (++flushed; flushed < 20 && budget.is_output_behind(); ++flushed) EXPECT_EQ(step(""), 1U);
+  EXPECT_LT(flushed, 20U);
+  home.settle();
+  for (client& each : readers) EXPECT_EQ(each.take().size(), 2010 * 118U);
 }
 
 }  // namespace

@@ -27,6 +27,7 @@ endpoint simulated_workers::address_for(const ip_address& client) {
 
 simulated_workers::simulated_workers(const options& how, const sim::clock& clock, sim::lan& hub)
     : rules_(how.rules),
+      work_(std::chrono::microseconds(1 + 30 * (how.seed % 4))),
       between_(how.count, how.lane_bytes),
       director_(key_of(how.seed), {server_ipv4, server_ipv6}, how.count),
       frames_between_(how.count, 1) {
@@ -42,6 +43,7 @@ simulated_workers::simulated_workers(const options& how, const sim::clock& clock
                              clock.now(),           &between_,          number};
     worker& made = *workers_.emplace_back(
         std::make_unique<worker>(own, rules_, identity_, ids_, events_of_log_));
+    made.budget.set_clock(work_);
     views_.push_back(std::make_unique<steering::steered_queue>(
         number, *queue, made.memory, frames_between_, between_, director_));
     auto& path = made.port.emplace(

@@ -6,6 +6,7 @@
 #include "tests/sim/clock.hh"
 #include "tests/sim/lan.hh"
 #include "tests/sim/memory_queue.hh"
+#include "tests/sim/work_clock.hh"
 #include "tests/worker/loopback.hh"
 
 #include <cstddef>
@@ -46,6 +47,7 @@ class simulated_workers {
 
  private:
   broker::options rules_;
+  sim::work_clock work_;
   protocol::server_info identity_;
   counting_ids ids_;
   silent_events events_of_log_;

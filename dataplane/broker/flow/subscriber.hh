@@ -87,8 +87,8 @@ class subscriber : public stream::handler,
     traffic_.out_bytes += bytes;
     if (is_bulk)
       flow_.flushes.add_bulk(*this, now);
-    else if (!list_hook<touched_tag>::is_linked() || waits_as_bulk)
-      flow_.flushes.add(*this);
+    else if (!list_hook<touched_tag>::is_linked() || flushes_as > flush_class::fresh)
+      flow_.flushes.add_messages(*this);
   }
   /// With so many bytes more in output() it lags, and its publishers have to wait.
   [[nodiscard]] bool would_lag(std::size_t more_bytes) const noexcept {
@@ -124,12 +124,13 @@ class subscriber : public stream::handler,
   [[nodiscard]] std::size_t unflushed_bytes() const noexcept {
     return static_cast<std::size_t>(output_->end_position() - flushed_to_);
   }
+  [[nodiscard]] std::uint32_t unflushed_messages() const noexcept { return unflushed_messages_; }
   /// Flushed output waits since then; the peer has acknowledged nothing of it.
   [[nodiscard]] instant waits_since() const noexcept { return progress_at_; }
   /// Closes it to free the memory of its output.
   void evict(instant now);
-  bool waits_as_bulk = false;  ///< it stands in the queue for bulk output...
-  instant bulk_since{};        ///< ...since then
+  flush_class flushes_as = flush_class::urgent;
+  instant deferred_since{};  ///< if nothing is deferred, its last flush of several messages
 
   /// The last output is still sent.
   void close(close_reason, instant now);

@@ -133,13 +133,43 @@ bool receiver::resume() noexcept {
   return fresh_ || end_of_stream_;
 }
 
-std::uint32_t receiver::offer(stream::handler& user, instant now) {
+void receiver::offer_front(stream::handler& user, std::size_t bytes, instant now) {
+  slice_queue& front = env_.offered;
+  slice_queue& unread = buffer_.unread();
+  while (front.size() < bytes) {
+    const slice& first = unread.front();
+    const auto size =
+        static_cast<std::uint32_t>(std::min<std::size_t>(first.size(), bytes - front.size()));
+    front.push_back(first.part(0, size));
+    unread.consume(size);
+  }
+  user.on_bytes(front, now);
+  if (front.empty()) return;
+  // What the handler has left returns to the front of the stream.
+  for (; !unread.empty(); unread.consume(unread.front().size())) front.push_back(unread.front());
+  std::swap(front, unread);
+}
+
+std::uint32_t receiver::offer(stream::handler& user, instant now, stream::work_budget& budget,
+                              bool is_last) {
+  if (!has_backlog()) return 0;
   const std::uint32_t before = buffer_.unread_bytes();
-  if (!fresh_ || paused_ || closed_ || before == 0) return 0;
-  fresh_ = false;
+  std::size_t bytes = before - left_bytes_;
+  if (bytes > stream::input_meter::quantum_min && !is_last)
+    bytes = std::min(bytes, meter_.quantum(budget));
+  const auto withheld = static_cast<std::uint32_t>(before - left_bytes_ - bytes);
+  fresh_ = withheld > 0;
+  if (before == 0) return 0;
   offering_ = true;
-  user.on_bytes(buffer_.unread(), now);
+  meter_.measure(budget, bytes, [&] {
+    if (withheld > 0)
+      offer_front(user, before - withheld, now);
+    else
+      user.on_bytes(buffer_.unread(), now);
+    return !paused_;
+  });
   offering_ = false;
+  left_bytes_ = paused_ ? 0 : buffer_.unread_bytes() - withheld;
   discard();
   const bool has_rest = buffer_.unread_bytes() > 0;
   env_.counts.copied_bytes.add(
@@ -148,7 +178,7 @@ std::uint32_t receiver::offer(stream::handler& user, instant now) {
 }
 
 bool receiver::tells_end_of_stream() noexcept {
-  if (!end_of_stream_ || end_told_ || paused_ || closed_) return false;
+  if (!end_of_stream_ || end_told_ || fresh_ || paused_ || closed_) return false;
   end_told_ = true;
   return true;
 }
@@ -172,10 +202,14 @@ void receiver::end() noexcept {
   buffer_.set_capacity(usual);
 }
 
+// Behind a backlog, a window that opened with every quantum would make the peer's segments small.
+std::uint32_t receiver::window_step(std::uint32_t mss) const noexcept {
+  return has_backlog() ? buffer_.capacity() / 4 : std::min(buffer_.capacity() / 2, mss);
+}
+
 std::uint16_t receiver::advertise(std::uint32_t mss) noexcept {
   const sequence possible = possible_edge();
-  const std::uint32_t step = std::min(buffer_.capacity() / 2, mss);
-  if (bytes_between(edge_, possible) >= step) edge_ = possible;
+  if (bytes_between(edge_, possible) >= window_step(mss)) edge_ = possible;
   const std::uint32_t window = bytes_between(next_, edge_) >> shift();
   return static_cast<std::uint16_t>(std::min(window, limits::window_unscaled_max));
 }
@@ -189,7 +223,7 @@ bool receiver::opens_window(std::uint32_t mss) noexcept {
   const std::uint32_t half = buffer_.capacity() / 2;
   const std::uint32_t grows = bytes_between(edge_, possible_edge());
   const std::uint32_t left = bytes_between(next_, edge_);
-  if (left >= std::max(2 * mss, half / 4) || grows < std::min(half, mss)) return false;
+  if (left >= std::max(2 * mss, half / 4) || grows < window_step(mss)) return false;
   env_.counts.window_updates.add();
   ack_owed_ = true;
   return true;

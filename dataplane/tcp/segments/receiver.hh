@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/stream/connection.hh"
+#include "dataplane/stream/input_meter.hh"
 #include "dataplane/tcp/congestion/window_growth.hh"
 #include "dataplane/tcp/environment.hh"
 #include "dataplane/tcp/handshake/handshake.hh"
@@ -54,8 +55,15 @@ class receiver {
   void pause() noexcept { paused_ = true; }
   /// returns: whether there is something to offer.
   [[nodiscard]] bool resume() noexcept;
-  /// Offers unread text. returns: how many bytes the handler has read.
-  [[nodiscard]] std::uint32_t offer(stream::handler&, instant now);
+  /// Offers unread text: one quantum of new bytes, or all of them if the offer `is_last`.
+  /// returns: how many bytes the handler has read.
+  [[nodiscard]] std::uint32_t offer(stream::handler&, instant now, stream::work_budget&,
+                                    bool is_last);
+  /// Whether the handler is ready for bytes that it has not been offered yet.
+  [[nodiscard]] bool has_backlog() const noexcept { return fresh_ && !paused_ && !closed_; }
+  [[nodiscard]] bool is_backlogged(instant now) const noexcept {
+    return meter_.is_backlogged(now) && has_backlog();
+  }
   /// returns: true once, when the handler is to hear of the end of the stream.
   [[nodiscard]] bool tells_end_of_stream() noexcept;
   /// The handler reads no more.
@@ -110,6 +118,9 @@ class receiver {
   [[nodiscard]] taken keep_frame(sequence seq, slice bytes);
   [[nodiscard]] taken keep_large(sequence seq, slice bytes);
   [[nodiscard]] taken keep(sequence seq, slice bytes, bool copy);
+  void offer_front(stream::handler&, std::size_t bytes, instant now);
+  /// returns: the least distance by which the right edge of the window moves.
+  [[nodiscard]] std::uint32_t window_step(std::uint32_t mss) const noexcept;
   void discard() noexcept;
   [[nodiscard]] bool has_repetition() const noexcept { return repeated_.begin != repeated_.end; }
   [[nodiscard]] sequence possible_edge() const noexcept;
@@ -119,6 +130,8 @@ class receiver {
   const handshake& agreed_;
   receive_buffer buffer_;
   window_growth growth_;
+  stream::input_meter meter_;
+  std::uint32_t left_bytes_ = 0;  ///< that the handler has seen, and left until more arrive
   sequence next_;
   sequence edge_;  ///< one past what the peer may send: never moves back
   sequence acked_;

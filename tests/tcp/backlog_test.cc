@@ -1,0 +1,88 @@
+// Input that is offered in quanta, with work measured by a deterministic clock.
+#include "tests/sim/work_clock.hh"
+#include "tests/tcp/dialogue.hh"
+
+namespace wirebird::tcp {
+namespace {
+
+/// A connection whose input has proved expensive, and which has 40,000 more bytes waiting.
+class backlogged : public dialogue {
+ protected:
+  backlogged() {
+    budget.set_clock(work);
+    establish({.mss = 1460});
+    for (int i = 0; i < 8; ++i) {
+      arrive();
+      drain();
+    }
+    arrive();
+  }
+  ~backlogged() override { said.clear(); }
+
+  [[nodiscard]] std::uint32_t next() const { return static_cast<std::uint32_t>(1 + sent.size()); }
+  void arrive() {
+    for (int i = 0; i < 40; ++i) {
+      const std::string text(1000, static_cast<char>('0' + i));
+      input(to_datagram({.seq = next(), .ack = 1, .text = text}, peer_.port));
+      sent += text;
+    }
+  }
+  void turn() {
+    budget.begin_iteration(clock_.now());
+    stack_->deliver(clock_.now(), budget);
+    stack_->flush(clock_.now());
+  }
+  void drain() {
+    for (int i = 0; i < 100 && stack_->has_work(); ++i) turn();
+    EXPECT_FALSE(stack_->has_work());
+  }
+
+  sim::work_clock work{1ms};
+  stream::work_budget budget;
+  std::string sent;
+};
+
+TEST_F(backlogged, input_comes_in_quanta_and_the_end_of_the_stream_after_them) {
+  input(to_datagram({.flags = "AF", .seq = next(), .ack = 1}, peer_.port));
+  turn();
+  EXPECT_LT(user.received.size(), sent.size() - 30'000);
+  EXPECT_TRUE(budget.has_input_left());
+  EXPECT_EQ(user.ends_of_stream, 0U);
+  drain();
+  EXPECT_TRUE(user.received == sent);
+  EXPECT_EQ(user.ends_of_stream, 1U);
+}
+
+TEST_F(backlogged, input_is_not_lost_to_a_reset_behind_it) {
+  turn();
+  input(to_datagram({.flags = "R", .seq = next()}, peer_.port));
+  drain();
+  EXPECT_TRUE(user.received == sent);
+  EXPECT_EQ(user.ended, stream::end_reason::peer_reset);
+}
+
+TEST_F(backlogged, input_that_the_handler_leaves_keeps_its_order_and_is_not_work) {
+  user.takes_at_most = 7;
+  drain();
+  user.takes_at_most = sent.size();
+  user.below->resume_reading();
+  drain();
+  EXPECT_TRUE(user.received == sent);
+}
+
+TEST_F(backlogged, input_is_overtaken_by_a_sparse_connection_but_does_not_starve) {
+  constexpr std::uint16_t other = 50001;
+  turn();
+  input(to_datagram({.flags = "S"}, other));
+  turn();
+  for (std::uint32_t i = 1; i <= 4; ++i) {
+    user.received.clear();
+    input(to_datagram({.seq = i, .ack = 1, .text = "!"}, other));
+    turn();
+    EXPECT_TRUE(user.received.starts_with('!'));
+    EXPECT_GT(user.received.size(), 1000U);
+  }
+}
+
+}  // namespace
+}  // namespace wirebird::tcp
