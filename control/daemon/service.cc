@@ -114,8 +114,8 @@ server_access service::access() {
   server_access made{.accounts = [this] { return memory_->directory(); },
                      .peers = {},
                      .send = [this](std::string_view packet) { return link_.send(packet); }};
-  if (engine_settings::parse(memory_->settings()).is_on)
-    made.engine = [this] { return engine_settings::parse(memory_->settings()); };
+  // A reload may add an engine.
+  made.engine = [this] { return engine_settings::parse(memory_->settings()); };
   if (cluster_ && memory_->has_accounts())
     made.peers = [this] {
       std::vector<std::string> ids;

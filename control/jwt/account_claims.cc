@@ -156,6 +156,7 @@ result<account_claims> decode_account(std::string_view text) {
     for (const field& each : nats["mappings"].members())
       found.mappings.push_back(read_mapping(each));
     read_trace(nats["trace"], found);
+    found.owns_cluster_traffic = nats["cluster_traffic"].text() == "owner";
     found.description = nats["description"].text();
     found.info_url = nats["info_url"].text();
     found.logins = read_logins(nats, found);

@@ -96,6 +96,7 @@ struct account_claims : claims {
   std::vector<mapping_claim> mappings;
   std::string trace_destination;  ///< empty: none
   std::uint8_t trace_sampling = 100;
+  bool owns_cluster_traffic = false;  ///< its streams are replicated within the account
   std::string description;
   std::string info_url;
   std::shared_ptr<const auth::account_logins> logins;  ///< never null

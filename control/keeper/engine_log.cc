@@ -61,6 +61,9 @@ engine_line read_engine_line(std::string_view line) noexcept {
   made.text.remove_prefix(std::min(made.text.find_first_not_of(' '), made.text.size()));
   for (const auto& [begin, what] : state_lines)
     if (made.text.starts_with(begin)) made.what = what;
+  if (made.level == keeper_report::warning && made.text.starts_with("Account [") &&
+      made.text.find("] lookup for ") != made.text.npos)
+    made.what = meaning::missed_account;
   if (made.what == meaning::id) made.text.remove_prefix(made.text.rfind(' ') + 1);
   if (made.what == meaning::client_port || made.what == meaning::mqtt_port)
     made.text.remove_prefix(made.text.rfind(':') + 1);

@@ -19,6 +19,7 @@ struct engine_line {
     reloaded,
     reload_failed,
     storage_closed,
+    missed_account,  ///< it has discarded an assignment; `text` has the account in brackets
   };
   meaning what = meaning::other;
   keeper_report level = keeper_report::error;  ///< of a line without one, such as a Go panic

@@ -41,17 +41,19 @@ result<std::string> read_engine_reply(int connection) {
 }  // namespace
 
 result<std::string> request_from_engine(std::uint16_t port, std::string_view secret,
-                                        std::string_view subject, std::string_view body) {
+                                        std::string_view subject, std::string_view body,
+                                        std::string_view headers) {
   constexpr std::string_view inbox = "_INBOX.keeper";
   protocol::json_object_writer login;
   login.add("verbose", false);
+  login.add("headers", true);
   login.add("user", config::engine_supervisor_user);
-  login.add("pass", secret);
+  login.add(secret.find('.') == secret.npos ? "pass" : "jwt", secret);
   std::string request;
   protocol::append_connect(request, std::move(login).finish());
   protocol::append_subscribe(request, inbox, {}, 1);
   protocol::append_publish(request,
-                           {.subject = subject, .reply = inbox, .headers = {}, .body = body});
+                           {.subject = subject, .reply = inbox, .headers = headers, .body = body});
 
   const owned_descriptor connection(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const timeval timeout{.tv_sec = engine_request_timeout.count(), .tv_usec = 0};

@@ -1,20 +1,22 @@
 #include "control/keeper/keeper.hh"
 
-#include "control/config/rows/address.hh"
 #include "control/keeper/engine_log.hh"
 #include "control/keeper/engine_process.hh"
 #include "control/keeper/engine_program.hh"
 #include "control/keeper/engine_request.hh"
+#include "control/keeper/engine_updater.hh"
 #include "control/keeper/engine_watchdog.hh"
 #include "control/keeper/memory_streams.hh"
 #include "control/keeper/spare_keeper.hh"
 #include "control/keeper/store_access.hh"
+#include "control/keeper/store_format.hh"
 #include "control/os/affinity.hh"
 #include "control/os/restart_backoff.hh"
 #include "dataplane/worker/clock.hh"
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
@@ -41,6 +43,7 @@ constexpr duration disk_look_interval = 500ms;
 /// For the transfer of Raft leaderships, and for the whole shutdown.
 constexpr duration handover_time_max = 5s;
 constexpr duration shutdown_time_max = 20s;
+constexpr std::string_view reload_failure = "Failed to reload server configuration";
 
 void report(keeper_report type, std::string_view text = {}) {
   const std::string packet = static_cast<char>(type) + std::string(text);
@@ -48,38 +51,27 @@ void report(keeper_report type, std::string_view text = {}) {
        MSG_NOSIGNAL);
 }
 
-/// The parts of keeper_command::configure.
-struct engine_setup {
-  std::string link_count;
-  std::string secret;
-  std::string links;
-  std::string body;
-};
-
 /// What the keeper knows of the engine that runs.
 struct running_engine {
   running_engine(const std::string& program, const owned_descriptor& file, int lock,
-                 const engine_setup& setup)
+                 engine_updater first)
       : process(program, {"--config", inherited_path(file)}, {file.get(), lock}),
-        links(setup.links),
-        link_count(setup.link_count) {}
+        updater(std::move(first)) {}
 
   engine_process process;
   engine_watchdog watchdog{process.pid(), report};
-  std::string links;
-  std::string link_count;
+  engine_updater updater;
   std::string id;
-  std::string client_port;
+  std::uint16_t client_port = 0;
   std::string mqtt_port = "0";
   bool is_ready = false;
-  bool is_reloading = false;
-  bool is_current = true;  ///< it has been given the latest configuration
   bool is_ending = false;  ///< because the keeper has told it to
   instant interrupt_at = never;
   instant kill_at = never;
   instant restart_at = never;  ///< after a change that it cannot reload, or a full disk
   bool has_told_postponement = false;
   bool has_lacked_space = false;  ///< a stream then refuses to write until the next start
+  bool has_room_again = false;
 };
 
 class keeper {
@@ -92,6 +84,8 @@ class keeper {
       return 1;
     }
     report(keeper_report::api_level, std::to_string(program_.api_level));
+    for (const std::string& each : stored_accounts(store_path(arguments_.store_dir)))
+      report(keeper_report::stored, each);
     report(keeper_report::version, program_.version.text() + " " + program_.path);
     while (engine_ || !is_stopping_) {
       if (store_.needs_spare && (!spare_ || spare_->descriptor() < 0))
@@ -135,7 +129,8 @@ class keeper {
 
   [[nodiscard]] int timeout_ms() const {
     const instant next =
-        engine_ ? std::min({engine_->interrupt_at, engine_->kill_at, engine_->restart_at, look_at_})
+        engine_ ? std::min({engine_->interrupt_at, engine_->kill_at, engine_->restart_at, look_at_,
+                            engine_->is_ending ? never : engine_->updater.next_time()})
                 : start_at_;
     if (next == never) return -1;
     const duration left = std::max(next - worker::read_clock(), duration::zero());
@@ -156,27 +151,28 @@ class keeper {
       if (type == static_cast<char>(keeper_command::stop)) is_stopping_ = true;
       if (type == static_cast<char>(keeper_command::examine) && engine_)
         engine_->watchdog.suspect(worker::read_clock());
+      if (type == static_cast<char>(keeper_command::linked) && engine_)
+        engine_->updater.on_linked();
       if (const cmsghdr* const rights = CMSG_FIRSTHDR(&message)) {
         int number = -1;
         std::memcpy(&number, CMSG_DATA(rights), sizeof number);
         latest = owned_descriptor(number);
       }
     }
-    if (latest && !is_stopping_) configure(config::split(whole_content(latest), '\0'));
+    if (latest && !is_stopping_) configure(decode_setup(whole_content(latest)));
     return true;
   }
 
-  void configure(std::vector<std::string> parts) {
-    parts.resize(4);
-    engine_setup next{parts[0], parts[1], parts[2], parts[3]};
-    if (const result<> checked = check_configuration(program_, next.links + next.body); !checked) {
-      const std::string& why = checked.error;
-      if (setup_) return report(keeper_report::error, why + "; it keeps the previous one");
-      return fail(why);
-    }
+  /// The start itself checks the first configuration.
+  void configure(engine_setup next) {
     if (!setup_) start_at_ = worker::read_clock();
+    if (setup_ && setup_->body != next.body)
+      if (const result<> checked = check_configuration(program_, next.body); !checked)
+        return report(
+            keeper_report::not_applied,
+            std::to_string(next.serial) + " " + checked.error + "; it keeps the previous one");
     setup_ = std::move(next);
-    if (engine_) engine_->is_current = false;
+    if (engine_) engine_->updater.on_setup(*setup_);
   }
 
   void fail(const std::string& why) {
@@ -203,17 +199,25 @@ class keeper {
     if (now >= look_at_) look_at_disk(now);
     if (!engine.is_ending && engine.watchdog.is_due(now)) examine(engine);
     if (now >= engine.restart_at) restart_if_harmless(now);
-    if (engine.is_ready && !engine.is_current && !engine.is_reloading && !engine.is_ending) {
-      engine.is_current = true;
-      engine.is_reloading = overwrite(file_, engine.links + setup_->body);
-      if (engine.is_reloading) engine.process.signal(SIGHUP);
+    if (!engine.is_ending && now >= engine.updater.next_time()) update(engine, now);
+  }
+
+  void update(running_engine& engine, instant now) {
+    const engine_updater::action next = engine.updater.advance(now);
+    if (next == engine_updater::action::reload) {
+      if (overwrite(file_, engine.updater.text())) return engine.process.signal(SIGHUP);
+      engine.updater.on_reloaded(false);
+    } else if (next == engine_updater::action::restart) {
+      if (engine.updater.refuses_links()) links_ = engine_updater::link_mode::at_start;
+      if (!engine.updater.has_links()) return end(now);
+      engine.has_told_postponement = false;
+      restart_if_harmless(now);
     }
   }
 
   void examine(running_engine& engine) {
     const auto probe = [&] {
-      const auto port = std::strtoul(engine.client_port.c_str(), nullptr, 10);
-      return static_cast<bool>(request_from_engine(static_cast<std::uint16_t>(port), setup_->secret,
+      return static_cast<bool>(request_from_engine(engine.client_port, setup_->secret,
                                                    "$SYS.REQ.SERVER." + engine.id + ".JSZ", ""));
     };
     if (engine.watchdog.finds_hang(engine.is_ready, probe)) engine.process.signal(SIGKILL);
@@ -226,18 +230,22 @@ class keeper {
                          ((is_full_ || engine_->has_lacked_space) && refuses_new_files(store_));
     if (std::exchange(is_full_, is_full) != is_full)
       report(keeper_report::disk, is_full ? "full" : "free");
-    if (!is_full_ && !engine_->is_ending && std::exchange(engine_->has_lacked_space, false))
+    if (!is_full_ && !engine_->is_ending && std::exchange(engine_->has_lacked_space, false)) {
+      engine_->has_room_again = true;
       engine_->restart_at = now;
+    }
   }
 
   void start(instant now) {
     backoff_.on_start(now);
     std::string why_not = has_started_ ? check_program({program_.path}) : "";
-    if (why_not.empty() && !overwrite(file_, setup_->links + setup_->body))
-      why_not = std::strerror(errno);
+    if (!setup_->links.version.reloads_remotes()) links_ = engine_updater::link_mode::at_start;
+    if (arguments_.is_clustered) links_ = engine_updater::link_mode::route;
+    engine_updater updater(*setup_, links_, report);
+    if (why_not.empty() && !overwrite(file_, updater.text())) why_not = std::strerror(errno);
     start_at_ = why_not.empty() ? never : now + restart_pause_max;
     if (why_not.empty())
-      engine_.emplace(program_.path, file_, store_.lock.get(), *setup_);
+      engine_.emplace(program_.path, file_, store_.lock.get(), std::move(updater));
     else
       report(keeper_report::error, "Cannot start the storage engine: " + why_not);
   }
@@ -253,17 +261,23 @@ class keeper {
   }
 
   void restart_if_harmless(instant now) {
+    engine_->restart_at = never;
+    if (!engine_->has_room_again && !engine_->updater.needs_restart()) return;
     const auto would_lose = has_memory_streams(engine_->client_port, engine_->id, setup_->secret);
     if (would_lose && !*would_lose) {
       report(keeper_report::info, "Restarting the storage engine");
       return end(now);
     }
     engine_->restart_at = worker::read_clock() + postponement;
-    if (!std::exchange(engine_->has_told_postponement, true))
-      report(keeper_report::warning,
-             "The storage engine needs a restart, which would lose its memory streams: that waits "
-             "until there are none, or until Wirebird is restarted" +
-                 (would_lose ? "" : " (its streams are unknown: " + would_lose.error + ")"));
+    if (std::exchange(engine_->has_told_postponement, true)) return;
+    const std::string cause =
+        " storage engine needs a restart, which would lose its memory streams: that waits until "
+        "there are none, or until Wirebird is restarted" +
+        (would_lose ? "" : " (its streams are unknown: " + would_lose.error + ")");
+    report(keeper_report::warning, "The" + cause);
+    if (engine_->updater.needs_restart())
+      report(keeper_report::not_applied,
+             std::to_string(engine_->updater.serial()) + " the" + cause);
   }
 
   void read_log() {
@@ -278,24 +292,33 @@ class keeper {
     switch (line.what) {
       case noise: return;
       case id: engine.id = line.text; return;
-      case client_port: engine.client_port = line.text; return;
+      case client_port:
+        std::from_chars(line.text.begin(), line.text.end(), engine.client_port);
+        return;
       case mqtt_port: engine.mqtt_port = line.text; return;
       case ready:
         has_started_ = engine.is_ready = true;
+        engine.updater.on_ready(engine.client_port, engine.id);
         return report(keeper_report::started,
-                      engine.id + " " + engine.mqtt_port + " " + engine.link_count);
-      case reloaded:
+                      engine.id + " " + engine.mqtt_port + " " +
+                          std::to_string(engine.client_port) +
+                          (engine.updater.has_unlimited_links() ? " 1" : " 0"));
+      case reloaded: return engine.updater.on_reloaded(true);
       case reload_failed:
-        engine.is_reloading = false;
-        if (engine.is_ending) return;
-        engine.restart_at =
-            line.what == reloaded && engine.links == setup_->links ? never : worker::read_clock();
-        if (line.what == reloaded) return report(keeper_report::reloaded);
-        // The rest of that line may list old and new values, with their secrets.
-        return report(keeper_report::warning,
-                      "engine: " + std::string(line.text.substr(0, line.text.find(": old="))));
+        engine.updater.on_reloaded(false);
+        // The rest of that line may list old and new values, with their secrets. Its beginning
+        // would read as the result of the server's own reload.
+        return report(
+            keeper_report::warning,
+            "engine: Reload refused" +
+                std::string(
+                    line.text.substr(0, line.text.find(": old=")).substr(reload_failure.size())));
       case storage_closed:
         if (engine.interrupt_at != never) engine.interrupt_at = worker::read_clock();
+        break;
+      case missed_account:
+        engine.updater.on_missed(
+            line.text.substr(0, line.text.find(']')).substr(line.text.find('[') + 1));
         break;
       case other: break;
     }
@@ -318,6 +341,8 @@ class keeper {
     if (has_started_)
       report(keeper_report::error,
              "The storage engine has ended" + cause + "; it is started again");
+    else if (const result<> checked = check_configuration(program_, setup_->body); !checked)
+      fail(checked.error);
     else
       fail("the storage engine has ended during its start" + cause + ": " + last_error_);
   }
@@ -329,6 +354,7 @@ class keeper {
   std::optional<engine_setup> setup_;
   std::optional<running_engine> engine_;
   std::optional<spare_keeper> spare_;
+  engine_updater::link_mode links_ = engine_updater::link_mode::by_reload;
   instant start_at_ = never;
   instant look_at_{};  ///< at the free space
   bool is_full_ = false;

@@ -14,10 +14,9 @@ inline constexpr const char* keeper_name = "wirebird-keeper";
 inline constexpr const char* engine_variable = "WIREBIRD_IS_ENGINE";
 
 enum class keeper_command : char {
-  /// Comes with a file of four parts, separated by NUL: the number of links, the secret, and the
-  /// links and the body of config::engine_configuration. Starts the engine or reloads it.
-  configure = 'c',
-  stop = 's',  ///< ends the engine cleanly, and then the keeper
+  configure = 'c',  ///< comes with a file that holds an engine_setup; starts or updates the engine
+  linked = 'l',     ///< the links of keeper_report::linking are up
+  stop = 's',       ///< ends the engine cleanly, and then the keeper
   /// The engine has not answered wirebird-control: see engine_watchdog.hh.
   examine = 'e',
 };
@@ -25,11 +24,17 @@ enum class keeper_command : char {
 enum class keeper_report : char {
   version = 'V',  ///< the store is locked and the program fits it: `VERSION PATH`
   failure = 'F',  ///< why there will be no engine; the keeper ends
-  started = 'S',  ///< the engine has recovered its streams: `ID MQTT_PORT LINKS`
+  stored = 'O',   ///< comes before `version`, for each account that has a directory in the store
+  /// The engine has recovered its streams: `ID MQTT_PORT CLIENT_PORT UNLIMITED`. The last is 1 if
+  /// new links will take messages of any size.
+  started = 'S',
   ended = 'X',
-  reloaded = 'L',  ///< the engine has applied a new configuration
-  replaced = 'R',  ///< the keeper was killed; its spare takes over and needs a configuration
-  disk = 'K',      ///< `full` or `free`; a new keeper assumes the latter
+  linking = 'N',      ///< the engine has been told to open so many links in all
+  refused = 'U',      ///< comes before `applied`, for each account whose token does not fit
+  applied = 'L',      ///< the engine has the setup with this serial number
+  not_applied = 'P',  ///< `SERIAL CAUSE`
+  replaced = 'R',     ///< the keeper was killed; its spare takes over and needs a configuration
+  disk = 'K',         ///< `full` or `free`; a new keeper assumes the latter
   /// Comes before `version`: the level of the engine's JetStream API.
   api_level = 'J',
   // Lines for the log.

@@ -2,7 +2,6 @@
 
 #include "control/keeper/engine_request.hh"
 
-#include <charconv>
 #include <cstdint>
 #include <exception>
 #include <span>
@@ -34,12 +33,10 @@ result<bool> lists_memory_streams(std::string_view reply) {
   }
 }
 
-result<bool> has_memory_streams(const std::string& port, const std::string& server_id,
+result<bool> has_memory_streams(std::uint16_t port, const std::string& server_id,
                                 const std::string& secret) {
-  std::uint16_t number = 0;
-  std::from_chars(port.data(), port.data() + port.size(), number);
   const auto reply =
-      request_from_engine(number, secret, "$SYS.REQ.SERVER." + server_id + ".JSZ",
+      request_from_engine(port, secret, "$SYS.REQ.SERVER." + server_id + ".JSZ",
                           R"({"accounts":true,"streams":true,"config":true,"limit":10000000})");
   if (!reply) return error_result(reply.error);
   return lists_memory_streams(*reply);

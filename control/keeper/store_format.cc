@@ -145,4 +145,10 @@ std::string store_conflict(const path& store, const engine_version& engine, unsi
   return "";
 }
 
+std::vector<std::string> stored_accounts(const path& store) {
+  std::vector<std::string> names;
+  for (const path& each : entries_of(store)) names.push_back(each.filename());
+  return names;
+}
+
 }  // namespace wirebird::agent

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <string>
+#include <vector>
 
 namespace wirebird::agent {
 
@@ -19,5 +20,8 @@ namespace wirebird::agent {
 [[nodiscard]] std::string store_conflict(const std::filesystem::path& store,
                                          const config::engine_version&, unsigned api_level,
                                          bool is_clustered);
+
+/// returns: the names of the accounts that have a directory in the store.
+[[nodiscard]] std::vector<std::string> stored_accounts(const std::filesystem::path& store);
 
 }  // namespace wirebird::agent

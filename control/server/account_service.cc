@@ -13,23 +13,6 @@ namespace wirebird::agent {
 
 namespace {
 
-std::vector<config::engine_account> engine_accounts_of(const jetstream_accounts& all) {
-  const auto limit = [](std::int64_t claimed) { return std::max<std::int64_t>(claimed, -1); };
-  std::vector<config::engine_account> made;
-  made.reserve(all.size());
-  for (const auto& [key, claimed] : all)
-    made.push_back({key,
-                    {.max_memory = limit(claimed.memory_storage),
-                     .max_file = limit(claimed.disk_storage),
-                     .max_streams = limit(claimed.streams),
-                     .max_consumers = limit(claimed.consumers),
-                     .max_ack_pending = limit(claimed.max_ack_pending),
-                     .memory_max_stream_bytes = limit(claimed.memory_max_stream_bytes),
-                     .disk_max_stream_bytes = limit(claimed.disk_max_stream_bytes),
-                     .max_bytes_required = claimed.max_bytes_required}});
-  return made;
-}
-
 /// Knows no signing key, so it admits only users that the account's own key has signed.
 std::shared_ptr<const auth::account_logins> logins_without_token(const std::string& key) {
   auto made = std::make_shared<auth::account_logins>();
@@ -43,7 +26,9 @@ account_service::account_service(log& sink, snapshots& current, worker_pool& wor
                                  control_link& control, storage_engine& engine)
     : log_(sink), snapshots_(current), workers_(workers), control_(control), engine_(engine) {}
 
-account_service::~account_service() = default;
+account_service::~account_service() {
+  engine_.tokens().load_with(nullptr);
+}
 
 std::string account_service::open(const config::options& options) {
   if (!options.operators.is_on()) return "";
@@ -59,6 +44,8 @@ std::string account_service::open(const config::options& options) {
         "The first request to the account resolver has failed, perhaps because the NIC carries no "
         "traffic yet: " +
         error);
+  } else {
+    resolver_->prefetch(engine_.stored_accounts());
   }
   const config::resolver_options& resolver = options.operators.resolver;
   if (resolver.has_directory())
@@ -67,12 +54,14 @@ std::string account_service::open(const config::options& options) {
               " jwt in exclusive directory " + resolver.directory);
   pin(options);
   jetstream_ = options.jetstream;
-  engine_.set_accounts(engine_accounts_of(resolver_->jetstream()));
+  engine_.set_accounts(resolver_->jetstream(), 0);
+  engine_.tokens().load_with(std::bind_front(&resolver_thread::load, resolver_.get()));
   return "";
 }
 
 void account_service::start() {
   if (resolver_ == nullptr) return;
+  follow_engine();
   resolver_->start(*workers_.all().front(), snapshots_.now().identity,
                    std::bind_front(&account_service::apply, this));
 }
@@ -80,6 +69,7 @@ void account_service::start() {
 void account_service::reload(const config::options& options) {
   if (resolver_ == nullptr) return;
   pin(options);
+  is_reloading_ = true;
   resolver_->reload(options.operators.preloaded);
 }
 
@@ -100,7 +90,15 @@ pollfd account_service::watched() const noexcept {
 }
 
 void account_service::serve() {
-  if (resolver_ != nullptr) resolver_->serve(std::bind_front(&account_service::apply, this));
+  if (resolver_ == nullptr) return;
+  resolver_->serve(std::bind_front(&account_service::apply, this));
+  follow_engine();
+}
+
+void account_service::follow_engine() {
+  if (progress_ == engine_.progress()) return;
+  progress_ = engine_.progress();
+  resolver_->on_engine(progress_);
 }
 
 void account_service::stop() {
@@ -150,7 +148,9 @@ void account_service::apply(resolver_news news) {
   for (const auto& [level, text] : news.lines) log_.about_client(level, text);
   // The first update also tells the workers where to ask for accounts.
   if (!news.changes.empty() || !is_started_) publish(news.changes);
-  if (news.jetstream) engine_.set_accounts(engine_accounts_of(*news.jetstream));
+  if (news.jetstream) engine_.set_accounts(std::move(*news.jetstream), news.jetstream_version);
+  for (const accounts::account_change& each : news.changes) engine_.tokens().add(each.name);
+  if (news.is_reloaded) is_reloading_ = false;
 
   const accounts::account_table& table = *snapshots_.now().rules.account_table;
   std::vector<std::pair<std::function<void(account_lookup)>, account_lookup>> answers;

@@ -2,6 +2,7 @@
 
 #include "control/config/options.hh"
 #include "control/server/login/account_source.hh"
+#include "control/server/resolver/jetstream_accounts.hh"
 #include "dataplane/accounts/account_table.hh"
 
 #include <functional>
@@ -42,6 +43,8 @@ class account_service final : public account_source {
   /// requires: the workers run.
   void start();
   void reload(const config::options&);
+  /// The accounts of the last reload are not applied yet.
+  [[nodiscard]] bool is_reloading() const noexcept { return is_reloading_; }
   /// Passes the server's current identity to the resolver, for its replies.
   void describe_server();
   /// For poll().
@@ -56,6 +59,7 @@ class account_service final : public account_source {
 
  private:
   void pin(const config::options&);
+  void follow_engine();
   void apply(resolver_news);
   void publish(std::vector<accounts::account_change>&);
 
@@ -66,7 +70,9 @@ class account_service final : public account_source {
   storage_engine& engine_;
   config::jetstream_options jetstream_;  ///< for its domains, which no reload changes
   std::unique_ptr<resolver_thread> resolver_;
+  engine_progress progress_;  ///< as the resolver knows it
   bool is_started_ = false;
+  bool is_reloading_ = false;
 
   std::mutex mutex_;                 ///< guards the members below
   std::vector<std::string> pinned_;  ///< sorted; empty: all accounts may log in

@@ -81,6 +81,7 @@ int server::run() {
   workers_.start();
   if (placed.pinned) workers_.pin(placed.workers);
   accounts_.start();
+  if (options_.jetstream.is_on) show_engine();
   announce_readiness();
   if (cluster_.routes() != nullptr && !control_.is_up()) cluster_.log_lack_of_control();
   const int exit_code = wait_for_the_end();

@@ -62,9 +62,13 @@ class server {
   /// Tells clients which servers have joined or left the cluster, and what its name is.
   void tell_client_urls();
   void show_engine();
+  void serve_accounts_and_engine();
+  /// Waits until the storage engine follows new options. `was_on`: the old ones had `jetstream`.
+  result<> reload_engine(bool was_on);
   /// returns: why not, or an empty text.
   std::string reload();
-  /// Applies all changes or none. returns: why not, or an empty text.
+  /// Applies all changes or none, except that the storage engine may fail to follow. returns: why
+  /// not, or an empty text.
   std::string try_reload();
   void take_over(config::options next, std::unique_ptr<worker::snapshot> made,
                  const config::reload_plan& plan);

@@ -25,6 +25,8 @@ constexpr int quiet_time_ms = 500;
 constexpr int leaving_look_ms = 50;  ///< how often a lame duck checks whether all clients have left
 /// A worker counts a grace period from the beginning of the iteration in which the order arrives.
 constexpr duration iteration_time_max = std::chrono::milliseconds(10);
+/// Below the watchdog interval of the systemd unit.
+constexpr duration engine_reload_time_max = std::chrono::seconds(15);
 
 }  // namespace
 
@@ -53,8 +55,44 @@ void server::tell_client_urls() {
 }
 
 void server::show_engine() {
-  snapshots_.publish(snapshots_.copy(), workers_, {});  // wakes the workers
+  snapshots_.publish(snapshots_.copy(), workers_, {.engine_listener = engine_.take_listener()});
   control_.on_engine(options_, snapshots_.now().identity, snapshots_.now().rules);
+}
+
+void server::serve_accounts_and_engine() {
+  if (engine_.serve()) show_engine();
+  accounts_.serve();
+}
+
+result<> server::reload_engine(bool was_on) {
+  const instant deadline = worker::read_clock() + engine_reload_time_max;
+  if (was_on != options_.jetstream.is_on) {
+    auto made = snapshots_.copy();
+    result<> switched = engine_.switch_over(made->identity);
+    snapshots_.publish(std::move(made), workers_, {.tells_clients = true});
+    accounts_.describe_server();
+    show_engine();
+    if (!switched) {
+      options_.jetstream.is_on = false;  // so that the next reload tries again
+      return switched;
+    }
+  }
+  const engine_progress before = engine_.progress();
+  if (!before.has_engine) return {};
+  engine_.reload();
+  while (accounts_.is_reloading() || engine_.is_changing()) {
+    if (worker::read_clock() >= deadline)
+      return error_result("the storage engine has not confirmed the change yet");
+    std::array waited{accounts_.watched(), engine_.watched()};
+    poll(waited.data(), waited.size(), engine_.timeout_ms(quiet_time_ms));
+    serve_accounts_and_engine();
+  }
+  if (!engine_.progress().error.empty()) return error_result(engine_.progress().error);
+  for (const std::string& account : engine_.progress().refused)
+    if (!before.refused.contains(account))
+      return error_result("the JetStream limits of account " + account + " do not fit");
+  log_.info("Reloaded the storage engine");
+  return {};
 }
 
 std::string server::reload() {
@@ -91,7 +129,12 @@ std::string server::try_reload() {
   if (next.pid_file != options_.pid_file)
     if (std::string why_not = write_pid_file(next.pid_file); !why_not.empty()) return why_not;
   if (std::string why_not = log_.change(next.log); !why_not.empty()) return why_not;
+  const bool had_jetstream = options_.jetstream.is_on;
   take_over(std::move(next), std::move(made), plan);
+  const result<> followed = reload_engine(had_jetstream);
+  announce_readiness();
+  if (!followed) return followed.error + "; all other changes are in effect";
+  log_.info("Reloaded server configuration");
   return "";
 }
 
@@ -114,12 +157,10 @@ void server::take_over(config::options next, std::unique_ptr<worker::snapshot> m
   options_ = std::move(next);
   cluster_.use(options_);
   control_.update(options_);
-  engine_.reload();
   if (plan.logins_change) log_access();
   std::string lines;
   for (const std::string& change : plan.changes) lines += change + "\n";
   control_.events().on_configured(lines, worker::read_clock());
-  log_.info("Reloaded server configuration");
 }
 
 bool server::serve_ocsp() {
@@ -193,8 +234,7 @@ int server::wait_for_the_end() {
     int ready =
         manager_.poll(waited, control_.patience_ms(engine_.timeout_ms(patience_ms)), workers_);
     control_.serve();
-    accounts_.serve();
-    if (engine_.serve()) show_engine();
+    serve_accounts_and_engine();
     announce_readiness();
     if (ready > 0 && waited.front().revents != 0) --ready;
     if (ready != 0)

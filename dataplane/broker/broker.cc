@@ -52,6 +52,7 @@ stream::handler* broker::on_accepted(stream::connection& connection, instant now
     accepted.refuse_for_memory(now);
   } else {
     accepted.admit(now);
+    engine_.hold_if_starting(accepted);
   }
   return &accepted;
 }
@@ -188,6 +189,7 @@ void broker::apply(const options& rules, const protocol::server_info& identity, 
     reviews_again_ = to_review_ > 0;
     if (!reviews_again_) to_review_ = sessions_.size();
   }
+  engine_.on_snapshot(now);
   if (changed.clients) state_->surplus.close(now);
   leaves_.follow_snapshot(changed.clients, now);
   routes_.follow_compression(now);

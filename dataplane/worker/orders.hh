@@ -37,6 +37,8 @@ struct order {
   duration grace{};
   duration length{};
   bool announces = false;  ///< our addresses, on a port whose link has returned
+  /// A listening socket for the links of the storage engine, which the first worker takes over.
+  int engine_listener = -1;
 };
 
 /// Queue of orders to one worker. It carries them out in order, between two iterations.

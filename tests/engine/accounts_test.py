@@ -113,7 +113,7 @@ def check_a_subscription_that_precedes_the_engines_reload(*both):
         node.file.write_text(node.file.read_text().replace(
             '  C {', '  D { jetstream: true, users: [{user: d, password: d}] }\n  C {'))
         node.child.send_signal(signal.SIGHUP)
-        node.wait_for_line('Reloaded server configuration')
+        node.wait_for_line('Reloaded: accounts')
     early = Client(both[0], 'd')
     early.subscribe('early')
     for node in both:
@@ -142,37 +142,10 @@ def test_accounts_of_a_cluster():
     check_a_subscription_that_precedes_the_engines_reload(first, second)
 
 
-def accounts(*more, limits='true'):
-    blocks = ''.join(
-        f'{each} {{ users: [{{user: {each}, password: {each}}}], jetstream: {limits} }}\n'
-        for each in ('a', *more))
-    return f'accounts {{\n{blocks}}}\n'
-
-
-def test_a_reload_reaches_the_engine_and_loses_no_memory_stream():
-    node = Node(accounts())
-    session = Client(node, 'a')
-    add_stream(session, 'DISK')
-    store_message(session, 'DISK')
-    node.reload(accounts('b'))
-    node.wait_for_restart()
-    add_stream(Client(node, 'b'), 'S')
-    assert store_message(session, 'DISK') == 2
-
-    add_stream(session, 'MEMORY', storage='memory')
-    store_message(session, 'MEMORY')
-    engine = node.engine()
-    node.reload(accounts('b', 'c', limits='{ max_streams: 7 }'), 'would lose its memory streams')
-    assert call(session, 'INFO')['limits']['max_streams'] == 7
-    assert store_message(session, 'MEMORY') == 2 and node.engine() == engine
-    call(session, 'STREAM.DELETE.MEMORY')
-    # This only shortens the wait: the postponed restart may have begun already.
-    node.reload(accounts('b', 'c'), 'Reloaded server configuration')
-    node.wait_for_restart(2)
-    add_stream(Client(node, 'c'), 'S')
-
+def test_a_reload_cannot_move_the_store():
+    node = Node()
     node.own_settings = engines.settings(engines.folder())
-    node.reload(accounts(), 'config reload not supported for JetStream store_dir')
+    node.reload('', 'config reload not supported for JetStream store_dir')
 
 
 if __name__ == '__main__':

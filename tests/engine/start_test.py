@@ -241,7 +241,8 @@ def test_an_engine_with_advisories_may_not_serve_several_accounts():
     assert 'several accounts' in refusal(settings(folder(), OLDEST) + clustered + one)
     node = Node(one, OLDEST)
     node.reload(TWO_ACCOUNTS, 'may not serve several accounts')
-    assert api(Client(node, 'b'), 'INFO') is None
+    for subject in 'INFO', 'ACCOUNT.PURGE.A':
+        assert api(Client(node, 'b'), subject)['error']['err_code'] == 10039
 
 
 def test_bad_options_are_named():

@@ -73,13 +73,17 @@ def test_limits_of_tokens_apply_and_both_servers_open_the_store():
         lab.expect(call(client, 'STREAM.INFO.S')['state']['messages'], 2)
 
 
-def test_tiers_are_added_up_and_the_domain_is_mapped():
+def test_tiers_apply_and_the_domain_is_mapped():
     with Operator() as op:
-        account = op.account(limits={'tiered_limits': {'R1': STORAGE, 'R3': STORAGE}})
+        account = op.account(limits={'tiered_limits': {'R1': STORAGE,
+                                                       'R3': STORAGE | {'disk_storage': 8 << 20}}})
         node = start(op, lab.ours(), operators.new_directory(), None, 'domain: hub')
         op.administrator(node).push(account.token)
-        limits = call(account.log_in(node), 'INFO', '$JS.hub.API.')['limits']
-        lab.expect((limits['max_storage'], limits['max_streams']), (4 << 20, 2))
+        client = account.log_in(node)
+        tiers = call(client, 'INFO', '$JS.hub.API.')['tiers']
+        lab.expect([tiers[each]['limits']['max_storage'] for each in ('R1', 'R3')],
+                   [1 << 20, 8 << 20])
+        assert 'insufficient' in str(call(client, 'STREAM.CREATE.S', name='S', max_bytes=2 << 20))
 
 
 def check_a_pushed_account(op, nodes):

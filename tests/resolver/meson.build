@@ -1,4 +1,5 @@
-foreach name : ['accounts', 'clusters', 'jetstream', 'monitoring', 'options', 'requests', 'url']
+foreach name : ['accounts', 'clusters', 'engine', 'jetstream', 'monitoring', 'options', 'requests',
+  'url']
   test('resolver_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: pages_environment, depends: [wirebird_exe, control_exe], suite: ['system', 'resolver'],
     timeout: 240)

@@ -156,6 +156,11 @@ map account_blocks(const options& run, const engine_terms& terms, engine_users& 
 
 /// Adds accounts and users such that the client port admits only the supervisor.
 void add_logins(map& file, const options& run, const engine_terms& terms, engine_users users) {
+  if (!terms.operator_token.empty()) {
+    put(file, "operator", terms.operator_token);
+    put(file, "resolver", "URL(" + terms.resolver_url + ")");
+    return put(file, "system_account", terms.system_key);
+  }
   map authorization;
   if (mqtt_token(run) != nullptr) {  // nats-server allows no users beside it
     put(authorization, "token", terms.secret);
@@ -177,7 +182,8 @@ void add_logins(map& file, const options& run, const engine_terms& terms, engine
   put(file, "system_account", run.system_account);
 }
 
-void add_engine_limits(map& file, const options& run) {
+/// returns: the engine's `max_pending`.
+std::int64_t add_engine_limits(map& file, const options& run) {
   const client_limits& limits = run.limits;
   const std::int64_t payload =
       std::min(limits.max_payload + (run.mqtt.port ? 0 : header_allowance), engine_payload_max);
@@ -190,11 +196,12 @@ void add_engine_limits(map& file, const options& run) {
   if (limits.max_subscriptions <= INT32_MAX && may_limit_subscriptions(run))
     put(file, "max_subscriptions", std::int64_t{limits.max_subscriptions});
   file.push_back({"write_deadline", *as_value(limits.write_deadline)});
+  return std::max(pending, payload);
 }
 
-std::string link_url(std::string_view user, const engine_terms& terms) {
-  return "nats://" + protocol::percent_encoded(user) + ":" + terms.secret +
-         "@127.0.0.1:" + std::to_string(terms.link_port);
+std::string link_url(std::string_view user, const std::string& secret, std::uint16_t port) {
+  return "nats://" + protocol::percent_encoded(user) + ":" + secret +
+         "@127.0.0.1:" + std::to_string(port);
 }
 
 /// The servers that a new cluster waits for before it elects its first leader.
@@ -210,7 +217,7 @@ map engine_cluster_block(const options& run, const engine_terms& terms) {
   put(login, "user", std::string(locked_user));
   put(login, "password", terms.secret);
   // nats-server takes the size of a new cluster from the number of routes. Port 0 leads nowhere.
-  std::vector<std::string> routes{link_url("engine", terms)};
+  std::vector<std::string> routes{link_url("engine", terms.secret, terms.link_port)};
   while (routes.size() < expected_servers(run))
     routes.push_back("nats://peer" + std::to_string(routes.size()) + "@127.0.0.1:0");
   map fields;
@@ -240,12 +247,16 @@ std::vector<std::string> denied_system_imports() {
   return all;
 }
 
-/// In other accounts Wirebird keeps `$SYS` off the link itself. With any permission on a link, the
-/// engine would check and cache the subject of every acknowledgement.
-value leaf_remote(const std::string& account, bool is_system, const engine_terms& terms) {
+/// In other accounts Wirebird keeps `$SYS.REQ` off the link itself. With any permission on a link,
+/// the engine would check and cache the subject of every acknowledgement.
+value leaf_remote(const std::string& account, bool is_later, const engine_link_options& terms) {
+  const bool is_system = account == terms.system_account;
   map fields;
-  put(fields, "url", link_url(account, terms));
-  put(fields, "account", account);
+  put(fields, "url",
+      link_url(account, terms.secret + std::string(is_later ? later_link_suffix : ""), terms.port));
+  put(fields, "account", is_system ? terms.system_account_in_engine : account);
+  // The first links wait until the workers run.
+  if (terms.version.reloads_remotes()) put(fields, "first_info_timeout", std::string("30s"));
   if (is_system) {
     put(fields, "deny_imports", list_of(denied_system_imports()));
     put(fields, "deny_exports", list_of({"$SYS.SERVER.>", "$SYS.ACCOUNT.>", "$SYS.REQ.>"}));
@@ -254,24 +265,26 @@ value leaf_remote(const std::string& account, bool is_system, const engine_terms
   return {std::move(fields), {}, false};
 }
 
-map standalone_links(const options& run, const engine_terms& terms) {
-  std::set<std::string> names;
-  for (const engine_account& one : terms.accounts) names.insert(one.name);
-  array remotes{leaf_remote(run.system_account, true, terms)};
-  map domains;  // without an entry here, nats-server keeps the JetStream API off a leaf connection
-  for (const std::string& name : names) {
-    remotes.push_back(leaf_remote(name, false, terms));
-    put(domains, name, std::string());
-  }
+}  // namespace
+
+std::string derive_engine_links(const engine_link_options& terms,
+                                const std::set<std::string>& first,
+                                const std::optional<std::set<std::string>>& linked) {
   map leafnodes;
-  put(leafnodes, "remotes", std::move(remotes));
+  if (terms.version.reloads_remotes()) put(leafnodes, "reconnect", std::string("100ms"));
+  if (linked) {
+    array remotes{leaf_remote(terms.system_account, false, terms)};
+    for (const std::string& name : *linked)
+      remotes.push_back(leaf_remote(name, !first.contains(name), terms));
+    put(leafnodes, "remotes", std::move(remotes));
+  }
+  map domains;  // without an entry here, nats-server keeps JetStream off a leaf connection
+  for (const std::string& name : first) put(domains, name, std::string());
   map file;
   put(file, "leafnodes", std::move(leafnodes));
   put(file, "default_js_domain", std::move(domains));
-  return file;
+  return file_text(file);
 }
-
-}  // namespace
 
 std::vector<engine_account> jetstream_accounts(const options& run) {
   const bool has_others = std::ranges::any_of(run.accounts, [&run](const auto& one) {
@@ -288,7 +301,8 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   if (run.server_name.empty() && run.mqtt.port && terms.version < engine_version{2, 10, 0})
     put(file, "server_name", std::string("wirebird"));  // MQTT needs one in these releases
   std::vector<std::string> tags = run.server_tags;
-  tags.emplace_back("wirebird-engine");  // the dashboard shows it as a part of its node
+  tags.emplace_back(engine_tag);  // the dashboard shows it as a part of its node
+  if (!terms.operator_token.empty()) tags.emplace_back(token_engine_tag);
   put(file, "server_tags", list_of(tags));
   if (!run.jetstream.feature_flags.empty() && terms.version.has_feature_flags())
     put(file, "feature_flags", run.jetstream.feature_flags);
@@ -297,8 +311,8 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   // Nearly all subjects that the engine matches are unique, such as acknowledgements and inboxes.
   // For the others, each connection has a cache of its own.
   put(file, "disable_sublist_cache", true);
-  add_engine_limits(file, run);
   for (entry& each : ocsp_of_engine(run)) file.push_back(std::move(each));
+  const std::int64_t pending = add_engine_limits(file, run);
   map jetstream = run.jetstream.passed;
   put(jetstream, "store_dir", terms.store_dir);
   if (!run.jetstream.domain.empty()) put(jetstream, "domain", run.jetstream.domain);
@@ -306,10 +320,8 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   engine_users users;
   if (run.mqtt.port) put(file, "mqtt", mqtt_block(run, terms, users));
   add_logins(file, run, terms, std::move(users));
-  if (!has_clustered_engine(run))
-    return {file_text(file), file_text(standalone_links(run, terms)), terms.accounts.size() + 1};
-  put(file, "cluster", engine_cluster_block(run, terms));
-  return {file_text(file), "", 1};
+  if (has_clustered_engine(run)) put(file, "cluster", engine_cluster_block(run, terms));
+  return {file_text(file), std::min(pending, engine_payload_max)};
 }
 
 }  // namespace wirebird::config

@@ -3,8 +3,8 @@
 #include "control/config/engine/version.hh"
 #include "control/config/options.hh"
 
-#include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -17,6 +17,12 @@ namespace wirebird::config {
 /// The engine's user in its system account, through which its supervisor asks it.
 inline constexpr std::string_view engine_supervisor_user = "wirebird-supervisor";
 
+/// Follows the secret in the password of a link whose account the engine did not know at its start.
+inline constexpr std::string_view later_link_suffix = "-later";
+/// The server tag of every engine, and that of an engine which applies account tokens itself.
+inline constexpr std::string_view engine_tag = "wirebird-engine";
+inline constexpr std::string_view token_engine_tag = "wirebird-tokens";
+
 /// What the derivation needs besides the options.
 struct engine_terms {
   engine_version version;
@@ -24,14 +30,25 @@ struct engine_terms {
   std::uint16_t link_port = 0;  ///< Wirebird's listener for the engine
   std::string secret;           ///< hexadecimal; the password of the link and of internal users
   std::vector<engine_account> accounts;  ///< those with JetStream
-  std::set<std::string> former;          ///< accounts that running links may still name
+  std::set<std::string> former;          ///< accounts that a running engine must not lose
+  /// If set, the engine has no configured accounts, and fetches tokens of this operator.
+  std::string operator_token;
+  std::string resolver_url;
+  std::string system_key;  ///< of the system account, with `operator_token`
 };
 
 struct engine_configuration {
-  std::string body;
-  /// The part that nats-server cannot reload: the leaf remotes of a standalone engine.
-  std::string links;
-  std::size_t link_count = 0;  ///< connections that the engine opens to Wirebird
+  std::string body;                  ///< a whole file, without the links of a standalone engine
+  std::int64_t payload_ceiling = 0;  ///< the highest `max_payload` that a reload may set
+};
+
+/// How a standalone engine reaches Wirebird.
+struct engine_link_options {
+  engine_version version;
+  std::uint16_t port = 0;
+  std::string secret;
+  std::string system_account;  ///< its name in Wirebird
+  std::string system_account_in_engine;
 };
 
 /// The accounts of the options that may use JetStream: those that enable it, or else `$G` if there
@@ -39,5 +56,12 @@ struct engine_configuration {
 [[nodiscard]] std::vector<engine_account> jetstream_accounts(const options&);
 
 [[nodiscard]] engine_configuration derive_engine_configuration(const options&, const engine_terms&);
+
+/// The rest of a standalone engine's file. `first`: the accounts that it knew at its start, which
+/// no reload may change. `linked`: the accounts with a link besides the system account; nothing:
+/// there is no link at all.
+[[nodiscard]] std::string derive_engine_links(const engine_link_options&,
+                                              const std::set<std::string>& first,
+                                              const std::optional<std::set<std::string>>& linked);
 
 }  // namespace wirebird::config

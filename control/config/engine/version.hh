@@ -18,6 +18,7 @@ struct engine_version {
   [[nodiscard]] std::string text() const;
   /// The level of the JetStream API that this release has at least.
   [[nodiscard]] unsigned api_level() const noexcept;
+  [[nodiscard]] bool reloads_remotes() const noexcept { return major > 2 || minor >= 14; }
   /// Whether the NATS project has published security advisories that this release does not fix.
   [[nodiscard]] bool has_advisories() const noexcept;
   [[nodiscard]] bool has_feature_flags() const noexcept;

@@ -256,9 +256,11 @@ void judge_feature_flags(reload_plan& plan, const options& now, const options& n
 void judge_jetstream(reload_plan& plan, const options& now, const options& next) {
   const jetstream_options& before = now.jetstream;
   const jetstream_options& after = next.jetstream;
-  plan.refuse_change("JetStream", before.is_on ? "true" : "false", after.is_on ? "true" : "false");
-  plan.refuse_change("JetStream store_dir", before.store_dir, after.store_dir);
   plan.refuse_change("JetStreamDomain", before.domain, after.domain);
+  if (before.is_on != after.is_on)
+    return plan.add_change(std::string("Reloaded: jetstream = ") +
+                           (after.is_on ? "true" : "false"));
+  plan.refuse_change("JetStream store_dir", before.store_dir, after.store_dir);
   for (const passed_field& field : passed_jetstream_fields) {
     const std::string name(field.names.substr(0, field.names.find(' ')));
     const auto text = [&name](const map& fields) {
@@ -271,6 +273,13 @@ void judge_jetstream(reload_plan& plan, const options& now, const options& next)
     else if (plan.refusal.empty())  // without the values, since some are keys
       plan.refusal = "config reload not supported for JetStream: its " + name + " has changed";
   }
+}
+
+void judge_engine_program(reload_plan& plan, const options& now, const options& next) {
+  if (now.jetstream.is_on && next.jetstream.is_on)
+    plan.refuse_change("jetstream_engine", now.jetstream.engine, next.jetstream.engine);
+  else if (now.jetstream.engine != next.jetstream.engine)
+    plan.add_change("Reloaded: jetstream_engine = " + next.jetstream.engine);
 }
 
 template <auto List>
@@ -286,7 +295,7 @@ constexpr std::array jetstream_table{
            "",
            {"boolean, or block: see JetStream", flag_kind::boolean, defer<&deferred::jetstream>,
             jetstream_value},
-           judged_by(judge_jetstream, "only the storage limits change"),
+           judged_by(judge_jetstream, "added or removed; otherwise only the storage limits change"),
            "Enable JetStream functionality"},
     option{"store_dir storedir",
            "sd store_dir",
@@ -295,7 +304,8 @@ constexpr std::array jetstream_table{
            stateless,
            "Set the storage directory"},
     option{"jetstream_engine", "jetstream_engine", "program",
-           named("path", as_text<&options::jetstream, &jetstream_options::engine>), refused,
+           named("path", as_text<&options::jetstream, &jetstream_options::engine>),
+           judged_by(judge_engine_program, "refused while JetStream stays enabled"),
            "The nats-server that stores streams (default: the installed one)"},
     option{"default_js_domain",
            "",

@@ -52,7 +52,7 @@ bool engine_requests::on_message(const broker_client::message& one) {
   }
   if (!one.subject.ends_with(".JSZ") || one.body.size() > broker_client::request_bytes_max)
     return false;
-  if (one.subject != own_jsz_subject_) return true;  // the engine has got it, too
+  if (one.subject != own_jsz_subject_) return engine_().is_on;  // the engine has got it, too
   const std::string id = engine_().id;
   return !id.empty() && publish_("$SYS.REQ.SERVER." + id + ".JSZ", one.body, one.reply);
 }

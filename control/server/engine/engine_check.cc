@@ -4,6 +4,7 @@
 #include "control/config/rows/jetstream.hh"
 #include "control/keeper/engine_program.hh"
 #include "control/keeper/keeper.hh"
+#include "control/server/engine/reservations.hh"
 
 #include <set>
 
@@ -25,6 +26,7 @@ bool serves_several_accounts(const config::options& run) {
 result<> check_engine_program(const config::options& run, const engine_program& program) {
   if (!program.error.empty()) return error_result(program.error);
   if (auto safe = check_advisories(run, program.version, program.path); !safe) return safe;
+  if (auto fits = check_reservations(run, {}, nullptr); !fits) return fits;
   config::engine_terms terms;
   terms.version = program.version;
   terms.store_dir = run.jetstream.store_dir.empty() ? default_store_dir() : run.jetstream.store_dir;

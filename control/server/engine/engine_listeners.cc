@@ -19,14 +19,19 @@ endpoint on_loopback(std::uint16_t port) noexcept {
 
 }  // namespace
 
-sockets::listen_result engine_listeners::open_link(transport& connections,
-                                                   std::span<worker::worker* const> workers) {
-  constexpr worker::listener_kind kind = worker::listener_kind::engine;
+void engine_listeners::attach(const transport& connections,
+                              std::span<worker::worker* const> workers) {
   for (worker::worker* const each : workers)
-    each->listeners.open(kind, each->broker.engine().admit_by(gate));
-  sockets::listen_result bound = connections.bind_on_kernel(kind, on_loopback(0));
-  if (bound.error == 0) bound.error = connections.listen(kind);
-  return bound;
+    each->listeners.open(worker::listener_kind::engine, each->broker.engine().admit_by(gate));
+  buffers_ = connections.buffers();
+  can_link_ = static_cast<bool>(workers.front()->sockets);
+}
+
+sockets::listen_result engine_listeners::open_link() {
+  const sockets::open_result bound = sockets::bind_listener(on_loopback(0), buffers_);
+  if (bound.error != 0) return {0, bound.error};
+  link_.reset(bound.descriptor);
+  return {bound.port, sockets::start_listening(link_.get())};
 }
 
 sockets::listen_result engine_listeners::open_mqtt(const config::mqtt_options& wanted,

@@ -2,6 +2,7 @@
 
 #include "control/config/options.hh"
 #include "control/server/network/transport.hh"
+#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/broker/engine/engine_gate.hh"
 #include "dataplane/relay/relay.hh"
 #include "dataplane/worker/worker.hh"
@@ -19,8 +20,14 @@ namespace wirebird::agent {
 /// engine needs no address of its own, whatever owns the NIC. Main thread; outlives the workers.
 class engine_listeners {
  public:
+  /// Before the workers run, also without an engine: a reload may add one.
+  void attach(const transport&, std::span<worker::worker* const>);
+  /// The workers have kernel sockets.
+  [[nodiscard]] bool can_link() const noexcept { return can_link_; }
   /// returns: errno, or the port for the engine.
-  [[nodiscard]] sockets::listen_result open_link(transport&, std::span<worker::worker* const>);
+  [[nodiscard]] sockets::listen_result open_link();
+  /// returns: the socket of open_link() for worker::order, once; otherwise -1.
+  [[nodiscard]] int take_link() noexcept { return link_.release(); }
   /// returns: errno, or the MQTT port.
   [[nodiscard]] sockets::listen_result open_mqtt(const config::mqtt_options&, transport&,
                                                  std::span<worker::worker* const>);
@@ -40,6 +47,9 @@ class engine_listeners {
 
   std::atomic<std::uint16_t> mqtt_target_{0};
   std::list<mqtt_dialer> dialers_;
+  sockets::kernel_buffers buffers_;
+  owned_descriptor link_;
+  bool can_link_ = false;
 };
 
 }  // namespace wirebird::agent

@@ -48,19 +48,13 @@ std::optional<keeper_link::packet> keeper_link::receive() {
   return std::nullopt;
 }
 
-bool keeper_link::configure(std::string_view parts) {
-  const owned_descriptor file = private_file(parts);
+bool keeper_link::configure(std::string_view setup) {
+  const owned_descriptor file = private_file(setup);
   const char type = static_cast<char>(keeper_command::configure);
   return file && sockets::send_descriptors(socket_.get(), {&type, 1}, std::array{file.get()});
 }
 
-void keeper_link::stop() {
-  const char type = static_cast<char>(keeper_command::stop);
-  send(socket_.get(), &type, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
-}
-
-void keeper_link::examine() {
-  const char type = static_cast<char>(keeper_command::examine);
+void keeper_link::command(keeper_command type) {
   send(socket_.get(), &type, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 

@@ -33,11 +33,14 @@ class keeper_link {
   /// The keeper has ended, and receive() has returned all its reports.
   [[nodiscard]] bool has_ended() const noexcept { return !socket_ && start_error_.empty(); }
   /// returns: false if it could not be sent.
-  [[nodiscard]] bool configure(std::string_view parts);
-  void stop();
-  void examine();
+  [[nodiscard]] bool configure(std::string_view setup);
+  void stop() { command(keeper_command::stop); }
+  void examine() { command(keeper_command::examine); }
+  void confirm_links() { command(keeper_command::linked); }
 
  private:
+  void command(keeper_command);
+
   owned_descriptor socket_;
   pid_t pid_ = -1;
   std::string start_error_;

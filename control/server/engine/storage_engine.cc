@@ -5,6 +5,7 @@
 #include "control/config/version.hh"
 #include "control/keeper/keeper.hh"
 #include "control/server/engine/engine_check.hh"
+#include "control/server/engine/reservations.hh"
 #include "control/server/network/identity.hh"
 #include "control/server/process/files.hh"
 #include "dataplane/worker/clock.hh"
@@ -26,7 +27,8 @@ constexpr duration recovery_wait_max = std::chrono::seconds(10);
 constexpr duration engine_stop_time_max = std::chrono::seconds(25);
 constexpr duration keeper_restart_pause = std::chrono::seconds(1);
 /// How often the main thread looks whether the links of a new engine are up.
-constexpr int link_look_ms = 5;
+constexpr int link_look_ms = 1;
+constexpr duration client_hold_max = std::chrono::seconds(5);
 
 std::string new_link_secret() {
   std::ostringstream text;
@@ -50,41 +52,63 @@ void storage_engine::wait_until(Condition holds, duration longest, int interrupt
 
 std::string storage_engine::open(transport& connections, std::span<worker::worker* const> workers,
                                  const std::vector<unsigned>& cpus) {
+  listeners_.attach(connections, workers);
+  arguments_.cpus = cpus;
+  if (!options_.jetstream.is_on) return "";
+  result<> opened = open_store();
+  if (opened) opened = listen_for_mqtt(connections, workers);
+  listeners_.gate.is_starting = static_cast<bool>(opened);
+  return opened ? "" : give_up(opened.error);
+}
+
+result<> storage_engine::open_store() {
   const config::jetstream_options& wanted = options_.jetstream;
-  if (!wanted.is_on) return "";
-  terms_.store_dir = wanted.store_dir.empty() ? default_store_dir() : wanted.store_dir;
-  terms_.secret = new_link_secret();
-  arguments_ = {terms_.store_dir, wanted.engine, options_.user,
-                config::has_clustered_engine(options_), cpus};
+  config::engine_terms& terms = plan_.terms;
+  terms.store_dir = wanted.store_dir.empty() ? default_store_dir() : wanted.store_dir;
+  arguments_ = {terms.store_dir, wanted.engine, options_.user,
+                config::has_clustered_engine(options_), arguments_.cpus};
   keeper_.emplace(arguments_);
   wait_until([this] { return !program_.empty(); }, store_check_time_max);
   if (program_.empty())
-    return give_up(failure_.empty() ? "the storage engine cannot be started" : failure_);
-  const std::string why_not = listen(connections, workers);
-  return why_not.empty() ? "" : give_up(why_not);
+    return error_result(failure_.empty() ? "the storage engine cannot be started" : failure_);
+  if (arguments_.is_clustered) status_.peer_name = options_.server_name + "-wirebird";
+  if (terms.link_port != 0) return {};
+  const sockets::listen_result link = listeners_.open_link();
+  if (link.error != 0)
+    return error_result("cannot listen for the storage engine: " + cause_of(link.error));
+  terms.link_port = link.port;
+  terms.secret = new_link_secret();
+  return {};
 }
 
 std::string storage_engine::start(protocol::server_info& identity) {
   if (!keeper_) return "";
   if (const std::string why_not = refusal_of(options_); !why_not.empty()) return give_up(why_not);
-  const std::string name = "nats-server " + terms_.version.text();
+  if (const result<> opened = plan_.open(options_); !opened) return give_up(opened.error);
+  const std::string name = "nats-server " + plan_.terms.version.text();
   log_.info("Starting the storage engine, " + name + " (" + program_ + ")");
-  for (const std::string& each : engine_warnings(options_, terms_.version)) log_.warning(each);
+  for (const std::string& each : engine_warnings(options_, plan_.terms.version)) log_.warning(each);
   if (options_.jetstream.store_dir.empty())
     log_.warning("Temporary storage directory used, data could be lost on system reboot");
   if (!options_.operators.is_on() && config::jetstream_accounts(options_).empty())
     log_.warning("No account may use JetStream: add `jetstream: true` to those that should");
+  plan_.update(options_);
   configure();
-  wait_until([this] { return !started_id_.empty(); }, recovery_wait_max, interrupt_);
+  wait_until([this] { return !started_.id.empty(); }, recovery_wait_max, interrupt_);
   if (!failure_.empty()) return give_up(failure_);
   if (status_.mqtt_port != 0)
     log_.info(std::string("Listening for MQTT clients on ") +
               (options_.mqtt.has_tls ? "tls://" : "mqtt://") +
               config::join_host_port(status_.mqtt_host, status_.mqtt_port));
-  status_.version = terms_.version.text();
+  status_.version = plan_.terms.version.text();
   describe(identity);
   broker::engine_gate& gate = listeners_.gate;
-  gate.secret = terms_.secret;
+  gate.has_advisories = plan_.terms.version.has_advisories();
+  if (started_.id.empty()) gate.is_starting = false;  // core traffic waits no longer
+  update_progress();
+  if (!gate.secret.empty()) return "";  // a worker may be reading these
+  gate.secret = plan_.terms.secret;
+  gate.later_secret = gate.secret + std::string(config::later_link_suffix);
   gate.has_mqtt = options_.mqtt.port.has_value();
   gate.server_id = identity.server_id;
   gate.server_name = arguments_.is_clustered ? status_.peer_name : identity.server_name;
@@ -96,27 +120,24 @@ std::string storage_engine::start(protocol::server_info& identity) {
 std::string storage_engine::give_up(const std::string& why) {
   stop();
   status_ = {};
+  listeners_.gate.is_starting = false;
   if (!options_.ignore_unsupported) return why;
   log_.warning(why + "; jetstream and mqtt are ignored");
   return "";
 }
 
-/// returns: why not, or an empty text.
-std::string storage_engine::listen(transport& connections,
-                                   std::span<worker::worker* const> workers) {
-  if (arguments_.is_clustered) status_.peer_name = options_.server_name + "-wirebird";
-  const sockets::listen_result link = listeners_.open_link(connections, workers);
-  if (link.error != 0) return "cannot listen for the storage engine: " + cause_of(link.error);
-  terms_.link_port = link.port;
-  if (const config::mqtt_options& mqtt = options_.mqtt; mqtt.port) {
-    const auto bound = listeners_.open_mqtt(mqtt, connections, workers);
-    if (bound.error != 0)
-      return "Unable to listen for MQTT connections: listen tcp " +
-             config::join_host_port(mqtt.host, *mqtt.port) + ": bind: " + cause_of(bound.error);
-    status_.mqtt_host = options_.nic.empty() ? mqtt.host : connections.host();
-    status_.mqtt_port = bound.port;
-  }
-  return "";
+result<> storage_engine::listen_for_mqtt(transport& connections,
+                                         std::span<worker::worker* const> workers) {
+  const config::mqtt_options& mqtt = options_.mqtt;
+  if (!mqtt.port) return {};
+  const auto bound = listeners_.open_mqtt(mqtt, connections, workers);
+  if (bound.error != 0)
+    return error_result("Unable to listen for MQTT connections: listen tcp " +
+                        config::join_host_port(mqtt.host, *mqtt.port) +
+                        ": bind: " + cause_of(bound.error));
+  status_.mqtt_host = options_.nic.empty() ? mqtt.host : connections.host();
+  status_.mqtt_port = bound.port;
+  return {};
 }
 
 void storage_engine::describe(protocol::server_info& identity) const {
@@ -124,33 +145,63 @@ void storage_engine::describe(protocol::server_info& identity) const {
   identity.api_level = api_level_;
   // Clients choose JetStream features by this number.
   if (options_.reported_version.empty() &&
-      terms_.version < config::engine_version::parse(config::nats_version))
-    identity.version = terms_.version.text();
+      plan_.terms.version < config::engine_version::parse(config::nats_version))
+    identity.version = plan_.terms.version.text();
 }
 
 std::string storage_engine::refusal_of(const config::options& run) const {
-  return keeper_ ? check_advisories(run, terms_.version, program_).error : "";
+  if (!run.jetstream.is_on) return "";
+  if (!listeners_.can_link())
+    return "config reload not supported for JetStream on this NIC: restart the server to enable it";
+  if (!keeper_ && !is_on()) return "";
+  if (const result<> safe = check_advisories(run, plan_.terms.version, program_); !safe)
+    return safe.error;
+  return check_reservations(run, plan_.terms.accounts, started_.id.empty() ? nullptr : &started_)
+      .error;
 }
 
 void storage_engine::configure() {
-  for (const config::engine_account& one : terms_.accounts) terms_.former.insert(one.name);
-  terms_.accounts = token_accounts_ ? *token_accounts_ : config::jetstream_accounts(options_);
-  const config::engine_configuration made = config::derive_engine_configuration(options_, terms_);
-  std::string parts = std::to_string(made.link_count);
-  for (const std::string* const each : {&std::as_const(terms_.secret), &made.links, &made.body})
-    parts.append(1, '\0').append(*each);
-  if (!keeper_->configure(parts))
+  changes_.on_configured(plan_.setup().serial);
+  const bool has_failed = keeper_ && !keeper_->configure(encode_setup(plan_.setup()));
+  if (!std::exchange(is_unsent_, has_failed) && has_failed)
     log_.error("The storage engine cannot be given its configuration: " + cause_of(errno));
 }
 
-void storage_engine::set_accounts(std::vector<config::engine_account> all) {
-  if (token_accounts_ == all) return;
-  token_accounts_ = std::move(all);
+void storage_engine::set_accounts(jetstream_accounts all, std::uint64_t version) {
+  plan_.token_accounts = std::move(all);
+  accounts_version_ = version;
   reload();
 }
 
 void storage_engine::reload() {
-  if (keeper_ && is_on()) configure();
+  if (is_on() && plan_.update(options_)) configure();
+  update_progress();
+}
+
+void storage_engine::update_progress() {
+  progress_.has_engine = is_on();
+  if (!is_on())
+    progress_ = {};
+  else if (!is_changing())
+    progress_ = {true, accounts_version_, changes_.error(), changes_.refused()};
+}
+
+result<> storage_engine::switch_over(protocol::server_info& identity) {
+  stop();
+  on_engine_gone();
+  status_ = {};
+  program_.clear();
+  failure_.clear();
+  is_stopping_ = is_leaving_ = false;
+  listeners_.gate.is_full = listeners_.gate.is_starting = false;
+  identity.jetstream = false;
+  identity.api_level = 0;
+  if (options_.reported_version.empty()) identity.version = config::nats_version;
+  update_progress();
+  if (!options_.jetstream.is_on) return {};
+  const result<> opened = open_store();
+  const std::string error = opened ? start(identity) : give_up(opened.error);
+  return {error.empty(), error};
 }
 
 void storage_engine::on_lame_duck() {
@@ -173,8 +224,9 @@ pollfd storage_engine::watched() const noexcept {
 }
 
 int storage_engine::timeout_ms(int longest) const noexcept {
-  const bool awaits_links = !started_id_.empty() && status_.id.empty();
-  if (!awaits_links && next_keeper_at_ == never) return longest;
+  const bool awaits_links = changes_.awaits_links();
+  if (!awaits_links && next_keeper_at_ == never && !is_unsent_ && !listeners_.gate.is_starting)
+    return longest;
   const int own = awaits_links ? link_look_ms : 100;
   return longest < 0 ? own : std::min(own, longest);
 }
@@ -201,12 +253,19 @@ bool storage_engine::serve() {
     next_keeper_at_ = std::max(keeper_backoff_.on_failure(now),
                                now + keeper_restart_pause * (why.empty() ? 1 : 10));
   }
-  if (status_.id != started_id_ && listeners_.gate.links_up.load() >= links_expected_) {
-    status_.id = started_id_;
+  if (is_unsent_) configure();
+  bool needs_snapshot = keeper_ && changes_.serve(*keeper_);
+  if (plan_.is_first_step() && !is_changing()) reload();
+  update_progress();
+  if (admit_clients_at_ == never) admit_clients_at_ = worker::read_clock() + client_hold_max;
+  if (changes_.is_linked() || worker::read_clock() >= admit_clients_at_)
+    needs_snapshot = listeners_.gate.is_starting.exchange(false) || needs_snapshot;
+  if (status_.id != started_.id && changes_.is_linked()) {
+    status_.id = started_.id;
     log_.info("The storage engine is ready");
   }
   status_.is_disk_full = listeners_.gate.is_full;
-  return status_ != before;
+  return needs_snapshot || status_ != before;
 }
 
 void storage_engine::take_reports() {
@@ -222,30 +281,36 @@ void storage_engine::on_report(const keeper_link::packet& report) {
   const std::string& text = report.text;
   switch (report.type) {
     case keeper_report::version:
-      terms_.version = config::engine_version::parse(text).value_or(terms_.version);
+      plan_.terms.version = config::engine_version::parse(text).value_or(plan_.terms.version);
       program_ = text.substr(text.find(' ') + 1);
       break;
     case keeper_report::api_level: std::istringstream(text) >> api_level_; break;
     case keeper_report::failure: failure_ = text; break;
     case keeper_report::started: {
       std::uint16_t mqtt_port = 0;
-      std::istringstream(text) >> started_id_ >> mqtt_port >> links_expected_;
+      bool has_unlimited_links = false;
+      std::istringstream(text) >> started_.id >> mqtt_port >> started_.port >> has_unlimited_links;
+      started_.secret = plan_.setup().secret;
+      listeners_.gate.has_unlimited_links = has_unlimited_links;
       if (!is_leaving_) listeners_.pass_mqtt_to(mqtt_port);
       break;
     }
     case keeper_report::ended: on_engine_gone(); break;
-    case keeper_report::reloaded:
-      ++listeners_.gate.reloads;
-      log_.info("Reloaded the storage engine");
+    case keeper_report::stored:
+      if (auth::read_nkey(auth::key_role::account, text)) plan_.stored_accounts.insert(text);
       break;
+    case keeper_report::linking:
+    case keeper_report::refused:
+    case keeper_report::applied:
+    case keeper_report::not_applied: changes_.on_report(report); break;
     case keeper_report::replaced: on_keeper_replaced(); break;
     case keeper_report::disk:
       listeners_.gate.is_full = text == "full";
       if (text == "full")
-        log_.error("The disk of " + terms_.store_dir +
+        log_.error("The disk of " + plan_.terms.store_dir +
                    " is full: publishes to streams are refused");
       else
-        log_.info("The disk of " + terms_.store_dir + " has room again");
+        log_.info("The disk of " + plan_.terms.store_dir + " has room again");
       break;
     case keeper_report::debug:
       if (log_.debug_enabled()) log_.relay("engine", log_level::debug, text);
@@ -268,9 +333,10 @@ void storage_engine::on_keeper_replaced() {
 }
 
 void storage_engine::on_engine_gone() {
-  if (!started_id_.empty()) ++status_.restarts;
-  started_id_.clear();
+  if (!started_.id.empty()) ++status_.restarts;
+  started_.id.clear();
   status_.id.clear();
+  changes_.on_engine_gone();
   listeners_.pass_mqtt_to(0);
 }
 

@@ -1,8 +1,10 @@
 #pragma once
 
-#include "control/config/engine/derivation.hh"
+#include "control/keeper/account_requests.hh"
 #include "control/os/restart_backoff.hh"
+#include "control/server/engine/change_tracker.hh"
 #include "control/server/engine/engine_listeners.hh"
+#include "control/server/engine/engine_plan.hh"
 #include "control/server/engine/engine_status.hh"
 #include "control/server/engine/keeper_link.hh"
 #include "control/server/log/log.hh"
@@ -45,11 +47,25 @@ class storage_engine {
   void stop();
 
   /// In operator mode: the accounts whose tokens enable JetStream, in place of the options' own.
-  void set_accounts(std::vector<config::engine_account>);
+  void set_accounts(jetstream_accounts, std::uint64_t version);
+  [[nodiscard]] const engine_progress& progress() const noexcept { return progress_; }
+  [[nodiscard]] token_server& tokens() noexcept { return plan_.tokens(); }
+  /// Between open() and start().
+  [[nodiscard]] const std::set<std::string>& stored_accounts() const noexcept {
+    return plan_.stored_accounts;
+  }
   /// returns: why the engine may not serve these options, or an empty text.
   [[nodiscard]] std::string refusal_of(const config::options&) const;
   /// Passes the options on after a reload.
   void reload();
+  /// Starts or ends the engine after a reload has added or removed `jetstream`.
+  result<> switch_over(protocol::server_info& identity);
+  /// The engine has not applied the options and the accounts yet. progress() has the result.
+  [[nodiscard]] bool is_changing() const noexcept {
+    return is_on() && (changes_.is_changing() || is_unsent_);
+  }
+  /// returns: the listener for the first worker, once; otherwise -1.
+  [[nodiscard]] int take_listener() noexcept { return is_on() ? listeners_.take_link() : -1; }
   void on_lame_duck();
   /// The engine has not answered. The keeper restarts it if it hangs.
   void examine() {
@@ -69,7 +85,8 @@ class storage_engine {
 
  private:
   [[nodiscard]] bool is_on() const noexcept { return !status_.version.empty(); }
-  [[nodiscard]] std::string listen(transport&, std::span<worker::worker* const>);
+  result<> open_store();
+  result<> listen_for_mqtt(transport&, std::span<worker::worker* const>);
   /// returns: `why`, unless the options say to go on without an engine.
   [[nodiscard]] std::string give_up(const std::string& why);
   /// Handles reports until the condition holds or the keeper ends, for `longest` at most.
@@ -80,6 +97,7 @@ class storage_engine {
   void on_keeper_replaced();
   void on_engine_gone();
   void configure();
+  void update_progress();
   void describe(protocol::server_info&) const;
 
   const config::options& options_;
@@ -90,14 +108,17 @@ class storage_engine {
   instant next_keeper_at_ = never;
   restart_backoff keeper_backoff_{std::chrono::seconds(1), std::chrono::seconds(10)};
   engine_listeners listeners_;
-  config::engine_terms terms_;
-  std::optional<std::vector<config::engine_account>> token_accounts_;
+  engine_plan plan_;
+  change_tracker changes_{listeners_.gate, log_};
+  engine_progress progress_;
+  std::uint64_t accounts_version_ = 0;
   std::string program_;
   unsigned api_level_ = 0;
   std::string failure_;  ///< that the keeper has reported
   engine_status status_;
-  std::string started_id_;  ///< of an engine that has recovered its streams; else empty
-  std::size_t links_expected_ = 0;
+  engine_access started_;  ///< its `id` is empty until the engine has recovered its streams
+  instant admit_clients_at_ = never;  ///< even if the links are not up
+  bool is_unsent_ = false;            ///< the keeper lacks the last setup
   bool is_leaving_ = false;
   bool is_stopping_ = false;
 };

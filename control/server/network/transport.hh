@@ -34,9 +34,9 @@ class transport {
   /// Reserves `at` for connections of this kind. Port 0: any free one, or on a port of our own the
   /// kind's usual one. returns: errno, or the port.
   [[nodiscard]] sockets::listen_result bind(worker::listener_kind, const endpoint& at);
-  /// The same on the kernel's sockets alone. requires: the workers have them, which they always do
-  /// with a storage engine.
+  /// The same on the kernel's sockets alone. requires: the workers have them.
   [[nodiscard]] sockets::listen_result bind_on_kernel(worker::listener_kind, const endpoint& at);
+  [[nodiscard]] const sockets::kernel_buffers& buffers() const noexcept { return buffers_; }
   /// Accepts connections of this kind from now on; on a port of our own, once the workers run.
   /// requires: bind(). returns: errno, 0 on success.
   [[nodiscard]] int listen(worker::listener_kind);

@@ -1,7 +1,5 @@
 #include "control/server/resolver/account_resolver.hh"
 
-#include "control/server/resolver/token_account.hh"
-
 #include <algorithm>
 #include <chrono>
 
@@ -86,6 +84,7 @@ void account_resolver::apply_preload(const preload& tokens, bool is_start) {
 }
 
 void account_resolver::reload(const preload& tokens) {
+  news_.is_reloaded = true;
   apply_preload(tokens, false);
   if (store_.directory() == nullptr) return;
   std::string error = store_.directory()->list([this](std::string_view key) { adopt_file(key); });
@@ -107,10 +106,21 @@ void account_resolver::note_jetstream(const jwt::account_claims& claims) {
     has_jetstream_changed_ = jetstream_.erase(claims.subject) > 0 || has_jetstream_changed_;
     return;
   }
-  const jwt::jetstream_limits limits = without_tiers(claims.limits);
-  const auto [known, is_added] = jetstream_.try_emplace(claims.subject, limits);
-  if (is_added || std::exchange(known->second, limits) != limits) has_jetstream_changed_ = true;
+  jetstream_claims wanted{claims.name, claims.limits.tiers, claims.owns_cluster_traffic};
+  if (wanted.tiers.empty()) wanted.tiers.emplace_back("", claims.limits.jetstream);
+  if (std::exchange(jetstream_[claims.subject], wanted) != wanted) has_jetstream_changed_ = true;
   need_at_once(claims.subject);  // its streams run even without a client
+}
+
+void account_resolver::withhold_cluster_traffic(bool withholds) {
+  if (std::exchange(withholds_cluster_traffic_, withholds) == withholds ||
+      std::ranges::none_of(jetstream_,
+                           [](const auto& one) { return one.second.owns_cluster_traffic; }))
+    return;
+  has_jetstream_changed_ = true;
+  report(log_level::info,
+         withholds ? "cluster_traffic is ignored while an older Wirebird runs in the cluster"
+                   : "cluster_traffic applies: no older Wirebird runs in the cluster");
 }
 
 bool account_resolver::is_needed(std::string_view key) const {
@@ -145,6 +155,7 @@ account_resolver::verdict account_resolver::admit(std::shared_ptr<const std::str
   made.error = stored.error;
   made.is_new = stored.is_new;
   if (!made.error.empty()) return made;
+  made.concerns_jetstream = claims->limits.enables_jetstream() || jetstream_.contains(made.account);
   note_jetstream(*claims);
   const jwt::account_claims* const current = loaded_.find(made.account);
   if (!stored.is_new && current != nullptr && current->not_before == claims->not_before) {
@@ -323,9 +334,13 @@ resolver_news account_resolver::run() {
     for (const std::string& key : std::exchange(unresolved_, {}))
       if (loaded_.find(key) == nullptr) resolve(key);
   answer_logins(now);
-  if (std::exchange(has_jetstream_changed_, false))
+  if (std::exchange(has_jetstream_changed_, false)) {
     std::erase_if(news_.jetstream.emplace(jetstream_),
                   [this](const auto& one) { return loaded_.find(one.first) == nullptr; });
+    news_.jetstream_version = ++jetstream_version_;
+    if (withholds_cluster_traffic_)
+      for (auto& [key, claims] : *news_.jetstream) claims.owns_cluster_traffic = false;
+  }
   std::vector<std::string> warnings;
   news_.changes = loaded_.take_changes(clock_.wall_seconds(), warnings);
   for (std::string& each : warnings) report(log_level::warning, std::move(each));

@@ -3,6 +3,7 @@
 #include "control/config/operator_options.hh"
 #include "control/server/log/log_record.hh"
 #include "control/server/resolver/account_trust.hh"
+#include "control/server/resolver/jetstream_accounts.hh"
 #include "control/server/resolver/loaded_accounts.hh"
 #include "control/server/resolver/resolver_clock.hh"
 #include "control/server/resolver/token_store.hh"
@@ -20,9 +21,6 @@
 
 namespace wirebird::agent {
 
-/// The limits of each loaded account whose token enables JetStream, by key.
-using jetstream_accounts = std::map<std::string, jwt::jetstream_limits, std::less<>>;
-
 /// What the main thread has to apply, in the order of the members.
 struct resolver_news {
   std::vector<std::pair<log_level, std::string>> lines;
@@ -31,9 +29,11 @@ struct resolver_news {
   /// account can succeed without a token, so that its users can push the first one.
   std::vector<std::pair<std::string, std::string>> answers;
   std::optional<jetstream_accounts> jetstream;  ///< set if it has changed
+  std::uint64_t jetstream_version = 0;
+  bool is_reloaded = false;  ///< this includes the effects of reload()
 
   [[nodiscard]] bool empty() const noexcept {
-    return lines.empty() && changes.empty() && answers.empty() && !jetstream;
+    return lines.empty() && changes.empty() && answers.empty() && !jetstream && !is_reloaded;
   }
 };
 
@@ -64,6 +64,7 @@ class account_resolver {
     std::string error{};
     bool is_skipped = false;  ///< this resolver keeps only accounts that it needs
     bool is_new = false;
+    bool concerns_jetstream = false;  ///< the account has it or had it
   };
   /// Verifies a token, stores it, and applies it if the account is in use. `key`: the account that
   /// it must describe; empty: any.
@@ -90,6 +91,12 @@ class account_resolver {
   [[nodiscard]] const token_store& store() const noexcept { return store_; }
   /// After open(): the accounts with JetStream that the first run() will load.
   [[nodiscard]] const jetstream_accounts& jetstream() const noexcept { return jetstream_; }
+  /// The first resolver_news::jetstream_version that has all changes so far.
+  [[nodiscard]] std::uint64_t jetstream_version() const noexcept {
+    return jetstream_version_ + (has_jetstream_changed_ ? 1 : 0);
+  }
+  /// While set, the news leave out the claim `cluster_traffic`. See older_engines.
+  void withhold_cluster_traffic(bool);
   [[nodiscard]] const std::string& system_account() const noexcept { return system_account_; }
 
  private:
@@ -132,7 +139,9 @@ class account_resolver {
   preload preloaded_;
   lookup_sender send_lookup_;
   jetstream_accounts jetstream_;
+  std::uint64_t jetstream_version_ = 0;
   bool has_jetstream_changed_ = false;
+  bool withholds_cluster_traffic_ = false;
   std::vector<std::string> unresolved_;  ///< needed at once
   std::map<std::string, lookup, std::less<>> lookups_;
   std::map<std::string, login, std::less<>> logins_;

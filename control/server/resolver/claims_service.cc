@@ -26,6 +26,8 @@ constexpr duration first_compare_pause = std::chrono::milliseconds(500);
 constexpr std::size_t packs_max = 16;
 /// Other answers wait behind this much of a pack.
 constexpr std::size_t pack_queue_bytes = 128 * 1024;
+constexpr std::size_t unconfirmed_updates_max = 10'000;
+constexpr duration update_confirmation_time_max = std::chrono::seconds(15);
 
 std::string_view token_behind(std::string_view subject, std::string_view prefix) noexcept {
   subject.remove_prefix(prefix.size());
@@ -107,9 +109,29 @@ void claims_service::on_update(const protocol::message_view& one, std::string_vi
     account = "n/a";
   if (!result.error.empty())
     respond(one.reply, account, "jwt update" + cache + " resulted in error", result.error);
+  else if (result.concerns_jetstream && engine_.has_engine)
+    unconfirmed_.push_back({std::string(one.reply), result.account, "jwt updated" + cache,
+                            resolver_.jetstream_version(),
+                            resolver_.clock().now() + update_confirmation_time_max});
   else
     respond(one.reply, account,
             result.is_skipped ? "jwt update" + cache + " skipped" : "jwt updated" + cache);
+}
+
+void claims_service::confirm_updates(instant now) {
+  for (; !unconfirmed_.empty(); unconfirmed_.pop_front()) {
+    const unconfirmed_update& next = unconfirmed_.front();
+    std::string error = engine_.error;
+    if (engine_.has_engine && engine_.version < next.version) {
+      if (now < next.deadline && unconfirmed_.size() <= unconfirmed_updates_max) return;
+      error = "the storage engine has not confirmed them yet";
+    } else if (engine_.refused.contains(next.account)) {
+      error = "insufficient storage or memory resources available";
+    }
+    respond(next.reply, next.account,
+            error.empty() ? next.message : "jwt stored, but its JetStream limits are not in effect",
+            error);
+  }
 }
 
 void claims_service::on_delete(const protocol::message_view& one) {
@@ -235,11 +257,13 @@ void claims_service::run(instant now) {
     compare_pause_ = std::min(2 * compare_pause_, resolver_.options().interval);
     compare_at_ = now + compare_pause_;
   }
+  confirm_updates(now);
   send_packs();
 }
 
 instant claims_service::next_time() const noexcept {
-  return can_send_packs() ? instant() : compare_at_;
+  if (can_send_packs()) return {};
+  return std::min(compare_at_, unconfirmed_.empty() ? never : unconfirmed_.front().deadline);
 }
 
 }  // namespace wirebird::agent

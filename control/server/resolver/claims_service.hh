@@ -22,6 +22,8 @@ class claims_service {
   claims_service(account_resolver&, message_sender& client, const protocol::server_info&);
 
   void describe_server(const protocol::server_description& server) { server_ = server; }
+  /// With a storage engine, an update of JetStream claims is answered when it is in effect.
+  void on_engine(const engine_progress& progress) { engine_ = progress; }
   void look_up(const std::string& key);
   /// Handles a message that the client has received.
   void on_message(const protocol::message_view&);
@@ -36,6 +38,15 @@ class claims_service {
     std::string last_key{};
   };
 
+  struct unconfirmed_update {
+    std::string reply;
+    std::string account;
+    std::string message;
+    std::uint64_t version;
+    instant deadline;
+  };
+
+  void confirm_updates(instant now);
   void on_update(const protocol::message_view&, std::string_view key);
   void on_delete(const protocol::message_view&);
   void on_list(std::string_view reply);
@@ -55,6 +66,8 @@ class claims_service {
   std::string inbox_;  ///< ends with a dot
   std::uint64_t answers_ = 0;
   std::deque<pack> packs_;
+  engine_progress engine_;
+  std::deque<unconfirmed_update> unconfirmed_;
   instant compare_at_ = never;
   duration compare_pause_{};
   std::size_t merged_ = 0;  ///< tokens of the current comparison, as the next

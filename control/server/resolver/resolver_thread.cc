@@ -1,5 +1,6 @@
 #include "control/server/resolver/resolver_thread.hh"
 
+#include "control/config/rows/jetstream.hh"
 #include "control/server/process/files.hh"
 #include "dataplane/worker/clock.hh"
 
@@ -16,7 +17,9 @@
 namespace wirebird::agent {
 
 resolver_thread::resolver_thread(const config::options& options)
-    : resolver_(options.operators, options.system_account, resolver_clock()) {}
+    : resolver_(options.operators, options.system_account, resolver_clock()) {
+  if (config::has_clustered_engine(options)) cluster_domain_ = options.jetstream.domain;
+}
 
 resolver_thread::~resolver_thread() {
   stop();
@@ -32,17 +35,45 @@ std::string resolver_thread::open(const config::options& options) {
   return resolver_.open(mode.preloaded);
 }
 
+void resolver_thread::start_fetcher() {
+  if (std::exchange(is_fetching_, true)) return;
+  fetcher_->start([this](url_fetcher::response response) {
+    const std::lock_guard guard(mutex_);
+    requests_.responses.push_back(std::move(response));
+    eventfd_write(to_resolver_.get(), 1);
+  });
+}
+
+void resolver_thread::prefetch(const std::set<std::string>& keys) {
+  constexpr std::size_t parallel_max = 64;
+  if (!fetcher_ || keys.empty()) return;
+  start_fetcher();
+  std::size_t open = 0;
+  instant deadline = worker::read_clock() + resolver_.options().timeout;
+  for (auto next = keys.begin();
+       (next != keys.end() || open > 0) && worker::read_clock() < deadline;) {
+    for (; next != keys.end() && open < parallel_max; ++open) fetcher_->fetch(*next++);
+    pollfd waited{to_resolver_.get(), POLLIN, 0};
+    poll(&waited, 1, 100);
+    eventfd_t ignored = 0;
+    eventfd_read(to_resolver_.get(), &ignored);
+    const std::lock_guard guard(mutex_);
+    for (const url_fetcher::response& each : std::exchange(requests_.responses, {})) {
+      --open;
+      if (each.token.empty()) continue;
+      resolver_.offer(jwt::token_in(each.token), each.key, token_origin::peer);
+      deadline = worker::read_clock() + resolver_.options().timeout;
+    }
+  }
+}
+
 void resolver_thread::start(worker::worker& first, const protocol::server_info& server,
                             const applier& apply) {
   if (!resolver_.system_account().empty())
     claims_.emplace(resolver_, client_.emplace(first, resolver_.system_account()), server);
   if (fetcher_) {
     resolver_.look_up_with([this](const std::string& key) { fetcher_->fetch(key); });
-    fetcher_->start([this](url_fetcher::response response) {
-      const std::lock_guard guard(mutex_);
-      requests_.responses.push_back(std::move(response));
-      eventfd_write(to_resolver_.get(), 1);
-    });
+    start_fetcher();
   } else if (resolver_.options().has_directory()) {
     resolver_.look_up_with([this](const std::string& key) { claims_->look_up(key); });
   }
@@ -76,6 +107,18 @@ void resolver_thread::reload(account_resolver::preload tokens) {
   eventfd_write(to_resolver_.get(), 1);
 }
 
+void resolver_thread::on_engine(const engine_progress& progress) {
+  const std::lock_guard guard(mutex_);
+  requests_.engine = progress;
+  eventfd_write(to_resolver_.get(), 1);
+}
+
+void resolver_thread::load(const std::string& key) {
+  const std::lock_guard guard(mutex_);
+  requests_.wanted.push_back(key);
+  eventfd_write(to_resolver_.get(), 1);
+}
+
 void resolver_thread::fetch(std::string key) {
   const std::lock_guard guard(mutex_);
   requests_.fetched.push_back(std::move(key));
@@ -105,7 +148,12 @@ void resolver_thread::serve(const applier& apply) {
 void resolver_thread::run() {
   while (take_requests()) {
     if (claims_)
-      client_->receive([this](const protocol::message_view& one) { claims_->on_message(one); });
+      client_->receive([this](const protocol::message_view& one) {
+        claims_->on_message(one);
+        if (older_engines_) older_engines_->on_message(one, worker::read_clock());
+      });
+    if (older_engines_)
+      resolver_.withhold_cluster_traffic(older_engines_->any(worker::read_clock()));
     if (!hand_over(resolver_.run())) return;
     flush();
     wait();
@@ -124,6 +172,7 @@ void resolver_thread::wait() {
   const instant now = worker::read_clock();
   instant next = resolver_.next_time();
   if (claims_) next = std::min({next, claims_->next_time(), client_->next_time()});
+  if (older_engines_) next = std::min(next, older_engines_->next_time());
   const duration left = std::clamp(next, now, now + wait_max) - now;
   std::array<pollfd, 2> waited{pollfd{to_resolver_.get(), POLLIN, 0},
                                client_ ? client_->watched() : pollfd{-1, 0, 0}};
@@ -139,6 +188,11 @@ bool resolver_thread::take_requests() {
   const requests taken = std::exchange(requests_, {});
   guard.unlock();
   if (taken.server && claims_) claims_->describe_server(*taken.server);
+  if (taken.engine && claims_) {
+    claims_->on_engine(*taken.engine);
+    if (taken.engine->has_engine && cluster_domain_ && !older_engines_)
+      older_engines_.emplace(*client_, *cluster_domain_);
+  }
   if (taken.reload) resolver_.reload(*taken.reload);
   for (const url_fetcher::response& each : taken.responses)
     resolver_.on_lookup(each.key, jwt::token_in(each.token),

@@ -3,6 +3,7 @@
 #include "control/config/options.hh"
 #include "control/server/resolver/account_resolver.hh"
 #include "control/server/resolver/claims_service.hh"
+#include "control/server/resolver/older_engines.hh"
 #include "control/server/resolver/url_fetcher.hh"
 #include "control/server/workers/internal_client.hh"
 #include "dataplane/accounts/account_table.hh"
@@ -12,6 +13,7 @@
 #include <functional>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <thread>
@@ -37,6 +39,8 @@ class resolver_thread final : public accounts::account_demand {
   [[nodiscard]] std::string open(const config::options&);
   /// Between open() and start(). returns: why a URL resolver does not answer, or an empty text.
   [[nodiscard]] std::string probe() { return fetcher_ ? fetcher_->probe() : ""; }
+  /// After probe(): has a URL resolver fetch these accounts, and waits until it has them or fails.
+  void prefetch(const std::set<std::string>& keys);
   /// Between open() and start().
   [[nodiscard]] const jetstream_accounts& jetstream() const noexcept {
     return resolver_.jetstream();
@@ -44,6 +48,7 @@ class resolver_thread final : public accounts::account_demand {
   /// Applies the first round at once and starts the thread. The worker outlives stop().
   void start(worker::worker& first, const protocol::server_info&, const applier&);
   void describe_server(protocol::server_description);
+  void on_engine(const engine_progress&);
   void reload(account_resolver::preload);
   /// It is readable when serve() has work.
   [[nodiscard]] int descriptor() const noexcept { return to_main_.get(); }
@@ -52,6 +57,8 @@ class resolver_thread final : public accounts::account_demand {
 
   // Any thread.
   void fetch(std::string key);
+  /// As want(), but it may block.
+  void load(const std::string& key);
   [[nodiscard]] bool want(std::span<const std::string> names) noexcept override;
 
  private:
@@ -61,8 +68,10 @@ class resolver_thread final : public accounts::account_demand {
     std::vector<url_fetcher::response> responses;
     std::optional<account_resolver::preload> reload;
     std::optional<protocol::server_description> server;
+    std::optional<engine_progress> engine;
   };
 
+  void start_fetcher();
   void run();
   void flush();
   void wait();
@@ -73,6 +82,8 @@ class resolver_thread final : public accounts::account_demand {
   account_resolver resolver_;
   std::optional<internal_client> client_;  ///< with a system account, as the next
   std::optional<claims_service> claims_;
+  std::optional<std::string> cluster_domain_;  ///< of JetStream; nothing without a cluster
+  std::optional<older_engines> older_engines_;
   owned_descriptor to_resolver_;  ///< an eventfd, as the next
   owned_descriptor to_main_;
 
@@ -84,6 +95,7 @@ class resolver_thread final : public accounts::account_demand {
   std::condition_variable applied_;
 
   std::optional<url_fetcher> fetcher_;
+  bool is_fetching_ = false;
   std::thread thread_;
 };
 

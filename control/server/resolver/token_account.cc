@@ -137,7 +137,7 @@ std::int64_t wider_limit(std::int64_t one, std::int64_t other) noexcept {
 
 }  // namespace
 
-jwt::jetstream_limits without_tiers(const jwt::account_limits& of) {
+jwt::jetstream_limits without_tiers(const jetstream_claims& of) {
   std::optional<jwt::jetstream_limits> all;
   for (auto [name, tier] : of.tiers) {
     const int replicas = name.size() == 2 && name[1] >= '1' && name[1] <= '5' ? name[1] - '0' : 1;
@@ -160,7 +160,7 @@ jwt::jetstream_limits without_tiers(const jwt::account_limits& of) {
     }
     all = tier;
   }
-  return all.value_or(of.jetstream);
+  return all.value_or(jwt::jetstream_limits());
 }
 
 bool accepts_activation(const jwt::account_claims& exporter, const jwt::import_claim& claim,

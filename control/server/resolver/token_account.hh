@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/jwt/account_claims.hh"
+#include "control/server/resolver/jetstream_accounts.hh"
 #include "dataplane/accounts/account.hh"
 
 #include <memory>
@@ -20,8 +21,8 @@ namespace wirebird::agent {
     const std::shared_ptr<const jwt::account_claims>&, const std::vector<bool>& activated,
     bool is_expired, std::vector<std::string>& warnings);
 
-/// The limits for the storage engine, which has no tiers. A tier's storage counts each stream once,
+/// The limits for a storage engine with no operator. A tier's storage counts each stream once,
 /// and a plain limit each replica.
-[[nodiscard]] jwt::jetstream_limits without_tiers(const jwt::account_limits&);
+[[nodiscard]] jwt::jetstream_limits without_tiers(const jetstream_claims&);
 
 }  // namespace wirebird::agent

@@ -63,9 +63,10 @@ void account_bridge::import_from_link(const publication& message, const match_re
                                       const session_summary& link, instant now) {
   passage way{*message.from.account, &link, waiter::connection, now};
   way.link = message.from.link;
-  // The storage engine has the system account's imports itself, and has applied them already.
-  const auto is_applied = [&link](const service_target& service) {
-    return link.link == link_class::inner &&
+  // The storage engine has the system account's imports itself, and has applied them already,
+  // unless a mapping has changed the subject since.
+  const auto is_applied = [&](const service_target& service) {
+    return link.link == link_class::inner && way.link != nullptr &&
            std::ranges::any_of(system_imports(),
                                [&service](const auto& each) { return &each.rule == service.rule; });
   };

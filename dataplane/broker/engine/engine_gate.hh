@@ -8,9 +8,11 @@
 namespace wirebird::broker {
 
 /// What the main thread and all workers share about the storage engine's links. The texts are set
-/// before the workers run.
+/// before a worker has the listener.
 struct engine_gate {
   std::string secret;  ///< the password in the engine's CONNECT
+  /// The password of an account that the engine did not know at its start.
+  std::string later_secret;
   // What INFO says of this server.
   std::string server_id;
   std::string server_name;
@@ -23,8 +25,15 @@ struct engine_gate {
   /// The store's disk is full. nats-server would leave publishes unanswered, so workers then ignore
   /// the interest of its streams, and publishers get `no responders`. The main thread writes it.
   std::atomic<bool> is_full{false};
-  /// How often a clustered engine has reloaded. It has discarded the interest of the accounts that
-  /// it did not know before, so its route sends all interest again. The main thread writes it.
+  /// The engine has recovered its streams, but its links are not up yet. New clients wait for the
+  /// first snapshot after the main thread has cleared this.
+  std::atomic<bool> is_starting{false};
+  /// The first link of each account takes messages of any size. The main thread writes it.
+  std::atomic<bool> has_unlimited_links{false};
+  /// The engine has known security advisories, so accounts without a link must not reach its API.
+  /// The main thread writes it.
+  std::atomic<bool> has_advisories{false};
+  /// How often the engine has applied a change. The main thread writes it.
   std::atomic<std::uint32_t> reloads{0};
   /// Links on which the engine's first interest has arrived. The workers write it.
   std::atomic<std::size_t> links_up{0};

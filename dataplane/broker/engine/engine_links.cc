@@ -1,5 +1,6 @@
 #include "dataplane/broker/engine/engine_links.hh"
 
+#include "dataplane/broker/engine/engine_api.hh"
 #include "dataplane/broker/engine/engine_session.hh"
 
 #include <algorithm>
@@ -14,6 +15,7 @@ engine_links::~engine_links() = default;
 
 stream::handler* engine_links::on_accepted(stream::connection& connection, instant now) {
   if (state_.is_shut_down) return nullptr;
+  if (api_ == nullptr) api_ = std::make_unique<engine_api>(state_, *gate_);
   const std::uint64_t id = state_.ids.next_client_id();
   auto made = std::make_unique<engine_session>(*this, *gate_, state_, links_, connection, id, now);
   if (!made->greet(connection.local(), now)) return nullptr;
@@ -22,13 +24,27 @@ stream::handler* engine_links::on_accepted(stream::connection& connection, insta
   return sessions_.emplace_back(std::move(made)).get();
 }
 
+void engine_links::hold_if_starting(publisher& client) {
+  if (gate_ == nullptr || !gate_->is_starting.load()) return;
+  client.wait_for_engine();
+  held_clients_.push_back(client.id());
+}
+
+void engine_links::on_snapshot(instant now) {
+  if (gate_ == nullptr) return;
+  if (const std::uint32_t reloads = gate_->reloads.load();
+      std::exchange(reloads_, reloads) != reloads)
+    for (const auto& each : sessions_) each->follow_reload(now);
+  if (gate_->is_starting.load()) return;
+  for (const std::uint64_t id : std::exchange(held_clients_, {}))
+    if (publisher* const client = state_.find_publisher(id)) client->on_engine_ready(now);
+}
+
 void engine_links::run(instant now) {
   // The engine dials again, and sends its interest anew.
   if (!sessions_.empty() && sessions_.front()->is_outdated())
     for (const auto& each : sessions_)
       if (each->is_outdated()) each->close_for({}, "Disk Space", now);
-  if (!sessions_.empty() && !gate_->cluster.empty())
-    for (const auto& each : sessions_) each->follow_reloads();
   if (is_any_walking_) may_have_work_ = true;  // the engine may have read
   if (!may_have_work_) return;
   for (const auto& each : sessions_)

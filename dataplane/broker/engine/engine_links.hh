@@ -4,13 +4,16 @@
 #include "dataplane/stream/connection.hh"
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <vector>
 
 namespace wirebird::broker {
 
+class engine_api;
 class engine_session;
 class links;
+class publisher;
 struct broker_state;
 struct engine_gate;
 
@@ -38,7 +41,13 @@ class engine_links final : public stream::acceptor {
   [[nodiscard]] bool has_work() const noexcept { return may_have_work_; }
   void shutdown(instant now);
 
+  /// See engine_gate::is_starting.
+  void hold_if_starting(publisher& client);
+  /// Follows what the main thread has changed in the gate.
+  void on_snapshot(instant now);
+
   // For the sessions.
+  [[nodiscard]] engine_api& api() noexcept { return *api_; }
   void on_work() noexcept { may_have_work_ = true; }
   void on_ended() noexcept {
     --connected_;
@@ -49,6 +58,9 @@ class engine_links final : public stream::acceptor {
   broker_state& state_;
   links& links_;
   engine_gate* gate_ = nullptr;
+  std::unique_ptr<engine_api> api_;
+  std::vector<std::uint64_t> held_clients_;
+  std::uint32_t reloads_ = 0;  ///< that the sessions have followed
   std::vector<std::unique_ptr<engine_session>> sessions_;
   std::size_t connected_ = 0;
   bool is_any_walking_ = false;  ///< a list of interest is not complete

@@ -1,13 +1,16 @@
 #include "dataplane/broker/engine/engine_session.hh"
 
 #include "dataplane/auth/password.hh"
+#include "dataplane/broker/engine/engine_api.hh"
 #include "dataplane/broker/engine/engine_links.hh"
+#include "dataplane/broker/tenants/system_imports.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/route/connect.hh"
 #include "protocol/route/info.hh"
 #include "protocol/route/leaf.hh"
 #include "protocol/writer.hh"
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <utility>
@@ -21,6 +24,22 @@ constexpr duration engine_login_time_max = std::chrono::seconds(10);
 /// because closing the link would interrupt all streams.
 constexpr protocol::limits engine_parser_limits{
     .max_control_line = protocol::route_limits.max_control_line, .max_payload = 999'999'999};
+
+constexpr std::string_view whole_api = "$JS.API.>";
+/// Leaf nodes need interest in an account's API. These subjects leave out pulls and direct gets,
+/// which have no responder once their consumer or stream is gone.
+constexpr std::array account_api_subjects{"$JS.API.*",
+                                          "$JS.API.STREAM.>",
+                                          "$JS.API.CONSUMER.*.*",
+                                          "$JS.API.CONSUMER.*.*.*",
+                                          "$JS.API.CONSUMER.CREATE.>",
+                                          "$JS.API.CONSUMER.DURABLE.>"};
+
+/// The engine has its own copies of account tokens. It would refuse a real one, and another server
+/// would store a copy in place of the real one.
+bool is_claims_update(std::string_view subject) noexcept {
+  return subject.starts_with("$SYS.") && subject.ends_with(".CLAIMS.UPDATE");
+}
 
 /// The members that each INFO to the engine has.
 protocol::json_object_writer info_for_engine(const engine_gate& gate) {
@@ -83,23 +102,27 @@ void engine_session::on_info(std::string_view json, instant) {
 
 void engine_session::on_connect(std::string_view json, instant now) {
   protocol::route_connect said;
-  if (is_registered() || !protocol::read_connect(json, said) ||
-      !auth::is_clear_password(gate_.secret, said.pass))
+  if (is_registered() || !protocol::read_connect(json, said))
+    return refuse("Authorization Violation", now);
+  is_later_ = !is_route() && auth::is_clear_password(gate_.later_secret, said.pass);
+  if (!is_later_ && !auth::is_clear_password(gate_.secret, said.pass))
     return refuse("Authorization Violation", now);
   input_.parser().set_limits(engine_parser_limits);
   login_timer_.disarm();
   terms_.headers = true;
-  if (protocol::leaf_connect leaf; !is_route() && protocol::read_connect(json, leaf))
+  protocol::leaf_connect leaf;
+  if (!is_route() && protocol::read_connect(json, leaf))
     terms_.traces = leaf.protocol >= protocol::tracing_route_proto;
   if (is_route())
     static_cast<void>(register_link());
   else
-    admit_leaf(said.user, now);
+    admit_leaf(said.user, leaf.server_id, now);
 }
 
-void engine_session::admit_leaf(const std::string& account_name, instant now) {
+void engine_session::admit_leaf(const std::string& account_name, const std::string& engine_id,
+                                instant now) {
   account_state* const account = state_.tenants.find(account_name);
-  // The engine dials again in a second, by when a resolver may have loaded the account.
+  // The engine dials again soon, by when a resolver may have loaded the account.
   if (account == nullptr) return close_for({}, "Unknown Account", now);
   protocol::json_object_writer info = info_for_engine(gate_);
   info.add("connect_info", true);
@@ -109,7 +132,49 @@ void engine_session::admit_leaf(const std::string& account_name, instant now) {
   output_form_.has_payload_limit = gate_.has_mqtt;
   hides_system_ = account != &state_.tenants.system();
   if (hides_system_) output_form_.filter = this;
-  if (is_open()) static_cast<void>(register_link({.account = account}));
+  if (!hides_system_) output_form_.api = &owner_.api();
+  if (!hides_system_ || is_later_) {
+    // New permissions replace those by which the engine keeps JetStream off this link.
+    protocol::json_object_writer permissions = info_for_engine(gate_);
+    permissions.add("remote_account", account_name);
+    for (const char* const key : {"import", "export"}) permissions.add_json(key, "{}");
+    reply("INFO " + std::move(permissions).finish() + "\r\n", now);
+  }
+  if (!is_open() || !register_link({.account = account}) || !is_open()) return;
+  if (hides_system_)
+    for (const char* const subject : account_api_subjects) assume_interest(subject, {}, true);
+  else
+    set_interest(*account, {}, {whole_api, {}, 1});
+  if (!owner_.api().add(*this, engine_id, now) || !gate_.has_unlimited_links)
+    payload_max_ = needed_payload();
+}
+
+std::uint32_t engine_session::needed_payload() const noexcept {
+  return (gate_.has_mqtt ? only_account()->limits : state_.limits).max_payload;
+}
+
+void engine_session::assume_interest(std::string_view subject, std::string_view queue,
+                                     bool wanted) {
+  if (accepts_interest(subject))
+    set_interest(*only_account(), {}, {subject, queue, wanted ? 1U : 0U});
+}
+
+void engine_session::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
+  if (is_later_) owner_.api().on_interest(*this, op.subject, op.queue, true);
+  link_session::on_subscribe(op, now);
+}
+
+void engine_session::on_unsubscribe(const protocol::route_unsubscribe_op& op, instant now) {
+  if (only_account() != nullptr && op.subject == whole_api) return;
+  if (is_later_ && owner_.api().on_interest(*this, op.subject, op.queue, false)) return;
+  link_session::on_unsubscribe(op, now);
+}
+
+void engine_session::publish(publication& message, std::string_view queues, instant now) {
+  if (message.from.account == &state_.tenants.system() &&
+      (is_claims_update(message.run.subject()) || (!is_route() && owner_.api().take(message, now))))
+    return;
+  link_session::publish(message, queues, now);
 }
 
 void engine_session::on_interest_sent(instant now) {
@@ -120,12 +185,19 @@ void engine_session::on_interest_sent(instant now) {
 /// The engine sends its own interest before it reads on.
 void engine_session::on_pong(instant now) {
   link_session::on_pong(now);
-  if (is_registered() && !std::exchange(has_answered_, true)) on_work();
+  if (!is_registered()) return;
+  if (is_route()) return on_interest_known();
+  owner_.api().on_pong(*this, now);
 }
 
-void engine_session::follow_reloads() {
-  const std::uint32_t reloads = gate_.reloads.load(std::memory_order_relaxed);
-  if (std::exchange(reloads_, reloads) != reloads && is_open() && is_registered()) walk_alone({});
+void engine_session::on_interest_known() noexcept {
+  if (!std::exchange(has_answered_, true)) on_work();
+}
+
+void engine_session::follow_reload(instant now) {
+  if (!is_open() || !is_registered()) return;
+  if (is_route()) return walk_alone({});
+  if (needed_payload() > payload_max_) close_for({}, "Maximum Payload Raised", now);
 }
 
 void engine_session::count_if_up() noexcept {
@@ -149,6 +221,7 @@ void engine_session::on_protocol_error(protocol::protocol_error error, instant n
 
 void engine_session::on_closed(std::string_view) {
   login_timer_.disarm();
+  if (only_account() != nullptr) owner_.api().remove(*this);
   if (std::exchange(is_up_, false)) --gate_.links_up;
   on_work();
 }
@@ -163,13 +236,14 @@ void engine_session::on_work() noexcept {
 }
 
 bool engine_session::lets_out(std::string_view subject, std::string_view) const {
-  return !hides_system_ || !subject.starts_with("$SYS.");
+  // A consumer subscribes to some requests itself, such as CONSUMER.RESET.
+  return !subject.starts_with('$') || !may_be_system_import(subject) ||
+         interest_of_peer().has(*only_account(), subject, {});
 }
 
 bool engine_session::accepts_interest(std::string_view subject) const {
-  if (!lets_out(subject, {})) return false;
-  // It has no operator, and would report an error for each account token that is pushed.
-  if (subject.starts_with("$SYS.") && subject.ends_with(".CLAIMS.UPDATE")) return false;
+  if (is_hidden(subject) || is_claims_update(subject) || (!is_route() && subject == whole_api))
+    return false;
   // With a full disk, the API, acknowledgements and replication go on, so that room can be made.
   if (is_for_full_disk_)
     return subject.starts_with("$JS") || subject.starts_with("$SYS.") ||
@@ -187,7 +261,7 @@ void engine_session::append_interest_line(std::string& lines, std::string_view a
     info.add("remote_account", account);
     lines.append("INFO ").append(std::move(info).finish()).append("\r\n");
   }
-  if (told.subject.starts_with(loop_detection_prefix) || !lets_out(told.subject, {})) return;
+  if (told.subject.starts_with(loop_detection_prefix) || is_hidden(told.subject)) return;
   announcement plain = told;
   plain.origin = {};
   append_route_interest(lines, is_route() ? account : std::string_view(), plain);

@@ -30,11 +30,20 @@ class engine_session final : public link_session, private link_filter {
     return gate_.is_full.load(std::memory_order_relaxed) != is_for_full_disk_;
   }
 
-  /// Sends all interest again if the engine has reloaded since the last call.
-  void follow_reloads();
+  /// The engine has applied a change. It has discarded the interest of accounts that it did not
+  /// know before, so a route sends all interest again. A leaf connection keeps its first
+  /// `max_payload`, so it closes if that is too low now.
+  void follow_reload(instant now);
   /// Counts this link as up once the engine's first interest has arrived. requires: other workers
   /// can see all that has been sent to them, so that none answers `no responders` afterwards.
   void count_if_up() noexcept;
+
+  // For engine_api.
+  [[nodiscard]] bool is_of_later_account() const noexcept { return is_later_; }
+  [[nodiscard]] bool is_up() const noexcept { return is_up_; }
+  void on_interest_known() noexcept;
+  /// Sets interest that the engine does not announce.
+  void assume_interest(std::string_view subject, std::string_view queue, bool wanted);
 
   // stream::handler and subscriber.
   void on_ended(stream::end_reason, instant now) override;
@@ -61,20 +70,28 @@ class engine_session final : public link_session, private link_filter {
   [[nodiscard]] bool may_trace_to(std::string_view) const override { return false; }
   void append_interest_line(std::string& lines, std::string_view account,
                             const announcement&) const override;
+  void on_subscribe(const protocol::route_subscribe_op&, instant now) override;
+  void on_unsubscribe(const protocol::route_unsubscribe_op&, instant now) override;
+  void publish(publication&, std::string_view queues, instant now) override;
 
-  /// Wirebird answers the `$SYS` requests of ordinary accounts, and the engine must not do so too.
+  /// Wirebird applies the system account's imports, and the engine must not do so too.
   [[nodiscard]] bool lets_out(std::string_view subject, std::string_view queue) const override;
 
   [[nodiscard]] bool is_route() const noexcept { return !gate_.cluster.empty(); }
-  void admit_leaf(const std::string& account_name, instant now);
+  void admit_leaf(const std::string& account_name, const std::string& engine_id, instant now);
+  [[nodiscard]] bool is_hidden(std::string_view subject) const noexcept {
+    return hides_system_ && subject.starts_with("$SYS.REQ.");
+  }
+  [[nodiscard]] std::uint32_t needed_payload() const noexcept;
   void refuse(std::string_view error, instant now);
 
   engine_links& owner_;
   engine_gate& gate_;
   login_timer login_timer_{*this};
   const bool is_for_full_disk_ = gate_.is_full.load(std::memory_order_relaxed);
-  std::uint32_t reloads_ = gate_.reloads.load(std::memory_order_relaxed);
-  bool has_answered_ = false;  ///< the first PING
+  std::uint32_t payload_max_ = UINT32_MAX;  ///< that the engine takes on this link
+  bool is_later_ = false;                   ///< the engine did not know the account at its start
+  bool has_answered_ = false;               ///< the engine's first interest is known
   bool is_up_ = false;
   bool hides_system_ = false;  ///< a leaf connection of another account than the system account
 };

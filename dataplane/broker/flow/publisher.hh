@@ -25,6 +25,7 @@ enum class pause_reason : std::uint16_t {
   review = 64,      ///< its subscriptions are checked against new permissions
   turn = 128,       ///< it has used its part of this iteration
   rate = 256,       ///< its user or its account has used up its rate limit
+  engine = 512,     ///< the storage engine is about to become ready
 };
 
 class login_party;
@@ -70,6 +71,10 @@ class publisher : public subscriber,
   // For the rate limiter.
   void pause_for_rate() noexcept;
   void on_rate_available(instant now);
+
+  // For the start of a server with a storage engine.
+  void wait_for_engine() noexcept { pause(pause_reason::engine); }
+  void on_engine_ready(instant now) { resume(pause_reason::engine, now); }
 
   /// What the barrier waited for has happened.
   void on_barrier(barrier_wait, instant now);

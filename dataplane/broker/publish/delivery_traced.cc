@@ -115,19 +115,26 @@ message_set route_delivery::to_other_account(const target& at, bool plain,
   std::string pieces;
   const std::size_t size_max =
       at.link.has_payload_limit ? at.account.limits.max_payload : UINT32_MAX;
-  const bool is_api = at.link.is_storage_engine && message_.run.subject().starts_with("$JS.");
+  message_set answered = 0;
+  for (std::size_t i = 0; at.link.api != nullptr && i < message_.run.size(); ++i)
+    if (!at.link.api->on_request(message_.run.subject(), message_.run.reply(i),
+                                 headers_of(message_, i, pieces), now_))
+      answered |= message_set{1} << i;
+  const bool is_api = at.link.is_storage_engine && at.link.api == nullptr &&
+                      message_.run.subject().starts_with("$JS.");
   const bool reads_headers = message_.run.has_headers() && (is_api || !at.link.is_storage_engine);
-  bool changes = false;
+  bool changes = answered != 0;
   for (std::size_t i = 0; i < message_.run.size() && !changes; ++i)
     changes = message_.run[i].total_size > size_max ||
               (reads_headers && mentions_request_info(headers_of(message_, i, pieces)));
   if (!changes) return write(at, plain, groups, names);
   const std::string_view account =
       at.link.remote_account.empty() ? at.account.name : at.link.remote_account;
-  message_set taken = 0;
+  message_set taken = answered;
   std::vector<chosen_group> own_groups;
   run_builder builder(flow_);
   for (std::size_t i = 0; i < message_.run.size(); ++i) {
+    if ((answered >> i & 1) != 0) continue;
     own_groups.clear();
     for (const chosen_group& one : groups)
       if ((one.messages >> i & 1) != 0) own_groups.push_back({one.name, 1});
@@ -141,7 +148,7 @@ message_set route_delivery::to_other_account(const target& at, bool plain,
     else if (!at.link.is_storage_engine)
       headers = with_requester_account(block, account);
     else if ((is_api || size > size_max) && mentions_request_info(block))
-      headers = without_requester(block);
+      headers = at.link.api != nullptr ? at.link.api->shortened(block) : without_requester(block);
     if (size - block.size() + headers.size() > size_max) {
       flow_.counts.import_messages_lost.add();
       continue;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/time.hh"
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/link_class.hh"
 #include "dataplane/broker/summaries.hh"
@@ -23,6 +24,19 @@ class link_filter {
   ~link_filter() = default;
 };
 
+/// Sees the JetStream requests that go to a standalone storage engine in the system account.
+class api_observer {
+ public:
+  /// returns: false if it has answered the request, which then must not reach the engine.
+  [[nodiscard]] virtual bool on_request(std::string_view subject, std::string_view reply,
+                                        std::string_view headers, instant now) = 0;
+  /// returns: the headers with nothing but the account in `Nats-Request-Info`.
+  [[nodiscard]] virtual std::string shortened(std::string_view headers) const = 0;
+
+ protected:
+  ~api_observer() = default;
+};
+
 /// What a fan-out needs to write messages to one link. Lives in the link's session.
 struct link_output {
   subscriber* connection = nullptr;     ///< null: it takes no messages yet, or no longer
@@ -43,6 +57,8 @@ struct link_output {
   bool takes_bare_replies = false;  ///< like a client, the peer gets replies without `_GR_`
   /// With `replaces_requester`: these accounts get their own remote names instead. May be null.
   const remote_accounts* requesters = nullptr;
+  /// With `is_storage_engine`: set on the system account's link, where requests keep that header.
+  api_observer* api = nullptr;
 };
 
 /// Counts messages that came from a link of this class.

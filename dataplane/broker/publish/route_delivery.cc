@@ -53,7 +53,8 @@ message_set route_delivery::to(const target& at, bool plain, std::span<const cho
                                std::string& names) {
   if (message_.from.trace != nullptr) [[unlikely]]
     return to_traced(at, plain, groups, names);
-  if (at.link.replaces_requester && (message_.run.has_headers() || at.link.has_payload_limit))
+  if (at.link.replaces_requester &&
+      (message_.run.has_headers() || at.link.has_payload_limit || at.link.api != nullptr))
     return to_other_account(at, plain, groups, names);
   return write(at, plain, groups, names);
 }

@@ -34,7 +34,7 @@ std::span<const system_import> system_imports() {
       service("$SYS.REQ.ACCOUNT.PING.TRAFFICZ", "$SYS.REQ.ACCOUNT.*.TRAFFICZ",
               response_type::streamed),
       service(user_info_subject, "$SYS.REQ.USER.*.INFO", response_type::singleton, true),
-      service("$JS.API.>", "$JS.API.>", response_type::singleton)};
+      service("$JS.API.>", "$JS.API.>", response_type::singleton, true)};
   return all;
 }
 

@@ -1,0 +1,91 @@
+#include "control/keeper/account_requests.hh"
+
+#include "control/keeper/engine_request.hh"
+#include "protocol/json_writer.hh"
+
+#include <algorithm>
+#include <exception>
+#include <utility>
+
+#include <boost/json/parse.hpp>
+
+namespace wirebird::agent {
+
+namespace {
+
+constexpr std::int64_t not_enabled_for_account = 10039;
+
+/// throws: if the response has another form.
+bool shows_tier(const boost::json::value& info, const std::string& name,
+                const expected_limits& expected) {
+  const boost::json::value* tier = &info;
+  if (!name.empty()) {
+    const boost::json::value* const tiers = info.as_object().if_contains("tiers");
+    tier = tiers == nullptr ? nullptr : tiers->as_object().if_contains(name);
+  }
+  const auto shows = [tier](const char* key, std::int64_t limit) {
+    const std::int64_t shown = tier->at("limits").at(key).as_int64();
+    return shown == limit || (shown < 0 && limit < 0);
+  };
+  return tier != nullptr && shows("max_memory", expected.memory) &&
+         shows("max_storage", expected.storage) && shows("max_streams", expected.streams) &&
+         shows("max_consumers", expected.consumers);
+}
+
+}  // namespace
+
+result<> push_token(const engine_access& engine, const std::string& account,
+                    const std::string& token) {
+  const auto reply = request_from_engine(engine.port, engine.secret,
+                                         "$SYS.REQ.ACCOUNT." + account + ".CLAIMS.UPDATE", token);
+  if (!reply) return error_result(reply.error);
+  try {
+    if (boost::json::parse(*reply).as_object().contains("data")) return {};
+    return error_result("it refuses the token");
+  } catch (const std::exception&) {
+    return error_result("the reply is malformed");
+  }
+}
+
+result<account_status> check_account(const engine_access& engine, const std::string& account,
+                                     const account_setup& expected) {
+  protocol::json_object_writer requester;
+  requester.add("acc", account);
+  requester.add("name", config::engine_supervisor_user);
+  const auto reply = request_from_engine(
+      engine.port, engine.secret, "$JS.API.INFO", "",
+      "NATS/1.0\r\nNats-Request-Info: " + std::move(requester).finish() + "\r\n\r\n");
+  if (!reply) return error_result(reply.error);
+  try {
+    const boost::json::value info = boost::json::parse(*reply);
+    const boost::json::value* const error = info.as_object().if_contains("error");
+    if (error != nullptr && error->at("err_code").as_int64() != not_enabled_for_account)
+      return error_result(error->at("description").as_string().c_str());
+    if (error != nullptr) return {account_status{false, expected.tiers.empty()}};
+    const auto is_shown = [&info](const auto& tier) {
+      return shows_tier(info, tier.first, tier.second);
+    };
+    return {account_status{
+        true, !expected.tiers.empty() && std::ranges::all_of(expected.tiers, is_shown)}};
+  } catch (const std::exception&) {
+    return error_result("the reply has no limits");
+  }
+}
+
+result<engine_capacity> read_capacity(const engine_access& engine) {
+  const auto reply =
+      request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER." + engine.id + ".JSZ", "");
+  if (!reply) return error_result(reply.error);
+  try {
+    const boost::json::value data = boost::json::parse(*reply).at("data");
+    const auto of = [&data](const char* total, const char* reserved) {
+      return storage_capacity{data.at("config").at(total).as_int64(), data.at(reserved).as_int64()};
+    };
+    return {engine_capacity{of("max_memory", "reserved_memory"),
+                            of("max_storage", "reserved_storage")}};
+  } catch (const std::exception&) {
+    return error_result("the reply has no limits");
+  }
+}
+
+}  // namespace wirebird::agent

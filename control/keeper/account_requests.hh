@@ -1,0 +1,42 @@
+#pragma once
+
+#include "control/keeper/engine_setup.hh"
+#include "dataplane/base/result.hh"
+
+#include <cstdint>
+#include <string>
+
+/// The supervisor's requests about accounts and their storage. Each blocks for a few seconds at
+/// most.
+namespace wirebird::agent {
+
+struct engine_access {
+  std::uint16_t port = 0;  ///< for clients
+  std::string id;
+  std::string secret;  ///< of engine_setup
+};
+
+struct account_status {
+  bool is_enabled = false;
+  bool is_as_expected = false;
+};
+
+/// Of one kind of storage, in bytes.
+struct storage_capacity {
+  std::int64_t total = 0;
+  std::int64_t reserved_by_streams = 0;
+};
+
+struct engine_capacity {
+  storage_capacity memory;
+  storage_capacity file;
+};
+
+/// An engine that has not loaded the account ignores the token, and fetches it when it needs it.
+result<> push_token(const engine_access&, const std::string& account, const std::string& token);
+/// Calls `$JS.API.INFO` in the name of the account, which also makes the engine load it.
+result<account_status> check_account(const engine_access&, const std::string& account,
+                                     const account_setup& expected);
+result<engine_capacity> read_capacity(const engine_access&);
+
+}  // namespace wirebird::agent

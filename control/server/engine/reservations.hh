@@ -1,0 +1,25 @@
+#pragma once
+
+#include "control/config/options.hh"
+#include "control/keeper/account_requests.hh"
+
+#include <optional>
+#include <vector>
+
+/// A standalone engine reserves the storage limits of its accounts. One configured account that
+/// does not fit prevents its start, and in a reload leaves arbitrary others without JetStream.
+namespace wirebird::agent {
+
+using configured_accounts = std::vector<config::engine_account>;
+
+/// Checks that the accounts of the options fit. `before`: those that the engine has. `running`: it
+/// is asked for its capacity if a reservation grows; null: there is none.
+result<> check_reservations(const config::options&, const configured_accounts& before,
+                            const engine_access* running);
+
+/// The engine applies accounts in any order. returns: if storage moves from some accounts to
+/// others, the state in which it is free.
+[[nodiscard]] std::optional<configured_accounts> with_storage_released(
+    const configured_accounts& before, const configured_accounts& after);
+
+}  // namespace wirebird::agent

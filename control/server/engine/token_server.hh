@@ -1,0 +1,65 @@
+#pragma once
+
+#include "dataplane/base/owned_descriptor.hh"
+#include "dataplane/base/result.hh"
+#include "dataplane/base/time.hh"
+
+#include <functional>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+
+namespace wirebird::agent {
+
+/// The account server of the storage engine's URL resolver, on the loopback interface. It has a
+/// thread of its own, because the engine waits only 1.9 s and may need a token at any time.
+class token_server {
+ public:
+  using minter = std::function<std::string(const std::string& key)>;
+  using loader = std::function<void(const std::string& key)>;
+
+  token_server() = default;
+  ~token_server();
+  token_server(const token_server&) = delete;
+  token_server& operator=(const token_server&) = delete;
+
+  /// `secret` is the path. `plain` makes the token of an account without JetStream, on the server's
+  /// thread. returns: the URL.
+  result<std::string> open(const std::string& secret, minter plain);
+  /// It is called for an unknown account, on any thread. The request waits a moment for the result.
+  void load_with(loader);
+  /// Makes the account known. An empty token keeps the one that it has, or the plain one.
+  void add(const std::string& key, std::string token = {});
+  /// Has the account loaded if it is unknown, but lets no request wait for that.
+  void expect(const std::string& key);
+
+ private:
+  struct exchange {
+    owned_descriptor socket;
+    instant deadline;
+    std::string request{};
+    std::string response{};  ///< what is left to send
+    bool is_read = false;
+  };
+
+  void run();
+  /// returns: whether the exchange goes on.
+  [[nodiscard]] bool serve(exchange&, instant now);
+  /// returns: nothing while the request has to wait.
+  [[nodiscard]] std::optional<std::string> response_to(const std::string& request, instant now);
+
+  std::string request_prefix_;
+  minter plain_;
+  owned_descriptor listener_;
+  owned_descriptor stop_;  ///< an eventfd
+  std::thread thread_;
+
+  std::mutex mutex_;  ///< guards the members below
+  loader load_;
+  std::map<std::string, std::string> tokens_;
+  std::map<std::string, instant> awaited_;  ///< requests for these accounts wait until then
+};
+
+}  // namespace wirebird::agent

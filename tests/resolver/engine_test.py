@@ -1,0 +1,179 @@
+#!/usr/bin/env python3
+"""In operator mode the storage engine applies private copies of the account tokens."""
+
+import os
+
+from tests.engine.engines import add_stream, api, call, insist, store_message, store_when_heard
+from tests.harness import (WIREBIRD, Server, expect, folder, free_port, main, minting, newest,
+                           wait_for)
+from tests.resolver.operators import UPDATE, Operator
+from tests.resolver.url_test import AccountServer
+
+NOT_ENABLED = 10039
+
+
+def storage(megabytes):
+    return {'mem_storage': -1, 'disk_storage': megabytes << 20, 'streams': -1, 'consumer': -1}
+
+
+class Site:
+    """What a server keeps from one start to the next. `ports`: those of all routes."""
+
+    def __init__(self, op, preload=(), url=None, ports=(), index=0):
+        self.directory, self.node = folder(), None
+        resolver = f'URL({url})' if url else f'{{type: full, dir: "{self.directory}"}}'
+        self.trust = op.configuration(resolver, None if url else preload)
+        self.own = (f'server_name: n{index}\n'
+                    f'jetstream {{store_dir: "{folder()}", max_file_store: 100MB}}\n')
+        if ports:
+            routes = ', '.join(f'"nats://127.0.0.1:{each}"' for each in ports)
+            self.own += (f'cluster {{name: C, listen: "127.0.0.1:{ports[index]}"\n'
+                         f'routes: [{routes}]}}\n')
+
+    def start(self, binary=WIREBIRD, trust=None):
+        if self.node:
+            self.node.stop()
+        engine = '' if binary == newest() else f'jetstream_engine: "{newest()}"\n'
+        self.node = Server(binary, config=(trust or self.trust) + self.own + engine, workers=2,
+                           wait='monitoring')
+        return self.node
+
+    def replica(self):
+        accounts = self.node.json_of('/jsz?streams=1').get('account_details', [])
+        return next((one for each in accounts for one in each.get('stream_detail', [])), None)
+
+    def wait_for_messages(self, count):
+        wait_for(f'{count} messages in a replica', lambda: (
+            (found := self.replica()) and found['state']['messages'] == count), 60)
+
+
+def cluster_of(op, count, **how):
+    ports = [free_port() for _ in range(count)]
+    return [Site(op, ports=ports, index=index, **how) for index in range(count)]
+
+
+def test_an_account_that_does_not_fit_harms_no_other():
+    with Operator() as op:
+        first, second = op.account(limits=storage(60)), op.account(limits=storage(60))
+        site = Site(op)
+        admin = op.administrator(site.start())
+        admin.push(first.token)
+        client = first.log_in(site.node)
+        add_stream(client, 'S')
+        add_stream(client, 'MEMORY', storage='memory')
+        for token in second.token, first.issue(limits=storage(200)):
+            assert 'insufficient storage' in admin.result(UPDATE, token)['error']['description']
+        expect(call(client, 'INFO')['limits']['max_storage'], 60 << 20)
+        admin.push(first.issue(limits=storage(60)))
+        expect(store_message(client, 'MEMORY'), 1)
+
+        admin = op.administrator(site.start())
+        client, refused = first.log_in(site.node), second.log_in(site.node)
+        expect(store_message(client, 'S'), 1)
+        expect(api(refused, 'INFO')['error']['err_code'], NOT_ENABLED)
+        assert f'limits of account {second.public} do not fit' in site.node.read_log()
+        admin.push(first.issue(limits=storage(30)))
+        add_stream(refused, 'B', subjects=['$KV.B.>'], storage='memory')
+        admin.push(first.issue())
+        expect(api(client, 'INFO')['error']['err_code'], NOT_ENABLED)
+        expect(store_message(refused, '$KV.B.key'), 1)
+        assert 'needs a restart' not in site.node.read_log()
+        expect(site.node.stop(), 0)
+
+
+def test_a_reload_applies_a_preloaded_token_without_a_system_account():
+    with Operator() as op:
+        account = op.account(limits=storage(1))
+        trust = (f'operator: "{minting.operator(op.key)}"\nresolver: MEMORY\n'
+                 f'resolver_preload {{{account.public}: "{account.token}"}}\n')
+        node = Site(op).start(trust=trust)
+        client = account.log_in_soon(node)
+        assert node.reload_with(account.token, account.issue(limits=storage(2)))
+        expect(call(client, 'INFO')['limits']['max_storage'], 2 << 20)
+        assert not node.reload_with(account.token, account.issue(limits=storage(200)))
+
+
+def test_a_url_resolver_serves_the_first_call_and_the_recovery():
+    with Operator() as op:
+        account = op.account(limits=storage(1))
+        site = Site(op, url=AccountServer(op, account).url)
+        client = account.log_in_soon(site.start())
+        add_stream(client, 'S', subjects=['$KV.S.>'])
+        store_message(client, '$KV.S.key')
+        site.start()
+        site.wait_for_messages(1)
+
+
+def test_replicas_recover_with_a_url_resolver_even_if_it_answers_late():
+    with Operator() as op:
+        account = op.account(limits=storage(1))
+        tokens = AccountServer(op, account)
+        first, second = sites = cluster_of(op, 2, url=tokens.url)
+        for each in sites:
+            each.start()
+        insist(account.log_in_soon(first.node), 'STREAM.CREATE.S', name='S', num_replicas=2)
+        store_when_heard(account.log_in(first.node), 'S')
+        second.wait_for_messages(1)
+        first.start()
+        first.wait_for_messages(1)
+        del tokens.tokens[account.public]
+        second.start().wait_for_line('lookup for stream create failed')
+        tokens.tokens[account.public] = account.token
+        client = account.log_in_soon(second.node)
+        second.node.wait_for_line('it has missed streams of account')
+        expect(store_when_heard(client, 'S'), 2)
+        second.wait_for_messages(2)
+
+
+def test_a_stock_neighbour_shares_the_owners_traffic_and_gets_no_copy():
+    with Operator() as op:
+        account = op.account(limits=storage(1), cluster_traffic='owner')
+        ours, stock = cluster_of(op, 2, preload=[account])
+        ours.start()
+        stock.start(newest())
+        admin = op.administrator(stock.node, 2)
+        spy = op.system.log_in(stock.node).subscribe('$SYS.REQ.>')
+        client = account.log_in(ours.node)
+        insist(client, 'STREAM.CREATE.S', name='S', num_replicas=2)
+        token = account.issue(limits=storage(2), cluster_traffic='owner')
+        inbox = admin.send_request(f'$SYS.REQ.ACCOUNT.{account.public}.CLAIMS.UPDATE', token)
+        expect([admin.take(inbox).json['data']['code'] for _ in range(2)], [200, 200])
+        store_when_heard(client, 'S')
+        for each in ours, stock:
+            each.wait_for_messages(1)
+            expect({file.read_text() for file in each.directory.glob('*.jwt')},
+                   {op.system.token, token})
+        seen = {each.body for each in spy.flush().messages if each.body.startswith('eyJ')}
+        expect(seen - {op.system.token}, {token})
+        assert not admin.flush().messages
+
+
+def start_as_c6165be(site, op, account):
+    """Starts the program that WIREBIRD_C6165BE names, or else what its peers saw of it: a
+    nats-server with the engine's tag, and with configured accounts that lack the claim."""
+    if program := os.environ.get('WIREBIRD_C6165BE'):
+        return site.start(program)
+    return site.start(newest(), (
+        f'server_tags: [wirebird-engine]\nsystem_account: {op.system.public}\naccounts {{\n'
+        f'{op.system.public} {{}}\n{account.public} {{jetstream: true}}\n}}\n'))
+
+
+def test_a_rolling_upgrade_switches_to_the_owners_traffic_at_its_end():
+    with Operator() as op:
+        account = op.account(limits=storage(1), cluster_traffic='owner')
+        sites = cluster_of(op, 3, preload=[account])
+        for each in sites[1:]:
+            start_as_c6165be(each, op, account)
+        for number, upgraded in enumerate(sites, 1):
+            client = account.log_in(upgraded.start())
+            if number == 1:
+                insist(client, 'STREAM.CREATE.S', name='S', num_replicas=3)
+            expect(store_when_heard(client, 'S'), number)
+            for each in sites:
+                each.wait_for_messages(number)
+        for each in sites:
+            expect(each.replica()['cluster']['traffic_account'], account.public)
+
+
+if __name__ == '__main__':
+    main(globals())
