@@ -108,7 +108,8 @@ export class Storage {
     this.by_node = new Map();
     for (const node of tier.nodes) {
       const entry = Object.assign(known.get(node.id) || {due: 0}, {node});
-      if (is_down(node) && entry.page) entry.page.stale = true;
+      // After a restart of wirebird-control, a frozen node is linked, but of an unknown kind.
+      if ((is_down(node) || node.kind === 'unknown') && entry.page) entry.page.stale = true;
       else if (!node.jetstream) continue;
       else if (performance.now() >= entry.due) readings.push(this.read(entry));
       this.by_node.set(node.id, entry);
