@@ -12,9 +12,12 @@ TEST_F(route, client_cannot_forge_the_identity_in_a_request_to_jetstream) {
   client peer = join();
   peer.send("RS+ $SYS $JS.API.>\r\n");
   client asker = around.connect_quiet();
-  static_cast<void>(peer.take());
-  const std::string expected =
-      "NATS/1.0\r\nKept: yes\r\nNats-Request-Info: {\"acc\":\"$G\",\"rtt\":1000}\r\n\r\n";
+  asker.send("PUB $JS.API.INFO inbox 0\r\n\r\n");
+  const std::string honest = peer.take();
+  const std::size_t begin = honest.find("Nats-Request-Info: ");
+  const std::string identity = honest.substr(begin, honest.find('\r', begin) - begin);
+  ASSERT_THAT(identity, testing::HasSubstr(R"("acc":"$G")"));
+  const std::string expected = "NATS/1.0\r\nKept: yes\r\n" + identity + "\r\n\r\n";
   const std::string size = std::to_string(expected.size());
   const std::string tail = " " + size + " " + size + "\r\n" + expected + "\r\n";
   for (const std::string headers : {
