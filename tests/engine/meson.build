@@ -14,7 +14,7 @@ if nats_dep.found()
   engine_programs += libnats_calls
   engine_scripts += 'clients'
 endif
-engine_scripts += ['traffic', 'flood']
+engine_scripts += ['traffic', 'flood', 'comparison']
 foreach name : engine_scripts
   test('engine_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: engine_environment, depends: engine_programs, suite: ['system', 'engine'], timeout: 300)

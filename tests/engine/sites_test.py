@@ -104,6 +104,8 @@ def test_a_source_is_retried_whenever_a_leaf_node_connects():
     port = server.free_port()
     hub = Node(ACCOUNTS % '' + f'leafnodes {{ listen: "127.0.0.1:{port}" }}')
     origin = hub.client('a').subscribe('$JS.far.API.>')
+    add_stream(origin, 'PROBE')
+    store_when_heard(hub.client('a'), 'PROBE')  # now the engine knows the subscription
     add_stream(origin, 'COPY', sources=[{'name': 'S', 'external': {'api': '$JS.far.API'}}])
     names = itertools.count()
 
