@@ -1,9 +1,9 @@
 // PUB operations as a session reads them, in pieces of the size that transports deliver: runs of
 // whole ones, and the parser for what is split. Items are messages; bytes are wire bytes.
 #include "perf/bench_support.hh"
+#include "protocol/batch_scanner.hh"
 #include "protocol/limits.hh"
 #include "protocol/parser.hh"
-#include "protocol/publish_run.hh"
 
 #include <algorithm>
 #include <array>
@@ -25,14 +25,13 @@ std::string publishes(std::size_t payload_size, std::size_t bytes_wanted) {
 }
 
 // returns: messages whose end was seen.
-std::uint64_t parse_all(publish_reader& runs, parser& reader, std::string_view piece,
-                        std::span<char> line_buffer) {
+std::uint64_t parse_all(parser& reader, std::string_view piece, std::span<char> line_buffer) {
   std::uint64_t messages = 0;
   while (true) {
-    if (reader.at_boundary()) {
-      const publish_run run = runs.read(piece, reader.enforced(), publish_run::messages_max);
-      messages += run.size();
-      if (!run.empty()) piece.remove_prefix(run.text_bytes());
+    const batch_scanner scanner(piece.data() + piece.size(), reader.enforced(), piece.size());
+    for (batch_item item; reader.at_boundary() && scanner.scan_client(piece.data(), item);) {
+      messages += item.count;
+      piece.remove_prefix(item.count * item.stride);
     }
     switch (reader.next(piece)) {
       case event::need_more: return messages;
@@ -51,7 +50,6 @@ void parse_publishes(benchmark::State& state) {
   const auto expected = static_cast<std::uint64_t>(std::count(stream.begin(), stream.end(), 'P'));
   const limits rules;
   std::array<char, 4096> line_buffer;
-  publish_reader runs;
   std::uint64_t messages = 0;
   std::uint64_t passes = 0;
   for (auto _ : state) {
@@ -59,7 +57,7 @@ void parse_publishes(benchmark::State& state) {
     for (std::string_view rest = stream; !rest.empty();) {
       const std::string_view piece = rest.substr(0, piece_size);
       rest.remove_prefix(piece.size());
-      messages += parse_all(runs, reader, piece, line_buffer);
+      messages += parse_all(reader, piece, line_buffer);
     }
     ++passes;
   }

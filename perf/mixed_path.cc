@@ -141,8 +141,10 @@ std::span<const mixed_workload> mixed_workloads() {
 
 void run_mixed(const mixed_workload& what, bool only_set_up) {
   mixed_clients clients(what);
-  clients.publish_until(2 * mixed_workload::messages);
-  if (!only_set_up) clients.publish_until(3 * mixed_workload::messages);
+  // Each worker has a match cache of its own, and sees only a part of the messages.
+  const std::size_t warm_up = 2 * what.workers * mixed_workload::messages;
+  clients.publish_until(warm_up);
+  if (!only_set_up) clients.publish_until(warm_up + mixed_workload::messages);
 }
 
 }  // namespace wirebird::broker

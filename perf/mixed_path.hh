@@ -10,7 +10,7 @@
 namespace wirebird::broker {
 
 struct mixed_workload {
-  /// Counted messages. Twice as many warm the caches up before, as part of the set-up.
+  /// Counted messages. In the set-up, twice as many for each worker of a node warm the caches up.
   static constexpr std::size_t messages = 40'000;
 
   std::string_view name;

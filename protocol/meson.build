@@ -2,9 +2,9 @@ boost_json_dep = cpp.find_library('boost_json')
 
 protocol_sources = files(
   'arguments.cc', 'connect_options.cc', 'headers.cc', 'json_reader.cc', 'json_writer.cc',
-  'line_parser.cc', 'parser.cc', 'protocol_error.cc', 'proxy_header.cc', 'publish_run.cc',
+  'line_parser.cc', 'parser.cc', 'protocol_error.cc', 'proxy_header.cc', 'batch_scanner.cc',
   'server_info.cc', 'subject.cc', 'utf8.cc', 'writer.cc', 'plane/packet.cc', 'route/arguments.cc',
-  'route/connect.cc', 'route/info.cc', 'route/parser.cc', 'route/queue_run.cc',
+  'route/connect.cc', 'route/info.cc', 'route/parser.cc',
   'route/gateway.cc', 'route/leaf.cc',
   'route/writer.cc', 'base64.cc', 'mapping/destination_token.cc',
   'mapping/subject_mappings.cc', 'mapping/subject_transform.cc', 'trace_headers.cc',

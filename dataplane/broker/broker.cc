@@ -81,12 +81,12 @@ bool broker::receive(instant now) {
   state_->stalls.note(now);
   if (state_->recent != nullptr) {  // it has gateways
     state_->recent->set_time(now);
-    state_->bridge.latency().subscribe_to_reports();
+    state_->latency.subscribe_to_reports();
   }
   state_->make_room_for_replies(now);
   state_->weigh_output();
   const bool judged = state_->logins.receive(now);
-  return state_->peers.receive(now) || judged;
+  return state_->arrivals.receive(now) || judged;
 }
 
 bool broker::has_news() noexcept {
@@ -103,8 +103,8 @@ void broker::flush(instant now, stream::work_budget& budget) {
   if (!budget.is_output_behind()) state_->fanouts.resume(now);
   if (state_->traces.has_traces()) state_->traces.settle(now);
   if (state_->own.has_posted()) state_->own.publish_posted(now);
-  review_some(now);
-  tell_some(now);
+  if (to_review_ > 0 || reviews_again_ || !state_->reviews.empty()) review_some(now);
+  if (to_tell_ > 0) tell_some(now);
   if (!links_.empty()) run_links(now);
   state_->peers.publish();
   state_->flushes.run(now, state_->fanouts.take_was_cut(), budget);

@@ -27,14 +27,15 @@ broker_state::broker_state(const options& rules_, const protocol::server_info& i
       secret(secret_),
       ids(ids_),
       names{identity.server_name, identity.cluster},
-      interest(secret_, counts),
+      interest(place.others.empty() ? secret_ : place.hash_key, counts),
       linked(interest, place.self),
       peers(*this, place),
-      fanouts(*this),
-      bridge(*this, worker_name(secret_, identity.server_id, place.self)),
-      own(*this),
-      rerouted(*this),
-      traces(*this, identity) {
+      routes(peers, place.routes),
+      latency(*this, interest, own, names, choices,
+              worker_name(secret_, identity.server_id, place.self)),
+      bridge(*this, interest, linked, output, fanouts, mapper, names, latency, secret,
+             worker_name(secret_, identity.server_id, place.self)),
+      traces(*this, own, choices, identity) {
   elsewhere = &peers;
   progress = &peers.barriers();
   interest.limit_exports(rules.route.exports);
@@ -43,14 +44,6 @@ broker_state::broker_state(const options& rules_, const protocol::server_info& i
   if (peers.alone()) return;
   interest.listen(peers);
   linked.listen(peers);
-}
-
-std::uint64_t broker_state::hash_of_id(std::uint64_t id) noexcept {
-  return id * 0x9e3779b97f4a7c15 >> 32;  // 2^64 over the golden ratio: ids come in sequence
-}
-
-publisher* broker_state::find_publisher(std::uint64_t id) const noexcept {
-  return by_id.find(hash_of_id(id), [id](const publisher& one) { return one.id() == id; });
 }
 
 }  // namespace wirebird::broker

@@ -12,8 +12,16 @@ namespace wirebird::broker {
 using namespace std::chrono_literals;
 
 // Work of one iteration: other sessions wait for it, so all together it stays below a millisecond.
+/// A fan-out to so many subscribers is never spread over iterations.
+inline constexpr std::size_t narrow_steps = 64;
 /// Copying so many bytes of payload costs about as much as one small delivery.
 inline constexpr std::uint32_t copied_bytes_per_step = 512;
+/// A publisher is busy if one read brings more than this.
+inline constexpr std::size_t quiet_read_bytes_max = 1024;
+/// After this time its message may use the whole lane, so that quiet publishers cannot starve it.
+inline constexpr duration busy_wait_max = 1ms;
+/// A new block of output for the messages of a busy publisher has at least this size.
+inline constexpr std::uint32_t busy_outlet_bytes = 4096;
 /// Messages that are so many bytes together are written once for all subscribers with the same sid;
 /// fewer are copied to each.
 inline constexpr std::size_t shared_text_min = 512;
@@ -53,10 +61,10 @@ inline constexpr duration postponed_login_pause = 10ms;
 inline constexpr std::size_t postponed_logins_per_turn = 32;
 
 // Routes to other servers of the cluster.
-/// Of one worker: one bit each in a set of routes.
-inline constexpr std::size_t routes_max = 64;
+/// Of all workers together: one bit each in a set of routes.
+inline constexpr std::size_t routes_max = 128;
 /// Connections to the cluster port of one worker, with those that are not registered.
-inline constexpr std::size_t route_connections_max = 4 * routes_max;
+inline constexpr std::size_t route_connections_max = 2 * routes_max;
 /// The first PING measures the round trip: at most this long after the registration.
 inline constexpr duration first_route_ping_max = 1s;
 /// A dead server, or a dead storage engine, takes its share of requests until it is found.
@@ -162,7 +170,7 @@ inline constexpr std::uint64_t under_way_fraction = 4;
 
 // Rate limits (rate_limiter.hh).
 /// A throttled client waits at least so long, so that its wake-ups cost other clients little. One
-/// run of its messages takes no more than the rate of this time.
+/// batch of its messages takes no more than the rate of this time.
 inline constexpr duration throttle_time_min = 10ms;
 
 // Slow-consumer policies (held_messages.hh).

@@ -73,7 +73,7 @@ struct link_source {
   [[nodiscard]] link_class of() const noexcept { return static_cast<link_class>(text.front()); }
   /// The cluster of leaf nodes where it was published; empty: none.
   [[nodiscard]] std::string_view origin_name() const noexcept {
-    return std::string_view(text).substr(1);
+    return {text.data() + 1, text.size() - 1};
   }
 
   std::string text;          ///< the class in one byte, then the name: as it crosses to a worker

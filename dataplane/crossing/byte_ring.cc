@@ -46,8 +46,15 @@ mutable_bytes byte_ring::reserve(std::size_t size) noexcept {
   if (skipped > 0) write_head(tail_here_, 0, padding);
   const std::uint64_t begin = tail_here_ + skipped;
   write_head(begin, static_cast<std::uint32_t>(size), 0);
+  reserved_begin_ = begin;
   reserved_end_ = end;
   return {bytes_ + offset(begin) + head_bytes, size};
+}
+
+void byte_ring::shorten(std::size_t size) noexcept {
+  debug_check(size > 0 && reserved_begin_ + head_bytes + size <= reserved_end_);
+  write_head(reserved_begin_, static_cast<std::uint32_t>(size), 0);
+  reserved_end_ = reserved_begin_ + head_bytes + rounded(size);
 }
 
 void byte_ring::commit() noexcept {

@@ -31,6 +31,8 @@ class byte_ring {
   /// requires: 0 < size <= record_bytes_max(). returns: room for a record, or an empty span when
   /// there is none now. Void after any other call.
   [[nodiscard]] mutable_bytes reserve(std::size_t size) noexcept;
+  /// Reduces the record that reserve() has just made room for to `size` bytes.
+  void shorten(std::size_t size) noexcept;
   /// The record is whole. requires: a reserve() that gave room just before.
   void commit() noexcept;
   /// Hands over all records that are whole.
@@ -70,9 +72,10 @@ class byte_ring {
   std::unique_ptr<std::uint64_t[]> memory_;  ///< words, so that records are aligned
   std::uint8_t* bytes_;
   alignas(line) std::atomic<std::uint64_t> tail_{0};
-  std::uint64_t tail_here_ = 0;     // the producer's
-  std::uint64_t reserved_end_ = 0;  // the producer's
-  std::uint64_t head_seen_ = 0;     // the producer's
+  std::uint64_t tail_here_ = 0;       // the producer's
+  std::uint64_t reserved_begin_ = 0;  // the producer's
+  std::uint64_t reserved_end_ = 0;    // the producer's
+  std::uint64_t head_seen_ = 0;       // the producer's
   alignas(line) std::atomic<std::uint64_t> head_{0};
   std::uint64_t head_here_ = 0;  // the consumer's
   std::uint64_t tail_seen_ = 0;  // the consumer's

@@ -36,8 +36,18 @@ class lane {
            producer_waits_.exchange(false, std::memory_order_acq_rel);
   }
 
+  /// The consumer sets how far it is behind with this lane. Each step halves the part of the lane
+  /// that busy publishers may fill, which bounds the work ahead of a quiet publisher's message.
+  [[nodiscard]] unsigned congestion() const noexcept {
+    return congestion_.load(std::memory_order_relaxed);
+  }
+  void set_congestion(unsigned steps) noexcept {
+    congestion_.store(steps, std::memory_order_relaxed);
+  }
+
  private:
   alignas(64) std::atomic<bool> producer_waits_{false};
+  std::atomic<unsigned> congestion_{0};
   shared_worker_set& senders_;
   unsigned producer_;
 };

@@ -1,7 +1,9 @@
 #pragma once
 
+#include "dataplane/base/siphash.hh"
 #include "dataplane/crossing/doorbell.hh"
 #include "dataplane/crossing/lane.hh"
+#include "dataplane/crossing/route_numbers.hh"
 #include "dataplane/crossing/worker_set.hh"
 
 #include <algorithm>
@@ -30,6 +32,9 @@ struct peer_workers {
   shared_worker_set* senders = nullptr;
   /// Bytes of records that one lane may keep outside its ring.
   std::size_t detached_bytes_max = 0;
+  /// All workers hash subjects with this key, so a message keeps its hash when it crosses.
+  siphash_key hash_key{};
+  route_numbers* routes = nullptr;
 };
 
 /// The lanes and bells between all workers of a process: one lane for every ordered pair. Made on
@@ -47,8 +52,10 @@ class mesh {
   }
 
   /// requires: 0 < workers <= workers_max.
-  explicit mesh(std::size_t workers)
-      : mesh(workers, ring_bytes(workers), lane_bytes - ring_bytes(workers)) {}
+  explicit mesh(std::size_t workers, const siphash_key& hash_key = {})
+      : mesh(workers, ring_bytes(workers), lane_bytes - ring_bytes(workers)) {
+    hash_key_ = hash_key;
+  }
   mesh(std::size_t workers, std::size_t bytes_per_ring, std::size_t detached_bytes_max = 0);
   mesh(const mesh&) = delete;
   mesh& operator=(const mesh&) = delete;
@@ -75,6 +82,8 @@ class mesh {
   }
 
   std::size_t detached_bytes_max_;
+  siphash_key hash_key_{};
+  route_numbers routes_;
   std::unique_ptr<workers_by_cpu> cpus_ = std::make_unique<workers_by_cpu>();
   std::vector<shared_worker_set> senders_;  ///< by receiver
   std::vector<std::unique_ptr<doorbell>> doorbells_;

@@ -9,7 +9,7 @@ namespace {
 struct interest_head {
   record_kind kind;
   bool filtered;
-  bool is_of_cluster;
+  std::optional<std::uint8_t> route;
   std::uint32_t members;
   std::uint32_t subject_bytes;
   std::uint32_t queue_bytes;
@@ -19,6 +19,7 @@ struct link_interest_head {
   record_kind kind;
   std::uint8_t of;
   bool is_import;
+  std::uint8_t route;
   std::uint32_t rank;
   std::uint32_t members;
   std::uint32_t origin_bytes;
@@ -32,36 +33,6 @@ struct leaf_joined_head {
   record_kind kind;
   std::uint32_t identity_bytes;
   std::uint64_t link;
-};
-
-/// What every message needs; half a line of cache, because each of them moves between two cores.
-struct message_head {
-  record_kind kind;
-  bool has_rest;
-  bool is_watched;
-  bool does_not_wait;
-  std::uint8_t origin_worker;
-  bool to_plain : 1;
-  bool to_cluster : 1;
-  bool is_imported : 1;
-  std::uint16_t layout_bytes;
-  std::uint32_t text_bytes;
-  std::uint32_t account;
-  std::uint64_t origin;
-  instant received;
-};
-static_assert(sizeof(message_head) == 32);
-
-/// What few need, right behind the head.
-struct message_rest {
-  std::uint32_t groups_bytes;
-  std::uint32_t cluster_groups_bytes;
-  std::uint32_t piece_count;
-  std::uint32_t source_bytes;
-  const slice* pieces;
-  std::uint64_t tried;
-  std::uint64_t question;
-  void* trace;
 };
 
 struct no_responders_head {
@@ -122,26 +93,7 @@ std::uint32_t bytes_of(std::string_view text) noexcept {
   return static_cast<std::uint32_t>(text.size());
 }
 
-bool needs_rest(const message& what) noexcept {
-  return what.tried != 0 || what.question != 0 || !what.groups.empty() || !what.pieces.empty() ||
-         !what.cluster_groups.empty() || what.trace != nullptr || !what.source.empty();
-}
-
 }  // namespace
-
-void append_name(std::string& names, std::string_view name) {
-  const std::uint32_t size = bytes_of(name);
-  names.append(reinterpret_cast<const char*>(&size), sizeof size);
-  names.append(name);
-}
-
-std::string_view take_name(std::string_view& names) noexcept {
-  std::uint32_t size = 0;
-  std::memcpy(&size, names.data(), sizeof size);
-  const std::string_view name = names.substr(sizeof size, size);
-  names.remove_prefix(sizeof size + size);
-  return name;
-}
 
 std::size_t size_of(const interest& what) noexcept {
   return sizeof(interest_head) + what.subject.size() + what.queue.size();
@@ -155,11 +107,8 @@ std::size_t size_of(const leaf_joined& what) noexcept {
   return sizeof(leaf_joined_head) + what.identity.size();
 }
 
-std::size_t size_of(const message& what) noexcept {
-  const std::size_t usual = sizeof(message_head) + what.layout.size() + what.text.size();
-  if (!needs_rest(what)) return usual;
-  return usual + sizeof(message_rest) + what.groups.size() + what.cluster_groups.size() +
-         what.source.size();
+std::size_t size_of(const route_state&) noexcept {
+  return sizeof(plain_record<route_state>);
 }
 
 std::size_t size_of(const no_responders& what) noexcept {
@@ -184,7 +133,7 @@ std::size_t size_of(const detached&) noexcept {
 
 void write(mutable_bytes into, const interest& what) noexcept {
   appender out(into);
-  out.head(interest_head{record_kind::interest, what.filtered, what.is_of_cluster, what.members,
+  out.head(interest_head{record_kind::interest, what.filtered, what.route, what.members,
                          bytes_of(what.subject), bytes_of(what.queue)});
   out.text(what.subject);
   out.text(what.queue);
@@ -192,9 +141,9 @@ void write(mutable_bytes into, const interest& what) noexcept {
 
 void write(mutable_bytes into, const link_interest& what) noexcept {
   appender out(into);
-  out.head(link_interest_head{record_kind::link_interest, what.of, what.is_import, what.rank,
-                              what.members, bytes_of(what.origin), bytes_of(what.subject),
-                              bytes_of(what.queue), what.peer, what.link});
+  out.head(link_interest_head{record_kind::link_interest, what.of, what.is_import, what.route,
+                              what.rank, what.members, bytes_of(what.origin),
+                              bytes_of(what.subject), bytes_of(what.queue), what.peer, what.link});
   out.text(what.origin);
   out.text(what.subject);
   out.text(what.queue);
@@ -206,24 +155,8 @@ void write(mutable_bytes into, const leaf_joined& what) noexcept {
   out.text(what.identity);
 }
 
-void write(mutable_bytes into, const message& what) noexcept {
-  appender out(into);
-  const bool has_rest = needs_rest(what);
-  out.head(message_head{record_kind::message, has_rest, what.is_watched, what.does_not_wait,
-                        what.origin_worker, what.to_plain, what.to_cluster, what.is_imported,
-                        static_cast<std::uint16_t>(what.layout.size()), bytes_of(what.text),
-                        what.account, what.origin, what.received});
-  if (has_rest)
-    out.head(message_rest{bytes_of(what.groups), bytes_of(what.cluster_groups),
-                          static_cast<std::uint32_t>(what.pieces.size()), bytes_of(what.source),
-                          what.pieces.data(), what.tried, what.question, what.trace});
-  out.text(as_text(what.layout));
-  if (has_rest) {
-    out.text(what.groups);
-    out.text(what.cluster_groups);
-    out.text(what.source);
-  }
-  out.text(what.text);
+void write(mutable_bytes into, const route_state& what) noexcept {
+  appender(into).head(plain_record<route_state>{record_kind::route_state, what});
 }
 
 void write(mutable_bytes into, const no_responders& what) noexcept {
@@ -262,7 +195,7 @@ interest read_interest(byte_view record) noexcept {
   interest what;
   what.members = head.members;
   what.filtered = head.filtered;
-  what.is_of_cluster = head.is_of_cluster;
+  what.route = head.route;
   what.subject = in.text(head.subject_bytes);
   what.queue = in.text(head.queue_bytes);
   return what;
@@ -273,8 +206,10 @@ link_interest read_link_interest(byte_view record) noexcept {
   const auto head = in.head<link_interest_head>();
   const std::string_view origin = in.text(head.origin_bytes);
   const std::string_view subject = in.text(head.subject_bytes);
-  return {head.peer,    head.link, head.of, head.is_import,           head.rank,
-          head.members, origin,    subject, in.text(head.queue_bytes)};
+  return {head.peer,      head.link, head.of,
+          head.is_import, head.rank, head.members,
+          origin,         subject,   in.text(head.queue_bytes),
+          head.route};
 }
 
 leaf_joined read_leaf_joined(byte_view record) noexcept {
@@ -283,30 +218,8 @@ leaf_joined read_leaf_joined(byte_view record) noexcept {
   return {head.link, in.text(head.identity_bytes)};
 }
 
-message read_message(byte_view record) noexcept {
-  extractor in(record);
-  const auto head = in.head<message_head>();
-  const auto rest = head.has_rest ? in.head<message_rest>() : message_rest{};
-  message what;
-  what.to_plain = head.to_plain;
-  what.is_watched = head.is_watched;
-  what.does_not_wait = head.does_not_wait;
-  what.is_imported = head.is_imported;
-  what.account = head.account;
-  what.tried = rest.tried;
-  what.origin_worker = head.origin_worker;
-  what.origin = head.origin;
-  what.question = rest.question;
-  what.trace = rest.trace;
-  what.received = head.received;
-  what.pieces = {rest.pieces, rest.piece_count};
-  what.layout = as_bytes(in.text(head.layout_bytes));
-  what.groups = in.text(rest.groups_bytes);
-  what.to_cluster = head.to_cluster;
-  what.cluster_groups = in.text(rest.cluster_groups_bytes);
-  what.source = in.text(rest.source_bytes);
-  what.text = in.text(head.text_bytes);
-  return what;
+route_state read_route_state(byte_view record) noexcept {
+  return extractor(record).head<plain_record<route_state>>().what;
 }
 
 no_responders read_no_responders(byte_view record) noexcept {

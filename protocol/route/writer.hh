@@ -18,9 +18,8 @@ char* write(char* out, const route_subscribe_op&) noexcept;
 char* write(char* out, const route_unsubscribe_op&) noexcept;
 char* write(char* out, const route_message_op&) noexcept;
 
-/// What stands before the sizes of a publish_run in the control line, its blank included. Without a
-/// reply and queue groups that is `RMSG account subject `, behind which goes the tail of any
-/// message of a publish_run.
+/// What stands before the sizes in the control line, its blank included. The body of a batch_item
+/// follows it.
 [[nodiscard]] std::size_t size_of_front(const route_message_op&) noexcept;
 char* write_front(char* out, const route_message_op&) noexcept;
 

@@ -1,6 +1,6 @@
 #include "dataplane/broker/insight/client_meter.hh"
 #include "dataplane/broker/insight/client_ranking.hh"
-#include "dataplane/broker/insight/run_sampler.hh"
+#include "dataplane/broker/insight/item_sampler.hh"
 #include "dataplane/broker/insight/subject_sketch.hh"
 
 #include <array>
@@ -19,7 +19,7 @@ struct sampled_window {
   std::array<std::uint64_t, 4> estimates{};  ///< of four subjects that take turns
 };
 
-sampled_window sample_window(run_sampler& sampler, std::uint64_t runs) {
+sampled_window sample_window(item_sampler& sampler, std::uint64_t runs) {
   sampled_window made;
   for (std::uint64_t run = 0; run < runs; ++run) {
     if (!sampler.is_due()) continue;
@@ -30,17 +30,17 @@ sampled_window sample_window(run_sampler& sampler, std::uint64_t runs) {
   return made;
 }
 
-TEST(run_sampler, takes_a_bounded_number_of_samples_and_misses_no_periodic_subject) {
-  run_sampler sampler(1);
+TEST(item_sampler, takes_a_bounded_number_of_samples_and_misses_no_periodic_subject) {
+  item_sampler sampler(1);
   EXPECT_LT(sample_window(sampler, 400'000).samples, 600U) << "a sudden flood";
   const sampled_window steady = sample_window(sampler, 400'000);
-  EXPECT_NEAR(static_cast<double>(steady.samples), run_sampler::samples_per_window, 150);
+  EXPECT_NEAR(static_cast<double>(steady.samples), item_sampler::samples_per_window, 150);
   for (const std::uint64_t each : steady.estimates)
     EXPECT_NEAR(static_cast<double>(each), 100'000, 15'000);
 }
 
-TEST(run_sampler, counts_every_run_again_after_a_flood) {
-  run_sampler sampler(2);
+TEST(item_sampler, counts_every_run_again_after_a_flood) {
+  item_sampler sampler(2);
   for (const std::uint64_t runs : {400'000U, 0U, 1000U, 1000U}) sample_window(sampler, runs);
   const sampled_window quiet = sample_window(sampler, 1000);
   EXPECT_EQ(quiet.samples, 1000U);

@@ -178,13 +178,33 @@ TEST_F(match_caching, acknowledgements_of_one_consumer_share_a_result) {
   add("$JS.ACK.S.C.*.*");
   add("$JS.ACK.S.other.*.*");
   EXPECT_FALSE(hits("$JS.ACK.S.C.1.1"));
+  EXPECT_FALSE(hits("$JS.ACK.S.C.1.2"));
   add("_INBOX.1");
   EXPECT_TRUE(hits("$JS.ACK.S.C.1.22"));
   EXPECT_EQ(interest.match("$JS.ACK.S.C.1.3", 7)->size(), 0U);
   EXPECT_FALSE(hits("$JS.ACK.S.other.1.1"));
+  EXPECT_FALSE(hits("$JS.ACK.S.other.1.2"));
   EXPECT_TRUE(hits("$JS.ACK.S.other.2.2"));
   interest.clear_cache();
   EXPECT_FALSE(hits("$JS.ACK.S.other.3.3"));
+}
+
+TEST_F(match_caching, new_inboxes_share_the_result_of_their_parent_in_their_account_only) {
+  std::string buffer;
+  add(std::string(table_subject("_INBOX.a.*", 7, buffer)));
+  for (int i = 0; i < 1000; ++i)
+    ASSERT_EQ(interest.match("_INBOX.a." + std::to_string(i), 7)->size(), 1U);
+  EXPECT_EQ(counts.match_cache_misses.value(), 2U);
+  cache_walk walk;
+  EXPECT_TRUE(interest.cache().walk_some(walk, match_cache::slots, 1));
+  EXPECT_EQ(walk.results, 0U);
+  EXPECT_EQ(interest.match("_INBOX.a.x")->size(), 0U);
+  EXPECT_EQ(interest.match("_INBOX.a.", 7)->size(), 0U);
+  EXPECT_FALSE(interest.match("_INBOX.a.*", 7)->is_literal());
+  add(std::string(table_subject("_INBOX.a.literal", 7, buffer)));
+  EXPECT_EQ(interest.match("_INBOX.a.literal", 7)->size(), 2U);
+  add(std::string(table_subject("*.*.pattern", 7, buffer)));
+  EXPECT_EQ(interest.match("_INBOX.a.pattern", 7)->size(), 2U);
 }
 
 TEST_F(match_caching, a_subscription_gets_a_single_acknowledgement) {
@@ -200,8 +220,9 @@ TEST_F(match_caching, export_rules_see_each_acknowledgement) {
   rules.deny.push_back({"$JS.ACK.2", ""});
   interest.limit_exports(rules);
   ASSERT_TRUE(interest.set_route_interest(0, "$JS.ACK.>", {}, 1));
-  EXPECT_EQ(interest.match("$JS.ACK.1")->routes(), 1U);
-  EXPECT_EQ(interest.match("$JS.ACK.2")->routes(), 0U);
+  warm("$JS.ACK.1");
+  EXPECT_EQ(interest.match("$JS.ACK.1")->routes().size(), 1U);
+  EXPECT_EQ(interest.match("$JS.ACK.2")->routes().size(), 0U);
   EXPECT_TRUE(interest.set_route_interest(0, "$JS.ACK.>", {}, 0));
 }
 
@@ -213,7 +234,8 @@ TEST_F(match_caching, service_imports_see_each_acknowledgement) {
   interest.use(imports, 0);
   EXPECT_FALSE(hits("$JS.ACK.1"));
   EXPECT_FALSE(hits("$JS.ACK.2"));
-  EXPECT_EQ(imports.calls, 2);
+  EXPECT_FALSE(hits("$JS.ACK.3"));
+  EXPECT_EQ(imports.calls, 3);
 }
 
 TEST_F(match_caching, random_acknowledgements_never_get_a_wrong_result) {
@@ -272,7 +294,10 @@ TEST_F(match_caching, very_long_subjects_are_not_kept) {
 
 TEST_F(match_caching, what_results_list_is_bounded) {
   for (std::size_t i = 0; i < match_cache::bytes_max / 64; ++i) add("wide.*");
-  for (int i = 0; i < 40; ++i) warm("wide." + std::to_string(i));
+  for (int i = 0; i < 40; ++i) {
+    add("wide." + std::to_string(i));  // so that they share no result
+    warm("wide." + std::to_string(i));
+  }
   EXPECT_TRUE(hits("wide.39"));
   int kept = 0;
   for (int i = 0; i < 40; ++i) kept += hits("wide." + std::to_string(i)) ? 1 : 0;

@@ -18,6 +18,7 @@ broker_test = executable('broker_test',
   'accounts/shares_test.cc', 'accounts/rate_limit_test.cc', 'accounts/policy_test.cc',
   'route/timeouts_test.cc', 'accounts/export_index_test.cc',
   'engine_backlog_test.cc',
+  'route/mixed_batches_test.cc', 'route/remote_route_test.cc',
   dialect_table,
   include_directories: root_include, cpp_args: test_args, dependencies: [broker_dep, gtest_dep],
   override_options: in_test_groups)

@@ -34,6 +34,19 @@ class restricted : public testing::Test {
   restricted() { user_.may.emplace(); }
 };
 
+TEST_F(restricted, cached_verdict_holds_for_no_other_subject_and_no_other_rules) {
+  may().publish.deny = {{"a.no", ""}};
+  judge_.add("other").may.emplace().publish.deny = {{"a.yes", ""}};
+  root().send("SUB a.* 1\r\n");
+  client writer = user();
+  client other = open().connect(login_as("other"));
+  const std::string both = "PUB a.yes 0\r\n\r\nPUB a.no 0\r\n\r\n";
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_EQ(writer.ask(both), publish_violation("a.no"));
+    EXPECT_EQ(other.ask(both), publish_violation("a.yes"));
+  }
+}
+
 TEST_F(restricted, publishes_only_what_is_allowed_and_stays_connected) {
   may().publish.allow = {{"a.*", ""}};
   may().publish.deny = {{"a.no", ""}};

@@ -4,6 +4,7 @@ fuzz_args = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize=vptr',
 
 fuzz_seeds = {
   'parser_fuzz': ['session', 'headers', 'long_line', 'server', 'wrong'],
+  'batch_fuzz': ['client', 'route', 'leaf'],
   'connect_fuzz': ['usual', 'odd'],
   'info_fuzz': ['usual'],
   'headers_fuzz': ['pairs', 'status'],

@@ -1,9 +1,7 @@
-#include "protocol/publish_run.hh"
 #include "protocol/route/arguments.hh"
 #include "protocol/route/connect.hh"
 #include "protocol/route/info.hh"
 #include "protocol/route/parser.hh"
-#include "protocol/route/queue_run.hh"
 #include "protocol/route/writer.hh"
 
 #include <algorithm>
@@ -87,31 +85,6 @@ class recorder {
   bool failed_ = false;
 };
 
-/// A run takes what the parser would read as so many messages.
-void read_run(std::string_view bytes, bool is_leaf) {
-  const auto memory = std::make_unique<char[]>(bytes.size());
-  bytes.copy(memory.get(), bytes.size());
-  publish_reader reader;
-  queue_run_reader for_groups;
-  std::string_view input(memory.get(), bytes.size());
-  routed_run found = is_leaf ? reader.read_of_leaf(input, small_limits, publish_run::messages_max)
-                             : reader.read_routed(input, small_limits, publish_run::messages_max);
-  if (found.messages.empty()) found = for_groups.read(input, small_limits, reader, is_leaf);
-  const publish_run& run = found.messages;
-  if (run.empty()) return;
-  route_parser parser(small_limits);
-  if (is_leaf) parser.expect_leaf();
-  for (std::size_t i = 0; i < run.size(); ++i) {
-    if (parser.next(input) != route_event::message) std::abort();
-    if (parser.message().subject != run.subject() || parser.message().reply != run.reply(i) ||
-        parser.message().total_size != run[i].total_size ||
-        parser.message().queues != found.queues || parser.message().origin != found.origin)
-      std::abort();
-    while (parser.next(input) == route_event::payload && !parser.payload_complete()) continue;
-  }
-  if (input.data() != memory.get() + found.input_bytes(run)) std::abort();
-}
-
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -129,6 +102,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     rest.remove_prefix(std::min(rest.size(), length));
   }
   if (whole.text() != cut.text()) std::abort();
-  for (const bool is_leaf : {false, true}) read_run(bytes, is_leaf);
   return 0;
 }

@@ -92,11 +92,10 @@ class RoomsTest(unittest.TestCase):
                  'dataplane/broker/flow/publisher.hh': ''}
         self.assertEqual(self.judge(files | {
             'dataplane/broker/publish/fanout.cc':
-                '#include "dataplane/broker/flow/publisher.hh"\n'
-                '#include "dataplane/broker/broker_state.hh"\n'}), [])
+                '#include "dataplane/broker/flow/publisher.hh"\n'}), [])
         for path, target in (('publish/delivery.cc', 'client/client_session.hh'),
                              ('flow/subscriber.cc', 'broker_state.hh'),
-                             ('publish/fanout.hh', 'broker_state.hh')):
+                             ('publish/fanout.cc', 'broker_state.hh')):
             self.assert_one(
                 files | {f'dataplane/broker/{path}': f'#include "dataplane/broker/{target}"\n'},
                 'in a higher layer')

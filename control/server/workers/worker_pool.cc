@@ -45,7 +45,7 @@ std::string worker_pool::make(const placement& placed, const worker::snapshot& f
   if (count > worker::workers_max)
     return std::to_string(count) + " workers asked for, at most " +
            std::to_string(worker::workers_max) + " are supported";
-  if (count > 1) mesh_ = std::make_unique<crossing::mesh>(count);
+  if (count > 1) mesh_ = std::make_unique<crossing::mesh>(count, new_secret());
   for (unsigned number = 0; number < count; ++number) {
     const int node = placed.pinned ? static_cast<int>(placed.workers[number].node) : -1;
     const on_node here(node);

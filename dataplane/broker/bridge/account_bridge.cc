@@ -1,15 +1,15 @@
 // Requests on their way through service imports.
 #include "dataplane/broker/bridge/account_bridge.hh"
 
-#include "dataplane/broker/broker_state.hh"
+#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/subjects/other_clusters.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
+#include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/writer.hh"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 namespace wirebird::broker {
@@ -18,8 +18,6 @@ namespace {
 
 /// As many characters as nats-server has in this place.
 constexpr std::size_t reply_name_bytes = 6;
-/// What append_request_headers() adds to a block besides the JSON.
-constexpr std::size_t request_header_bytes = 40;
 
 /// The reply subject of such a JetStream publish holds its batch and its place in that.
 bool is_fast_batch(std::string_view reply) noexcept {
@@ -28,35 +26,27 @@ bool is_fast_batch(std::string_view reply) noexcept {
 
 }  // namespace
 
-account_bridge::account_bridge(broker_state& shared, std::string_view worker_name)
-    : state_(shared),
-      latency_(shared, worker_name),
-      replies_(shared, latency_, shared.secret, worker_name.substr(0, reply_name_bytes)) {}
-
-/// Messages stay together only where a single step follows, which is the usual case.
-std::size_t account_bridge::count_together(const match_result& targets, const publication& message,
-                                           const session_summary& client) {
-  if (message.run.size() == 1 || targets.has_responses() || targets.services().size() > 1) return 1;
-  const service_target& service = *targets.services().front();
-  if (state_.tenants[service.exporter].is_inspected) return 1;
-  const std::string_view subject = exported_subject(message, service, false);
-  const match_ref exported = state_.interest.match(subject, service.exporter);
-  if (exported->crosses_accounts()) return 1;
-  const std::size_t count = std::min(state_.fanouts.count_together(targets, message),
-                                     state_.fanouts.count_together(*exported, message));
-  if (count == 1) return 1;
-  for (std::size_t i = 0; i < count; ++i)
-    if (is_fast_batch(message.run.reply(i))) return 1;
-  describe(message, service, {*message.from.account, &client, waiter::connection, {}});
-  const std::size_t growth =
-      subject.size() + reply_mappings::subject_bytes_max + request_header_bytes + info_.size();
-  return std::min(count, run_builder::count_fitting(message.run, growth));
+account_bridge::account_bridge(flow_state& flow, subscriptions& interest,
+                               const link_interest& linked, batch_output& output, fanout& fanouts,
+                               subject_mapper& mapper, const server_names& names,
+                               latency_tracker& latency, const siphash_key& secret,
+                               std::string_view worker_name)
+    : flow_(flow),
+      interest_(interest),
+      linked_(linked),
+      output_(output),
+      fanouts_(fanouts),
+      mapper_(mapper),
+      names_(names),
+      latency_(latency),
+      replies_(flow, interest, latency, secret, worker_name.substr(0, reply_name_bytes)) {
+  fanouts.answer_through(*this);
 }
 
 bool account_bridge::publish(publication& message, match_result& targets,
                              const session_summary& client, instant now) {
   passage way{*message.from.account, &client, waiter::connection, now};
-  return spread(message, targets, way) != 0;
+  return spread(message, targets, way);
 }
 
 void account_bridge::import_from_link(const publication& message, const match_result& targets,
@@ -74,20 +64,28 @@ void account_bridge::import_from_link(const publication& message, const match_re
     if (!is_applied(*service)) static_cast<void>(forward(message, *service, false, way));
 }
 
-message_set account_bridge::spread(publication& message, match_result& targets, passage& way) {
-  message_set taken = targets.has_responses() ? take_responses(message, way) : 0;
+[[gnu::noinline]] void account_bridge::on_reply_of_server(publication& request, instant now) {
+  const std::string_view reply = request.item.reply;
+  request.from.names_subject = protocol::names_subject(protocol::bare_reply(reply));
+  if (request.from.names_subject || protocol::is_routed_reply(reply))
+    request.from.needs_checks = true;
+  if (request.from.account->tracks_latency) latency_.note_arrivals(request, now);
+}
+
+bool account_bridge::spread(publication& message, match_result& targets, passage& way) {
+  bool is_taken = targets.has_responses() && take_responses(message, way);
   if (!way.is_response) {
     // If an import is the only way, its fan-out knows best whether a 503 is due, also later.
-    const bool is_only_way = targets.services().size() == 1 && targets.fan_out() == 0 && taken == 0;
+    const bool is_only_way = targets.services().size() == 1 && targets.fan_out() == 0 && !is_taken;
     for (const service_target* const service : targets.services()) {
-      const std::optional<message_set> exported = forward(message, *service, is_only_way, way);
+      const std::optional<bool> exported = forward(message, *service, is_only_way, way);
       if (is_only_way && exported) return *exported;
-      taken |= exported.value_or(0);
+      is_taken = is_taken || exported.value_or(false);
     }
   }
-  message.from.has_responder = message.from.has_responder || taken != 0;
-  if (targets.fan_out() == 0 && message.from.has_responder) return taken;
-  return taken | state_.fanouts.publish_copy(message, targets, way.waits, way.now);
+  message.from.has_responder = message.from.has_responder || is_taken;
+  if (message.from.has_responder && targets.fan_out() == 0) return is_taken;
+  return fanouts_.publish(message, targets, {.waits = way.waits}, way.now) || is_taken;
 }
 
 account_bridge::level* account_bridge::next_level(passage& way, const service_target* service) {
@@ -97,56 +95,58 @@ account_bridge::level* account_bridge::next_level(passage& way, const service_ta
   };
   if (way.depth == levels_.size() || ++way.forwards > imports_per_request_max ||
       std::ranges::any_of(std::span(levels_).first(way.depth), has_same_export)) {
-    state_.counts.import_cycles.add();
+    flow_.counts.import_cycles.add();
     return nullptr;
   }
   std::unique_ptr<level>& next = levels_[way.depth];
-  if (next == nullptr) next = std::make_unique<level>(state_);
+  if (next == nullptr) next = std::make_unique<level>(flow_);
   next->service = service;
   return next.get();
 }
 
-std::optional<message_set> account_bridge::forward(const publication& message,
-                                                   const service_target& service, bool reports,
-                                                   passage& way) {
+std::optional<bool> account_bridge::forward(const publication& message,
+                                            const service_target& service, bool reports,
+                                            passage& way) {
   level* const step = next_level(way, &service);
   if (step == nullptr) return std::nullopt;
-  const std::string_view subject = exported_subject(message, service, true);
+  if (way.depth == 0 && is_fast_batch(message.item.reply)) way.batch_reply = message.item.reply;
+  const bool is_shared = way.depth == 0 && way.batch_reply.empty();
+  if (!is_shared || last_.batch != output_.number() || last_.service != &service) {
+    describe(message, service, way);
+    last_.batch = output_.number();
+    last_.service = is_shared ? &service : nullptr;
+    last_.subject.clear();
+    last_.headers.clear();
+  }
+  const std::string_view subject = protocol::equal_texts(last_.subject, message.item.subject)
+                                       ? std::string_view(subject_)
+                                       : exported_subject(message, service);
   if (subject.empty()) return std::nullopt;
   message_trace* trace = message.from.trace;
   if (trace != nullptr) {
-    trace->add_service_import(state_.tenants[service.exporter].name, message.run.subject(),
-                              subject);
+    trace->add_service_import(flow_.tenants[service.exporter].name, message.item.subject, subject);
     if (!service.offer->allows_trace && std::exchange(trace, nullptr)->is_trace_only())
       return std::nullopt;
   }
-  const bool is_pull = pull_inboxes::is_pull(subject);
-  if (way.depth == 0 && is_fast_batch(message.run.reply(0))) way.batch_reply = message.run.reply(0);
-  step->builder.begin(subject);
-  describe(message, service, way);
-  std::size_t count = 0;
-  while (count < message.run.size() &&
-         add_request(step->builder, message, count, service, is_pull, way))
-    ++count;
-  state_.counts.import_messages_lost.add(message.run.size() - count);
-  if (count == 0) return std::nullopt;
 
-  publication request = step->builder.finish(message);
-  request.from.account = &state_.tenants[service.exporter];
+  std::optional<publication> made = make_request(step->builder, message, subject, service, way);
+  if (!made) {
+    flow_.counts.import_messages_lost.add();
+    return std::nullopt;
+  }
+  publication& request = *made;
+  request.from.account = &flow_.tenants[service.exporter];
   request.from.link = source_in(service.exporter, way);
   request.from.trace = trace;
   request.from.is_imported = true;
   request.from.has_responder = message.from.has_responder || !reports;
-  const match_ref targets = state_.interest.match(request.run.subject(), service.exporter);
+  const match_ref targets = request.match(interest_);
   ++way.depth;
-  const message_set taken = spread(request, *targets, way);
+  const bool is_taken = spread(request, *targets, way);
   --way.depth;
-  for (message_set missed = first_messages(count) & ~taken; missed != 0; missed &= missed - 1) {
-    const auto index = static_cast<std::size_t>(std::countr_zero(missed));
-    if (reply_mapping* const mapping = replies_.find(request.run.reply(index)))
-      abandon(*mapping, way.now);
-  }
-  return taken;
+  if (reply_mapping* const mapping = is_taken ? nullptr : replies_.find(request.item.reply))
+    abandon(*mapping, way.now);
+  return is_taken;
 }
 
 const link_source* account_bridge::source_in(account_id exporter, const passage& way) {
@@ -155,7 +155,7 @@ const link_source* account_bridge::source_in(account_id exporter, const passage&
   // The leaf node has not seen it in the exporter's account, so it may go there.
   if (way.link->of() == link_class::leaf) return nullptr;
   // The hub sends it to every server of this cluster, and each one applies the import.
-  if (!state_.names.cluster.empty()) return way.link;
+  if (!names_.cluster.empty()) return way.link;
   // A server without a cluster has the only copy, and may pass it to another hub.
   lone_source_ = *way.link;
   lone_source_.text.front() = static_cast<char>(link_class::leaf);
@@ -163,16 +163,18 @@ const link_source* account_bridge::source_in(account_id exporter, const passage&
 }
 
 std::string_view account_bridge::exported_subject(const publication& message,
-                                                  const service_target& service, bool maps) {
+                                                  const service_target& service) {
   if (service.names_importer) {
     subject_.assign(service.rule->subject);
     subject_.replace(subject_.find('*'), 1, message.from.account->name);
   } else {
-    subject_.assign(service.rule->to_exporter.apply(message.run.subject(), state_.subject_buffer));
+    subject_.assign(service.rule->to_exporter.apply(message.item.subject, flow_.subject_buffer));
   }
-  const account_state& exporter = state_.tenants[service.exporter];
-  const protocol::subject_mapping* const mapping = maps ? mapping_for(exporter, subject_) : nullptr;
-  return mapping == nullptr ? std::string_view(subject_) : map_message(state_, *mapping, subject_);
+  const account_state& exporter = flow_.tenants[service.exporter];
+  const protocol::subject_mapping* const mapping = mapping_for(exporter, subject_);
+  if (mapping != nullptr) subject_ = mapper_.apply(*mapping, subject_);
+  last_.subject = mapping == nullptr ? message.item.subject : std::string_view();
+  return subject_;
 }
 
 /// The requester's own import decides what later accounts learn about it.
@@ -180,32 +182,34 @@ void account_bridge::describe(const publication& message, const service_target& 
                               const passage& way) {
   const service_target& first = way.depth == 0 ? service : *levels_.front()->service;
   std::vector<std::string_view> clusters;
-  if (state_.rules.gateway.is_on()) clusters = other_clusters(state_.interest.table());
+  if (flow_.rules.gateway.is_on()) clusters = other_clusters(interest_.table());
   info_.clear();
-  append_json(info_, {.client = *way.client,
-                      .names = state_.names,
-                      .wall_clock_offset = state_.rules.wall_clock_offset,
-                      .is_detailed = first.rule->shares,
-                      .names_server =
-                          service.rule->shares || service.exporter == state_.tenants.system().id,
-                      .service = way.depth == 0 ? std::string_view() : message.from.account->name,
-                      .other_clusters = clusters,
-                      .reply = way.batch_reply});
+  append_json(
+      info_, {.client = *way.client,
+              .names = names_,
+              .wall_clock_offset = flow_.rules.wall_clock_offset,
+              .is_detailed = first.rule->shares,
+              .names_server = service.rule->shares || service.exporter == flow_.tenants.system().id,
+              .service = way.depth == 0 ? std::string_view() : message.from.account->name,
+              .other_clusters = clusters,
+              .reply = way.batch_reply});
 }
 
-bool account_bridge::add_request(run_builder& builder, const publication& message,
-                                 std::size_t index, const service_target& service, bool is_pull,
-                                 const passage& way) {
-  std::string_view headers = headers_of(message, index, old_headers_);
+std::optional<publication> account_bridge::make_request(message_builder& builder,
+                                                        const publication& message,
+                                                        std::string_view subject,
+                                                        const service_target& service,
+                                                        const passage& way) {
+  std::string_view headers = headers_of(message, old_headers_);
   if (message.from.trace != nullptr)
     headers = old_headers_ = headers_for_exporter(message, headers, service, way);
   std::unique_ptr<latency_sample> sample = latency_.begin(service, *way.client, headers, way.now);
   reply_mapping* mapping = nullptr;
   reply_.clear();
-  if (const std::string_view reply = message.run.reply(index); !reply.empty()) {
-    mapping = open_mapping(message, reply, state_.tenants[service.exporter], way);
-    if (mapping == nullptr) return false;
-    if (is_pull)
+  if (const std::string_view reply = message.item.reply; !reply.empty()) {
+    mapping = open_mapping(message, reply, flow_.tenants[service.exporter], way);
+    if (mapping == nullptr) return std::nullopt;
+    if (pull_inboxes::is_pull(subject))
       mapping->inbox =
           pulls_.announce(way.client->id, message.from.account->id, reply, service.exporter);
     mapping->threshold = service.offer->response_threshold;
@@ -217,15 +221,16 @@ bool account_bridge::add_request(run_builder& builder, const publication& messag
     latency_.report(*sample, latency_status::bad_request, way.now);
   }
   new_headers_.clear();
-  append_request_headers(new_headers_, headers, info_);
-  if (builder.add(message, index, reply_, new_headers_)) return true;
-  if (mapping != nullptr) replies_.close(*mapping);
-  return false;
+  std::string& block = headers.empty() ? last_.headers : new_headers_;
+  if (block.empty()) append_request_headers(block, headers, info_);
+  std::optional<publication> request = builder.rebuild(message, subject, reply_, block);
+  if (!request && mapping != nullptr) replies_.close(*mapping);
+  return request;
 }
 
 reply_mapping* account_bridge::open_mapping(const publication& message, std::string_view reply,
                                             account_state& responder, const passage& way) {
-  reply_mapping* const mapping = replies_.open(way.origin, message.run.subject(), reply);
+  reply_mapping* const mapping = replies_.open(way.origin, message.item.subject, reply);
   if (mapping == nullptr) return nullptr;
   mapping->requester = message.from.account;
   mapping->responder = &responder;
@@ -233,7 +238,7 @@ reply_mapping* account_bridge::open_mapping(const publication& message, std::str
   if (!std::exchange(responder.has_reply_interest, true)) {
     std::string prefix;
     replies_.append_prefix(prefix, 0);
-    state_.interest.add_own_interest(prefix + ">", responder.id);
+    interest_.add_own_interest(prefix + ">", responder.id);
   }
   return mapping;
 }
@@ -255,7 +260,7 @@ void account_bridge::send_no_responders(publisher& to, std::string_view subject,
     subject = std::string_view(original).substr(reply.size());
     abandon(*mapping, now);
   }
-  const match_ref repliers = state_.interest.match(reply, to.terms().account->id);
+  const match_ref repliers = interest_.match(reply, to.terms().account->id);
   const auto plain = repliers->plain();
   const auto own = std::ranges::find_if(plain, [&](const subscription* candidate) {
     return !candidate->retired && candidate->owner == &to && !candidate->is_shadow;
@@ -270,7 +275,7 @@ void account_bridge::send_no_responders(publisher& to, std::string_view subject,
   new_headers_.resize(protocol::size_of(line));
   protocol::write(new_headers_.data(), line);
   new_headers_.append(status).append(subject).append(end_of_headers).append("\r\n");
-  state_.counts.no_responders.add();
+  flow_.counts.no_responders.add();
   to.reply(new_headers_, now);
 }
 

@@ -6,7 +6,8 @@
 #include "dataplane/broker/bridge/reply_mappings.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/publish/fanout.hh"
-#include "dataplane/broker/publish/run_builder.hh"
+#include "dataplane/broker/publish/mapped_subject.hh"
+#include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/summaries.hh"
 #include "protocol/route/ack_reply.hh"
 #include "protocol/route/gateway.hh"
@@ -20,51 +21,63 @@
 
 namespace wirebird::broker {
 
+/// Whether a reply subject may begin with `$JS.ACK.`, `_GR_.` or `_R_.`.
+[[nodiscard]] inline bool may_be_reply_of_server(std::string_view reply) noexcept {
+  return reply.size() > 1 && reply[1] != 'I' && (reply[0] == '$' || reply[0] == '_');
+}
+
 /// Carries requests through service imports, and responses back. It stands above the fan-out, which
 /// knows one account at a time: for each account that a message reaches, this makes a copy with
 /// that account's subject and reply, and publishes it. One worker.
 ///
 /// Imports apply only on the worker of the publishing client, and all state of a request stays
 /// there. Other workers and servers see ordinary messages in the exporter's account.
-class account_bridge {
+class account_bridge final : public no_responders_sink {
  public:
   /// `worker_name`: eight characters that no other worker in the cluster has.
-  account_bridge(broker_state&, std::string_view worker_name);
+  account_bridge(flow_state& flow, subscriptions& interest, const link_interest& linked,
+                 batch_output& output, fanout& fanouts, subject_mapper& mapper,
+                 const server_names& names, latency_tracker& latency, const siphash_key& secret,
+                 std::string_view worker_name);
 
-  /// As fanout::count_together(). requires: targets.crosses_accounts().
-  [[nodiscard]] std::size_t count_together(const match_result& targets, const publication&,
-                                           const session_summary& client);
-  /// Publishes a client's messages in its own account and in all that they cross into. The client
-  /// waits if fanout::holds() says so. requires: no more messages than go together.
-  /// returns: whether a subscriber has taken one of them or still may.
+  /// Publishes a client's message in its own account and in all that it crosses into. The client
+  /// waits if fanout::holds() says so. requires: a single message.
+  /// returns: whether a subscriber has taken it or still may.
   [[nodiscard]] bool publish(publication&, match_result& targets, const session_summary& client,
                              instant now);
   /// Passes a single message of a leaf node through the service imports among its targets. The
   /// link waits if fanout::holds() says so.
   void import_from_link(const publication&, const match_result& targets,
                         const session_summary& link, instant now);
+  /// Publishes an item from another server in its account; see `audience`. The item is left with
+  /// the number of messages that were published.
+  void publish_from_link(publication& message, match_ref plan,
+                         std::optional<std::string_view> queues, instant now) {
+    on_remote_message(message, now);
+    if (plan->has_responses() && (!queues || !queues->empty())) message.item.count = 1;
+    if (plan->has_responses() && !(queues && is_for_groups_only(*queues))) [[unlikely]] {
+      static_cast<void>(take_responses(message, waiter::connection, now));
+      plan = interest_.match(message.key());  // a response may have ended a member
+    }
+    fanouts_.publish(message, *plan, {.queues = queues}, now);
+  }
   /// Takes messages from another worker or server whose targets have has_responses().
   /// returns: whether one of them had a reply mapping.
   [[nodiscard]] bool take_responses(const publication&, waiter, instant now);
-  /// Messages with reply subjects have come from another worker or server.
-  void on_remote_requests(publication& requests, instant now) {
-    const std::string_view reply = requests.run.reply(0);
-    requests.from.names_subject = protocol::names_subject(protocol::bare_reply(reply));
-    if (requests.from.names_subject || protocol::is_routed_reply(reply))
-      requests.from.needs_checks = true;
-    if (requests.from.account->tracks_latency) latency_.note_arrivals(requests, now);
+  /// Looks at the reply subject of an item that has come from another worker or server.
+  void on_remote_message(publication& message, instant now) {
+    if (may_be_reply_of_server(message.item.reply)) on_reply_of_server(message, now);
   }
   /// Sends the 503 for a request to its publisher. `subject` and `reply`: the request's own, or
   /// those that an import gave it.
   void send_no_responders(publisher& to, std::string_view subject, std::string_view reply,
-                          instant now);
+                          instant now) override;
   /// A subscription of a client in this account has ended.
   void on_unsubscribed(const account_state& account) {
     if (account.open_responses > 0) replies_.on_unsubscribed(account);
   }
   void shutdown() { replies_.clear(); }
 
-  [[nodiscard]] latency_tracker& latency() noexcept { return latency_; }
   [[nodiscard]] pull_inboxes& pulls() noexcept { return pulls_; }
 
  private:
@@ -83,26 +96,26 @@ class account_bridge {
   /// What one step of a passage needs while the following steps run.
   struct level {
     explicit level(flow_state& shared) noexcept : builder(shared) {}
-    run_builder builder;
+    message_builder builder;
     const service_target* service = nullptr;  ///< null: a response took this step
   };
 
-  /// Publishes in the message's account and beyond. returns: the messages that were taken.
-  message_set spread(publication&, match_result& targets, passage&);
+  /// Publishes in the message's account and beyond. returns: whether it was taken.
+  bool spread(publication&, match_result& targets, passage&);
   /// `reports`: the requester gets a 503 if the exporter has no responder. returns: as spread();
-  /// nothing if the requests were dropped before they reached the exporter.
-  std::optional<message_set> forward(const publication&, const service_target&, bool reports,
-                                     passage&);
+  /// nothing if the request was dropped before it reached the exporter.
+  std::optional<bool> forward(const publication&, const service_target&, bool reports, passage&);
   /// returns: the subject after the import and the exporter's mappings; empty to drop the request.
-  [[nodiscard]] std::string_view exported_subject(const publication&, const service_target&,
-                                                  bool maps);
+  [[nodiscard]] std::string_view exported_subject(const publication&, const service_target&);
   /// returns: the link that a request counts as coming from in the exporter's account.
   [[nodiscard]] const link_source* source_in(account_id exporter, const passage&);
   /// Sets info_ to the value of `Nats-Request-Info`.
   void describe(const publication&, const service_target&, const passage&);
-  /// Adds one request to the builder. returns: false if it has to be dropped.
-  [[nodiscard]] bool add_request(run_builder&, const publication&, std::size_t index,
-                                 const service_target&, bool is_pull, const passage&);
+  /// returns: the request as the exporter gets it; nothing if it has to be dropped.
+  [[nodiscard]] std::optional<publication> make_request(message_builder&, const publication&,
+                                                        std::string_view subject,
+                                                        const service_target&, const passage&);
+  void on_reply_of_server(publication&, instant now);
   /// Opens a mapping from `responder` back to `reply`, without starting its threshold.
   [[nodiscard]] reply_mapping* open_mapping(const publication&, std::string_view reply,
                                             account_state& responder, const passage&);
@@ -117,20 +130,35 @@ class account_bridge {
                                                  const service_target&, const passage&);
 
   // account_bridge_responses.cc
-  message_set take_responses(const publication&, passage&);
-  [[nodiscard]] bool take_response(const publication&, std::size_t index, passage&);
+  bool take_responses(const publication&, passage&);
+  [[nodiscard]] bool take_response(const publication&, passage&);
   /// Publishes a response to `reply` in the requester's account. returns: whether it was taken.
-  [[nodiscard]] bool return_response(const publication&, std::size_t index,
-                                     account_state& requester, std::string_view reply, passage&);
+  [[nodiscard]] bool return_response(const publication&, account_state& requester,
+                                     std::string_view reply, passage&);
   void take_latency_reports(const publication&, instant now);
   /// Ends a tracked mapping if both the response and the responder's measurement have come.
   void complete(reply_mapping&, instant now);
 
-  broker_state& state_;
-  latency_tracker latency_;
+  flow_state& flow_;
+  subscriptions& interest_;
+  const link_interest& linked_;
+  batch_output& output_;
+  fanout& fanouts_;
+  subject_mapper& mapper_;
+  const server_names& names_;
+  latency_tracker& latency_;
   reply_mappings replies_;
-  pull_inboxes pulls_{state_, replies_};
+  pull_inboxes pulls_{flow_, interest_, replies_};
   std::array<std::unique_ptr<level>, import_depth_max> levels_;
+  /// The requests of one batch through one import share the description of their requester, and
+  /// mostly their subject.
+  struct last_request {
+    std::uint64_t batch = 0;
+    const service_target* service = nullptr;  ///< null: the next request shares nothing
+    std::string subject;                      ///< that `subject_` was made from; empty: none
+    std::string headers;  ///< of a request without headers of its own; empty: not made yet
+  };
+  last_request last_;
   link_source lone_source_;  ///< see source_in()
   // For reuse; each is valid only until the next copy is published.
   std::string subject_;

@@ -1,33 +1,35 @@
 // Responses on their way back through reply mappings.
 #include "dataplane/broker/bridge/account_bridge.hh"
-#include "dataplane/broker/broker_state.hh"
+#include "dataplane/broker/flow/flow_state.hh"
+#include "dataplane/broker/trace/message_trace.hh"
 
 #include <string>
 #include <utility>
 
 namespace wirebird::broker {
 
-bool account_bridge::take_responses(const publication& responses, waiter waits, instant now) {
+[[gnu::noinline]] bool account_bridge::take_responses(const publication& responses, waiter waits,
+                                                      instant now) {
   passage way{*responses.from.account, nullptr, waits, now};
-  return take_responses(responses, way) != 0;
+  return take_responses(responses, way);
 }
 
-message_set account_bridge::take_responses(const publication& responses, passage& way) {
-  if (responses.from.account == &state_.tenants.system() &&
-      responses.run.subject() == latency_.report_subject()) {
+bool account_bridge::take_responses(const publication& responses, passage& way) {
+  if (responses.from.account == &flow_.tenants.system() &&
+      responses.item.subject == latency_.report_subject()) {
     take_latency_reports(responses, way.now);
-    return first_messages(responses.run.size());
+    return true;
   }
-  message_set taken = 0;
-  for (std::size_t i = 0; i < responses.run.size(); ++i) {
+  bool is_taken = false;
+  for (std::uint32_t i = 0; i < responses.item.count; ++i) {
     if (way.depth == 0) way.forwards = 0;  // the bound is for each message
-    if (take_response(responses, i, way)) taken |= message_set{1} << i;
+    if (take_response(responses.only(i), way)) is_taken = true;
   }
-  return taken;
+  return is_taken;
 }
 
-bool account_bridge::take_response(const publication& responses, std::size_t index, passage& way) {
-  const std::string_view subject = responses.run.subject();
+bool account_bridge::take_response(const publication& responses, passage& way) {
+  const std::string_view subject = responses.item.subject;
   reply_mapping* mapping = replies_.find(subject);
   if (mapping == nullptr || mapping->responder != responses.from.account) return false;
   if (latency_sample* const sample = mapping->sample.get()) {
@@ -38,12 +40,12 @@ bool account_bridge::take_response(const publication& responses, std::size_t ind
   }
   // The response may open a mapping of its own, which may displace this one.
   const std::string reply(mapping->reply);
-  const bool is_taken = return_response(responses, index, *mapping->requester, reply, way);
+  const bool is_taken = return_response(responses, *mapping->requester, reply, way);
   mapping = replies_.find(subject);
   if (mapping == nullptr) return is_taken;
   if (mapping->sample != nullptr && is_taken) {
     complete(*mapping, way.now);
-  } else if (mapping->is_streamed && is_taken && responses.run[index].total_size > 0) {
+  } else if (mapping->is_streamed && is_taken && responses.item.total_size > 0) {
     replies_.renew(*mapping, way.now);
   } else {
     if (mapping->sample != nullptr)
@@ -53,18 +55,17 @@ bool account_bridge::take_response(const publication& responses, std::size_t ind
   return is_taken;
 }
 
-bool account_bridge::return_response(const publication& responses, std::size_t index,
-                                     account_state& requester, std::string_view reply,
-                                     passage& way) {
+bool account_bridge::return_response(const publication& responses, account_state& requester,
+                                     std::string_view reply, passage& way) {
   // The trace of a response stays in the responder's account.
   std::optional<std::string_view> headers;
   if (responses.from.trace != nullptr) {
     if (responses.from.trace->is_trace_only()) return true;
-    headers = new_headers_ = headers_without_trace(headers_of(responses, index, old_headers_));
+    headers = new_headers_ = headers_without_trace(headers_of(responses, old_headers_));
   }
   level* const step = next_level(way, nullptr);
   if (step == nullptr) return false;
-  reply_.assign(responses.run.reply(index));
+  reply_.assign(responses.item.reply);
   // Acknowledgements of JetStream keep their subject; the importer needs an import for them.
   if (!reply_.empty() && !reply_.starts_with("$JS.ACK.")) {
     reply_mapping* const back = open_mapping(responses, reply_, requester, way);
@@ -74,30 +75,32 @@ bool account_bridge::return_response(const publication& responses, std::size_t i
       replies_.append_subject(reply_, *back);
     }
   }
-  step->builder.begin(reply);
-  if (!step->builder.add(responses, index, reply_, headers)) {
-    state_.counts.import_messages_lost.add();
+  std::optional<publication> made = headers
+                                        ? step->builder.rebuild(responses, reply, reply_, *headers)
+                                        : step->builder.rename(responses, reply, reply_);
+  if (!made) {
+    flow_.counts.import_messages_lost.add();
     return true;  // the requester is still there
   }
-  publication response = step->builder.finish(responses);
+  publication& response = *made;
   response.from.account = &requester;
   response.from.link = nullptr;  // only this server has the mapping, so it may go anywhere
   response.from.trace = nullptr;
   response.from.is_imported = true;
   response.from.has_responder = true;
-  const match_ref targets = state_.interest.match(reply, requester.id);
+  const match_ref targets = response.match(interest_);
   const bool was_response = std::exchange(way.is_response, true);
   ++way.depth;
-  const message_set taken = spread(response, *targets, way);
+  const bool is_taken = spread(response, *targets, way);
   --way.depth;
   way.is_response = was_response;
-  return taken != 0;
+  return is_taken;
 }
 
 void account_bridge::take_latency_reports(const publication& reports, instant now) {
-  for (std::size_t i = 0; i < reports.run.size(); ++i) {
+  for (std::uint32_t i = 0; i < reports.item.count; ++i) {
     std::string reply;
-    auto half = latency_tracker::read_report(payload_of(reports, i, old_headers_), reply);
+    auto half = latency_tracker::read_report(payload_of(reports.only(i), old_headers_), reply);
     reply_mapping* const mapping = half ? replies_.find(protocol::bare_reply(reply)) : nullptr;
     if (mapping == nullptr || mapping->sample == nullptr) continue;
     mapping->sample->responder = std::move(half);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/accounts/account.hh"
+#include "dataplane/base/random.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/publish/publication.hh"
 #include "dataplane/broker/summaries.hh"
@@ -16,7 +17,10 @@
 
 namespace wirebird::broker {
 
-struct broker_state;
+class own_messages;
+class subscriptions;
+struct server_names;
+struct flow_state;
 
 enum class latency_status : std::uint16_t {
   ok = 200,
@@ -53,7 +57,8 @@ struct latency_sample {
 class latency_tracker {
  public:
   /// `worker_name`: eight characters that no other worker in the cluster has.
-  latency_tracker(broker_state&, std::string_view worker_name);
+  latency_tracker(flow_state& flow, subscriptions& interest, own_messages& own,
+                  const server_names& names, random& choices, std::string_view worker_name);
 
   // The requester's side.
   /// Announces the interest in report_subject(), once. On a route it is early enough in front of
@@ -92,7 +97,11 @@ class latency_tracker {
 
   [[nodiscard]] std::string time_of(instant) const;
 
-  broker_state& state_;
+  flow_state& flow_;
+  subscriptions& interest_;
+  own_messages& own_;
+  const server_names& names_;
+  random& choices_;
   std::string reply_suffix_;
   std::string report_subject_;
   bool has_interest_ = false;  ///< in report_subject_

@@ -1,22 +1,30 @@
 #include "dataplane/broker/bridge/own_messages.hh"
 
-#include "dataplane/broker/broker_state.hh"
+#include "dataplane/broker/bridge/account_bridge.hh"
+#include "dataplane/broker/flow/flow_state.hh"
 
 namespace wirebird::broker {
 
-own_messages::own_messages(broker_state& shared) noexcept : state_(shared), builder_(shared) {}
+own_messages::own_messages(flow_state& flow, subscriptions& interest, batch_output& output,
+                           fanout& fanouts, account_bridge& bridge) noexcept
+    : flow_(flow),
+      interest_(interest),
+      output_(output),
+      fanouts_(fanouts),
+      bridge_(bridge),
+      builder_(flow) {}
 
 void own_messages::publish(account_state& account, std::string_view subject,
                            std::string_view payload, instant now) {
-  builder_.begin(subject);
-  if (!builder_.add(payload)) return state_.counts.import_messages_lost.add();
-  publication message = builder_.finish({});
-  message.from.account = &account;
-  message.received = now;
-  const match_ref targets = state_.interest.match(subject, account.id);
+  std::optional<publication> message = builder_.make(subject, payload);
+  if (!message) return flow_.counts.import_messages_lost.add();
+  message->from.account = &account;
+  message->received = now;
+  const match_ref targets = message->match(interest_);
   if (targets->has_responses())
-    static_cast<void>(state_.bridge.take_responses(message, waiter::none, now));
-  state_.fanouts.publish_copy(message, *targets, waiter::none, now);
+    static_cast<void>(bridge_.take_responses(*message, waiter::none, now));
+  fanouts_.publish(*message, *targets, {.waits = waiter::none}, now);
+  output_.end();
 }
 
 void own_messages::publish_posted(instant now) {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/publish/run_builder.hh"
+#include "dataplane/broker/publish/message_builder.hh"
 
 #include <string>
 #include <string_view>
@@ -10,13 +10,17 @@
 
 namespace wirebird::broker {
 
-struct broker_state;
+class account_bridge;
+class batch_output;
+class fanout;
+struct flow_state;
 
 /// Messages that the server itself publishes in an account. Streams export them like any other
 /// message; mappings and service imports do not apply. One worker.
 class own_messages {
  public:
-  explicit own_messages(broker_state&) noexcept;
+  own_messages(flow_state& flow, subscriptions& interest, batch_output& output, fanout& fanouts,
+               account_bridge& bridge) noexcept;
 
   /// requires: a subject without white space, and that no fan-out is running.
   void publish(account_state&, std::string_view subject, std::string_view payload, instant now);
@@ -34,8 +38,12 @@ class own_messages {
     std::string payload;
   };
 
-  broker_state& state_;
-  run_builder builder_;
+  flow_state& flow_;
+  subscriptions& interest_;
+  batch_output& output_;
+  fanout& fanouts_;
+  account_bridge& bridge_;
+  message_builder builder_;
   std::vector<posted> posted_;
 };
 

@@ -1,7 +1,9 @@
 #include "dataplane/broker/bridge/pull_inboxes.hh"
 
-#include "dataplane/broker/broker_state.hh"
+#include "dataplane/broker/bridge/reply_mappings.hh"
+#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/flow/subscriber.hh"
+#include "dataplane/broker/subjects/link_peer.hh"
 
 #include <algorithm>
 
@@ -14,7 +16,7 @@ std::string pull_inboxes::subscription_for(std::uint64_t connection, account_id 
     const std::string_view subject = plain_subject(one.subject->text());
     if (subject.size() > longest.size()) longest = subject;
   };
-  const match_ref found = state_.interest.match(reply, account);
+  const match_ref found = interest_.match(reply, account);
   for (const subscription* const one : found->plain())
     if (!one->retired && !one->is_shadow && one->owner->id() == connection) consider(*one);
   for (const subscription* const one : found->links())
@@ -26,7 +28,7 @@ std::string pull_inboxes::subscription_for(std::uint64_t connection, account_id 
 std::uint32_t pull_inboxes::announce(std::uint64_t connection, account_id requester,
                                      std::string_view reply, account_id exporter) {
   // Between clusters a request can overtake new interest, and JetStream would discard the pull.
-  if (state_.rules.gateway.is_on() || state_.heap.is_full()) return 0;
+  if (flow_.rules.gateway.is_on() || flow_.heap.is_full()) return 0;
   while (const reply_mapping* const earlier = replies_.find(reply)) {
     reply = earlier->reply;
     requester = earlier->requester->id;
@@ -47,9 +49,9 @@ void pull_inboxes::set_interest(const inbox& one, account_id exporter, bool is_w
   replies_.append_prefix(subject, one.number);
   subject += '>';
   if (is_wanted)
-    state_.interest.add_own_interest(subject, exporter);
+    interest_.add_own_interest(subject, exporter);
   else
-    state_.interest.remove_own_interest(subject, exporter);
+    interest_.remove_own_interest(subject, exporter);
 }
 
 pull_inboxes::inbox_map::iterator pull_inboxes::withdraw(inbox_map::iterator at) {

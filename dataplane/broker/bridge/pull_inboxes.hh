@@ -12,7 +12,8 @@
 namespace wirebird::broker {
 
 class reply_mappings;
-struct broker_state;
+class subscriptions;
+struct flow_state;
 
 /// The subscriptions on which clients and leaf nodes wait for messages that they pull through a
 /// service import. One worker.
@@ -22,8 +23,8 @@ struct broker_state;
 /// own, which is wanted in the exporter's account exactly as long as the subscription exists.
 class pull_inboxes {
  public:
-  pull_inboxes(broker_state& shared, const reply_mappings& replies) noexcept
-      : state_(shared), replies_(replies) {}
+  pull_inboxes(flow_state& flow, subscriptions& interest, const reply_mappings& replies) noexcept
+      : flow_(flow), interest_(interest), replies_(replies) {}
 
   /// `subject`: as the exporter gets it.
   [[nodiscard]] static bool is_pull(std::string_view subject) noexcept {
@@ -51,7 +52,8 @@ class pull_inboxes {
   void set_interest(const inbox&, account_id exporter, bool is_wanted);
   inbox_map::iterator withdraw(inbox_map::iterator);
 
-  broker_state& state_;
+  flow_state& flow_;
+  subscriptions& interest_;
   const reply_mappings& replies_;
   inbox_map inboxes_;
   std::uint32_t last_number_ = 0;

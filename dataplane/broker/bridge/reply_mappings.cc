@@ -1,7 +1,8 @@
 #include "dataplane/broker/bridge/reply_mappings.hh"
 
-#include "dataplane/broker/broker_state.hh"
+#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/limits.hh"
+#include "protocol/put_text.hh"
 
 #include <array>
 #include <span>
@@ -11,7 +12,7 @@ namespace wirebird::broker {
 
 namespace {
 
-constexpr std::string_view letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+constexpr std::string_view id_alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 constexpr unsigned bits_per_letter = 5;
 constexpr std::size_t id_letters = 11;
 constexpr std::size_t inbox_letters = 7;
@@ -24,8 +25,9 @@ std::size_t heap_bytes_of(std::size_t name_bytes) noexcept {
 }
 
 void spell_bits(std::uint64_t bits, std::span<char> token) noexcept {
+#pragma GCC unroll 11
   for (char& letter : token) {
-    letter = letters[bits % letters.size()];
+    letter = id_alphabet[bits % id_alphabet.size()];
     bits >>= bits_per_letter;
   }
 }
@@ -42,9 +44,10 @@ void reply_mapping::on_timer(instant now) {
   owner.expire(*this, now);
 }
 
-reply_mappings::reply_mappings(broker_state& shared, latency_tracker& latency,
+reply_mappings::reply_mappings(flow_state& flow, subscriptions& interest, latency_tracker& latency,
                                const siphash_key& secret, std::string_view worker_name)
-    : state_(shared),
+    : flow_(flow),
+      interest_(interest),
       latency_(latency),
       secret_(secret),
       prefix_(std::string("_R_.").append(worker_name)) {}
@@ -65,13 +68,13 @@ reply_mapping* reply_mappings::open(account_state& payer, std::string_view subje
   debts& owed = debts_of(payer);
   const std::size_t bytes = heap_bytes_of(reply.size() + subject.size());
   const auto has_room = [&] {
-    return payer.open_responses < reply_mappings_max && state_.heap.may_take(owed.bytes, bytes);
+    return payer.open_responses < reply_mappings_max && flow_.heap.may_take(owed.bytes, bytes);
   };
   // Others may have filled the heap, so a new mapping displaces no more than twice its size.
   std::size_t freed = 0;
   while (!has_room() && freed < 2 * bytes && owed.oldest() != nullptr) {
     freed += heap_bytes_of(owed.oldest()->names.size());
-    state_.counts.reply_mappings_evicted.add();
+    flow_.counts.reply_mappings_evicted.add();
     close(*owed.oldest());
   }
   if (freed < bytes && !has_room()) return nullptr;
@@ -83,9 +86,12 @@ reply_mapping* reply_mappings::open(account_state& payer, std::string_view subje
       (64 - id_letters * bits_per_letter);
   made->number = opened_;
   made->payer = &payer;
-  made->names.reserve(reply.size() + subject.size());
-  made->names.append(reply).append(subject);
-  made->reply = std::string_view(made->names).substr(0, reply.size());
+  const std::size_t names_bytes = reply.size() + subject.size();
+  if (names_bytes > made->short_names.size())
+    made->long_names = std::make_unique_for_overwrite<char[]>(names_bytes);
+  char* const names = made->long_names ? made->long_names.get() : made->short_names.data();
+  made->names = {names, protocol::put(protocol::put(names, reply), subject)};
+  made->reply = {names, reply.size()};
   by_id_.insert(made->id, *made);
   owed.mappings.push_back(*made);
   owed.bytes += bytes;
@@ -94,7 +100,7 @@ reply_mapping* reply_mappings::open(account_state& payer, std::string_view subje
 }
 
 void reply_mappings::renew(reply_mapping& mapping, instant now) noexcept {
-  state_.timers.arm(mapping, mapping.threshold < never - now ? now + mapping.threshold : never);
+  flow_.timers.arm(mapping, mapping.threshold < never - now ? now + mapping.threshold : never);
 }
 
 void reply_mappings::append_prefix(std::string& out, std::uint32_t inbox) const {
@@ -103,7 +109,8 @@ void reply_mappings::append_prefix(std::string& out, std::uint32_t inbox) const 
   out.push_back('.');
 }
 
-void reply_mappings::append_subject(std::string& out, const reply_mapping& mapping) const {
+[[gnu::flatten]] void reply_mappings::append_subject(std::string& out,
+                                                     const reply_mapping& mapping) const {
   std::array<char, id_letters> token{};
   spell_bits(mapping.id, token);
   append_prefix(out, mapping.inbox);
@@ -146,7 +153,7 @@ reply_mapping* reply_mappings::debts::oldest() noexcept {
 void reply_mappings::on_unsubscribed(const account_state& account) {
   debts& owed = debts_of(account);
   owed.needs_sweep = true;
-  if (!owed.is_armed()) state_.timers.arm(owed, instant{});
+  if (!owed.is_armed()) flow_.timers.arm(owed, instant{});
 }
 
 /// A sweep looks at the mappings that were open when it began, but only after a pause: a client may
@@ -155,7 +162,7 @@ void reply_mappings::sweep(debts& owed, instant now) {
   if (owed.sweep_to != 0) {
     for (std::size_t left = reply_mappings_per_sweep_step;
          !owed.mappings.empty() && owed.mappings.front().number <= owed.sweep_to; --left) {
-      if (left == 0) return state_.timers.arm(owed, now + timer_wheel::tick);
+      if (left == 0) return flow_.timers.arm(owed, now + timer_wheel::tick);
       reply_mapping& next = owed.mappings.pop_front();
       if (!is_abandoned(next)) {
         owed.swept.push_back(next);
@@ -169,19 +176,19 @@ void reply_mappings::sweep(debts& owed, instant now) {
     owed.mappings.splice_back(owed.swept);
   }
   owed.sweep_to = std::exchange(owed.needs_sweep, false) ? opened_ : 0;
-  if (owed.sweep_to != 0) state_.timers.arm(owed, now + reply_sweep_pause);
+  if (owed.sweep_to != 0) flow_.timers.arm(owed, now + reply_sweep_pause);
 }
 
 bool reply_mappings::is_abandoned(const reply_mapping& mapping) {
   if (mapping.sample != nullptr && mapping.sample->is_answered()) return false;
   // In a chain of imports the earlier mapping is the older one, so the sweep has seen it already.
   if (mapping.reply.starts_with(prefix_)) return find(mapping.reply) == nullptr;
-  return state_.interest.match(mapping.reply, mapping.requester->id)->fan_out() == 0;
+  return interest_.match(mapping.reply, mapping.requester->id)->fan_out() == 0;
 }
 
 void reply_mappings::expire(reply_mapping& mapping, instant now) {
   if (mapping.sample == nullptr || !mapping.sample->is_answered()) {
-    state_.counts.reply_mappings_expired.add();
+    flow_.counts.reply_mappings_expired.add();
     if (mapping.sample != nullptr)
       latency_.report(*mapping.sample, latency_status::service_timeout, now);
   }

@@ -8,6 +8,7 @@
 #include "dataplane/broker/subjects/hash_index.hh"
 #include "dataplane/broker/tenants/account_state.hh"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -18,7 +19,8 @@
 namespace wirebird::broker {
 
 class reply_mappings;
-struct broker_state;
+class subscriptions;
+struct flow_state;
 struct reply_mapping_tag;
 
 /// Where the responses to one forwarded request go. It refers to no configuration, so it survives
@@ -33,12 +35,15 @@ struct reply_mapping final : timer, list_hook<reply_mapping_tag> {
   account_state* responder = nullptr;  ///< the only account that may use it
   account_state* requester = nullptr;  ///< the account of `reply`
   account_state* payer = nullptr;      ///< where the first request began; it counts there
-  std::string names;       ///< the reply of the request, then its subject, which a 503 names
+  std::string_view names;  ///< the reply of the request, then its subject, which a 503 names
   std::string_view reply;  ///< the front of `names`
   duration threshold = accounts::default_response_threshold;
   std::uint32_t inbox = 0;  ///< see pull_inboxes.hh; 0: it has the ordinary prefix
   bool is_streamed = false;
   std::unique_ptr<latency_sample> sample;  ///< null: the request is not tracked
+  /// `names` lies in one of these, so that a usual mapping takes a single allocation.
+  std::array<char, 64> short_names;
+  std::unique_ptr<char[]> long_names;
 };
 
 /// The open reply mappings of one worker. The reply subject of a forwarded request is
@@ -49,8 +54,8 @@ struct reply_mapping final : timer, list_hook<reply_mapping_tag> {
 class reply_mappings {
  public:
   /// `worker_name`: a token that no other worker in the cluster has.
-  reply_mappings(broker_state&, latency_tracker&, const siphash_key& secret,
-                 std::string_view worker_name);
+  reply_mappings(flow_state& flow, subscriptions& interest, latency_tracker&,
+                 const siphash_key& secret, std::string_view worker_name);
   ~reply_mappings();
   reply_mappings(const reply_mappings&) = delete;
   reply_mappings& operator=(const reply_mappings&) = delete;
@@ -101,7 +106,8 @@ class reply_mappings {
   void sweep(debts&, instant now);
   [[nodiscard]] bool is_abandoned(const reply_mapping&);
 
-  broker_state& state_;
+  flow_state& flow_;
+  subscriptions& interest_;
   latency_tracker& latency_;
   siphash_key secret_;
   std::string prefix_;  ///< `_R_.<worker>`

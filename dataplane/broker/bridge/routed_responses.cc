@@ -1,6 +1,6 @@
 #include "dataplane/broker/bridge/routed_responses.hh"
 
-#include "dataplane/broker/broker_state.hh"
+#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
 
@@ -8,41 +8,39 @@
 
 namespace wirebird::broker {
 
-bool publish_with_prefix(broker_state& state, publication& message, instant now) {
+[[gnu::noinline]] bool routed_responses::publish_with_prefix(publication& message, instant now) {
   const std::string_view subject =
-      state.routed.find(message.from.here->id(), message.run.subject(), now);
+      flow_.routed.find(message.from.here->id(), message.item.subject, now);
   if (subject.empty()) return false;
-  const match_ref targets = state.interest.match(subject, message.from.account->id);
-  state.rerouted.begin(subject);
-  if (targets->fan_out() == 0 || !state.rerouted.add(message, 0, message.run.reply(0)))
-    return false;
-  message.run.keep(1);
-  publication response = state.rerouted.finish(message);
-  state.fanouts.publish_copy(response, *targets, waiter::connection, now);
+  std::optional<publication> response = builder_.rename(message, subject, message.item.reply);
+  if (!response) return false;
+  const match_ref targets = response->match(interest_);
+  if (targets->fan_out() == 0) return false;
+  message.item.count = response->item.count = 1;
+  fanouts_.publish(*response, *targets, {}, now);
   return true;
 }
 
-void publish_routed_response(broker_state& state, publication& message, instant now) {
-  const std::string_view subject = message.run.subject();
-  const std::string& own = state.rules.gateway.reply_prefix;
+[[gnu::noinline]] void routed_responses::publish_from_link(publication& message, instant now) {
+  message.item.count = 1;
+  const std::string_view subject = message.item.subject;
+  const std::string& own = flow_.rules.gateway.reply_prefix;
   const link_class from = message.from.link->of();
   const bool is_own_cluster =
       !own.empty() && protocol::cluster_hash_of(subject) == protocol::cluster_hash_of(own);
   // Without a route to the requester's server, the interest in the bare subject may still lead on.
-  const bool goes_on =
-      is_own_cluster ? from == link_class::gateway &&
-                           state.interest.table().find_entry(route_target_of(subject)) != nullptr
-                     : is_account_edge(from);
-  if (goes_on) return state.fanouts.publish_from_link(message, std::string_view(), now);
-  if (!is_own_cluster) return;
-  state.rerouted.begin(protocol::bare_reply(subject));
-  if (!state.rerouted.add(message, 0, message.run.reply(0)))
-    return state.counts.deliveries_no_memory.add();
-  publication response = state.rerouted.finish(message);
+  const bool goes_on = is_own_cluster
+                           ? from == link_class::gateway &&
+                                 interest_.table().find_entry(route_target_of(subject)) != nullptr
+                           : is_account_edge(from);
+  if (goes_on) fanouts_.publish(message, *message.match(interest_), {.queues = ""}, now);
+  if (goes_on || !is_own_cluster) return;
+  std::optional<publication> response =
+      builder_.rename(message, protocol::bare_reply(subject), message.item.reply);
+  if (!response) return flow_.counts.deliveries_no_memory.add();
   // No subscriber has got it yet, not even in the responder's cluster.
-  if (!is_account_edge(from)) response.from.link = nullptr;
-  if (response.run.has_reply()) state.bridge.on_remote_requests(response, now);
-  state.fanouts.publish_from_link(response, std::nullopt, now);
+  if (!is_account_edge(from)) response->from.link = nullptr;
+  bridge_.publish_from_link(*response, response->match(interest_), std::nullopt, now);
 }
 
 }  // namespace wirebird::broker

@@ -1,21 +1,36 @@
 #pragma once
 
-#include "dataplane/base/time.hh"
-#include "dataplane/broker/publish/publication.hh"
+#include "dataplane/broker/bridge/account_bridge.hh"
+#include "dataplane/broker/publish/fanout.hh"
+#include "dataplane/broker/publish/message_builder.hh"
 
 namespace wirebird::broker {
 
-struct broker_state;
+/// Carries the response to a request from another cluster to the requester's server, by the prefix
+/// `_GR_` of the reply subject. The publisher waits if fanout::holds() says so. One worker.
+class routed_responses {
+ public:
+  routed_responses(flow_state& flow, subscriptions& interest, fanout& fanouts,
+                   account_bridge& bridge) noexcept
+      : flow_(flow), interest_(interest), fanouts_(fanouts), bridge_(bridge), builder_(flow) {}
 
-/// If the publisher has got a request whose reply subject lost the prefix `_GR_` (routed_replies),
-/// and the run is its response, publishes the first message with that prefix and cuts the run
-/// behind it. The publisher waits if fanout::holds() says so.
-/// returns: false if the run is published as usual, also when no link leads to the requester.
-[[nodiscard]] bool publish_with_prefix(broker_state&, publication&, instant now);
+  /// If the publisher has got a request whose reply subject lost the prefix (routed_replies), and
+  /// the item is its response, reduces the item to its first message and publishes that with the
+  /// prefix. returns: false if the item is published as usual, also when no link leads to the
+  /// requester.
+  [[nodiscard]] bool publish_with_prefix(publication&, instant now);
 
-/// Publishes a single message that a link has sent on a subject with the prefix `_GR_`: it goes on
-/// towards the requester's server, or has arrived and is published like a client's without the
-/// prefix.
-void publish_routed_response(broker_state&, publication&, instant now);
+  /// Publishes the first message of an item that a link has sent on a subject with the prefix: it
+  /// goes on towards the requester's server, or has arrived and is published like a client's
+  /// without the prefix.
+  void publish_from_link(publication&, instant now);
+
+ private:
+  flow_state& flow_;
+  subscriptions& interest_;
+  fanout& fanouts_;
+  account_bridge& bridge_;
+  message_builder builder_;
+};
 
 }  // namespace wirebird::broker

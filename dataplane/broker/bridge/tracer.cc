@@ -1,7 +1,9 @@
 #include "dataplane/broker/bridge/tracer.hh"
 
-#include "dataplane/broker/broker_state.hh"
+#include "dataplane/broker/bridge/own_messages.hh"
+#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/limits.hh"
+#include "dataplane/broker/publish/special_headers.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/headers.hh"
 #include "protocol/json_writer.hh"
@@ -15,10 +17,6 @@
 namespace wirebird::broker {
 
 namespace {
-
-bool traces_by_trace_parent(const account_state& account) noexcept {
-  return account.defined != nullptr && !account.defined->trace.destination.empty();
-}
 
 bool is_trace_destination(std::string_view subject) noexcept {
   return subject.size() <= control_line_bytes_max && protocol::is_valid_pattern(subject) &&
@@ -41,25 +39,12 @@ std::string describe_traced_message(std::string_view block, std::size_t size) {
 
 }  // namespace
 
-tracer::tracer(broker_state& shared, const protocol::server_info& identity)
-    : state_(shared), builder_(shared), identity_(&identity) {}
+tracer::tracer(flow_state& flow, own_messages& own, random& choices,
+               const protocol::server_info& identity)
+    : flow_(flow), own_(own), choices_(choices), builder_(flow), identity_(&identity) {}
 
 tracer::~tracer() {
   for (const auto& each : traces_) static_cast<void>(each->finish());
-}
-
-void tracer::end_before_trace(protocol::publish_run& run, const account_state& account) noexcept {
-  const bool by_trace_parent = traces_by_trace_parent(account);
-  std::size_t count = 0;
-  for (const protocol::publish_run::message& each : run.messages()) {
-    const std::string_view block(run.text() + each.payload(), each.header_size);
-    if (protocol::read_trace_request(block, by_trace_parent)) break;
-    ++count;
-  }
-  if (count == 0)
-    run = {};
-  else
-    run.keep(count);
 }
 
 std::optional<protocol::trace_request> tracer::read_request(const publication& message,
@@ -67,7 +52,7 @@ std::optional<protocol::trace_request> tracer::read_request(const publication& m
   const account_state& account = *message.from.account;
   const bool by_trace_parent = traces_by_trace_parent(account);
   std::string pieces;
-  const std::string_view block = headers_of(message, 0, pieces);
+  const std::string_view block = headers_of(message, pieces);
   if (!protocol::read_trace_request(block, by_trace_parent)) return std::nullopt;
   headers_ = block;
   auto request = protocol::read_trace_request(headers_, by_trace_parent);
@@ -76,10 +61,10 @@ std::optional<protocol::trace_request> tracer::read_request(const publication& m
   if (request->destination.empty() && !request->names_account) {
     // Only the first server samples.
     const accounts::message_trace& rule = account.defined->trace;
-    if (!is_from_client || state_.choices.chance(rule.sampling, 100))
+    if (!is_from_client || choices_.chance(rule.sampling, 100))
       request->destination = rule.destination;
   } else if (request->names_account || !is_trace_destination(request->destination)) {
-    state_.counts.traces_skipped.add();
+    flow_.counts.traces_skipped.add();
     request->destination = {};
   }
   return request;
@@ -88,11 +73,11 @@ std::optional<protocol::trace_request> tracer::read_request(const publication& m
 bool tracer::begin(publication& message, const protocol::trace_request& request,
                    const client_identity& from, instant now) {
   const bool is_wanted = !request.destination.empty();
-  if (!is_wanted || state_.heap.is_full()) {
-    if (is_wanted) state_.counts.traces_skipped.add();
+  if (!is_wanted || flow_.heap.is_full()) {
+    if (is_wanted) flow_.counts.traces_skipped.add();
     return !request.is_trace_only && set_destination(message, protocol::trace_disabled);
   }
-  const std::size_t size = message.run.total_size();
+  const std::size_t size = message.item.content_bytes();
   if (request.is_ambiguous && !set_destination(message, request.destination)) return false;
   auto record = std::make_unique<trace_record>();
   record->account = message.from.account->id;
@@ -102,19 +87,18 @@ bool tracer::begin(publication& message, const protocol::trace_request& request,
   record->request = describe_traced_message(headers_, size);
   join(message, *record.release(), now);
   arriving_ = message.from.trace;
-  arriving_->add_ingress(from, message.from.account->name, message.run.subject());
+  arriving_->add_ingress(from, message.from.account->name, message.item.subject);
   return true;
 }
 
 bool tracer::set_destination(publication& message, std::string_view destination) {
-  builder_.begin(message.run.subject());
-  if (!builder_.add(
-          message, 0, message.run.reply(0),
-          protocol::with_header(headers_, protocol::trace_destination_header, destination))) {
-    state_.counts.deliveries_no_memory.add();
+  std::optional<publication> copy = builder_.with_headers(
+      message, protocol::with_header(headers_, protocol::trace_destination_header, destination));
+  if (!copy) {
+    flow_.counts.deliveries_no_memory.add();
     return false;
   }
-  message = builder_.finish(message);
+  message = std::move(*copy);
   return true;
 }
 
@@ -128,7 +112,7 @@ void tracer::join(publication& message, trace_record& record, instant now) {
   message.from.needs_checks = true;
 }
 
-void tracer::settle(instant now) {
+[[gnu::noinline]] void tracer::settle(instant now) {
   arriving_ = nullptr;
   if (headers_.capacity() > traced_header_bytes_max) std::string().swap(headers_);
   for (std::unique_ptr<message_trace>& each : traces_) {
@@ -140,7 +124,7 @@ void tracer::settle(instant now) {
 }
 
 std::string tracer::time_of(instant when) const {
-  return rfc3339_time(when.time_since_epoch() + state_.rules.wall_clock_offset);
+  return rfc3339_time(when.time_since_epoch() + flow_.rules.wall_clock_offset);
 }
 
 void tracer::publish_event(const trace_record& record, instant now) {
@@ -149,9 +133,8 @@ void tracer::publish_event(const trace_record& record, instant now) {
   event.add_json("request", record.request);
   event.add_unless_zero("hops", record.hops.load());
   event.add_json("events", "[" + record.first_entries + "]");
-  state_.counts.trace_events.add();
-  state_.own.publish(state_.tenants[record.account], record.destination, std::move(event).finish(),
-                     now);
+  flow_.counts.trace_events.add();
+  own_.publish(flow_.tenants[record.account], record.destination, std::move(event).finish(), now);
 }
 
 }  // namespace wirebird::broker

@@ -1,7 +1,8 @@
 #pragma once
 
+#include "dataplane/base/random.hh"
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/publish/run_builder.hh"
+#include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/server_info.hh"
 #include "protocol/trace_headers.hh"
@@ -16,27 +17,24 @@
 
 namespace wirebird::broker {
 
-struct broker_state;
+class own_messages;
+struct flow_state;
 
 /// Begins the traces of messages, and publishes their events. One worker.
 ///
 /// A traced message takes the same way as any other, alone and with `publisher_ref::trace` set.
-/// Runs end in front of it, and only messages that were gathered singly can begin a trace. A
+/// Batches end in front of it, and only messages that were gathered singly can begin a trace. A
 /// message that names a destination is either traced or gets `trace disabled` there, so another
 /// server never publishes to a destination that this one has not checked.
 class tracer {
  public:
-  tracer(broker_state&, const protocol::server_info&);
+  tracer(flow_state& flow, own_messages& own, random& choices, const protocol::server_info&);
   ~tracer();
   tracer(const tracer&) = delete;
   tracer& operator=(const tracer&) = delete;
 
   /// The identity, here and in the constructor, has to live until the next one is set.
   void set_identity(const protocol::server_info& identity) noexcept { identity_ = &identity; }
-
-  /// Ends the run in front of the first message that asks for a trace; it may become empty.
-  /// requires: a run with headers that lies in one piece.
-  static void end_before_trace(protocol::publish_run&, const account_state&) noexcept;
 
   /// returns: what a single message with headers asks for. Its destination is empty if the message
   /// is not to be traced after all. lifetime: until the next call.
@@ -60,8 +58,10 @@ class tracer {
   [[nodiscard]] std::string time_of(instant) const;
   void publish_event(const trace_record&, instant now);
 
-  broker_state& state_;
-  run_builder builder_;
+  flow_state& flow_;
+  own_messages& own_;
+  random& choices_;
+  message_builder builder_;
   std::vector<std::unique_ptr<message_trace>> traces_;  ///< oldest first
   message_trace* arriving_ = nullptr;                   ///< between begin() and settle()
   std::string headers_;                                 ///< that read_request() has read

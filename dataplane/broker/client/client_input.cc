@@ -48,12 +48,10 @@ void client_input::parse(client_session& owner, const slice& piece, std::string_
     if (owner.is_before_login() && !input.empty() && input_.parser().at_boundary() &&
         !owner.login_->may_begin(input.front(), now))
       return;
-    if (owner.limiter_ != nullptr) [[unlikely]] {
-      if (input_.parser().at_boundary() && !owner.limiter_->admits(input, now)) return;
-      if (input_.is_at_boundary() && owner.take_limited_run(input, now)) continue;
-    } else if (input_.is_at_boundary() && owner.take_runs(input, now)) {
-      continue;
-    }
+    if (owner.limiter_ != nullptr && input_.parser().at_boundary() &&
+        !owner.limiter_->admits(input, now)) [[unlikely]]
+      return;
+    if (input_.is_at_boundary() && owner.take_batch(input, now)) continue;
     if (!take_event(owner, input_.next(owner, input), now)) return;
   }
 }
@@ -99,12 +97,7 @@ bool client_input::gather(client_session& owner, const slice& piece, std::string
     case gathered::error: fail(owner, input_.parser().error(), now); return true;
     case gathered::whole: break;
   }
-  publication complete;
-  complete.stored = input_.finish(owner);
-  complete.run = complete.stored->run();
-  if (owner.state_.rules.trace) [[unlikely]]
-    trace_payload(owner, complete, owner.state_.rules.traced_bytes_max);
-  owner.publish_gathered(complete, now);
+  owner.publish_gathered(input_.finish(owner), now);
   return true;
 }
 

@@ -18,6 +18,20 @@ bool is_same(const auth::user& one, const auth::user& other) noexcept {
   return one.name == other.name && one.key == other.key && one.account == other.account;
 }
 
+/// Users with equal rules get the same id, so they share cached verdicts.
+std::uint64_t id_of_publish_rules(const auth::permissions& may, const siphash_key& secret) {
+  std::string text = may.responses ? "responses" : "";
+  for (const auto* const rules : {&may.publish.allow, &may.publish.deny}) {
+    text += '|';
+    for (const auth::subject_rule& each : *rules)
+      if (each.queue.empty())
+        text.append(std::to_string(each.subject.size())).append(" ").append(each.subject);
+      else
+        text += '-';
+  }
+  return siphash(secret, as_bytes(text));
+}
+
 std::string_view name_of(const client_login* login) noexcept {
   const auth::user* const user = login == nullptr ? nullptr : login->user();
   return user == nullptr ? std::string_view() : user->name;
@@ -97,10 +111,18 @@ void client_login::on_verdict(const auth::login_answer& answer, instant now) {
   owner_.resume(pause_reason::verdict, now);
 }
 
-bool client_login::may_publish(protocol::publish_run& run, instant now) {
-  if (auth::may_publish(*owner_.terms_.may, run.subject())) return true;
-  run.keep(1);  // a permitted reply may be published a limited number of times
-  return replies_ != nullptr && replies_->use(run.subject(), now);
+bool client_login::may_publish(publication& next, instant now) {
+  permitting_rules* const cached = owner_.state_.interest.rules_of(next.key());
+  if (is_permitted_in(cached)) return true;
+  const auth::permissions& may = *owner_.terms_.may;
+  if (!auth::may_publish(may, next.item.subject)) {
+    next.item.count = 1;  // a permitted reply may be published a limited number of times
+    return replies_ != nullptr && replies_->use(next.item.subject, now);
+  }
+  if (cached == nullptr) return true;
+  if (publish_rules_id_ == 0) publish_rules_id_ = id_of_publish_rules(may, owner_.state_.secret);
+  *cached = {publish_rules_id_, cached->front()};
+  return true;
 }
 
 auth::subscribe_verdict may_subscribe(const auth::permissions* may, std::string_view subject,

@@ -8,9 +8,9 @@
 #include "dataplane/broker/client/reviews.hh"
 #include "dataplane/broker/client/token_watch.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
+#include "dataplane/broker/publish/publication.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 #include "protocol/connect_options.hh"
-#include "protocol/publish_run.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -51,9 +51,15 @@ class client_login final : public login_party {
   [[nodiscard]] const auth::user* user() const noexcept { return user_.get(); }
   /// returns: null unless the user has a token.
   [[nodiscard]] const token_watch* token() const noexcept { return token_.get(); }
-  /// Leaves as many messages in the run as the answer is true of. requires: the client has
-  /// permissions.
-  [[nodiscard]] bool may_publish(protocol::publish_run&, instant now);
+  /// May reduce the item to its first message. requires: the client has permissions, and
+  /// publication::match() was called.
+  [[nodiscard]] bool may_publish(publication&, instant now);
+
+  /// Whether a cached verdict permits this client to publish to the subject. `cached` may be null.
+  [[nodiscard]] bool is_permitted_in(const permitting_rules* cached) const noexcept {
+    const std::uint64_t id = publish_rules_id_;
+    return cached != nullptr && id != 0 && (cached->front() == id || cached->back() == id);
+  }
 
   // After a reload.
   /// returns: false when the client has to log in again.
@@ -83,6 +89,7 @@ class client_login final : public login_party {
   std::unique_ptr<reply_permits> replies_;  ///< with `allow_responses`
   std::unique_ptr<token_watch> token_;
   subscription_review review_;
+  std::uint64_t publish_rules_id_ = 0;  ///< see permitting_rules; 0: not computed yet
   std::uint32_t streams_version_ = 0;  ///< of the account, when its subscriptions were last checked
   bool said_connect_ = false;  ///< the pending login is judged by its CONNECT, not for sending none
 };

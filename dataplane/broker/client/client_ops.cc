@@ -106,17 +106,15 @@ void client_session::refuse_operation(counter& count, std::string_view text,
   reply(std::string("-ERR '").append(text).append("'\r\n"), now);
 }
 
-void client_session::refuse_reserved(protocol::publish_run& run, std::string_view how,
-                                     std::string_view subject, instant now) {
-  run.keep(1);
+[[gnu::noinline]] void client_session::refuse_reserved(std::string_view how,
+                                                       std::string_view subject, instant now) {
   std::string text = "Permissions Violation for Publish ";
   text.append(how).append(quoted(subject));
   refuse_operation(state_.counts.publishes_refused, text, now);
 }
 
-void client_session::refuse_subject(protocol::publish_run& run, instant now) {
-  run.keep(1);
-  const std::string subject = quoted(run.subject());
+[[gnu::noinline]] void client_session::refuse_subject(std::string_view refused, instant now) {
+  const std::string subject = quoted(refused);
   refuse_operation(state_.counts.publishes_refused,
                    "Permissions Violation for Publish to " + subject,
                    "Publish Violation - " + user_text(login_.get()) + ", Subject " + subject, now);

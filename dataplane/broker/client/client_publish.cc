@@ -1,16 +1,19 @@
 // From received bytes to published messages: the path of nearly all input.
 #include "dataplane/auth/permission.hh"
-#include "dataplane/broker/bridge/routed_responses.hh"
 #include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/client/client_trace.hh"
+#include "dataplane/broker/publish/fanout_direct.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
-#include "dataplane/broker/publish/usual_fanout.hh"
+#include "dataplane/broker/publish/special_headers.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
+#include "protocol/batch_scanner.hh"
 #include "protocol/subject.hh"
 
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace wirebird::broker {
 
@@ -37,85 +40,92 @@ bool is_reserved_reply(std::string_view reply) noexcept {
          is_gateway_reply(reply);
 }
 
-/// returns: the number of messages in front of the first one with a reserved reply.
-std::size_t messages_without_reserved_reply(const protocol::publish_run& run) noexcept {
-  if (!run.has_reply()) return run.size();
-  for (std::size_t i = 0; i < run.size(); ++i)
-    if (run[i].reply_bytes > 0 && is_reserved_reply(run.reply(i))) return i;
-  return run.size();
-}
-
-/// Ends the run in front of the first message whose headers publish_gathered() must handle.
-[[gnu::noinline]] void end_before_special_headers(protocol::publish_run& run,
-                                                  const account_state& account) noexcept {
-  std::size_t count = 0;
-  for (const protocol::publish_run::message& each : run.messages()) {
-    if (mentions_request_info({run.text() + each.payload(), each.header_size})) break;
-    ++count;
-  }
-  if (count == 0) {
-    run = {};
-    return;
-  }
-  run.keep(count);
-  tracer::end_before_trace(run, account);
-}
-
 /// Replaces a message that mentions `Nats-Request-Info` by a copy without it, which lies in
 /// `builder`. returns: false if there is no memory for the copy.
-bool remove_request_info(publication& message, std::optional<run_builder>& builder,
-                         flow_state& state) {
+bool remove_request_info(publication& message, message_builder& builder) {
   std::string pieces;
-  const std::string_view block = headers_of(message, 0, pieces);
+  const std::string_view block = headers_of(message, pieces);
   if (!mentions_request_info(block)) return true;
   std::string kept;
   append_without_request_info(kept, block);
-  builder.emplace(state).begin(message.run.subject());
-  if (!builder->add(message, 0, message.run.reply(0), kept)) return false;
-  message = builder->finish(message);
-  return true;
+  std::optional<publication> copy = builder.with_headers(message, kept);
+  if (copy) message = std::move(*copy);
+  return copy.has_value();
+}
+
+/// Tells the subscribers of the next item how its publisher reacts to those that lag.
+void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept {
+  const bool is_watched = rule.is_watching(now);
+  const bool does_not_wait = rule.is_refusing(now);
+  if (is_watched == next.from.is_watched && does_not_wait == next.from.does_not_wait) return;
+  next.from.is_watched = is_watched;
+  next.from.does_not_wait = does_not_wait;
+  next.batch = 0;
 }
 
 }  // namespace
 
-// With publish() and the delivery in one function: all that is declared inline, because the library
-// is position-independent code.
-[[gnu::flatten]] bool client_session::take_runs(std::string_view& input, instant now) {
-  if (pedantic_ || state_.rules.trace) return false;
-  const std::size_t most = verbose_ ? 1 : protocol::publish_run::messages_max;
-  std::string_view left = input.substr(0, arena::block_bytes_max);
-  const auto read = [&] {
-    protocol::publish_run run = state_.publishes.read(left, input_.limits(), most);
-    if (run.has_headers()) [[unlikely]]
-      end_before_special_headers(run, account());
-    return run;
-  };
-  for (protocol::publish_run found = read();
-       !found.empty() && (terms_.headers || !found.has_headers());) {
-    publication next;
-    next.run = found;
-    publish(next, now);
-    left.remove_prefix(next.run.text_bytes());
+// The scanner, the match and the deliveries become one loop here.
+[[gnu::flatten]] bool client_session::take_batch(std::string_view& input, instant now) {
+  if (state_.rules.trace) return false;
+  const std::string_view front = input.substr(0, arena::block_bytes_max);
+  const protocol::batch_scanner scanner(front.data() + front.size(), input_.limits(),
+                                        verbose_ ? 0 : state_.fanouts.item_bytes_max());
+  publication next = begin_publishing(now);
+  next.from.is_busy = front.size() > quiet_read_bytes_max;
+  protocol::batch_item& item = next.item;
+  const char* at = front.data();
+  client_state& state = state_;
+  bool is_direct = publishes_directly();
+  while (scanner.scan_client(at, item)) {
+    if (item.has_headers() && (!terms_.headers || has_special_headers(item.headers(), account())))
+      break;
+    next.hash_subject(state.interest);
+    match_result& plan = state.interest.plan_for(next.key());
+    if (is_direct && plan.is_direct() && item.count == 1 && !item.is_large() &&
+        (item.reply.empty() || !is_reserved_reply(item.reply)) &&
+        (terms_.may == nullptr || login_->is_permitted_in(state.interest.rules_of_last())))
+        [[likely]] {
+      at += item.stride;
+      count_published(item, now);
+      if (state.fanouts.append<false>(next, plan, {}, now)) [[likely]]
+        continue;
+      on_fanout(next, now);
+    } else {
+      const char* const end = at + item.count * item.stride;
+      at = take_item(next, plan, at, now);
+      if (at != end) break;
+    }
     if (!may_read()) break;
-    const std::size_t count = next.run.size();
-    found = count == found.size() ? read() : state_.publishes.rest_of(found, count);
+    is_direct = publishes_directly();
   }
-  const char* const before = input.data();
-  input.remove_prefix(static_cast<std::size_t>(left.data() - before));
-  return left.data() != before;
+  if (at == front.data()) return false;
+  last_input_ = now;
+  state_.output.end();
+  input.remove_prefix(static_cast<std::size_t>(at - front.data()));
+  return true;
 }
 
-bool client_session::take_limited_run(std::string_view& input, instant now) {
-  if (pedantic_ || state_.rules.trace) return false;
-  publication next;
-  next.run = state_.publishes.read(input.substr(0, arena::block_bytes_max), input_.limits(),
-                                   verbose_ ? 1 : protocol::publish_run::messages_max);
-  if (next.run.has_headers()) end_before_special_headers(next.run, account());
-  if (next.run.empty() || (next.run.has_headers() && !terms_.headers)) return false;
-  next.run.keep(limiter_->count_together(next.run));
-  publish(next, now);
-  input.remove_prefix(next.run.text_bytes());
-  return true;
+inline bool client_session::publishes_directly() const noexcept {
+  return !verbose_ && limiter_ == nullptr && !account().is_inspected && state_.routed.empty() &&
+         state_.fanouts.may_append();
+}
+
+[[gnu::noinline]] const char* client_session::take_item(publication& next, match_result& plan,
+                                                        const char* line, instant now) {
+  if (pedantic_ && !plan.is_literal()) return line;
+  protocol::batch_item& item = next.item;
+  match_ref current(plan);
+  for (std::uint32_t left = item.count;; current = state_.interest.match(next.key())) {
+    if (limiter_ != nullptr) item.count = limiter_->count_allowed(item);
+    if (item.count == 0) return line;
+    publish(next, *current, now);
+    line += item.count * item.stride;
+    left -= item.count;
+    if (left == 0 || !may_read()) return line;
+    item.count = left;
+    item.body = line + item.stride - item.body_bytes;
+  }
 }
 
 bool client_session::may_begin_message(const protocol::publish_op& op, instant now) {
@@ -127,65 +137,6 @@ bool client_session::may_begin_message(const protocol::publish_op& op, instant n
   if (pedantic_ && !protocol::is_literal(op.subject))
     refuse_operation(state_.counts.invalid_publish_subjects, "Invalid Publish Subject", now);
   return true;
-}
-
-inline void client_session::publish(publication& next, instant now) {
-  last_input_ = now;
-  next.from.here = this;
-  next.received = now;
-  if (const wait_rule* const rule = pace(); rule != nullptr) [[unlikely]] {
-    next.from.is_watched = rule->is_watching(now);
-    next.from.does_not_wait = rule->is_refusing(now);
-  }
-  next.from.account = &account();
-  if (account().is_inspected) [[unlikely]]
-    publish_inspected(next, now);
-  else
-    publish_as_named(next, now);
-}
-
-inline bool client_session::publish_as_named(publication& next, instant now) {
-  const std::string_view subject = next.run.subject();
-  if (!permits(next.run, subject, now)) {
-    count_published(next.run);
-    return false;
-  }
-  if (!state_.routed.empty() && publish_routed(next, now)) [[unlikely]]
-    return true;
-  const match_ref targets = state_.interest.match(subject, account().id);
-  if (targets->crosses_accounts()) [[unlikely]] {
-    publish_across(next, *targets, now);
-    return true;
-  }
-  next.run.keep(state_.fanouts.count_together(*targets, next));
-  count_published(next.run);
-  acknowledge(now);
-  if (targets->plain().empty()) note_if_unmatched(next, *targets);
-  if (!state_.fanouts.publish(next, *targets, now)) pause(pause_reason::fanout);
-  return true;
-}
-
-void client_session::publish_gathered(publication& next, instant now) {
-  next.from.account = &account();
-  std::optional<run_builder> copy;
-  if (next.run.has_headers() && !remove_request_info(next, copy, state_)) {
-    state_.counts.deliveries_no_memory.add();
-    count_published(next.run);
-    return acknowledge(now);
-  }
-  const auto request =
-      next.run.has_headers() ? state_.traces.read_request(next, true) : std::nullopt;
-  if (!request) return publish(next, now);
-  if (!may_trace_to(request->destination)) {
-    refuse_reserved(next.run, "to ", request->destination, now);
-    count_published(next.run);
-  } else if (state_.traces.begin(next, *request, identity(), now)) {
-    publish(next, now);
-  } else {
-    count_published(next.run);
-    acknowledge(now);
-  }
-  state_.traces.settle(now);
 }
 
 inline bool client_session::is_reserved(std::string_view subject) const noexcept {
@@ -200,86 +151,140 @@ bool client_session::may_trace_to(std::string_view destination) const noexcept {
          (terms_.may == nullptr || auth::may_publish(*terms_.may, destination));
 }
 
-[[gnu::noinline]] bool client_session::publish_routed(publication& next, instant now) {
-  if (!publish_with_prefix(state_, next, now)) return false;
-  count_published(next.run);
-  acknowledge(now);
+inline publication client_session::begin_publishing(instant now) noexcept {
+  publication next;
+  next.from.here = this;
+  next.from.account = &account();
+  next.received = now;
+  if (const wait_rule* const rule = pace()) follow_pace(next, *rule, now);
+  return next;
+}
+
+inline void client_session::publish(publication& next, match_result& plan, instant now) {
+  last_input_ = now;
+
+  if (account().is_inspected) [[unlikely]]
+    publish_inspected(next, plan, now);
+  else
+    publish_as_named(next, plan, now);
+  on_fanout(next, now);
+}
+
+[[gnu::noinline]] void client_session::on_fanout(publication& next, instant now) {
+  next.stored.reset();
+  if (const wait_rule* const rule = pace()) follow_pace(next, *rule, now);
   if (state_.fanouts.holds(*this)) pause(pause_reason::fanout);
+}
+
+inline bool client_session::publish_as_named(publication& next, match_result& plan, instant now) {
+  protocol::batch_item& item = next.item;
+  if (!permits(next, now)) [[unlikely]] {
+    item.count = 1;
+    count_published(item, now);
+    return false;
+  }
+  acknowledge(now);
+  if (!state_.routed.empty() && state_.rerouted.publish_with_prefix(next, now)) {
+    // The response to another cluster has gone its own way.
+  } else if (plan.crosses_accounts()) {
+    publish_across(next, plan, now);
+  } else if (!state_.fanouts.publish(next, plan, {}, now)) {
+    note_if_unmatched(next, plan);
+  }
+  count_published(item, now);
   return true;
 }
 
-[[gnu::noinline]] void client_session::publish_across(publication& next, match_result& targets,
-                                                      instant now) {
-  if (next.run.subject() == user_info_subject && state_.tenants.table().system()) {
-    next.run.keep(1);
-    count_published(next.run);
-    return answer_user_info(next, targets, now);
+void client_session::publish_gathered(stored_handle whole, instant now) {
+  publication next = begin_publishing(now);
+  next.item = whole->item();
+  next.stored = std::move(whole);
+  if (state_.rules.trace) trace_payload(*this, next, state_.rules.traced_bytes_max);
+  message_builder builder(state_);
+  if (next.item.has_headers() && !remove_request_info(next, builder)) {
+    state_.counts.deliveries_no_memory.add();
+    count_published(next.item, now);
+    return acknowledge(now);
   }
-  const session_summary self = summary();
-  next.run.keep(state_.bridge.count_together(targets, next, self));
-  count_published(next.run);
-  acknowledge(now);
-  if (!state_.bridge.publish(next, targets, self, now) && targets.fan_out() == 0)
-    note_unmatched(next);
-  if (state_.fanouts.holds(*this)) pause(pause_reason::fanout);
+  const auto request =
+      next.item.has_headers() ? state_.traces.read_request(next, true) : std::nullopt;
+  if (request && !may_trace_to(request->destination)) {
+    refuse_reserved("to ", request->destination, now);
+    count_published(next.item, now);
+  } else if (!request || state_.traces.begin(next, *request, identity(), now)) {
+    publish(next, *next.match(state_.interest), now);
+    state_.output.end();
+  } else {
+    count_published(next.item, now);
+    acknowledge(now);
+  }
+  if (request) state_.traces.settle(now);
 }
 
-[[gnu::noinline]] void client_session::publish_inspected(publication& next, instant now) {
-  const protocol::subject_mapping* const mapping = mapping_for(account(), next.run.subject());
-  const std::string_view subject =
-      mapping == nullptr ? next.run.subject()
-                         : map_run(state_, *mapping, next.run, id(), traffic_.in_msgs);
-  if (subject == next.run.subject()) {
+[[gnu::noinline]] void client_session::publish_across(publication& next, match_result& plan,
+                                                      instant now) {
+  if (!has_connection()) return;  // its +OK has closed it as a slow consumer
+  const session_summary self = summary();
+  const bool asks_for_user =
+      next.item.subject == user_info_subject && state_.tenants.table().system();
+  // The plan stays right for further messages if it has nothing but imports.
+  const std::uint32_t count = plan.fan_out() == 0 ? next.item.count : 1;
+  std::uint32_t done = 0;
+  do {
+    publication request = next.only(done);
+    if (asks_for_user)
+      answer_user_info(request, plan, now);
+    else if (!state_.bridge.publish(request, plan, self, now))
+      note_if_unmatched(request, plan);
+  } while (++done < count && may_read() && !state_.fanouts.holds(*this));
+  next.item.count = done;
+}
+
+[[gnu::noinline]] void client_session::publish_inspected(publication& next, match_result& plan,
+                                                         instant now) {
+  protocol::batch_item& item = next.item;
+  std::string_view subject = item.subject;
+  if (const protocol::subject_mapping* const mapping = mapping_for(account(), subject)) {
+    if (mapping->is_random()) item.count = 1;
+    subject = state_.mapper.apply(*mapping, subject);
+  }
+  if (subject == item.subject) {
     const bool is_tracked = account().tracks_latency && latency_tracker::is_tracked_reply(subject);
-    if (publish_as_named(next, now) && is_tracked)
-      state_.bridge.latency().on_published(account(), next.run.subject(), summary(), now);
+    if (publish_as_named(next, plan, now) && is_tracked)
+      state_.latency.on_published(account(), item.subject, summary(), now);
     return;
   }
   if (next.from.trace != nullptr) next.from.trace->add_mapping(subject);
-  // Only as many are copied as will be published together.
-  next.run.keep(run_builder::count_fitting(next.run, subject.size()));
-  if (next.run.size() > 1)
-    next.run.keep(
-        state_.fanouts.count_together(*state_.interest.match(subject, account().id), next));
-  run_builder& builder = state_.mapped;
-  builder.begin(subject);
-  std::size_t count = 0;
-  while (count < next.run.size() && builder.add(next, count, next.run.reply(count))) ++count;
-  if (count == 0) {
-    if (!subject.empty()) state_.counts.import_messages_lost.add();
-    next.run.keep(1);
-    count_published(next.run);
-    acknowledge(now);
+  if (std::optional<publication> mapped = state_.mapped.rename(next, subject, item.reply)) {
+    publish_as_named(*mapped, *mapped->match(state_.interest), now);
+    item.count = mapped->item.count;
     return;
   }
-  publication mapped = builder.finish(next);
-  publish_as_named(mapped, now);
-  next.run.keep(mapped.run.size());
+  if (!subject.empty()) state_.counts.import_messages_lost.add();
+  item.count = 1;
+  count_published(item, now);
+  acknowledge(now);
 }
 
-inline bool client_session::permits(protocol::publish_run& run, std::string_view subject,
-                                    instant now) {
-  if (is_reserved(subject) && !terms_.is_control) {
-    refuse_reserved(run, "to ", subject, now);
-    return false;
-  }
-  if (terms_.may != nullptr && !login_->may_publish(run, now)) {
-    refuse_subject(run, now);
-    return false;
-  }
-  const std::size_t permitted = messages_without_reserved_reply(run);
-  if (permitted == 0)
-    refuse_reserved(run, "with Reply of ", run.reply(0), now);
+inline bool client_session::permits(publication& next, instant now) {
+  const protocol::batch_item& item = next.item;
+  if (is_reserved(item.subject) && !terms_.is_control)
+    refuse_reserved("to ", item.subject, now);
+  else if (terms_.may != nullptr && !login_->may_publish(next, now))
+    refuse_subject(item.subject, now);
+  else if (!item.reply.empty() && is_reserved_reply(item.reply))
+    refuse_reserved("with Reply of ", item.reply, now);
   else
-    run.keep(permitted);
-  return permitted > 0;
+    return true;
+  return false;
 }
 
-inline void client_session::count_published(const protocol::publish_run& run) noexcept {
-  traffic_.in_msgs += run.size();
-  traffic_.in_bytes += run.total_size();
+inline void client_session::count_published(const protocol::batch_item& item,
+                                            instant now) noexcept {
+  traffic_.in_msgs += item.count;
+  traffic_.in_bytes += item.content_bytes();
   if (state_.traffic.is_sample_due()) [[unlikely]]
-    sample_published(run);
+    sample_published(item, now);
 }
 
 }  // namespace wirebird::broker

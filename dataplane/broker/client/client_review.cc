@@ -75,6 +75,7 @@ void client_login::set_user(std::shared_ptr<const auth::user> user, bool same_pe
   user_ = std::move(user);
   const auth::permissions* const may = user_->may ? &*user_->may : nullptr;
   owner_.terms_.may = may;
+  publish_rules_id_ = 0;
   if (same_permissions) return;
   if (may == nullptr || !may->responses)
     replies_.reset();

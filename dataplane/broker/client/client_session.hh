@@ -126,41 +126,44 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   // client_publish.cc: from bytes to published messages.
   /// Publishes the messages at the front that lie whole in this input and are plainly spelled.
   /// returns: whether there was one. If not, the parser must read.
-  [[nodiscard]] bool take_runs(std::string_view& input, instant now);
-  /// The same under a rate limit: one run, which is as short as the limit needs.
-  [[nodiscard]] bool take_limited_run(std::string_view& input, instant now);
+  [[nodiscard]] bool take_batch(std::string_view& input, instant now);
+  /// Whether nothing but its permissions stands between its messages and the fan-out.
+  [[nodiscard]] bool publishes_directly() const noexcept;
+  /// Publishes the messages of the item at `line` until the client has to stop. returns: the
+  /// position behind the last one. The parser has to read a message that is left.
+  [[nodiscard]] const char* take_item(publication&, match_result& plan, const char* line,
+                                      instant now);
   /// returns: whether a message that begins with this operation is accepted.
   [[nodiscard]] bool may_begin_message(const protocol::publish_op&, instant now);
-  /// Publishes as many messages as go together, and leaves those in the run.
-  void publish(publication&, instant now);
-  /// The same for client_input: a message that arrived in pieces, or in another spelling.
-  void publish_gathered(publication&, instant now);
+  /// returns: the publication for the next messages of this client, without an item.
+  [[nodiscard]] publication begin_publishing(instant now) noexcept;
+  /// Publishes as many messages as go together, and leaves their number in the item.
+  void publish(publication&, match_result& plan, instant now);
+  /// Prepares the next item after a budgeted fan-out, and pauses the client if that is unfinished.
+  void on_fanout(publication&, instant now);
+  /// Publishes a message that arrived in pieces, or in another spelling.
+  void publish_gathered(stored_handle, instant now);
   /// Whether only servers may publish there, whatever the permissions say.
   [[nodiscard]] bool is_reserved(std::string_view subject) const noexcept;
   /// Whether the server may publish trace events there for this client.
   [[nodiscard]] bool may_trace_to(std::string_view destination) const noexcept;
   /// The same after any subject mapping. returns: whether the messages were permitted.
-  bool publish_as_named(publication&, instant now);
+  bool publish_as_named(publication&, match_result& plan, instant now);
   /// The same in an account with mappings or latency tracking.
-  void publish_inspected(publication&, instant now);
+  void publish_inspected(publication&, match_result& plan, instant now);
   /// Publishes messages that reach another account.
   void publish_across(publication&, match_result& targets, instant now);
-  /// returns: whether it is the response to a request from another cluster, and is published.
-  [[nodiscard]] bool publish_routed(publication&, instant now);
   /// Answers the first message, which asks for this client's user. In user_info.cc.
   void answer_user_info(publication&, match_result& targets, instant now);
-  void count_published(const protocol::publish_run&) noexcept;
-  /// returns: whether the first message may be published; then the run ends in front of the next
-  /// one that may not. If not, the client is told, and only that message is left in the run.
-  [[nodiscard]] bool permits(protocol::publish_run&, std::string_view subject, instant now);
-  void refuse_reserved(protocol::publish_run&, std::string_view how, std::string_view subject,
-                       instant now);
-  void refuse_subject(protocol::publish_run&, instant now);
+  void count_published(const protocol::batch_item&, instant now) noexcept;
+  /// If the item may not be published, the client gets the error for its first message.
+  [[nodiscard]] bool permits(publication&, instant now);
+  void refuse_reserved(std::string_view how, std::string_view subject, instant now);
+  void refuse_subject(std::string_view subject, instant now);
 
   // client_traffic.cc: the traffic insight.
-  void sample_published(const protocol::publish_run&) noexcept;
+  void sample_published(const protocol::batch_item&, instant now) noexcept;
   void note_if_unmatched(const publication&, const match_result& targets) noexcept;
-  void note_unmatched(const publication&) noexcept;
 
   // client_ops.cc: one handler per operation.
   void on_connect(std::string_view json, instant now);
@@ -209,6 +212,6 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   client_meter meter_;
 };
 
-static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1360);
+static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1400);
 
 }  // namespace wirebird::broker

@@ -10,7 +10,6 @@
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/summaries.hh"
 #include "protocol/limits.hh"
-#include "protocol/publish_run.hh"
 #include "protocol/server_info.hh"
 
 #include <cstddef>
@@ -47,12 +46,11 @@ struct client_state : broker_state {
   std::uint16_t info_number = 1;           ///< changes with what INFO tells all clients; may wrap
   protocol::limits limits_before_connect;  ///< of clients that have not sent CONNECT
   closed_sink* closed = nullptr;           ///< gets a summary of each closed client; null: none
-  protocol::publish_reader publishes;
   class logins logins;
   class reviews reviews;
   stream_shadows shadows;
   surplus_clients surplus{*this};
-  run_builder mapped;  ///< the messages that a client publishes, after a subject mapping
+  message_builder mapped;  ///< the messages that a client publishes, after a subject mapping
   intrusive_list<client_session, ending_tag> ending;  ///< closed, and still have subscriptions
   intrusive_list<subscriber, metered_tag> unranked;   ///< `metered` of the window that has ended
   std::size_t retirable = retired_per_turn;  ///< subscriptions that may still go in this iteration

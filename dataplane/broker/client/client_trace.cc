@@ -89,16 +89,16 @@ void trace_connect(const subscriber& from, const protocol::connect_options& said
 void trace_payload(const subscriber& from, const publication& message, std::uint32_t bytes_max) {
   const std::size_t allowed =
       bytes_max == 0 ? trace_bytes_max : std::min<std::size_t>(bytes_max, trace_bytes_max);
-  const std::size_t limit = std::min<std::size_t>(allowed, message.run.total_size());
+  const std::size_t limit = std::min<std::size_t>(allowed, message.item.content_bytes());
   std::string shown;
-  std::size_t skipped = message.run[0].payload();
+  std::size_t skipped = message.stored_offset() + message.item.content_offset();
   for (const slice& piece : message.stored->pieces()) {
     const std::string_view text = as_text(piece.bytes());
     const std::size_t skips = std::min(skipped, text.size());
     skipped -= skips;
     shown.append(text.substr(skips, limit - shown.size()));
   }
-  if (shown.size() < message.run.total_size()) shown.append("...");
+  if (shown.size() < message.item.content_bytes()) shown.append("...");
   from.trace("<<-", "MSG_PAYLOAD: [" + quoted(shown) + "]");
 }
 

@@ -3,20 +3,16 @@
 
 namespace wirebird::broker {
 
-[[gnu::noinline]] void client_session::sample_published(const protocol::publish_run& run) noexcept {
-  state_.traffic.sample(run, account().id, id(), terms_.is_control ? nullptr : &meter_,
-                        last_input_);
+[[gnu::noinline]] void client_session::sample_published(const protocol::batch_item& item,
+                                                        instant now) noexcept {
+  state_.traffic.sample(item, account().id, id(), terms_.is_control ? nullptr : &meter_, now);
 }
 
 [[gnu::noinline]] void client_session::note_if_unmatched(const publication& message,
-                                                         const match_result& targets) noexcept {
-  if (targets.fan_out() == 0) note_unmatched(message);
-}
-
-void client_session::note_unmatched(const publication& message) noexcept {
+                                                         const match_result& plan) noexcept {
   const bool is_probe = message.from.trace != nullptr && message.from.trace->is_trace_only();
-  if (terms_.is_control || is_probe) return;
-  state_.traffic.on_unmatched(message.run, account().id, id(), last_input_);
+  if (terms_.is_control || is_probe || plan.fan_out() != 0) return;
+  state_.traffic.on_unmatched(message.item, account().id, id(), last_input_);
 }
 
 void client_session::rank_traffic() noexcept {

@@ -65,8 +65,7 @@ std::string user_info_text(const client_state& server, const session_summary& cl
 }  // namespace
 
 void client_session::answer_user_info(publication& next, match_result& targets, instant now) {
-  acknowledge(now);
-  const std::string reply(next.run.reply(0));
+  const std::string reply(next.item.reply);
   // Sending may close this client, after which it has no summary.
   if (!is_open()) return;
   const auth::user* const user = login_ == nullptr ? nullptr : login_->user();
@@ -75,9 +74,8 @@ void client_session::answer_user_info(publication& next, match_result& targets, 
       user_info_text(state_, summary(), terms_.may, user == nullptr ? nullptr : user->token.get(),
                      defined == nullptr ? nullptr : defined->logins.get(), now);
   next.from.has_responder = true;
-  static_cast<void>(state_.fanouts.publish_copy(next, targets, waiter::connection, now));
+  state_.fanouts.publish(next, targets, {}, now);
   if (!reply.empty()) state_.own.publish(account(), reply, answer, now);
-  if (state_.fanouts.holds(*this)) pause(pause_reason::fanout);
 }
 
 }  // namespace wirebird::broker

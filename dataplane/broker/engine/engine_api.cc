@@ -1,7 +1,7 @@
 #include "dataplane/broker/engine/engine_api.hh"
 
 #include "dataplane/broker/engine/engine_session.hh"
-#include "dataplane/broker/publish/run_builder.hh"
+#include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
@@ -203,18 +203,18 @@ std::string engine_api::shortened(std::string_view headers) const {
 }
 
 bool engine_api::take(const publication& message, instant now) {
-  const std::string_view subject = message.run.subject();
+  const std::string_view subject = message.item.subject;
   std::string pieces;
   if (subject.starts_with(list_inbox)) {
-    on_list(subject, payload_of(message, 0, pieces), now);
+    on_list(subject, payload_of(message, pieces), now);
     return true;
   }
   const auto found = requests_.find(subject);
   if (found == requests_.end()) return false;
   const request answered = found->second;
   requests_.erase(found);
-  const std::string_view payload = payload_of(message, 0, pieces);
-  if (message.run.size() > 1 || message.run.has_headers() || is_api_error(payload) ||
+  const std::string_view payload = payload_of(message, pieces);
+  if (message.item.count > 1 || message.item.has_headers() || is_api_error(payload) ||
       held_bytes_ + payload.size() > api_held_bytes_max)
     return false;
   held_bytes_ += payload.size();

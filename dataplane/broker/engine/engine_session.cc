@@ -172,7 +172,7 @@ void engine_session::on_unsubscribe(const protocol::route_unsubscribe_op& op, in
 
 void engine_session::publish(publication& message, std::string_view queues, instant now) {
   if (message.from.account == &state_.tenants.system() &&
-      (is_claims_update(message.run.subject()) || (!is_route() && owner_.api().take(message, now))))
+      (is_claims_update(message.item.subject) || (!is_route() && owner_.api().take(message, now))))
     return;
   link_session::publish(message, queues, now);
 }

@@ -13,10 +13,12 @@
 #include "dataplane/broker/flow/memory/memory_budget.hh"
 #include "dataplane/broker/flow/memory/stored_message.hh"
 #include "dataplane/broker/flow/other_workers.hh"
+#include "dataplane/broker/flow/outlet.hh"
 #include "dataplane/broker/flow/routed_replies.hh"
 #include "dataplane/broker/flow/stall_detector.hh"
 #include "dataplane/broker/flow/waiting_publishers.hh"
 #include "dataplane/broker/options.hh"
+#include "dataplane/broker/subjects/hash_index.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
 #include "protocol/limits.hh"
 
@@ -44,6 +46,10 @@ struct flow_state {
   /// returns: bytes that may still reach a subscriber after its publishers were asked to wait.
   [[nodiscard]] std::uint64_t under_way_max() const noexcept;
 
+  /// returns: the connection with this id, or null.
+  [[nodiscard]] publisher* find_publisher(std::uint64_t id) const noexcept;
+  [[nodiscard]] static std::uint64_t hash_of_id(std::uint64_t id) noexcept;
+
   options rules;
   protocol::limits limits;  ///< of `rules`, as enforced
   arena& memory;
@@ -56,6 +62,9 @@ struct flow_state {
   stored_message_pool messages;
   heap_rules heap;
   memory_budget memory_use;
+  hash_index<publisher> by_id;
+  bool is_shut_down = false;  ///< no connection of this worker publishes any more
+  open_batch batch;
   stall_detector stalls;
   flush_queue flushes;
   flushed_ages flushed;            ///< messages of this iteration

@@ -28,6 +28,10 @@ std::uint64_t lowest_rate(std::span<const std::shared_ptr<auth::rate_bucket>> bu
   return lowest;
 }
 
+std::uint64_t part_for_one_batch(std::uint64_t rate) noexcept {
+  return rate == 0 ? UINT64_MAX : rate / static_cast<std::uint64_t>(1s / throttle_time_min);
+}
+
 }  // namespace
 
 rate_limiter::rate_limiter(publisher& owner, const session_traffic& traffic) noexcept
@@ -43,6 +47,8 @@ void rate_limiter::set_limits(const auth::rate_limit& of_user, const auth::rate_
   if (messages == messages_ && bytes == bytes_) return;
   messages_ = std::move(messages);
   bytes_ = std::move(bytes);
+  batch_messages_max_ = part_for_one_batch(lowest_rate(messages_));
+  batch_bytes_max_ = part_for_one_batch(lowest_rate(bytes_));
   if (!is_armed()) return;
   disarm();
   on_timer(now);
@@ -79,13 +85,14 @@ void rate_limiter::on_timer(instant now) {
   owner_.on_rate_available(now);
 }
 
-std::size_t rate_limiter::count_together(const protocol::publish_run& run) const noexcept {
-  constexpr auto turns_per_second = static_cast<std::uint64_t>(1s / throttle_time_min);
-  std::size_t count = run.size();
-  if (const std::uint64_t rate = lowest_rate(messages_); rate != 0)
-    count = std::clamp<std::size_t>(rate / turns_per_second, 1, count);
-  if (const std::uint64_t rate = lowest_rate(bytes_); rate != 0)
-    while (count > 1 && run.total_size(0, count) > rate / turns_per_second) count /= 2;
+std::uint32_t rate_limiter::count_allowed(const protocol::batch_item& item) const noexcept {
+  const std::uint64_t messages = traffic_.in_msgs - charged_messages_;
+  const std::uint64_t bytes = traffic_.in_bytes - charged_bytes_;
+  const std::uint32_t least = messages == 0 ? 1 : 0;
+  std::uint32_t count = item.count;
+  while (count > least && (messages + count > batch_messages_max_ ||
+                           bytes + std::uint64_t{count} * item.total_size > batch_bytes_max_))
+    count /= 2;
   return count;
 }
 

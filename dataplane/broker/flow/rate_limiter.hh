@@ -3,7 +3,7 @@
 #include "dataplane/auth/flow_rules.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/summaries.hh"
-#include "protocol/publish_run.hh"
+#include "protocol/batch_item.hh"
 
 #include <array>
 #include <cstddef>
@@ -17,7 +17,7 @@ class publisher;
 
 /// Holds one client to the rate limits of its user and its account by pausing its reads between two
 /// messages. A message is charged after it is published. A client that finds the rate used up waits
-/// for what has been charged until then, and may then publish one run whatever was charged since.
+/// for what has been charged until then, and may then publish one batch whatever was charged since.
 /// So clients that share a limit take turns, and a new connection gains nothing. Lives in its
 /// session.
 class rate_limiter final : public timer {
@@ -32,8 +32,8 @@ class rate_limiter final : public timer {
   /// returns: whether the operation at the front of `input` may be read. If not, the client is
   /// paused. Only messages wait.
   [[nodiscard]] bool admits(std::string_view input, instant now);
-  /// returns: how many messages of the run may be published together, at least one.
-  [[nodiscard]] std::size_t count_together(const protocol::publish_run&) const noexcept;
+  /// returns: how many messages of the item still fit into this batch; the first one always does.
+  [[nodiscard]] std::uint32_t count_allowed(const protocol::batch_item&) const noexcept;
   void describe(flow_summary&) const noexcept;
 
  private:
@@ -48,6 +48,8 @@ class rate_limiter final : public timer {
   bucket_pair bytes_;
   std::uint64_t charged_messages_;
   std::uint64_t charged_bytes_;
+  std::uint64_t batch_messages_max_ = 0;
+  std::uint64_t batch_bytes_max_ = 0;
   instant throttled_since_{};
   duration throttled_for_{};
   bool has_turn_ = false;  ///< it has waited, and has not published since

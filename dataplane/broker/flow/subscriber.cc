@@ -1,6 +1,7 @@
 #include "dataplane/broker/flow/subscriber.hh"
 
 #include "dataplane/broker/flow/held_messages.hh"
+#include "dataplane/broker/flow/traffic_counts.hh"
 #include "dataplane/broker/limits.hh"
 
 #include <algorithm>
@@ -60,6 +61,16 @@ peer_timeouts subscriber::timeouts() const noexcept {
   if (own.write_deadline <= duration::zero()) own.write_deadline = rules.write_deadline;
   own.ping_interval = std::min(own.ping_interval, interval_max);
   return own;
+}
+
+[[gnu::noinline]] void subscriber::commit_outlet() {
+  const open_batch& batch = flow_.batch;
+  output_->commit(static_cast<std::uint32_t>(outlet_.at - outlet_.begin));
+  const std::size_t messages = outlet_.tally >> 32U;
+  const std::size_t bytes = outlet_.tally & UINT32_MAX;
+  outlet_ = {};
+  count_output(flow_.counts, *batch.from.account, terms_.link, messages, bytes);
+  on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now);
 }
 
 void subscriber::on_output(instant now) {
@@ -160,6 +171,7 @@ void subscriber::on_write_watch(instant now) {
 
 void subscriber::close(close_reason reason, instant now) {
   if (!is_open()) return;
+  close_outlet();
   if (has_policy()) write_all_held(held_bytes_at_close_max, now);
   on_closing(reason, now);
   connection_->close(now);
@@ -167,6 +179,7 @@ void subscriber::close(close_reason reason, instant now) {
 
 void subscriber::close_as_slow(counter& count, close_reason reason, instant now) {
   if (!is_open()) return;
+  close_outlet();
   count.add();
   if (terms_.account != nullptr) ++terms_.account->slow_consumers;
   if (terms_.link == link_class::route) flow_.counts.route_slow_consumers.add();
@@ -195,6 +208,7 @@ void subscriber::stop_output() {
 }
 
 void subscriber::use_connection(stream::connection& next) noexcept {
+  close_outlet();
   connection_ = &next;
   output_ = &next.output();
   flushed_to_ = output_->end_position();

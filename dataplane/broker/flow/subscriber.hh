@@ -8,6 +8,7 @@
 #include "dataplane/broker/flow/backlog_pace.hh"
 #include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/flow/publisher_ref.hh"
+#include "dataplane/broker/limits.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 #include "dataplane/broker/summaries.hh"
 #include "dataplane/stream/connection.hh"
@@ -75,7 +76,19 @@ class subscriber : public stream::handler,
   [[nodiscard]] peer_timeouts timeouts() const noexcept;
 
   // For deliveries.
-  [[nodiscard]] stream::send_queue& output() const noexcept { return *output_; }
+  /// Closes the outlet, so that the queue is complete and can be written to.
+  [[nodiscard]] stream::send_queue& output() {
+    close_outlet();
+    return *output_;
+  }
+  [[nodiscard]] const stream::send_queue& output() const noexcept { return *output_; }
+  [[nodiscard]] outlet& cursor() noexcept { return outlet_; }
+  /// Opens the outlet for at least `bytes`. returns: false without memory. requires: the outlet is
+  /// closed, and the connection would not lag with these bytes.
+  [[nodiscard]] bool open_outlet(std::size_t bytes);
+  void close_outlet() {
+    if (outlet_.begin != nullptr) commit_outlet();
+  }
   /// Messages were written to output(): `bytes` of headers and payload. `is_bulk`: they may wait
   /// for more before they are flushed. `received`: when their publisher's last byte had arrived.
   void on_delivered(std::size_t messages, std::size_t bytes, bool is_bulk, instant received,
@@ -85,7 +98,7 @@ class subscriber : public stream::handler,
     unflushed_messages_ += static_cast<std::uint32_t>(messages);
     traffic_.out_msgs += messages;
     traffic_.out_bytes += bytes;
-    if (is_bulk)
+    if (is_bulk && terms_.link == link_class::none)
       flow_.flushes.add_bulk(*this, now);
     else if (!list_hook<touched_tag>::is_linked() || flushes_as > flush_class::fresh)
       flow_.flushes.add_messages(*this);
@@ -185,6 +198,7 @@ class subscriber : public stream::handler,
     subscriber& owner;
   };
 
+  void commit_outlet();
   void on_write_watch(instant now);
   void check_pending(instant now);
   /// Counts the memory of its output against its account, and sets its marks by what is left.
@@ -227,6 +241,7 @@ class subscriber : public stream::handler,
     return flushed_to_ - output_->begin_position();
   }
 
+  outlet outlet_;
   instant last_delivery_{};
   stream::send_queue* output_;
   const backlog_marks* marks_;  ///< the worker's, or `own_marks_`
@@ -247,5 +262,22 @@ class subscriber : public stream::handler,
   phase phase_ = phase::open;
   bool is_waited_for_ = false;  ///< it lags, and its last publisher waits
 };
+
+inline bool subscriber::open_outlet(std::size_t bytes) {
+  if (bytes + outlet::slack_bytes > arena::block_bytes_max) return false;
+  open_batch& batch = flow_.batch;
+  const auto least = static_cast<std::uint32_t>(bytes + outlet::slack_bytes);
+  const bool expects_more = batch.from.is_busy && !batch.is_bulk;
+  const mutable_bytes room =
+      output_->reserve(least, expects_more ? std::max(least, busy_outlet_bytes) : least);
+  if (room.empty()) return false;
+  char* const begin = reinterpret_cast<char*>(room.data());
+  char* const end = begin + std::min<std::size_t>(room.size() - outlet::slack_bytes,
+                                                  marks_->lag - output_->size());
+  outlet_.at = outlet_.begin = begin;
+  outlet_.ends = {end, terms_.headers ? end : begin};
+  batch.opened.push_back(this);
+  return true;
+}
 
 }  // namespace wirebird::broker

@@ -24,44 +24,44 @@ traffic_insight::traffic_insight(const siphash_key& secret, local_accounts& tena
                                  counters& counts)
     : hash_(secret), sampler_(hash_("sampler")), tenants_(tenants), counts_(counts) {}
 
-inline subject_sample traffic_insight::sample_of(const protocol::publish_run& run,
+inline subject_sample traffic_insight::sample_of(const protocol::batch_item& item,
                                                  subject_source source, account_id account,
                                                  std::uint64_t client,
                                                  std::uint64_t weight) const noexcept {
-  const std::string_view subject = counted_subject(run.subject());
+  const std::string_view subject = counted_subject(item.subject);
   const std::uint64_t context = std::uint64_t{account} << 2U | static_cast<std::uint64_t>(source);
   return {.key = hash_(subject, context),
           .subject = subject,
           .source = source,
           .account = account,
           .client = client,
-          .msgs = weight * run.size(),
-          .bytes = weight * run.total_size()};
+          .msgs = weight * item.count,
+          .bytes = weight * item.content_bytes()};
 }
 
-[[gnu::flatten]] void traffic_insight::sample(const protocol::publish_run& run, account_id account,
+[[gnu::flatten]] void traffic_insight::sample(const protocol::batch_item& item, account_id account,
                                               std::uint64_t client, client_meter* meter,
                                               instant now) noexcept {
   const std::uint32_t weight = sampler_.take();
   if (meter == nullptr) return;
-  const subject_sample taken = sample_of(run, subject_source::clients, account, client, weight);
+  const subject_sample taken = sample_of(item, subject_source::clients, account, client, weight);
   tables_->busiest.add(taken, now);
   meter->vote(taken.key, taken.msgs);
 }
 
-[[gnu::noinline]] void traffic_insight::sample_link(const protocol::publish_run& run,
+[[gnu::noinline]] void traffic_insight::sample_link(const protocol::batch_item& item,
                                                     account_id account, instant now) noexcept {
   const std::uint32_t weight = sampler_.take();
   // Monitoring would otherwise show mostly its own requests.
   if (account == tenants_.system().id) return;
-  tables_->busiest.add(sample_of(run, subject_source::links, account, 0, weight), now);
+  tables_->busiest.add(sample_of(item, subject_source::links, account, 0, weight), now);
 }
 
-[[gnu::flatten]] void traffic_insight::on_unmatched(const protocol::publish_run& run,
+[[gnu::flatten]] void traffic_insight::on_unmatched(const protocol::batch_item& item,
                                                     account_id account, std::uint64_t client,
                                                     instant now) noexcept {
-  counts_.no_subscriber_msgs.add(run.size());
-  tables_->unmatched.add(sample_of(run, subject_source::unmatched, account, client, 1), now);
+  counts_.no_subscriber_msgs.add(item.count);
+  tables_->unmatched.add(sample_of(item, subject_source::unmatched, account, client, 1), now);
 }
 
 }  // namespace wirebird::broker

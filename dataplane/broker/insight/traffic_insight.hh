@@ -4,11 +4,11 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/insight/client_ranking.hh"
-#include "dataplane/broker/insight/run_sampler.hh"
+#include "dataplane/broker/insight/item_sampler.hh"
 #include "dataplane/broker/insight/subject_sketch.hh"
 #include "dataplane/broker/subjects/subject_hash.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
-#include "protocol/publish_run.hh"
+#include "protocol/batch_item.hh"
 
 #include <cstdint>
 #include <memory>
@@ -31,31 +31,31 @@ class traffic_insight {
 
   traffic_insight(const siphash_key& secret, local_accounts&, counters&);
 
-  /// Counts a run of a client. returns: whether sample() must follow.
+  /// Counts an item of a client. returns: whether sample() must follow.
   [[nodiscard]] bool is_sample_due() noexcept { return sampler_.is_due(); }
   /// `meter`: of the client; null leaves the sample out.
-  void sample(const protocol::publish_run&, account_id, std::uint64_t client, client_meter* meter,
+  void sample(const protocol::batch_item&, account_id, std::uint64_t client, client_meter* meter,
               instant now) noexcept;
   /// These messages have arrived from another server.
-  void on_link_message(const protocol::publish_run& run, account_id account, instant now) noexcept {
+  void on_link_message(const protocol::batch_item& item, account_id account, instant now) noexcept {
     if (sampler_.is_due()) [[unlikely]]
-      sample_link(run, account, now);
+      sample_link(item, account, now);
   }
   /// No subscription of the cluster matches these messages of a client.
-  void on_unmatched(const protocol::publish_run&, account_id, std::uint64_t client,
+  void on_unmatched(const protocol::batch_item&, account_id, std::uint64_t client,
                     instant now) noexcept;
 
   [[nodiscard]] tables& counted() noexcept { return *tables_; }
-  [[nodiscard]] run_sampler& sampler() noexcept { return sampler_; }
+  [[nodiscard]] item_sampler& sampler() noexcept { return sampler_; }
 
  private:
-  void sample_link(const protocol::publish_run&, account_id, instant now) noexcept;
-  [[nodiscard]] subject_sample sample_of(const protocol::publish_run&,
+  void sample_link(const protocol::batch_item&, account_id, instant now) noexcept;
+  [[nodiscard]] subject_sample sample_of(const protocol::batch_item&,
                                          protocol::plane::subject_source, account_id,
                                          std::uint64_t client, std::uint64_t weight) const noexcept;
 
   subject_hash hash_;
-  run_sampler sampler_;
+  item_sampler sampler_;
   local_accounts& tenants_;
   counters& counts_;
   std::unique_ptr<tables> tables_ = std::make_unique<tables>();

@@ -2,7 +2,7 @@
 
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/leaf/leaves.hh"
-#include "dataplane/broker/publish/run_builder.hh"
+#include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/stream/websocket_link.hh"
 
@@ -222,42 +222,28 @@ void accepted_leaf::on_subscribe(const protocol::route_subscribe_op& op, instant
   state_.events.on_refusal(identity(), "maximum subscriptions exceeded");
 }
 
-std::size_t accepted_leaf::count_together(const publication& message, bool for_groups) {
-  const protocol::publish_run& run = message.run;
-  if (terms_.replies != nullptr &&
-      permissions_.lets_in(run.subject()) != leaf_permissions::verdict::passes)
-    return 1;
-  const std::size_t count = leaf_session::count_together(message, for_groups);
-  if (!run.has_headers() && max_payload() >= protocol::publish_run::large_size) return count;
-  for (std::size_t i = 0; i < count; ++i)
-    if (run[i].total_size > max_payload() ||
-        mentions_request_info({run.text() + run[i].payload(), run[i].header_size}))
-      return std::max<std::size_t>(i, 1);
-  return count;
-}
-
 void accepted_leaf::publish(publication& message, std::string_view queues, instant now) {
   // Servers add headers on the way, so only the payload counts. The connection carries the
   // messages of many clients and stays open.
-  if (message.run[0].total_size - message.run[0].header_size > max_payload()) {
+  if (message.item.total_size - message.item.header_size > max_payload()) {
+    message.item.count = 1;
     state_.counts.publishes_refused.add();
     return state_.events.on_refusal(identity(), "Maximum Payload Violation");
   }
-  if (!message.run.has_headers()) return leaf_session::publish(message, queues, now);
+  if (!message.item.has_headers()) return leaf_session::publish(message, queues, now);
   std::string pieces;
-  const std::string_view block = headers_of(message, 0, pieces);
+  const std::string_view block = headers_of(message, pieces);
   if (!mentions_request_info(block)) return leaf_session::publish(message, queues, now);
   // Services trust this header, so it describes what this server knows: the leaf node.
   std::string requester;
   append_json(requester, {describe(), state_.names, state_.rules.wall_clock_offset});
   std::string headers;
   append_request_headers(headers, block, requester);
-  run_builder builder(state_);
-  builder.begin(message.run.subject());
-  if (!builder.add(message, 0, message.run.reply(0), headers))
-    return state_.counts.deliveries_no_memory.add();
-  publication copy = builder.finish(message);
-  leaf_session::publish(copy, queues, now);
+  message_builder builder(state_);
+  message.item.count = 1;
+  std::optional<publication> copy = builder.with_headers(message, headers);
+  if (!copy) return state_.counts.deliveries_no_memory.add();
+  leaf_session::publish(*copy, queues, now);
 }
 
 }  // namespace wirebird::broker

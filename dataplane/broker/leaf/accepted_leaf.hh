@@ -45,7 +45,6 @@ class accepted_leaf final : public leaf_session, private login_party {
   void on_info(std::string_view json, instant now) override;
   void on_closed(std::string_view reason) override;
   void on_subscribe(const protocol::route_subscribe_op&, instant now) override;
-  [[nodiscard]] std::size_t count_together(const publication&, bool for_groups) override;
   void publish(publication&, std::string_view queues, instant now) override;
 
   // accepted_leaf_login.cc

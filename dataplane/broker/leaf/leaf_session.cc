@@ -219,14 +219,16 @@ void leaf_session::on_subscribe(const protocol::route_subscribe_op& op, instant 
 }
 
 void leaf_session::publish(publication& message, std::string_view queues, instant now) {
-  const std::string_view subject = message.run.subject();
+  const std::string_view subject = message.item.subject;
   const leaf_permissions::verdict verdict = permissions_.lets_in(subject);
   const bool is_violation = verdict == leaf_permissions::verdict::violation;
   reply_permits* const replies = terms_.replies;
+  // A permitted reply may be published a limited number of times.
+  if (is_violation && replies != nullptr) message.item.count = 1;
   if (verdict == leaf_permissions::verdict::passes ||
       (is_violation && replies != nullptr && replies->use(subject, now)))
     return link_session::publish(message, queues, now);
-  state_.counts.publishes_refused.add(message.run.size());
+  state_.counts.publishes_refused.add(message.item.count);
   // The peer cannot know which replies are still permitted.
   if (is_violation && !report_if_mqtt(subject) && replies == nullptr)
     refuse("Permissions Violation for Publish to " + quoted(subject), now, "Permissions Violation");

@@ -22,11 +22,11 @@ accepted_leaf* as_accepted(leaf_session& one) noexcept {
 }  // namespace
 
 leaves::leaves(client_state& shared, links& shared_links) : state_(shared), links_(shared_links) {
-  state_.leaf_joins = this;
+  state_.arrivals.leaf_joins = this;
 }
 
 leaves::~leaves() {
-  state_.leaf_joins = nullptr;
+  state_.arrivals.leaf_joins = nullptr;
 }
 
 leaf_session& leaves::add(std::unique_ptr<leaf_session> made) {

@@ -2,6 +2,9 @@
 
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/link/links.hh"
+#include "dataplane/broker/publish/fanout_direct.hh"
+#include "dataplane/broker/publish/special_headers.hh"
+#include "protocol/batch_scanner.hh"
 
 #include <utility>
 
@@ -16,39 +19,76 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
     }
     if (!input.empty() && input_.parser().at_boundary() && !owner.may_begin(input.front(), now))
       return;
-    if (input_.is_at_boundary() && take_run(owner, input, now)) continue;
+    if (input_.is_at_boundary() && take_batch(owner, input, now)) continue;
     if (!take_event(owner, input_.next(owner, input), now)) return;
   }
 }
 
-bool link_input::take_run(link_session& owner, std::string_view& input, instant now) {
+[[gnu::flatten]] bool link_input::take_batch(link_session& owner, std::string_view& input,
+                                             instant now) {
   if (!owner.is_registered()) return false;
-  protocol::publish_reader& reader = owner.all_links().reader();
   const std::string_view front = input.substr(0, arena::block_bytes_max);
+  const protocol::batch_scanner scanner(front.data() + front.size(), batch_limits_,
+                                        owner.state_.fanouts.item_bytes_max());
   const bool is_leaf = input_.parser().is_leaf();
-  constexpr std::size_t most = protocol::publish_run::messages_max;
-  protocol::routed_run found = is_leaf ? reader.read_of_leaf(front, run_limits_, most)
-                                       : reader.read_routed(front, run_limits_, most);
-  if (found.messages.empty())
-    found = owner.all_links().queue_reader().read(front, run_limits_, reader, is_leaf);
-  owner.set_origin(found.origin);
-  if (found.messages.has_headers())
-    if (const account_state* const account = owner.find_account(found.account))
-      tracer::end_before_trace(found.messages, *account);
-  for (protocol::publish_run left = found.messages; !left.empty();) {
-    publication next;
-    next.run = left;
-    next.from = {.here = &owner, .account = owner.find_account(found.account)};
-    const bool is_served = next.from.account != nullptr;
-    const std::size_t count =
-        is_served ? owner.count_together(next, !found.queues.empty()) : left.size();
-    next.run.keep(count);
-    input.remove_prefix(found.input_bytes(next.run));
-    if (is_served) owner.publish(next, found.queues, now);
-    if (!owner.may_read()) return true;
-    left = reader.rest_of(left, count);
+  publication next = owner.begin_publishing(now);
+  next.from.is_busy = front.size() > quiet_read_bytes_max;
+  protocol::batch_item& item = next.item;
+  protocol::link_arguments named;
+  const char* at = front.data();
+  broker_state& state = owner.state_;
+  const bool is_direct = owner.terms().link == link_class::route && state.fanouts.may_append();
+  protocol::link_arguments first;
+  std::uint64_t tally = 0;
+  while (scanner.scan_link(at, is_leaf, item, named)) {
+    if (next.from.account == nullptr) [[unlikely]] {
+      next.from.account = owner.find_account(named.account);
+      if (next.from.account == nullptr) break;
+      owner.set_origin(named.origin);
+      first = named;
+    }
+    if (named.account.data() != first.account.data() || named.origin != first.origin ||
+        (item.has_headers() && asks_for_trace(item.headers(), *next.from.account))) [[unlikely]]
+      break;
+    next.hash_subject(state.interest);
+    const bool is_ordinary =
+        is_direct && item.count == 1 && !item.is_large() && !may_be_reply_of_server(item.reply);
+    match_result* const plan = is_ordinary ? &state.interest.plan_for(next.key()) : nullptr;
+    if (is_ordinary && plan->is_direct()) [[likely]] {
+      at += item.stride;
+      tally += outlet::tally_of(1, item.total_size);
+      state.traffic.on_link_message(item, next.from.account->id, now);
+      if (state.fanouts.append<true>(next, *plan, named.queues, now)) [[likely]]
+        continue;
+      next.stored.reset();
+      if (state.fanouts.holds(owner)) owner.pause(pause_reason::fanout);
+    } else {
+      at = take_item(owner, next, named.queues, at, now);
+    }
+    if (!owner.may_read()) break;
   }
-  return !found.messages.empty();
+  if (at == front.data()) return false;
+  owner.last_input_ = now;
+  owner.count_input(*next.from.account, tally >> 32U, tally & UINT32_MAX);
+  state.output.end();
+  input.remove_prefix(static_cast<std::size_t>(at - front.data()));
+  return true;
+}
+
+[[gnu::noinline]] const char* link_input::take_item(link_session& owner, publication& next,
+                                                    std::string_view queues, const char* line,
+                                                    instant now) {
+  protocol::batch_item& item = next.item;
+  for (std::uint32_t left = item.count;;) {
+    owner.publish(next, queues, now);
+    next.from.names_subject = next.from.needs_checks = false;
+    next.stored.reset();
+    line += item.count * item.stride;
+    left -= item.count;
+    if (left == 0 || !owner.may_read()) return line;
+    item.count = left;
+    item.body = line + item.stride - item.body_bytes;
+  }
 }
 
 bool link_input::take_event(link_session& owner, protocol::route_event found, instant now) {
@@ -96,11 +136,13 @@ bool link_input::gather(link_session& owner, const slice& piece, std::string_vie
     case gathered::error: owner.on_protocol_error(input_.parser().error(), now); return true;
     case gathered::whole: break;
   }
-  publication complete;
+  publication complete = owner.begin_publishing(now);
   complete.stored = input_.finish(owner);
-  complete.run = complete.stored->run();
+  complete.item = complete.stored->item();
   complete.from.account = account_;
+  complete.hash_subject(owner.state_.interest);
   owner.publish_gathered(complete, queues_, now);
+  owner.state_.output.end();
   return true;
 }
 

@@ -14,13 +14,14 @@ namespace wirebird::broker {
 
 class link_session;
 struct account_state;
+struct publication;
 
 /// Turns the received bytes of one link into operations of its session. Lives in the session.
 class link_input {
  public:
   /// `limits` outlives this.
   explicit link_input(const protocol::limits& limits) noexcept
-      : run_limits_{control_line_bytes_max, limits.max_payload}, input_(limits) {}
+      : batch_limits_{control_line_bytes_max, limits.max_payload}, input_(limits) {}
 
   /// Reads up to the end of the input, or until the session stops reading. `piece`: the memory in
   /// which the input lies.
@@ -28,7 +29,7 @@ class link_input {
   /// requires: the parser is between two operations and has no line buffer, or `limits` has the
   /// same max_control_line. `limits` outlives this.
   void set_limits(const protocol::limits& limits) noexcept {
-    run_limits_.max_payload = limits.max_payload;
+    batch_limits_.max_payload = limits.max_payload;
     input_.parser().set_limits(limits);
   }
   [[nodiscard]] protocol::route_parser& parser() noexcept { return input_.parser(); }
@@ -37,16 +38,21 @@ class link_input {
   void release(publisher& owner) noexcept { input_.release(owner); }
 
  private:
-  /// Publishes the messages at the front that lie whole in this input.
+  /// Publishes the messages at the front that lie whole in this input, as far as they have one
+  /// account and one origin.
   /// returns: whether there was one. If not, the parser must read.
-  [[nodiscard]] bool take_run(link_session&, std::string_view& input, instant now);
+  [[nodiscard]] bool take_batch(link_session&, std::string_view& input, instant now);
+  /// Publishes the messages of the item at `line` until the link has to stop. returns: the position
+  /// behind the last one.
+  [[nodiscard]] static const char* take_item(link_session&, publication&, std::string_view queues,
+                                             const char* line, instant now);
   /// returns: whether to continue with this input.
   [[nodiscard]] bool take_event(link_session&, protocol::route_event, instant now);
   void begin_message(link_session&, instant now);
   [[nodiscard]] bool gather(link_session&, const slice& piece, std::string_view& input,
                             instant now);
 
-  protocol::limits run_limits_;       ///< of messages that are read in place
+  protocol::limits batch_limits_;     ///< of messages that are read in place
   std::string queues_;                ///< of the message that arrives in pieces
   account_state* account_ = nullptr;  ///< of that message
   bool skips_ = false;                ///< the payload of a message that is ignored

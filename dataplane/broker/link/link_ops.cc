@@ -1,8 +1,8 @@
 // Interest and messages that the peer of a link sends.
-#include "dataplane/broker/bridge/routed_responses.hh"
+#include "dataplane/broker/flow/traffic_counts.hh"
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
-#include "dataplane/broker/publish/run_builder.hh"
+#include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "protocol/route/gateway.hh"
 #include "protocol/subject.hh"
@@ -28,17 +28,17 @@ bool is_mqtt_publish(const publication& message) {
   constexpr std::string_view front = "NATS/1.0\r\nNmqtt-Pub:";
   constexpr std::string_view end = "\r\n\r\n";
   std::string pieces;
-  const std::string_view block = headers_of(message, 0, pieces);
-  return message.run.reply(0).empty() && block.starts_with(front) &&
+  const std::string_view block = headers_of(message, pieces);
+  return message.item.reply.empty() && block.starts_with(front) &&
          block.find('\r', front.size()) == block.size() - end.size();
 }
 
 /// Mappings do not apply to the output of streams. They do to the engine's MQTT clients, and to its
 /// own API requests, which may name this server's domain.
 bool is_mapped_for_engine(const publication& message) {
-  const std::string_view subject = message.run.subject();
+  const std::string_view subject = message.item.subject;
   return (subject.starts_with("$JS.") && subject.find(".API.") != std::string_view::npos &&
-          !message.run.reply(0).empty()) ||
+          !message.item.reply.empty()) ||
          is_mqtt_publish(message);
 }
 
@@ -155,72 +155,64 @@ bool link_session::may_begin_message(const protocol::route_message_op& op, insta
   return true;
 }
 
-std::size_t link_session::count_together(const publication& message, bool for_groups) {
-  if (message.run.size() == 1 || protocol::is_routed_reply(message.run.subject()) ||
-      (output_form_.takes_bare_replies && !state_.routed.empty()))
-    return 1;
-  for (std::size_t i = 0; message.run.has_reply() && i < message.run.size(); ++i)
-    if (protocol::is_routed_reply(message.run.reply(i))) return 1;
-  const account_state& account = *message.from.account;
-  const match_ref targets = state_.interest.match(message.run.subject(), account.id);
-  if (is_account_edge(terms_.link) &&
-      (!targets->services().empty() || mapping_for(account, message.run.subject()) != nullptr))
-    return 1;
-  return state_.fanouts.count_from_link(message, *targets, for_groups);
+[[gnu::noinline]] void link_session::publish(publication& message, std::string_view queues,
+                                             instant now) {
+  last_input_ = now;
+  const protocol::batch_item& item = message.item;
+  if (protocol::is_routed_reply(item.subject))
+    state_.rerouted.publish_from_link(message, now);
+  else if (!is_account_edge(terms_.link))
+    publish_in_account(message, queues, now);
+  else if (!output_form_.takes_bare_replies || !state_.rerouted.publish_with_prefix(message, now))
+    publish_at_edge(message, queues, now);
+  count_input(*message.from.account, item.count, item.content_bytes());
+  if (state_.fanouts.holds(*this)) pause(pause_reason::fanout);
 }
 
-void link_session::publish(publication& message, std::string_view queues, instant now) {
-  message.from.here = this;
-  message.from.link = &source_;
-  message.from.does_not_wait = true;
-  message.received = last_input_ = now;
-  const std::size_t count = message.run.size();
-  const std::size_t bytes = message.run.total_size();
-  count_link_input(state_.counts, *message.from.account, terms_.link, count, bytes);
-  traffic_.in_msgs += count;
+[[gnu::noinline]] void link_session::count_input(account_state& account, std::size_t messages,
+                                                 std::size_t bytes) noexcept {
+  count_link_input(state_.counts, account, terms_.link, messages, bytes);
+  traffic_.in_msgs += messages;
   traffic_.in_bytes += bytes;
-  if (protocol::is_routed_reply(message.run.subject()))
-    publish_routed_response(state_, message, now);
-  else if (!is_account_edge(terms_.link))
-    publish_mapped(message, queues, now);
-  else if (!output_form_.takes_bare_replies || !publish_with_prefix(state_, message, now))
-    publish_at_edge(message, queues, now);
-  if (state_.fanouts.holds(*this)) pause(pause_reason::fanout);
 }
 
 void link_session::publish_at_edge(publication& message, std::string_view queues, instant now) {
   const account_state& account = *message.from.account;
-  const protocol::subject_mapping* const mapping = mapping_for(account, message.run.subject());
+  const protocol::subject_mapping* const mapping = mapping_for(account, message.item.subject);
   if (mapping == nullptr || (is_engine() && !is_mapped_for_engine(message)))
-    return publish_mapped(message, queues, now);
-  const std::string_view subject = map_message(state_, *mapping, message.run.subject());
+    return publish_with_imports(message, queues, now);
+  message.item.count = 1;
+  const std::string_view subject = state_.mapper.apply(*mapping, message.item.subject);
   if (subject.empty()) return;
-  if (subject == message.run.subject()) return publish_mapped(message, queues, now);
+  if (subject == message.item.subject) return publish_with_imports(message, queues, now);
   if (message.from.trace != nullptr) message.from.trace->add_mapping(subject);
-  run_builder& builder = links_.mapped();
-  builder.begin(subject);
-  if (!builder.add(message, 0, message.run.reply(0)))
-    return state_.counts.import_messages_lost.add();
-  publication mapped = builder.finish(message);
+  std::optional<publication> mapped = links_.mapped().rename(message, subject, message.item.reply);
+  if (!mapped) return state_.counts.import_messages_lost.add();
+  mapped->hash_subject(state_.interest);
   // The peer has not seen it under this subject, and could name no groups of that.
-  if (terms_.link == link_class::inner) mapped.from.link = nullptr;
-  publish_mapped(mapped, queues.empty() ? std::nullopt : std::optional(queues), now);
+  if (terms_.link == link_class::inner) mapped->from.link = nullptr;
+  publish_with_imports(*mapped, queues.empty() ? std::nullopt : std::optional(queues), now);
 }
 
-void link_session::publish_mapped(publication& message, std::optional<std::string_view> queues,
-                                  instant now) {
+void link_session::publish_with_imports(publication& message,
+                                        std::optional<std::string_view> queues, instant now) {
   const account_state& account = *message.from.account;
-  const std::string_view subject = message.run.subject();
-  if (is_account_edge(terms_.link) && (!account.services.empty() || subject.starts_with('$'))) {
-    const match_ref targets = state_.interest.match(subject, account.id);
-    session_summary requester = describe();
-    requester.account = account.name;
-    requester.account_id = account.id;
-    state_.bridge.import_from_link(message, *targets, requester, now);
+  if (!account.services.empty() || message.item.subject.starts_with('$')) {
+    if (const match_ref plan = state_.interest.match(message.key()); !plan->services().empty()) {
+      message.item.count = 1;
+      session_summary requester = describe();
+      requester.account = account.name;
+      requester.account_id = account.id;
+      state_.bridge.import_from_link(message, *plan, requester, now);
+    }
   }
-  state_.traffic.on_link_message(message.run, account.id, now);
-  if (message.run.has_reply()) state_.bridge.on_remote_requests(message, now);
-  state_.fanouts.publish_from_link(message, queues, now);
+  publish_in_account(message, queues, now);
+}
+
+void link_session::publish_in_account(publication& message, std::optional<std::string_view> queues,
+                                      instant now) {
+  state_.bridge.publish_from_link(message, state_.interest.match(message.key()), queues, now);
+  state_.traffic.on_link_message(message.item, message.from.account->id, now);
 }
 
 session_summary link_session::describe() const noexcept {
@@ -238,7 +230,7 @@ session_summary link_session::describe() const noexcept {
 
 void link_session::publish_gathered(publication& message, std::string_view queues, instant now) {
   auto request =
-      message.run.has_headers() ? state_.traces.read_request(message, false) : std::nullopt;
+      message.item.has_headers() ? state_.traces.read_request(message, false) : std::nullopt;
   if (!request) return publish(message, queues, now);
   // A server without tracing passes the header on unchecked, also through its service imports.
   // The storage engine does so with the headers of stored messages.

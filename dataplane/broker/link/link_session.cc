@@ -44,7 +44,6 @@ link_session::link_session(links& all, broker_state& shared, stream::connection&
 
 link_session::~link_session() {
   links_.announcements().remove(*this);
-  if (number_) links_.remove_route(*number_);
 }
 
 void link_session::speak_as_leaf() noexcept {
@@ -70,6 +69,7 @@ bool link_session::register_link(const link_role& role) {
     wanted_.open(
         {.link = id(), .of = of, .origin_name = std::string(role.origin), .output = &output_form_},
         number_);
+  if (number_) state_.routes.on_registered(*number_, wanted_.own()->number);
   if (!role.announces) {
     output_form_.connection = this;
     return true;
@@ -148,7 +148,7 @@ void link_session::walk_alone(const subject_walk& from) {
 void link_session::end_first_list(instant now) {
   to_send_.reset();
   if (std::exchange(output_form_.connection, this) != nullptr) return;
-  if (number_) state_.routes[*number_] = &output_form_;
+  if (number_) state_.routes.on_ready(*number_, wanted_.own()->number);
   on_interest_sent(now);
 }
 
@@ -207,7 +207,7 @@ void link_session::on_closing(close_reason reason, instant now) {
   why_closed_ = reason;
   closed_at_ = now;
   stop();
-  if (number_) state_.routes[*number_] = nullptr;
+  if (number_) state_.routes.on_closed(*number_);
   output_form_.connection = nullptr;
   links_.announcements().remove(*this);
   wanted_.uncount();
@@ -231,6 +231,7 @@ bool link_session::clean_up(std::uint32_t slots) {
   release_replies();
   if (wanted_.is_open() && (state_.peers.is_backed_up() || !wanted_.forget_some(slots)))
     return false;
+  if (number_) links_.remove_route(*std::exchange(number_, std::nullopt));
   return !has_connection();
 }
 

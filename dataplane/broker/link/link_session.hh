@@ -38,7 +38,7 @@ struct link_role {
 
 /// One connection to another server, with all that routes, leaf nodes and gateways have in common:
 /// the parser, the peer's interest, the announcement of this server's interest, and messages in
-/// runs. A derived class adds the handshake and the spelling of its kind. Its owner keeps it, on
+/// batches. A derived class adds the handshake and the spelling of its kind. Its owner keeps it, on
 /// the worker's thread, until clean_up() says that nothing is left.
 ///
 /// Until the link is registered, the peer can send neither interest nor messages.
@@ -99,7 +99,7 @@ class link_session : public publisher,
 
   /// The link has the spelling of a leaf connection. Before any input.
   void speak_as_leaf() noexcept;
-  /// Begins to exchange interest. returns: false if it is a route and this worker has too many.
+  /// Begins to exchange interest. returns: false if it is a route and the server has too many.
   [[nodiscard]] bool register_link(const link_role& = {});
   /// Of gateways, the one with the lowest rank serves a queue group. requires: it takes interest.
   void set_rank(std::uint32_t rank) { wanted_.set_rank(rank); }
@@ -158,9 +158,8 @@ class link_session : public publisher,
   virtual void on_interest_sent(instant /*now*/) {}
 
   // The messages of the peer.
-  /// returns: how many at the front of the run go to publish() together; at least 1.
-  [[nodiscard]] virtual std::size_t count_together(const publication&, bool for_groups);
-  /// `queues`: the groups that they are for.
+  /// Publishes as many messages as go together, and leaves their number in the item. `queues`: the
+  /// groups that they are for.
   virtual void publish(publication&, std::string_view queues, instant now);
   /// The link as the requester of an imported service.
   [[nodiscard]] virtual session_summary describe() const noexcept;
@@ -193,10 +192,14 @@ class link_session : public publisher,
     if (terms_.link == link_class::route && source_.origin_name() != name) set_source(name);
   }
   void set_source(std::string_view origin);
+  /// returns: the publication for the next messages of the peer, without an item and an account.
+  [[nodiscard]] publication begin_publishing(instant now) noexcept {
+    return {.from = {.here = this, .link = &source_, .does_not_wait = true}, .received = now};
+  }
   /// returns: null if this server never had the account.
   [[nodiscard]] account_state* find_account(std::string_view name) {
     if (terms_.account != nullptr) return terms_.account;
-    if (last_account_ == nullptr || last_account_->name != name)
+    if (last_account_ == nullptr || !protocol::equal_texts(last_account_->name, name))
       last_account_ = state_.tenants.find(name);
     return last_account_;
   }
@@ -212,15 +215,17 @@ class link_session : public publisher,
   /// have to catch up or the iteration would get too long.
   void pace_changes();
   [[nodiscard]] bool may_begin_message(const protocol::route_message_op&, instant now);
+  void count_input(account_state&, std::size_t messages, std::size_t bytes) noexcept;
   /// Applies the account's mappings and service imports first.
   void publish_at_edge(publication&, std::string_view queues, instant now);
-  void publish_mapped(publication&, std::optional<std::string_view> queues, instant now);
+  void publish_with_imports(publication&, std::optional<std::string_view> queues, instant now);
+  void publish_in_account(publication&, std::optional<std::string_view> queues, instant now);
   /// As publish() for a single message, which may ask for a trace.
   void publish_gathered(publication&, std::string_view queues, instant now);
   void on_ping(instant now);
 
   links& links_;
-  std::optional<unsigned> number_;       ///< of a registered route, on this worker
+  std::optional<unsigned> number_;       ///< of a registered route
   std::string reason_;                   ///< why it was closed, if close_for() said so
   std::optional<subject_walk> to_send_;  ///< this server's interest; nothing when all is sent
   peer_interest wanted_{state_};

@@ -3,12 +3,11 @@
 #include "dataplane/broker/broker_state.hh"
 #include "dataplane/broker/link/fixed_interest.hh"
 #include "dataplane/broker/link/link_session.hh"
-#include "dataplane/broker/publish/run_builder.hh"
+#include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
 #include "dataplane/s2/connection.hh"
 
-#include <bit>
 #include <utility>
 
 namespace wirebird::broker {
@@ -31,7 +30,7 @@ links::links(broker_state& shared)
       announcer_(shared),
       pacer_(shared.flushes),
       fixed_(std::make_unique<fixed_interest>(shared)),
-      mapped_(std::make_unique<run_builder>(shared)) {}
+      mapped_(std::make_unique<message_builder>(shared)) {}
 
 links::~links() = default;
 
@@ -48,15 +47,14 @@ void links::add(link_session& link) noexcept {
 }
 
 std::optional<unsigned> links::add_route(link_session& link) noexcept {
-  const auto number = static_cast<unsigned>(std::countr_one(taken_));
-  if (number >= routes_max) return std::nullopt;
-  taken_ |= std::uint64_t{1} << number;
-  route_ids_[number] = link.id();
+  const std::optional<unsigned> number = state_.routes.take_number();
+  if (number) route_ids_[*number] = link.id();
   return number;
 }
 
-void links::remove_route(unsigned number) noexcept {
-  taken_ &= ~(std::uint64_t{1} << number);
+void links::remove_route(unsigned number) {
+  route_ids_[number] = 0;
+  state_.routes.on_forgotten(number);
 }
 
 void links::run(instant now) {
@@ -89,8 +87,7 @@ void links::list(std::uint64_t link, std::string_view table_subject, std::string
 bool links::list_some(subject_walk& walk, std::uint32_t slots, subscription_sink& sink) const {
   if (empty()) return true;
   const auto list_plain = [&](const subject_entry& entry) {
-    for (std::uint64_t left = entry.routes; left != 0; left &= left - 1)
-      list(route_ids_[static_cast<std::size_t>(std::countr_zero(left))], entry.text(), {}, sink);
+    entry.routes.for_each([&](unsigned route) { list(route_ids_[route], entry.text(), {}, sink); });
   };
   const auto list_group = [&](const queue_group& group) {
     for (const subscription* const remote : group.remotes.items()) {

@@ -5,8 +5,6 @@
 #include "dataplane/broker/link/interest_pacer.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 #include "protocol/limits.hh"
-#include "protocol/publish_run.hh"
-#include "protocol/route/queue_run.hh"
 
 #include <array>
 #include <cstddef>
@@ -24,12 +22,12 @@ namespace wirebird::broker {
 
 class fixed_interest;
 class link_session;
-class run_builder;
+class message_builder;
 struct broker_state;
 struct any_link_tag;
 
 /// What the links of one worker to other servers share, whatever their kind: the numbers of routes
-/// in the subject table, the readers of runs, the budget for changes of interest, and the
+/// in the subject table,  the budget for changes of interest, and the
 /// announcement of this server's interest. It owns no link and outlives all of them.
 class links final {
  public:
@@ -43,8 +41,8 @@ class links final {
   [[nodiscard]] bool empty() const noexcept { return all_.empty(); }
   /// returns: the route's number; nothing if all are taken.
   [[nodiscard]] std::optional<unsigned> add_route(link_session&) noexcept;
-  /// requires: the table has no interest of that route any more, unless the broker ends.
-  void remove_route(unsigned number) noexcept;
+  /// requires: the table has no interest of that route any more.
+  void remove_route(unsigned number);
 
   /// Sets the budget for changes of interest, and continues first lists of interest. Once per
   /// iteration while there are links, before their owners run them.
@@ -69,15 +67,13 @@ class links final {
   [[nodiscard]] bool list_some(subject_walk&, std::uint32_t slots, subscription_sink& sink) const;
 
   [[nodiscard]] const protocol::limits& limits() const noexcept { return limits_; }
-  [[nodiscard]] protocol::publish_reader& reader() noexcept { return reader_; }
-  [[nodiscard]] protocol::queue_run_reader& queue_reader() noexcept { return queue_reader_; }
   [[nodiscard]] announcer& announcements() noexcept { return announcer_; }
   [[nodiscard]] interest_pacer& pacer() noexcept { return pacer_; }
   [[nodiscard]] fixed_interest& fixed() noexcept { return *fixed_; }
   /// Made for the first compressed link.
   [[nodiscard]] s2::stage& compression();
   /// For the copy of a message with its mapped subject.
-  [[nodiscard]] run_builder& mapped() noexcept { return *mapped_; }
+  [[nodiscard]] message_builder& mapped() noexcept { return *mapped_; }
   /// For one line of interest.
   [[nodiscard]] std::string& line() noexcept { return line_; }
 
@@ -88,16 +84,13 @@ class links final {
 
   broker_state& state_;
   protocol::limits limits_;
-  protocol::publish_reader reader_;
-  protocol::queue_run_reader queue_reader_;
   announcer announcer_;
   interest_pacer pacer_;
   std::unique_ptr<fixed_interest> fixed_;
   std::unique_ptr<s2::stage> compression_;
-  std::unique_ptr<run_builder> mapped_;
+  std::unique_ptr<message_builder> mapped_;
   intrusive_list<link_session, any_link_tag> all_;
-  std::array<std::uint64_t, routes_max> route_ids_{};  ///< by number
-  std::uint64_t taken_ = 0;                            ///< numbers of routes, a bit each
+  std::array<std::uint64_t, routes_max> route_ids_{};  ///< by number; 0 for those of other workers
   std::string line_;
   std::size_t changes_ = 0;     ///< of peers' interest, in this iteration
   std::uint32_t share_ = 1;     ///< an iteration takes this part of a step of interest

@@ -58,9 +58,9 @@ bool peer_interest::set_behind_route(std::string_view origin, const interest_cha
   if (found == origins_.end()) {
     link_peer& made = state_.linked.add({.link = own_->link,
                                          .of = link_class::routed_leaf,
+                                         .route = route_.value_or(0),
                                          .origin_name = std::string(origin),
-                                         .output = own_->output,
-                                         .route = route_.value_or(0)});
+                                         .output = own_->output});
     found = origins_.emplace(origin, &made).first;
   }
   const std::uint32_t before = state_.linked.set(*found->second, told);

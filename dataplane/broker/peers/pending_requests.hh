@@ -39,12 +39,14 @@ class pending_requests {
   /// iterations.
   static constexpr std::size_t remembered = 1024;
 
+  /// The number of every request with a single target, for which nothing has to be remembered.
+  static constexpr std::uint64_t to_one = 1;
+
  private:
   struct entry {
     std::uint64_t number = 0;
     std::uint64_t targets = 0;
   };
-  static constexpr std::uint64_t to_one = 1;  ///< all of them: nothing has to be remembered
   std::vector<entry> entries_;
   std::uint64_t next_ = to_one + 1;
 };

@@ -15,6 +15,17 @@
 
 namespace wirebird::broker {
 
+/// A write cursor into the open record of messages for one other worker. Any other record for that
+/// worker closes it first, and so does the end of the batch.
+struct alignas(64) lane_outlet {
+  char* at = nullptr;
+  char* end = nullptr;
+  char* begin = nullptr;  ///< null while it is closed
+  std::size_t messages = 0;
+  char* route_text = nullptr;  ///< the last lane_route_text of the record
+  const char* route_text_end = nullptr;
+};
+
 /// This worker's ends of the lanes to and from one other worker.
 struct worker_link {
   /// A large message that a record refers to.
@@ -41,6 +52,10 @@ struct worker_link {
   std::uint64_t published = 0;      ///< end of the records that the other worker can see
   std::uint64_t consumed_seen = 0;  ///< its position when this worker asked to be woken
   bool is_stalled = false;          ///< its last message is still being delivered
+  bool has_long_batches = false;    ///< the last record of messages was not a small one
+  bool is_detaching = false;        ///< the record that is being written is detached
+  std::uint32_t read_bytes = 0;     ///< of the oldest record, if its delivery was interrupted
+  unsigned congestion = 0;          ///< of the incoming lane
   std::uint64_t barrier = 0;        ///< the other worker must take records up to here
   std::uint64_t arrived = 0;        ///< this worker must take records up to here
   std::array<paced_publisher, publishers_remembered> paced{};  ///< by id

@@ -1,8 +1,7 @@
 #include "dataplane/broker/peers/worker_links.hh"
 
-#include "dataplane/broker/broker_state.hh"
-#include "dataplane/broker/flow/publisher.hh"
-#include "dataplane/broker/peers/worker_links_push.hh"
+#include "dataplane/broker/flow/flow_state.hh"
+#include "dataplane/broker/peers/lane_batch.hh"
 
 #include <algorithm>
 #include <cstring>
@@ -10,44 +9,57 @@
 
 namespace wirebird::broker {
 
-worker_links::worker_links(broker_state& shared, const crossing::peer_workers& place)
+worker_links::worker_links(flow_state& shared, const crossing::peer_workers& place)
     : state_(shared), links_(place), detached_bytes_max_(place.detached_bytes_max) {
   if (alone()) return;
-  // A run also fits the ring itself, with its layout, for when no more records can be detached.
+  // A record also fits the ring itself, for when no more records can be detached.
   const std::size_t half_ring = links_.all.front().to.out->ring.record_bytes_max();
-  run_bytes_max_ =
-      std::min((2 * half_ring + detached_bytes_max_) / runs_per_lane, half_ring * 3 / 4);
+  lane_bytes_ = 2 * half_ring + detached_bytes_max_;
+  record_bytes_ = std::min(lane_bytes_ / records_per_lane, half_ring * 3 / 4);
 }
 
 void worker_links::on_interest(const interest_change& changed) {
   barriers_.next_change();
   for (worker_link& each : links_.all)
     push_surely(each, crossing::interest{changed.subject, changed.queue, changed.members,
-                                         changed.filtered, changed.is_of_cluster});
+                                         changed.filtered, changed.route});
 }
 
 void worker_links::on_link_interest(const link_peer& peer, const interest_change& changed) {
   barriers_.next_change();
-  const crossing::link_interest record{
-      peer.number,      peer.link,       static_cast<std::uint8_t>(peer.of),
-      peer.is_import,   peer.rank,       changed.members,
-      peer.origin_name, changed.subject, changed.queue};
+  const crossing::link_interest record{peer.number,
+                                       peer.link,
+                                       static_cast<std::uint8_t>(peer.of),
+                                       peer.is_import,
+                                       peer.rank,
+                                       changed.members,
+                                       peer.origin_name,
+                                       changed.subject,
+                                       changed.queue,
+                                       static_cast<std::uint8_t>(peer.route)};
   for (worker_link& each : links_.all) push_surely(each, record);
 }
 
-void worker_links::apply_link_interest(unsigned worker, const crossing::link_interest& told) {
-  state_.linked.apply({.number = told.peer,
-                       .link = told.link,
-                       .of = static_cast<link_class>(told.of),
-                       .worker = static_cast<std::uint8_t>(worker),
-                       .is_import = told.is_import,
-                       .rank = told.rank,
-                       .origin_name = std::string(told.origin)},
-                      {told.subject, told.queue, told.members});
+void worker_links::tell_route_state(const crossing::route_state& changed) {
+  for (worker_link& each : links_.all) push_surely(each, changed);
+}
+
+void worker_links::tell_no_responders(unsigned worker, const crossing::no_responders& report) {
+  if (!push(links_[worker], report)) state_.counts.worker_notices_lost.add();
 }
 
 void worker_links::tell_leaf_joined(std::uint64_t link, std::string_view identity) {
   for (worker_link& each : links_.all) push_surely(each, crossing::leaf_joined{link, identity});
+}
+
+mutable_bytes worker_links::add_to_backlog(worker_link& to, std::size_t size) {
+  if (to.backlog.empty()) {
+    ++backed_up_;
+    state_.counts.worker_queues_full.add();
+  }
+  links_.holding.add(to.to.worker);
+  to.backlog.push_back(std::string(size, '\0'));
+  return {reinterpret_cast<std::uint8_t*>(to.backlog.back().data()), size};
 }
 
 void worker_links::push_backlog(worker_link& to) {
@@ -75,7 +87,62 @@ void publish_to(worker_link& to) noexcept {
 
 }  // namespace
 
+/// Busy publishers leave a part of the lane free, so that a quiet one does not wait for room.
+bool worker_links::is_full_for_busy(const worker_link& to) const noexcept {
+  const crossing::byte_ring& ring = to.to.out->ring;
+  const std::size_t used = ring.produced() - ring.consumed() + to.detached.bytes();
+  return used > (lane_bytes_ - 2 * record_bytes_) >> to.to.out->congestion();
+}
+
+bool worker_links::open_outlet(unsigned worker, std::size_t bytes, bool is_busy,
+                               std::size_t referred) {
+  close_outlet(worker);
+  worker_link& to = links_[worker];
+  // A message of any size has room on a lane that refers to no other.
+  const bool may_refer =
+      referred == 0 || to.kept.empty() || to.kept_bytes + referred <= referred_bytes_max;
+  mutable_bytes room;
+  // Interest in the backlog goes first.
+  if (to.backlog.empty() && may_refer && !(is_busy && is_full_for_busy(to))) {
+    const std::size_t wanted = is_busy && referred == 0 && to.has_long_batches
+                                   ? record_bytes_
+                                   : std::min(record_bytes_, detached_record_bytes_min - 1);
+    if (wanted > bytes) room = reserve(to, wanted);
+    if (room.empty()) room = reserve(to, bytes);
+  }
+  if (room.empty()) {
+    barriers_.ask_for_room(to);
+    state_.counts.worker_queues_full.add();
+    return false;
+  }
+  char* const begin = reinterpret_cast<char*>(room.data());
+  outlets_[worker] = {begin, begin + room.size(), begin};
+  opened_.add(worker);
+  return true;
+}
+
+void worker_links::close_outlet(unsigned worker) noexcept {
+  if (outlets_[worker].begin == nullptr) return;
+  const lane_outlet written = std::exchange(outlets_[worker], {});
+  opened_.remove(worker);
+  const auto bytes = static_cast<std::uint32_t>(written.at - written.begin);
+  std::memcpy(written.begin + offsetof(lane_batch, bytes), &bytes, sizeof bytes);
+  worker_link& to = links_[worker];
+  to.has_long_batches = 2 * bytes >= std::min(record_bytes_, detached_record_bytes_min);
+  if (!to.is_detaching) to.to.out->ring.shorten(bytes);
+  commit(to);
+  state_.counts.worker_messages_sent.add(written.messages);
+}
+
+void worker_links::keep(unsigned worker, const stored_handle& message, std::size_t bytes) {
+  worker_link& to = links_[worker];
+  to.kept.push_back({to.to.out->ring.produced(), bytes, share(message)});
+  to.kept_bytes += bytes;
+  links_.holding.add(worker);
+}
+
 mutable_bytes worker_links::reserve(worker_link& to, std::size_t size) {
+  close_outlet(to.to.worker);
   crossing::byte_ring& ring = to.to.out->ring;
   const bool fits_ring = size <= ring.record_bytes_max();
   if (!fits_ring || (size >= detached_record_bytes_min && detached_bytes_max_ > 0)) {
@@ -101,7 +168,7 @@ mutable_bytes worker_links::reserve_detached(worker_link& to, std::size_t size) 
   crossing::write(address, crossing::detached{room});
   detached_total_ += to.detached.bytes() - held;
   links_.holding.add(to.to.worker);
-  is_detaching_ = true;
+  to.is_detaching = true;
   return room;
 }
 
@@ -109,7 +176,7 @@ void worker_links::commit(worker_link& to) noexcept {
   crossing::byte_ring& ring = to.to.out->ring;
   ring.commit();
   links_.written.add(to.to.worker);
-  const bool is_detached = std::exchange(is_detaching_, false);
+  const bool is_detached = std::exchange(to.is_detaching, false);
   if (is_detached) to.detached.set_position(ring.produced());
   if (is_detached || ring.produced() - to.published >= published_early_bytes) publish_to(to);
 }
@@ -144,7 +211,7 @@ void worker_links::resume(instant now) {
   barriers_.check_known(now);
 }
 
-void worker_links::publish() noexcept {
+void worker_links::publish_changed() noexcept {
   for (const unsigned worker : links_.written) {
     worker_link& to = links_[worker];
     if (to.published != to.to.out->ring.produced()) publish_to(to);

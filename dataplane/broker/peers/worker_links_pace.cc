@@ -1,8 +1,7 @@
 // Publishers of one worker that wait for subscribers of another.
-#include "dataplane/broker/broker_state.hh"
-#include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/limits.hh"
-#include "dataplane/broker/peers/worker_links_push.hh"
+#include "dataplane/broker/peers/worker_links.hh"
 
 #include <utility>
 
@@ -60,19 +59,6 @@ void worker_links::show_pace(unsigned worker, std::uint64_t publisher, std::uint
 
 std::size_t worker_links::under_way_max() const noexcept {
   return links_.all.size() * (crossing::mesh::lane_bytes + referred_bytes_max);
-}
-
-void worker_links::on_backpressure(const crossing::backpressure& told, instant now) {
-  state_.stopped.on_lag(told.subscriber);
-  publisher* const from = state_.find_publisher(told.publisher);
-  if (from == nullptr) return;
-  const duration wait_max(static_cast<duration::rep>(told.nanoseconds));
-  static_cast<void>(from->wait_for({told.subscriber, told.rate, told.offered, wait_max}, now));
-}
-
-void worker_links::on_pace(const crossing::pace& shown, instant now) {
-  publisher* const from = state_.find_publisher(shown.publisher);
-  if (from != nullptr) from->on_delivered_to(shown.subscriber, shown.rate, now);
 }
 
 }  // namespace wirebird::broker

@@ -1,337 +1,237 @@
 #include "dataplane/broker/publish/fanout.hh"
 
-#include "dataplane/broker/broker_state.hh"
-#include "dataplane/broker/flow/publisher.hh"
-#include "dataplane/broker/limits.hh"
-#include "dataplane/broker/publish/usual_fanout.hh"
+#include "dataplane/broker/publish/fanout_direct.hh"
 #include "dataplane/broker/subjects/queue_choice.hh"
+#include "protocol/route/arguments.hh"
 
 #include <algorithm>
 #include <bit>
-#include <utility>
 
 namespace wirebird::broker {
-
 namespace {
 
-bool wants_no_responders(const publication& message) noexcept {
-  return message.from.here != nullptr && !message.from.has_responder &&
-         message.from.here->wants_no_responders();
-}
-
-/// returns: how many of unattended_fanouts_max places a stored message takes. All places together
-/// stand for the arena's share for output, so one account leaves half of that to the others.
-std::size_t unattended_places(const publication& message, const memory_shares& shares) noexcept {
-  const std::size_t place_bytes = std::max<std::size_t>(shares.output / unattended_fanouts_max, 1);
-  return (message.stored->block_bytes() + place_bytes - 1) / place_bytes;
+/// returns: the number of reports that show that a request has no responder. A worker sends one for
+/// all its plain subscriptions and links together, and one for each group.
+std::size_t count_reporters(const destinations& to) noexcept {
+  std::uint64_t plain = to.workers;
+  std::size_t groups = 0;
+  for (const destination& one : to.elsewhere) {
+    if (one.group.empty())
+      plain |= std::uint64_t{1} << one.worker();
+    else
+      ++groups;
+  }
+  return groups + static_cast<std::size_t>(std::popcount(plain));
 }
 
 }  // namespace
 
-fanout::fanout(broker_state& shared) noexcept
-    : state_(shared), flow_(shared), budget_(shared.rules.fanout_budget) {}
+[[gnu::noinline]] bool is_for_groups_only(std::string_view queues) noexcept {
+  const std::string_view first = protocol::take_argument(queues);
+  return !first.empty() && protocol::take_argument(queues) == first;
+}
+
+fanout::fanout(flow_state& flow, subscriptions& interest, worker_links& lanes, batch_output& output,
+               peer_choice& peers, random& choices) noexcept
+    : flow_(flow),
+      interest_(interest),
+      lanes_(lanes),
+      output_(output),
+      peers_(peers),
+      choices_(choices) {
+  renew_budget();
+}
 
 fanout::~fanout() {
   while (!unfinished_.empty()) delete &unfinished_.pop_front();
 }
 
-inline std::size_t fanout::narrow() const noexcept {
-  return std::min<std::size_t>(narrow_steps, state_.rules.fanout_budget);
-}
-
-std::size_t fanout::new_budget() const noexcept {
-  const std::size_t whole = state_.rules.fanout_budget;
-  return state_.flushes.is_behind() ? whole / fanout_share_when_behind : whole;
-}
-
-std::size_t fanout::count_of_many(const match_result& targets, const publication& message,
-                                  bool with_groups) const {
-  const protocol::publish_run& run = message.run;
-  std::size_t count = run.size();
-  if (with_groups &&
-      (targets.chooses_singly() || (targets.groups() > 0 && targets.size() > narrow_steps)))
-    return 1;
-  std::size_t bytes_max = new_budget() / narrow() * copied_bytes_per_step;
-  if ((targets.workers() | targets.route_workers()) != 0) {
-    if (run.has_reply() && message.from.here->wants_no_responders()) return 1;
-    bytes_max = std::min(bytes_max, state_.peers.run_bytes_max());
+[[gnu::noinline, gnu::flatten]] bool fanout::publish(publication& message, match_result& plan,
+                                                     const audience& those, instant now) {
+  protocol::batch_item& item = message.item;
+  const std::uint32_t count = item.count;
+  const bool has_groups = plan.groups() > 0 && (!those.queues || !those.queues->empty());
+  if (has_groups || wants_no_responders(message)) item.count = 1;
+  const link_source* const source = message.from.link;
+  const bool is_from_route =
+      source != nullptr && those.queues && !contains(message.receivers(), link_class::route);
+  if (!plan.is_direct() || !message.suits_outlets() || !may_append() ||
+      those.waits != waiter::connection || holds(*message.from.here) ||
+      (!is_from_route && (source != nullptr || those.queues)))
+    return publish_budgeted(message, plan, those, 0, now);
+  std::uint32_t done = 1;
+  was_taken_ = true;
+  while ((is_from_route ? append<true>(message, plan, *those.queues, now)
+                        : append<false>(message, plan, {}, now)) &&
+         done < count) {
+    ++done;
+    item.body += item.stride;
   }
-  while (count > 1 && run.text_bytes(0, count) > bytes_max) --count;
-  for (const subscription* const one : with_groups ? targets.all() : targets.plain()) {
-    if (one->kind == subscriber_kind::route) {
-      // A run may choose every entry, and all their names must fit.
-      constexpr std::size_t name_bytes_max =
-          peer_targets::cluster_names_bytes_max / narrow_steps / 2;
-      if (one->group->text().size() > name_bytes_max) return 1;
-      continue;
+  item.count = done;
+  return was_taken_ || done > 1;
+}
+
+[[gnu::noinline]] bool fanout::publish_budgeted(publication& message, match_result& plan,
+                                                const audience& those, std::size_t done,
+                                                instant now) {
+  const match_ref kept(plan);
+  if (those.waits == waiter::none && !admits_unattended(message)) return true;
+  cursor at{.plan = &plan,
+            .steps = plan.steps(),
+            .done = done,
+            .waits = those.waits,
+            .is_taken = done > 0};
+  bool is_for_plain = true;
+  if (those.queues || message.from.link != nullptr) {
+    if (!those.queues || !those.queues->empty()) {
+      output_.enter(message, now);
+      is_for_plain = serve_groups_of_link(at, message, those.queues);
     }
-    const subscriber& target = *one->owner;
-    const std::size_t more_each = one->sid().size() + 1;
-    while (count > 1 && target.is_open() &&
-           target.would_lag(run.text_bytes(0, count) + count * more_each) && !target.has_policy())
-      count /= 2;
+    at.steps = is_for_plain ? plan.plain().size() : 0;
   }
-  return count;
+  if (is_for_plain) peers_.add_plain(to_, message, plan);
+  was_taken_ = !run(at, message, to_, now) || at.is_taken;
+  return was_taken_;
 }
 
-bool fanout::publish_widely(publication& message, match_result& targets, instant now) {
-  cursor at{&targets, targets.steps()};
-  remote_.set_plain(targets);
-  return run(at, message, now);
+[[gnu::noinline]] void fanout::publish_to_rest(publication& message, match_result& plan,
+                                               bool is_taken, instant now) {
+  const match_ref kept(plan);
+  cursor at{.plan = &plan, .is_taken = is_taken, .has_unfiltered_member = true};
+  was_taken_ = !run(at, message, to_, now) || at.is_taken;
 }
 
-message_set fanout::publish_copy(publication& message, match_result& targets, waiter waits,
-                                 instant now) {
-  const message_set all = first_messages(message.run.size());
-  const std::size_t held = waits == waiter::none ? message.from.account->unattended_places : 0;
-  if ((waits == waiter::none && state_.is_shut_down) ||
-      (held > 0 && held + unattended_ >= unattended_fanouts_max)) {
-    state_.counts.import_messages_lost.add(message.run.size());
-    return all;
+[[gnu::noinline]] bool fanout::deliver(publication& message, match_result* plan, std::size_t done,
+                                       destinations& to, unsigned lane, std::uint64_t question,
+                                       instant now) {
+  cursor at{.plan = plan,
+            .steps = plan == nullptr ? 0 : plan->plain().size(),
+            .done = done,
+            .question = question,
+            .waits = waiter::lane,
+            .is_taken = done > 0,
+            .lane = lane};
+  return run(at, message, to, now);
+}
+
+void fanout::advance(cursor& at, publication& message, destinations& to, std::size_t end) {
+  const auto plain = at.plan->plain();
+  std::size_t step = std::exchange(at.done, end);
+  if (step < plain.size()) {
+    if (output_.clients.to_each(plain.subspan(step, std::min(end, plain.size()) - step), message))
+      at.is_taken = true;
+    step = plain.size();
   }
-  cursor at{&targets, targets.steps(), waits};
-  if (contains(receivers_of(message), link_class::route)) {
-    remote_.set_plain(targets);
-  } else {
-    remote_.set_plain_without_routes(targets);
-    at.steps = targets.plain().size();
-    at.taken = serve_from_link(message, targets, std::nullopt, now);
+  for (; step < end; ++step) serve_group(at, message, to, step - plain.size(), true);
+}
+
+bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
+  to.link_names_bytes = 0;
+  if (!to.own_links.empty()) {
+    if (!send_to_links(at, message, to.own_links)) return false;
+    if (to.empty()) return true;
   }
-  return run_in_order(at, message, now) ? at.taken : all;
+  if (at.has_filtered_member || wants_no_responders(message))
+    return send_and_await(at, message, to);
+  at.is_taken = true;
+  return output_.lanes.send(message, to, at.question);
 }
 
-bool fanout::deliver_arrived(publication& message, match_result& targets, unsigned from_worker,
-                             std::uint64_t question, instant now) {
-  cursor at{&targets, targets.plain().size(), waiter::lane};
-  at.from_worker = from_worker;
-  at.question = question;
-  return run(at, message, now);
-}
-
-bool fanout::deliver_arrived_to_links(publication& message, match_result& targets, bool plain,
-                                      unsigned from_worker, std::uint64_t question, instant now) {
-  cursor at{&targets, plain ? targets.plain().size() : 0, waiter::lane};
-  at.from_worker = from_worker;
-  at.question = question;
-  std::swap(remote_, arrived_links_);
-  // forward_to_cluster() has only noted that they are wanted: its match may be an older one.
-  if (remote_.links_left() > 0) remote_.set_links_left(targets.links().size());
-  return run(at, message, now);
-}
-
-bool fanout::run_in_order(cursor& at, publication& message, instant now) {
-  const bool is_behind = at.waits == waiter::none ? message.from.account->unattended_places > 0
-                                                  : holds(*message.from.here);
-  if (!is_behind || !message.store(state_)) return run(at, message, now);
-  defer(at, message);
-  return false;
-}
-
-bool fanout::run(cursor& at, publication& message, instant now) {
-  const std::size_t steps = at.steps;
-  if (steps > 0) {
-    std::size_t allowed = steps;
-    // Without memory to store the message, it is delivered to all subscribers now.
-    const std::size_t cost = steps_each(at.has_groups(), message.run);
-    if (steps > narrow() && steps * cost > budget_ && message.store(state_))
-      allowed = budget_ / cost;
-    budget_ -= std::min(budget_, steps * cost);
-    if (!advance(at, message, remote_, allowed, now)) {
-      waiting_for_budget_ = true;
-      was_cut_ = true;
-      defer(at, message);
-      return false;
+[[gnu::noinline]] bool fanout::serve_group(cursor& at, publication& message, destinations& to,
+                                           std::size_t index, bool with_routes) {
+  const group_members all = at.plan->group(index);
+  const auto offer = [&](subscription& one) {
+    if (one.kind == subscriber_kind::client) {
+      if (!output_.clients.to(one, message)) return false;
+      at.is_taken = true;
+      return true;
     }
-  }
-  if (!remote_.empty() && !hand_over(at, message, remote_, now)) {
-    if (message.store(state_)) {
-      defer(at, message);
-      return false;
-    }
-    remote_.clear();
-    state_.counts.worker_messages_no_memory.add(message.run.size());
-  }
-  if (at.taken != first_messages(message.run.size())) finish(at, message, now);
+    if (!peers_.add(to, peers_.member_at(one))) return false;
+    (one.filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
+    return true;
+  };
+  if (serve_one(with_routes ? all : all.clients(), choices_, offer)) [[likely]]
+    return true;
+  if (!peers_.add(to, peers_.member_at_link(message, at.plan->link_members(index)))) return false;
+  at.has_unfiltered_member = true;
   return true;
 }
 
-inline bool fanout::advance(cursor& at, publication& message, peer_targets& remote,
-                            std::size_t steps, instant now) {
-  const std::size_t total = at.steps;
-  const std::size_t end = std::min(total, at.done + steps);
-  const auto plain = at.targets->plain();
-  delivery next(state_, message, total, total > narrow_steps, now);
-  if (at.done < plain.size()) {
-    const auto now_due = plain.subspan(at.done, std::min(end, plain.size()) - at.done);
-    at.taken |= next.to_each(now_due);
-    at.done += now_due.size();
+[[gnu::noinline]] bool fanout::serve_groups_of_link(cursor& at, publication& message,
+                                                    std::optional<std::string_view> queues) {
+  const match_result& plan = *at.plan;
+  const bool with_routes = contains(message.receivers(), link_class::route);
+  const auto serve = [&](std::size_t index) {
+    --budget_;
+    if (!serve_group(at, message, to_, index, with_routes) && !with_routes && queues)
+      peers_.add(to_, peers_.member_in_cluster(message, plan, plan.group(index)));
+    at.has_filtered_member = false;  // a link waits for no other worker
+  };
+  if (!queues) {
+    for (std::size_t index = 0; index < plan.groups(); ++index) serve(index);
+    return true;
   }
-  if (at.done < end) serve_groups(at, next, remote, message, end);
-  return at.done == total;
-}
-
-[[gnu::flatten]] void fanout::serve_groups(cursor& at, delivery& next, peer_targets& remote,
-                                           const publication& message, std::size_t end) {
-  const std::size_t messages = message.run.size();
-  const std::size_t first = at.targets->plain().size();
-  for (; at.done < end; ++at.done) {
-    const group_members members = at.targets->group(at.done - first);
-    for (std::size_t i = 0; i < messages; ++i) {
-      const auto deliver = [&](subscription& one) {
-        const message_set taken = next.to(one, i, i + 1);
-        at.taken |= taken;
-        return taken != 0;
-      };
-      const auto forward = [&](const subscription& elsewhere) {
-        if (elsewhere.retired || !is_reachable(elsewhere)) return false;
-        if (!remote.choose(elsewhere, i)) return false;
-        (elsewhere.filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
-        return true;
-      };
-      if (!serve_one(members, state_.choices, deliver, forward) &&
-          serve_at_link(message, i, at.targets->link_members(at.done - first), remote, any_link))
-        at.has_unfiltered_member = true;
-    }
+  // Most messages name a single group.
+  if (const std::size_t only = plan.index_of(*queues); only != plan.groups()) {
+    serve(only);
+    return true;
   }
+  // All groups are looked up first: a member that takes its last message may end its group.
+  named_.clear();
+  for (const std::string_view name : protocol::queue_names(*queues))
+    if (const std::size_t index = plan.index_of(name); index != plan.groups())
+      named_.push_back(index);
+  // A group gets the message once, however often the peer names it.
+  std::ranges::sort(named_);
+  std::for_each(named_.begin(), std::unique(named_.begin(), named_.end()), serve);
+  return !is_for_groups_only(*queues);
 }
 
-bool fanout::serve_group(publication& message, std::string_view group, instant now) {
-  const match_ref targets = state_.interest.match(message.run.subject(), message.from.account->id);
-  delivery next(state_, message, 1, false, now);
-  return serve_local(targets->group_named(group).local(), state_.choices,
-                     [&](subscription& one) { return next.to(one) != 0; });
+[[gnu::noinline]] bool fanout::send_to_links(cursor& at, publication& message,
+                                             std::vector<destination>& list) {
+  group_by_peer(list);
+  const std::size_t allowed =
+      list.size() <= narrow_steps ? list.size() : grant(list.size(), narrow_steps, message);
+  auto begin = list.begin();
+  // No cut lies between the destinations of one peer.
+  for (const auto last = begin + static_cast<std::ptrdiff_t>(allowed); begin < last;) {
+    auto end = begin + 1;
+    while (end != list.end() && end->peer == begin->peer) ++end;
+    if (output_.links.to({begin, end}, message)) at.is_taken = true;
+    begin = end;
+  }
+  list.erase(list.begin(), begin);
+  return list.empty();
 }
 
-bool fanout::hand_over(cursor& at, publication& message, peer_targets& remote, instant now) {
-  if (remote.empty()) return true;
-  if (remote.has_links() && !send_to_links(at, message, remote, now)) return false;
-  at.taken |= send_to_routes(message, remote, now);
-  if (remote.empty()) return true;
-  // Only clients of other workers can answer, and they may be gone when the message arrives.
-  if (at.taken == 0 && message.run.has_reply() && wants_no_responders(message))
-    at.question = state_.peers.ask(remote.count());
-  at.taken = first_messages(message.run.size());
-  const std::uint64_t client = message.from.here != nullptr ? message.from.here->id() : 0;
-  if (!state_.peers.send(message, remote, {state_.peers.self(), client, 0, at.question}))
-    return false;
-  if (message.from.here == nullptr || (at.question == 0 && !at.has_filtered_member)) return true;
-  message.from.here->note_change(state_.peers.note_question());
+[[gnu::noinline]] bool fanout::send_and_await(cursor& at, publication& message, destinations& to) {
+  // Only subscribers of other workers can answer, and they may be gone when the message arrives.
+  if (!std::exchange(at.is_taken, true) && wants_no_responders(message))
+    at.question = lanes_.requests().ask(count_reporters(to));
+  if (std::ranges::any_of(to.elsewhere, &destination::is_link)) at.has_remote_link = true;
+  if (!output_.lanes.send(message, to, at.question)) return false;
+  publisher* const from = message.from.here;
+  if (from == nullptr || (at.question == 0 && !at.has_filtered_member)) return true;
+  from->note_change(lanes_.note_question());
   // A 503, or another member's message, precedes everything that the client sends later.
   const bool is_sure =
-      at.has_unfiltered_member || (at.targets->sure_workers() | at.targets->route_workers()) != 0;
-  if (at.has_filtered_member || !is_sure) message.from.here->wait_for_responders();
+      at.has_unfiltered_member || at.plan->sure_workers() != 0 || at.has_remote_link;
+  if (at.has_filtered_member || !is_sure) {
+    lanes_.close_outlets();
+    from->wait_for_responders();
+  }
   return true;
 }
 
-void fanout::defer(const cursor& at, publication& message) {
-  std::unique_ptr<unfinished> kept;
-  if (idle_.empty()) {
-    kept = std::make_unique<unfinished>();
-  } else {
-    kept = std::move(idle_.back());
-    idle_.pop_back();
-  }
-  if (at.waits == waiter::connection) last_waiting_ = message.from.here;
-  if (at.waits == waiter::none) {
-    const std::size_t places = unattended_places(message, state_.memory_use.shares());
-    unattended_ += places;
-    message.from.account->unattended_places += places;
-  }
-  if (message.from.trace != nullptr) ++message.from.trace->unfinished_fanouts;
-  if (message.from.link != nullptr) kept->source = *message.from.link;
-  kept->message = std::move(message);
-  if (kept->message.from.link != nullptr) kept->message.from.link = &kept->source;
-  kept->targets = match_ref(*at.targets);
-  kept->at = at;
-  std::swap(kept->remote, remote_);
-  kept->number = state_.interest.next_walk();
-  state_.counts.fanouts_split.add();
-  unfinished_.push_back(*kept.release());
-}
-
-void fanout::recycle(unfinished& done) noexcept {
-  std::unique_ptr<unfinished> owned(&done);
-  if (message_trace* const trace = owned->message.from.trace) --trace->unfinished_fanouts;
-  owned->message = {};
-  owned->targets = {};
-  owned->remote.clear();
-  if (idle_.size() < idle_max) idle_.push_back(std::move(owned));
-}
-
-bool fanout::resume(unfinished& one, std::size_t& budget, instant now) {
-  const std::size_t before = one.at.done;
-  const std::size_t cost = steps_each(one.at.has_groups(), one.message.run);
-  // Each fan-out makes some progress, however little budget is left.
-  const std::size_t least = std::max<std::size_t>(narrow() / cost, 1);
-  const bool served = one.at.done == one.at.steps ||
-                      advance(one.at, one.message, one.remote, std::max(budget / cost, least), now);
-  budget -= std::min(budget, (one.at.done - before) * cost);
-  waiting_for_budget_ = waiting_for_budget_ || !served;
-  return served && hand_over(one.at, one.message, one.remote, now);
-}
-
-void fanout::resume(instant now) {
-  waiting_for_budget_ = false;
-  budget_ = new_budget();
-  if (unfinished_.empty()) return;
-  std::size_t left = budget_;
-  intrusive_list<unfinished, unfinished_tag> waiting;
-  waiting.splice_back(unfinished_);
-  // The fan-outs of one connection stand side by side, because it was paused after them.
-  const auto connection_of = [](const unfinished& one) {
-    return one.at.waits == waiter::connection ? one.message.from.here : nullptr;
-  };
-  const publisher* blocked = nullptr;
-  ++passes_;
-  while (!waiting.empty()) {
-    unfinished& one = waiting.pop_front();
-    publisher* const connection = connection_of(one);
-    const bool is_unattended = one.at.waits == waiter::none;
-    account_state* const account = one.message.from.account;
-    const bool is_behind = is_unattended ? account->blocked_in_pass == passes_
-                                         : connection != nullptr && connection == blocked;
-    if (is_behind || !resume(one, left, now)) {
-      blocked = connection;
-      if (is_unattended) account->blocked_in_pass = passes_;
-      unfinished_.push_back(one);
-      continue;
-    }
-    finish(one.at, one.message, now);
-    if (is_unattended) {
-      const std::size_t places = unattended_places(one.message, state_.memory_use.shares());
-      unattended_ -= places;
-      account->unattended_places -= places;
-    }
-    if (one.at.waits == waiter::lane) state_.peers.on_arrived_done(one.at.from_worker);
-    if (connection != nullptr &&
-        (waiting.empty() || connection_of(waiting.front()) != connection)) {
-      if (holds(*connection)) last_waiting_ = nullptr;
-      connection->on_fanout_finished(now);
-    }
-    recycle(one);
-  }
-  budget_ = new_budget();
-}
-
-void fanout::forget(const publisher& gone) noexcept {
-  if (holds(gone)) last_waiting_ = nullptr;
-  unfinished_.for_each([&](unfinished& one) {
-    if (one.message.from.here == &gone) one.message.from.here = nullptr;
-  });
-}
-
-void fanout::finish(const cursor& at, const publication& message, instant now) {
-  const bool has_asker = wants_no_responders(message);
-  if (!has_asker && at.question == 0) return;
-  message_set missed = first_messages(message.run.size()) & ~at.taken;
-  for (; missed != 0; missed &= missed - 1) {
-    const std::string_view reply =
-        message.run.reply(static_cast<std::size_t>(std::countr_zero(missed)));
-    if (at.waits == waiter::lane && at.question != 0)
-      state_.peers.tell_no_responders(
-          at.from_worker, {message.from.remote, at.question, reply, message.run.subject()}, now);
-    if (has_asker && !reply.empty())
-      state_.bridge.send_no_responders(*message.from.here, message.run.subject(), reply, now);
+[[gnu::noinline]] void fanout::on_not_taken(const cursor& at, const publication& message,
+                                            instant now) {
+  const protocol::batch_item& item = message.item;
+  if (at.waits != waiter::lane) {
+    if (wants_no_responders(message))
+      no_responders_->send_no_responders(*message.from.here, item.subject, item.reply, now);
+  } else if (at.question != 0) {
+    lanes_.tell_no_responders(at.lane,
+                              {message.from.remote, at.question, item.reply, item.subject});
   }
 }
 

@@ -1,16 +1,14 @@
 #pragma once
 
+#include "dataplane/base/random.hh"
+#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/tenants/account_state.hh"
+#include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/mapping/subject_mappings.hh"
-#include "protocol/publish_run.hh"
 
-#include <cstdint>
 #include <string_view>
 
-/// Applies the subject mappings of an account to messages from clients, links and imports.
 namespace wirebird::broker {
-
-struct broker_state;
 
 /// returns: null if the account does not map the subject.
 [[nodiscard]] inline const protocol::subject_mapping* mapping_for(
@@ -18,15 +16,28 @@ struct broker_state;
   return account.is_inspected ? account.defined->mappings.find(subject) : nullptr;
 }
 
-/// returns: the new subject of one message, valid until the next transform. It is empty if the
-/// mapping drops the message, or if the subject becomes too long, which counts as a loss.
-[[nodiscard]] std::string_view map_message(broker_state&, const protocol::subject_mapping&,
-                                           std::string_view subject) noexcept;
+/// Applies the subject mappings of accounts to messages from clients, links and imports.
+class subject_mapper {
+ public:
+  subject_mapper(flow_state& flow, const server_names& names, random& choices) noexcept
+      : flow_(flow), names_(names), choices_(choices) {}
 
-/// The same for the first message of a run. It cuts the run in front of the first message that may
-/// get another subject. `first_number` counts the earlier messages of the publisher.
-[[nodiscard]] std::string_view map_run(broker_state&, const protocol::subject_mapping&,
-                                       protocol::publish_run&, std::uint64_t publisher_id,
-                                       std::uint64_t first_number) noexcept;
+  /// returns: the new subject of one message, valid until the next transform. It is empty if the
+  /// mapping drops the message, or if the subject becomes too long, which counts as a loss.
+  [[nodiscard]] std::string_view apply(const protocol::subject_mapping& mapping,
+                                       std::string_view subject) noexcept {
+    const protocol::subject_transform* const chosen =
+        mapping.choose(names_.cluster, choices_.next());
+    if (chosen == nullptr) return {};
+    const std::string_view mapped = chosen->apply(subject, flow_.subject_buffer, choices_.next());
+    if (mapped.empty()) flow_.counts.import_messages_lost.add();
+    return mapped;
+  }
+
+ private:
+  flow_state& flow_;
+  const server_names& names_;
+  random& choices_;
+};
 
 }  // namespace wirebird::broker

@@ -16,23 +16,29 @@ std::uint64_t link_interest::origin_of(const link_peer& peer) const noexcept {
 }
 
 link_peer& link_interest::add(link_peer described) {
-  constexpr unsigned worker_bits = 8;
-  const std::uint64_t number = ++added_ << worker_bits | worker_;
+  if (unused_.empty()) {
+    unused_.push_back(own_.size());
+    own_.push_back(nullptr);
+  }
+  const std::size_t index = unused_.back();
+  unused_.pop_back();
+  const std::uint64_t serial = 1 + added_++ % (own_max - 1);
+  const std::uint64_t number = clients_of_worker(worker_) + serial * own_max + index;
   described.number = number;
   described.worker = static_cast<std::uint8_t>(worker_);
   described.origin = origin_of(described);
-  return peers_.emplace(number, std::move(described)).first->second;
+  own_[index] = &peers_.emplace(number, std::move(described)).first->second;
+  return *own_[index];
 }
 
 void link_interest::remove(const link_peer& gone) {
   debug_check(gone.entries.empty());
   const std::uint64_t number = gone.number;
+  if (gone.is_here) {
+    own_[number % own_max] = nullptr;
+    unused_.push_back(number % own_max);
+  }
   peers_.erase(number);
-}
-
-const link_peer* link_interest::find(std::uint64_t number) const noexcept {
-  const auto found = peers_.find(number);
-  return found == peers_.end() ? nullptr : &found->second;
 }
 
 void link_interest::set_rank(link_peer& peer, std::uint32_t rank) {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 namespace wirebird::broker {
 
@@ -46,8 +47,11 @@ class link_interest {
   [[nodiscard]] link_peer& add(link_peer described);
   /// requires: it has no entries.
   void remove(const link_peer&);
-  /// returns: null if it has been removed.
-  [[nodiscard]] const link_peer* find(std::uint64_t number) const noexcept;
+  /// returns: null if it has been removed. requires: a number that add() gave on this worker.
+  [[nodiscard]] const link_peer* find(std::uint64_t number) const noexcept {
+    const link_peer* const found = own_[number % own_max];
+    return found != nullptr && found->number == number ? found : nullptr;
+  }
   void set_rank(link_peer&, std::uint32_t rank);
 
   /// Sets the members of one subject or group; 0 ends the interest. returns: the number before.
@@ -64,6 +68,9 @@ class link_interest {
   [[nodiscard]] bool empty() const noexcept { return entries_.size() == 0; }
 
  private:
+  /// The low bits of a number are the index in `own_`.
+  static constexpr std::uint64_t own_max = std::uint64_t{1} << 28U;
+
   [[nodiscard]] static std::uint64_t hash_of(const link_peer&, const queue_group&) noexcept;
   [[nodiscard]] subscription* find(const link_peer&, std::string_view subject,
                                    std::string_view queue) const noexcept;
@@ -76,6 +83,8 @@ class link_interest {
   link_interest_listener* others_ = nullptr;
   std::unordered_map<std::uint64_t, link_peer> peers_;  ///< by number
   hash_index<subscription> entries_;                    ///< by peer and group
+  std::vector<link_peer*> own_;      ///< the peers of this worker; null where unused
+  std::vector<std::size_t> unused_;  ///< indexes in `own_`
   std::uint64_t added_ = 0;
 };
 

@@ -8,52 +8,75 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace wirebird::broker {
 
-/// Match results by account and subject, bounded in subjects and in bytes. A change of
-/// the table drops exactly the results that it could have changed:
+/// What a match result is cached under: one subject, or a parent. A parent stands for all subjects
+/// that continue its text with a given number of tokens and have no literal subscription.
+struct match_key {
+  std::string_view text;
+  std::uint64_t hash = 0;
+  account_id account = accounts::global_id;
+  std::uint8_t more_tokens = 0;  ///< 0 for a subject
+};
+
+/// The ids of the last sets of publish rules that have permitted a subject; 0 is no id.
+using permitting_rules = std::array<std::uint64_t, 2>;
+
+/// Match results by key, bounded in keys and in bytes. A change of the table drops exactly the
+/// results that it could have changed:
 ///
 /// - a literal subject can change one result, which is looked up and dropped: one probe;
 /// - a pattern is noted in a log. A cached result knows up to which change it is right. If no later
 ///   pattern began with its first token or with a wildcard, that is one comparison; else the
-///   patterns since then are matched against its subject, and only a match, or more than
+///   patterns since then are matched against its key, and only a match, or more than
 ///   changes_kept of them, drops it.
 ///
-/// A subject is admitted when it is missed for the second time in a row in its slot, so subjects
-/// that are used once (inboxes) neither cost an entry nor push one out. One worker.
+/// A key is admitted when it is missed for the second time, so subjects that are used once
+/// (inboxes) neither cost an entry nor push one out. The slots are dense and are found through a
+/// sparse index, so collisions cause few misses. One worker.
 class match_cache {
  public:
   explicit match_cache(const subject_hash& hash);
   match_cache(const match_cache&) = delete;
   match_cache& operator=(const match_cache&) = delete;
 
-  /// returns: the result kept for this subject if it is still right, or null. `hash`: of the
-  /// subject, with the account as its context.
-  [[nodiscard]] match_result* find(std::string_view subject, std::uint64_t hash,
-                                   account_id account = accounts::global_id) {
-    slot& at = slot_of(hash);
-    if (!at.result || !is_of(at, subject, hash) || at.result->account() != account) return nullptr;
-    if (at.right_at == changes_ || is_right(at)) return &*at.result;
-    drop(at);
-    at.candidate = at.tag;  // it was worth keeping: admitted again at once
-    return nullptr;
+  /// returns: the result kept for this key if it is still right, or null.
+  [[nodiscard]] match_result* find(const match_key& key) {
+    slot* const at = last_found_ = slot_of(key);
+    return at != nullptr && (at->right_at == changes_ || revalidate(*at)) ? &*at->result : nullptr;
   }
-  /// Offers a fresh result for a subject that find() did not know. requires: nothing changed since
-  /// it was matched.
-  void offer(std::string_view subject, std::uint64_t hash, const match_ref& result);
-
-  /// A subscription to this subject was added or removed. `hash`: as for find().
-  void on_literal_change(std::string_view subject, std::uint64_t hash);
+  /// returns: null if the subject is not cached.
+  [[nodiscard]] permitting_rules* rules_of(const match_key& subject) noexcept {
+    slot* const at = slot_of(subject);
+    return at == nullptr ? nullptr : &at->permitted_by;
+  }
+  /// The same for the key of the last find(). Parents and dropped results have no ids.
+  [[nodiscard]] const permitting_rules* rules_of_last() const noexcept {
+    return last_found_ == nullptr ? nullptr : &last_found_->permitted_by;
+  }
+  /// Offers a result for a key that find() did not know. requires: the result is still right.
+  void offer(const match_key& key, match_result& result) {
+    std::array<std::uint16_t, 2>& missed = cell_of(key.hash).missed;
+    const std::uint16_t tag = tag_of(key.hash);
+    if (missed[0] == tag || missed[1] == tag)
+      admit(key, result);
+    else
+      missed = {tag, missed[0]};
+  }
+  /// A subscription to this subject was added or removed.
+  void on_literal_change(const match_key& subject);
   void on_pattern_change(std::string_view pattern, account_id = accounts::global_id);
   void clear() noexcept;
 
-  /// Memory that cached results hold, besides the slots and their subjects.
+  /// Memory that cached results hold, besides the slots and their subjects. A result that several
+  /// keys share counts for each of them.
   [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
-  /// Goes on with a walk over what is kept, by `count` slots, leaving out one account.
+  /// Goes on with a walk over the cached subjects, by `count` slots, leaving out one account.
   /// returns: whether it is at its end.
   [[nodiscard]] bool walk_some(cache_walk&, std::size_t count, account_id hidden) const noexcept;
 
@@ -65,44 +88,83 @@ class match_cache {
   static constexpr std::size_t changes_kept = 32;
 
  private:
-  struct alignas(64) slot {        // one cache line
-    std::uint32_t tag = 0;         ///< of the subject's hash
-    std::uint32_t candidate = 0;   ///< tag of the subject that was missed last
-    std::uint16_t bucket = 0;      ///< of the subject's first token
-    std::uint16_t any_bucket = 0;  ///< of its account's patterns that begin with a wildcard
-    std::uint32_t fan_out = 0;     ///< of the result, so that a walk needs no other memory
-    std::uint64_t right_at = 0;    ///< the last change that the result takes into account
-    std::string subject;
+  static constexpr std::size_t cells = 2 * slots;
+  static constexpr std::size_t buckets = 1024;
+  static constexpr std::size_t short_text_max = 64;
+  static constexpr std::uint64_t unused_shape = ~std::uint64_t{0};
+
+  /// A hit on a subject of up to 40 bytes reads only the first of the two cache lines.
+  struct alignas(64) slot {
+    std::uint64_t shape = unused_shape;  ///< see shape_of()
+    std::uint64_t right_at = 0;          ///< the last change that the result takes into account
     match_ref result;
+    std::array<char, short_text_max> short_text{};
+    std::unique_ptr<char[]> long_text;
+    permitting_rules permitted_by{};
+    std::uint32_t hash = 0;        ///< the bits that select the cell and the tag
+    std::uint32_t fan_out = 0;     ///< of the result, so that a walk needs no other memory
+    std::uint16_t bucket = 0;      ///< of the first token
+    std::uint16_t any_bucket = 0;  ///< of its account's patterns that begin with a wildcard
+
+    [[nodiscard]] const char* text(std::size_t size) const noexcept {
+      return size <= short_text_max ? short_text.data() : long_text.get();
+    }
+    [[nodiscard]] match_key key() const noexcept;
+  };
+  struct cell {
+    std::array<std::uint16_t, 2> slots{};   ///< slot 0 is never used
+    std::array<std::uint16_t, 2> missed{};  ///< tags of the last keys that were not admitted
   };
   struct change {
+    protocol::byte_vector start{};  ///< the first bytes of the pattern
+    unsigned literal_bits = 0;      ///< one for each of those bytes that precedes any wildcard
     std::string pattern;
     account_id account = accounts::global_id;
     std::uint16_t bucket = 0;
   };
-  static constexpr std::size_t buckets = 1024;
 
-  [[nodiscard]] slot& slot_of(std::uint64_t hash) noexcept { return slots_[hash & (slots - 1)]; }
-  [[nodiscard]] static std::uint32_t tag_of(std::uint64_t hash) noexcept {
-    return static_cast<std::uint32_t>(hash >> 32);
+  /// returns: everything of a key that must be equal, besides the bytes of the text.
+  [[nodiscard]] static std::uint64_t shape_of(const match_key& key) noexcept {
+    return std::uint64_t{key.account} << 32U | std::uint64_t{key.more_tokens} << 24U |
+           key.text.size();
   }
-  [[nodiscard]] static bool is_of(const slot& at, std::string_view subject,
-                                  std::uint64_t hash) noexcept {
-    return at.tag == tag_of(hash) && at.subject.size() == subject.size() &&
-           protocol::equal_texts(at.subject.data(), subject.data(), subject.size());
+  [[nodiscard]] cell& cell_of(std::uint64_t hash) noexcept { return index_[hash % cells]; }
+  [[nodiscard]] static std::uint16_t tag_of(std::uint64_t hash) noexcept {
+    return static_cast<std::uint16_t>(hash >> 16U);
+  }
+  [[nodiscard]] slot* slot_of(const match_key& key) noexcept {
+    const std::size_t size = key.text.size();
+    const auto holds_key = [&](const slot& at) {
+      return at.shape == shape_of(key) &&
+             protocol::equal_texts(at.text(size), key.text.data(), size);
+    };
+    const cell& found = cell_of(key.hash);
+    if (slot& first = slots_[found.slots[0]]; holds_key(first)) [[likely]]
+      return &first;
+    slot& second = slots_[found.slots[1]];
+    return holds_key(second) ? &second : nullptr;
   }
   [[nodiscard]] std::uint16_t bucket_of(std::string_view subject, account_id) const noexcept;
-  [[nodiscard]] bool is_right(slot&) const noexcept;
+  [[nodiscard]] bool is_right(const slot&) const noexcept;
+  /// returns: whether the result is still right; if not, it is dropped.
+  [[nodiscard]] bool revalidate(slot&) noexcept;
+  void admit(const match_key&, match_result&);
+  /// Drops the result, and has its key admitted again at the next miss.
+  void invalidate(slot&) noexcept;
   void drop(slot&) noexcept;
-  void make_room(std::size_t bytes) noexcept;
+  /// returns: a free slot, after dropping as many results as the limits require.
+  [[nodiscard]] std::uint16_t take_slot(std::size_t bytes);
 
   const subject_hash& hash_;
-  std::vector<slot> slots_;
+  std::vector<cell> index_;
+  std::vector<slot> slots_;  ///< grows within its capacity, so unused slots are never touched
+  std::uint64_t changes_ = 0;
+  slot* last_found_ = nullptr;
+  std::vector<std::uint16_t> free_slots_;
   std::array<change, changes_kept> log_;
   std::array<std::uint64_t, buckets> last_change_{};  ///< per bucket
-  std::uint64_t changes_ = 0;
   std::size_t bytes_ = 0;
-  std::size_t hand_ = 0;  ///< where make_room() goes on
+  std::size_t hand_ = 0;  ///< the slot that take_slot() has dropped last
 };
 
 }  // namespace wirebird::broker

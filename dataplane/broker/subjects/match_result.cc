@@ -1,5 +1,6 @@
 #include "dataplane/broker/subjects/match_result.hh"
 
+#include "dataplane/broker/limits.hh"
 #include "dataplane/broker/subjects/link_peer.hh"
 
 #include <algorithm>
@@ -14,10 +15,9 @@ void match_result::clear() noexcept {
   plain_ = 0;
   workers_ = 0;
   sure_workers_ = 0;
-  routes_ = 0;
-  route_workers_ = 0;
-  chooses_singly_ = false;
-  leaf_workers_ = 0;
+  groups_ = 0;
+  routes_ = {};
+  is_literal_ = is_direct_ = false;
   links_.clear();
   link_members_.clear();
 }
@@ -27,16 +27,15 @@ void match_result::add(const subject_entry& matching) {
   targets_.insert(targets_.end(), plain.begin(), plain.end());
   workers_ |= matching.workers;
   sure_workers_ |= matching.workers & ~matching.filtering_workers;
-  routes_ |= matching.routes;
-  route_workers_ |= matching.route_workers;
+  routes_.add(matching.routes);
   const auto groups = matching.groups.items();
   found_groups_.insert(found_groups_.end(), groups.begin(), groups.end());
 }
 
 void match_result::finish(bool with_cluster) {
-  if (!with_cluster) routes_ = route_workers_ = 0;
-  plain_ = targets_.size();
-  is_plain_here_ = found_groups_.empty() && (workers_ | routes_ | route_workers_) == 0;
+  if (!with_cluster) routes_ = {};
+  plain_ = static_cast<std::uint32_t>(targets_.size());
+  has_servers_ = !routes_.empty();
   if (found_groups_.empty()) return;
   // Groups with equal names must stand side by side; their order does not matter.
   if (found_groups_.size() > 1)
@@ -67,40 +66,45 @@ void match_result::add_service(const service_target& service) {
   crosses_accounts_ = true;
 }
 
+void match_result::set_literal(bool may_be_reserved) noexcept {
+  is_literal_ = true;
+  is_direct_ = !may_be_reserved && !crosses_accounts_ && fan_out() > 0 && steps() <= narrow_steps &&
+               links_.empty() && workers_ == sure_workers_ &&
+               (groups_ == 0 || (groups_ == 1 && group_ends_.front().weight > 0 &&
+                                 first_group_name().size() <= UINT8_MAX));
+  plain_peers_ = static_cast<std::uint8_t>(fan_out() - steps());
+}
+
 void match_result::add_links(std::span<queue_group* const> unnamed, bool with_cluster) {
   for (const queue_group* const group : unnamed) {
     for (subscription* const entry : group->remotes.items()) {
       const link_peer& peer = peer_of(*entry);
       const bool is_routed = peer.of == link_class::routed_leaf;
       if (peer.of == link_class::fixed || (is_routed && !with_cluster)) continue;
-      const std::uint64_t worker = peer.is_here ? 0 : std::uint64_t{1} << peer.worker;
-      route_workers_ |= worker;
-      if (contains(receivers_of(link_class::route), peer.of)) leaf_workers_ |= worker;
-      if (peer.is_here && is_routed) routes_ |= std::uint64_t{1} << peer.route;
-      if (peer.is_here && !is_routed) links_.push_back(entry);
+      has_servers_ = true;
+      if (is_routed)
+        routes_.add(peer.route);
+      else
+        links_.push_back(entry);
     }
   }
-  if (unnamed.size() > 1)
-    std::ranges::sort(links_, {}, [](const subscription* one) { return peer_of(*one).number; });
+  const auto number_of = [](const subscription* one) { return peer_of(*one).number; };
+  std::ranges::sort(links_, {}, number_of);
 }
 
 bool match_result::has_plain(const link_peer& peer) const noexcept {
-  if (!peer.is_here) return (route_workers_ >> peer.worker & 1) != 0;
-  if (peer.of == link_class::routed_leaf) return (routes_ >> peer.route & 1) != 0;
+  if (peer.of == link_class::routed_leaf) return routes_.contains(peer.route);
   return std::ranges::any_of(links_,
                              [&](const subscription* one) { return &peer_of(*one) == &peer; });
 }
 
 void match_result::add_link_members(std::span<queue_group* const> of_one_name, bool with_cluster) {
-  constexpr std::size_t together_max = 64;  // entries, and bytes of a name
   for (const queue_group* const group : of_one_name) {
     for (subscription* const entry : group->remotes.items()) {
       if (entry->kind != subscriber_kind::link) continue;
       const link_peer& peer = peer_of(*entry);
       if (peer.of == link_class::routed_leaf && !with_cluster) continue;
       link_members_.push_back(entry);
-      if (!peer.is_here || std::max(link_members_.size(), group->text().size()) > together_max)
-        chooses_singly_ = true;
     }
   }
 }
@@ -114,7 +118,6 @@ void match_result::add_groups(std::span<queue_group* const> of_one_name, bool wi
             remote->kind == subscriber_kind::link)
           continue;
         targets_.push_back(remote);
-        if (remote->kind != subscriber_kind::route) chooses_singly_ = true;
         ++made.remotes;
         made.weight += remote->weight;
       }
@@ -133,7 +136,9 @@ void match_result::add_groups(std::span<queue_group* const> of_one_name, bool wi
   made.links_end = link_members_.size();
   if (made.weight == 0 && made.links_end == links_begin) return;
   made.end = targets_.size();
+  made.name = of_one_name.front()->text();
   group_ends_.push_back(made);
+  ++groups_;
 }
 
 std::span<subscription* const> match_result::link_members(std::size_t index) const noexcept {
@@ -152,24 +157,13 @@ group_members match_result::group_named(std::string_view name) const noexcept {
   return index == groups() ? group_members{} : group(index);
 }
 
-std::size_t match_result::index_of(std::string_view name) const noexcept {
-  std::size_t low = 0;
-  std::size_t high = groups();
-  while (low < high) {
-    const std::size_t middle = low + (high - low) / 2;
-    const auto members = group(middle).all;
-    const std::string_view named =
-        (members.empty() ? link_members(middle) : members).front()->group->text();
-    if (named == name) return middle;
-    if (named < name)
-      low = middle + 1;
-    else
-      high = middle;
-  }
-  return groups();
+std::size_t match_result::search_group(std::string_view name) const noexcept {
+  const auto found = std::ranges::lower_bound(group_ends_, name, {}, &group_end::name);
+  if (found == group_ends_.end() || found->name != name) return groups();
+  return static_cast<std::size_t>(found - group_ends_.begin());
 }
 
-void match_result::trim() {
+[[gnu::noinline]] void match_result::trim() {
   // Without exceptions, shrink_to_fit() does nothing.
   if (targets_.capacity() > 2 * targets_.size()) std::vector(targets_).swap(targets_);
   if (group_ends_.capacity() > 2 * group_ends_.size()) std::vector(group_ends_).swap(group_ends_);

@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/subjects/account.hh"
 #include "dataplane/broker/subjects/subscription.hh"
+#include "protocol/short_text.hh"
 
 #include <bit>
 #include <cstddef>
@@ -29,6 +30,8 @@ struct group_members {
   [[nodiscard]] std::span<subscription* const> local() const noexcept {
     return all.subspan(remotes);
   }
+  /// returns: the group with only the clients of this worker.
+  [[nodiscard]] group_members own_clients() const noexcept { return {local(), 0, local().size()}; }
   [[nodiscard]] std::span<subscription* const> remote() const noexcept {
     return all.first(remotes);
   }
@@ -41,9 +44,9 @@ struct group_members {
   }
 };
 
-/// The subscriptions that match a subject: plain ones, then queue groups, merged by name over all
-/// matching patterns. The pointers stay valid while a fan-out holds the list; it skips
-/// subscriptions that were retired meanwhile (subscriptions.hh).
+/// The plan for the messages to a subject. It lists the matching subscriptions: plain ones, then
+/// queue groups, merged by name over all matching patterns. The pointers stay valid while a fan-out
+/// holds the list; it skips subscriptions that were retired meanwhile (subscriptions.hh).
 class match_result {
  public:
   [[nodiscard]] std::span<subscription* const> plain() const noexcept {
@@ -53,18 +56,14 @@ class match_result {
   [[nodiscard]] std::uint64_t workers() const noexcept { return workers_; }
   /// Those of them with a subscription that takes every message.
   [[nodiscard]] std::uint64_t sure_workers() const noexcept { return sure_workers_; }
-  /// Routes of this worker whose peers have matching plain subscriptions, a bit each.
-  [[nodiscard]] std::uint64_t routes() const noexcept { return routes_; }
-  /// Other workers that have such routes, or other links with plain interest, a bit each.
-  [[nodiscard]] std::uint64_t route_workers() const noexcept { return route_workers_; }
-  /// Those of them with leaf nodes, which also get messages from routes and hubs.
-  [[nodiscard]] std::uint64_t leaf_workers() const noexcept { return leaf_workers_; }
-  /// Plain link interest on this worker, except behind routes. That of one peer stands together.
+  /// Routes whose peers have matching plain subscriptions.
+  [[nodiscard]] const route_set& routes() const noexcept { return routes_; }
+  /// Plain link interest except behind routes, by ascending number of the peer.
   [[nodiscard]] std::span<subscription* const> links() const noexcept { return links_; }
-  /// Whether a message for plain subscriptions goes to this peer, or at least to its worker.
+  /// Whether a message for plain subscriptions goes to this peer.
   /// requires: nothing was retired since the match.
   [[nodiscard]] bool has_plain(const link_peer&) const noexcept;
-  [[nodiscard]] std::size_t groups() const noexcept { return group_ends_.size(); }
+  [[nodiscard]] std::size_t groups() const noexcept { return groups_; }
   /// requires: index < groups().
   [[nodiscard]] group_members group(std::size_t index) const noexcept {
     const std::size_t begin = index == 0 ? plain_ : group_ends_[index - 1].end;
@@ -80,22 +79,33 @@ class match_result {
   [[nodiscard]] std::span<subscription* const> link_members(std::size_t index) const noexcept;
   [[nodiscard]] std::span<subscription* const> link_members_named(
       std::string_view name) const noexcept;
+  /// returns: groups() if there is none of this name. requires: as group_named().
+  [[nodiscard]] std::size_t index_of(std::string_view name) const noexcept {
+    const bool is_first = groups_ != 0 && protocol::equal_texts(group_ends_.front().name, name);
+    return is_first ? 0 : search_group(name);
+  }
   /// Plain subscriptions and groups: the number of deliveries at most.
   [[nodiscard]] std::size_t steps() const noexcept { return plain_ + groups(); }
   /// The same plus one for each link and other worker that wants the message.
   [[nodiscard]] std::size_t fan_out() const noexcept {
-    return steps() + links_.size() +
-           static_cast<std::size_t>(std::popcount(workers_) + std::popcount(routes_) +
-                                    std::popcount(route_workers_));
+    return steps() + links_.size() + routes_.size() +
+           static_cast<std::size_t>(std::popcount(workers_));
   }
   /// The plain ones and all members of all groups.
-  [[nodiscard]] std::span<subscription* const> all() const noexcept { return targets_; }
   [[nodiscard]] std::size_t size() const noexcept { return targets_.size(); }
-  /// Members of groups are chosen for one message at a time: some are on other workers, or the
-  /// names of those at links might not fit one run.
-  [[nodiscard]] bool chooses_singly() const noexcept { return chooses_singly_; }
-  /// There are only plain subscriptions of this worker's clients, or none.
-  [[nodiscard]] bool is_plain_here() const noexcept { return is_plain_here_; }
+  /// Routes or other links have plain interest.
+  [[nodiscard]] bool has_servers() const noexcept { return has_servers_; }
+  /// No token of the subject is empty or a wildcard, as `pedantic` requires.
+  [[nodiscard]] bool is_literal() const noexcept { return is_literal_; }
+  /// Outlets can serve the plan without a budget (fanout::append): it is narrow, has at most one
+  /// queue group, and needs no check of the subject, no import and no link other than routes.
+  [[nodiscard]] bool is_direct() const noexcept { return is_direct_; }
+  /// Other workers and routes with plain subscriptions. requires: is_direct().
+  [[nodiscard]] unsigned plain_peers() const noexcept { return plain_peers_; }
+  /// requires: as group_named(), and a group.
+  [[nodiscard]] std::string_view first_group_name() const noexcept {
+    return group_ends_.front().name;
+  }
   [[nodiscard]] account_id account() const noexcept { return account_; }
   /// The account's service imports that match.
   [[nodiscard]] std::span<const service_target* const> services() const noexcept {
@@ -123,6 +133,7 @@ class match_result {
   /// `own_worker`: the bit of this worker, which stands for its interest in responses.
   void set_account(account_id, std::uint64_t own_worker) noexcept;
   void add_service(const service_target&);
+  void set_literal(bool may_be_reserved) noexcept;
 
  private:
   friend class match_ref;
@@ -135,30 +146,33 @@ class match_result {
     std::size_t routes = 0;
     std::uint64_t route_weight = 0;
     std::size_t links_end = 0;  ///< in link_members_
+    std::string_view name;      ///< valid until a member is retired
   };
-  /// returns: groups() if there is none of this name.
-  [[nodiscard]] std::size_t index_of(std::string_view name) const noexcept;
+
+  [[nodiscard]] std::size_t search_group(std::string_view name) const noexcept;
   void add_links(std::span<queue_group* const> unnamed, bool with_cluster);
   void add_link_members(std::span<queue_group* const> of_one_name, bool with_cluster);
   void add_groups(std::span<queue_group* const> of_one_name, bool with_cluster);
 
+  // The members that every message reads come first.
   std::vector<subscription*> targets_;
+  std::uint32_t plain_ = 0;
+  std::uint32_t groups_ = 0;
+  std::uint32_t references_ = 0;
+  bool is_direct_ = false;
+  std::uint8_t plain_peers_ = 0;
+  bool has_servers_ = false;
+  bool is_literal_ = false;
+  bool crosses_accounts_ = false;
+  bool has_responses_ = false;
+  account_id account_ = accounts::global_id;
+  std::uint64_t workers_ = 0;
+  route_set routes_;
   std::vector<group_end> group_ends_;
+  std::uint64_t sure_workers_ = 0;
   std::vector<queue_group*> found_groups_;  ///< while filling
   std::vector<const service_target*> services_;
-  std::size_t plain_ = 0;
-  std::uint64_t workers_ = 0;
-  std::uint64_t sure_workers_ = 0;
-  std::uint64_t routes_ = 0;
-  std::uint64_t route_workers_ = 0;
-  bool chooses_singly_ = false;
-  bool is_plain_here_ = false;
-  bool has_responses_ = false;
-  bool crosses_accounts_ = false;
-  account_id account_ = accounts::global_id;
-  std::uint32_t references_ = 0;
   class match_pool* home_ = nullptr;
-  std::uint64_t leaf_workers_ = 0;
   std::vector<subscription*> links_;
   std::vector<subscription*> link_members_;
 };

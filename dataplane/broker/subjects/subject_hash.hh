@@ -16,19 +16,27 @@ class subject_hash {
  public:
   explicit subject_hash(const siphash_key& key) noexcept
       : key_{fold(key[0] ^ spread, key[1] ^ other_spread),
-             fold(key[1] ^ spread, key[0] ^ other_spread)} {}
+             fold(key[1] ^ spread, key[0] ^ other_spread),
+             fold(key[0] ^ other_spread, key[1] ^ other_spread)} {}
 
   /// `context` tells apart equal texts in different places (a token below different parents).
   [[nodiscard]] std::uint64_t operator()(std::string_view text,
                                          std::uint64_t context = 0) const noexcept {
     const char* at = text.data();
-    std::size_t left = text.size();
-    std::uint64_t state = fold(key_[0] ^ context, spread ^ left);
-    for (; left > 16; at += 16, left -= 16)
-      state = fold(load<std::uint64_t>(at) ^ state, load<std::uint64_t>(at + 8) ^ key_[1]);
+    const std::size_t left = text.size();
+    std::uint64_t state = key_[0];
     std::uint64_t first = 0;
     std::uint64_t last = 0;
-    if (left >= 8) {
+    if (left > 16) {
+      // The last 16 bytes may overlap the preceding ones.
+      const char* const end = at + left - 16;
+      do {
+        state = fold(load<std::uint64_t>(at) ^ state, load<std::uint64_t>(at + 8) ^ key_[1]);
+        at += 16;
+      } while (at < end);
+      first = load<std::uint64_t>(end);
+      last = load<std::uint64_t>(end + 8);
+    } else if (left >= 8) {
       first = load<std::uint64_t>(at);
       last = load<std::uint64_t>(at + left - 8);
     } else if (left >= 4) {
@@ -39,7 +47,7 @@ class subject_hash {
       last = load<std::uint8_t>(at + left / 2) | std::uint64_t{load<std::uint8_t>(at + left - 1)}
                                                      << 8;
     }
-    return fold(fold(first ^ state, last ^ key_[1]), key_[0] ^ spread);
+    return fold(fold(first ^ state, last ^ key_[1]) ^ context, key_[2] ^ left);
   }
 
  private:
@@ -58,7 +66,7 @@ class subject_hash {
     return static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64);
   }
 
-  std::uint64_t key_[2];
+  std::uint64_t key_[3];
 };
 
 }  // namespace wirebird::broker

@@ -19,7 +19,7 @@ subject_entry& subject_table::entry_for(std::string_view subject) {
     all_patterns_.insert(entry.hash, entry);
     return entry;
   }
-  const std::uint64_t hash = hash_(subject);
+  const std::uint64_t hash = hash_of_literal(subject);
   if (subject_entry* const found = literal(subject, hash)) return *found;
   subject_entry& made = subject_entry::make(subject);
   made.hash = hash;
@@ -29,7 +29,7 @@ subject_entry& subject_table::entry_for(std::string_view subject) {
 
 subject_entry* subject_table::find_entry(std::string_view subject) const noexcept {
   return protocol::has_wildcard(subject) ? patterns_.find(subject)
-                                         : literal(subject, hash_(subject));
+                                         : literal(subject, hash_of_literal(subject));
 }
 
 queue_group* subject_table::find_group(const subject_entry& entry, std::string_view queue,
@@ -88,15 +88,14 @@ subject_entry* subject_table::entry_of(std::string_view subject, bool makes_one)
   return makes_one ? &entry_for(subject) : find_entry(subject);
 }
 
-route_change subject_table::set_route(subject_entry& entry, subscriber_kind kind, unsigned number,
-                                      bool wants) {
-  std::uint64_t& set = kind == subscriber_kind::route ? entry.routes : entry.route_workers;
-  const std::uint64_t bit = std::uint64_t{1} << number;
-  const std::uint64_t before = set;
-  set = wants ? set | bit : set & ~bit;
-  const route_change changed{set != before, (set != 0) != (before != 0)};
+bool subject_table::set_route(subject_entry& entry, unsigned number, bool wants) {
+  const bool is_change = entry.routes.contains(number) != wants;
+  if (wants)
+    entry.routes.add(number);
+  else
+    entry.routes.remove(number);
   drop_if_empty(entry);
-  return changed;
+  return is_change;
 }
 
 void subject_table::forget_peers() {
@@ -106,7 +105,7 @@ void subject_table::forget_peers() {
   literals_.for_each(keep);
   for (subject_entry* const entry : all) {
     entry->workers = entry->filtering_workers = 0;
-    entry->routes = entry->route_workers = 0;
+    entry->routes = {};
     drop_if_empty(*entry);
   }
 }
@@ -133,14 +132,13 @@ std::uint32_t subject_table::count_clients(std::string_view subject,
 }
 
 std::uint64_t subject_table::count_routed(const subject_entry& entry) noexcept {
-  return (entry.routes | entry.route_workers) != 0 ? 1 : 0;
+  return entry.routes.empty() ? 0 : 1;
 }
 
 std::uint64_t subject_table::count_routed(const queue_group& group) noexcept {
   std::uint64_t count = 0;
   for (const subscription* const remote : group.remotes.items())
-    if (remote->kind == subscriber_kind::route || remote->kind == subscriber_kind::worker_routes)
-      count += remote->weight;
+    if (remote->kind == subscriber_kind::route) count += remote->weight;
   return count;
 }
 
@@ -152,16 +150,6 @@ std::uint64_t subject_table::count_routed(std::string_view subject,
   }
   const queue_group* const group = find_group(subject, queue);
   return group == nullptr ? 0 : count_routed(*group);
-}
-
-std::uint32_t subject_table::count_route_members(std::string_view subject,
-                                                 std::string_view queue) const noexcept {
-  const queue_group* const group = find_group(subject, queue);
-  std::uint32_t count = 0;
-  if (group == nullptr) return count;
-  for (const subscription* const remote : group->remotes.items())
-    if (remote->kind == subscriber_kind::route) count += remote->weight;
-  return count;
 }
 
 queue_group* subject_table::find_group(std::string_view subject,

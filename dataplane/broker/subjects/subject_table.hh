@@ -12,12 +12,6 @@
 
 namespace wirebird::broker {
 
-/// Whether the interest of a route in a subject has changed, and the interest of any route.
-struct route_change {
-  bool of_one = false;
-  bool of_any = false;
-};
-
 /// How far a walk over all subjects and queue groups of a table is.
 struct subject_walk {
   enum class part : std::uint8_t { literals, patterns, groups };
@@ -48,9 +42,9 @@ class subject_table {
   /// returns: the entry of a subject, new if `makes_one`, or null. requires: the next call is
   /// set_route() with it.
   [[nodiscard]] subject_entry* entry_of(std::string_view subject, bool makes_one);
-  /// Whether a route of this worker, or any route of another worker, has plain subscriptions there.
-  /// Ends an entry that nothing needs any more.
-  route_change set_route(subject_entry&, subscriber_kind, unsigned number, bool wants);
+  /// Sets whether the peer of a route has plain subscriptions there, and ends an entry that nothing
+  /// needs any more. returns: whether that has changed.
+  bool set_route(subject_entry&, unsigned number, bool wants);
   /// Forgets the plain subscriptions of routes and other workers. Walks the whole table.
   void forget_peers();
   /// returns: the subscription that stands for the members of a route or another worker, or null.
@@ -60,10 +54,7 @@ class subject_table {
   /// 1 for any number.
   [[nodiscard]] std::uint32_t count_clients(std::string_view subject,
                                             std::string_view queue) const noexcept;
-  /// returns: members of the queue group behind all routes of this worker.
-  [[nodiscard]] std::uint32_t count_route_members(std::string_view subject,
-                                                  std::string_view queue) const noexcept;
-  /// The same behind the routes of all workers; for plain subscriptions 1 for any number.
+  /// The same behind all routes.
   [[nodiscard]] std::uint64_t count_routed(std::string_view subject,
                                            std::string_view queue) const noexcept;
   [[nodiscard]] static std::uint64_t count_routed(const subject_entry&) noexcept;
@@ -83,16 +74,24 @@ class subject_table {
   [[nodiscard]] bool visit_some(subject_walk&, std::uint32_t slots, Visitor&& visit,
                                 GroupVisitor&& visit_group) const;
   /// Fills `result` with the subscriptions that match `subject`, which is taken literally. An empty
-  /// token matches nothing. `hash`: of the subject.
+  /// token matches nothing. `hash`: see subject_entry::hash.
   /// `with_cluster`: as for match_result::finish(). returns: as wildcard_trie::match().
   std::size_t match(std::string_view subject, std::uint64_t hash, match_result& result,
                     bool with_cluster = true);
+
+  /// Whether the subject, as peers know it, may have an entry. It rarely errs, and only to true.
+  [[nodiscard]] bool may_have_literal(std::uint64_t hash) const noexcept {
+    return literals_.find(hash, [](const subject_entry&) { return true; }) != nullptr;
+  }
 
   [[nodiscard]] std::size_t size() const noexcept { return subscriptions_; }
   [[nodiscard]] std::size_t literal_subjects() const noexcept { return literals_.size(); }
   [[nodiscard]] std::size_t trie_nodes() const noexcept { return patterns_.nodes(); }
 
  private:
+  [[nodiscard]] std::uint64_t hash_of_literal(std::string_view subject) const noexcept {
+    return hash_(plain_subject(subject), account_of(subject));
+  }
   [[nodiscard]] subject_entry& entry_for(std::string_view subject);
   [[nodiscard]] queue_group* find_group(const subject_entry&, std::string_view queue,
                                         std::uint64_t hash) const noexcept;

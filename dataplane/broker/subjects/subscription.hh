@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/subjects/pointer_list.hh"
+#include "dataplane/broker/subjects/route_set.hh"
 #include "dataplane/broker/subjects/text_tail.hh"
 
 #include <cstdint>
@@ -16,10 +17,9 @@ struct trie_node;
 /// itself.
 enum class subscriber_kind : std::uint8_t {
   client,
-  route,          ///< a peer in the cluster, on a route of this worker
-  worker,         ///< the clients of another worker
-  worker_routes,  ///< the peers on the links of another worker
-  link,           ///< a peer of link_interest.hh, on any worker
+  route,   ///< a peer in the cluster, on a route of any worker
+  worker,  ///< the clients of another worker
+  link,    ///< a peer of link_interest.hh, on any worker
 };
 
 /// All subscriptions with one subject, which is its text: the leaf of both halves of the subject
@@ -28,14 +28,13 @@ struct subject_entry final : with_text<subject_entry> {
   std::uint32_t filtered = 0;  ///< of `plain`
   pointer_list<struct subscription> plain;
   pointer_list<queue_group> groups;
-  std::uint64_t hash = 0;
+  std::uint64_t hash = 0;               ///< if literal: of the plain subject and the account
   std::uint64_t workers = 0;            ///< others with plain subscriptions, a bit each
   std::uint64_t filtering_workers = 0;  ///< those of them that may refuse a message
-  std::uint64_t routes = 0;             ///< this worker's routes whose peers have them, a bit each
-  std::uint64_t route_workers = 0;      ///< other workers with such routes, a bit each
+  route_set routes;                     ///< whose peers have plain subscriptions
   trie_node* place = nullptr;           ///< in the trie; null: literal, found by hash
   [[nodiscard]] bool empty() const noexcept {
-    return plain.empty() && groups.empty() && (workers | routes | route_workers) == 0;
+    return plain.empty() && groups.empty() && workers == 0 && routes.empty();
   }
 };
 

@@ -6,13 +6,18 @@
 
 #include <algorithm>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
 namespace wirebird::broker {
 
 namespace {
+
+/// Whether the first token is one of those that only servers may publish to.
+bool may_be_reserved(std::string_view subject) noexcept {
+  return subject.starts_with("_GR_.") || subject.starts_with("$GR.") ||
+         subject.starts_with("$NRG.");
+}
 
 std::uint32_t& filtered_beside(subscription& one) noexcept {
   return one.group != nullptr ? one.group->filtered : one.subject->filtered;
@@ -35,10 +40,8 @@ subscriptions::~subscriptions() {
 }
 
 void subscriptions::on_change(const subject_entry& entry) {
-  if (entry.place != nullptr || has_account_token(entry.text()))
-    return on_change(entry.text(), entry.place != nullptr);
-  cache_.on_literal_change(entry.text(), entry.hash);
-  acknowledgements_.on_literal_change(entry.text());
+  if (entry.place != nullptr) return on_change(entry.text(), true);
+  cache_.on_literal_change({plain_subject(entry.text()), entry.hash, account_of(entry.text())});
 }
 
 void subscriptions::on_change(std::string_view subject) {
@@ -48,13 +51,10 @@ void subscriptions::on_change(std::string_view subject) {
 void subscriptions::on_change(std::string_view table_subject, bool is_pattern) {
   const std::string_view subject = plain_subject(table_subject);
   const account_id account = account_of(table_subject);
-  if (is_pattern) {
+  if (is_pattern)
     cache_.on_pattern_change(subject, account);
-    acknowledgements_.clear();
-  } else {
-    cache_.on_literal_change(subject, hash_(subject, account));
-    acknowledgements_.on_literal_change(subject);
-  }
+  else
+    cache_.on_literal_change({subject, hash_(subject, account), account});
 }
 
 /// The table has it as if this worker were another one with a client that wants the subject.
@@ -154,29 +154,28 @@ void subscriptions::add_remote(subscription& made, std::string_view subject,
   on_change(*made.subject);
 }
 
-template <typename Change>
-bool subscriptions::change_routed(std::string_view subject, std::string_view queue,
-                                  Change&& change) {
-  if (!announces_routes_) return change();
-  const std::uint64_t before = table_.count_routed(subject, queue);
-  const bool result = change();
-  const std::uint64_t after = table_.count_routed(subject, queue);
-  if (after != before) tell_links({subject, queue, link_class::route, before, after});
-  return result;
+bool subscriptions::set_routed(unsigned route, const interest_change& told) {
+  const auto share = [&] {
+    return announces_routes_ ? table_.count_routed(told.subject, told.queue) : 0;
+  };
+  const std::uint64_t before = share();
+  bool is_change = false;
+  if (!told.queue.empty()) {
+    const std::size_t groups = remotes_.size();
+    set_group(subscriber_kind::route, route, told);
+    is_change = remotes_.size() != groups;
+  } else if (subject_entry* const entry = table_.entry_of(told.subject, told.members > 0)) {
+    on_change(*entry);
+    is_change = table_.set_route(*entry, route, told.members > 0);
+  }
+  if (const std::uint64_t after = share(); after != before)
+    tell_links({told.subject, told.queue, link_class::route, before, after});
+  return is_change;
 }
 
 void subscriptions::set_interest(unsigned worker, const interest_change& told) {
-  if (told.is_of_cluster) {
-    change_routed(told.subject, told.queue, [&] {
-      constexpr auto kind = subscriber_kind::worker_routes;
-      if (!told.queue.empty()) {
-        set_group(kind, worker, told);
-      } else if (subject_entry* const entry = table_.entry_of(told.subject, told.members > 0)) {
-        on_change(*entry);
-        table_.set_route(*entry, kind, worker, told.members > 0);
-      }
-      return true;
-    });
+  if (told.route) {
+    set_routed(*told.route, told);
     return;
   }
   if (told.members > 0) note_recent(told.subject);
@@ -196,28 +195,10 @@ void subscriptions::set_interest(unsigned worker, const interest_change& told) {
 
 bool subscriptions::set_route_interest(unsigned route, std::string_view subject,
                                        std::string_view queue, std::uint32_t members) {
-  return change_routed(subject, queue, [&] {
-    return set_own_route(route, {subject, queue, members, false, true});
-  });
-}
-
-bool subscriptions::set_own_route(unsigned route, interest_change wanted) {
-  const auto [subject, queue, members] = std::tuple(wanted.subject, wanted.queue, wanted.members);
-  if (queue.empty()) {
-    subject_entry* const entry = table_.entry_of(subject, members > 0);
-    if (entry == nullptr) return false;
-    on_change(*entry);
-    const route_change changed =
-        table_.set_route(*entry, subscriber_kind::route, route, members > 0);
-    if (changed.of_any && others_ != nullptr) others_->on_interest(wanted);
-    return changed.of_one;
-  }
-  const std::size_t groups = remotes_.size();
-  const std::uint32_t before = table_.count_route_members(subject, queue);
-  set_group(subscriber_kind::route, route, wanted);
-  wanted.members = table_.count_route_members(subject, queue);
-  if (others_ != nullptr && wanted.members != before) others_->on_interest(wanted);
-  return remotes_.size() != groups;
+  const interest_change wanted{subject, queue, members, false, static_cast<std::uint8_t>(route)};
+  const bool is_change = set_routed(route, wanted);
+  if (others_ != nullptr && (is_change || !queue.empty())) others_->on_interest(wanted);
+  return is_change;
 }
 
 bool subscriptions::forget_some(unsigned route, subject_walk& walk, std::uint32_t slots) {
@@ -228,7 +209,7 @@ bool subscriptions::forget_some(unsigned route, subject_walk& walk, std::uint32_
   const bool is_at_end = table_.visit_some(
       walk, slots,
       [&](const subject_entry& entry) {
-        if ((entry.routes >> route & 1) != 0) wanted.emplace_back(entry.text(), std::string());
+        if (entry.routes.contains(route)) wanted.emplace_back(entry.text(), std::string());
       },
       [&](const queue_group& group) {
         if (std::ranges::any_of(group.remotes.items(), is_of_route))
@@ -266,40 +247,36 @@ void subscriptions::set_group(subscriber_kind kind, unsigned number, const inter
   add_remote(made, told.subject, told.queue);
 }
 
-match_ref subscriptions::match_anew(std::string_view subject, std::uint64_t hash,
-                                    account_id account) {
-  if (protocol::is_routed_reply(subject)) return match_routed_reply(subject, account);
-  match_ref fresh = pool_.take();
-  search(subject, hash, account, *fresh);
-  cache_.offer(subject, hash, fresh);
-  return fresh;
+[[gnu::noinline, gnu::flatten]] match_result& subscriptions::match_anew(std::string_view subject,
+                                                                        std::uint64_t hash,
+                                                                        account_id account) {
+  const match_key key{subject, hash, account};
+  const bool may_share = !table_.may_have_literal(hash);
+  match_result* const shared = may_share ? parents_.find(key) : nullptr;
+  if (shared == nullptr) return *(uncached_ = search(key, may_share));
+  counts_.match_cache_hits.add();
+  cache_.offer(key, *shared);
+  return *shared;
 }
 
-[[gnu::noinline]] match_ref subscriptions::match_acknowledgement(std::string_view subject,
-                                                                 account_id account) {
-  if (match_result* const kept = acknowledgements_.find(subject, account)) {
-    counts_.match_cache_hits.add();
-    return match_ref(*kept);
-  }
-  match_ref fresh = pool_.take();
-  acknowledgements_.offer(subject, search(subject, hash_(subject, account), account, *fresh),
-                          fresh);
-  return fresh;
-}
-
-std::size_t subscriptions::search(std::string_view subject, std::uint64_t hash, account_id account,
-                                  match_result& result) {
+[[gnu::noinline]] match_ref subscriptions::search(const match_key& key, bool may_share) {
+  const std::string_view subject = key.text;
+  if (protocol::is_routed_reply(subject)) return match_routed_reply(subject, key.account);
   counts_.match_cache_misses.add();
-  const std::string_view key = table_subject(subject, account, key_);
-  const bool has_export_rules =
-      exports_ != nullptr && !(exports_->allow.empty() && exports_->deny.empty());
+  match_ref result = pool_.take();
+  const bool has_export_rules = exports_ != nullptr && !exports_->deny.empty();
   const std::size_t uncompared =
-      table_.match(key, key.size() == subject.size() ? hash : hash_(key), result,
-                   exports_ == nullptr || auth::may_deliver(*exports_, subject, {}));
-  result.set_account(account, own_worker_);
-  const bool has_imports = services_ != nullptr && services_->find_services(subject, result);
-  // Rules and imports may look at any token.
-  return has_export_rules || has_imports ? 0 : std::min(uncompared, subject.size());
+      table_.match(table_subject(subject, key.account, key_), key.hash, *result,
+                   !has_export_rules || auth::may_deliver(*exports_, subject, {}));
+  result->set_account(key.account, own_worker_);
+  const bool has_imports = services_ != nullptr && services_->find_services(subject, *result);
+  if (protocol::is_literal(subject)) result->set_literal(may_be_reserved(subject));
+  cache_.offer(key, *result);
+  // Rules, imports and the replies between clusters may depend on any token.
+  if (may_share && result->is_literal() && !has_export_rules && !has_imports &&
+      !subject.starts_with(protocol::routed_reply_mark))
+    parents_.offer(key, std::min(uncompared, subject.size()), *result);
+  return result;
 }
 
 match_ref subscriptions::match_routed_reply(std::string_view subject, account_id account) {

@@ -5,15 +5,16 @@
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/link_class.hh"
 #include "dataplane/broker/subjects/account.hh"
-#include "dataplane/broker/subjects/acknowledgement_cache.hh"
 #include "dataplane/broker/subjects/match_cache.hh"
 #include "dataplane/broker/subjects/match_result.hh"
+#include "dataplane/broker/subjects/parent_keys.hh"
 #include "dataplane/broker/subjects/recent_interest.hh"
 #include "dataplane/broker/subjects/subject_hash.hh"
 #include "dataplane/broker/subjects/subject_table.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,7 +27,7 @@ struct interest_change {
   std::string_view queue;     ///< empty: plain subscriptions
   std::uint32_t members = 0;  ///< of the queue group, or 1 for plain subscriptions; 0: none is left
   bool filtered = false;      ///< all plain subscriptions, or any member, may refuse a message
-  bool is_of_cluster = false;  ///< peers of routes want it; otherwise clients
+  std::optional<std::uint8_t> route{};  ///< whose peer wants it; otherwise clients do
 };
 
 /// Hears changes of interest, to pass them on to other workers.
@@ -64,8 +65,8 @@ class share_listener {
 /// Knows the service imports of all accounts.
 class service_finder {
  public:
-  /// Adds the imports of the result's account that match `subject`. returns: whether the account
-  /// has any imports besides those of every account.
+  /// Adds the imports of the result's account that match `subject`. returns: whether any import
+  /// might match a subject with the same parent (parent_keys.hh).
   virtual bool find_services(std::string_view subject, match_result&) = 0;
 
  protected:
@@ -104,10 +105,7 @@ class subscriptions {
     worker_ = worker;
   }
   /// The service imports have changed.
-  void clear_cache() noexcept {
-    cache_.clear();
-    acknowledgements_.clear();
-  }
+  void clear_cache() noexcept { cache_.clear(); }
 
   /// This worker wants the subject for itself from now on; see match_result::has_responses().
   void add_own_interest(std::string_view subject, account_id);
@@ -121,8 +119,7 @@ class subscriptions {
   void set_filtered(subscription&, bool filtered);
   /// Applies what on_interest() told on another worker.
   void set_interest(unsigned worker, const interest_change&);
-  /// Applies what the peer of a route wants. requires: a subject that SUB accepts. `route`: its
-  /// number on this worker, below 64.
+  /// Applies what the peer of a route wants. requires: a subject that SUB accepts.
   /// returns: whether the peer began, or ended, to want the subject or the group.
   bool set_route_interest(unsigned route, std::string_view subject, std::string_view queue,
                           std::uint32_t members);
@@ -139,13 +136,26 @@ class subscriptions {
   /// returns: the subscriptions that match `subject`, with one probe if it is in the cache.
   [[nodiscard]] match_ref match(std::string_view subject,
                                 account_id account = accounts::global_id) {
-    if (acknowledgement_cache::serves(subject)) [[unlikely]]
-      return match_acknowledgement(subject, account);
-    const std::uint64_t hash = hash_(subject, account);
-    match_result* const kept = cache_.find(subject, hash, account);
-    if (kept == nullptr) return match_anew(subject, hash, account);
+    return match(match_key{subject, hash_(subject, account), account});
+  }
+  /// The same with the hash of the subject, whose context is the account.
+  [[nodiscard]] match_ref match(const match_key& subject) { return match_ref(plan_for(subject)); }
+  /// The same without a reference. lifetime: until the next match, or change of the table.
+  [[nodiscard]] match_result& plan_for(const match_key& subject) {
+    match_result* const kept = cache_.find(subject);
+    if (kept == nullptr)
+      return match_anew({subject.text.data(), subject.text.size()}, subject.hash, subject.account);
     counts_.match_cache_hits.add();
-    return match_ref(*kept);
+    return *kept;
+  }
+  /// returns: null if the subject is not cached.
+  [[nodiscard]] permitting_rules* rules_of(const match_key& subject) noexcept {
+    return cache_.rules_of(subject);
+  }
+
+  /// The same for the subject of the last match, without another probe.
+  [[nodiscard]] const permitting_rules* rules_of_last() const noexcept {
+    return cache_.rules_of_last();
   }
 
   /// A fan-out keeps its list of subscriptions beyond this iteration. returns: its number, for
@@ -162,10 +172,9 @@ class subscriptions {
   [[nodiscard]] std::size_t retired() const noexcept { return retired_.size(); }
 
  private:
-  [[nodiscard]] match_ref match_anew(std::string_view subject, std::uint64_t hash, account_id);
-  [[nodiscard]] match_ref match_acknowledgement(std::string_view subject, account_id);
-  /// Fills the result without a cache. returns: as acknowledgement_cache::offer() takes it.
-  std::size_t search(std::string_view subject, std::uint64_t hash, account_id, match_result&);
+  [[nodiscard]] match_result& match_anew(std::string_view subject, std::uint64_t hash, account_id);
+  /// Searches the table, and offers the result to the cache.
+  [[nodiscard]] match_ref search(const match_key& subject, bool may_share);
   /// See reply_targets.hh. These results are not cached.
   [[nodiscard]] match_ref match_routed_reply(std::string_view subject, account_id);
 
@@ -183,10 +192,8 @@ class subscriptions {
   void on_change(const subject_entry&);
   void on_change(std::string_view subject);
   void on_change(std::string_view table_subject, bool is_pattern);
-  /// Runs `change()`, which changes the interest of routes there, and tells the links of it.
-  template <typename Change>
-  bool change_routed(std::string_view subject, std::string_view queue, Change&& change);
-  [[nodiscard]] bool set_own_route(unsigned route, interest_change wanted);
+  /// Applies the interest of a route of any worker. returns: as set_route_interest().
+  bool set_routed(unsigned route, const interest_change&);
   /// `kind`, `number`: what the members belong to.
   void set_group(subscriber_kind kind, unsigned number, const interest_change&);
   void tell_cluster(const subscription&, const counted& before, const counted& after);
@@ -195,7 +202,8 @@ class subscriptions {
   subject_table table_;
   match_pool pool_;
   match_cache cache_;
-  acknowledgement_cache acknowledgements_;
+  match_ref uncached_;  ///< keeps the last result of search()
+  parent_keys parents_{hash_, cache_};
   counters& counts_;
   ring_queue<retired_one> retired_;
   std::vector<subscription*> remotes_;  ///< stand for members elsewhere

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <new>
@@ -18,8 +19,12 @@ class with_text {
   with_text(const with_text&) = delete;
   with_text& operator=(const with_text&) = delete;
 
+  /// A shorter text is padded with blanks to this size, so that one move copies it.
+  static constexpr std::size_t padded_bytes = 8;
+
   [[nodiscard]] static T& make(std::string_view text) {
-    void* const memory = ::operator new(sizeof(T) + text.size());
+    void* const memory = ::operator new(sizeof(T) + std::max(text.size(), padded_bytes));
+    std::memset(static_cast<char*>(memory) + sizeof(T), ' ', padded_bytes);
     T& made = *new (memory) T;
     made.text_bytes_ = static_cast<std::uint32_t>(text.size());
     if (!text.empty())

@@ -22,6 +22,15 @@ std::string_view literal_prefix(std::string_view pattern) noexcept {
   return pattern;
 }
 
+/// Whether a service import of the account may match a subject with this first token.
+bool imports_from_first_token(const account_state& account, std::string_view subject) noexcept {
+  if (account.services.empty()) return false;
+  const std::string_view token = subject.substr(0, subject.find('.'));
+  const auto next = std::ranges::lower_bound(account.services, token, {}, &service_target::prefix);
+  return account.services.front().prefix.empty() ||
+         (next != account.services.end() && next->prefix.starts_with(token));
+}
+
 struct authorization {
   account_id exporter = accounts::global_id;
   const accounts::export_rule* offer = nullptr;  ///< null: the import is not authorized
@@ -180,8 +189,11 @@ bool local_accounts::find_services(std::string_view subject, match_result& resul
   const account_state& account = (*this)[result.account()];
   const bool may_be_of_system =
       may_be_system_import(subject) && (&account != system_ || subject == user_info_subject);
-  const bool has_imports = !account.services.empty();
-  if ((!has_imports && !may_be_of_system) || !protocol::is_well_formed(subject)) return has_imports;
+  const bool has_imports = imports_from_first_token(account, subject);
+  const bool is_near_import = has_imports || subject.starts_with("$SYS.") ||
+                              (subject.starts_with("$JS.") && !subject.starts_with("$JS.ACK."));
+  if ((!has_imports && !may_be_of_system) || !protocol::is_well_formed(subject))
+    return is_near_import;
   const auto add_matching = [&](const auto& candidates) {
     for (const service_target& each : candidates)
       if (protocol::matches(each.rule->local(), subject)) result.add_service(each);
@@ -194,7 +206,7 @@ bool local_accounts::find_services(std::string_view subject, match_result& resul
     size = std::min(subject.find('.', size), subject.size() - 1) + 1;
   }
   if (may_be_of_system) add_matching(system_services_);
-  return has_imports;
+  return is_near_import;
 }
 
 void local_accounts::copy_system_traffic(counters& counts) noexcept {

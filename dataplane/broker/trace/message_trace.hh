@@ -16,6 +16,8 @@ class json_object_writer;
 
 namespace wirebird::broker {
 
+inline constexpr std::string_view egress_closed = "Not delivered because client is closed";
+
 /// What the workers that handle one traced message share, so that the server publishes one event.
 /// Only the atomic members change once a second worker knows it.
 struct trace_record {

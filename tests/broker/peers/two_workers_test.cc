@@ -172,10 +172,11 @@ TEST_F(two_workers, waiting_unsub_ends_with_the_maximum_or_with_its_client) {
   EXPECT_EQ(limited.ask("SUB a 1\r\nUNSUB 1 300\r\n"), "+OK\r\n+OK\r\n");
   gone.send("SUB a 1\r\n");
   settle();
+  there.begin_step();
   writer.send(published(1500));
   limited.on_wire().send("UNSUB 1\r\nPING\r\n");
   gone.on_wire().send("UNSUB 1\r\n");
-  there.step();
+  there.end_step();
   EXPECT_EQ(there.counts().pongs_delayed.value(), 2U);
   gone.on_wire().reset();
   settle();
@@ -212,15 +213,57 @@ TEST_F(two_workers, client_that_leaves_while_its_pong_waits_delays_no_other) {
   client writer = here.connect_quiet();
   first.send("SUB a 1\r\n");
   settle();
-  writer.send(published(1500));
+  there.begin_step();
+  writer.send(published(5));
   first.on_wire().send("PING\r\n");
-  there.step();
+  there.end_step();
+  there.begin_step();
+  writer.send(published(5));
   second.on_wire().send("PING\r\n");
-  there.step();
+  second.on_wire().poll(there.now);
   EXPECT_EQ(there.counts().pongs_delayed.value(), 2U);
   first.on_wire().reset();
+  there.end_step();
   settle();
   EXPECT_EQ(second.take(), "PONG\r\n");
+}
+
+TEST_F(two_workers, busy_publisher_leaves_room_on_the_lane_and_fills_less_of_a_congested_one) {
+  for (int i = 0; i < 200; ++i) there.connect_quiet().send("SUB wide.* 1\r\n");
+  there.connect_quiet().send("SUB a 1\r\n");
+  client busy = here.connect_quiet();
+  client quiet = here.connect_quiet();
+  settle();
+  std::string flood;
+  for (int i = 0; i < 1500; ++i)
+    flood += "PUB wide." + std::to_string(i) + " 300\r\n" + std::string(300, 'x') + "\r\n";
+  busy.send(flood);
+  ASSERT_TRUE(busy.on_wire().paused);
+  quiet.send("PUB a 900\r\n" + std::string(900, 'x') + "\r\n");
+  EXPECT_FALSE(quiet.on_wire().paused);
+  while (there.counts().worker_messages_received.value() < 800) {
+    there.step();
+    here.settle();
+  }
+  const crossing::byte_ring& ring = lanes.peers_of(0).others.front().out->ring;
+  EXPECT_LT(ring.produced() - ring.consumed(), crossing::mesh::lane_bytes / 4);
+  EXPECT_TRUE(busy.on_wire().paused);
+  const std::uint64_t before = ring.produced();
+  here.now += 2ms;
+  here.step();
+  EXPECT_GT(ring.produced(), before) << "a message that has waited may use the whole lane";
+}
+
+TEST_F(two_workers, message_reaches_more_groups_than_one_record_can_name) {
+  client member = there.connect_quiet();
+  for (int i = 0; i < 300; ++i)
+    member.send("SUB a " + std::string(1000, 'q') + std::to_string(i) + " " + std::to_string(i) +
+                "\r\n");
+  member.send("SUB a plain\r\n");
+  settle();
+  here.connect_quiet().send("PUB a 0\r\n\r\n");
+  settle();
+  EXPECT_EQ(there.counts().out_msgs.value(), 301U);
 }
 
 options large_payloads() {

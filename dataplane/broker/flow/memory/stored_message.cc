@@ -27,14 +27,11 @@ bool copy_piece(std::vector<slice>& to, std::string_view text, arena& memory) {
 
 }  // namespace
 
-bool stored_message::copy(const protocol::publish_run& run, arena& memory) {
-  messages_.assign(run.messages().begin(), run.messages().end());
-  return copy_piece(pieces_, {run.text(), run.text_bytes()}, memory);
+bool stored_message::copy(std::string_view text, arena& memory) {
+  return copy_piece(pieces_, text, memory);
 }
 
-bool stored_message::copy(std::span<const slice> pieces,
-                          std::span<const protocol::publish_run::message> messages, arena& memory) {
-  messages_.assign(messages.begin(), messages.end());
+bool stored_message::copy(std::span<const slice> pieces, arena& memory) {
   for (const slice& piece : pieces) {
     if (copy_piece(pieces_, as_text(piece.bytes()), memory)) continue;
     clear();
@@ -49,15 +46,16 @@ void stored_message::begin(const protocol::publish_op& op) {
   canonical.has_headers = op.header_size > 0;
   line_.resize(protocol::size_of(canonical));
   protocol::write(line_.data(), canonical);
-  protocol::publish_run::message only;
-  const std::size_t verb_bytes = canonical.has_headers ? 5 : 4;
-  only.tail = static_cast<std::uint32_t>(verb_bytes + op.subject.size() + 1);
-  only.tail_bytes =
-      static_cast<std::uint32_t>(line_.size() - only.tail + op.total_size + line_end.size());
-  only.reply_bytes = static_cast<std::uint32_t>(op.reply.size());
-  only.header_size = op.header_size;
-  only.total_size = op.total_size;
-  messages_.assign(1, only);
+  const char* const subject = line_.data() + (canonical.has_headers ? 5 : 4);
+  const char* const reply = subject + op.subject.size() + 1;
+  const char* const body = op.reply.empty() ? reply : reply + op.reply.size() + 1;
+  const auto sizes_bytes = static_cast<std::uint32_t>(line_.data() + line_.size() - body);
+  item_ = {.subject = {subject, op.subject.size()},
+           .reply = {reply, op.reply.size()},
+           .body = body,
+           .body_bytes = static_cast<std::uint32_t>(sizes_bytes + op.total_size + line_end.size()),
+           .header_size = op.header_size,
+           .total_size = op.total_size};
   missing_ = op.total_size;
   room_ = 0;
 }
@@ -99,8 +97,10 @@ std::size_t stored_message::block_bytes() const noexcept {
   return sum;
 }
 
-protocol::publish_run stored_message::run() const noexcept {
-  return {as_text(pieces_.front().bytes()).data(), messages_};
+protocol::batch_item stored_message::item() const noexcept {
+  protocol::batch_item whole = item_;
+  whole.body = text() + (item_.body - line_.data());
+  return whole;
 }
 
 void stored_message::refer_to(stream::send_queue& out, std::uint32_t from) const {

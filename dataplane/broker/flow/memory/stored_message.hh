@@ -3,8 +3,8 @@
 #include "dataplane/base/arena.hh"
 #include "dataplane/base/buffer.hh"
 #include "dataplane/stream/send_queue.hh"
+#include "protocol/batch_item.hh"
 #include "protocol/ops.hh"
-#include "protocol/publish_run.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -19,16 +19,15 @@ namespace wirebird::broker {
 struct give_back_message;
 
 /// The text of published messages in arena blocks: of a message that arrives in pieces, of a
-/// payload that several subscribers share, or of a run whose fan-out continues in the next
+/// payload that several subscribers share, or of messages whose fan-out continues in the next
 /// iteration. A pool keeps it for reuse. One worker.
 class stored_message {
  public:
   // A copy. returns: false when the arena is dry; then nothing is stored.
   /// requires: a text of arena::block_bytes_max at most.
-  [[nodiscard]] bool copy(const protocol::publish_run&, arena&);
+  [[nodiscard]] bool copy(std::string_view text, arena&);
   /// Of the pieces of another one.
-  [[nodiscard]] bool copy(std::span<const slice> pieces,
-                          std::span<const protocol::publish_run::message>, arena&);
+  [[nodiscard]] bool copy(std::span<const slice> pieces, arena&);
 
   // One message, piece by piece.
   /// Takes over the texts; no payload yet.
@@ -48,11 +47,9 @@ class stored_message {
   /// requires: bytes.size() <= room().
   void append(std::string_view bytes) noexcept;
   /// Headers and payload. requires: begin().
-  [[nodiscard]] std::uint32_t total_size() const noexcept { return messages_.front().total_size; }
+  [[nodiscard]] std::uint32_t total_size() const noexcept { return item_.total_size; }
   /// The text may lie in several pieces.
-  [[nodiscard]] bool is_large() const noexcept {
-    return messages_.front().total_size >= protocol::publish_run::large_size;
-  }
+  [[nodiscard]] bool is_large() const noexcept { return item_.is_large(); }
   /// Bytes of the payload that stay where they are. requires: is_large(), a block before them, and
   /// that more payload follows.
   void refer(slice payload);
@@ -64,8 +61,12 @@ class stored_message {
   [[nodiscard]] std::size_t block_bytes() const noexcept;
   [[nodiscard]] std::size_t last_block_bytes() const noexcept { return pieces_.back().footprint(); }
 
-  /// requires: it is whole; so for the next one.
-  [[nodiscard]] protocol::publish_run run() const noexcept;
+  /// requires: begin() and finish().
+  [[nodiscard]] protocol::batch_item item() const noexcept;
+  /// The start of the first piece.
+  [[nodiscard]] const char* text() const noexcept {
+    return as_text(pieces_.front().bytes()).data();
+  }
   /// The whole text. Only that of a single large message has several pieces.
   [[nodiscard]] std::span<const slice> pieces() const noexcept { return pieces_; }
 
@@ -76,7 +77,7 @@ class stored_message {
   void clear() noexcept;
 
  private:
-  std::vector<protocol::publish_run::message> messages_;
+  protocol::batch_item item_;  ///< points into `line_`
   std::vector<slice> pieces_;
   std::string line_;  ///< the control line until there is a block
   std::uint32_t missing_ = 0;

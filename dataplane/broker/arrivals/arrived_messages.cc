@@ -1,0 +1,294 @@
+#include "dataplane/broker/arrivals/arrived_messages.hh"
+
+#include "dataplane/broker/publish/fanout_direct.hh"
+#include "dataplane/broker/subjects/queue_choice.hh"
+#include "protocol/route/parser.hh"
+
+#include <cstring>
+#include <utility>
+
+namespace wirebird::broker {
+namespace {
+
+template <typename Structure>
+Structure take_structure(const char*& at) noexcept {
+  Structure value;
+  std::memcpy(&value, at, sizeof value);
+  at += sizeof value;
+  return value;
+}
+
+std::string_view take_text(const char*& at, std::size_t bytes) noexcept {
+  at += bytes;
+  return {at - bytes, bytes};
+}
+
+}  // namespace
+
+[[gnu::flatten]] bool arrived_messages::deliver(worker_link& from, byte_view record, instant now) {
+  const char* const begin = as_text(record).data();
+  const char* at = begin;
+  const auto head = take_structure<lane_batch>(at);
+  publication message;
+  set_publisher(message, head, take_text(at, head.source_bytes), now);
+  if (from.read_bytes != 0) at = begin + from.read_bytes;
+  const char* const end = begin + head.bytes;
+  lane_ = &from;
+  messages_ = 0;
+  while (at != end && !from.is_stalled) {
+    const auto kind = static_cast<lane_entry>(*at);
+    if (kind == lane_entry::message) [[likely]]
+      at = take_message(message, at, now);
+    else if (kind == lane_entry::route_text)
+      at = take_route_text(message, at, now);
+    else
+      at = take_item(message, head, at, now);
+  }
+  with_.output.end();
+  with_.flow.counts.worker_messages_received.add(messages_);
+  if (head.trace != nullptr) with_.traces.settle(now);
+  from.read_bytes = at == end ? 0 : static_cast<std::uint32_t>(at - begin);
+  return at == end;
+}
+
+[[gnu::noinline]] void arrived_messages::set_publisher(publication& message, const lane_batch& head,
+                                                       std::string_view source, instant now) {
+  origin_ = {head.origin_worker, head.origin, head.tried};
+  message.received = head.received;
+  publisher_ref& from = message.from;
+  from.account = &with_.flow.tenants[head.account];
+  from.is_watched = head.is_watched;
+  from.does_not_wait = head.does_not_wait;
+  from.is_imported = head.is_imported;
+  from.is_busy = head.is_busy;
+  if (head.trace != nullptr) with_.traces.join(message, *head.trace, now);
+  if (!source.empty()) {
+    source_.text = source;
+    source_.origin = with_.linked.origin_of(source_.origin_name(), head.origin);
+    from.link = &source_;
+  }
+  if (head.origin_worker == with_.lanes.self()) {
+    // The message was redirected back, and its publisher may have set `echo` to false.
+    from.here = with_.flow.find_publisher(head.origin);
+  } else {
+    from.remote = head.origin;
+    from.worker = head.origin_worker;
+  }
+}
+
+[[gnu::noinline]] bool arrived_messages::copy_pieces(publication& message, const lane_batch& head) {
+  stored_handle copy = with_.flow.messages.take();
+  if (!copy->copy(std::span(head.pieces, head.piece_count), with_.flow.memory)) {
+    with_.flow.counts.worker_messages_no_memory.add();
+    return false;
+  }
+  message.item.body = copy->text() + head.body_offset;
+  message.stored = std::move(copy);
+  return true;
+}
+
+inline const char* arrived_messages::take_message(publication& message, const char* at,
+                                                  instant now) {
+  const auto& head = *reinterpret_cast<const lane_message*>(at);
+  at += sizeof head;
+  protocol::batch_item& item = message.item;
+  const std::string_view subject = item.subject = take_text(at, head.subject_bytes);
+  item.reply = take_text(at, head.reply_bytes);
+  const std::string_view group = take_text(at, head.group_bytes);
+  item.body_bytes = head.body_bytes;
+  item.body = take_text(at, item.body_bytes).data();
+  item.header_size = head.header_size;
+  item.total_size = head.total_size;
+  ++messages_;
+  match_result& plan = with_.interest.plan_for({subject, head.hash, message.from.account->id});
+  std::optional<std::size_t> done = 0;
+  if (plan.is_direct() && with_.fanouts.may_append() && !may_be_reply_of_server(item.reply))
+      [[likely]]
+    done = with_.fanouts.append_arrived(message, plan, group, now);
+  if (done) [[unlikely]] {
+    message.hash = head.hash;
+    finish_message(message, plan, group, *done, head.asks, now);
+  }
+  return at;
+}
+
+[[gnu::noinline]] void arrived_messages::finish_message(publication& message, match_result& plan,
+                                                        std::string_view group, std::size_t done,
+                                                        bool asks, instant now) {
+  const std::uint64_t question = asks ? pending_requests::to_one : 0;
+  with_.bridge.on_remote_message(message, now);
+  if (group.empty()) return finish(message, &*match_ref(plan), done, question, now);
+  serve_group(message, {clients_of_worker(with_.lanes.self()), group}, question, now);
+  finish(message, nullptr, 0, 0, now);
+}
+
+inline const char* arrived_messages::take_route_text(publication& message, const char* at,
+                                                     instant now) {
+  const auto& head = *reinterpret_cast<const lane_route_text*>(at);
+  const std::string_view text(at + sizeof head, head.bytes);
+  messages_ += head.tally >> 32U;
+  with_.output.enter(message, now);
+  if (char* const room =
+          with_.output.links.take(head.peer, text.size(), head.has_headers, head.tally))
+    std::memcpy(room, text.data(), text.size());
+  else
+    deliver_singly(message, head, text, now);
+  return text.data() + text.size();
+}
+
+[[gnu::noinline]] void arrived_messages::deliver_singly(publication& message,
+                                                        const lane_route_text& head,
+                                                        std::string_view text, instant now) {
+  const std::uint64_t question = head.asks ? pending_requests::to_one : 0;
+  // The parser reads every spelling of the sizes that a publisher may have used.
+  protocol::route_parser reader;
+  while (reader.next(text) == protocol::route_event::message) {
+    const protocol::route_message_op line = reader.message();
+    while (reader.next(text) == protocol::route_event::payload && !reader.payload_complete())
+      continue;
+    const char* const body =
+        (line.has_headers ? line.header_size_text : line.total_size_text).data();
+    message.item = {
+        line.subject,     line.reply,     body, static_cast<std::uint32_t>(text.data() - body),
+        line.header_size, line.total_size};
+    message.hash_subject(with_.interest);
+    if (line.queues.empty())
+      links_.own_links.push_back({head.peer});
+    else
+      serve_group(message, {head.peer, line.queues}, question, now);
+    finish(message, nullptr, 0, line.queues.empty() ? question : 0, now);
+  }
+}
+
+[[gnu::noinline]] const char* arrived_messages::take_item(publication& message,
+                                                          const lane_batch& batch, const char* at,
+                                                          instant now) {
+  const auto head = take_structure<lane_item>(at);
+  protocol::batch_item& item = message.item;
+  item = {take_text(at, head.subject_bytes),
+          take_text(at, head.reply_bytes),
+          at,
+          head.body_bytes,
+          head.header_size,
+          head.total_size,
+          head.count,
+          head.stride};
+  message.hash = head.hash;
+  messages_ += head.count;
+  const bool is_whole = !item.is_large() || copy_pieces(message, batch);
+  if (!item.is_large()) at += item.bodies_bytes();
+  with_.bridge.on_remote_message(message, now);
+  bool has_plain = head.is_for_plain;
+  for (std::uint32_t i = 0; i < head.destinations; ++i) {
+    const auto next = take_structure<lane_destination>(at);
+    const destination one{next.peer, take_text(at, next.group_bytes), next.is_passed_on};
+    has_plain = has_plain || one.group.empty();
+    if (is_whole && one.group.empty())
+      links_.own_links.push_back(one);
+    else if (is_whole)
+      serve_group(message, one, head.question, now);
+  }
+  if (is_whole)
+    finish(message, head.is_for_plain ? &*with_.interest.match(message.key()) : nullptr, 0,
+           has_plain ? head.question : 0, now);
+  return at;
+}
+
+void arrived_messages::finish(publication& message, match_result* plan, std::size_t done,
+                              std::uint64_t question, instant now) {
+  // The lane must not wait for responses: two workers could then wait for each other.
+  if (plan != nullptr && plan->has_responses() &&
+      with_.bridge.take_responses(message, waiter::none, now))
+    question = 0;
+  if ((plan != nullptr || !links_.empty()) &&
+      !with_.fanouts.deliver(message, plan, done, links_, lane_->to.worker, question, now))
+    lane_->is_stalled = true;
+  message.stored.reset();
+  message.item.count = 1;
+  message.from.names_subject = message.from.needs_checks = false;
+}
+
+[[gnu::noinline]] void arrived_messages::serve_group(publication& message,
+                                                     const destination& chosen,
+                                                     std::uint64_t question, instant now) {
+  if (chosen.is_link() && with_.output.links.accepts(chosen, message))
+    return links_.own_links.push_back(chosen);
+  const match_ref plan = with_.interest.match(message.key());
+  // Another link may already have a redirected message for its plain subscriptions.
+  if (chosen.is_link() && origin_.tried == 0 && !chosen.is_passed_on)
+    if (const auto other = with_.peers.member_at_own_link(message, *plan, chosen.group))
+      return links_.own_links.push_back({other->peer, chosen.group});
+  with_.output.enter(message, now);
+  const std::size_t index = plan->index_of(chosen.group);
+  if (index == plan->groups() ||
+      !serve_one(plan->group(index).own_clients(), with_.choices,
+                 [&](subscription& one) { return with_.output.clients.to(one, message); }))
+    on_member_gone(message, chosen, question, now);
+}
+
+[[gnu::noinline]] void arrived_messages::on_member_gone(publication& message,
+                                                        const destination& chosen,
+                                                        std::uint64_t question, instant now) {
+  flow_state& flow = with_.flow;
+  const unsigned self = with_.lanes.self();
+  flow.counts.queue_members_vanished.add();
+  const message_origin origin{origin_.worker, origin_.connection,
+                              origin_.tried | std::uint64_t{1} << self};
+  // After its shutdown a worker sends no messages: others could not know which one is the last.
+  // A message that was passed on to a route has had its last chance, which bounds its way.
+  const std::string_view group = chosen.group;
+  const bool gives_up = flow.is_shut_down || chosen.is_passed_on;
+  if (const auto next = gives_up ? std::nullopt : next_member(message, group, origin.tried)) {
+    if (next->worker() == self)
+      return links_.own_links.push_back({next->peer, group, next->is_passed_on});
+    if (with_.output.lanes.redirect(message, *next, origin, question)) {
+      if (message.from.here != nullptr) message.from.here->note_change(with_.lanes.note_question());
+      return;
+    }
+  }
+  flow.counts.queue_messages_lost.add();
+  if (question == 0) return;
+  const crossing::no_responders report{origin.connection, question, message.item.reply,
+                                       message.item.subject};
+  if (origin.worker == self)
+    on_no_responders(report, now);
+  else
+    with_.lanes.tell_no_responders(origin.worker, report);
+}
+
+std::optional<destination> arrived_messages::next_member(const publication& message,
+                                                         std::string_view group,
+                                                         std::uint64_t tried) {
+  const match_ref plan = with_.interest.match(message.key());
+  const group_members members = plan->group_named(group);
+  const subscription* const at_worker = choose_untried(members, tried, with_.choices);
+  const std::uint64_t self = std::uint64_t{1} << with_.lanes.self();
+  const auto at_link_of = [&](std::uint64_t workers) {
+    return with_.peers.member_at_link(message, plan->link_members_named(group), workers, &*plan);
+  };
+  if (origin_.worker != with_.lanes.self()) {
+    // This worker will not be asked again, so its links get their turn if no member is nearer.
+    const link_source* const source = message.from.link;
+    const bool is_from_hub = source != nullptr && source->of() == link_class::hub;
+    if (at_worker == nullptr && (is_from_hub || members.cluster().empty()))
+      if (const auto at_link = at_link_of(self)) return at_link;
+    // The publisher's worker decides: only it can tell when all workers have answered.
+    return destination{clients_of_worker(origin_.worker), group};
+  }
+  if (at_worker != nullptr) return with_.peers.member_at(*at_worker);
+  if (const auto in_cluster = with_.peers.member_in_cluster(message, *plan, members))
+    return in_cluster;
+  return at_link_of(~tried | self);
+}
+
+void arrived_messages::on_no_responders(const crossing::no_responders& report, instant now) {
+  using outcome = pending_requests::outcome;
+  const outcome known = with_.lanes.requests().on_no_responders(report.question);
+  if (known == outcome::forgotten) with_.flow.counts.no_responders_skipped.add();
+  if (known != outcome::refused) return;
+  publisher* const asker = with_.flow.find_publisher(report.origin);
+  if (asker != nullptr && asker->is_open())
+    with_.bridge.send_no_responders(*asker, report.subject, report.reply, now);
+}
+
+}  // namespace wirebird::broker

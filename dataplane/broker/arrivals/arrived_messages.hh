@@ -1,0 +1,70 @@
+#pragma once
+
+#include "dataplane/broker/bridge/account_bridge.hh"
+#include "dataplane/broker/bridge/tracer.hh"
+#include "dataplane/broker/peers/lane_batch.hh"
+#include "dataplane/broker/publish/fanout.hh"
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace wirebird::broker {
+
+/// Delivers the records of messages from other workers (peers/lane_batch.hh). The publisher's
+/// worker has chosen the links and the queue groups. If a chosen member is gone, this class
+/// redirects the message to another one. One worker.
+class arrived_messages {
+ public:
+  struct collaborators {
+    flow_state& flow;
+    subscriptions& interest;
+    const link_interest& linked;
+    worker_links& lanes;
+    batch_output& output;
+    peer_choice& peers;
+    fanout& fanouts;
+    account_bridge& bridge;
+    tracer& traces;
+    random& choices;
+  };
+  explicit arrived_messages(const collaborators& with) noexcept : with_(with) {}
+
+  /// returns: false if the lane has stalled before the end of the record.
+  [[nodiscard]] bool deliver(worker_link& from, byte_view record, instant now);
+  /// One target of a request that was published on this worker has no responder.
+  void on_no_responders(const crossing::no_responders&, instant now);
+
+ private:
+  void set_publisher(publication&, const lane_batch&, std::string_view source, instant now);
+  /// Copies a large message out of the sender's memory. returns: false without memory.
+  [[nodiscard]] bool copy_pieces(publication&, const lane_batch&);
+  // Each of these delivers the entry at `at`, and returns the position behind it.
+  [[nodiscard]] const char* take_message(publication&, const char* at, instant now);
+  [[nodiscard]] const char* take_route_text(publication&, const char* at, instant now);
+  [[nodiscard]] const char* take_item(publication&, const lane_batch&, const char* at, instant now);
+  /// Delivers a lane_message that outlets have taken only for `done` plain subscriptions.
+  void finish_message(publication&, match_result& plan, std::string_view group, std::size_t done,
+                      bool asks, instant now);
+  /// Reads the messages back for a route that is closed, lags or takes no headers.
+  void deliver_singly(publication&, const lane_route_text&, std::string_view text, instant now);
+  /// Delivers the item to `links_` and to the plain subscriptions of `plan`, which may be null.
+  void finish(publication&, match_result* plan, std::size_t done, std::uint64_t question,
+              instant now);
+  /// Serves a queue group, or adds the link that does to `links_`.
+  void serve_group(publication&, const destination&, std::uint64_t question, instant now);
+  /// Tries the other members one after another; then reports to the publisher.
+  void on_member_gone(publication&, const destination& chosen, std::uint64_t question, instant now);
+  [[nodiscard]] std::optional<destination> next_member(const publication&, std::string_view group,
+                                                       std::uint64_t tried);
+
+  collaborators with_;
+  // These describe the record that is being read.
+  worker_link* lane_ = nullptr;
+  std::size_t messages_ = 0;
+  message_origin origin_;
+  link_source source_;
+  destinations links_;  ///< of the item that is being read
+};
+
+}  // namespace wirebird::broker

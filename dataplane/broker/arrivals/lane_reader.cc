@@ -1,0 +1,106 @@
+#include "dataplane/broker/arrivals/lane_reader.hh"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace wirebird::broker {
+
+bool lane_reader::receive_from_all(instant now) {
+  lanes_.unread.add(lanes_.senders->take());
+  bool any = false;
+  for (const unsigned worker : lanes_.unread) any = receive_from(lanes_[worker], now) || any;
+  return any;
+}
+
+bool lane_reader::receive_from(worker_link& from, instant now) {
+  crossing::byte_ring& ring = from.to.in->ring;
+  std::size_t taken = 0;
+  const counter& searches = flow_.counts.match_cache_misses;
+  const std::uint64_t searches_max = searches.value() + searches_per_turn;
+  const auto is_out_of_budget = [&] {
+    return from.is_stalled || searches.value() > searches_max ||
+           (taken >= taken_bytes_min && !fanouts_.has_budget());
+  };
+  while (taken < taken_bytes_per_turn && !is_out_of_budget()) {
+    byte_view record = ring.front();
+    if (record.empty()) {
+      lanes_.unread.remove(from.to.worker);
+      break;
+    }
+    if (crossing::kind_of(record) == crossing::record_kind::detached)
+      record = crossing::read_detached(record).record;
+    taken += std::max(record.size(), record_cost_bytes);
+    if (apply(from, record, now)) ring.pop();
+  }
+  if (taken == 0) return false;
+  lanes_.unacknowledged.add(from.to.worker);
+  const unsigned congestion = is_out_of_budget() ? std::min(from.congestion + 1, congestion_max)
+                                                 : std::max(from.congestion, 1U) - 1;
+  if (std::exchange(from.congestion, congestion) != congestion)
+    from.to.in->set_congestion(congestion);
+  return true;
+}
+
+bool lane_reader::apply(worker_link& from, byte_view record, instant now) {
+  switch (crossing::kind_of(record)) {
+    case crossing::record_kind::message: return messages_.deliver(from, record, now);
+    case crossing::record_kind::interest: {
+      const crossing::interest change = crossing::read_interest(record);
+      interest_.set_interest(from.to.worker, {change.subject, change.queue, change.members,
+                                              change.filtered, change.route});
+      break;
+    }
+    case crossing::record_kind::no_responders:
+      messages_.on_no_responders(crossing::read_no_responders(record), now);
+      break;
+    case crossing::record_kind::backpressure:
+      on_backpressure(crossing::read_backpressure(record), now);
+      break;
+    case crossing::record_kind::resume:
+      flow_.stopped.on_caught_up(crossing::read_resume(record).subscriber);
+      break;
+    case crossing::record_kind::pace: on_pace(crossing::read_pace(record), now); break;
+    case crossing::record_kind::link_interest:
+      on_link_interest(from.to.worker, crossing::read_link_interest(record));
+      break;
+    case crossing::record_kind::leaf_joined: {
+      const crossing::leaf_joined joined = crossing::read_leaf_joined(record);
+      if (leaf_joins != nullptr) leaf_joins->on_leaf_joined(joined.link, joined.identity, now);
+      break;
+    }
+    case crossing::record_kind::route_state:
+      routes_.apply(crossing::read_route_state(record));
+      break;
+    case crossing::record_kind::detached: check(false, "a detached record holds no address");
+  }
+  return true;
+}
+
+void lane_reader::on_link_interest(unsigned worker, const crossing::link_interest& change) {
+  linked_.apply({.number = change.peer,
+                 .link = change.link,
+                 .of = static_cast<link_class>(change.of),
+                 .worker = static_cast<std::uint8_t>(worker),
+                 .is_import = change.is_import,
+                 .rank = change.rank,
+                 .route = change.route,
+                 .origin_name = std::string(change.origin)},
+                {change.subject, change.queue, change.members});
+}
+
+void lane_reader::on_backpressure(const crossing::backpressure& report, instant now) {
+  flow_.stopped.on_lag(report.subscriber);
+  publisher* const from = flow_.find_publisher(report.publisher);
+  if (from == nullptr) return;
+  const duration wait_max(static_cast<duration::rep>(report.nanoseconds));
+  static_cast<void>(
+      from->wait_for({report.subscriber, report.rate, report.offered, wait_max}, now));
+}
+
+void lane_reader::on_pace(const crossing::pace& shown, instant now) {
+  publisher* const from = flow_.find_publisher(shown.publisher);
+  if (from != nullptr) from->on_delivered_to(shown.subscriber, shown.rate, now);
+}
+
+}  // namespace wirebird::broker

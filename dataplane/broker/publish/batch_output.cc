@@ -1,0 +1,42 @@
+#include "dataplane/broker/publish/batch_output.hh"
+
+namespace wirebird::broker {
+namespace {
+
+/// Compares what an open outlet or an open record depends on.
+bool is_same_publisher(const publisher_ref& one, const publisher_ref& other) noexcept {
+  return one.here == other.here && one.account == other.account && one.link == other.link &&
+         one.remote == other.remote && one.worker == other.worker &&
+         one.is_watched == other.is_watched && one.is_imported == other.is_imported &&
+         one.does_not_wait == other.does_not_wait;
+}
+
+}  // namespace
+
+[[gnu::noinline]] void batch_output::join(const publication& message, bool is_bulk, instant now) {
+  open_batch& batch = flow_.batch;
+  if (is_open_) {
+    if (batch.is_bulk == is_bulk && is_same_publisher(batch.from, message.from)) return;
+    end();
+  }
+  is_open_ = true;
+  batch.from = message.from;
+  batch.received = message.received;
+  batch.now = now;
+  batch.is_bulk = is_bulk;
+}
+
+[[gnu::noinline]] void batch_output::end() {
+  open_batch& batch = flow_.batch;
+  ++number_;
+  is_open_ = false;
+  for (subscriber* const each : batch.opened) {
+    each->close_outlet();
+    if (batch.from.is_watched) [[unlikely]]
+      each->show_pace(batch.from, batch.now);
+  }
+  batch.opened.clear();
+  workers_.close_outlets();
+}
+
+}  // namespace wirebird::broker

@@ -1,0 +1,247 @@
+#include "dataplane/broker/publish/client_delivery.hh"
+
+#include "dataplane/auth/permission.hh"
+#include "dataplane/broker/flow/held_messages.hh"
+#include "dataplane/broker/flow/output_trace.hh"
+#include "dataplane/broker/flow/reply_permits.hh"
+#include "dataplane/broker/limits.hh"
+#include "dataplane/broker/subjects/shadow.hh"
+#include "dataplane/broker/trace/message_trace.hh"
+#include "protocol/route/ack_reply.hh"
+#include "protocol/route/gateway.hh"
+#include "protocol/writer.hh"
+
+#include <string>
+
+namespace wirebird::broker {
+namespace {
+
+/// returns: the item without the parts of its reply subject that only servers see.
+protocol::batch_item as_shown_to_clients(const publication& message) noexcept {
+  protocol::batch_item shown = message.item;
+  shown.reply = protocol::bare_reply(shown.reply);
+  if (message.from.names_subject) {
+    const protocol::delivered_names names = protocol::split_ack_reply(shown.reply);
+    shown.subject = names.subject;
+    shown.reply = names.reply;
+  }
+  return shown;
+}
+
+bool is_denied(const subscription& by, std::string_view subject) noexcept {
+  const auth::permissions* const rules = by.owner->terms().may;
+  if (!by.filtered || rules == nullptr) return false;
+  return !auth::may_deliver(*rules, subject, by.group == nullptr ? "" : by.group->text());
+}
+
+protocol::message_op line_for(const subscription& by, const protocol::batch_item& shown) noexcept {
+  const bool has_headers = shown.has_headers() && by.owner->terms().headers;
+  return {.subject = shown.subject,
+          .sid = by.sid(),
+          .reply = shown.reply,
+          .header_size = shown.header_size,
+          .total_size = shown.total_size - (has_headers ? 0 : shown.header_size),
+          .has_headers = has_headers};
+}
+
+}  // namespace
+
+[[gnu::noinline]] bool client_delivery::to_each(std::span<subscription* const> targets,
+                                                publication& message) {
+  if (!message.suits_outlets()) return deliver_to_each(targets, message);
+  bool is_taken = false;
+  subscription* const* const end = targets.data() + targets.size();
+  for (subscription* const* next = targets.data(); next != end;) {
+    subscription* const* const checked = append(next, end, message.item);
+    if (checked == end) return true;
+    if (deliver(**checked, message) || checked != next) is_taken = true;
+    next = checked + 1;
+  }
+  return is_taken;
+}
+
+[[gnu::noinline, gnu::flatten]] bool client_delivery::open(subscriber& target, bool has_headers,
+                                                           std::size_t bytes) {
+  return !refuses_echo(target) && writer_.takes_unchecked(target, has_headers, bytes) &&
+         target.open_outlet(bytes);
+}
+
+/// Subscribers that chose the same sid get the same text, so it is written once for all of them.
+inline std::uint32_t client_delivery::append_repeats(subscription& by, const publication& message,
+                                                     const subscription*& last) {
+  const protocol::batch_item& item = message.item;
+  if (needs_checks(by) || refuses_echo(*by.owner)) return 0;
+  const std::size_t front = front_bytes(item, item.has_headers()) + by.sid().size();
+  const std::size_t bytes = (front + item.body_bytes) * item.count;
+  if (!writer_.takes_unchecked(*by.owner, item.has_headers(), bytes)) return 0;
+  stream::send_queue& out = by.owner->output();
+  std::uint32_t done = item.count;
+  if (bytes < shared_text_min || last == nullptr || !protocol::equal_texts(last->sid(), by.sid()) ||
+      !out.append_end_of(last->owner->output(), bytes)) {
+    write_front(writer_.new_front(front), item, item.has_headers(), by.sid());
+    done = writer_.write_repeats(out, item);
+    last = &by;
+  }
+  by.delivered += done;
+  writer_.on_written(*by.owner, *message.from.account, done, done * item.total_size);
+  return done;
+}
+
+[[gnu::noinline]] bool client_delivery::deliver_to_each(std::span<subscription* const> targets,
+                                                        publication& message) {
+  const bool is_copied = !message.is_shared() && !message.from.needs_checks;
+  const subscription* last = nullptr;
+  bool is_taken = false;
+  for (subscription* const one : targets) {
+    const std::uint32_t done = is_copied ? append_repeats(*one, message, last) : 0;
+    if (done > 0) is_taken = true;
+    if (done == message.item.count) continue;
+    last = nullptr;  // a checked delivery may write to any connection, or close it
+    if (deliver(*one, message, done)) is_taken = true;
+  }
+  return is_taken;
+}
+
+[[gnu::noinline]] bool client_delivery::deliver(subscription& by, publication& message,
+                                                std::uint32_t first) {
+  if (by.retired) return false;
+  if (message.from.trace != nullptr) return deliver_traced(by, message);
+  return by.is_shadow ? deliver_imported(by, message) : deliver_checked(by, message, first);
+}
+
+bool client_delivery::deliver_imported(const subscription& shadow, const publication& message) {
+  if (message.from.is_imported) return false;
+  const shadow_source source = source_of(shadow);
+  publication imported = message.view();
+  imported.item.subject =
+      source.rule->to_importer.apply(message.item.subject, flow_.subject_buffer);
+  if (!imported.item.subject.empty()) return to_each({&source.original, 1}, imported);
+  flow_.counts.import_messages_lost.add(message.item.count);
+  return false;
+}
+
+bool client_delivery::deliver_traced(subscription& found, publication& traced) {
+  publication message = traced.view();
+  message_trace& trace = *message.from.trace;
+  subscription* by = &found;
+  const account_state& account = *found.owner->terms().account;
+  bool is_listed = !found.owner->terms().is_control;
+  if (found.is_shadow) {
+    const shadow_source source = source_of(found);
+    std::string_view& subject = message.item.subject;
+    subject = source.rule->to_importer.apply(subject, flow_.subject_buffer);
+    if (message.from.is_imported || subject.empty()) return false;
+    trace.add_stream_export(account.name, subject);
+    by = source.original;
+    is_listed = is_listed && source.rule->allows_trace;
+  }
+  // A delivery may end the subscription, and with it the texts in the table.
+  const std::string pattern(plain_subject(found.subject->text()));
+  const std::string queue(found.group == nullptr ? std::string_view() : found.group->text());
+  const subscriber& target = *by->owner;
+  std::string_view error;
+  if (refuses_echo(target))
+    error = "Not delivered because of no echo";
+  else if (is_denied(*by, as_shown_to_clients(message).subject))
+    error = "Not delivered because subscription denies this subject";
+  const bool is_taken =
+      trace.is_trace_only() ? error.empty() && target.is_open() : deliver_checked(*by, message, 0);
+  if (!is_taken && error.empty()) error = egress_closed;
+  if (is_listed)
+    trace.add_egress({.to = target.identity(),
+                      .account = account.id == trace.record().account ? "" : account.name,
+                      .subscription = pattern,
+                      .queue = queue,
+                      .error = error});
+  return is_taken;
+}
+
+bool client_delivery::deliver_checked(subscription& by, publication& message, std::uint32_t first) {
+  const subscriber& target = *by.owner;
+  if (refuses_echo(target) || !target.is_open()) return false;
+  const protocol::batch_item shown = as_shown_to_clients(message);
+  if (is_denied(by, shown.subject)) {
+    flow_.counts.deliveries_refused.add(shown.count - first);
+    return false;
+  }
+  if (shown.count == 1) return deliver_one(by, message, shown);
+  bool is_taken = false;
+  // One of the messages may close the subscriber.
+  for (std::uint32_t i = first; i < shown.count && target.is_open() && !by.retired; ++i)
+    if (publication one = message.only(i); deliver_one(by, one, shown)) is_taken = true;
+  return is_taken;
+}
+
+[[gnu::noinline, gnu::flatten]] bool client_delivery::deliver_one(
+    subscription& by, publication& message, const protocol::batch_item& shown) {
+  subscriber& target = *by.owner;
+  const instant now = flow_.batch.now;
+  target.close_outlet();
+  const bool is_written =
+      !(target.has_policy() && target.is_behind()) && make_room_and_write(by, message, shown);
+  if (!is_written && !target.has_policy()) {
+    target.on_delivery_failed(now);
+    return false;
+  }
+  ++by.delivered;
+  if (flow_.rules.trace) [[unlikely]] {
+    const protocol::message_op line = line_for(by, shown);
+    std::string text(protocol::size_of(line), ' ');
+    protocol::write(text.data(), line);
+    trace_delivery(target, text);
+  }
+  permit_reply(target, shown.reply);
+  if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
+    flow_.routed.remember(target.id(), {reply, protocol::routed_prefix_bytes + shown.reply.size()},
+                          now);
+  if (is_written)
+    writer_.on_written(target, *message.from.account, 1, line_for(by, shown).total_size);
+  else
+    hold(target, message, line_for(by, shown));
+  if (by.max != 0 && by.delivered >= by.max && !by.retired) target.retire(by);
+  return true;
+}
+
+bool client_delivery::make_room_and_write(subscription& by, const publication& message,
+                                          const protocol::batch_item& shown) {
+  subscriber& target = *by.owner;
+  const bool has_headers = shown.has_headers() && target.terms().headers;
+  const std::size_t front = front_bytes(shown, has_headers) + by.sid().size();
+  write_front(writer_.new_front(front), shown, has_headers, by.sid());
+  if (!flow_.memory_use.output_is_full() && writer_.write_one(target, message)) return true;
+  const bool has_room = flow_.eviction.make_room(flow_.batch.now);
+  if (!target.is_open()) return false;
+  // Without room, a message may still fit into the last block of this subscriber, and a subscriber
+  // that keeps up needs little.
+  const stream::send_queue& out = target.output();
+  const std::size_t size = front + (message.is_shared() ? 0 : shown.body_bytes);
+  return (has_room || size <= out.open_bytes() ||
+          flow_.memory_use.may_use_spare(out.pinned_bytes() + size)) &&
+         writer_.write_one(target, message);
+}
+
+[[gnu::noinline]] void client_delivery::hold(subscriber& target, publication& message,
+                                             const protocol::message_op& line) {
+  const instant now = flow_.batch.now;
+  const std::uint32_t bytes = line.total_size + 2;
+  const std::uint32_t skipped = message.item.body_bytes - bytes;
+  if (message.item.is_large() && message.store(flow_))
+    target.hold_message({line, {}, &message.stored, message.stored_offset() + skipped}, now);
+  else
+    target.hold_message({line, {message.item.body + skipped, bytes}}, now);
+  if (message.from.is_watched) target.show_pace(message.from, now);
+}
+
+/// A message that asks for a reply may be what permits the subscriber to publish that reply.
+void client_delivery::permit_reply(const subscriber& target, std::string_view reply) {
+  reply_permits* const permits = target.terms().replies;
+  if (permits == nullptr || reply.empty()) return;
+  const account_state& payer = *target.terms().account;
+  const bool may_grow =
+      flow_.heap.may_take(flow_.tenants.charged_heap_bytes(payer), permits->bytes());
+  if (!permits->grant(reply, flow_.batch.now, may_grow))
+    flow_.counts.reply_permissions_dropped.add();
+  permits->charge_to(payer.record);
+}
+
+}  // namespace wirebird::broker

@@ -1,0 +1,115 @@
+#pragma once
+
+#include "dataplane/broker/publish/message_writer.hh"
+#include "dataplane/broker/publish/publication.hh"
+#include "dataplane/broker/subjects/subscription.hh"
+#include "protocol/ops.hh"
+#include "protocol/short_text.hh"
+
+#include <array>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <span>
+#include <string_view>
+
+namespace wirebird::broker {
+
+/// Writes the items of the open batch to subscriptions of this worker's clients, as final bytes.
+/// Nearly all deliveries go through an outlet, and only that path is in this file. One worker.
+class client_delivery {
+ public:
+  explicit client_delivery(flow_state& flow) noexcept : flow_(flow), writer_(flow) {}
+
+  /// returns: whether the subscriber has taken a message. It has not if it is retired or closed, if
+  /// it is the publisher with `echo` false, or if it lacks the permission or the memory.
+  bool to(subscription& by, publication& message) {
+    subscription* const only = &by;
+    return to_each({&only, 1}, message);
+  }
+  /// returns: whether any of the subscribers has taken a message.
+  bool to_each(std::span<subscription* const>, publication&);
+
+  /// Writes a message through the outlets of the subscribers, up to the first one that needs a
+  /// checked delivery. returns: the position of that one, or `end`. requires: suits_outlets(), and
+  /// at least one subscriber.
+  [[nodiscard]] subscription* const* append(subscription* const* next, subscription* const* end,
+                                            const protocol::batch_item& item) {
+    const bool has_headers = item.has_headers();
+    const std::size_t fixed_bytes = front_bytes(item, has_headers) + item.body_bytes;
+    const std::uint64_t tally = outlet::tally_of(1, item.total_size);
+    do {
+      subscription& by = **next;
+      if (needs_checks(by)) [[unlikely]]
+        break;
+      const std::string_view sid = by.sid();
+      const std::size_t bytes = fixed_bytes + sid.size();
+      outlet& out = by.owner->cursor();
+      if (!out.has_room(bytes, has_headers)) [[unlikely]]
+        if (!open(*by.owner, has_headers, bytes)) break;
+      char* const front = out.take(bytes, tally);
+      ++by.delivered;
+      char* const body = write_front(front, item, has_headers, sid);
+      std::memcpy(body, item.body, item.body_bytes);
+    } while (++next != end);
+    return next;
+  }
+
+ private:
+  [[nodiscard]] static bool needs_checks(const subscription& by) noexcept {
+    // The compiler reads the two adjacent flags with one load.
+    return std::bit_cast<std::uint16_t>(std::array{by.filtered, by.retired}) != 0 || by.max != 0;
+  }
+  /// Without the sid.
+  [[nodiscard]] static std::size_t front_bytes(const protocol::batch_item& item,
+                                               bool has_headers) noexcept {
+    return (has_headers ? 7 : 6) + item.subject.size() +
+           (item.reply.empty() ? 0 : item.reply.size() + 1);
+  }
+  /// Writes `MSG subject sid [reply ]`, and up to six bytes beyond. returns: the end of the front.
+  /// requires: the sid lies in its subscription.
+  static char* write_front(char* out, const protocol::batch_item& item, bool has_headers,
+                           std::string_view sid) noexcept {
+    *out = 'H';
+    out += has_headers ? 1 : 0;
+    protocol::move_bytes<4>(out, "MSG ");
+    out = protocol::copy_argument(out + 4, item.subject);
+    if (sid.size() < subscription::padded_bytes) [[likely]] {
+      protocol::move_bytes<subscription::padded_bytes>(out, sid.data());
+      out += sid.size() + 1;
+    } else {
+      out = protocol::copy_argument(out, sid);
+    }
+    return item.reply.empty() ? out : protocol::copy_argument(out, item.reply);
+  }
+  [[nodiscard]] bool refuses_echo(const subscriber& target) const noexcept {
+    return &target == flow_.batch.from.here && !target.terms().echo;
+  }
+
+  [[nodiscard]] bool open(subscriber&, bool has_headers, std::size_t bytes);
+  /// Writes all messages of the item. returns: their number, or less if the rest needs checks.
+  /// `last` is a subscription whose output ends with these messages, or null; it is updated.
+  [[nodiscard]] std::uint32_t append_repeats(subscription&, const publication&,
+                                             const subscription*& last);
+  [[nodiscard]] bool deliver_to_each(std::span<subscription* const>, publication&);
+  /// Makes any kind of delivery, beginning with the message at `first`.
+  [[nodiscard]] bool deliver(subscription&, publication&, std::uint32_t first = 0);
+  /// Delivers to the subscription that a shadow stands for.
+  [[nodiscard]] bool deliver_imported(const subscription& shadow, const publication&);
+  /// Notes the outcome in the trace of the message.
+  [[nodiscard]] bool deliver_traced(subscription&, publication&);
+  [[nodiscard]] bool deliver_checked(subscription&, publication&, std::uint32_t first);
+  /// `shown` is the item with the names that the client gets.
+  [[nodiscard]] bool deliver_one(subscription&, publication&, const protocol::batch_item& shown);
+  [[nodiscard]] bool make_room_and_write(subscription&, const publication&,
+                                         const protocol::batch_item& shown);
+  /// Leaves the message to the slow-consumer policy of the subscriber.
+  void hold(subscriber&, publication&, const protocol::message_op&);
+  void permit_reply(const subscriber&, std::string_view reply);
+
+  flow_state& flow_;
+  message_writer writer_;
+};
+
+}  // namespace wirebird::broker

@@ -1,0 +1,55 @@
+#pragma once
+
+#include "dataplane/broker/subjects/link_peer.hh"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace wirebird::broker {
+
+/// A receiver of a message other than a client of this worker.
+struct destination {
+  std::uint64_t peer = 0;    ///< the number of a link_peer of any worker, or clients_of_worker()
+  std::string_view group{};  ///< one member of this queue group; empty: all plain subscriptions
+  /// The group has no member left on this server, and the peer's plain subscriptions already have
+  /// the message.
+  bool is_passed_on = false;
+
+  [[nodiscard]] unsigned worker() const noexcept { return worker_of_peer(peer); }
+  [[nodiscard]] bool is_link() const noexcept { return peer != clients_of_worker(worker()); }
+};
+
+/// Where one message has yet to go. The lists keep their memory for the next message.
+struct destinations {
+  std::uint64_t workers = 0;  ///< others whose clients have plain subscriptions, a bit each
+  std::vector<destination> own_links;
+  std::vector<destination> elsewhere;  ///< the links and queue members of other workers
+  std::size_t link_names_bytes = 0;    ///< of the groups that were chosen at links
+
+  [[nodiscard]] bool empty() const noexcept {
+    return workers == 0 && own_links.empty() && elsewhere.empty();
+  }
+  void clear() noexcept {
+    workers = 0;
+    own_links.clear();
+    elsewhere.clear();
+    link_names_bytes = 0;
+  }
+};
+
+[[gnu::noinline]] inline void sort_by_peer(std::span<destination> list) {
+  const auto key = [](const destination& one) { return std::pair(one.peer, one.group); };
+  if (!std::ranges::is_sorted(list, {}, &destination::peer)) std::ranges::sort(list, {}, key);
+}
+
+/// Puts the destinations of each worker, and those of each peer, side by side.
+inline void group_by_peer(std::span<destination> list) {
+  if (list.size() > 2) sort_by_peer(list);
+}
+
+}  // namespace wirebird::broker

@@ -1,0 +1,189 @@
+// Fan-outs that wait for the budget of a later iteration, or for room on a lane.
+#include "dataplane/broker/publish/fanout.hh"
+#include "dataplane/broker/trace/message_trace.hh"
+#include "protocol/put_text.hh"
+
+#include <algorithm>
+#include <utility>
+
+namespace wirebird::broker {
+
+void fanout::renew_budget() noexcept {
+  const std::uint32_t whole = flow_.rules.fanout_budget;
+  budget_ = flow_.flushes.is_behind() ? whole / fanout_share_when_behind : whole;
+  narrow_ = std::min<std::size_t>(narrow_steps, whole);
+}
+
+bool fanout::admits_unattended(const publication& message) noexcept {
+  const std::size_t held = message.from.account->unattended_places;
+  if (!flow_.is_shut_down && (held == 0 || held + unattended_ < unattended_fanouts_max))
+    return true;
+  flow_.counts.import_messages_lost.add(message.item.count);
+  return false;
+}
+
+[[gnu::noinline]] bool fanout::run(cursor& at, publication& message, destinations& to,
+                                   instant now) {
+  // A large payload for a single subscriber is not shared.
+  if (message.item.is_large() && at.steps + to.own_links.size() > 1)
+    static_cast<void>(message.store(flow_));
+  const bool is_behind = at.waits == waiter::none
+                             ? message.from.account->unattended_places > 0
+                             : at.waits == waiter::connection && holds(*message.from.here);
+  if ((is_behind && message.store(flow_)) || !take_turn(at, message, to, 0, now))
+    return !defer(at, message, to);
+  if (!at.is_taken) on_not_taken(at, message, now);
+  return true;
+}
+
+std::size_t fanout::grant(std::size_t steps, std::size_t least, publication& message) {
+  const std::size_t cost = cost_of_step(message.item);
+  const auto left = static_cast<std::size_t>(std::max<std::ptrdiff_t>(budget_, 0));
+  const std::size_t affordable = std::max(left / cost, (least + cost - 1) / cost);
+  // Without memory to store the message, it is delivered to all subscribers now.
+  if (steps > affordable && message.store(flow_)) {
+    steps = affordable;
+    waiting_for_budget_ = was_cut_ = true;
+  }
+  budget_ -= static_cast<std::ptrdiff_t>(steps * cost);
+  return steps;
+}
+
+bool fanout::take_turn(cursor& at, publication& message, destinations& to, std::size_t least,
+                       instant now) {
+  if (at.steps > narrow_steps)
+    output_.enter_as_bulk(message, now);
+  else
+    output_.enter(message, now);
+  if (at.steps <= narrow_) least = at.steps * cost_of_step(message.item);
+  if (at.done < at.steps)
+    advance(at, message, to, at.done + grant(at.steps - at.done, least, message));
+  return at.done == at.steps && (to.empty() || hand_over(at, message, to));
+}
+
+void fanout::unfinished::keep_names(std::size_t own_links, std::size_t elsewhere) {
+  const auto for_each_name = [&](const auto& visit) {
+    if (names.empty()) {
+      visit(message.item.subject);
+      visit(message.item.reply);
+    }
+    for (destination& one : std::span(to.own_links).subspan(own_links)) visit(one.group);
+    for (destination& one : std::span(to.elsewhere).subspan(elsewhere)) visit(one.group);
+  };
+  std::size_t bytes = 0;
+  for_each_name([&bytes](std::string_view name) { bytes += name.size(); });
+  std::vector<char> copies(bytes);
+  char* end = copies.data();
+  for_each_name([&end](std::string_view& name) {
+    const char* const begin = end;
+    end = protocol::put(end, name);
+    name = {begin, name.size()};
+  });
+  if (bytes > 0) names.push_back(std::move(copies));
+}
+
+[[gnu::noinline]] bool fanout::defer(cursor& at, publication& message, destinations& to) {
+  if (!message.store(flow_)) {
+    to.clear();
+    flow_.counts.worker_messages_no_memory.add(message.item.count);
+    return false;
+  }
+  std::unique_ptr<unfinished> kept;
+  if (idle_.empty()) {
+    kept = std::make_unique<unfinished>();
+  } else {
+    kept = std::move(idle_.back());
+    idle_.pop_back();
+  }
+  kept->message = message.view();
+  if (message.from.link != nullptr) kept->message.from.link = &(kept->source = *message.from.link);
+  if (message.from.trace != nullptr) ++message.from.trace->unfinished_fanouts;
+  if (at.plan != nullptr) kept->plan = match_ref(*at.plan);
+  kept->at = at;
+  std::swap(kept->to, to);
+  kept->keep_names(0, 0);
+  kept->number = interest_.next_walk();
+  if (at.waits == waiter::connection) last_waiting_ = message.from.here;
+  if (at.waits == waiter::none) {
+    // All places together stand for the arena's share for output.
+    const std::size_t place_bytes =
+        std::max<std::size_t>(flow_.memory_use.shares().output / unattended_fanouts_max, 1);
+    const std::size_t bytes = std::max(message.stored->block_bytes(), kept->names.front().size());
+    kept->places = (bytes + place_bytes - 1) / place_bytes;
+    unattended_ += kept->places;
+    message.from.account->unattended_places += kept->places;
+  }
+  flow_.counts.fanouts_split.add();
+  unfinished_.push_back(*kept.release());
+  return true;
+}
+
+void fanout::recycle(unfinished& done) noexcept {
+  std::unique_ptr<unfinished> owned(&done);
+  unattended_ -= done.places;
+  done.message.from.account->unattended_places -= std::exchange(done.places, 0);
+  if (message_trace* const trace = done.message.from.trace) --trace->unfinished_fanouts;
+  done.message = {};
+  done.plan = {};
+  done.to.clear();
+  done.names.clear();
+  if (idle_.size() < idle_max) idle_.push_back(std::move(owned));
+}
+
+void fanout::resume(instant now) {
+  waiting_for_budget_ = false;
+  renew_budget();
+  if (unfinished_.empty()) return;
+  intrusive_list<unfinished, unfinished_tag> waiting;
+  waiting.splice_back(unfinished_);
+  // The fan-outs of one connection stand side by side, because it was paused after them.
+  const auto connection_of = [](const unfinished& one) {
+    return one.at.waits == waiter::connection ? one.message.from.here : nullptr;
+  };
+  const publisher* blocked = nullptr;
+  ++passes_;
+  while (!waiting.empty()) {
+    unfinished& one = waiting.pop_front();
+    publisher* const connection = connection_of(one);
+    const bool is_unattended = one.at.waits == waiter::none;
+    account_state* const account = one.message.from.account;
+    const bool is_behind = is_unattended ? account->blocked_in_pass == passes_
+                                         : connection != nullptr && connection == blocked;
+    const std::size_t before = one.at.done;
+    const std::size_t own_links = one.to.own_links.size();
+    const std::size_t elsewhere = one.to.elsewhere.size();
+    if (now - one.message.received >= busy_wait_max) one.message.from.is_busy = false;
+    // Each fan-out makes some progress, however little budget is left.
+    const bool is_finished = !is_behind && take_turn(one.at, one.message, one.to, narrow_, now);
+    output_.end();
+    if (!is_finished) {
+      // The lists only grow until the last step; then they are sorted.
+      if (one.at.done < one.at.steps)
+        one.keep_names(own_links, elsewhere);
+      else if (one.at.done != before)
+        one.keep_names(0, 0);
+      blocked = connection;
+      if (is_unattended) account->blocked_in_pass = passes_;
+      unfinished_.push_back(one);
+      continue;
+    }
+    if (!one.at.is_taken) on_not_taken(one.at, one.message, now);
+    if (one.at.waits == waiter::lane) lanes_.on_arrived_done(one.at.lane);
+    if (connection != nullptr &&
+        (waiting.empty() || connection_of(waiting.front()) != connection)) {
+      if (holds(*connection)) last_waiting_ = nullptr;
+      connection->on_fanout_finished(now);
+    }
+    recycle(one);
+  }
+  renew_budget();
+}
+
+void fanout::forget(const publisher& gone) noexcept {
+  if (holds(gone)) last_waiting_ = nullptr;
+  unfinished_.for_each([&](unfinished& one) {
+    if (one.message.from.here == &gone) one.message.from.here = nullptr;
+  });
+}
+
+}  // namespace wirebird::broker

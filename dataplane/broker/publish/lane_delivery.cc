@@ -1,0 +1,163 @@
+#include "dataplane/broker/publish/lane_delivery.hh"
+
+#include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/trace/message_trace.hh"
+#include "protocol/put_text.hh"
+
+#include <bit>
+#include <cstring>
+
+namespace wirebird::broker {
+namespace {
+
+/// Of the groups that one item names for clients.
+constexpr std::size_t names_bytes_max = 16 * 1024;
+
+template <typename Structure>
+char* put_structure(char* at, const Structure& value) noexcept {
+  std::memcpy(at, &value, sizeof value);
+  return at + sizeof value;
+}
+
+std::size_t item_front_bytes(const protocol::batch_item& item) noexcept {
+  return sizeof(lane_item) + item.subject.size() + item.reply.size();
+}
+
+}  // namespace
+
+std::size_t lane_delivery::assignment::bytes() const noexcept {
+  std::size_t sum = 0;
+  for (const destination& one : list) sum += sizeof(lane_destination) + one.group.size();
+  return sum;
+}
+
+[[gnu::noinline]] bool lane_delivery::send(publication& message, destinations& to,
+                                           std::uint64_t question) {
+  if (message.item.is_large() && !message.store(flow_)) [[unlikely]] {
+    flow_.counts.worker_messages_no_memory.add();
+    to.clear();
+    return true;
+  }
+  std::uint64_t plain_only = to.workers;
+  std::uint64_t full = 0;
+  std::vector<destination>& list = to.elsewhere;
+  group_by_peer(list);
+  for (auto end = list.end(); end != list.begin();) {
+    auto begin = end - 1;
+    const unsigned worker = begin->worker();
+    // The groups of clients are spread over several items; all links of a worker stay in one.
+    for (std::size_t names = 0; begin != list.begin() && begin[-1].worker() == worker &&
+                                (names < names_bytes_max || begin[-1].is_link());
+         --begin)
+      names += sizeof(lane_destination) + begin->group.size();
+    const std::uint64_t bit = std::uint64_t{1} << worker;
+    plain_only &= ~bit;
+    if ((full & bit) != 0 ||
+        !send_item(message, {worker, (to.workers & bit) != 0, question, {begin, end}})) {
+      full |= bit;
+    } else {
+      to.workers &= ~bit;
+      begin = list.erase(begin, end);
+    }
+    end = begin;
+  }
+  for (; plain_only != 0; plain_only &= plain_only - 1) {
+    const auto worker = static_cast<unsigned>(std::countr_zero(plain_only));
+    if (send_item(message, {worker, true, question})) to.workers &= ~(std::uint64_t{1} << worker);
+  }
+  return to.workers == 0 && list.empty();
+}
+
+bool lane_delivery::redirect(const publication& message, const destination& to,
+                             const message_origin& origin, std::uint64_t question) {
+  return send_alone(message, {to.worker(), false, question, {&to, 1}}, origin);
+}
+
+message_origin lane_delivery::origin_of(const publication& message) const noexcept {
+  return {lanes_.self(), message.from.here == nullptr ? 0 : message.from.here->id()};
+}
+
+bool lane_delivery::send_item(const publication& message, const assignment& to) {
+  const protocol::batch_item& item = message.item;
+  if (item.is_large() || message.from.trace != nullptr) [[unlikely]]
+    return send_alone(message, to, origin_of(message));
+  const std::size_t bodies_bytes = item.bodies_bytes();
+  const std::size_t bytes = item_front_bytes(item) + bodies_bytes + to.bytes();
+  lane_outlet& out = lanes_.outlet_to(to.worker);
+  if (static_cast<std::size_t>(out.end - out.at) < bytes) [[unlikely]]
+    if (!open(to.worker, message, origin_of(message), bytes)) return false;
+  write(out, message, to, bodies_bytes);
+  return true;
+}
+
+[[gnu::noinline]] bool lane_delivery::send_alone(const publication& message, const assignment& to,
+                                                 const message_origin& origin) {
+  const protocol::batch_item& item = message.item;
+  const std::size_t bodies_bytes = item.is_large() ? 0 : item.bodies_bytes();
+  if (!open(to.worker, message, origin, item_front_bytes(item) + bodies_bytes + to.bytes()))
+    return false;
+  write(lanes_.outlet_to(to.worker), message, to, bodies_bytes);
+  if (message.from.trace != nullptr) ++message.from.trace->record().holders;
+  lanes_.close_outlet(to.worker);
+  if (item.is_large()) lanes_.keep(to.worker, message.stored, item.total_size);
+  return true;
+}
+
+[[gnu::noinline]] bool lane_delivery::open(unsigned worker, const publication& message,
+                                           const message_origin& origin, std::size_t item_bytes) {
+  const publisher_ref& from = message.from;
+  const std::string_view source = from.link == nullptr ? std::string_view() : from.link->text;
+  const bool is_large = message.item.is_large();
+  // A redirected message cannot wait, so it may use the whole lane.
+  const bool is_busy = from.is_busy && origin.tried == 0;
+  if (!lanes_.open_outlet(worker, sizeof(lane_batch) + source.size() + item_bytes, is_busy,
+                          is_large ? message.item.total_size : 0))
+    return false;
+  lane_batch head{.origin_worker = static_cast<std::uint8_t>(origin.worker),
+                  .is_watched = from.is_watched,
+                  .does_not_wait = from.does_not_wait,
+                  .is_imported = from.is_imported,
+                  .is_busy = is_busy,
+                  .source_bytes = static_cast<std::uint16_t>(source.size()),
+                  .account = from.account->id,
+                  .origin = origin.connection,
+                  .received = message.received,
+                  .tried = origin.tried,
+                  .trace = from.trace == nullptr ? nullptr : &from.trace->record()};
+  if (is_large) {
+    head.pieces = message.stored->pieces().data();
+    head.piece_count = static_cast<std::uint32_t>(message.stored->pieces().size());
+    head.body_offset = message.stored_offset();
+  }
+  lane_outlet& out = lanes_.outlet_to(worker);
+  out.at = protocol::put(put_structure(out.at, head), source);
+  return true;
+}
+
+void lane_delivery::write(lane_outlet& out, const publication& message, const assignment& to,
+                          std::size_t bodies_bytes) noexcept {
+  const protocol::batch_item& item = message.item;
+  out.messages += item.count;
+  const lane_item head{.kind = lane_entry::item,
+                       .is_for_plain = to.is_for_plain,
+                       .destinations = static_cast<std::uint32_t>(to.list.size()),
+                       .question = to.question,
+                       .hash = message.hash,
+                       .body_bytes = item.body_bytes,
+                       .header_size = item.header_size,
+                       .total_size = item.total_size,
+                       .count = item.count,
+                       .stride = item.stride,
+                       .subject_bytes = static_cast<std::uint16_t>(item.subject.size()),
+                       .reply_bytes = static_cast<std::uint16_t>(item.reply.size())};
+  char* at = protocol::put(protocol::put(put_structure(out.at, head), item.subject), item.reply);
+  at = protocol::copy_short(at, item.body, bodies_bytes);
+  for (const destination& one : to.list) {
+    const auto group_bytes = static_cast<std::uint32_t>(one.group.size());
+    at = protocol::put(put_structure(at, lane_destination{one.peer, group_bytes, one.is_passed_on}),
+                       one.group);
+  }
+  out.at = at;
+}
+
+}  // namespace wirebird::broker

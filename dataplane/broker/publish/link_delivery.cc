@@ -1,0 +1,147 @@
+#include "dataplane/broker/publish/link_delivery.hh"
+
+#include "dataplane/broker/flow/reply_permits.hh"
+#include "dataplane/broker/publish/link_text.hh"
+#include "protocol/route/gateway.hh"
+#include "protocol/route/writer.hh"
+
+namespace wirebird::broker {
+namespace {
+
+/// returns: the origin cluster that the lines on this link name; empty if they name none.
+std::string_view origin_on(const link_output& link, const publication& message) noexcept {
+  const link_source* const source = message.from.link;
+  return source != nullptr && link.takes_origins ? source->origin_name() : std::string_view();
+}
+
+}  // namespace
+
+[[gnu::noinline, gnu::flatten]] bool link_delivery::to(std::span<const destination> of_one_peer,
+                                                       const publication& message) {
+  const destination& first = of_one_peer.front();
+  const link_peer* const peer = linked_.find(first.peer);
+  if (peer == nullptr || peer->output->connection == nullptr) return false;
+  const link_output& link = *peer->output;
+  if (!peer->is_import && is_verbatim(link, message) &&
+      (link.filter == nullptr || link.filter->lets_out(message.item.subject, first.group))) {
+    const bool is_single = of_one_peer.size() == 1 && !first.is_passed_on;
+    const link_text text{message.item, link.names_account ? message.from.account->name : "",
+                         is_single ? first.group : join_groups(of_one_peer)};
+    if (char* const room = take(first.peer, text.bytes(), message.item.has_headers(),
+                                outlet::tally_of(1, message.item.total_size))) {
+      text.write(room);
+      return true;
+    }
+  }
+  return deliver(*peer, of_one_peer, message);
+}
+
+bool link_delivery::is_verbatim(const link_output& link,
+                                const publication& message) const noexcept {
+  const protocol::batch_item& item = message.item;
+  return message.suits_outlets() &&
+         !(link.replaces_requester &&
+           (item.has_headers() || link.has_payload_limit || link.api != nullptr)) &&
+         (link.reply_prefix.empty() || item.reply.empty() || flow_.recent->empty()) &&
+         origin_on(link, message).empty();
+}
+
+[[gnu::noinline]] bool link_delivery::open(subscriber& link, bool has_headers, std::size_t bytes) {
+  return writer_.takes_unchecked(link, has_headers, bytes) && link.open_outlet(bytes);
+}
+
+/// A server that passes a message on names its group twice (protocol/route/README.md).
+[[gnu::noinline]] std::string_view link_delivery::join_groups(std::span<const destination> list) {
+  queues_.clear();
+  for (const destination& one : list)
+    for (int times = one.is_passed_on ? 2 : 1; times > 0 && !one.group.empty(); --times)
+      queues_.append(queues_.empty() ? "" : " ").append(one.group);
+  return queues_;
+}
+
+[[gnu::noinline]] std::string_view link_delivery::subject_at(const link_peer& peer,
+                                                             const publication& message,
+                                                             std::string_view queue) {
+  std::string_view subject = message.item.subject;
+  if (peer.is_import) {
+    subject = peer.rule->to_importer.apply(subject, flow_.subject_buffer);
+    // The peer would close the link for a longer line.
+    if (subject.size() + protocol::bare_reply(message.item.reply).size() > control_line_bytes_max)
+      subject = {};
+  }
+  // A queue group may have other members, for which the subject is not too long.
+  if (subject.empty() && queue.empty()) flow_.counts.import_messages_lost.add(message.item.count);
+  if (subject.empty() || peer.output->filter == nullptr) return subject;
+  return peer.output->filter->lets_out(subject, queue) ? subject : std::string_view();
+}
+
+[[gnu::noinline]] bool link_delivery::deliver(const link_peer& peer,
+                                              std::span<const destination> list,
+                                              const publication& message) {
+  std::string_view subject;
+  for (const destination& one : list)
+    if (subject.empty()) subject = subject_at(peer, message, one.group);
+  if (subject.empty()) return false;
+  const target at{*peer.output, *peer.output->connection,
+                  peer.is_import ? *peer.importer : *message.from.account, subject,
+                  join_groups(list)};
+  if (message.from.trace == nullptr) return write_with_requester(at, message);
+  return write_traced(at, message, peer.is_import && !peer.rule->allows_trace);
+}
+
+bool link_delivery::write(const target& at, const publication& message) {
+  subscriber& link = at.connection;
+  const protocol::batch_item& item = message.item;
+  const instant now = flow_.batch.now;
+  link.close_outlet();
+  if (link.lags() &&
+      link.drops_for_engine({at.subject, item.reply, item.count, item.content_bytes()},
+                            message.from, now))
+    return true;
+  if (!make_room(link)) return false;
+  const protocol::route_message_op line = line_for(at, message);
+  protocol::write_front(writer_.new_front(protocol::size_of_front(line)), line);
+  std::uint32_t done = 0;
+  if (!message.is_shared() && line.has_headers == item.has_headers())
+    done = writer_.write_repeats(link.output(), item);
+  while (done < item.count && writer_.write_one(link, message.only(done))) ++done;
+  if (done > 0) {
+    if (at.link.takes_bare_replies && protocol::is_routed_reply(item.reply))
+      flow_.routed.remember(link.id(), item.reply, now);
+    reply_permits* const permits = item.reply.empty() ? nullptr : link.terms().replies;
+    for (std::uint32_t i = 0; permits != nullptr && i < done; ++i)
+      if (!permits->grant(item.reply, now, !flow_.heap.is_full()))
+        flow_.counts.reply_permissions_dropped.add();
+    writer_.on_written(link, at.account, done, done * item.total_size);
+  }
+  if (done < item.count) link.on_delivery_failed(now);
+  return done > 0;
+}
+
+bool link_delivery::make_room(subscriber& link) {
+  if (!link.is_open()) return false;
+  const instant now = flow_.batch.now;
+  const bool has_room = !flow_.memory_use.output_is_full() || flow_.eviction.make_room(now);
+  if (!has_room) link.on_delivery_failed(now);
+  return has_room && link.is_open();
+}
+
+protocol::route_message_op link_delivery::line_for(const target& at,
+                                                   const publication& message) const noexcept {
+  protocol::route_message_op line;
+  line.origin = origin_on(at.link, message);
+  if (at.link.names_account) line.account = at.account.name;
+  line.subject = at.subject;
+  line.reply = message.item.reply;
+  if (protocol::is_routed_reply(line.reply)) {
+    if (at.link.takes_bare_replies) line.reply = protocol::bare_reply(line.reply);
+  } else if (!line.reply.empty() && !at.link.reply_prefix.empty() &&
+             flow_.recent->covers(at.account.id, line.reply)) {
+    line.reply_prefix = at.link.reply_prefix;
+  }
+  line.queues = at.queues;
+  line.has_headers = message.item.has_headers() && at.connection.terms().headers;
+  return line;
+}
+
+}  // namespace wirebird::broker

@@ -1,0 +1,87 @@
+#pragma once
+
+#include "dataplane/broker/publish/destinations.hh"
+#include "dataplane/broker/publish/link_output.hh"
+#include "dataplane/broker/publish/message_builder.hh"
+#include "dataplane/broker/publish/message_writer.hh"
+#include "dataplane/broker/subjects/link_interest.hh"
+#include "protocol/route/ops.hh"
+
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace wirebird::broker {
+
+/// Writes the items of the open batch to links of this worker, in the spelling of each link.
+class link_delivery {
+ public:
+  link_delivery(flow_state& flow, const link_interest& linked) noexcept
+      : flow_(flow), linked_(linked), writer_(flow) {}
+
+  /// Writes each message once for all destinations of one peer. returns: whether the link has taken
+  /// a message. It has not if it is closed, or if it lacks the permission or the memory.
+  bool to(std::span<const destination> of_one_peer, const publication&);
+  /// returns: room for finished bytes in the outlet of the link, or null if the link is closed or
+  /// needs a checked delivery. `tally`: see outlet::tally_of().
+  [[nodiscard]] char* take(std::uint64_t peer, std::size_t bytes, bool has_headers,
+                           std::uint64_t tally) {
+    const link_peer* const found = linked_.find(peer);
+    subscriber* const link = found == nullptr ? nullptr : found->output->connection;
+    if (link == nullptr) [[unlikely]]
+      return nullptr;
+    if (!link->cursor().has_room(bytes, has_headers)) [[unlikely]]
+      if (!open(*link, has_headers, bytes)) return nullptr;
+    return link->cursor().take(bytes, tally);
+  }
+  /// Whether the link is open and may get the message for this destination.
+  [[nodiscard]] bool accepts(const destination& one, const publication& message) {
+    const link_peer* const peer = linked_.find(one.peer);
+    return peer != nullptr && peer->output->connection != nullptr &&
+           (!has_rules(*peer) || !subject_at(*peer, message, one.group).empty());
+  }
+
+ private:
+  /// A link, and what the messages are called there.
+  struct target {
+    const link_output& link;
+    subscriber& connection;
+    account_state& account;
+    std::string_view subject;
+    std::string_view queues;
+  };
+
+  [[nodiscard]] static bool has_rules(const link_peer& peer) noexcept {
+    return peer.is_import || peer.output->filter != nullptr;
+  }
+  /// returns: the subject under which the peer gets the message; empty if it must not get it.
+  /// lifetime: until the next transform of a subject.
+  [[nodiscard]] std::string_view subject_at(const link_peer&, const publication&,
+                                            std::string_view queue);
+  /// returns: the names of the groups as a line has them.
+  [[nodiscard]] std::string_view join_groups(std::span<const destination>);
+  /// Whether the link gets the reply subject and the headers as they are, and no origin.
+  [[nodiscard]] bool is_verbatim(const link_output&, const publication&) const noexcept;
+  [[nodiscard]] bool open(subscriber&, bool has_headers, std::size_t bytes);
+  [[nodiscard]] bool deliver(const link_peer&, std::span<const destination>, const publication&);
+  /// Writes the messages with their headers as they are.
+  [[nodiscard]] bool write(const target&, const publication&);
+  [[nodiscard]] bool make_room(subscriber& link);
+  [[nodiscard]] protocol::route_message_op line_for(const target&,
+                                                    const publication&) const noexcept;
+
+  // link_delivery_headers.cc
+  /// Applies link_output::replaces_requester.
+  [[nodiscard]] bool write_with_requester(const target&, const publication&);
+  /// `ends_trace`: the message crosses a stream import without `allow_trace`.
+  [[nodiscard]] bool write_traced(const target&, const publication&, bool ends_trace);
+  [[nodiscard]] bool write_with_header(const target&, const publication&, std::string_view name,
+                                       std::string_view value);
+
+  flow_state& flow_;
+  const link_interest& linked_;
+  message_writer writer_;
+  std::string queues_;  ///< for reuse
+};
+
+}  // namespace wirebird::broker

@@ -1,0 +1,98 @@
+// The deliveries to links that change the headers of a message.
+#include "dataplane/broker/publish/link_delivery.hh"
+#include "dataplane/broker/tenants/client_info.hh"
+#include "dataplane/broker/tenants/remote_accounts.hh"
+#include "dataplane/broker/trace/message_trace.hh"
+#include "protocol/trace_headers.hh"
+
+#include <cstdint>
+#include <string>
+
+namespace wirebird::broker {
+namespace {
+
+/// returns: no block at all if that header was the only one.
+std::string without_requester(std::string_view block) {
+  std::string kept;
+  append_without_request_info(kept, block);
+  return kept == "NATS/1.0\r\n\r\n" ? "" : kept;
+}
+
+}  // namespace
+
+bool link_delivery::write_with_requester(const target& at, const publication& message) {
+  if (!at.link.replaces_requester) return write(at, message);
+  const protocol::batch_item& item = message.item;
+  const std::size_t size_max =
+      at.link.has_payload_limit ? at.account.limits.max_payload : UINT32_MAX;
+  const bool is_too_long = item.total_size > size_max;
+  const bool reads_headers = is_too_long || !at.link.is_storage_engine ||
+                             (at.link.api == nullptr && item.subject.starts_with("$JS."));
+  std::string pieces;
+  const std::string_view block = headers_of(message, pieces);
+  if (at.link.api != nullptr &&
+      !at.link.api->on_request(item.subject, item.reply, block, flow_.batch.now))
+    return true;
+  const bool has_requester = reads_headers && mentions_request_info(block);
+  if (!has_requester && !is_too_long) return write(at, message);
+
+  const std::string_view account =
+      at.link.remote_account.empty() ? at.account.name : at.link.remote_account;
+  std::string headers(block);
+  if (at.link.requesters != nullptr)
+    headers = with_requester_account(block, at.link.requesters->of_requester(block, account));
+  else if (!at.link.is_storage_engine)
+    headers = with_requester_account(block, account);
+  else if (has_requester)
+    headers = at.link.api != nullptr ? at.link.api->shortened(block) : without_requester(block);
+  if (item.total_size - block.size() + headers.size() > size_max) {
+    flow_.counts.import_messages_lost.add(item.count);
+    return false;
+  }
+  message_builder builder(flow_);
+  bool is_taken = false;
+  for (std::uint32_t i = 0; i < item.count; ++i) {
+    const std::optional<publication> copy = builder.with_headers(message.only(i), headers);
+    if (!copy) flow_.counts.deliveries_no_memory.add();
+    if (copy && write(at, *copy)) is_taken = true;
+  }
+  return is_taken;
+}
+
+bool link_delivery::write_with_header(const target& at, const publication& message,
+                                      std::string_view name, std::string_view value) {
+  std::string pieces;
+  message_builder builder(flow_);
+  const std::optional<publication> copy = builder.with_headers(
+      message, protocol::with_header(headers_of(message, pieces), name, value));
+  if (!copy) at.connection.on_delivery_failed(flow_.batch.now);
+  return copy && write_with_requester(at, *copy);
+}
+
+bool link_delivery::write_traced(const target& at, const publication& message, bool ends_trace) {
+  message_trace& trace = *message.from.trace;
+  if (&at.account != message.from.account) trace.add_stream_export(at.account.name, at.subject);
+  if (ends_trace)
+    return trace.is_trace_only() ||
+           write_with_header(at, message, protocol::trace_destination_header,
+                             protocol::trace_disabled);
+  const std::string hop = trace.next_hop();
+  const bool can_trace = at.connection.terms().traces && at.connection.terms().headers;
+  const auto note = [&](std::string_view error) {
+    trace.add_egress({.to = at.connection.identity(), .hop = hop, .error = error});
+  };
+  if (!can_trace && trace.is_trace_only()) {
+    note("Not delivered because remote does not support message tracing");
+    return false;
+  }
+  const bool is_taken = write_with_header(at, message, protocol::trace_hop_header, hop);
+  if (!is_taken)
+    note(egress_closed);
+  else
+    note(can_trace ? ""
+                   : "Message delivered but remote does not support message tracing so no trace "
+                     "event generated from there");
+  return is_taken;
+}
+
+}  // namespace wirebird::broker

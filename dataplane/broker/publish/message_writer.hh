@@ -1,0 +1,55 @@
+#pragma once
+
+#include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/publish/publication.hh"
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+namespace wirebird::broker {
+
+/// The ways in which messages enter the send queue of a client or a link. The caller spells the
+/// front, which is the text of the operation before the body. One worker.
+class message_writer {
+ public:
+  explicit message_writer(flow_state& flow) noexcept : flow_(flow) {}
+
+  /// Whether the connection can take so many bytes of these messages without a check of each one.
+  /// Closes its outlet.
+  [[nodiscard]] bool takes_unchecked(subscriber& target, bool has_headers,
+                                     std::size_t bytes) const {
+    if (!target.is_open()) return false;
+    const std::size_t open_bytes = target.output().open_bytes();
+    const delivery_terms& terms = target.terms();
+    return (terms.headers || !has_headers) && terms.replies == nullptr &&
+           !target.would_lag(bytes) && !flow_.rules.trace &&
+           (bytes < open_bytes || !flow_.memory_use.output_is_full());
+  }
+
+  /// returns: where to write the front that the next two functions use.
+  [[nodiscard]] char* new_front(std::size_t bytes) {
+    if (front_.size() < bytes + front_padding) front_.resize(bytes + front_padding);
+    front_bytes_ = bytes;
+    return front_.data();
+  }
+  /// Writes all messages of an item. returns: the number for which there was memory.
+  [[nodiscard]] std::uint32_t write_repeats(stream::send_queue&, const protocol::batch_item&);
+  /// Writes the first message, whatever its size, and without its headers if the connection takes
+  /// none. returns: false without memory.
+  [[nodiscard]] bool write_one(subscriber& target, const publication&);
+
+  /// Counts messages that were not written through the outlet, and applies back-pressure.
+  void on_written(subscriber& target, account_state&, std::size_t messages, std::size_t bytes);
+
+ private:
+  /// For moves of a fixed width, and for the size of a message that has lost its headers.
+  static constexpr std::size_t front_padding = 32;
+
+  flow_state& flow_;
+  std::vector<char> front_;
+  std::size_t front_bytes_ = 0;
+};
+
+}  // namespace wirebird::broker

@@ -1,0 +1,90 @@
+#include "dataplane/broker/publish/peer_choice.hh"
+
+#include "dataplane/broker/subjects/queue_choice.hh"
+
+#include <limits>
+
+namespace wirebird::broker {
+namespace {
+
+/// A queue group is served by the peers for which this is lowest.
+std::uint64_t distance_of(const link_peer& peer) noexcept {
+  if (peer.of == link_class::inner) return 0;
+  return peer.of == link_class::gateway ? std::uint64_t{2} + peer.rank : 1;
+}
+
+/// Applies the rules of link_class.hh. In addition, no message returns to its origin.
+bool may_reach(const link_peer& peer, const publication& message) noexcept {
+  const publisher_ref& from = message.from;
+  return contains(message.receivers(), peer.of) && !(peer.is_import && from.is_imported) &&
+         (from.link == nullptr || peer.origin == 0 || from.link->origin != peer.origin);
+}
+
+}  // namespace
+
+[[gnu::noinline]] void peer_choice::add_servers(destinations& to, const publication& message,
+                                                const match_result& plan) const {
+  if (contains(message.receivers(), link_class::route))
+    for_each_route(plan, [&](std::uint64_t peer) { add(to, destination{peer}); });
+  const link_peer* last = nullptr;
+  for (const subscription* const entry : plan.links()) {
+    if (entry->retired || &peer_of(*entry) == last) continue;
+    last = &peer_of(*entry);
+    if (may_reach(*last, message)) add(to, destination{last->number});
+  }
+}
+
+[[gnu::noinline]] std::optional<destination> peer_choice::member_at_link(
+    const publication& message, std::span<subscription* const> members, std::uint64_t workers,
+    const match_result* served) {
+  std::uint64_t nearest = std::numeric_limits<std::uint64_t>::max();
+  std::uint64_t weight = 0;
+  std::optional<destination> chosen;
+  for (const subscription* const one : members) {
+    if (one->retired) continue;
+    const link_peer& holder = peer_of(*one);
+    const std::uint64_t distance = distance_of(holder);
+    const destination candidate{
+        holder.of == link_class::routed_leaf ? routes_.peer_of(holder.route) : holder.number,
+        one->group->text()};
+    if (distance > nearest || candidate.peer == 0 || (workers >> holder.worker & 1U) == 0 ||
+        !may_reach(holder, message) || (holder.is_here && !links_.accepts(candidate, message)) ||
+        (served != nullptr && served->has_plain(holder)))
+      continue;
+    weight = one->weight + (distance == nearest ? weight : 0);
+    nearest = distance;
+    if (weight == one->weight || choices_.below(weight) < one->weight) chosen = candidate;
+  }
+  return chosen;
+}
+
+std::optional<destination> peer_choice::member_at_own_link(const publication& message,
+                                                           const match_result& plan,
+                                                           std::string_view group) {
+  const auto is_own = [&](const subscription& one) {
+    const std::optional<destination> at = member_at(one);
+    return at && at->worker() == worker_ && contains(message.receivers(), link_class::route);
+  };
+  if (const subscription* const routed =
+          choose_weighted(plan.group_named(group).cluster(), choices_, is_own))
+    return member_at(*routed);
+  return member_at_link(message, plan.link_members_named(group), std::uint64_t{1} << worker_);
+}
+
+[[gnu::noinline]] std::optional<destination> peer_choice::member_in_cluster(
+    const publication& message, const match_result& plan, const group_members& group) {
+  const publisher_ref& from = message.from;
+  if (from.link != nullptr && from.link->of() == link_class::hub) return std::nullopt;
+  const bool may_return = from.here == nullptr || from.here->terms().echo;
+  const auto is_candidate = [&](const subscription& one) {
+    const std::uint64_t peer = routes_.peer_of(one.number);
+    if (peer == 0 || plan.routes().contains(one.number)) return false;
+    return may_return || worker_of_peer(peer) != worker_ ||
+           linked_.find(peer)->link != from.here->id();
+  };
+  const subscription* const chosen = choose_weighted(group.cluster(), choices_, is_candidate);
+  if (chosen == nullptr) return std::nullopt;
+  return destination{routes_.peer_of(chosen->number), chosen->group->text(), true};
+}
+
+}  // namespace wirebird::broker

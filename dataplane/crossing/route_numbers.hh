@@ -1,0 +1,34 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+namespace wirebird::crossing {
+
+/// Assigns each route a small number that has the same meaning on all workers. A number becomes
+/// free only after every worker has released it, so no subject table can still hold the interest
+/// of an earlier route under that number. Any worker.
+class route_numbers {
+ public:
+  static constexpr std::size_t count = 128;
+
+  /// returns: nothing if all numbers are in use.
+  [[nodiscard]] std::optional<unsigned> take(std::size_t workers) noexcept {
+    for (unsigned number = 0; number < count; ++number) {
+      std::uint8_t unused = 0;
+      if (holders_[number].compare_exchange_strong(unused, static_cast<std::uint8_t>(workers)))
+        return number;
+    }
+    return std::nullopt;
+  }
+  /// Each worker calls this once for each number that was taken.
+  void release(unsigned number) noexcept { --holders_[number]; }
+
+ private:
+  std::array<std::atomic<std::uint8_t>, count> holders_{};
+};
+
+}  // namespace wirebird::crossing
