@@ -23,6 +23,24 @@ std::string_view take_text(const char*& at, std::size_t bytes) noexcept {
   return {at - bytes, bytes};
 }
 
+/// Prefetches the plans of a record's messages, for the same reason as scan_window does.
+[[gnu::always_inline]] inline void prefetch_plans(const match_cache& plans, const char* at,
+                                                  const char* end) noexcept {
+  while (at != end) {
+    const auto kind = static_cast<lane_entry>(*at);
+    if (kind == lane_entry::message) [[likely]] {
+      const auto& head = *reinterpret_cast<const lane_message*>(at);
+      plans.prefetch(head.hash);
+      at +=
+          sizeof head + head.subject_bytes + head.reply_bytes + head.group_bytes + head.body_bytes;
+    } else if (kind == lane_entry::route_text) {
+      at += sizeof(lane_route_text) + reinterpret_cast<const lane_route_text*>(at)->bytes;
+    } else {
+      return;
+    }
+  }
+}
+
 }  // namespace
 
 [[gnu::flatten]] bool arrived_messages::deliver(worker_link& from, byte_view record, instant now) {
@@ -31,8 +49,11 @@ std::string_view take_text(const char*& at, std::size_t bytes) noexcept {
   const auto head = take_structure<lane_batch>(at);
   publication message;
   set_publisher(message, head, take_text(at, head.source_bytes), now);
-  if (from.read_bytes != 0) at = begin + from.read_bytes;
   const char* const end = begin + head.bytes;
+  if (from.read_bytes != 0)
+    at = begin + from.read_bytes;
+  else if (with_.interest.cache().needs_prefetch())
+    prefetch_plans(with_.interest.cache(), at, end);
   lane_ = &from;
   messages_ = 0;
   while (at != end && !from.is_stalled) {

@@ -4,6 +4,7 @@
 #include "dataplane/broker/client/client_trace.hh"
 #include "dataplane/broker/publish/fanout_direct.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
+#include "dataplane/broker/publish/scan_window.hh"
 #include "dataplane/broker/publish/special_headers.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
@@ -77,10 +78,17 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
   const char* at = front.data();
   client_state& state = state_;
   bool is_direct = publishes_directly();
-  while (scanner.scan_client(at, item)) {
-    if (item.has_headers() && (!terms_.headers || has_special_headers(item.headers(), account())))
-      break;
-    next.hash_subject(state.interest);
+  const account_id id = account().id;
+  const auto scan = [&](const char* line, scanned_item& out) {
+    if (!scanner.scan_client(line, out.item)) return false;
+    out.hash = state.interest.hash()(out.item.subject, id);
+    return !out.item.has_headers() ||
+           (terms_.headers && !has_special_headers(out.item.headers(), account()));
+  };
+  scan_window ahead(state.interest.cache());
+  while (const scanned_item* const scanned = ahead.next(at, scan)) {
+    item = scanned->item;
+    next.hash = scanned->hash;
     match_result& plan = state.interest.plan_for(next.key());
     if (is_direct && plan.is_direct() && item.count == 1 && !item.is_large() &&
         (item.reply.empty() || !is_reserved_reply(item.reply)) &&

@@ -50,6 +50,18 @@ class match_cache {
     slot* const at = last_found_ = slot_of(key);
     return at != nullptr && (at->right_at == changes_ || revalidate(*at)) ? &*at->result : nullptr;
   }
+  /// Whether there are too many keys for their slots and results to stay in the processor's cache.
+  [[nodiscard]] bool needs_prefetch() const noexcept {
+    return slots_.size() - free_slots_.size() > resident_slots_max;
+  }
+  /// Loads what find() and a delivery will read. In a tight loop the cache misses overlap.
+  /// GCC deletes the call of a function that only prefetches, unless it is inlined first.
+  [[gnu::always_inline]] void prefetch(std::uint64_t hash) const noexcept {
+    const cell& found = index_[hash % cells];
+    __builtin_prefetch(&slots_[found.slots[1]]);
+    if (const match_ref& result = slots_[found.slots[0]].result) [[likely]]
+      result->prefetch();
+  }
   /// returns: null if the subject is not cached.
   [[nodiscard]] permitting_rules* rules_of(const match_key& subject) noexcept {
     slot* const at = slot_of(subject);
@@ -90,21 +102,22 @@ class match_cache {
  private:
   static constexpr std::size_t cells = 2 * slots;
   static constexpr std::size_t buckets = 1024;
+  static constexpr std::size_t resident_slots_max = 256;
   static constexpr std::size_t short_text_max = 64;
   static constexpr std::uint64_t unused_shape = ~std::uint64_t{0};
 
-  /// A hit on a subject of up to 40 bytes reads only the first of the two cache lines.
+  /// A hit on a subject of up to 36 bytes reads only the first of the two cache lines.
   struct alignas(64) slot {
     std::uint64_t shape = unused_shape;  ///< see shape_of()
     std::uint64_t right_at = 0;          ///< the last change that the result takes into account
     match_ref result;
+    std::uint16_t bucket = 0;      ///< of the first token
+    std::uint16_t any_bucket = 0;  ///< of its account's patterns that begin with a wildcard
     std::array<char, short_text_max> short_text{};
     std::unique_ptr<char[]> long_text;
     permitting_rules permitted_by{};
-    std::uint32_t hash = 0;        ///< the bits that select the cell and the tag
-    std::uint32_t fan_out = 0;     ///< of the result, so that a walk needs no other memory
-    std::uint16_t bucket = 0;      ///< of the first token
-    std::uint16_t any_bucket = 0;  ///< of its account's patterns that begin with a wildcard
+    std::uint32_t hash = 0;     ///< the bits that select the cell and the tag
+    std::uint32_t fan_out = 0;  ///< of the result, so that a walk needs no other memory
 
     [[nodiscard]] const char* text(std::size_t size) const noexcept {
       return size <= short_text_max ? short_text.data() : long_text.get();

@@ -116,6 +116,12 @@ class match_result {
   /// One of the two above holds.
   [[nodiscard]] bool crosses_accounts() const noexcept { return crosses_accounts_; }
 
+  /// Loads what a delivery reads first. A literal subscription comes first, and is the least used.
+  [[gnu::always_inline]] void prefetch() const noexcept {
+    __builtin_prefetch(&routes_);
+    if (!targets_.empty()) __builtin_prefetch(targets_.front());
+  }
+
   /// Memory of the lists, room for more included.
   [[nodiscard]] std::size_t bytes() const noexcept {
     return (targets_.capacity() + links_.capacity() + link_members_.capacity()) * sizeof(void*) +
