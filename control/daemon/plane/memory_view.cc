@@ -4,6 +4,7 @@
 #include "protocol/plane/user_tokens.hh"
 
 #include <algorithm>
+#include <atomic>
 #include <cstring>
 
 #include <sys/mman.h>
@@ -83,6 +84,8 @@ plane::worker_record memory_view::worker(std::size_t index) const noexcept {
   const section& where = at(plane::section_id::workers);
   plane::worker_record found{};
   plane::load_words(&found, record(where, index), std::min(where.stride, sizeof found));
+  // The record announces counters and rows, which must not be read ahead of it.
+  std::atomic_thread_fence(std::memory_order_acquire);
   return found;
 }
 

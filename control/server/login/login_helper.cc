@@ -72,15 +72,14 @@ void login_helper::stop() {
 }
 
 void login_helper::ring() noexcept {
-  rung_.fetch_add(1, std::memory_order_release);
+  // Sequentially consistent, so that notify_one() cannot look for a waiter before the increment.
+  ++rung_;
   rung_.notify_one();
 }
 
 void login_helper::run_first() {
-  while (!stopping_.load(std::memory_order_acquire)) {
-    const std::uint32_t heard = rung_.load(std::memory_order_acquire);
-    if (!look_at_questions()) rung_.wait(heard, std::memory_order_acquire);
-  }
+  for (std::uint32_t heard = rung_; !stopping_; heard = rung_)
+    if (!look_at_questions()) rung_.wait(heard);
 }
 
 /// Takes one question of each worker. returns: whether there was any.
