@@ -45,8 +45,13 @@ endif
 # A debug build stays on its machine. Any other may be copied, and picks faster code at run time.
 march = get_option('march')
 if march == 'auto'
-  is_portable = get_option('buildtype') != 'debug' and host_machine.cpu_family() == 'x86_64'
-  march = is_portable ? 'x86-64-v2' : 'native'
+  baselines = {'x86_64': 'x86-64-v2', 'aarch64': 'armv8-a+crc'}
+  is_portable = get_option('buildtype') != 'debug' or meson.is_cross_build()
+  march = is_portable ? baselines.get(host_machine.cpu_family(), 'native') : 'native'
+endif
+# The parsers are fuzzed on x86-64, where char is signed. -Wpsabi is about linking with old GCCs.
+if host_machine.cpu_family() == 'aarch64'
+  add_project_arguments('-fsigned-char', '-Wno-psabi', language: 'cpp')
 endif
 # -march comes last on every command line of ours: libdpdk's pkg-config file brings an old one.
 march_args = ['-march=' + march]

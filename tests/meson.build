@@ -2,6 +2,10 @@ gmock_dep = dependency('gmock')
 # Tests may throw and may use RTTI; they keep our -march so that inline code agrees with the rooms.
 # They wait more than they compute: -O1 takes half of -O3's time to compile.
 test_args = off_path_args + (get_option('optimization') in ['2', '3', 's'] ? ['-O1'] : [])
+# A cross build runs its tests once, so their compile time counts most.
+if meson.is_cross_build()
+  test_args += '-O0'
+endif
 # GCC warns of shadowed names. clang also means names that lie in another file of the same group.
 if cpp.get_id() == 'clang'
   test_args += '-Wno-shadow'

@@ -65,6 +65,8 @@ void refuse_call(int, siginfo_t* about, void* context) {
   registers.gregs[REG_RAX] = -EPERM;
 #elif defined(__aarch64__)
   registers.regs[0] = static_cast<std::uint64_t>(-EPERM);
+#else
+#error "the register for the result of a system call is unknown"
 #endif
 }
 

@@ -3,6 +3,10 @@
 #include <bit>
 #include <cstring>
 
+#if defined(__aarch64__)
+#include <arm_neon.h>
+#endif
+
 namespace wirebird {
 
 namespace {
@@ -41,6 +45,20 @@ constexpr std::size_t vector_step_bytes = 64;
 [[gnu::target("avx2")]] std::uint64_t sum_with_avx2(const std::uint8_t* at,
                                                     std::size_t steps) noexcept {
   return sum_of_steps(at, steps);
+}
+#elif defined(__aarch64__)
+/// Adds 32-bit words into 64-bit lanes, which cannot overflow.
+std::uint64_t sum_with_neon(const std::uint8_t* at, std::size_t steps) noexcept {
+  const auto add = [](uint64x2_t sum, const std::uint8_t* from) {
+    return vpadalq_u32(sum, vreinterpretq_u32_u8(vld1q_u8(from)));
+  };
+  uint64x2_t first{};
+  uint64x2_t second{};
+  for (; steps > 0; --steps, at += vector_step_bytes) {
+    first = add(add(first, at), at + 16);
+    second = add(add(second, at + 32), at + 48);
+  }
+  return vaddvq_u64(vaddq_u64(first, second));
 }
 #endif
 
@@ -89,7 +107,13 @@ std::uint64_t checksum_add(std::uint64_t sum, byte_view bytes) noexcept {
                      bytes.subspan(steps * vector_step_bytes));
   }
 #endif
+#if defined(__aarch64__)
+  const std::size_t steps = bytes.size() / vector_step_bytes;
+  return add_words(add_with_carry(sum, sum_with_neon(bytes.data(), steps)),
+                   bytes.subspan(steps * vector_step_bytes));
+#else
   return checksum_add_baseline(sum, bytes);
+#endif
 }
 
 std::uint64_t checksum_pseudo_header(const ip_address& source, const ip_address& destination,

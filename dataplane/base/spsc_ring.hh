@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/base/cache_line.hh"
+
 #include <array>
 #include <atomic>
 #include <cstddef>
@@ -46,12 +48,11 @@ class spsc_ring {
   }
 
  private:
-  static constexpr std::size_t line = 64;
-  alignas(line) std::atomic<std::size_t> tail_{0};
+  alignas(cache_line_bytes) std::atomic<std::size_t> tail_{0};
   std::size_t head_seen_ = 0;  // the producer's
-  alignas(line) std::atomic<std::size_t> head_{0};
+  alignas(cache_line_bytes) std::atomic<std::size_t> head_{0};
   std::size_t tail_seen_ = 0;  // the consumer's
-  alignas(line) std::array<T, Capacity> items_{};
+  alignas(cache_line_bytes) std::array<T, Capacity> items_{};
 };
 
 }  // namespace wirebird

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/bytes.hh"
+#include "dataplane/base/cache_line.hh"
 
 #include <atomic>
 #include <cstddef>
@@ -59,7 +60,6 @@ class byte_ring {
   [[nodiscard]] std::uint64_t taken() const noexcept { return head_here_; }
 
  private:
-  static constexpr std::size_t line = 64;
   static constexpr std::size_t head_bytes = 8;  ///< size of the record, and whether it is padding
   static constexpr std::uint32_t padding = ~std::uint32_t{0};
 
@@ -71,12 +71,12 @@ class byte_ring {
   std::size_t capacity_;
   std::unique_ptr<std::uint64_t[]> memory_;  ///< words, so that records are aligned
   std::uint8_t* bytes_;
-  alignas(line) std::atomic<std::uint64_t> tail_{0};
+  alignas(cache_line_bytes) std::atomic<std::uint64_t> tail_{0};
   std::uint64_t tail_here_ = 0;       // the producer's
   std::uint64_t reserved_begin_ = 0;  // the producer's
   std::uint64_t reserved_end_ = 0;    // the producer's
   std::uint64_t head_seen_ = 0;       // the producer's
-  alignas(line) std::atomic<std::uint64_t> head_{0};
+  alignas(cache_line_bytes) std::atomic<std::uint64_t> head_{0};
   std::uint64_t head_here_ = 0;  // the consumer's
   std::uint64_t tail_seen_ = 0;  // the consumer's
 };

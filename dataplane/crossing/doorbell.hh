@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/cache_line.hh"
 #include "dataplane/crossing/worker_set.hh"
 
 #include <array>
@@ -77,7 +78,7 @@ class doorbell {
   }
 
  private:
-  alignas(64) std::atomic<bool> asleep_{false};
+  alignas(cache_line_bytes) std::atomic<bool> asleep_{false};
   std::atomic<int> cpu_{0};
   wakeable* owner_ = nullptr;
   unsigned worker_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/cache_line.hh"
 #include "dataplane/crossing/byte_ring.hh"
 #include "dataplane/crossing/worker_set.hh"
 
@@ -46,7 +47,7 @@ class lane {
   }
 
  private:
-  alignas(64) std::atomic<bool> producer_waits_{false};
+  alignas(cache_line_bytes) std::atomic<bool> producer_waits_{false};
   std::atomic<unsigned> congestion_{0};
   shared_worker_set& senders_;
   unsigned producer_;

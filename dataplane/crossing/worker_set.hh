@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/base/cache_line.hh"
+
 #include <atomic>
 #include <bit>
 #include <cstdint>
@@ -55,7 +57,7 @@ class worker_set {
 
 /// A set of workers that any thread may change. A thread that finds a worker in the set also sees
 /// what was written before that worker was added.
-class alignas(64) shared_worker_set {
+class alignas(cache_line_bytes) shared_worker_set {
  public:
   void add(unsigned worker) noexcept {
     bits_.fetch_or(worker_set::bit(worker), std::memory_order_release);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/base/cache_line.hh"
+
 #include <algorithm>
 #include <bit>
 #include <cstddef>
@@ -16,7 +18,13 @@ inline constexpr std::size_t driver_bytes = 16 * huge_page_bytes;
 inline constexpr std::size_t usual_worker_frames = 8192;
 inline constexpr std::uint32_t usual_frame_bytes = 2048;
 /// At most this much of a pool's object is not data room: its headers, headroom and padding.
-inline constexpr std::size_t frame_overhead_bytes = 640;
+inline constexpr std::size_t frame_overhead_bytes = 256 + 6 * cache_line_bytes;
+/// The pages of a pool's ring and caches. DPDK has a cache for each core that it could support.
+#if defined(__aarch64__)
+inline constexpr std::size_t pool_overhead_pages = 2;
+#else
+inline constexpr std::size_t pool_overhead_pages = 1;
+#endif
 /// The packets of a receive ring, and the descriptors of a transmit ring.
 inline constexpr std::uint16_t ring_entries = 1024;
 inline constexpr std::uint32_t lro_bytes_max = 16 * 1024;
@@ -48,15 +56,14 @@ inline constexpr std::uint32_t lro_bytes_max = 16 * 1024;
   return std::max(usual * usual_frame_bytes / bytes, usual / 2);
 }
 
-/// The huge pages of one worker's pool. No frame crosses a page, and one page holds the pool's ring
-/// and caches.
+/// The huge pages of one worker's pool. No frame crosses a page.
 [[nodiscard]] constexpr std::size_t worker_pages(std::uint32_t mtu, std::size_t devices,
                                                  bool lro) noexcept {
   const std::uint32_t bytes = frame_bytes(mtu);
   const std::size_t frames =
       worker_frames(usual_worker_frames, bytes) + devices * device_frames(bytes, lro);
   const std::size_t per_page = huge_page_bytes / (bytes + frame_overhead_bytes);
-  return (frames + per_page - 1) / per_page + 1;
+  return (frames + per_page - 1) / per_page + pool_overhead_pages;
 }
 
 }  // namespace wirebird::port::frame_budget

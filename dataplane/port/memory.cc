@@ -6,6 +6,7 @@
 
 #include <linux/mman.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 namespace wirebird::port {
 
@@ -47,6 +48,10 @@ std::optional<std::size_t> ordinary_memory() {
   for (std::string unit; file >> key >> kibibytes && std::getline(file, unit);)
     if (key == "MemAvailable:") return kibibytes * 1024;
   return std::nullopt;
+}
+
+std::size_t ordinary_page_bytes() noexcept {
+  return static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
 }
 
 }  // namespace wirebird::port

@@ -17,4 +17,7 @@ namespace wirebird::port {
 /// does not say. For start-up.
 [[nodiscard]] std::optional<std::size_t> ordinary_memory();
 
+/// 4 KiB; an arm64 kernel may also use 16 or 64 KiB.
+[[nodiscard]] std::size_t ordinary_page_bytes() noexcept;
+
 }  // namespace wirebird::port

@@ -10,6 +10,7 @@
 #include "dataplane/port/frame_pool_dpdk.hh"
 #include "dataplane/port/host/host_interface.hh"
 #include "dataplane/port/host/host_queue.hh"
+#include "dataplane/port/memory.hh"
 #include "dataplane/port/memory_plan.hh"
 #include "dataplane/port/port_queue.hh"
 #include "dataplane/port/tap/tap_device.hh"
@@ -98,7 +99,7 @@ std::string port::start_dpdk(const port_options& options, parts& made) {
            options.workers * frame_pool_dpdk::memory_bytes(shape_of_pool(options), page_bytes);
   };
   auto started = eal::start({.huge_bytes = bytes(std::size_t{2} << 20),
-                             .ordinary_bytes = bytes(std::size_t{4} << 10),
+                             .ordinary_bytes = bytes(ordinary_page_bytes()),
                              .node_bytes = bytes_by_node(options),
                              .devices = allowed_devices(options.nic),
                              .has_pci = !options.nic.pci_addresses.empty(),
@@ -145,7 +146,7 @@ std::string port::open_device(const port_options& options, parts& made) {
   // The AF_XDP driver does not say why the kernel has refused its frames (the UMEM).
   if (!fault.empty() && made.eal->log().last_after("Failed to create ").starts_with("umem")) {
     const std::string remedy = locked_memory_remedy(
-        made.queues * frame_pool_dpdk::memory_bytes(shape_of_pool(options), std::size_t{4} << 10));
+        made.queues * frame_pool_dpdk::memory_bytes(shape_of_pool(options), ordinary_page_bytes()));
     if (!remedy.empty()) fault += "; " + remedy;
   }
   if (!fault.empty()) return fault;

@@ -7,6 +7,8 @@
 
 #if defined(__SSE4_2__)
 #include <nmmintrin.h>
+#elif defined(__ARM_FEATURE_CRC32)
+#include <arm_acle.h>
 #endif
 
 namespace wirebird::s2 {
@@ -31,6 +33,9 @@ std::uint32_t frame_checksum(byte_view bytes) noexcept {
 #if defined(__SSE4_2__)
   for (; bytes.size() >= 8; bytes = bytes.subspan(8))
     crc = static_cast<std::uint32_t>(_mm_crc32_u64(crc, load_le(bytes.data(), 8)));
+#elif defined(__ARM_FEATURE_CRC32)
+  for (; bytes.size() >= 8; bytes = bytes.subspan(8))
+    crc = __crc32cd(crc, load_le(bytes.data(), 8));
 #endif
   for (const std::uint8_t byte : bytes) crc = (crc >> 8) ^ crc_of_byte[(crc ^ byte) & 0xff];
   return std::rotr(~crc, 15) + 0xa282ead8;

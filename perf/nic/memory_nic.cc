@@ -7,9 +7,12 @@
 #include <cstring>
 #include <utility>
 
-#include <immintrin.h>
 #include <rte_ethdev.h>
 #include <rte_net.h>
+
+#if defined(__x86_64__)
+#include <immintrin.h>
+#endif
 
 namespace wirebird::bench {
 
@@ -23,9 +26,16 @@ constexpr std::size_t mapped_bytes = std::size_t{32} << 20;
 std::array<void*, memory_nic::queues_max> queue_data;
 std::array<void*, memory_nic::queues_max> no_callbacks;
 
+#if defined(__x86_64__)
 [[gnu::target("clflushopt")]] void flush_unordered(std::uint8_t* bytes, std::size_t size) noexcept {
   for (std::size_t at = 0; at < size; at += RTE_CACHE_LINE_SIZE) _mm_clflushopt(bytes + at);
 }
+#else
+void flush_unordered(std::uint8_t* bytes, std::size_t size) noexcept {
+  for (std::size_t at = 0; at < size; at += RTE_CACHE_LINE_MIN_SIZE)
+    asm volatile("dc civac, %0" : : "r"(bytes + at) : "memory");
+}
+#endif
 
 }  // namespace
 

@@ -11,6 +11,7 @@
 #include <gtest/gtest.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -29,6 +30,11 @@ bool is_refused(long result) {
   return result == -1 && errno == EPERM;
 }
 
+std::string refusal_of_call(int number) {
+  return "wirebird-control: system call " + std::to_string(10000 + number).substr(1) +
+         " is not allowed\n";
+}
+
 class sandbox : public testing::Test {
  protected:
   void SetUp() override { GTEST_FLAG_SET(death_test_style, "fast"); }
@@ -40,8 +46,7 @@ TEST_F(sandbox, call_outside_the_list_fails_and_is_logged_once) {
                        is_refused(socket(AF_UNIX, SOCK_STREAM, 0)) && is_refused(kill(getpid(), 0));
               }),
               testing::ExitedWithCode(0),
-              "^wirebird-control: system call 0041 is not allowed\n"
-              "wirebird-control: system call 0062 is not allowed\n$");
+              "^" + refusal_of_call(SYS_socket) + refusal_of_call(SYS_kill) + "$");
 }
 
 TEST_F(sandbox, threads_memory_and_open_descriptors_still_work) {

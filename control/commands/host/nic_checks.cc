@@ -9,10 +9,17 @@ namespace wirebird::commands::host {
 namespace {
 
 finding check_missing_iommu(const machine& host, const pci_nic& nic) {
-  const bool is_virtual = host.files.read("/proc/cpuinfo").find(" hypervisor") != std::string::npos;
-  const std::string enable = kernel_parameters_command("iommu", "intel_iommu=on iommu=pt");
+  const std::string cpus = host.files.read("/proc/cpuinfo");
+  const bool is_virtual = cpus.find(" hypervisor") != std::string::npos;
+  // An Arm CPU does not reveal a hypervisor, and Linux uses an SMMU without any parameter.
+  const bool is_arm = cpus.find("CPU implementer") != std::string::npos;
+  const std::string enable = is_arm ? "systemctl reboot --firmware-setup  # enable the SMMU"
+                                    : kernel_parameters_command("iommu", "intel_iommu=on iommu=pt");
   if (nic.is_in_user_space() || host.allows_no_iommu)
     return {"iommu", result::warn, "none: the NIC and its process can write to all memory", enable};
+  if (is_arm)
+    return {"iommu", result::fail, "this machine has no SMMU, or it is off in the firmware",
+            host.setup_command(" --no-iommu")};
   if (is_virtual)
     return {"iommu", result::fail, "this virtual machine has none, or it is off",
             host.setup_command(" --no-iommu")};

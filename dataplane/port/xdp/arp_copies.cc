@@ -22,9 +22,7 @@ namespace {
 // The kernel's head of a copy takes 68 bytes, and a fragment up to a frame.
 constexpr std::size_t copy_bytes = 4096;
 constexpr std::size_t copies = 256;
-constexpr std::size_t copies_block_bytes = 4096;
 constexpr std::size_t ring_bytes = copies * copy_bytes;
-static_assert(ring_bytes % copies_block_bytes == 0);
 
 /// Lets the socket see what host/frame_sorter gives to both. returns: errno, or 0.
 int choose_copies(int descriptor, unsigned interface, const own_traffic& ours) {
@@ -76,8 +74,10 @@ int arp_copies::share_memory() noexcept {
   constexpr int version = TPACKET_V2;
   if (setsockopt(descriptor_.get(), SOL_PACKET, PACKET_VERSION, &version, sizeof version) != 0)
     return errno;
-  const tpacket_req wanted{.tp_block_size = copies_block_bytes,
-                           .tp_block_nr = ring_bytes / copies_block_bytes,
+  // A block consists of whole pages, which have up to 64 KiB on arm64.
+  const auto block_bytes = static_cast<unsigned>(sysconf(_SC_PAGESIZE));
+  const tpacket_req wanted{.tp_block_size = block_bytes,
+                           .tp_block_nr = unsigned{ring_bytes} / block_bytes,
                            .tp_frame_size = copy_bytes,
                            .tp_frame_nr = copies};
   if (setsockopt(descriptor_.get(), SOL_PACKET, PACKET_RX_RING, &wanted, sizeof wanted) != 0)

@@ -351,6 +351,8 @@ def test_an_iommu_that_is_missing_or_shared_stops_setup():
         (tree.root / DEVICES / INTEL / 'iommu_group').unlink()
         assert statuses(tree, INTEL, code=1)['huge_pages'] == 'fail'
         assert 'intel_iommu=on' in host(tree, 'setup', INTEL, code=1)
+        tree.write('proc/cpuinfo', 'CPU implementer\t: 0x41')
+        assert 'no SMMU' in findings(tree, INTEL, code=1)['iommu']['detail']
         tree.write('proc/cpuinfo', 'flags\t: fpu hypervisor')
         assert findings(tree, INTEL, code=1)['iommu']['fix'] == (
             f'wirebird host setup --no-iommu {INTEL}')
