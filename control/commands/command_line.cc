@@ -40,13 +40,17 @@ std::pair<std::string, std::string> expand_abbreviation(const std::string& token
 
 }  // namespace
 
+failure wrong_value(const std::string& rule, std::string_view given) {
+  return failure(rule + ", not \"" + terminal_text(given) + '"', exit_usage);
+}
+
 double seconds_in(const std::string& text, const std::string& source) {
   char* end = nullptr;
   const double seconds = std::strtod(text.c_str(), &end);
   if (!text.empty() && *end == '\0' && !std::isnan(seconds)) return seconds;
   const config::parsed_duration read = config::parse_duration(text);
   if (!read.error.empty())
-    throw failure(source + " takes seconds, or a duration such as 500ms, 2s or 1m30s", exit_usage);
+    throw wrong_value(source + " takes seconds, or a duration such as 500ms, 2s or 1m30s", text);
   return std::chrono::duration<double>(read.value).count();
 }
 
@@ -92,7 +96,7 @@ void command_line::add_whole_seconds(const char* name, std::function<void(int)> 
   const auto read = [store = std::move(store), flag = flag_of(name)](const std::string& text) {
     const double seconds = seconds_in(text, flag);
     if (seconds != std::floor(seconds) || std::abs(seconds) > INT_MAX)
-      throw failure(flag + " takes whole seconds", exit_usage);
+      throw wrong_value(flag + " takes whole seconds", text);
     store(static_cast<int>(seconds));
   };
   add(name, po::value<std::string>()->value_name("DURATION")->notifier(read), help_text);

@@ -61,6 +61,9 @@ class command_line {
   std::optional<boost::program_options::options_description> group_;
 };
 
+/// A usage error that states the rule and quotes the value. requires: `given` is no secret.
+[[nodiscard]] failure wrong_value(const std::string& rule, std::string_view given);
+
 /// `text`: a number of seconds, or a duration as Go writes it, such as `500ms` or `1m30s`. Throws a
 /// failure that names `source` for anything else.
 [[nodiscard]] double seconds_in(const std::string& text, const std::string& source);

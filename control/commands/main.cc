@@ -1,11 +1,14 @@
 // wirebird-client: what `wirebird COMMAND` runs.
 #include "control/commands/command_line.hh"
 #include "control/commands/commands.hh"
+#include "control/config/flags/client_commands.hh"
 
+#include <algorithm>
 #include <array>
 #include <csignal>
 #include <cstdio>
 #include <exception>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,39 +16,34 @@
 namespace {
 
 using namespace wirebird::commands;
+namespace config = wirebird::config;
 
 struct command {
   std::string_view name;
   int (*run)(const std::vector<std::string>&);
-  std::string_view about;
-  std::string_view alias{};
 };
 
 constexpr std::array all{
-    command{"pub", publish, "publish a message", "publish"},
-    command{"sub", subscribe, "print messages", "subscribe"},
-    command{"req", request, "send a request and print the answer", "request"},
-    command{"reply", reply, "answer requests"},
-    command{"services", services, "list services with their requests and errors"},
-    command{"register", register_service, "announce an HTTP server while it is healthy"},
-    command{"top", top, "show servers, and the busiest clients and subjects"},
-    command{"trace", trace, "show where a message would go"},
-    command{"bundle", bundle, "collect diagnostics without secrets in one archive"},
-    command{"lb", balance, "configuration of a load balancer in front of the servers"},
-    command{"bench", bench, "load a server and measure it: wirebird-bench"},
-    command{"host", manage_host, "check and set up this machine for a PCI NIC"},
+    command{"pub", publish}, command{"sub", subscribe},     command{"req", request},
+    command{"reply", reply}, command{"services", services}, command{"register", register_service},
+    command{"top", top},     command{"trace", trace},       command{"bundle", bundle},
+    command{"lb", balance},  command{"bench", bench},       command{"host", manage_host},
 };
+static_assert(std::ranges::equal(all, config::client_commands, {}, &command::name,
+                                 &config::client_command::name));
 
-int run(const std::vector<std::string>& given) {
-  std::string text = "Usage: wirebird COMMAND [--help]\n\n";
-  for (const command& each : all) {
-    if (!given.empty() && !given[0].empty() && (given[0] == each.name || given[0] == each.alias))
-      return each.run({given.begin() + 1, given.end()});
-    text.append("  ").append(each.name).append(10 - each.name.size(), ' ').append(each.about);
-    if (!each.alias.empty()) text.append(" (alias: ").append(each.alias) += ')';
-    text += '\n';
-  }
-  throw failure(text, exit_usage);
+int run(std::span<const char* const> given) {
+  const std::size_t at = config::count_connection_options(given);
+  const auto* const found = at < given.size() ? config::find_client_command(given[at]) : nullptr;
+  if (found == nullptr)
+    throw failure("Usage: wirebird COMMAND [--help]\n\n" + config::client_command_list(),
+                  exit_usage);
+  const auto options = given.first(at), rest = given.subspan(at + 1);
+  std::vector<std::string> arguments(rest.begin(), rest.end());
+  // A first word such as the mode of bench stays first.
+  const bool has_word = !arguments.empty() && !arguments.front().starts_with('-');
+  arguments.insert(arguments.begin() + (has_word ? 1 : 0), options.begin(), options.end());
+  return all.at(static_cast<std::size_t>(found - config::client_commands.data())).run(arguments);
 }
 
 }  // namespace

@@ -52,7 +52,7 @@ void registry_options::add_to(command_line& line) {
 
 control::discovery_settings registry_options::settings() const {
   if (!control::is_service_name(others_.service))
-    throw failure("--service takes up to 64 letters, digits, - and _", exit_usage);
+    throw wrong_value("--service takes up to 64 letters, digits, - and _", others_.service);
   control::discovery_settings made = others_;
   made.etcd = registry_endpoints("etcd", etcd_, made.etcd_tls);
   made.consul = registry_endpoints("consul", consul_, made.consul_tls);

@@ -3,6 +3,7 @@
 #include "control/config/access_warnings.hh"
 #include "control/config/certificates.hh"
 #include "control/config/effective.hh"
+#include "control/config/flags/client_commands.hh"
 #include "control/config/flags/go_flags.hh"
 #include "control/config/flags/usage.hh"
 #include "control/config/operators.hh"
@@ -51,6 +52,18 @@ std::string text_of(const parsed_flags& flags, std::string_view name) {
   return found == nullptr ? "" : *found->as<std::string>();
 }
 
+/// The first line is nats-server's.
+command unknown_command(const std::string& program, std::string_view word, bool has_syslog) {
+  std::string text = "unrecognized command: " + quoted(word);
+  if (find_client_command(word) != nullptr)
+    text += "\nOnly connection options may precede a command, such as -s URL.";
+  else if (const std::string_view meant = similar_command(word); !meant.empty())
+    text.append("\nDid you mean ").append(quoted(meant)) += '?';
+  else if (has_syslog)
+    text += "\nWithout a command, -s means --syslog and takes no value.";
+  return fail(program, text);
+}
+
 std::optional<command> asked_to_print(const parsed_flags& flags, const std::string& program,
                                       std::string_view commit) {
   if (is_on(flags, "version")) return print(version_line(program, commit) + "\n");
@@ -62,7 +75,7 @@ std::optional<command> asked_to_print(const parsed_flags& flags, const std::stri
     if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
   if (word == "help") return print(usage(program));
   if (word == "version") return print(version_line(program, commit) + "\n");
-  return fail(program, "unrecognized command: " + quoted(flags.words.front()));
+  return unknown_command(program, flags.words.front(), is_on(flags, "syslog"));
 }
 
 std::string lines_of(const std::vector<std::string>& sentences) {
@@ -80,19 +93,13 @@ std::optional<command> judge(const resolved& result, const std::string& program,
   return std::nullopt;
 }
 
-/// Of the first `notes_of_text` notes, which concern the text of the file, it repeats those about
-/// options that have no effect. Otherwise it says the same about the text as nats-server.
-command finish_check(const options& run, std::size_t notes_of_text, const std::string& program,
-                     further_check check) {
+/// Prints the warnings that a start would log. They do not fail the check.
+command finish_check(const options& run, const std::string& program, further_check check) {
   std::string said;
   const auto warn = [&](const std::string& text) {
     said.append(program).append(": warning: ").append(text) += '\n';
   };
-  for (std::size_t i = 0; i < run.notes.size(); ++i)
-    if (const std::string& note = run.notes[i];
-        i >= notes_of_text || note.find(" has no effect: ") != note.npos ||
-        (run.ignore_unsupported && note.ends_with(" ignored")))
-      warn(note);
+  for (const std::string& note : run.notes) warn(note);
   if (check != nullptr) {
     const auto warnings = check(run);
     if (!warnings) return fail(program, warnings.error);
@@ -114,15 +121,14 @@ command read_options_of(const parsed_flags& flags, const std::string& program, c
   resolved result = resolve(read.content, flags.given);
   result.run.config_file = file;
   result.run.notes.insert(result.run.notes.end(), read.notes.begin(), read.notes.end());
-  const std::size_t notes_of_text = result.run.notes.size();
   if (result.errors.empty()) result.errors = load_certificates(result.run, from);
   if (result.errors.empty())
     if (std::string error = load_operators(result.run, from); !error.empty())
       result.conflicts.insert(result.conflicts.begin(), std::move(error));
   if (auto refusal = judge(result, program, is_check)) return *std::move(refusal);
-  if (is_check) return finish_check(result.run, notes_of_text, program, check);
   for (std::string& warning : access_warnings(result.run))
     result.run.notes.push_back(std::move(warning));
+  if (is_check) return finish_check(result.run, program, check);
   result.run.show_topology = is_on(flags, "topology");
   if (last_of(flags, "pass") != nullptr || last_of(flags, "auth") != nullptr)
     result.run.notes.emplace_back(
@@ -141,7 +147,12 @@ command read_command_line(int argc, const char* const* argv, const sources& from
                           further_check check, std::string_view commit) {
   const std::string program(argc > 0 ? base_name(argv[0]) : "wirebird");
   const std::span all(argv, static_cast<std::size_t>(argc));
-  const parsed_flags flags = parse_flags(all.subspan(all.empty() ? 0 : 1));
+  const auto arguments = all.subspan(all.empty() ? 0 : 1);
+  if (const std::size_t at = count_connection_options(arguments);
+      at < arguments.size() && arguments[at][0] != '-' &&
+      find_client_command(similar_command(arguments[at])) != nullptr)
+    return unknown_command(program, arguments[at], false);
+  const parsed_flags flags = parse_flags(arguments);
   if (!flags.error.empty()) return {{}, "", 0, usage(program), flags.error + "\n"};
   if (auto asked = asked_to_print(flags, program, commit)) return *std::move(asked);
   if (std::string signal = text_of(flags, "signal"); !signal.empty())

@@ -33,7 +33,7 @@ int main(int argc, char** argv) {
     std::fputs("this is Wirebird, which cannot be its own storage engine\n", stderr);
     return 1;
   }
-  if (argc > 1 && wirebird::agent::is_client_command(argv[1])) {
+  if (argc > 1 && wirebird::agent::has_client_command({argv + 1, argv + argc})) {
     std::fprintf(stderr, "%s: %s\n", argv[0], wirebird::agent::become_client(argv).c_str());
     return 1;
   }

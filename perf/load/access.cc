@@ -8,6 +8,7 @@
 #include "perf/load/wire/tls_wire.hh"
 #include "protocol/server_info.hh"
 
+#include <algorithm>
 #include <charconv>
 #include <memory>
 #include <utility>
@@ -54,7 +55,10 @@ class configured_handshake final : public handshake {
   bool wants_tls_;
 };
 
-commands::connect_settings resolve(const std::vector<std::string>& words) {
+/// A selected context may name a production server, so only `--context` sends a load there.
+commands::connect_settings resolve(std::vector<std::string> words) {
+  if (std::ranges::count(words, "--context") + std::ranges::count(words, "--no-context") == 0)
+    words.emplace_back("--no-context");
   commands::command_line line("bench MODE", "");
   commands::connect_options given;
   given.add_to(line);

@@ -168,7 +168,7 @@ class command_line {
     open_group("where");
     add_shared("server,s", "URL",
                "[tls://][USER:PASSWORD@]HOST[:PORT]; of several, separated by commas, the first "
-               "gets the load (default: $NATS_URL, the context, or 127.0.0.1:4222)");
+               "gets the load (default: $NATS_URL, --context, or 127.0.0.1:4222)");
     add_switch("spread", mixing, "clients connect to all of these servers in turn", result_.spread);
     add("publish-to", "HOST:PORT", publishing | mixing,
         "publishers connect to this server instead, which has a route to the other",
@@ -209,7 +209,7 @@ class command_line {
     add_shared("tlscert", "FILE", "client certificate ($NATS_CERT)");
     add_shared("tlskey", "FILE", "its key ($NATS_KEY; default: in the certificate's file)");
     add_shared_switch("tlsfirst", "begin with the TLS handshake, before the server's INFO");
-    add_shared("context", "NAME", "context of the nats CLI ($NATS_CONTEXT)");
+    add_shared("context", "NAME", "context of the nats CLI; default: none");
     add_shared_switch("no-context", "use no context");
     add_shared("inbox-prefix", "SUBJECT", "of requesters; default _INBOX", requesting);
     close_group();

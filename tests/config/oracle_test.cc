@@ -54,7 +54,7 @@ std::string canonical(std::string text) {
   std::istringstream stream(text);
   for (std::string line; std::getline(stream, line);) {
     if (line.starts_with("nats-server: ")) line.erase(0, 13);
-    if (line.starts_with("warning: disable_sublist_cache has no effect")) continue;  // ours alone
+    if (line.starts_with("warning: ")) continue;  // nats-server logs these only at the start
     replace_all(line, std::string_view("\0", 1), "\\0");
     if (!line.empty()) lines.push_back(line);
   }

@@ -28,7 +28,7 @@ endif
 foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages',
   'commands/register', 'discovery', 'discovery_dns', 'registry', 'service_manager',
   'commands/balancer_options', 'commands/host', 'commands/host_devices', 'commands/bench',
-  'commands/connect', 'commands/diagnosis', 'json_log',
+  'commands/connect', 'commands/diagnosis', 'commands/usage', 'json_log',
   'insight/dashboard', 'insight/tier', 'insight/traffic',
   'flow', 'notify', 'services/contracts',
   'mixed/core_requests', 'mixed/jetstream_clients', 'mixed/joining',

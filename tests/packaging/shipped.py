@@ -88,6 +88,7 @@ def assert_sub_receives_from_pub(wirebird, *flags):
 
 def commands_of(*wirebird):
     """The commands that the server's --help names."""
-    names = output(*wirebird, '--help').partition('Commands, each with --help:')[2].split()
+    listed = output(*wirebird, '--help').partition('Commands, each with --help:\n')[2]
+    names = [line.split()[0] for line in listed.partition('\n\n')[0].splitlines()]
     assert {'pub', 'bench'} <= set(names), names
     return names

@@ -186,7 +186,8 @@ int balance(const std::vector<std::string>& arguments) {
   if (!options.command.empty() && !options.watches)
     throw failure("--exec is for --watch", exit_usage);
   if (options.min_servers.value_or(0) < 0)
-    throw failure("--min_servers takes 0 or more", exit_usage);
+    throw wrong_value("--min_servers takes 0 or more",
+                      std::to_string(options.min_servers.value_or(0)));
   options.balancer.complete(program);
   static_cast<void>(render_balancer(text, options.balancer, {}));  // a wrong template ends it now
   const std::unique_ptr<tier> from = tier_of(options, shows_services(text));

@@ -86,7 +86,7 @@ connect_settings connect_options::settings() const {
   if (!made.login.creds_file.empty() && !made.login.nkey_file.empty())
     throw failure("use either --creds or --nkey", exit_usage);
   if (!control::is_service_prefix(made.inbox_prefix))
-    throw failure("--inbox-prefix takes a subject without wildcards", exit_usage);
+    throw wrong_value("--inbox-prefix takes a subject without wildcards", made.inbox_prefix);
   return made;
 }
 

@@ -19,6 +19,8 @@ namespace wirebird::commands::host {
 
 namespace {
 
+constexpr std::string_view af_xdp_prefix = "af_xdp:";
+
 struct settings {
   std::string root = "/";
   std::string cores;
@@ -40,12 +42,13 @@ void print_line(const std::string& line) {
 machine read_machine(const system_files& files, const settings& given) {
   const cpu_set cores = parse_cpus(given.cores);
   if (cores.empty() && !given.cores.empty())
-    throw failure("--cores takes a list of CPUs such as 2,4-7", exit_usage);
+    throw wrong_value("--cores takes a list of CPUs such as 2,4-7", given.cores);
   if (given.workers < 0 ||
       (given.workers > 0 && !cores.empty() && std::cmp_not_equal(given.workers, cores.size())))
-    throw failure("--workers takes a positive number that agrees with --cores", exit_usage);
+    throw wrong_value("--workers takes a positive number that agrees with --cores",
+                      std::to_string(given.workers));
   if (given.mtu != 0 && (given.mtu < 576 || given.mtu > 9216))
-    throw failure("--mtu takes a number from 576 to 9216", exit_usage);
+    throw wrong_value("--mtu takes a number from 576 to 9216", std::to_string(given.mtu));
   machine host{files, find_nics(files, given.nics), {}, given.allows_no_iommu, ""};
   host.cpus = plan_cpus(files, host.nics.empty() ? std::nullopt : host.nics.front().node, cores,
                         static_cast<unsigned>(given.workers));
@@ -92,8 +95,50 @@ void print_finding(const finding& one, bool as_json) {
   if (!one.fix.empty()) std::printf("%22s%s\n", "fix: ", one.fix.c_str());
 }
 
+/// AF_XDP needs neither an IOMMU nor another driver, and huge pages only for `zero_copy`.
+std::vector<finding> findings_for_af_xdp(const system_files& files, settings given) {
+  if (given.nics.size() > 1) throw failure("af_xdp: takes one interface", exit_usage);
+  const std::string spec = given.nics.front().substr(af_xdp_prefix.size());
+  const std::string name = spec.substr(0, spec.find(','));
+  given.nics.clear();
+  std::vector<finding> all = check_cpus_and_memory(read_machine(files, given));
+  for (finding& one : all) {
+    if (one.check == "huge_pages" && spec.find(",zero_copy") == spec.npos)
+      one = {one.check, result::pass, "AF_XDP needs them only for zero_copy"};
+    else if (one.check == "huge_pages" && one.status == result::warn)
+      one.status = result::fail;
+    // `wirebird host setup` would also take the NIC from the kernel.
+    const std::size_t setup = one.fix.find("wirebird host setup");
+    if (setup == one.fix.npos) continue;
+    std::string steps;
+    for (const change& step : one.changes)
+      steps.append(steps.empty() ? "" : "; ").append(command_of(step));
+    one.fix.erase(setup).append(steps.empty() ? "true" : steps);
+  }
+  if (std::ranges::count(files.list("/sys/class/net"), name) > 0)
+    all.push_back({"driver", result::pass, "AF_XDP uses the kernel's driver"});
+  else
+    all.push_back({"driver", result::fail, "there is no interface " + shell_word(name), "ip link"});
+  return all;
+}
+
+/// Unless a PCI NIC is named or already bound for DPDK, the server may use another transport.
+std::vector<finding> findings_for_transport(const system_files& files, const settings& given) {
+  if (!given.nics.empty() && given.nics.front().starts_with(af_xdp_prefix))
+    return findings_for_af_xdp(files, given);
+  const machine host = read_machine(files, given);
+  std::vector<finding> all = findings_of(host, given);
+  if (!given.nics.empty() || std::ranges::any_of(host.nics, &pci_nic::is_in_user_space)) return all;
+  for (finding& one : all) {
+    if (one.status != result::fail) continue;
+    one.status = result::warn;
+    one.detail += " (matters only for --nic pci:)";
+  }
+  return all;
+}
+
 int run_check(const system_files& files, const settings& given) {
-  const std::vector<finding> all = findings_of(read_machine(files, given), given);
+  const std::vector<finding> all = findings_for_transport(files, given);
   for (const finding& one : all) print_finding(one, given.as_json);
   return std::ranges::count(all, result::fail, &finding::status) > 0 ? exit_failure : exit_done;
 }
@@ -216,6 +261,7 @@ int manage_host(const std::vector<std::string>& arguments) {
       "Prepares this machine for --nic pci:ADDRESS. A NIC is a PCI address or an interface.\n"
       "check reports pass, warn or fail, with a command that fixes it, and exits with 1 on a "
       "fail.\n"
+      "It also takes af_xdp:INTERFACE. Without a NIC, what only pci: needs is a warning.\n"
       "setup makes the changes that need no reboot; they last until the next one.\n"
       "undo reverts them, and gives the NIC its driver, addresses, routes and settings back.");
   line.add("workers", value_of(given.workers, "COUNT"), "the server's --workers");
@@ -231,7 +277,7 @@ int manage_host(const std::vector<std::string>& arguments) {
   const std::string& action = words.front();
   given.nics.assign(words.begin() + 1, words.end());
   if (action != "check" && action != "setup" && action != "undo")
-    throw failure("usage: wirebird host check|setup|undo [NIC...]", exit_usage);
+    throw wrong_value("usage: wirebird host check|setup|undo [NIC...]", action);
   if (action == "undo" && !given.nics.empty())
     throw failure("undo reverts all changes and takes no NIC", exit_usage);
   if (action != "check" && given.as_json) throw failure("--json is for check", exit_usage);

@@ -112,7 +112,7 @@ int services(const std::vector<std::string>& arguments) {
   server.add_to(line);
   const std::vector<std::string> words = line.parse(arguments, 0, 1);
   if (!control::is_service_prefix(prefix))
-    throw failure("--prefix takes a subject without wildcards", exit_usage);
+    throw wrong_value("--prefix takes a subject without wildcards", prefix);
   const std::string name = words.empty() ? "" : words[0];
   std::vector<instance_row> found = monitor.empty()
                                         ? ask_services(server.settings(), prefix, name, seconds)

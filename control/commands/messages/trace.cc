@@ -158,7 +158,7 @@ int trace(const std::vector<std::string>& arguments) {
   server.add_to(line);
   const std::vector<std::string> words = line.parse(arguments, 1, 2);
   if (!protocol::is_literal(words[0]))
-    throw failure("trace takes a subject without wildcards", exit_usage);
+    throw wrong_value("trace takes a subject without wildcards", words[0]);
   if (std::ranges::any_of(headers,
                           [](const std::string& one) { return one.starts_with("Nats-Trace-"); }))
     throw failure("trace sets the Nats-Trace headers itself", exit_usage);

@@ -92,9 +92,10 @@ int top(const std::vector<std::string>& arguments) {
   line.add("account", value_of(wanted.account, "NAME"), "list only those of this account");
   monitoring.add_tls_to(line);
   static_cast<void>(line.parse(arguments, 0, 0));
-  if (wanted.limit < 0 || wanted.limit > 256) throw failure("--limit takes 0 to 256", exit_usage);
+  if (wanted.limit < 0 || wanted.limit > 256)
+    throw wrong_value("--limit takes 0 to 256", std::to_string(wanted.limit));
   if (wanted.sort != "msgs" && wanted.sort != "bytes")
-    throw failure("--by takes msgs or bytes", exit_usage);
+    throw wrong_value("--by takes msgs or bytes", wanted.sort);
   const control::tls_files tls = monitoring.monitor_tls();
   // An address without a port has always been a failure here, not a usage error.
   if (control::host_port::parse(server).port == 0)

@@ -1,5 +1,6 @@
 #include "control/config/flags/usage.hh"
 
+#include "control/config/flags/client_commands.hh"
 #include "control/config/rows/option.hh"
 
 #include <algorithm>
@@ -31,6 +32,9 @@ std::string spellings(const option& of) {
 std::string usage(std::string_view program) {
   constexpr std::size_t help_column = 44;
   std::string text = "\nUsage: " + std::string(program) + " [options]\n";
+  text.append("       ").append(program).append(" [-s URL] COMMAND [arguments]\n\n");
+  text += "Without a command, it runs a NATS server.\n\nCommands, each with --help:\n";
+  text += client_command_list();
   for (const option_table& table : all_options()) {
     std::string lines;
     for (const option& row : table.rows) {
@@ -41,9 +45,7 @@ std::string usage(std::string_view program) {
     }
     if (!lines.empty()) text += "\n" + std::string(table.title) + ":\n" + lines;
   }
-  text += "\nCommands, each with --help:\n   ";
-  for (const std::string_view each : client_commands) text.append(" ").append(each);
-  return text + "\n";
+  return text;
 }
 
 }  // namespace wirebird::config

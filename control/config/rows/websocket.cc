@@ -73,8 +73,14 @@ std::optional<value> ws_headers(const options& of) {
   if (of.websocket.headers.empty()) return std::nullopt;
   map fields;
   for (const auto& [name, content] : of.websocket.headers)
-    fields.push_back({name, {content, {}, false}});
+    fields.push_back({name, secret_value(auth::secret(content),
+                                         "WEBSOCKET_HEADER_" + std::to_string(fields.size() + 1))});
   return value{std::move(fields), {}, false};
+}
+
+void judge_ws_headers(reload_plan& plan, const options& now, const options& next) {
+  if (now.websocket.headers != next.websocket.headers && plan.refusal.empty())
+    plan.refusal = "config reload not supported for Websocket: its headers have changed";
 }
 
 /// nats-server ignores what we refuse here, which leaves the listener more open than it looks.
@@ -169,7 +175,7 @@ constexpr std::array websocket_table{
     ws_row("jwt_cookie", as_text<&options::websocket, &ws::jwt_cookie>,
            "In operator mode, the cookie with the user token, likewise"),
     ws_row("headers", {"block of texts", flag_kind::text, read_ws_headers, ws_headers},
-           "More headers for the response to an upgrade"),
+           "More headers for the response to an upgrade", judged_by(judge_ws_headers, "refused")),
 };
 
 /// RFC 9110 5.1 and 5.5; the handshake's own headers and those of a body are not the operator's.

@@ -12,6 +12,7 @@
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
+#include <net/if.h>
 #include <netinet/in.h>
 
 namespace wirebird::agent {
@@ -96,6 +97,11 @@ bool is_shared_with_kernel(const ip_address& address, const port::nic_spec& nic)
 
 port_addresses addresses_for(const config::options& options, const port::nic_spec& nic) {
   port_addresses made;
+  if (nic.kind == port::nic_kind::af_xdp && if_nametoindex(nic.name.c_str()) == 0) {
+    made.fault =
+        "--nic " + options.nic + ": there is no interface \"" + nic.name + "\"; ip link lists them";
+    return made;
+  }
   if (options.dhcp && !options.interface) {
     made.traffic = {.address = {ip_address::from_v4(0), 0},
                     .gateway = std::nullopt,

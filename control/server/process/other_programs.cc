@@ -1,8 +1,7 @@
 #include "control/server/process/other_programs.hh"
 
-#include "control/config/flags/usage.hh"
+#include "control/config/flags/client_commands.hh"
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -20,9 +19,9 @@ std::string find_program(const std::string& name) {
   return access((folder + name).c_str(), X_OK) == 0 ? folder + name : "";
 }
 
-bool is_client_command(const char* word) {
-  return std::ranges::count(config::client_commands, word) > 0 ||
-         std::ranges::count(config::client_command_aliases, word) > 0;
+bool has_client_command(std::span<const char* const> arguments) {
+  const std::size_t at = config::count_connection_options(arguments);
+  return at < arguments.size() && config::find_client_command(arguments[at]) != nullptr;
 }
 
 std::string become_client(char** arguments) {

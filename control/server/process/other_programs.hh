@@ -1,5 +1,6 @@
 #pragma once
 
+#include <span>
 #include <string>
 
 namespace wirebird::agent {
@@ -8,8 +9,8 @@ namespace wirebird::agent {
 /// empty text if there is none.
 [[nodiscard]] std::string find_program(const std::string& name);
 
-/// Whether `word`, the first one of the command line, names a command that wirebird-client runs.
-[[nodiscard]] bool is_client_command(const char* word);
+/// Whether the arguments behind the program's name have a command that wirebird-client runs.
+[[nodiscard]] bool has_client_command(std::span<const char* const> arguments);
 
 /// Becomes wirebird-client with these arguments. returns: one sentence on why it failed.
 [[nodiscard]] std::string become_client(char** arguments);

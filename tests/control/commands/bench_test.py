@@ -114,6 +114,17 @@ def test_tls_verifies_the_server_unless_the_switch_stands_alone():
     assert 'does not offer TLS' in refusal('-s', url_of(Server()), *ca)
 
 
+def test_only_the_flag_selects_a_context():
+    server = Server()
+    context = file_with('bench/nats/context/prod.json', json.dumps({'url': url_of(server)}))
+    home = file_with('bench/nats/context.txt', 'prod').removesuffix('/nats/context.txt')
+    bench(*SHORT, '--context', 'prod', env={'XDG_CONFIG_HOME': home})
+    # A context is read before the prefix is checked, and nothing connects to the default port.
+    file_with('bench/nats/context/prod.json', 'not JSON')
+    for env in {'XDG_CONFIG_HOME': home}, {'NATS_CONTEXT': context}:
+        assert 'wildcards' in run('bench', 'request', '--inbox-prefix', '*', code=USAGE, env=env)
+
+
 def test_a_context_gives_server_login_and_tls_files():
     server = Server(config=USER + certificates.block('verify: true', 'handshake_first: true'))
     ca, (certificate, key) = certificates.pair('ca')[0], certificates.pair('bob')

@@ -41,5 +41,15 @@ def test_huge_pages_cover_bonds_lro_and_the_largest_mtu():
         assert '576 to 9216' in host(tree, 'check', '--mtu', '9217', code=2)
 
 
+def test_check_fails_only_for_what_the_transport_needs():
+    with machine() as tree:
+        assert 'DPDK needs vfio-pci (matters only for --nic pci:)' in host(tree, 'check')
+        tree.write('sys/class/net/veth0/mtu', 1500)
+        text = host(tree, 'check', 'af_xdp:veth0')
+        assert 'scaling_governor' in text and 'host setup' not in text and 'iommu' not in text, text
+        assert 'fail  huge_pages' in host(tree, 'check', 'af_xdp:veth0,zero_copy', code=1)
+        assert 'there is no interface eth9' in host(tree, 'check', 'af_xdp:eth9', code=1)
+
+
 if __name__ == '__main__':
     harness.main(globals())

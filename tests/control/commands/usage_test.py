@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""How the command line guides its user: help, suggestions, warnings and the text of errors."""
+
+import os
+import subprocess
+
+from tests.control.commands.invoking import FAILED, USAGE, file_with, finish, run, start
+from tests.harness import PATIENCE, Server, expect, folder, main
+from tests.harness.programs import ROOT
+
+
+def test_help_begins_with_usage_and_the_commands():
+    head = run('--help').partition('Server Options:')[0]
+    assert head.startswith('\nUsage: wirebird [options]\n'), head
+    assert '  pub       publish a message' in head and '\n  host ' in head, head
+
+
+def test_a_misspelt_command_gets_a_suggestion():
+    for words, meant in ((['pbu'], 'pub'), (['SUB'], 'sub'), (['subscirb'], 'subscribe'),
+                         (['verison'], 'version'), (['-s', '127.0.0.1', 'tracee'], 'trace'),
+                         (['--server=127.0.0.1', 'rep1y'], 'reply')):
+        expect(run(*words, 'a', code=FAILED),
+               f'wirebird: unrecognized command: "{words[-1]}"\nDid you mean "{meant}"?\n')
+    for word in 'nonsense', '':
+        expect(run(word, code=FAILED), f'wirebird: unrecognized command: "{word}"\n')
+    assert 'Only connection options may precede' in run('-D', 'pub', 'a', code=FAILED)
+    assert '-s means --syslog' in run('-s', '127.0.0.1', code=FAILED)
+
+
+def test_connection_options_may_precede_the_command():
+    server = Server(config='authorization { user: top, password: top, timeout: 30 }')
+    client = server.client('top').subscribe('a')
+    url = f'127.0.0.1:{server.port}'
+    for words in (['-s', f'top:top@{url}'],
+                  ['--user', 'top', '--no-context', f'--server={url}', '--password', 'top']):
+        run(*words, 'pub', 'a', '--', '-b')
+        expect(client.take().body, '-b')
+    run('-s', f'top:top@{url}', 'bench', 'throughput', '--count', 10)
+
+
+def test_without_a_command_s_is_syslog():
+    printed = run('-s', '-n', 'top', '--effective')
+    assert '\nsyslog: true' in printed and 'server_name: "top"' in printed, printed
+
+
+def test_errors_quote_the_wrong_value():
+    for words in (['req', 'a', 'b', '--timeout', 'soon'], ['top', '--by', 'size'],
+                  ['top', '--limit', '300'], ['trace', 'a.*'], ['services', '--prefix', 'a.>'],
+                  ['pub', 'a', 'b', '--inbox-prefix', '*'], ['host', 'check', '--cores', 'x'],
+                  ['host', 'chekc']):
+        assert f', not "{words[-1]}"' in run(*words, code=USAGE), words
+
+
+def test_an_absent_interface_is_named_as_the_cause():
+    for more in [], ['--ip', '192.0.2.1/24']:
+        error = run('--nic', 'af_xdp:absent9', *more, code=FAILED)
+        assert 'there is no interface "absent9"' in error or 'has no DPDK' in error, error
+
+
+def test_the_check_prints_the_warnings_of_the_start():
+    for text, warning in (('accounts { A {} }', 'the server is open'),
+                          ('authorization { timeout: 2 }', 'the server is open'),
+                          ('authorization { token: t }, cluster { name: c, port: 6222 }',
+                           'The cluster port is less protected')):
+        error = finish(start('-t', '-c', file_with('warned.conf', text)))[1]
+        assert warning in error and error.endswith(' is valid\n'), error
+
+
+def test_the_values_of_websocket_headers_stay_secret():
+    server = Server(config='websocket { listen: "127.0.0.1:-1", no_tls: true\n'
+                           'headers { X-Key: canary1 } }')
+    printed = run('-c', server.file, '--effective')
+    assert '$WEBSOCKET_HEADER_1' in printed and 'canary' not in printed, printed
+    assert not server.reload_with('canary1', 'canary2')
+    assert 'canary' not in server.log
+
+
+def test_the_console_of_the_appliance_shows_version_and_dashboard():
+    programs = folder()
+    (programs / 'log').write_text(
+        '[7] [INF]   Wirebird: 1.2.3\n[7] [INF] Starting http monitor on 0.0.0.0:8222\n'
+        '[7] [INF] Listening for client connections on 192.0.2.11:4222\n'
+        '[7] [INF] Server is ready\n')
+    (programs / 'journalctl').write_text(f'#!/bin/sh\ncat {programs}/log\n')
+    (programs / 'journalctl').chmod(0o755)
+    shown = subprocess.check_output(
+        ROOT / 'tools/packaging/appliance_files/root/usr/lib/wirebird/show-status', text=True,
+        env={'PATH': f'{programs}:{os.environ["PATH"]}'}, timeout=PATIENCE)
+    expect(shown.splitlines()[-2:], ['Wirebird 1.2.3, dashboard http://192.0.2.11:8222/',
+                                     'Wirebird appliance: address 192.0.2.11:4222, state ready'])
+
+
+if __name__ == '__main__':
+    main(globals())
