@@ -90,16 +90,16 @@ void find_in_cache(benchmark::State& state) {
   for (std::size_t i = 0; i < 3 * subjects; ++i) {
     const std::string& subject = filled.wanted[i % subjects];
     const std::uint64_t hash = filled.hash(subject);
-    if (cache.find(subject, hash) != nullptr) continue;
+    if (cache.find({subject, hash}) != nullptr) continue;
     const match_ref result = pool.take();
     filled.table.match(subject, hash, *result);
-    cache.offer(subject, hash, result);
+    cache.offer({subject, hash}, *result);
   }
   std::size_t next = 0;
   std::uint64_t hits = 0;
   for (auto _ : state) {
     const std::string& subject = filled.wanted[next++ % subjects];
-    hits += cache.find(subject, filled.hash(subject)) != nullptr ? 1U : 0U;
+    hits += cache.find({subject, filled.hash(subject)}) != nullptr ? 1U : 0U;
   }
   // Two subjects may want one slot.
   bench::require(10 * hits >= 9 * static_cast<std::uint64_t>(state.iterations()) || subjects > 100,
