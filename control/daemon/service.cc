@@ -70,7 +70,8 @@ void service::end(const std::string& reason, int exit_code) {
 }
 
 void service::on_hello(const link::greeting& from) {
-  memory_ = std::make_unique<memory_view>(from.memory);
+  constexpr unsigned text_wait_ms = 10'000;  // the writer may lose its CPU halfway
+  memory_ = std::make_unique<memory_view>(from.memory, text_wait_ms);
   if (!memory_->error().empty()) {
     end(memory_->error(), 1);
     return;

@@ -63,6 +63,20 @@ TEST(memory_view, row_that_a_worker_writes_is_left_out) {
   EXPECT_EQ(snapshot::take(view, {.open = true}).connections.size(), 1);
 }
 
+TEST(memory_view, reader_waits_for_settings_that_are_being_written) {
+  frozen_memory memory;
+  memory.put64(frozen_memory::settings_at, 3);
+  EXPECT_EQ(memory_view(memory.descriptor(), 2).settings(), "") << "the wait is bounded";
+  const int file = memory.descriptor();
+  const memory_view view(dup(file), 60'000);
+  auto text = std::async(std::launch::async, [&view] { return view.settings(); });
+  EXPECT_EQ(text.wait_for(std::chrono::milliseconds(20)), std::future_status::timeout);
+  const std::uint64_t finished = 4;
+  EXPECT_EQ(pwrite(file, &finished, sizeof finished, frozen_memory::settings_at), 8);
+  EXPECT_EQ(settings::parse(text.get()).server_id, "NAME");
+  close(file);
+}
+
 TEST(memory_view, moved_connection_is_shown_once) {
   frozen_memory memory;
   memory.put_row(0, 2, 5);

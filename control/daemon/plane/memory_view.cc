@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <atomic>
 #include <cstring>
+#include <utility>
 
+#include <poll.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -15,7 +17,24 @@ namespace wirebird::control {
 
 namespace plane = protocol::plane;
 
-memory_view::memory_view(int descriptor) {
+namespace {
+
+/// returns: nothing while the text is being written.
+std::optional<std::string> read_text_record(const std::uint8_t* record, std::uint64_t capacity) {
+  if (plane::load_word(record) == 0) return "";
+  // Only the filled part is read, because reading the rest would make the kernel provide its pages.
+  const std::uint64_t size = std::min(plane::load_word(record + plane::sequence_bytes), capacity);
+  std::string bytes(sizeof size + (size + 7) / 8 * 8, '\0');
+  if (!plane::read_locked(record, bytes.data(), bytes.size())) return std::nullopt;
+  std::uint64_t size_then = 0;
+  std::memcpy(&size_then, bytes.data(), sizeof size_then);
+  if (std::min(size_then, capacity) != size) return std::nullopt;
+  return bytes.substr(sizeof size, size);
+}
+
+}  // namespace
+
+memory_view::memory_view(int descriptor, unsigned text_wait_ms) : text_wait_ms_(text_wait_ms) {
   struct stat about {};
   if (fstat(descriptor, &about) == 0 && about.st_size > 0) {
     bytes_ = static_cast<std::size_t>(about.st_size);
@@ -99,15 +118,11 @@ std::vector<std::uint64_t> memory_view::counters(std::size_t worker) const {
 std::string memory_view::text(plane::section_id id) const {
   const section& where = at(id);
   if (where.count == 0 || where.stride < plane::text_head_bytes) return "";
-  // Only the filled part is read, because reading the rest would make the kernel provide its pages.
-  const std::uint64_t size = std::min(plane::load_word(record(where, 0) + plane::sequence_bytes),
-                                      where.stride - plane::text_head_bytes);
-  std::string bytes(sizeof size + (size + 7) / 8 * 8, '\0');
-  if (!plane::read_locked(record(where, 0), bytes.data(), bytes.size())) return "";
-  std::uint64_t size_then = 0;
-  std::memcpy(&size_then, bytes.data(), sizeof size_then);
-  if (std::min(size_then, where.stride - plane::text_head_bytes) != size) return "";
-  return bytes.substr(sizeof size, size);
+  for (unsigned waited_ms = 0;; ++waited_ms) {
+    auto found = read_text_record(record(where, 0), where.stride - plane::text_head_bytes);
+    if (found || waited_ms >= text_wait_ms_) return std::move(found).value_or("");
+    poll(nullptr, 0, 1);
+  }
 }
 
 bool memory_view::has_accounts() const noexcept {

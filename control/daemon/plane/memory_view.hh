@@ -18,8 +18,9 @@ namespace wirebird::control {
 /// header against the size of the memory. Rows that a worker is writing are left out. On the loop.
 class memory_view {
  public:
-  /// Takes over `descriptor`. See error().
-  explicit memory_view(int descriptor);
+  /// Takes over `descriptor`. See error(). `text_wait_ms`: how long a read waits for a text that
+  /// wirebird is writing, such as the settings. After that the text is empty.
+  explicit memory_view(int descriptor, unsigned text_wait_ms = 0);
   ~memory_view();
   memory_view(const memory_view&) = delete;
   memory_view& operator=(const memory_view&) = delete;
@@ -32,7 +33,6 @@ class memory_view {
   [[nodiscard]] std::vector<std::uint64_t> counters(std::size_t worker) const;
   [[nodiscard]] std::string counter_names() const;
   [[nodiscard]] std::string nic_metrics() const { return text(protocol::plane::section_id::nic); }
-  /// Empty while they are being written.
   [[nodiscard]] std::string settings() const;
   /// returns: a number that changes whenever settings() may have changed.
   [[nodiscard]] std::uint64_t settings_version() const noexcept;
@@ -98,6 +98,7 @@ class memory_view {
 
   static constexpr std::size_t known_sections = 32;  ///< ids from 1
 
+  unsigned text_wait_ms_;
   const std::uint8_t* memory_ = nullptr;
   std::size_t bytes_ = 0;
   std::array<section, known_sections> sections_{};
