@@ -103,6 +103,27 @@ def test_a_pull_through_imports_ends_with_its_subscription(binary):
         expect(workers[-1].take(lambda each: each.sid == 'work').body, body)
 
 
+def test_a_pull_through_imports_ends_in_a_cluster_with_a_gateway():
+    more = ACCOUNTS + 'gateway { name: c, listen: "127.0.0.1:-1" }'
+    nodes = engines.cluster(2, more, newest(), user='a')
+    owner, fetch = nodes[0].client('a'), 'a.CONSUMER.MSG.NEXT.PROBE.C'
+    engines.insist(owner, 'CONSUMER.CREATE.PROBE.C', stream_name='PROBE',
+                   config={'durable_name': 'C', 'ack_policy': 'explicit', 'num_replicas': 1})
+
+    def wait_for_pulls(count):
+        repeat(owner, '$JS.API.CONSUMER.INFO.PROBE.C',
+               lambda each: f'"num_waiting":{count}' in each.body)
+
+    workers = [node.client(user) for node in nodes for user in 'bc']
+    for number, worker in enumerate(workers):
+        repeat(worker, fetch, lambda each: ' 400 ' in each.headers, '{')
+        worker.subscribe(f'work.{number}').publish(fetch, '5', f'work.{number}')
+    wait_for_pulls(len(workers))
+    for worker in workers:
+        worker.close()
+    wait_for_pulls(0)
+
+
 @on_both
 def test_a_fast_batch_crosses_imports(binary):
     node = start(binary)

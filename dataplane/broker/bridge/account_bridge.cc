@@ -24,6 +24,20 @@ bool is_fast_batch(std::string_view reply) noexcept {
   return reply.ends_with("$FI");
 }
 
+/// Whether the storage engine or a server of this cluster subscribes to exactly this subject.
+bool is_served_in_cluster(const subject_table& table, std::string_view subject,
+                          account_id account) {
+  std::string buffer;
+  const subject_entry* const entry = table.find_entry(table_subject(subject, account, buffer));
+  if (entry == nullptr) return false;
+  if (!entry->routes.empty()) return true;
+  const queue_group* const plain = table.find_group(*entry, {});
+  return plain != nullptr &&
+         std::ranges::any_of(plain->remotes.items(), [](const subscription* one) {
+           return one->kind == subscriber_kind::link && peer_of(*one).of == link_class::inner;
+         });
+}
+
 }  // namespace
 
 account_bridge::account_bridge(flow_state& flow, subscriptions& interest,
@@ -209,7 +223,10 @@ std::optional<publication> account_bridge::make_request(message_builder& builder
   if (const std::string_view reply = message.item.reply; !reply.empty()) {
     mapping = open_mapping(message, reply, flow_.tenants[service.exporter], way);
     if (mapping == nullptr) return std::nullopt;
-    if (pull_inboxes::is_pull(subject))
+    // Between clusters a request can overtake new interest, and JetStream would discard the pull.
+    if (pull_inboxes::is_pull(subject) &&
+        (!flow_.rules.gateway.is_on() ||
+         is_served_in_cluster(interest_.table(), subject, service.exporter)))
       mapping->inbox =
           pulls_.announce(way.client->id, message.from.account->id, reply, service.exporter);
     mapping->threshold = service.offer->response_threshold;

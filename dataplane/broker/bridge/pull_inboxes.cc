@@ -27,8 +27,7 @@ std::string pull_inboxes::subscription_for(std::uint64_t connection, account_id 
 
 std::uint32_t pull_inboxes::announce(std::uint64_t connection, account_id requester,
                                      std::string_view reply, account_id exporter) {
-  // Between clusters a request can overtake new interest, and JetStream would discard the pull.
-  if (flow_.rules.gateway.is_on() || flow_.heap.is_full()) return 0;
+  if (flow_.heap.is_full()) return 0;
   while (const reply_mapping* const earlier = replies_.find(reply)) {
     reply = earlier->reply;
     requester = earlier->requester->id;
