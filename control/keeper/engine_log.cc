@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <utility>
 
 namespace wirebird::agent {
@@ -18,7 +19,7 @@ constexpr std::array<std::pair<std::string_view, keeper_report>, 5> engine_level
     {"] [FTL] ", keeper_report::error},
 }};
 
-constexpr std::array<std::pair<std::string_view, meaning>, 7> state_lines{{
+constexpr std::array<std::pair<std::string_view, meaning>, 8> state_lines{{
     {"ID: ", meaning::id},
     {"Listening for client connections on ", meaning::client_port},
     {"Listening for MQTT clients on ", meaning::mqtt_port},
@@ -26,6 +27,7 @@ constexpr std::array<std::pair<std::string_view, meaning>, 7> state_lines{{
     {"Reloaded server configuration", meaning::reloaded},
     {"Failed to reload server configuration", meaning::reload_failed},
     {"JetStream Shutdown", meaning::storage_closed},
+    {"API Level: ", meaning::api_level},
 }};
 
 constexpr std::array noise_beginnings{
@@ -56,6 +58,7 @@ engine_line read_engine_line(std::string_view line) noexcept {
   const auto level = std::ranges::find_if(
       engine_levels, [after_pid](const auto& each) { return after_pid.starts_with(each.first); });
   if (level == engine_levels.end()) return made;
+  if (line.starts_with('[')) std::from_chars(line.data() + 1, after_pid.data(), made.pid);
   made.level = level->second;
   made.text = after_pid.substr(level->first.size());
   made.text.remove_prefix(std::min(made.text.find_first_not_of(' '), made.text.size()));

@@ -19,11 +19,13 @@ struct engine_line {
     reloaded,
     reload_failed,
     storage_closed,
+    api_level,
     missed_account,  ///< it has discarded an assignment; `text` has the account in brackets
   };
   meaning what = meaning::other;
   keeper_report level = keeper_report::error;  ///< of a line without one, such as a Go panic
   std::string_view text;
+  int pid = 0;  ///< 0: the line has none
 };
 
 [[nodiscard]] engine_line read_engine_line(std::string_view) noexcept;

@@ -1,6 +1,7 @@
 #include "control/keeper/engine_process.hh"
 
 #include "control/keeper/keeper_messages.hh"
+#include "control/keeper/process_activity.hh"
 
 #include <array>
 #include <cerrno>
@@ -75,8 +76,17 @@ std::optional<std::vector<std::string>> engine_process::read_lines() {
   return lines;
 }
 
-void engine_process::signal(int number) const noexcept {
-  if (pid_ > 0) kill(pid_, number);
+std::vector<pid_t> engine_process::pids() const {
+  if (pid_ <= 0) return {};
+  // The logged ID may be from another namespace, or its process may have ended.
+  if (server_ != pid_ && is_descendant(server_, pid_)) return {pid_, server_};
+  return {pid_};
+}
+
+void engine_process::signal(int number) const {
+  const std::vector<pid_t> all = pids();
+  for (const pid_t each : all)
+    if (number == SIGKILL || each == all.back()) kill(each, number);
 }
 
 std::string engine_process::finish() {

@@ -27,13 +27,18 @@ class engine_process {
   [[nodiscard]] int output() const noexcept { return output_.get(); }
   /// returns: the next lines of its standard output and error; nothing once it has closed them.
   [[nodiscard]] std::optional<std::vector<std::string>> read_lines();
-  [[nodiscard]] pid_t pid() const noexcept { return pid_; }
-  void signal(int number) const noexcept;
+  /// The log shows this process ID. The program may be a script with nats-server as its child.
+  void on_logged_pid(pid_t server) noexcept { server_ = server; }
+  /// returns: the program, and then nats-server if that is another process.
+  [[nodiscard]] std::vector<pid_t> pids() const;
+  /// Signals nats-server. SIGKILL also goes to the script.
+  void signal(int number) const;
   /// Kills it if it still runs. returns: how it ended, such as `exit code 1`; empty for success.
   [[nodiscard]] std::string finish();
 
  private:
   pid_t pid_ = -1;
+  pid_t server_ = 0;
   owned_descriptor output_;
   std::string partial_line_;
 };

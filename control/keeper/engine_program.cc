@@ -39,9 +39,8 @@ unsigned logged_api_level(const std::string& program, const std::string& store_d
   return 0;
 }
 
-/// Even a patch release may raise the level, so a release that is unknown here is asked.
+/// Even a patch release may raise the level, so only the program itself knows it for sure.
 unsigned api_level_of(const std::string& program, const config::engine_version& version) {
-  if (version <= config::newest_known_engine) return version.api_level();
   // A container may have no writable temporary directory.
   for (std::string scratch : {default_store_dir(), default_store_dir("/dev/shm")}) {
     scratch += "-XXXXXX";
@@ -86,8 +85,7 @@ engine_program choose_engine(const std::vector<std::string>& candidates,
     const auto version = said.has_succeeded && said.output.starts_with(greeting)
                              ? config::engine_version::parse(said.output.substr(greeting.size()))
                              : std::nullopt;
-    if (version && *version >= oldest_engine)
-      return {path, *version, "", api_level_of(path, *version)};
+    if (version && *version >= oldest_engine) return {path, *version, "", version->api_level()};
     rejected += " (" + path + " says: " + said.output.substr(0, 200) + ")";
   }
   return {.path = "",
@@ -101,10 +99,23 @@ engine_program choose_engine(const std::vector<std::string>& candidates,
 
 result<> check_store(const engine_program& program, const std::string& store_dir,
                      bool is_clustered) {
-  const std::string conflict =
-      store_conflict(store_path(store_dir), program.version, program.api_level, is_clustered);
-  if (!conflict.empty()) return error_result(conflict);
+  const auto conflict_at = [&](unsigned level) {
+    return store_conflict(store_path(store_dir), program.version, level, is_clustered);
+  };
+  std::string conflict = conflict_at(program.api_level);
+  if (!conflict.empty() && program.api_level > 0)
+    conflict = conflict_at(api_level_of(program.path, program.version));
+  if (!conflict.empty()) return error_result(std::move(conflict));
   return {};
+}
+
+std::optional<std::string> downgrade_warning(const engine_program& program,
+                                             const std::string& store_dir) {
+  const auto writer = recorded_release(store_path(store_dir));
+  if (!writer || *writer <= program.version) return std::nullopt;
+  return "nats-server " + writer->text() +
+         " wrote this store, and the storage engine is the older " + program.version.text() +
+         ": it ignores the newer features of encrypted streams";
 }
 
 result<> check_configuration(const engine_program& program, const std::string& text) {

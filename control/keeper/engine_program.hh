@@ -3,6 +3,7 @@
 #include "control/config/engine/version.hh"
 #include "dataplane/base/result.hh"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,5 +29,10 @@ result<> check_store(const engine_program&, const std::string& store_dir, bool i
 
 /// Lets the program check the text of a configuration file.
 result<> check_configuration(const engine_program&, const std::string& text);
+
+/// check_store() cannot see what encrypted streams need. returns: a warning if a newer release ran
+/// on the store last.
+[[nodiscard]] std::optional<std::string> downgrade_warning(const engine_program&,
+                                                           const std::string& store_dir);
 
 }  // namespace wirebird::agent

@@ -1,5 +1,7 @@
 #include "control/keeper/engine_updater.hh"
 
+#include "control/keeper/engine_report.hh"
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -36,6 +38,7 @@ void engine_updater::on_ready(std::uint16_t client_port, const std::string& id) 
 
 void engine_updater::on_reloaded(bool has_succeeded) {
   if (!std::exchange(is_reloading_, false) || has_succeeded) return;
+  if (mode_ == link_mode::route && stage_ == stage::opening) return;  // sources just retry later
   refuses_links_ = stage_ == stage::opening;
   linked_ = linked_before_;
   text_.clear();
@@ -47,6 +50,10 @@ void engine_updater::on_linked() {
   if (stage_ == stage::linking) stage_ = stage::restoring;
 }
 
+void engine_updater::on_leaf(instant now) noexcept {
+  if (setup_.links.version.reloads_remotes()) waker_.on_leaf(now);
+}
+
 void engine_updater::on_missed(std::string_view account) {
   if (missed_.emplace(account).second && stage_ == stage::idle) due_ = {};
 }
@@ -54,7 +61,8 @@ void engine_updater::on_missed(std::string_view account) {
 instant engine_updater::next_time() const noexcept {
   if (stage_ == stage::starting || is_reloading_) return never;
   if (stage_ == stage::linking) return next_ ? instant() : never;
-  return stage_ == stage::idle && next_ ? instant() : due_;
+  if (stage_ != stage::idle) return due_;
+  return next_ ? instant() : std::min(due_, needs_restart_ ? never : waker_.next_time());
 }
 
 engine_updater::action engine_updater::advance(instant now) {
@@ -64,10 +72,11 @@ engine_updater::action engine_updater::advance(instant now) {
     case stage::idle:
     case stage::linking: return begin_round();
     case stage::accounts:
-      if (unconfirmed_.empty()) return open_links();
+      if (unconfirmed_.empty()) return open_links(now);
       update_account(now);
       break;
     case stage::opening:
+      waker_.greet();
       stage_ = stage::linking;
       report_(keeper_report::linking, std::to_string(linked_ ? linked_->size() + 1 : 1));
       break;
@@ -115,10 +124,9 @@ result<account_status> engine_updater::apply(const std::string& name,
   if (!account.token.empty())
     if (const result<> pushed = push_token(access_, name, account.token); !pushed)
       return error_result(pushed.error);
-  // A cluster reserves no storage for accounts, and only its leader answers. An account with a link
-  // but without JetStream gets no answer.
-  if (mode_ == link_mode::route || (mode_ == link_mode::at_start && account.tiers.empty()))
-    return {account_status{!account.tiers.empty(), true}};
+  if (mode_ == link_mode::route) return check_clustered_account(access_, name, account);
+  // An account with a link but without JetStream gets no answer.
+  if (mode_ == link_mode::at_start && account.tiers.empty()) return {account_status{false, true}};
   return check_account(access_, name, account);
 }
 
@@ -148,8 +156,9 @@ void engine_updater::update_account(instant now) {
     refused_.insert(name);
 }
 
-engine_updater::action engine_updater::open_links() {
+engine_updater::action engine_updater::open_links(instant now) {
   stage_ = stage::opening;
+  if (now >= waker_.next_time()) return reload_with(linked_, waker_.open(access_, now));
   if (mode_ != link_mode::by_reload) return action::none;
   is_opening_links_ = is_opening_links_ || linked_ != enabled_;
   return reload_with(enabled_);
@@ -171,8 +180,8 @@ engine_updater::action engine_updater::end_round(instant now) {
   return action::restart;
 }
 
-engine_updater::action engine_updater::reload_with(link_set links) {
-  std::string text = setup_.body;
+engine_updater::action engine_updater::reload_with(link_set links, const std::string& remotes) {
+  std::string text = setup_.body + remotes;
   if (mode_ != link_mode::route)
     text += config::derive_engine_links(setup_.links, first_accounts_, links);
   // The limit cannot stay that high: it is also the burst of a consumer with a rate limit.

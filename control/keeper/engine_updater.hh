@@ -2,6 +2,7 @@
 
 #include "control/keeper/account_requests.hh"
 #include "control/keeper/keeper_messages.hh"
+#include "control/keeper/source_waker.hh"
 #include "dataplane/base/time.hh"
 
 #include <cstdint>
@@ -21,6 +22,8 @@ namespace wirebird::agent {
 /// 2. Each changed account gets its token, and `$JS.API.INFO` has to show its limits.
 /// 3. A reload opens the links of the accounts that have JetStream now, with no `max_payload`.
 /// 4. When wirebird has them all, a reload restores `max_payload`.
+///
+/// A clustered engine has no such links. Steps 3 and 4 add and remove those of source_waker.hh.
 class engine_updater {
  public:
   enum class link_mode : std::uint8_t { route, at_start, by_reload };
@@ -35,6 +38,8 @@ class engine_updater {
   void on_setup(const engine_setup& next) { next_ = next; }
   void on_reloaded(bool has_succeeded);
   void on_linked();
+  /// A leaf connection has come up in the cluster.
+  void on_leaf(instant now) noexcept;
   /// The engine has discarded a stream's assignment because it could not fetch this account.
   void on_missed(std::string_view account);
 
@@ -59,9 +64,9 @@ class engine_updater {
   [[nodiscard]] action begin_round();
   void update_account(instant now);
   result<account_status> apply(const std::string& name, const account_setup&);
-  [[nodiscard]] action open_links();
+  [[nodiscard]] action open_links(instant now);
   [[nodiscard]] action end_round(instant now);
-  [[nodiscard]] action reload_with(link_set);
+  [[nodiscard]] action reload_with(link_set, const std::string& remotes = {});
   [[nodiscard]] std::set<std::string> wanted_accounts() const;
 
   engine_setup setup_;
@@ -69,6 +74,7 @@ class engine_updater {
   link_mode mode_;
   reporter report_;
   engine_access access_;
+  source_waker waker_;
   std::set<std::string> first_accounts_;
   std::string text_;
   link_set linked_;

@@ -1,44 +1,41 @@
 #pragma once
 
 #include "control/keeper/keeper_messages.hh"
+#include "control/keeper/process_activity.hh"
 #include "dataplane/base/time.hh"
 
-#include <cstdint>
-#include <functional>
 #include <string_view>
-
-#include <sys/types.h>
 
 namespace wirebird::agent {
 
 /// Decides whether an engine that has left a request unanswered hangs. It hangs if, for several
-/// rounds in a row, it neither answers on its own port, nor computes, nor waits for a CPU or a
-/// disk. Rounds count instead of time, so a pause of the whole machine costs one round.
+/// rounds in a row, it neither answers on its own port nor works. Rounds count instead of time, so
+/// a pause of the whole machine costs one round.
 class engine_watchdog {
  public:
   using logger = void (*)(keeper_report, std::string_view);
+  struct observation {
+    bool is_ready = true;  ///< otherwise it is recovering its streams, and gets no request
+    bool has_answered = false;
+    duration waited{};  ///< for the answer
+    process_activity activity = process_activity::idle;
+  };
 
-  engine_watchdog(pid_t engine, logger log) noexcept : pid_(engine), log_(log) {}
+  explicit engine_watchdog(logger log) noexcept : log_(log) {}
 
-  /// Begins the rounds, which go on until the engine answers.
-  void suspect(instant now);
+  /// Begins the rounds, which go on until the engine answers. returns: false if they are under way.
+  [[nodiscard]] bool suspect(instant now) noexcept;
   /// The keeper asks at least once a second.
   [[nodiscard]] bool is_due(instant now) const noexcept { return now >= next_round_at_; }
-  /// One round. `probe` sends a request, blocks until the reply or a timeout, and returns whether
-  /// there was a reply. An engine that is not ready is recovering its streams, and gets no request.
-  [[nodiscard]] bool finds_hang(bool is_ready, const std::function<bool()>& probe);
+  /// Ends one round.
+  [[nodiscard]] bool finds_hang(const observation&, instant now);
 
  private:
-  /// Since the last call.
-  [[nodiscard]] bool has_worked(instant now);
-
-  pid_t pid_;
   logger log_;
   instant next_round_at_ = never;
-  instant measured_at_{};
-  std::uint64_t cpu_ticks_ = 0;
   unsigned unanswered_rounds_ = 0;
   unsigned idle_rounds_ = 0;
+  unsigned stalled_rounds_ = 0;  ///< idle or spinning
 };
 
 }  // namespace wirebird::agent

@@ -3,10 +3,11 @@
 #include "control/keeper/engine_log.hh"
 #include "control/keeper/engine_process.hh"
 #include "control/keeper/engine_program.hh"
+#include "control/keeper/engine_report.hh"
 #include "control/keeper/engine_request.hh"
 #include "control/keeper/engine_updater.hh"
 #include "control/keeper/engine_watchdog.hh"
-#include "control/keeper/memory_streams.hh"
+#include "control/keeper/server_channel.hh"
 #include "control/keeper/spare_keeper.hh"
 #include "control/keeper/store_access.hh"
 #include "control/keeper/store_format.hh"
@@ -27,7 +28,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/prctl.h>
-#include <sys/socket.h>
 
 namespace wirebird::agent {
 
@@ -45,12 +45,6 @@ constexpr duration handover_time_max = 5s;
 constexpr duration shutdown_time_max = 20s;
 constexpr std::string_view reload_failure = "Failed to reload server configuration";
 
-void report(keeper_report type, std::string_view text = {}) {
-  const std::string packet = static_cast<char>(type) + std::string(text);
-  send(keeper_socket, packet.data(), std::min(packet.size(), keeper_packet_bytes_max),
-       MSG_NOSIGNAL);
-}
-
 /// What the keeper knows of the engine that runs.
 struct running_engine {
   running_engine(const std::string& program, const owned_descriptor& file, int lock,
@@ -59,7 +53,8 @@ struct running_engine {
         updater(std::move(first)) {}
 
   engine_process process;
-  engine_watchdog watchdog{process.pid(), report};
+  engine_watchdog watchdog{send_report};
+  activity_meter meter;
   engine_updater updater;
   std::string id;
   std::uint16_t client_port = 0;
@@ -80,13 +75,15 @@ class keeper {
 
   int run() {
     if (const std::string why_not = prepare(); !why_not.empty()) {
-      report(keeper_report::failure, why_not);
+      send_report(keeper_report::failure, why_not);
       return 1;
     }
-    report(keeper_report::api_level, std::to_string(program_.api_level));
+    if (const auto warning = downgrade_warning(program_, arguments_.store_dir))
+      send_report(keeper_report::warning, *warning);
+    send_report(keeper_report::api_level, std::to_string(program_.api_level));
     for (const std::string& each : stored_accounts(store_path(arguments_.store_dir)))
-      report(keeper_report::stored, each);
-    report(keeper_report::version, program_.version.text() + " " + program_.path);
+      send_report(keeper_report::stored, each);
+    send_report(keeper_report::version, program_.version.text() + " " + program_.path);
     while (engine_ || !is_stopping_) {
       if (store_.needs_spare && (!spare_ || spare_->descriptor() < 0))
         spare_.emplace(arguments_.words());
@@ -108,7 +105,7 @@ class keeper {
     if (candidates.empty()) return choose_engine(candidates, arguments_.program).error;
     store_ = take_store(arguments_.store_dir, arguments_.user);
     if (!store_.error.empty()) return store_.error;
-    if (!store_.warning.empty()) report(keeper_report::warning, store_.warning);
+    if (!store_.warning.empty()) send_report(keeper_report::warning, store_.warning);
     file_ = private_file("");
     if (!file_)
       return std::string("cannot make the engine's configuration: ") + std::strerror(errno);
@@ -139,27 +136,16 @@ class keeper {
 
   /// Of several configurations that wait, only the last counts. returns: false if wirebird is gone.
   bool take_commands() {
-    owned_descriptor latest;
-    for (;;) {
-      char type = 0;
-      iovec piece{&type, 1};
-      alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> ancillary{};
-      msghdr message{nullptr, 0, &piece, 1, ancillary.data(), ancillary.size(), 0};
-      const ssize_t size = recvmsg(keeper_socket, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
-      if (size < 0 && errno == EAGAIN) break;
-      if (size <= 0) return false;
-      if (type == static_cast<char>(keeper_command::stop)) is_stopping_ = true;
-      if (type == static_cast<char>(keeper_command::examine) && engine_)
-        engine_->watchdog.suspect(worker::read_clock());
-      if (type == static_cast<char>(keeper_command::linked) && engine_)
-        engine_->updater.on_linked();
-      if (const cmsghdr* const rights = CMSG_FIRSTHDR(&message)) {
-        int number = -1;
-        std::memcpy(&number, CMSG_DATA(rights), sizeof number);
-        latest = owned_descriptor(number);
-      }
-    }
-    if (latest && !is_stopping_) configure(decode_setup(whole_content(latest)));
+    const std::optional<waiting_commands> taken = receive_commands();
+    if (!taken) return false;
+    const instant now = worker::read_clock();
+    const auto& types = taken->types;
+    if (types.contains(keeper_command::stop)) is_stopping_ = true;
+    if (engine_ && types.contains(keeper_command::examine) && engine_->watchdog.suspect(now))
+      engine_->meter.measure(engine_->process.pids(), now);
+    if (engine_ && types.contains(keeper_command::linked)) engine_->updater.on_linked();
+    if (engine_ && types.contains(keeper_command::retry_sources)) engine_->updater.on_leaf(now);
+    if (taken->setup && !is_stopping_) configure(decode_setup(whole_content(taken->setup)));
     return true;
   }
 
@@ -168,7 +154,7 @@ class keeper {
     if (!setup_) start_at_ = worker::read_clock();
     if (setup_ && setup_->body != next.body)
       if (const result<> checked = check_configuration(program_, next.body); !checked)
-        return report(
+        return send_report(
             keeper_report::not_applied,
             std::to_string(next.serial) + " " + checked.error + "; it keeps the previous one");
     setup_ = std::move(next);
@@ -176,7 +162,7 @@ class keeper {
   }
 
   void fail(const std::string& why) {
-    report(keeper_report::failure, why);
+    send_report(keeper_report::failure, why);
     is_stopping_ = true;
   }
 
@@ -193,7 +179,7 @@ class keeper {
     }
     if (now >= engine.kill_at) {
       engine.kill_at = never;
-      report(keeper_report::error, "The storage engine does not end, and is killed");
+      send_report(keeper_report::error, "The storage engine does not end, and is killed");
       engine.process.signal(SIGKILL);
     }
     if (now >= look_at_) look_at_disk(now);
@@ -216,11 +202,14 @@ class keeper {
   }
 
   void examine(running_engine& engine) {
-    const auto probe = [&] {
-      return static_cast<bool>(request_from_engine(engine.client_port, setup_->secret,
-                                                   "$SYS.REQ.SERVER." + engine.id + ".JSZ", ""));
-    };
-    if (engine.watchdog.finds_hang(engine.is_ready, probe)) engine.process.signal(SIGKILL);
+    const instant began = worker::read_clock();
+    const bool has_answered =
+        engine.is_ready && request_from_engine(engine.client_port, setup_->secret,
+                                               "$SYS.REQ.SERVER." + engine.id + ".JSZ", "");
+    const instant now = worker::read_clock();
+    const process_activity activity = engine.meter.measure(engine.process.pids(), now);
+    if (engine.watchdog.finds_hang({engine.is_ready, has_answered, now - began, activity}, now))
+      engine.process.signal(SIGKILL);
   }
 
   void look_at_disk(instant now) {
@@ -229,7 +218,7 @@ class keeper {
     const bool is_full = is_disk_full(store_, is_full_) ||
                          ((is_full_ || engine_->has_lacked_space) && refuses_new_files(store_));
     if (std::exchange(is_full_, is_full) != is_full)
-      report(keeper_report::disk, is_full ? "full" : "free");
+      send_report(keeper_report::disk, is_full ? "full" : "free");
     if (!is_full_ && !engine_->is_ending && std::exchange(engine_->has_lacked_space, false)) {
       engine_->has_room_again = true;
       engine_->restart_at = now;
@@ -241,13 +230,13 @@ class keeper {
     std::string why_not = has_started_ ? check_program({program_.path}) : "";
     if (!setup_->links.version.reloads_remotes()) links_ = engine_updater::link_mode::at_start;
     if (arguments_.is_clustered) links_ = engine_updater::link_mode::route;
-    engine_updater updater(*setup_, links_, report);
+    engine_updater updater(*setup_, links_, send_report);
     if (why_not.empty() && !overwrite(file_, updater.text())) why_not = std::strerror(errno);
     start_at_ = why_not.empty() ? never : now + restart_pause_max;
     if (why_not.empty())
       engine_.emplace(program_.path, file_, store_.lock.get(), std::move(updater));
     else
-      report(keeper_report::error, "Cannot start the storage engine: " + why_not);
+      send_report(keeper_report::error, "Cannot start the storage engine: " + why_not);
   }
 
   /// In lame duck mode a clustered engine passes its leaderships on before it closes its streams.
@@ -263,9 +252,9 @@ class keeper {
   void restart_if_harmless(instant now) {
     engine_->restart_at = never;
     if (!engine_->has_room_again && !engine_->updater.needs_restart()) return;
-    const auto would_lose = has_memory_streams(engine_->client_port, engine_->id, setup_->secret);
+    const auto would_lose = has_memory_streams({engine_->client_port, engine_->id, setup_->secret});
     if (would_lose && !*would_lose) {
-      report(keeper_report::info, "Restarting the storage engine");
+      send_report(keeper_report::info, "Restarting the storage engine");
       return end(now);
     }
     engine_->restart_at = worker::read_clock() + postponement;
@@ -274,10 +263,10 @@ class keeper {
         " storage engine needs a restart, which would lose its memory streams: that waits until "
         "there are none, or until Wirebird is restarted" +
         (would_lose ? "" : " (its streams are unknown: " + would_lose.error + ")");
-    report(keeper_report::warning, "The" + cause);
+    send_report(keeper_report::warning, "The" + cause);
     if (engine_->updater.needs_restart())
-      report(keeper_report::not_applied,
-             std::to_string(engine_->updater.serial()) + " the" + cause);
+      send_report(keeper_report::not_applied,
+                  std::to_string(engine_->updater.serial()) + " the" + cause);
   }
 
   void read_log() {
@@ -291,24 +280,28 @@ class keeper {
     using enum engine_line::meaning;
     switch (line.what) {
       case noise: return;
-      case id: engine.id = line.text; return;
+      case id: engine.id = line.text; return engine.process.on_logged_pid(line.pid);
+      case api_level:
+        send_report(keeper_report::api_level, line.text.substr(line.text.rfind(' ')));
+        break;
       case client_port:
         std::from_chars(line.text.begin(), line.text.end(), engine.client_port);
         return;
       case mqtt_port: engine.mqtt_port = line.text; return;
       case ready:
         has_started_ = engine.is_ready = true;
+        record_release(store_path(arguments_.store_dir), program_.version);
         engine.updater.on_ready(engine.client_port, engine.id);
-        return report(keeper_report::started,
-                      engine.id + " " + engine.mqtt_port + " " +
-                          std::to_string(engine.client_port) +
-                          (engine.updater.has_unlimited_links() ? " 1" : " 0"));
+        return send_report(keeper_report::started,
+                           engine.id + " " + engine.mqtt_port + " " +
+                               std::to_string(engine.client_port) +
+                               (engine.updater.has_unlimited_links() ? " 1" : " 0"));
       case reloaded: return engine.updater.on_reloaded(true);
       case reload_failed:
         engine.updater.on_reloaded(false);
         // The rest of that line may list old and new values, with their secrets. Its beginning
         // would read as the result of the server's own reload.
-        return report(
+        return send_report(
             keeper_report::warning,
             "engine: Reload refused" +
                 std::string(
@@ -325,7 +318,7 @@ class keeper {
     if (line.level == keeper_report::error) last_error_ = line.text;
     if (line.level == keeper_report::error && line.text.ends_with("no space left on device"))
       engine.has_lacked_space = true;
-    report(line.level, "engine: " + std::string(line.text));
+    send_report(line.level, "engine: " + std::string(line.text));
   }
 
   void on_exit() {
@@ -335,12 +328,12 @@ class keeper {
     if (was_told) backoff_.reset();
     start_at_ = was_told ? now : backoff_.on_failure(now);
     engine_.reset();
-    report(keeper_report::ended);
+    send_report(keeper_report::ended);
     if (was_told) return;
     const std::string cause = how.empty() ? "" : " (" + how + ")";
     if (has_started_)
-      report(keeper_report::error,
-             "The storage engine has ended" + cause + "; it is started again");
+      send_report(keeper_report::error,
+                  "The storage engine has ended" + cause + "; it is started again");
     else if (const result<> checked = check_configuration(program_, setup_->body); !checked)
       fail(checked.error);
     else
@@ -387,8 +380,9 @@ int run_keeper(int argc, char** argv) {
   for (int i = first_cpu; i < argc; ++i)
     given.cpus.push_back(static_cast<unsigned>(std::strtoul(argv[i], nullptr, 10)));
   if (const int error = given.cpus.empty() ? 0 : stay_on(given.cpus); error != 0)
-    report(keeper_report::warning,
-           std::string("cannot keep the engine off the workers' CPUs: ") + std::strerror(error));
+    send_report(
+        keeper_report::warning,
+        std::string("cannot keep the engine off the workers' CPUs: ") + std::strerror(error));
   return keeper(std::move(given)).run();
 }
 

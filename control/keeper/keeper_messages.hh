@@ -19,6 +19,7 @@ enum class keeper_command : char {
   stop = 's',       ///< ends the engine cleanly, and then the keeper
   /// The engine has not answered wirebird-control: see engine_watchdog.hh.
   examine = 'e',
+  retry_sources = 'r',  ///< a leaf connection has come up: see source_waker.hh
 };
 
 enum class keeper_report : char {
@@ -35,7 +36,8 @@ enum class keeper_report : char {
   not_applied = 'P',  ///< `SERIAL CAUSE`
   replaced = 'R',     ///< the keeper was killed; its spare takes over and needs a configuration
   disk = 'K',         ///< `full` or `free`; a new keeper assumes the latter
-  /// Comes before `version`: the level of the engine's JetStream API.
+  /// Comes before `version`, and again if the engine logs it: the level of the engine's JetStream
+  /// API.
   api_level = 'J',
   // Lines for the log.
   debug = 'D',

@@ -2,9 +2,10 @@
 keeper_deps = [os_dep, config_dep, worker_dep, cap_ng_dep]
 keeper_lib = static_library('keeper',
   'engine_log.cc', 'engine_process.cc', 'engine_program.cc', 'foreign_engine.cc', 'keeper.cc',
-  'memory_streams.cc', 'spare_keeper.cc', 'store_access.cc', 'store_directory.cc',
+  'engine_report.cc', 'spare_keeper.cc', 'store_access.cc', 'store_directory.cc',
   'store_format.cc', 'engine_request.cc', 'engine_watchdog.cc',
   'account_requests.cc', 'engine_setup.cc', 'engine_updater.cc',
+  'process_activity.cc', 'server_channel.cc', 'source_waker.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: keeper_deps, override_options: control_groups)
 keeper_dep = declare_dependency(link_with: keeper_lib, dependencies: keeper_deps)

@@ -10,6 +10,8 @@
 #include <system_error>
 #include <vector>
 
+#include <sys/xattr.h>
+
 namespace wirebird::agent {
 
 namespace {
@@ -17,6 +19,7 @@ namespace {
 using config::engine_version;
 using std::filesystem::path;
 
+constexpr const char* release_attribute = "user.wirebird.engine";
 constexpr char index_magic = 11;
 /// The oldest release that reads each version of `index.db`, from version 1 on.
 constexpr std::array<engine_version, 4> index_readers{{{2, 10}, {2, 11}, {2, 12}, {2, 14}}};
@@ -33,6 +36,8 @@ struct store_needs {
   engine_version release{};
   unsigned api_level = 0;
 
+  /// A patch release of an older series may also have the level.
+  [[nodiscard]] engine_version known_release() const;
   void add(const store_needs& other) {
     release = std::max(release, other.release);
     api_level = std::max(api_level, other.api_level);
@@ -61,6 +66,10 @@ template <std::size_t Count>
 engine_version release_for(const std::array<engine_version, Count>& known, unsigned number) {
   if (number == 0) return {};
   return number <= Count ? known[number - 1] : unknown_release;
+}
+
+engine_version store_needs::known_release() const {
+  return std::max(release, release_for(level_releases, api_level));
 }
 
 /// 2.10 stores any metadata that a client sends, also a level. So the level counts only beside a
@@ -93,7 +102,7 @@ store_needs needed_by_metadata(const path& directory) {
   unsigned level = 0;
   if (is_new_stream || is_new_consumer)
     std::from_chars(level_text.data(), level_text.data() + level_text.size(), level);
-  if (level > 0) return {release_for(level_releases, level), level};
+  if (level > 0) return {{}, level};
   return {compression.empty() ? engine_version{} : engine_version{2, 10}};
 }
 
@@ -127,22 +136,34 @@ std::string store_conflict(const path& store, const engine_version& engine, unsi
         else
           some_stream = each;
         const store_needs own = needed_by(each);
-        if (own.release > needed.release ||
-            (own.release == needed.release && own.api_level > needed.api_level))
+        if (own.known_release() > needed.known_release() ||
+            (own.known_release() == needed.known_release() && own.api_level > needed.api_level))
           newest = each;
         needed.add(own);
       }
   if (needed.release > engine || needed.api_level > api_level)
     return "nats-server " + engine.text() + " is too old for this store: " + newest.string() +
            " needs " +
-           (needed.release > engine ? needed.release.text()
-                                    : "API level " + std::to_string(needed.api_level)) +
+           (needed.known_release() > engine ? needed.known_release().text()
+                                            : "API level " + std::to_string(needed.api_level)) +
            " or later. Name such a program with jetstream_engine";
   if (is_clustered && !has_raft_logs && !some_stream.empty())
     return "a server without a cluster wrote " + some_stream.string() +
            ", and a clustered engine would delete it as an orphan. Remove the cluster's port, or "
            "back the streams up and restore them into a cluster with an empty store";
   return "";
+}
+
+void record_release(const path& store, const engine_version& engine) {
+  const std::string text = engine.text();
+  setxattr(store.c_str(), release_attribute, text.data(), text.size(), 0);
+}
+
+std::optional<engine_version> recorded_release(const path& store) {
+  std::array<char, 64> text{};
+  const ssize_t size = getxattr(store.c_str(), release_attribute, text.data(), text.size());
+  if (size <= 0) return std::nullopt;
+  return engine_version::parse({text.data(), static_cast<std::size_t>(size)});
 }
 
 std::vector<std::string> stored_accounts(const path& store) {

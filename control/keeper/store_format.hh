@@ -3,6 +3,7 @@
 #include "control/config/engine/version.hh"
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,12 @@ namespace wirebird::agent {
 [[nodiscard]] std::string store_conflict(const std::filesystem::path& store,
                                          const config::engine_version&, unsigned api_level,
                                          bool is_clustered);
+
+/// Notes the release that writes to the store, if the file system has extended attributes.
+/// nats-server would delete a file in that directory.
+void record_release(const std::filesystem::path& store, const config::engine_version&);
+[[nodiscard]] std::optional<config::engine_version> recorded_release(
+    const std::filesystem::path& store);
 
 /// returns: the names of the accounts that have a directory in the store.
 [[nodiscard]] std::vector<std::string> stored_accounts(const std::filesystem::path& store);

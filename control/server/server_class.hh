@@ -5,6 +5,7 @@
 #include "control/server/cluster/cluster.hh"
 #include "control/server/control_link/control_link.hh"
 #include "control/server/engine/storage_engine.hh"
+#include "control/server/engine/waiting_reloads.hh"
 #include "control/server/log/log.hh"
 #include "control/server/login/auth_service.hh"
 #include "control/server/network/dhcp_session.hh"
@@ -63,10 +64,13 @@ class server {
   void tell_client_urls();
   void show_engine();
   void serve_accounts_and_engine();
-  /// Waits until the storage engine follows new options. `was_on`: the old ones had `jetstream`.
+  /// Passes new options on to the storage engine. `was_on`: the old ones had `jetstream`.
   result<> reload_engine(bool was_on);
-  /// returns: why not, or an empty text.
-  std::string reload();
+  /// returns: nothing if the result depends on the storage engine: finish_reloads() reports it.
+  std::optional<order_outcome> reload();
+  void finish_reloads();
+  /// Tells the log and the service manager. `error`: empty after a success.
+  order_outcome report_reload(std::string error);
   /// Applies all changes or none, except that the storage engine may fail to follow. returns: why
   /// not, or an empty text.
   std::string try_reload();
@@ -91,6 +95,7 @@ class server {
   service_manager manager_;
   jwt::server_keys keys_;
   snapshots snapshots_;
+  waiting_reloads reloads_;
   bool is_ready_ = false;
   instant closing_at_ = never;  // end of a lame duck's grace period
   std::optional<ports_file> ports_file_;

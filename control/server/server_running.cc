@@ -25,8 +25,7 @@ constexpr int quiet_time_ms = 500;
 constexpr int leaving_look_ms = 50;  ///< how often a lame duck checks whether all clients have left
 /// A worker counts a grace period from the beginning of the iteration in which the order arrives.
 constexpr duration iteration_time_max = std::chrono::milliseconds(10);
-/// Below the watchdog interval of the systemd unit.
-constexpr duration engine_reload_time_max = std::chrono::seconds(15);
+constexpr const char* partial_reload = "; all other changes are in effect";
 
 }  // namespace
 
@@ -41,8 +40,7 @@ server_orders server::orders() {
     tell_client_urls();
   };
   const auto table = [this]() -> const auto& { return *snapshots_.now().rules.account_table; };
-  return {leave, [this] { return order_outcome{.error = reload()}; }, set_urls, table,
-          [this] { engine_.examine(); }};
+  return {leave, [this] { return reload(); }, set_urls, table, [this] { engine_.examine(); }};
 }
 
 void server::tell_client_urls() {
@@ -65,7 +63,6 @@ void server::serve_accounts_and_engine() {
 }
 
 result<> server::reload_engine(bool was_on) {
-  const instant deadline = worker::read_clock() + engine_reload_time_max;
   if (was_on != options_.jetstream.is_on) {
     auto made = snapshots_.copy();
     result<> switched = engine_.switch_over(made->identity);
@@ -77,31 +74,36 @@ result<> server::reload_engine(bool was_on) {
       return switched;
     }
   }
-  const engine_progress before = engine_.progress();
-  if (!before.has_engine) return {};
   engine_.reload();
-  while (accounts_.is_reloading() || engine_.is_changing()) {
-    if (worker::read_clock() >= deadline)
-      return error_result("the storage engine has not confirmed the change yet");
-    std::array waited{accounts_.watched(), engine_.watched()};
-    poll(waited.data(), waited.size(), engine_.timeout_ms(quiet_time_ms));
-    serve_accounts_and_engine();
-  }
-  if (!engine_.progress().error.empty()) return error_result(engine_.progress().error);
-  for (const std::string& account : engine_.progress().refused)
-    if (!before.refused.contains(account))
-      return error_result("the JetStream limits of account " + account + " do not fit");
-  log_.info("Reloaded the storage engine");
   return {};
 }
 
-std::string server::reload() {
+std::optional<order_outcome> server::reload() {
   manager_.on_reload_begin(worker::read_clock());
   std::string why_not = try_reload();
-  manager_.on_reload_end(why_not);
-  while (why_not.ends_with('\n')) why_not.pop_back();
-  if (!why_not.empty()) log_.error("Failed to reload server configuration: " + why_not);
-  return why_not;
+  if (!why_not.empty() || !engine_.progress().has_engine) return report_reload(std::move(why_not));
+  reloads_.add(engine_.progress(), worker::read_clock());
+  return std::nullopt;
+}
+
+void server::finish_reloads() {
+  const auto outcome = reloads_.outcome(accounts_.is_reloading() || engine_.is_changing(),
+                                        engine_.progress(), worker::read_clock());
+  if (!outcome) return;
+  for (std::size_t left = reloads_.take(); left > 0; --left) {
+    if (*outcome) log_.info("Reloaded the storage engine");
+    control_.answer_reloads(report_reload(*outcome ? "" : outcome->error + partial_reload));
+  }
+}
+
+order_outcome server::report_reload(std::string error) {
+  while (error.ends_with('\n')) error.pop_back();
+  if (error.empty())
+    log_.info("Reloaded server configuration");
+  else
+    log_.error("Failed to reload server configuration: " + error);
+  manager_.on_reload_end(error);
+  return {.error = std::move(error)};
 }
 
 std::string server::try_reload() {
@@ -133,9 +135,7 @@ std::string server::try_reload() {
   take_over(std::move(next), std::move(made), plan);
   const result<> followed = reload_engine(had_jetstream);
   announce_readiness();
-  if (!followed) return followed.error + "; all other changes are in effect";
-  log_.info("Reloaded server configuration");
-  return "";
+  return followed ? "" : followed.error + partial_reload;
 }
 
 void server::take_over(config::options next, std::unique_ptr<worker::snapshot> made,
@@ -229,7 +229,8 @@ int server::wait_for_the_end() {
     ocsp_.watch(waited);
     if (route_registry* const routes = cluster_.routes()) routes->watch(waited);
     const bool returns = options_.log.debug || transport_.may_have_news() ||
-                         workers_.has_more_to_tell() || cluster_.has_late_orders();
+                         workers_.has_more_to_tell() || cluster_.has_late_orders() ||
+                         !reloads_.empty();
     const int patience_ms = is_leaving() ? leaving_look_ms : returns ? quiet_time_ms : -1;
     int ready =
         manager_.poll(waited, control_.patience_ms(engine_.timeout_ms(patience_ms)), workers_);
@@ -257,6 +258,7 @@ int server::wait_for_the_end() {
     while (const auto signal = signals_.next()) {
       if (const auto exit_code = obey(*signal)) return *exit_code;
     }
+    finish_reloads();
     control_.tell();
     if (is_leaving() && is_alone()) return exit_after_lame_duck;
   }

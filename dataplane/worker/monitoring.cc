@@ -89,7 +89,7 @@ bool monitoring::poll(instant now) {
   const bool has_pages = relay_.connections() > 0 || own_->lingering() > 0;
   const duration interval = has_busy_client() ? busy_look_interval : rest_with_pages_max;
   const bool is_due = own_->connections() > 0 && now - looked_at_ >= interval;
-  if (!has_pages && !is_due && !is_asked) return false;
+  if (!has_pages && !is_due && !is_asked && !is_shared_) return false;
   looked_at_ = now;
   const std::uint64_t before = own_->counts().receives.value();
   own_->poll(now);

@@ -53,6 +53,12 @@ class monitoring final : public relay::control_dialer {
     if (own_) must_look_.store(true, std::memory_order_release);
     return own_.has_value();
   }
+  /// returns: the transport, for the links of a storage engine that a reload adds. Each poll()
+  /// serves it from now on.
+  [[nodiscard]] sockets::transport& share_transport() noexcept {
+    is_shared_ = true;
+    return sockets_;
+  }
   /// Reads from control if this object has its own transport. returns: whether there was work.
   [[nodiscard]] bool poll(instant now);
   void flush(instant now) { relay_.flush(now); }
@@ -93,6 +99,7 @@ class monitoring final : public relay::control_dialer {
   unsigned clients_given_ = 0;                     ///< follows control_address::clients_wanted
   std::atomic<internal_offer*> offered_{nullptr};  ///< owned
   std::atomic<bool> must_look_{false};
+  bool is_shared_ = false;
 };
 
 }  // namespace wirebird::worker

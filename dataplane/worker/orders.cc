@@ -21,10 +21,13 @@ void orders::obey(worker& self, instant now) {
       reviewing_ = true;
     }
     if (next.announces && self.port) self.port->link.announce(now);
-    // After a failure the engine logs that it cannot connect.
-    if (next.engine_listener >= 0 && self.number == 0)
-      static_cast<void>(self.sockets->adopt_listener(next.engine_listener,
-                                                     self.listeners.of(listener_kind::engine)));
+    if (next.engine_listener >= 0 && self.number == 0) {
+      sockets::transport& kernel = self.sockets ? *self.sockets : self.http->share_transport();
+      if (self.port) self.port->queue.wake_by(kernel.descriptor());
+      // After a failure the engine logs that it cannot connect.
+      static_cast<void>(
+          kernel.adopt_listener(next.engine_listener, self.listeners.of(listener_kind::engine)));
+    }
     if (next.leaves) {
       leaving_ = true;
       for (const listener_kind kind : {listener_kind::client, listener_kind::websocket}) {

@@ -1,14 +1,14 @@
-"""Runs the program of its arguments, and keeps a fifth of a core busy until it is killed."""
+"""Runs the program of its arguments, and computes and writes beside it until it is killed."""
 
-import signal
+import os
 import subprocess
 import sys
 import time
 
-signal.signal(signal.SIGHUP, lambda number, _: child.send_signal(number))
+sink = os.open(os.devnull, os.O_WRONLY)
 child = subprocess.Popen(['setpriv', '--pdeathsig', 'KILL', *sys.argv[1:]], close_fds=False)
 while child.poll() is None:
     until = time.process_time() + 0.01
     while time.process_time() < until:
-        pass
+        os.write(sink, bytes(4096))
     time.sleep(0.04)

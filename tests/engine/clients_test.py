@@ -55,10 +55,11 @@ def test_three_servers():
 class TapNode(server.Server):
     """Its own stack has the only address that clients can reach; the kernel does not share it."""
 
-    def __init__(self, number, more=''):
+    def __init__(self, number, more='', has_engine=True):
         host = f'{NETWORK}.{number + 1}'
         text = engines.settings(engines.folder(), NEWEST if more else OLDEST)
         text += f'server_name: n{number}\nmqtt {{ port: 1883 }}\n{more}'
+        text = text if has_engine else more
         super().__init__(nodes.BINARY, '--nic', f'tap:wbengine{number}', '--ip', host + '/24',
                          '--no-huge', config=text, workers=2, wait='ready', listen=False, host=host,
                          port=4222)
@@ -87,6 +88,16 @@ def test_one_server_on_its_own_stack():
     node = TapNode(1)
     run_clients(node, node, 1)
     assert_the_kernel_listens_on_loopback_only()
+
+
+def test_a_reload_adds_jetstream_on_its_own_stack():
+    make_bridge()
+    with TapNode(1, has_engine=False) as node:
+        client, text = Client(node), engines.settings(engines.folder())
+        for number in 1, 2:
+            assert node.reload('') and node.reload(text)
+            engines.add_stream(client, 'S')
+            assert engines.store_message(client, 'S', 500_000 * 'x') == number
 
 
 def test_mqtt_has_its_rate_limit_on_its_own_stack():

@@ -23,6 +23,11 @@ def script(text):
     return str(path)
 
 
+def pretending(program, version):
+    return script(f'case "$1" in -v|--version) echo "nats-server: v{version}";;\n'
+                  f'*) exec {program} "$@";; esac')
+
+
 def settings(store, engine=NEWEST, inside=''):
     return f'jetstream {{ store_dir: "{store}"\n{inside} }}\njetstream_engine: "{engine}"\n'
 

@@ -7,7 +7,7 @@ import contextlib
 import signal
 
 from tests.engine import engines
-from tests.engine.engines import NEWEST, OLDEST, add_stream, api, call, store_message
+from tests.engine.engines import NEWEST, OLDEST, add_stream, api, call, pretending, store_message
 from tests.harness import (WIREBIRD, Client, Server, expect, folder, free_port, on_both, retry,
                            wait_for)
 from tests.harness.nodes import SYSTEM
@@ -217,11 +217,6 @@ def test_limits_are_checked_before_the_engine_sees_them():
         engines.settings(folder(), inside='max_file_store: 100MB') + sizes(a=60, b=60))
 
 
-def pretending(program, version):
-    return engines.script(f'case "$1" in -v|--version) echo "nats-server: v{version}";;\n'
-                          f'*) exec {program} "$@";; esac')
-
-
 def test_an_older_engine_is_restarted_unless_it_has_memory_streams():
     site = Site(accounts(a='true'), engine=pretending(NEWEST, '2.12.12'))
     client = site.client('a')
@@ -241,6 +236,7 @@ def test_an_older_engine_is_restarted_unless_it_has_memory_streams():
 
 def test_a_change_that_the_engine_does_not_confirm_restarts_it():
     site = Site(accounts(a='true'))
+    add_bucket(site.client('a'))  # this memory stream ends with its account
     assert site.change(accounts())
     assert 'The storage engine needs a restart' in site.log
     wait_for('JetStream in $G', lambda: 'account_details' in site.json_of('/jsz?acc=$G'))

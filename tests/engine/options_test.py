@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """The options that reach the storage engine, and what `wirebird -t` says about the engine."""
 
+import os
 import subprocess
 
 from tests.engine import engines
-from tests.engine.engines import NEWEST, OLDEST, Node, add_stream, api, call, settings
-from tests.harness import PATIENCE, WIREBIRD, Server, expect, folder, nodes, on_both
+from tests.engine.engines import NEWEST, OLDEST, Node, add_stream, api, call, pretending, settings
+from tests.harness import PATIENCE, WIREBIRD, Server, Skipped, expect, folder, nodes, on_both
 
 FLAGS = 'feature_flags { js_ack_fc_v2: true }\n'
 
@@ -54,13 +55,14 @@ def test_limits_with_variables_and_feature_flags_take_effect(binary):
 
 
 @on_both
-def test_a_reload_may_only_raise_a_limit_of_the_store(binary):
+def test_beside_a_memory_stream_a_reload_may_only_raise_a_limit_of_the_store(binary):
     server = start(binary, 'max_file_store: 9MB')
+    add_stream(client := server.client(), 'S', storage='memory')
     config = server.file.read_text()
     for limits in 'max_file_store: 8MB', '', 'max_file_store: 9MB, max_memory_store: 1MB':
         assert not server.reload(config.replace('max_file_store: 9MB', limits)), limits
-    assert 'not supported for decreasing jetstream max memory and store' in server.log
     assert server.reload(config.replace('9MB', '10MB'))
+    engines.store_when_heard(client, 'S')
 
 
 def test_the_check_refuses_what_the_start_would():
@@ -82,19 +84,32 @@ def test_the_check_warns_of_an_absent_engine_and_of_options_without_effect():
     check('store_dir: here', 0, 'warning: store_dir has no effect')
 
 
-def test_a_later_patch_release_is_asked_for_its_api_level():
+def test_the_engine_is_asked_for_its_api_level():
+    """Even a patch release may raise it."""
+    patched = pretending(NEWEST, '2.14.99')
+    expect(Node('', patched).client().info['api_lvl'], 5)
+    check(settings(store_of_level(5), patched), 0, '')
     later = engines.script(f"""case "$1" in
         --version) echo nats-server: v2.15.99;;
         -js) echo '[1] [INF]   API Level:       6';;
         *) exec {NEWEST} "$@";;
     esac""")
-    expect(Node('', later).client().info['api_lvl'], 6)
     check(settings(store_of_level(6), later), 0, '')
     check(settings(store_of_level(7), later), 1, 'needs API level 7')
     check(settings(store_of_level(6)), 1, 'too old for this store')
-    # A real release logs its level in that form.
+
+
+def test_the_store_records_the_release_that_wrote_it():
+    try:
+        os.setxattr(folder(), 'user.probe', b'1')
+    except OSError as error:
+        raise Skipped('the temporary directory has no extended attributes') from error
     node = Node()
-    assert f'API Level:       {node.client().info["api_lvl"]}' in node.read_log()
+    node.stop()
+    warning = 'nats-server 2.15.1 wrote this store'
+    assert warning not in check(settings(node.store), 0, '')
+    check(settings(node.store, OLDEST), 0, warning)
+    Node('', OLDEST, node.store).wait_for_line(warning)
 
 
 if __name__ == '__main__':

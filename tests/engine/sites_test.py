@@ -100,13 +100,12 @@ def test_engines_and_nats_server_form_one_jetstream_across_gateways():
     pull_until(in_east, 'W', 'from the east')
 
 
-def test_a_source_is_retried_whenever_a_leaf_node_connects():
-    port = server.free_port()
-    hub = Node(ACCOUNTS % '' + f'leafnodes {{ listen: "127.0.0.1:{port}" }}')
+def check_retries_of_a_source(hub, port, **placement):
     origin = hub.client('a').subscribe('$JS.far.API.>')
-    add_stream(origin, 'PROBE')
+    engines.insist(hub.client('a'), 'STREAM.CREATE.PROBE', name='PROBE', **placement)
     store_when_heard(hub.client('a'), 'PROBE')  # now the engine knows the subscription
-    add_stream(origin, 'COPY', sources=[{'name': 'S', 'external': {'api': '$JS.far.API'}}])
+    engines.insist(hub.client('a'), 'STREAM.CREATE.COPY', name='COPY', **placement,
+                   sources=[{'name': 'S', 'external': {'api': '$JS.far.API'}}])
     names = itertools.count()
 
     def is_asked_after_a_visit():
@@ -123,6 +122,22 @@ def test_a_source_is_retried_whenever_a_leaf_node_connects():
     for _ in range(2):
         origin.publish(origin.take().reply, '{"error": {"code": 404, "err_code": 10059}}')
         server.retry('a leaf connection', is_asked_after_a_visit, 24)
+
+
+def test_a_source_is_retried_whenever_a_leaf_node_connects():
+    port = server.free_port()
+    hub = Node(ACCOUNTS % '' + f'leafnodes {{ listen: "127.0.0.1:{port}" }}')
+    check_retries_of_a_source(hub, port)
+
+
+def test_a_source_is_retried_when_a_leaf_node_connects_to_another_server_of_the_cluster():
+    port, *routes = (server.free_port() for _ in range(3))
+    how = {'cluster': 'c', 'routes': routes, 'is_healthy': False}
+    hub = Node(ACCOUNTS % '' + f'leafnodes {{ listen: "127.0.0.1:{port}" }}',
+               route_port=routes[0], **how)
+    other = Node(ACCOUNTS % '' + 'server_tags: [other]', name='n2', route_port=routes[1], **how)
+    check_retries_of_a_source(hub, port, placement={'tags': ['other']})
+    assert 'needs a restart' not in other.read_log()
 
 
 def test_the_log_says_that_jetstream_cannot_be_extended():

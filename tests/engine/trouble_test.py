@@ -56,7 +56,7 @@ def only_the_hung_engine_is_restarted():
     freeze(hung.engine(), silent)
     yield
     wait_for('the verdicts', lambda: hung.has_logged('The storage engine hangs, and is killed')
-             and busy.has_logged('is not restarted while it computes'), 3 * PATIENCE)
+             and busy.has_logged('is not restarted yet'), 3 * PATIENCE)
     assert 'The storage engine does not answer' in hung.log
     hung.wait_for_restart()
     assert 'answers again' not in hung.read_log()

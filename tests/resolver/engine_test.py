@@ -93,6 +93,15 @@ def test_a_reload_applies_a_preloaded_token_without_a_system_account():
         assert not node.reload_with(account.token, account.issue(limits=storage(200)))
 
 
+def test_no_clustered_engine_applies_tokens_without_a_system_account():
+    with Operator() as op:
+        site = cluster_of(op, 2)[0]
+        trust = f'operator: "{minting.operator(op.key)}"\nresolver: MEMORY\n'
+        stock = Server(newest(), config=trust + site.own, wait=None)
+        assert stock.wait_for_end() != 0 and 'system account not setup' in stock.log, stock.log
+        site.start(trust=trust).wait_for_line('a cluster adds up the JetStream tiers')
+
+
 def test_a_url_resolver_serves_the_first_call_and_the_recovery():
     with Operator() as op:
         account = op.account(limits=storage(1))

@@ -1,4 +1,4 @@
-#include "control/keeper/memory_streams.hh"
+#include "control/keeper/engine_report.hh"
 
 #include <gtest/gtest.h>
 

@@ -286,6 +286,23 @@ std::string derive_engine_links(const engine_link_options& terms,
   return file_text(file);
 }
 
+std::string derive_plain_remotes(std::uint16_t port, const std::set<std::string>& accounts) {
+  array remotes;
+  for (const std::string& name : accounts) {
+    map fields;
+    put(fields, "url", "nats://127.0.0.1:" + std::to_string(port));
+    put(fields, "account", name);
+    put(fields, "compression", std::string("off"));
+    put(fields, "first_info_timeout", std::string("30s"));
+    remotes.push_back({std::move(fields), {}, false});
+  }
+  map leafnodes;
+  put(leafnodes, "remotes", std::move(remotes));
+  map file;
+  put(file, "leafnodes", std::move(leafnodes));
+  return file_text(file);
+}
+
 std::vector<engine_account> jetstream_accounts(const options& run) {
   const bool has_others = std::ranges::any_of(run.accounts, [&run](const auto& one) {
     return one->name != accounts::global_name && one->name != run.system_account;

@@ -64,4 +64,8 @@ struct engine_link_options {
                                               const std::set<std::string>& first,
                                               const std::optional<std::set<std::string>>& linked);
 
+/// A block `leafnodes` with one remote for each account, to a loopback port and without a login.
+[[nodiscard]] std::string derive_plain_remotes(std::uint16_t port,
+                                               const std::set<std::string>& accounts);
+
 }  // namespace wirebird::config

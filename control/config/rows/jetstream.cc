@@ -230,23 +230,6 @@ std::optional<value> default_domains_value(const options& of) {
   return value{std::move(fields), {}, false};
 }
 
-/// As in nats-server, a limit of the store may only rise. Without one, it follows from the machine.
-void judge_store_limit(reload_plan& plan, const std::string& name, const map& now,
-                       const map& next) {
-  const auto limit = [&name](const map& fields) -> std::int64_t {
-    const auto found = std::ranges::find(fields, name, &entry::key);
-    return found == fields.end() ? -1 : *found->content.as<std::int64_t>();
-  };
-  if (limit(now) == limit(next)) return;
-  if (limit(now) >= 0 && limit(next) > limit(now))
-    plan.add_change("Reloaded: jetstream " + name + " = " + std::to_string(limit(next)));
-  else if (plan.refusal.empty())
-    plan.refusal =
-        std::string("config reload not supported for ") +
-        (limit(now) < 0 || limit(next) < 0 ? "jetstream dynamic" : "decreasing jetstream") +
-        " max memory and store: " + name + " can only be raised";
-}
-
 void judge_feature_flags(reload_plan& plan, const options& now, const options& next) {
   if (now.jetstream.is_on && next.jetstream.is_on)
     plan.refuse_change("FeatureFlags", printed({now.jetstream.feature_flags, {}, false}),
@@ -269,7 +252,7 @@ void judge_jetstream(reload_plan& plan, const options& now, const options& next)
     };
     if (text(before.passed) == text(after.passed)) continue;
     if (name == "max_memory_store" || name == "max_file_store")
-      judge_store_limit(plan, name, before.passed, after.passed);
+      plan.add_change("Reloaded: jetstream " + name + " = " + text(after.passed));
     else if (plan.refusal.empty())  // without the values, since some are keys
       plan.refusal = "config reload not supported for JetStream: its " + name + " has changed";
   }

@@ -111,7 +111,14 @@ void control_connection::take(std::span<const char> packet, instant now) {
   serves_requests_ = serves_requests_ || std::holds_alternative<plane::serve_requests>(said);
   has_told_end_ = has_told_end_ || std::holds_alternative<plane::end_is_told>(said);
   if (const auto* const kept = std::get_if<plane::keep_state>(&said)) state_ = kept->state;
-  if (const auto outcome = handler_(said)) answer(view->id(), *outcome);
+  if (const auto outcome = handler_(said))
+    answer(view->id(), *outcome);
+  else if (std::holds_alternative<plane::reload>(said))
+    open_reloads_.push_back(view->id());
+}
+
+void control_connection::answer_reloads(const order_outcome& outcome) {
+  for (const std::uint32_t id : std::exchange(open_reloads_, {})) answer(id, outcome);
 }
 
 }  // namespace wirebird::agent

@@ -13,6 +13,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace wirebird::agent {
 
@@ -36,6 +37,8 @@ class control_connection {
   [[nodiscard]] bool send_hello(std::span<const int> descriptors);
   /// Reads the messages that have arrived, up to a limit. returns: false when control has ended.
   [[nodiscard]] bool receive(instant now);
+  /// Answers the reloads for which the handler has returned nothing.
+  void answer_reloads(const order_outcome&);
   /// Sends queued answers. returns: whether the queue is empty.
   bool flush();
   /// Sends an event after all queued answers. returns: whether it was sent; if not, no byte of it
@@ -73,6 +76,7 @@ class control_connection {
   bool has_told_end_ = false;
   std::deque<std::string> unanswered_;  ///< answers that the socket has not accepted
   std::size_t unanswered_bytes_ = 0;
+  std::vector<std::uint32_t> open_reloads_;
   std::uint64_t rejected_ = 0;
   std::uint64_t unsent_ = 0;
 };

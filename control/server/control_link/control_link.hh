@@ -90,6 +90,10 @@ class control_link {
   void tell_end();
   /// Sends waiting events to control. Call it at the end of every turn of the main loop.
   void tell();
+  /// See server_orders::reload.
+  void answer_reloads(const order_outcome& outcome) {
+    if (process_) process_->answer_reloads(outcome);
+  }
 
  private:
   [[nodiscard]] bool needs_control(const config::options&) const;

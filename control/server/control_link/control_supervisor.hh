@@ -48,6 +48,9 @@ class control_supervisor {
   void begin(instant now);
   /// Ends the back-off, because the operator may have removed the cause of the failures.
   void on_reload(instant now) noexcept;
+  void answer_reloads(const order_outcome& outcome) {
+    if (link_) link_->answer_reloads(outcome);
+  }
   /// Starts control when it is due, and ends a silent one.
   void tick(instant now);
   /// Call it when the link is readable.

@@ -5,8 +5,10 @@
 #include "control/keeper/engine_program.hh"
 #include "control/keeper/keeper.hh"
 #include "control/server/engine/reservations.hh"
+#include "dataplane/auth/nkey.hh"
 
 #include <set>
+#include <utility>
 
 namespace wirebird::agent {
 
@@ -23,13 +25,17 @@ bool serves_several_accounts(const config::options& run) {
   return names.size() > 1;
 }
 
+std::string store_dir_of(const config::options& run) {
+  return run.jetstream.store_dir.empty() ? default_store_dir() : run.jetstream.store_dir;
+}
+
 result<> check_engine_program(const config::options& run, const engine_program& program) {
   if (!program.error.empty()) return error_result(program.error);
   if (auto safe = check_advisories(run, program.version, program.path); !safe) return safe;
   if (auto fits = check_reservations(run, {}, nullptr); !fits) return fits;
   config::engine_terms terms;
   terms.version = program.version;
-  terms.store_dir = run.jetstream.store_dir.empty() ? default_store_dir() : run.jetstream.store_dir;
+  terms.store_dir = store_dir_of(run);
   terms.link_port = 1;
   terms.secret = "unused";
   terms.accounts = config::jetstream_accounts(run);
@@ -60,6 +66,11 @@ std::vector<std::string> engine_warnings(const config::options& run,
   if (!run.jetstream.feature_flags.empty() && !version.has_feature_flags())
     all.push_back("feature_flags has no effect: the storage engine, " + name +
                   ", is older than 2.14");
+  if (run.operators.is_on() && config::has_clustered_engine(run) &&
+      !auth::read_nkey(auth::key_role::account, run.system_account))
+    all.emplace_back(
+        "Without a system account, a cluster adds up the JetStream tiers of each account and "
+        "ignores cluster_traffic");
   return all;
 }
 
@@ -70,7 +81,11 @@ result<std::vector<std::string>> check_engine(const config::options& run) {
   const engine_program program = choose_engine(candidates, run.jetstream.engine);
   if (candidates.empty()) return {warnings{"on this machine, " + program.error}};
   const result<> checked = check_engine_program(run, program);
-  if (checked) return {engine_warnings(run, program.version)};
+  if (checked) {
+    warnings all = engine_warnings(run, program.version);
+    if (const auto older = downgrade_warning(program, store_dir_of(run))) all.push_back(*older);
+    return {std::move(all)};
+  }
   if (run.ignore_unsupported) return {warnings{checked.error + "; jetstream and mqtt are ignored"}};
   return error_result(checked.error);
 }

@@ -24,7 +24,6 @@ void engine_listeners::attach(const transport& connections,
   for (worker::worker* const each : workers)
     each->listeners.open(worker::listener_kind::engine, each->broker.engine().admit_by(gate));
   buffers_ = connections.buffers();
-  can_link_ = static_cast<bool>(workers.front()->sockets);
 }
 
 sockets::listen_result engine_listeners::open_link() {

@@ -22,8 +22,6 @@ class engine_listeners {
  public:
   /// Before the workers run, also without an engine: a reload may add one.
   void attach(const transport&, std::span<worker::worker* const>);
-  /// The workers have kernel sockets.
-  [[nodiscard]] bool can_link() const noexcept { return can_link_; }
   /// returns: errno, or the port for the engine.
   [[nodiscard]] sockets::listen_result open_link();
   /// returns: the socket of open_link() for worker::order, once; otherwise -1.
@@ -49,7 +47,6 @@ class engine_listeners {
   std::list<mqtt_dialer> dialers_;
   sockets::kernel_buffers buffers_;
   owned_descriptor link_;
-  bool can_link_ = false;
 };
 
 }  // namespace wirebird::agent

@@ -29,6 +29,10 @@ configured_accounts as_configured(const jetstream_accounts& all) {
   return made;
 }
 
+bool is_global_only(const configured_accounts& all) {
+  return all.size() == 1 && all.front().name == accounts::global_name;
+}
+
 std::string random_account_key() {
   return jwt::key_pair::generate(auth::key_role::account).public_text();
 }
@@ -83,15 +87,17 @@ bool engine_plan::update(const config::options& run) {
 void engine_plan::update_configured(const config::options& run) {
   configured_accounts wanted =
       run.operators.is_on() ? as_configured(token_accounts) : config::jetstream_accounts(run);
-  const auto released = config::has_clustered_engine(run)
-                            ? std::nullopt
-                            : with_storage_released(terms.accounts, wanted);
+  auto released = config::has_clustered_engine(run) ? std::nullopt
+                                                    : with_storage_released(terms.accounts, wanted);
+  // `$G` needs the other accounts deleted, so they first have to close their streams.
+  if (is_global_only(wanted) && !terms.accounts.empty() && !is_global_only(terms.accounts) &&
+      terms.version.reloads_remotes())
+    released.emplace();
   is_first_step_ = released.has_value();
   terms.accounts = released.value_or(std::move(wanted));
   // The streams of a deleted account would live on, so it stays without JetStream. But `$G` has
   // JetStream only if there is no other account, and it cannot lose it.
-  const std::string global(accounts::global_name);
-  if (terms.accounts.size() == 1 && terms.accounts.front().name == global) {
+  if (is_global_only(terms.accounts)) {
     terms.former.clear();
     setup_.accounts.clear();
   }

@@ -36,6 +36,7 @@ class keeper_link {
   [[nodiscard]] bool configure(std::string_view setup);
   void stop() { command(keeper_command::stop); }
   void examine() { command(keeper_command::examine); }
+  void retry_sources() { command(keeper_command::retry_sources); }
   void confirm_links() { command(keeper_command::linked); }
 
  private:

@@ -1,6 +1,7 @@
 #include "control/server/engine/reservations.hh"
 
 #include "control/config/rows/jetstream.hh"
+#include "control/keeper/engine_report.hh"
 
 #include <algorithm>
 #include <array>
@@ -23,6 +24,29 @@ constexpr std::array storage_kinds{
                  &engine_capacity::memory},
     storage_kind{"storage", "max_file_store", &config::jetstream_limits::max_file,
                  &engine_capacity::file}};
+
+/// returns: -1 if the limit follows from the machine.
+std::int64_t store_limit(const storage_kind& kind, const config::options& run) {
+  for (const config::entry& field : run.jetstream.passed)
+    if (const auto* const bytes = field.content.as<std::int64_t>();
+        field.key == kind.option && bytes != nullptr)
+      return *bytes;
+  return -1;
+}
+
+result<> check_restart(const storage_kind& kind, std::int64_t limit, const engine_access& running) {
+  const std::string start =
+      std::string("this change of ") + kind.option + " needs a restart of the storage engine, ";
+  const result<bool> would_lose = has_memory_streams(running);
+  if (!would_lose) return error_result(start + "whose streams are unknown: " + would_lose.error);
+  if (*would_lose) return error_result(start + "which would lose its memory streams");
+  const result<engine_capacity> found = read_capacity(running);
+  if (!found) return error_result(start + "whose streams are unknown: " + found.error);
+  const std::int64_t reserved = ((*found).*kind.capacity).reserved_by_streams;
+  if (limit < 0 || reserved <= limit) return {};
+  return error_result(std::string(kind.option) + " is below the " + std::to_string(reserved) +
+                      " bytes that streams reserve");
+}
 
 /// returns: the most that one account reserves in addition.
 std::int64_t largest_growth(const storage_kind& kind, const configured_accounts& before,
@@ -68,12 +92,22 @@ result<> check_reservations(const config::options& run, const configured_account
         return error_result("the capacity of the storage engine is unknown: " + found.error);
       capacity = (*found).*kind.capacity;
     }
-    for (const config::entry& field : run.jetstream.passed)
-      if (const auto* const bytes = field.content.as<std::int64_t>();
-          field.key == kind.option && bytes != nullptr && *bytes > 0)
-        capacity.total = *bytes;
+    if (const std::int64_t limit = store_limit(kind, run); limit > 0) capacity.total = limit;
     if (result<> fits = check_capacity(kind, run.jetstream.accounts, growth, capacity); !fits)
       return fits;
+  }
+  return {};
+}
+
+result<> check_store_limits(const config::options& now, const config::options& next,
+                            const engine_access* running) {
+  for (const storage_kind& kind : storage_kinds) {
+    const std::int64_t before = store_limit(kind, now);
+    const std::int64_t after = store_limit(kind, next);
+    if (after == before || (before >= 0 && after > before)) continue;
+    if (result<> fits = check_reservations(next, {}, nullptr); !fits) return fits;
+    if (running == nullptr) continue;
+    if (result<> harmless = check_restart(kind, after, *running); !harmless) return harmless;
   }
   return {};
 }

@@ -17,6 +17,11 @@ using configured_accounts = std::vector<config::engine_account>;
 result<> check_reservations(const config::options&, const configured_accounts& before,
                             const engine_access* running);
 
+/// A running engine can only raise `max_file_store` and `max_memory_store`. For any other change of
+/// them, this checks that a restart of the engine loses nothing.
+result<> check_store_limits(const config::options& now, const config::options& next,
+                            const engine_access* running);
+
 /// The engine applies accounts in any order. returns: if storage moves from some accounts to
 /// others, the state in which it is free.
 [[nodiscard]] std::optional<configured_accounts> with_storage_released(

@@ -151,13 +151,12 @@ void storage_engine::describe(protocol::server_info& identity) const {
 
 std::string storage_engine::refusal_of(const config::options& run) const {
   if (!run.jetstream.is_on) return "";
-  if (!listeners_.can_link())
-    return "config reload not supported for JetStream on this NIC: restart the server to enable it";
   if (!keeper_ && !is_on()) return "";
   if (const result<> safe = check_advisories(run, plan_.terms.version, program_); !safe)
     return safe.error;
-  return check_reservations(run, plan_.terms.accounts, started_.id.empty() ? nullptr : &started_)
-      .error;
+  const engine_access* const running = started_.id.empty() ? nullptr : &started_;
+  if (const result<> safe = check_store_limits(options_, run, running); !safe) return safe.error;
+  return check_reservations(run, plan_.terms.accounts, running).error;
 }
 
 void storage_engine::configure() {
@@ -254,6 +253,8 @@ bool storage_engine::serve() {
                                now + keeper_restart_pause * (why.empty() ? 1 : 10));
   }
   if (is_unsent_) configure();
+  // The heartbeats of wirebird-control end the main thread's wait often enough for this.
+  if (keeper_ && listeners_.gate.has_new_leaf.exchange(false)) keeper_->retry_sources();
   bool needs_snapshot = keeper_ && changes_.serve(*keeper_);
   if (plan_.is_first_step() && !is_changing()) reload();
   update_progress();

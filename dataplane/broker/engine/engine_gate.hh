@@ -37,6 +37,9 @@ struct engine_gate {
   std::atomic<std::uint32_t> reloads{0};
   /// Links on which the engine's first interest has arrived. The workers write it.
   std::atomic<std::size_t> links_up{0};
+  /// A leaf connection has come up, which a clustered engine cannot see. A worker sets it, and the
+  /// main thread clears it.
+  std::atomic<bool> has_new_leaf{false};
 };
 
 }  // namespace wirebird::broker

@@ -256,7 +256,10 @@ void engine_session::append_interest_line(std::string& lines, std::string_view a
                                           const announcement& told) const {
   // A leaf connection has come up, on any worker. On each INFO of a leaf connection, nats-server
   // retries the account's mirrors and sources, which may otherwise wait for two minutes.
-  if (told.subject.starts_with(loop_detection_prefix) && told.members > 0 && !is_route()) {
+  const bool is_new_leaf = told.subject.starts_with(loop_detection_prefix) && told.members > 0;
+  if (is_new_leaf && is_route()) {
+    gate_.has_new_leaf = true;
+  } else if (is_new_leaf) {
     protocol::json_object_writer info = info_for_engine(gate_);
     info.add("remote_account", account);
     lines.append("INFO ").append(std::move(info).finish()).append("\r\n");

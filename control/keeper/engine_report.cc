@@ -1,0 +1,108 @@
+#include "control/keeper/engine_report.hh"
+
+#include "control/keeper/engine_request.hh"
+#include "protocol/json_writer.hh"
+
+#include <algorithm>
+#include <cstdint>
+#include <exception>
+#include <span>
+#include <utility>
+
+#include <boost/json/parse.hpp>
+
+namespace wirebird::agent {
+
+namespace {
+
+/// The engine leaves out empty lists. throws: if a value has another type.
+std::span<const boost::json::value> jsz_list(const boost::json::value& parent, const char* key) {
+  const boost::json::value* const list = parent.as_object().if_contains(key);
+  if (list == nullptr || list->is_null()) return {};
+  return {list->as_array().data(), list->as_array().size()};
+}
+
+result<std::string> request_jsz(const engine_access& engine, std::string_view options) {
+  return request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER." + engine.id + ".JSZ",
+                             options);
+}
+
+/// The origin sends a heartbeat every second. throws: if the value has another form.
+bool is_silent_source(const boost::json::value& source) {
+  constexpr std::int64_t silence_ns = 3'000'000'000;
+  const std::int64_t last_heard_ns = source.at("active").as_int64();
+  return last_heard_ns < 0 || last_heard_ns > silence_ns || source.as_object().contains("error");
+}
+
+/// JSZ has limits as unsigned numbers, and always 0 in old releases. throws: for another type.
+bool shows_storage_limit(const boost::json::value& shown, std::int64_t limit) {
+  if (shown.is_uint64()) return limit < 0;
+  return shown.as_int64() == limit || shown.as_int64() == 0;
+}
+
+}  // namespace
+
+result<bool> lists_memory_streams(std::string_view reply) {
+  try {
+    const boost::json::value document = boost::json::parse(reply);
+    for (const boost::json::value& account : jsz_list(document.at("data"), "account_details"))
+      for (const boost::json::value& detail : jsz_list(account, "stream_detail"))
+        if (detail.at("config").at("storage").as_string() != "file") return {true};
+    return {false};
+  } catch (const std::exception&) {
+    return error_result("the reply has no list of streams");
+  }
+}
+
+result<bool> has_memory_streams(const engine_access& engine) {
+  const auto reply =
+      request_jsz(engine, R"({"accounts":true,"streams":true,"config":true,"limit":10000000})");
+  if (!reply) return error_result(reply.error);
+  return lists_memory_streams(*reply);
+}
+
+result<std::set<std::string>> accounts_with_silent_sources(const engine_access& engine) {
+  const auto reply = request_jsz(
+      engine, R"({"accounts":true,"streams":true,"stream_leader_only":true,"limit":10000000})");
+  if (!reply) return error_result(reply.error);
+  try {
+    std::set<std::string> names;
+    const boost::json::value document = boost::json::parse(*reply);
+    for (const boost::json::value& account : jsz_list(document.at("data"), "account_details"))
+      for (const boost::json::value& detail : jsz_list(account, "stream_detail")) {
+        const boost::json::value* const mirror = detail.as_object().if_contains("mirror");
+        if ((mirror != nullptr && is_silent_source(*mirror)) ||
+            std::ranges::any_of(jsz_list(detail, "sources"), is_silent_source))
+          names.emplace(account.at("id").as_string().c_str());
+      }
+    return {std::move(names)};
+  } catch (const std::exception&) {
+    return error_result("the reply has no list of streams");
+  }
+}
+
+result<account_status> check_clustered_account(const engine_access& engine,
+                                               const std::string& account,
+                                               const account_setup& expected) {
+  protocol::json_object_writer options;
+  options.add("account", account);
+  const auto reply = request_jsz(engine, std::move(options).finish());
+  if (!reply) return error_result(reply.error);
+  const bool is_wanted = !expected.tiers.empty();
+  try {
+    const boost::json::value document = boost::json::parse(*reply);
+    const auto listed = jsz_list(document.at("data"), "account_details");
+    // The engine fetches a token only when it needs the account.
+    if (listed.empty() && !expected.token.empty()) return {account_status{is_wanted, true}};
+    if (listed.empty()) return {account_status{false, !is_wanted}};
+    const auto flat = expected.tiers.find("");
+    if (flat == expected.tiers.end()) return {account_status{true, is_wanted}};
+    return {account_status{
+        true, shows_storage_limit(listed[0].at("reserved_memory"), flat->second.memory) &&
+                  shows_storage_limit(listed[0].at("reserved_storage"), flat->second.storage)}};
+  } catch (const std::exception&) {
+    return error_result("the reply has no limits");
+  }
+}
+
+}  // namespace wirebird::agent

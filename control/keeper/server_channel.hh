@@ -1,0 +1,22 @@
+#pragma once
+
+#include "control/keeper/keeper_messages.hh"
+#include "dataplane/base/owned_descriptor.hh"
+
+#include <optional>
+#include <set>
+#include <string_view>
+
+/// The keeper's end of its socket to wirebird.
+namespace wirebird::agent {
+
+struct waiting_commands {
+  std::set<keeper_command> types;
+  owned_descriptor setup;  ///< of the last keeper_command::configure
+};
+
+/// It does not block. returns: nothing if wirebird is gone.
+[[nodiscard]] std::optional<waiting_commands> receive_commands();
+void send_report(keeper_report, std::string_view text = {});
+
+}  // namespace wirebird::agent
