@@ -37,7 +37,8 @@ bool engine_watchdog::finds_hang(const observation& seen, instant now) {
     log_(keeper_report::warning, "The storage engine does not answer");
   }
   idle_rounds_ = seen.activity == process_activity::idle ? idle_rounds_ + 1 : 0;
-  stalled_rounds_ = seen.activity == process_activity::working ? 0 : stalled_rounds_ + 1;
+  if (seen.activity != process_activity::starved)
+    stalled_rounds_ = seen.activity == process_activity::working ? 0 : stalled_rounds_ + 1;
   const bool hangs = seen.is_ready
                          ? idle_rounds_ >= idle_rounds_max || stalled_rounds_ >= stalled_rounds_max
                          : idle_rounds_ >= idle_recovery_rounds_max;

@@ -88,9 +88,9 @@ process_activity activity_meter::measure(const std::vector<pid_t>& processes, in
   const bool writes = growth(written_bytes_, written) > working_bytes_per_second * passed.count();
   // Without /proc, nothing proves a hang.
   if (states.empty() || states.find('D') != std::string::npos) return process_activity::working;
-  if (computes)
-    return writes || !knows_writes ? process_activity::working : process_activity::spinning;
-  return states.find('R') == std::string::npos ? process_activity::idle : process_activity::working;
+  if (!computes && states.find('R') == std::string::npos) return process_activity::idle;
+  if (writes || !knows_writes) return process_activity::working;
+  return computes ? process_activity::spinning : process_activity::starved;
 }
 
 bool is_descendant(pid_t process, pid_t ancestor) {

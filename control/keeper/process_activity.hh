@@ -12,7 +12,8 @@ namespace wirebird::agent {
 enum class process_activity : std::uint8_t {
   idle,
   spinning,  ///< it computes, but writes next to nothing
-  working,   ///< it computes and writes, or it waits for a CPU or a disk
+  starved,   ///< it waits for a CPU
+  working,   ///< it computes and writes, or it waits for a disk
 };
 
 /// Reads from /proc what some processes do together.

@@ -31,6 +31,11 @@ TEST(engine_watchdog, an_engine_that_works_now_and_then_lives) {
       0U);
 }
 
+TEST(engine_watchdog, rounds_without_a_cpu_prove_nothing) {
+  EXPECT_EQ(fatal_round({process_activity::starved}), 0U);
+  EXPECT_EQ(fatal_round({process_activity::starved, process_activity::spinning}), 90U);
+}
+
 TEST(engine_watchdog, a_recovery_may_compute_without_writing) {
   EXPECT_EQ(fatal_round({process_activity::spinning}, false), 0U);
   EXPECT_EQ(fatal_round({process_activity::idle}, false), 300U);
