@@ -109,7 +109,7 @@ class ExamplesTest(unittest.TestCase):
 
     def test_the_endpoints_and_metrics_of_the_manual_exist(self):
         _, monitor = self.start_server()
-        monitoring = manual.ROOT / 'docs/monitoring.md'
+        monitoring = manual.ROOT / 'docs/endpoints.md'
         paths = set(re.findall(r'`(/[a-z]+)`', section(monitoring, 'Endpoints')))
         self.assertIn('/varz', paths)
         self.assertEqual([path for path in paths if not get(f'http://{monitor}{path}')], [])

@@ -6,12 +6,13 @@ import unittest
 
 from tests.docs import manual
 
-# What a newcomer must find within two clicks: a page that the README links, and its section.
+# What a newcomer must find from the index: a page, and its section.
 TASKS = {
     'docs/running.md': 'run-on-a-nic',
     'docs/security.md': 'enable-mutual-tls',
     'docs/clustering.md': 'join-an-existing-cluster',
     'docs/monitoring.md': 'prometheus-and-grafana',
+    'docs/troubleshooting.md': 'a-consumer-is-behind',
     'docs/contributing.md': 'add-an-option replay-a-failed-simulation',
 }
 
@@ -45,8 +46,9 @@ class LinksTest(unittest.TestCase):
     def test_every_page_is_reachable_from_the_readme(self):
         self.assertEqual(reachable_from(manual.README), set(manual.pages()))
 
-    def test_the_readme_links_every_page_of_the_manual(self):
-        linked = {target for target, _ in targets(manual.README)}
+    def test_the_index_links_every_page_of_the_manual(self):
+        index = manual.ROOT / 'docs/index.md'
+        linked = {index} | {target for target, _ in targets(index)}
         self.assertEqual(set((manual.ROOT / 'docs').glob('*.md')) - linked, set())
 
     def test_common_tasks_have_a_section(self):

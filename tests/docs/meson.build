@@ -6,3 +6,5 @@ test('docs_examples', find_program('python3'), args: files('examples_test.py'),
     'WIREBIRD_BINARY': wirebird_exe.full_path(), 'WIREBIRD_CONTROL': control_exe.full_path(),
     'WIREBIRD_CLIENT': client_exe.full_path()},
   depends: [wirebird_exe, control_exe, client_exe], suite: ['system', 'docs'], timeout: 300)
+test('docs_guides', find_program('python3'), args: files('guides_test.py'), env: pages_environment,
+  depends: [wirebird_exe, control_exe, client_exe], suite: ['system', 'docs'], timeout: 600)

@@ -1,0 +1,108 @@
+"""Runs the tutorial, the backup guide and the client examples from their text."""
+
+import contextlib
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+
+from tests.docs import manual
+from tests.harness import (PATIENCE, WIREBIRD, Server, Skipped, cleanup, folder, main, newest,
+                           retry, wait_for)
+
+
+class Shell:
+    """One Bash session in an empty directory, with the programs in PATH. All that it starts ends
+    with the test."""
+
+    def __init__(self, **variables):
+        self.home, self.files = folder(), folder()
+        (self.files / 'wirebird').symlink_to(os.path.abspath(WIREBIRD))
+        (self.files / 'nats-server').symlink_to(newest())
+        inherited = {name: value for name, value in os.environ.items()
+                     if not re.match(r'NATS_|XDG_|\w+_proxy$', name, re.I)}
+        self.bash = cleanup.enter_context(subprocess.Popen(
+            'bash', stdin=subprocess.PIPE, text=True, cwd=self.home, start_new_session=True,
+            env=inherited | variables | {'HOME': str(self.home),
+                                         'PATH': f'{self.files}:{os.environ["PATH"]}'}))
+        cleanup.callback(self.close)
+        self.count = 0
+        self.run("trap 'code=$?' ERR")
+
+    def close(self):
+        try:
+            self.run('kill $(jobs -p) 2>/dev/null; wait')  # the engines release their stores
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(self.bash.pid, signal.SIGKILL)
+
+    def run(self, commands):
+        """Returns the exit code of the last command that failed, or 0, and the standard output."""
+        self.count += 1
+        output, code = self.files / f'output{self.count}', self.files / f'code{self.count}'
+        code.touch()
+        print(f'code=0; {{ {commands}\n}} </dev/null >{output}; echo $code >{code}',
+              file=self.bash.stdin, flush=True)
+        return int(wait_for(commands, code.read_text, 4 * PATIENCE)), output.read_text()
+
+    def expect(self, commands, output=''):
+        """The guides tell the reader to repeat a command that prints something else, so each
+        command with output is safe to repeat."""
+        results = []
+
+        def attempt():
+            results.append(self.run(commands))
+            return results[-1] == (0, output)
+        try:
+            retry(commands.splitlines()[0], attempt, most=120 if output else 1, pause=0.5)
+        except Exception:
+            print(results[-1:], *(log.read_text()[-4000:] for log in self.home.glob('*.log')),
+                  sep='\n')
+            raise
+
+    def follow(self, text):
+        for language, block in manual.FENCE.findall(text):
+            if language == 'sh':
+                self.expect(block)
+                continue
+            for step in re.split(r'^\$ ', block, flags=re.M)[1:]:
+                command, output = re.split(r'\n(?!> )', step, maxsplit=1)
+                self.expect(command.replace('\n> ', '\n'), output)
+
+
+def guide(name, without=None):
+    sections = (manual.ROOT / 'docs' / name).read_text().split('\n## ')
+    kept = [each for each in sections if each.partition('\n')[0] != without]
+    assert len(kept) == len(sections) - bool(without), without
+    assert 'sudo' not in ''.join(kept)
+    return '\n## '.join(kept)
+
+
+def test_the_tutorial_and_the_restore_print_what_the_manual_shows():
+    if os.geteuid() != 0 or not shutil.which('jq') or not os.path.exists('/usr/sbin/haproxy'):
+        raise Skipped('important: needs jq, HAProxy, and root for a network namespace')
+    shell = Shell()
+    # tests/packaging installs the package, and Debian has no nats CLI.
+    shell.follow(guide('tutorial.md', without='Install'))
+    shell.follow(guide('backup.md', without='Back up one stream without downtime'))
+    assert (shell.home / 'backup.tar.gz').exists()
+
+
+def test_the_client_examples_get_their_reply():
+    modules = pathlib.Path(os.environ['WIREBIRD_NODE_TESTS'], 'node_modules')
+    if not modules.exists() or not shutil.which('go'):
+        raise Skipped('important: Go or the JavaScript client is missing; run tools/test')
+    text = guide('clients.md')
+    shell = Shell(NATS_URL=f'nats://127.0.0.1:{Server().port}', GO111MODULE='off',
+                  GOPATH='/usr/share/gocode')
+    (shell.home / 'node_modules').symlink_to(modules)
+    shell.expect(re.search(r'`(wirebird reply .*?)`', text)[1] + ' &')
+    for language, file in ('c', 'greet.c'), ('js', 'greet.mjs'), ('go', 'greet.go'):
+        (shell.home / file).write_text(manual.blocks(text, language)[0])
+        shell.expect(re.search(rf'run `([\w ]+ {file}.*?)`', text)[1], 'hello\n')
+
+
+if __name__ == '__main__':
+    main(globals())
