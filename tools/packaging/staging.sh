@@ -3,6 +3,9 @@
 
 repository=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../..")
 build='' output=$repository/build/packages
+architecture=$(dpkg --print-architecture)
+# A cross build sets these: the target's files, the prefix of binutils, and what runs a program.
+sysroot='' tool_prefix='' emulator=()
 
 fail() {
   printf '%s: %s\n' "${0##*/}" "$*" >&2
@@ -14,10 +17,11 @@ usage() {
   exit 2
 }
 
-# read_option NAME VALUE: takes --build and --output.
+# read_option NAME VALUE: takes --arch, --build and --output.
 read_option() {
   [[ -n ${2-} ]] || usage
   case $1 in
+    --arch) architecture=$2 ;;
     --build) build=$(realpath -m -- "$2") ;;
     --output) output=$(realpath -m -- "$2") ;;
     *) usage ;;
@@ -31,19 +35,33 @@ print(*(each["value"] for each in json.load(sys.stdin) if each["name"] == sys.ar
     <"$build/meson-info/intro-buildoptions.json"
 }
 
+prepare_architecture() {
+  case $architecture in
+    amd64) baseline=x86-64-v2 elf_machine=X86-64 ;;
+    arm64) baseline=armv8-a+crc elf_machine=AArch64 ;;
+    *) fail "the architecture must be amd64 or arm64, not $architecture" ;;
+  esac
+  [[ $architecture != "$(dpkg --print-architecture)" ]] || return 0
+  [[ $architecture == arm64 ]] || fail 'only arm64 can be cross-built'
+  sysroot=$("$repository/tools/arm64/sysroot")
+  tool_prefix=aarch64-linux-gnu- emulator=(qemu-aarch64 -L "$sysroot")
+}
+
 # Without --build, this installs what is missing and makes a release build in build/package.
 prepare_build() {
+  prepare_architecture
   if [[ -z $build ]]; then
-    build=$repository/build/package
-    "$repository/tools/setup" package
+    build=$repository/build/package${sysroot:+-$architecture}
+    [[ -n $sysroot ]] || "$repository/tools/setup" package
     [[ -f $build/build.ninja ]] || meson setup "$build" "$repository" -Dbuildtype=release \
-      -Dmarch=x86-64-v2 -Ddpdk=enabled -Dtests=disabled >&2
+      -Dmarch="$baseline" -Ddpdk=enabled -Dtests=disabled \
+      ${sysroot:+--cross-file "$sysroot/cross.ini"} >&2
     ninja -C "$build" installed >&2
   fi
   [[ -f $build/meson-info/intro-buildoptions.json ]] || fail "$build is not a Meson build directory"
   case $(build_option march)/$(build_option buildtype) in
-    x86-64-v2/* | auto/release | auto/debugoptimized) ;;
-    *) fail "$build may not run on every x86-64-v2 CPU; configure it with -Dmarch=x86-64-v2" ;;
+    "$baseline"/* | auto/release | auto/debugoptimized) ;;
+    *) fail "$build may not run on every $baseline CPU; configure it with -Dmarch=$baseline" ;;
   esac
 }
 
@@ -54,7 +72,9 @@ stage() {
     fail "the build is incomplete; run: ninja -C $build installed"
   mv "$destination$(build_option prefix)" "$1"
   rm -rf "$destination"
-  line=$("$1/bin/wirebird" --version)
+  [[ $(readelf --file-header "$1/bin/wirebird") == *"$elf_machine"* ]] ||
+    fail "$build is not a build for $architecture; name its architecture with --arch"
+  line=$("${emulator[@]}" "$1/bin/wirebird" --version)
   version=${line#*: v} commit=${line##* }
   version=${version%% *}
 }

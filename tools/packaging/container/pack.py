@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Packs a root directory as an OCI image archive, which `docker load` also reads.
 
-Usage: pack.py ROOT DOCKERFILE NAME:TAG COMMIT ARCHIVE
+Usage: pack.py ROOT DOCKERFILE NAME:TAG COMMIT ARCHIVE [ARCHITECTURE]
 
 The image has the settings of the Dockerfile's last stage. Files have the time SOURCE_DATE_EPOCH.
 """
@@ -78,7 +78,8 @@ def path_of(descriptor: dict[str, Any]) -> str:
     return 'blobs/' + str(descriptor['digest']).replace(':', '/')
 
 
-def main(root: str, dockerfile: str, name: str, commit: str, output: str) -> None:
+def main(root: str, dockerfile: str, name: str, commit: str, output: str,
+         architecture: str = 'amd64') -> None:
     files: dict[str, bytes] = {}
 
     def add_blob(kind: str, content: bytes) -> dict[str, Any]:
@@ -95,7 +96,7 @@ def main(root: str, dockerfile: str, name: str, commit: str, output: str) -> Non
     layer = add_blob('layer.v1.tar+gzip', gzip.compress(content, compresslevel=4, mtime=0))
     configuration = add_blob('config.v1+json', json.dumps({
         'created': time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(EPOCH)),
-        'architecture': 'amd64', 'os': 'linux', 'config': settings,
+        'architecture': architecture, 'os': 'linux', 'config': settings,
         'rootfs': {'type': 'layers', 'diff_ids': [digest_of(content)]}}).encode())
     manifest = add_blob('manifest.v1+json', json.dumps({
         'schemaVersion': 2, 'mediaType': MEDIA_TYPE + 'manifest.v1+json',
@@ -113,6 +114,6 @@ def main(root: str, dockerfile: str, name: str, commit: str, output: str) -> Non
 
 
 if __name__ == '__main__':
-    if len(sys.argv) != 6:
+    if len(sys.argv) not in (6, 7):
         sys.exit(__doc__)
     main(*sys.argv[1:])

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Generates the man pages and the shell completion.
 
-Usage: generate.py VERSION OPTIONS_MD WIREBIRD WIREBIRD_CLIENT OUTPUT_DIRECTORY
+Usage: generate.py VERSION OPTIONS_MD WIREBIRD CLIENT BENCH OUTPUT_DIRECTORY [EMULATOR...]
 """
 
 import os
@@ -16,8 +16,10 @@ import help_text  # noqa: E402
 import man_pages  # noqa: E402
 
 
-def main(version: str, options: str, program: str, client: str, output: str) -> None:
-    server, commands = help_text.read_server(program), help_text.read_commands(client)
+def main(version: str, options: str, program: str, client: str, bench: str, output: str,
+         *emulator: str) -> None:
+    server = help_text.read_server([*emulator, program])
+    commands = help_text.read_commands([*emulator, client], [*emulator, bench])
     seconds = int(os.environ.get('SOURCE_DATE_EPOCH', time.time()))
     release = version, time.strftime('%Y-%m-%d', time.gmtime(seconds))
     files = {
@@ -39,6 +41,6 @@ def main(version: str, options: str, program: str, client: str, output: str) -> 
 
 
 if __name__ == '__main__':
-    if len(sys.argv) != 6:
+    if len(sys.argv) < 7:
         sys.exit(__doc__)
     main(*sys.argv[1:])

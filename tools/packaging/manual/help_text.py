@@ -55,10 +55,10 @@ def output_of(*command: str) -> list[str]:
     return (done.stdout or done.stderr).splitlines()
 
 
-def read_server(program: str) -> Command:
+def read_server(program: list[str]) -> Command:
     server = Command('', 'NATS server that can bypass the kernel', '[OPTION...]')
     title = ''
-    for line in output_of(program, '--help'):
+    for line in output_of(*program, '--help'):
         if re.fullmatch(r'\S.*:', line):
             title = line[:-1]
         elif found := SERVER_FLAG.fullmatch(line):
@@ -69,15 +69,15 @@ def read_server(program: str) -> Command:
         elif line.lstrip().startswith('-'):
             raise ValueError(f'cannot read this line of --help: {line}')
     if not server.sections:
-        raise ValueError(f'{program} --help lists no options')
+        raise ValueError(f'{program[-1]} --help lists no options')
     return server
 
 
-def read_command(client: str, name: str, summary: str) -> Command:
+def read_command(program: list[str], name: str, summary: str) -> Command:
     command = Command(name, summary)
     title = ''
     last = None
-    for line in output_of(client, name, '--help'):
+    for line in output_of(*program, '--help'):
         if found := re.fullmatch(rf'usage: wirebird[ -]{name} ?(.*)', line, re.IGNORECASE):
             command.usage = found[1]
         elif re.fullmatch(r'\w+( \w+){0,2}:|modes', line):
@@ -98,8 +98,10 @@ def read_command(client: str, name: str, summary: str) -> Command:
     return command
 
 
-def read_commands(client: str) -> list[Command]:
-    listed = [found for line in output_of(client) if (found := NAMED_LINE.fullmatch(line))]
+def read_commands(client: list[str], bench: list[str]) -> list[Command]:
+    listed = [found for line in output_of(*client) if (found := NAMED_LINE.fullmatch(line))]
     if not listed:
-        raise ValueError(f'{client} lists no commands')
-    return [read_command(client, found[1], found[2]) for found in listed]
+        raise ValueError(f'{client[-1]} lists no commands')
+    # Under an emulator, the client cannot start another program.
+    return [read_command(bench if name == 'bench' else [*client, name], name, summary)
+            for name, summary in (found.group(1, 2) for found in listed)]
