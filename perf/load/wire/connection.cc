@@ -53,7 +53,7 @@ connection::connection(const std::string& host, const std::string& port)
 
 void connection::set_up(std::string_view subscriptions, std::string_view login,
                         bool takes_headers) {
-  std::string text = R"(CONNECT {"verbose":false,"pedantic":false,"lang":"c++","version":"0.1.0",)"
+  std::string text = R"(CONNECT {"verbose":false,"pedantic":false,"lang":"c++","version":"0.2.0",)"
                      R"("name":"wirebird-bench","protocol":0)";
   if (const std::size_t colon = login.find(':'); colon != std::string_view::npos) {
     text.append(R"(,"user":")").append(login.substr(0, colon));
