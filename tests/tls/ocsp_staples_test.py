@@ -149,7 +149,7 @@ def test_nats_server_dials_us_and_we_read_its_staple():
     here = free_port()
     node(WIREBIRD, 'cluster', revoked, here, there).wait_for_line('response status: revoked')
     dialling = node(newest(), 'gateway', good, there := free_port(), here := free_port())
-    node(WIREBIRD, 'gateway', revoked, here, there)
+    node(WIREBIRD, 'gateway', revoked, here, there).wait_for_line('dials carry no OCSP staple')
     wait_for('the refusal', lambda: dialling.has_logged('Staple from Gateway peer: revoked'))
 
 

@@ -112,6 +112,12 @@ result<> setup::add(const config::options& options, const config::tls_block& blo
   if (!made.staples.empty()) {
     lines_.push_back(
         {log_level::info, std::string("OCSP Stapling enabled for ") + kind + " connections"});
+    if (as == role::link)
+      lines_.push_back(
+          {log_level::warning,
+           std::string(kind) +
+               " connections that this server dials carry no OCSP staple, because OpenSSL cannot "
+               "staple a client certificate: a nats-server that staples refuses them"});
     made.policy.needs_status = as == role::link && options.ocsp.mode.has_value();
     made.policy.urls = options.ocsp.urls;
   }
