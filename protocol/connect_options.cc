@@ -20,6 +20,7 @@ bool merge_connect(std::string_view json, connect_options& options) {
       json_member{"pass", &options.pass},
       json_member{"nkey", &options.nkey},
       json_member{"sig", &options.sig},
+      json_member{"proxy_sig", &options.proxy_sig},
       json_member{"jwt", &options.jwt},
       json_member{"name", &options.name},
       json_member{"lang", &options.lang},

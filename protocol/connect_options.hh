@@ -15,7 +15,7 @@ struct connect_options {
   bool tls_required = false;
   bool new_account = false;
   int protocol = 0;
-  std::string auth_token, user, pass, nkey, sig, jwt;
+  std::string auth_token, user, pass, nkey, sig, jwt, proxy_sig;
   std::string name, lang, version;
   std::string account;
 };

@@ -157,7 +157,9 @@ command read_command_line(int argc, const char* const* argv, const sources& from
   if (auto asked = asked_to_print(flags, program, commit)) return *std::move(asked);
   if (std::string signal = text_of(flags, "signal"); !signal.empty())
     return {{}, std::move(signal), 0, "", ""};
-  return read_options_of(flags, program, from, check);
+  command made = read_options_of(flags, program, from, check);
+  if (made.run && commit != "unknown") made.run->commit = commit;
+  return made;
 }
 
 }  // namespace wirebird::config

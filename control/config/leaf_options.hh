@@ -35,6 +35,7 @@ struct remote_hub {
   std::vector<std::string> denied_imports;
   std::vector<std::string> denied_exports;
   duration first_info_timeout = std::chrono::seconds(1);
+  duration dial_timeout{};  ///< 0: that of leaf_options
   protocol::compression_settings compression;
   std::optional<http_proxy> proxy;
   bool is_hub = false;  ///< the roles are swapped
@@ -63,6 +64,8 @@ struct leaf_options {
   duration reconnect = std::chrono::seconds(1);
   duration write_deadline{};                   ///< 0: as for clients
   protocol::compression_settings compression;  ///< of accepted connections
+  std::string write_timeout;                   ///< as in client_limits
+  duration dial_timeout{};                     ///< 0: the default
   std::vector<remote_hub> remotes;
   /// For remotes without a block `tls`: it trusts the authorities of the system.
   std::optional<tls_block> usual_remote_tls;

@@ -38,6 +38,9 @@ struct client_limits {
   duration ping_interval = std::chrono::minutes(2);
   std::uint32_t ping_max = 2;
   duration write_deadline = std::chrono::seconds(10);
+  std::string write_timeout;  ///< `close`, `retry`, or empty for the default
+  std::uint32_t max_closed_clients = 10'000;
+  bool no_fast_producer_stall = false;
   bool headers = true;
 };
 
@@ -45,6 +48,7 @@ struct logging {
   bool debug = false;
   bool trace = false;          ///< every operation of every client
   bool trace_verbose = false;  ///< likewise; nats-server adds the system account
+  bool trace_headers = false;  ///< the trace shows headers and no payloads
   bool times = true;
   bool times_in_utc = false;
   bool is_json = false;
@@ -97,6 +101,7 @@ struct cluster_options {
   duration ping_interval{};                  ///< 0: as for clients; so for the next two
   std::uint32_t ping_max = 0;
   duration write_deadline{};
+  std::string write_timeout;  ///< as in client_limits
   protocol::compression_settings compression{protocol::compression_mode::not_supported};
 };
 
@@ -122,6 +127,7 @@ struct gateway_options {
   bool rejects_unknown = false;       ///< only the clusters of `remotes` may connect
   std::vector<remote_gateway> remotes;
   duration write_deadline{};  ///< 0: as for clients
+  std::string write_timeout;  ///< as in client_limits
 
   [[nodiscard]] bool is_on() const noexcept { return port && !name.empty(); }
   [[nodiscard]] duration login_time() const noexcept {
@@ -185,6 +191,7 @@ struct lame_duck {
 struct options {
   std::uint64_t generation = 1;     ///< counts the snapshots of this process
   std::string config_file;          ///< empty: none
+  std::string commit;               ///< of the sources of this program; empty: unknown
   bool ignore_unsupported = false;  ///< start although options ask for missing features
   std::vector<std::string> notes;   ///< warnings for the log at the start
 
@@ -238,6 +245,10 @@ struct options {
   bool pin_workers = false;         ///< each has a core of its own; else they run on any
   bool show_topology = false;       ///< print the plan of workers and end
   idle_strategy idle = idle_strategy::adaptive;  ///< unless said: as suits the transport
+
+  [[nodiscard]] bool has_links() const noexcept {
+    return cluster.port || gateways.is_on() || leaf.is_on();
+  }
 };
 
 }  // namespace wirebird::config

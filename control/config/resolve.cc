@@ -218,7 +218,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
   // `listen: ":4222"` and `-a ""` name no host, which means every address.
   for (std::string* const host : {&run.host, &run.cluster.host, &run.websocket.host})
     if (host->empty()) *host = options().host;
-  run.log.trace = run.log.trace || run.log.trace_verbose;
+  run.log.trace = run.log.trace || run.log.trace_verbose || run.log.trace_headers;
   if (std::string conflict = settle_tls(to); !conflict.empty())
     result.conflicts.push_back(std::move(conflict));
   if (std::string conflict = settle_token_logins(to); !conflict.empty())

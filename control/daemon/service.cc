@@ -144,6 +144,9 @@ void service::on_reload() {
   const services_settings wanted = services_settings::parse(memory_->settings());
   if (services_ ? wanted != services_->settings() : wanted.is_on)
     return end("services have other options", 1);
+  if (leaf_settings::parse(memory_->settings()).is_on &&
+      !(cluster_ && cluster_->serves_leaf_nodes()))
+    return end("leafnodes has its first remote", 1);
   // Each restarted control gets a resync. A services process that has not logged in yet answers a
   // reload by restarting control, so it must hear only of real ones.
   const std::uint64_t load_ns = settings::parse(memory_->settings()).load_ns;

@@ -43,7 +43,7 @@ auth::signing_key apply_signer(user_claims& user, const auth::account_logins& ac
 }
 
 void check_connection(const auth::user_terms& terms, const auth::login_question& asked) {
-  require(!terms.requires_proxy, "User JWT requires a trusted proxy, which Wirebird lacks");
+  require(!terms.requires_proxy || asked.proxy != nullptr, "User JWT requires a trusted proxy");
   require((terms.connection_kinds.value_or(asked.kind) & asked.kind) != 0,
           "Connection type not allowed");
 }

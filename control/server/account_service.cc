@@ -70,7 +70,7 @@ void account_service::reload(const config::options& options) {
   if (resolver_ == nullptr) return;
   pin(options);
   is_reloading_ = true;
-  resolver_->reload(options.operators.preloaded);
+  resolver_->reload(options.operators);
 }
 
 void account_service::describe_server() {

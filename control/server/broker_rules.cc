@@ -22,6 +22,18 @@ broker::login_rules with_own(broker::login_rules rules, const auth::listener_log
   return rules;
 }
 
+void add_write_rules(broker::options& rules, const config::options& options) {
+  rules.write_deadline = options.limits.write_deadline;
+  rules.is_deadline_strict = options.limits.write_timeout == "close";
+  rules.no_fast_producer_stall = options.limits.no_fast_producer_stall;
+  rules.route.timeouts = {options.cluster.ping_interval, options.cluster.ping_max,
+                          options.cluster.write_deadline, options.cluster.write_timeout == "close"};
+  rules.gateway_write_deadline = options.gateways.write_deadline;
+  rules.is_gateway_deadline_strict = options.gateways.write_timeout == "close";
+  rules.leaf_write_deadline = options.leaf.write_deadline;
+  rules.is_leaf_deadline_strict = options.leaf.write_timeout == "close";
+}
+
 }  // namespace
 
 broker::options rules_of(const config::options& options, const broker::options* previous) {
@@ -38,7 +50,6 @@ broker::options rules_of(const config::options& options, const broker::options* 
   rules.max_sub_tokens = limits.max_sub_tokens;
   rules.ping_interval = limits.ping_interval;
   rules.ping_max = limits.ping_max;
-  rules.write_deadline = limits.write_deadline;
   rules.headers = limits.headers;
   const auth::rules& logins = options.authorization;
   rules.login.required = logins.required();
@@ -46,6 +57,7 @@ broker::options rules_of(const config::options& options, const broker::options* 
   // Some clients send the password of a system user only if INFO asks for a login.
   rules.login.is_announced = logins.admits_anonymous;
   rules.login.challenges =
+      !logins.proxies.empty() ||
       std::ranges::any_of(logins.users, [](const auth::user& one) { return one.key.has_value(); });
   if (logins.timeout != duration::zero()) rules.login.timeout = logins.timeout;
   if (logins.by_tokens || logins.callout) {
@@ -67,10 +79,7 @@ broker::options rules_of(const config::options& options, const broker::options* 
   rules.route.imports = options.cluster.imports;
   rules.route.exports = options.cluster.exports;
   rules.route.compression = options.cluster.compression;
-  rules.route.timeouts = {options.cluster.ping_interval, options.cluster.ping_max,
-                          options.cluster.write_deadline};
-  rules.gateway_write_deadline = options.gateways.write_deadline;
-  rules.leaf_write_deadline = options.leaf.write_deadline;
+  add_write_rules(rules, options);
   rules.route.user_timeout =
       std::chrono::duration_cast<std::chrono::seconds>(options.cluster.user_timeout);
   if (options.gateways.is_on())
@@ -80,6 +89,7 @@ broker::options rules_of(const config::options& options, const broker::options* 
   if (options.leaf.is_on() || (previous != nullptr && previous->leaf != nullptr))
     rules.leaf = leaf_rules_of(options, rules.login);
   rules.trace = options.log.trace;
+  rules.traces_headers_only = options.log.trace_headers;
   rules.traced_bytes_max = options.log.traced_bytes_max;
   return rules;
 }

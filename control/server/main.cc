@@ -52,7 +52,8 @@ int main(int argc, char** argv) {
   return command.run->show_topology
              ? wirebird::agent::show_topology(*command.run)
              : wirebird::agent::run_server(std::move(*command.run), [argc, argv] {
-                 return wirebird::config::read_command_line(
-                     argc, argv, wirebird::config::system_sources(false));
+                 return wirebird::config::read_command_line(argc, argv,
+                                                            wirebird::config::system_sources(false),
+                                                            nullptr, wirebird::source_commit);
                });
 }

@@ -27,7 +27,7 @@ int server::run() {
   const std::size_t open_files = raise_limit_of_open_files();
   worker::snapshot& first = snapshots_.first();
   add_tls(options_, first);
-  log_start(log_, first.identity);
+  log_start(log_, first.identity, options_.commit);
   for (const std::string& note : options_.notes) log_.warning(note);
   if (!options_.config_file.empty()) log_.info("Using configuration file: " + options_.config_file);
   if (const std::string why_not = write_pid_file(options_.pid_file); !why_not.empty())
@@ -83,7 +83,7 @@ int server::run() {
   accounts_.start();
   if (options_.jetstream.is_on) show_engine();
   announce_readiness();
-  if (cluster_.routes() != nullptr && !control_.is_up()) cluster_.log_lack_of_control();
+  if (options_.has_links() && !control_.is_up()) cluster_.log_lack_of_control();
   const int exit_code = wait_for_the_end();
   shut_down();
   return exit_code;
@@ -145,8 +145,7 @@ std::string server::open_control() {
 }
 
 void server::announce_readiness() {
-  if (is_ready_ || !engine_.is_ready() || (cluster_.routes() != nullptr && !control_.is_up()))
-    return;
+  if (is_ready_ || !engine_.is_ready() || (options_.has_links() && !control_.is_up())) return;
   is_ready_ = true;
   log_.info("Server is ready");
   write_ports_file();

@@ -15,7 +15,8 @@ namespace {
 /// The same credentials are good for both, over the same kinds of connections.
 bool logs_in_alike(const user& one, const user& other) {
   return one.key == other.key && one.password.reveal() == other.password.reveal() &&
-         one.connection_kinds == other.connection_kinds && one.account == other.account;
+         one.connection_kinds == other.connection_kinds && one.account == other.account &&
+         one.requires_proxy == other.requires_proxy;
 }
 
 /// One of the cost that most users have, and the cheaper of two; empty: no password is a hash.
@@ -120,12 +121,49 @@ const user* authenticator::guest_for(const login_question& asked) const {
   return found.is_guest ? found.user : nullptr;
 }
 
+proxy_pointer authenticator::signing_proxy(const login_question& asked) const {
+  if (asked.nonce.empty()) return nullptr;
+  for (const proxy_pointer& each : rules_->proxies)
+    if (is_signed(asked.nonce, asked.said.proxy_signature, each->key)) return each;
+  return nullptr;
+}
+
+std::optional<std::string_view> authenticator::proxy_refusal(const login_question& asked,
+                                                             bool is_proxied) const {
+  // A callout may admit a listed user with another password, so the claimed name counts too.
+  const user* claimed = client_of(asked).user;
+  if (const auto known = by_key_.find(asked.said.nkey);
+      claimed == nullptr && known != by_key_.end())
+    claimed = known->second;
+  if (const auto known = by_name_.find(asked.said.user);
+      claimed == nullptr && known != by_name_.end())
+    claimed = known->second;
+  return is_proxied ? std::nullopt : refusal_without_proxy(asked, claimed);
+}
+
+std::optional<std::string_view> authenticator::refusal_without_proxy(const login_question& asked,
+                                                                     const user* one) const {
+  if (!asked.said.proxy_signature.empty() && !rules_->proxies.empty())
+    return "proxy is not trusted";
+  const bool is_listed =
+      one != nullptr && one != token_holder_.get() && one != &rules_->over_websocket.holder;
+  if (is_listed ? rules_->needs_proxy(*one) : rules_->requires_proxy)
+    return "proxy connection required";
+  return std::nullopt;
+}
+
 login_answer authenticator::answer(const login_question& asked, const finding& found) const {
-  if (found.user != nullptr)
-    return {asked.client, asked.attempt, generation_, verdict::accepted, kept(found.user), {}};
-  login_answer refusal{asked.client, asked.attempt, generation_, verdict::refused, nullptr, {}};
-  refusal.reason = found.reason;
-  return refusal;
+  login_answer made{asked.client, asked.attempt, generation_, verdict::refused, nullptr, {}};
+  made.reason = found.reason;
+  if (found.user == nullptr) return made;
+  made.proxy = signing_proxy(asked);
+  if (const auto why = refusal_without_proxy(asked, found.user); why && made.proxy == nullptr) {
+    made.reason = *why;
+    return made;
+  }
+  made.outcome = verdict::accepted;
+  made.user = kept(found.user);
+  return made;
 }
 
 std::shared_ptr<const user> authenticator::kept(const user* accepted) const {
@@ -141,6 +179,7 @@ const user* authenticator::namesake(const user& other) const {
 
 user_mapping authenticator::map_users(const std::shared_ptr<const authenticator>& before) const {
   user_mapping successors;
+  successors.trust(rules_->proxies);
   if (before != nullptr) successors.keep(before);
   map_users(before.get(), successors);
   if (of_leaves_) of_leaves_->map_users(before ? before->of_leaves_.get() : nullptr, successors);
@@ -152,7 +191,7 @@ void authenticator::map_users(const authenticator* before, user_mapping& success
   successors.add(*token_holder_, token_holder_);
   const listener_logins& own = rules_->over_websocket;
   successors.add(own.holder, kept(&own.holder));
-  if (before == nullptr) return;
+  if (before == nullptr || (rules_->requires_proxy && !before->rules_->requires_proxy)) return;
   // A reload cannot change the logins of a listener.
   successors.add(before->rules_->over_websocket.holder, kept(&own.holder));
   // A certificate may name another user now. One that has also proved a secret may stay.

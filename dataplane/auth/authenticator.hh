@@ -34,6 +34,11 @@ class authenticator {
   [[nodiscard]] bool delegates(const login_question&) const;
   /// Whether an auth callout decides in place of this answer of judge().
   [[nodiscard]] bool delegates(const login_question&, const login_answer&) const;
+  /// returns: the trusted proxy that has signed the nonce; null if none has.
+  [[nodiscard]] proxy_pointer signing_proxy(const login_question&) const;
+  /// returns: why the rules about proxies refuse the login, whatever a token or a callout says.
+  [[nodiscard]] std::optional<std::string_view> proxy_refusal(const login_question&,
+                                                              bool is_proxied) const;
   /// returns: the `no_auth_user` that stands in for missing credentials; null if none does.
   [[nodiscard]] const user* guest_for(const login_question&) const;
   [[nodiscard]] const rules& configured() const noexcept { return *rules_; }
@@ -62,6 +67,8 @@ class authenticator {
   void map_users(const authenticator* before, user_mapping& successors) const;
   [[nodiscard]] finding look_at(const login_question&) const;
   [[nodiscard]] bool may_call_out(const login_question&, const user* found) const;
+  [[nodiscard]] std::optional<std::string_view> refusal_without_proxy(const login_question&,
+                                                                      const user*) const;
   [[nodiscard]] finding client_of(const login_question&) const;
   [[nodiscard]] finding without_credentials(const login_question&) const;
   [[nodiscard]] finding by_password(const user&, const secret& said) const;

@@ -67,7 +67,8 @@ struct rate_limit {
 
 struct slow_consumer_rule {
   protocol::slow_consumer_policy policy = protocol::slow_consumer_policy::disconnect;
-  std::uint64_t max_pending = 0;  ///< bytes that wait before any is dropped; 0: the server's
+  std::uint64_t max_pending = 0;    ///< bytes that wait before any is dropped; 0: the server's
+  bool has_write_deadline = false;  ///< also with a policy that drops
   [[nodiscard]] bool operator==(const slow_consumer_rule&) const = default;
 };
 

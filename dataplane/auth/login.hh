@@ -28,6 +28,7 @@ struct credentials {
   std::string nkey;
   std::string signature;  ///< of the nonce, base64
   secret jwt{};
+  std::string proxy_signature{};  ///< of the nonce too
 
   /// `no_auth_user` is for clients without any.
   [[nodiscard]] bool empty() const noexcept {
@@ -61,6 +62,7 @@ struct login_question {
   std::string nonce;        ///< that INFO told
   instant expires = never;  ///< the client waits no longer
   client_details details{};
+  proxy_pointer proxy{};  ///< set from authenticator::signing_proxy() before a token is checked
 };
 
 /// returns of a judgement: not to be overlooked.
@@ -80,6 +82,7 @@ struct login_answer {
   std::shared_ptr<const auth::user> user;  ///< set when accepted; keeps its rules alive
   duration delay{};                        ///< of a refusal: the client hears of it so much later
   std::string reason{};                    ///< of a refusal, for the log; may be empty
+  proxy_pointer proxy{};                   ///< that has signed the accepted connection; may be null
 };
 
 }  // namespace wirebird::auth

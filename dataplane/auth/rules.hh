@@ -68,7 +68,15 @@ struct user {
   std::string account{};                       ///< its name; empty: `$G`
   std::shared_ptr<const token_login> token{};  ///< null: the configuration defines the user
   flow_rules flow{};
+  bool requires_proxy = false;  ///< see rules::needs_proxy()
 };
+
+/// A proxy that vouches for a connection by signing its nonce.
+struct trusted_proxy {
+  std::string text;  ///< of the key
+  public_key key;
+};
+using proxy_pointer = std::shared_ptr<const trusted_proxy>;
 
 /// Logins of one listener; each part that is set replaces the usual one there.
 struct listener_logins {
@@ -117,7 +125,13 @@ struct rules {
   bool allows_users_without_password = false;         ///< such a user logs in by its name alone
   bool allows_leaf_no_auth_user = false;              ///< `no_auth_user` applies to leaf nodes too
   bool allows_unencrypted_callout_responses = false;  ///< although the service has an xkey
+  std::vector<proxy_pointer> proxies{};
+  bool requires_proxy =
+      false;  ///< of the token, the single user, and clients that are no listed user
 
+  [[nodiscard]] bool needs_proxy(const user& one) const noexcept {
+    return one.requires_proxy || (requires_proxy && single_user && one.account.empty());
+  }
   [[nodiscard]] bool required() const noexcept {
     return !token.empty() || !users.empty() || by_tokens || callout.has_value();
   }

@@ -2,6 +2,7 @@
 
 #include "dataplane/auth/rules.hh"
 
+#include <algorithm>
 #include <memory>
 #include <unordered_map>
 #include <utility>
@@ -35,7 +36,16 @@ class user_mapping {
     return found == successors_.end() ? nullptr : &found->second;
   }
 
+  void trust(std::vector<proxy_pointer> proxies) { proxies_ = std::move(proxies); }
+  /// Whether a connection that this proxy has signed must end. `proxy` may be null.
+  [[nodiscard]] bool distrusts(const proxy_pointer& proxy) const noexcept {
+    return proxy != nullptr && std::ranges::none_of(proxies_, [&proxy](const proxy_pointer& one) {
+             return one->key == proxy->key;
+           });
+  }
+
  private:
+  std::vector<proxy_pointer> proxies_;
   std::unordered_map<const user*, successor> successors_;
   std::vector<std::shared_ptr<const void>> kept_;
 };

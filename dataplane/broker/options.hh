@@ -32,6 +32,7 @@ struct peer_timeouts {
   duration ping_interval{};
   unsigned ping_max = 0;
   duration write_deadline{};
+  bool is_deadline_strict = false;  ///< progress does not extend write_deadline
 };
 
 /// What a worker knows about routes.
@@ -76,6 +77,9 @@ struct options {
   bool headers = true;                 ///< HPUB and HMSG are offered
   bool trace = false;                  ///< events hear of every operation
   std::uint32_t traced_bytes_max = 0;  ///< of a payload then; 0: all, up to trace_bytes_max
+  bool traces_headers_only = false;
+  /// Clients without a slow-consumer policy of their own lose the newest messages when they lag.
+  bool no_fast_producer_stall = false;
   login_rules login;
   login_rules websocket_login;
   route_rules route;
@@ -91,6 +95,9 @@ struct options {
   duration write_deadline = std::chrono::seconds(10);
   duration gateway_write_deadline{};  ///< 0: write_deadline
   duration leaf_write_deadline{};     ///< 0: write_deadline
+  bool is_deadline_strict = false;    ///< as in peer_timeouts, like the next two
+  bool is_gateway_deadline_strict = false;
+  bool is_leaf_deadline_strict = false;
 
   /// Steps of one iteration before wide fan-outs wait for the next: one for each delivery and for
   /// each 512 B of payload copied, about 50 ns. The other sessions of the worker wait so long.

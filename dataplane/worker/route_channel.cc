@@ -131,6 +131,7 @@ struct order_visitor {
     const auto* const remote = is_leaf ? hosts.leaf_nodes().find_remote(order.remote) : nullptr;
     if (is_leaf && (remote == nullptr || remote->has_proxy == order.target.empty()))
       return host->on_dial_failed(order.dial, "the remote is not configured", now);
+    if (is_leaf && remote->dial_timeout > duration::zero()) timeout = remote->dial_timeout;
     if (is_leaf && remote->has_proxy) timeout = remote->proxy_timeout;
     stream::dial_user& user = is_leaf ? towards_remote(order, *remote) : secured(order, *host);
     if (!address || dialer == nullptr ||

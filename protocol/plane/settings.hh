@@ -107,6 +107,11 @@ inline constexpr setting<std::uint64_t> max_pending{"max_pending"};
 inline constexpr setting<std::uint64_t> ping_interval{"ping_interval"};
 inline constexpr setting<std::uint64_t> ping_max{"ping_max"};
 inline constexpr setting<std::uint64_t> write_deadline{"write_deadline"};
+/// The name of a listener in /varz, or `client`, and its policy, in turns.
+inline constexpr setting<text_list> write_timeouts{"write_timeouts"};
+inline constexpr setting<std::uint64_t> max_closed_clients{"max_closed_clients"};
+inline constexpr setting<text_list> trusted_proxies{"trusted_proxies"};
+inline constexpr setting<std::string> git_commit{"git_commit"};
 
 // Monitoring.
 inline constexpr setting<std::string> http_host{"http_host"};

@@ -70,6 +70,7 @@ struct leaf_connect {
   std::string nkey;
   std::string jwt;
   std::string sig;
+  std::string proxy_sig;
   std::string user;
   std::string pass;
   std::string auth_token;
@@ -95,6 +96,7 @@ struct leaf_connect {
     of.add_if_set("nkey", self.nkey);
     of.add_if_set("jwt", self.jwt);
     of.add_if_set("sig", self.sig);
+    of.add_if_set("proxy_sig", self.proxy_sig);
     of.add_if_set("user", self.user);
     of.add_if_set("pass", self.pass);
     of.add_if_set("auth_token", self.auth_token);

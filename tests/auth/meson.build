@@ -23,3 +23,6 @@ foreach name : ['lenient_options', 'token_setups']
     env: pages_environment, depends: [wirebird_exe, control_exe], suite: ['system', 'auth'],
     timeout: 300)
 endforeach
+
+test('auth_proxies', find_program('python3'), args: files('proxies_test.py'),
+  env: pages_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 600)

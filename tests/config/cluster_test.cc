@@ -40,7 +40,7 @@ TEST(cluster_options, configuration_of_the_official_image_starts_a_cluster) {
 TEST(cluster_options, options_of_newer_servers_are_accepted_with_a_note) {
   const options run = options_of(
       "cluster { name: c, port: 6222, pool_size: 3, accounts: [\"A\"], write_timeout: close }");
-  EXPECT_EQ(run.notes.size(), 3U);
+  EXPECT_EQ(run.notes.size(), 2U);
   EXPECT_EQ(run.cluster.port, 6222);
 }
 

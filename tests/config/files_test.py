@@ -16,11 +16,10 @@ from tests.tls.lab import Client, Server, is_refused
 LOGIN = '# the login\nauthorization { // one user\n  user: u\n  password: p\n}\n'
 # The options that nats-server has gained since 2.9.10, or that have no effect here.
 WITHOUT_EFFECT = {
-    'max_closed_clients': '5', 'no_fast_producer_stall': 'true',
-    'write_timeout': 'close', 'trace_headers': 'true', 'prof_block_rate': '1',
+    'prof_port': '6060', 'prof_block_rate': '1',
     'feature_flags': '{}', 'disable_sublist_cache': 'true', 'store_dir': 'folder'}
 GUARDS = {
-    'proxy_required': 'authorization {users: [{user: a, password: b, proxy_required: true}]}'}
+    'proxy_required': 'authorization {proxy_required: true}'}
 
 
 def newest():
@@ -108,7 +107,7 @@ def test_unsupported_options_are_refused_by_name():
     for name, text in GUARDS.items():
         code, said = run(text, '-t', '--ignore_unsupported')
         assert code == 1 and f'{name} is not supported' in said, said
-    assert 'proxies is not supported' in run('proxies {trusted: [{key: a}]}', '-t')[1]
+    assert 'invalid proxy key' in run('proxies {trusted: [{key: a}]}', '-t')[1]
     expect(run('proxies {trusted: [{key: a}]}', '-t', '--ignore_unsupported')[0], 0)
 
 

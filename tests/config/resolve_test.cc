@@ -123,10 +123,9 @@ TEST(resolve, a_number_of_seconds_is_a_warning_that_a_check_counts) {
 }
 
 TEST(resolve, missing_features_are_refused_by_name_or_ignored_on_demand) {
-  EXPECT_EQ(read("proxies {trusted: [a]}", {}).error,
-            "wirebird: f:1:0: proxies is not supported; ignore_unsupported starts without it\n\n");
-  EXPECT_EQ(read("", {"--profile", "5"}).error,
-            "wirebird: prof_port is not supported; ignore_unsupported starts without it\n\n");
+  EXPECT_EQ(read("gateway: on", {}).error,
+            "wirebird: f:1:0: gateway is not supported; ignore_unsupported starts without it\n\n");
+  EXPECT_TRUE(read("", {"--profile", "5"}).run);
   const command ignored = read("proxies {trusted: [a]}\nprof_port: 5\nignore_unsupported: yes", {});
   ASSERT_TRUE(ignored.run) << ignored.error;
   EXPECT_EQ(ignored.run->notes.size(), 2U);

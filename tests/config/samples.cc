@@ -59,7 +59,7 @@ const std::map<std::string_view, std::string> samples{
      "{users: [{user: a, password: b, permissions: {publish: {allow: [\"x.>\"], deny: y}, "
      "subscribe: \"z q\", allow_responses: {max: 5, expires: \"1m\"}}}, {user: \"b \\\"\\x07\", "
      "rate_limit: {msgs_per_sec: 5}, slow_consumer: disconnect, "
-     "password: c, connection_types: [MQTT, STANDARD]}, "
+     "password: c, proxy_required: true, connection_types: [MQTT, STANDARD]}, "
      "{nkey: UDXU4RCSJNZOIQHZNWXHXORDPRTGNJAHAHFRGZNEEJCPQTT2M7NLCNF4}], timeout: 1.5}"},
     {"accounts",
      "{SYS: {users: [{user: s, password: s}]}, \"a b\": {users: [{user: b, password: b}], "
@@ -100,6 +100,15 @@ const std::map<std::string_view, std::string> samples{
     {"ping_interval", "\"5s\""},
     {"ping_max", "5"},
     {"write_deadline", "\"5s\""},
+    {"write_timeout", "close"},
+    {"cluster.write_timeout", "close"},
+    {"gateway.write_timeout", "close"},
+    {"leafnodes.write_timeout", "close"},
+    {"leafnodes.dial_timeout", "5"},
+    {"no_fast_producer_stall", "true"},
+    {"max_closed_clients", "5"},
+    {"trace_headers", "true"},
+    {"proxies", "{trusted: [{key: " + account_key + "}]}"},
     {"no_header_support", "true"},
     {"debug", "true"},
     {"trace", "true"},

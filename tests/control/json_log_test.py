@@ -31,15 +31,15 @@ def entry_with(words, entries):
 
 def test_each_line_is_an_object_whatever_a_client_says():
     name = 'a"b\\\n{"level":"fatal"}'
-    with lab.Server(BINARY, 'log_format: json\ntrace: true\nmax_closed_clients: 5') as one:
+    with lab.Server(BINARY, 'log_format: json\ntrace: true\nprof_block_rate: 5') as one:
         client = server.connect(one.port, name=name)
         client.socket.sendall(b'PUB a 2\r\n\xff\x00\r\nNONSENSE\r\n')
         one.logs('Client connection closed')
-        assert not one.reload('log_format: text\ntrace: true\nmax_closed_clients: 5')
+        assert not one.reload('log_format: text\ntrace: true\nprof_block_rate: 5')
     entries = entries_in(one.log)
     assert entry_with('Server is ready', entries).items() >= {
         'level': 'info', 'pid': one.child.pid, 'source': 'wirebird'}.items()
-    assert entry_with('max_closed_clients', entries)['level'] == 'warning'
+    assert entry_with('prof_block_rate', entries)['level'] == 'warning'
     assert 'log_format' in entry_with('Failed to reload', entries)['msg']
     connection = entry_with('PUB a 2', entries)['connection']
     assert connection['name'] == name and connection['id'] > 0

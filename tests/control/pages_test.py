@@ -52,7 +52,7 @@ SECONDS = re.compile(r'(\d+m)?\d+s')
 LATER_KEYS = {
     'max_pending': {'in_client_msgs', 'in_client_bytes', 'out_client_msgs', 'out_client_bytes',
                     'stale_connections', 'stalled_clients', 'config_digest', 'slow_consumer_stats',
-                    'stale_connection_stats', 'disk_io_wait_stats'},
+                    'stale_connection_stats', 'disk_io_wait_stats', 'git_commit'},
     'cluster_port': {'pool_size'}, 'num_routes': {'server_name'},
     'remote_id': {'remote_name', 'compression'}, 'total_conns': {'name', 'num_subscriptions'},
     'msgs': {'gateways', 'routes', 'leafs'}, 'seq': {'flags'}, 'name_tag': {'name_tag'},

@@ -119,5 +119,15 @@ def test_reload_changes_pins_but_neither_operator_nor_resolver():
         client.flush()
 
 
+def test_reload_gives_a_cache_a_time_to_live():
+    with Operator() as op:
+        account = op.account()
+        node = op.start_with(lab.ours(), 'cache', 'limit: 50', preload=[account])
+        file = node.directory / f'{account.public}.jwt'
+        assert file.exists()
+        assert node.reload(node.file.read_text().replace('limit: 50', 'ttl: "1s"'))
+        server.wait_for('the token to be dropped', lambda: not file.exists())
+
+
 if __name__ == '__main__':
     server.main(globals())

@@ -142,6 +142,28 @@ def test_https_with_a_client_certificate(binary):
         account.log_in_soon(start(op, binary, source.url, trusting('ca')))
 
 
+@on_both
+def test_a_reload_changes_the_url_and_tls(binary):
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*lab.pair('server'))
+    with Operator() as op:
+        old, new, untrusted = (op.account() for _ in range(3))
+        first, second = AccountServer(op, old), AccountServer(op, new, untrusted, context=context)
+        node = start(op, binary, first.url)
+        client = old.log_in_soon(node)
+
+        def reload(ca_file):
+            more = f'resolver_tls {{ca_file: "{ca_file}"}}' if ca_file else ''
+            return node.reload(op.configuration(f'URL({second.url})', None, more))
+        assert reload(lab.pair('other_ca')[0])
+        lab.expect(untrusted.attempt(node).outcome, REFUSED)
+        assert not reload(lab.path_of('missing.pem'))
+        assert reload(lab.pair('ca')[0])
+        new.log_in_soon(node)
+        assert not client.flush().is_closed
+        lab.expect(reload(None), binary != lab.ours())
+
+
 def test_slow_or_wrong_responses_affect_only_their_logins():
     with Operator() as op:
         slow, quick, swapped, huge, garbage = (op.account() for _ in range(5))

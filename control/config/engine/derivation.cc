@@ -63,6 +63,7 @@ value engine_user(std::string name, std::string password, const char* connection
 /// The token that MQTT clients log in with; null if they log in as users.
 const auth::secret* mqtt_token(const options& run) {
   if (!run.mqtt.port || !run.mqtt.logins.holder.name.empty()) return nullptr;
+  if (run.authorization.requires_proxy && run.mqtt.logins.token.empty()) return nullptr;
   for (const auth::secret* const each : {&run.mqtt.logins.token, &run.authorization.token})
     if (!each->empty()) return each;
   return nullptr;
@@ -86,7 +87,7 @@ std::string add_mqtt_users(const options& run, const engine_terms& terms, engine
   const bool needs_password = rules.kinds_by_certificate != 0 && !run.mqtt.maps_certificates;
   std::string without_login;
   for (const auth::user& one : rules.users) {
-    if (one.key || (one.connection_kinds & auth::mqtt) == 0) continue;
+    if (one.key || rules.needs_proxy(one) || (one.connection_kinds & auth::mqtt) == 0) continue;
     if (one.name == wanted) without_login = wanted;
     if (one.name == wanted || !needs_password || !one.password.empty()) add(one);
   }

@@ -4,6 +4,7 @@
 #include "control/config/rows/callout.hh"
 #include "control/config/rows/flow_rules.hh"
 #include "control/config/rows/permissions.hh"
+#include "control/config/rows/trusted_proxies.hh"
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
@@ -88,7 +89,7 @@ std::optional<user> read_user(reading& to, const value& from) {
     } else if (is_flow_option(one)) {
       read_flow_option(to, one, made.flow);
     } else if (is_named("proxy_required", one.key)) {
-      refuse_guard_unless_variable(to, one);
+      read_proxy_required(to, one, made.requires_proxy);
     } else {
       to.unknown(one);
     }
@@ -130,6 +131,9 @@ void add_users(reading& to, const position& where, login_block& found) {
       to.error(where, std::string("Duplicate ") + (one.key ? "nkey " : "user ") + quoted(one.name) +
                           " detected");
     if (!one.may) one.may = found.usual;
+    const bool serves_callout =
+        rules.callout && std::ranges::count(rules.callout->auth_users, one.name) > 0;
+    if (found.requires_proxy && !serves_callout) one.requires_proxy = true;
     rules.users.push_back(std::move(one));
   }
 }
@@ -156,7 +160,7 @@ std::vector<user> read_users(reading& to, const entry& one) {
   return users;
 }
 
-login_block read_login_block(reading& to, const map& fields, bool allows_callout) {
+login_block read_login_block(reading& to, const map& fields, bool is_main) {
   login_block found;
   for (const entry& one : fields) {
     if (is_only_variable(one, fields)) continue;
@@ -172,9 +176,11 @@ login_block read_login_block(reading& to, const map& fields, bool allows_callout
       found.users = read_users(to, one);
     else if (is_named("default_permissions default_permission permissions", one.key))
       found.usual = read_permissions(to, one.content);
-    else if (allows_callout && is_named("auth_callout auth_hook", one.key) &&
+    else if (is_main && is_named("auth_callout auth_hook", one.key) &&
              (one.content.as<map>() != nullptr || !one.content.is_variable))
       found.callout = read_callout(to, one);
+    else if (is_main && is_named("proxy_required", one.key))
+      read_proxy_required(to, one, found.requires_proxy);
     else if (is_named("auth_callout auth_hook proxy_required", one.key))
       refuse_guard_unless_variable(to, one);
     else
@@ -198,6 +204,10 @@ void read_authorization(reading& to, const entry& one) {
   if (found.callout) rules.callout = std::move(found.callout);  // the flags keep the file's
   const bool single = found.name || found.password;
   rules.single_user = single;
+  rules.requires_proxy = rules.requires_proxy || found.requires_proxy;  // flags keep it too
+  if (found.requires_proxy && !single && !found.token && !found.users && !rules.callout)
+    to.error(where,
+             "proxy_required is not supported in a block without logins: set it for each user");
   if (found.token && single) to.error(where, "Cannot have a user/pass and token");
   if (found.token && found.users) to.error(where, "Can not have a token and a users array");
   if (single && found.users) to.error(where, "Can not have a single user/pass and a users array");

@@ -22,10 +22,10 @@ struct login_block {
   std::optional<auth::permissions> usual;  ///< for users without permissions of their own
   duration timeout{};
   std::optional<auth::callout_rules> callout;
+  bool requires_proxy = false;
 };
-/// `allows_callout`: only the block at the top of a file may have an `auth_callout`.
-[[nodiscard]] login_block read_login_block(reading&, const map& fields,
-                                           bool allows_callout = false);
+/// `is_main`: only the block at the top of a file may have `auth_callout` and `proxy_required`.
+[[nodiscard]] login_block read_login_block(reading&, const map& fields, bool is_main = false);
 /// A block that names a way to log in and leaves it empty does not open the server.
 void refuse_open_door(reading&, const position&, const login_block&);
 

@@ -39,6 +39,7 @@ value user_value(const auth::user& one, std::size_t number) {
       if ((one.connection_kinds & bit) != 0) kinds.emplace_back(name);
     fields.push_back(said("allowed_connection_types", as_value(kinds)));
   }
+  if (one.requires_proxy) fields.push_back(said("proxy_required", as_value(true)));
   add_flow_fields(fields, one.flow);
   return block(std::move(fields));
 }
@@ -67,6 +68,7 @@ std::optional<value> authorization_value(const options& of) {
   if (!rules.mentioned) return std::nullopt;
   map fields;
   if (rules.timeout != duration::zero()) fields.push_back(said("timeout", as_value(rules.timeout)));
+  if (rules.requires_proxy) fields.push_back(said("proxy_required", as_value(true)));
   if (rules.callout) fields.push_back({"auth_callout", callout_value(*rules.callout)});
   if (!rules.token.empty()) fields.push_back({"token", secret_value(rules.token, "TOKEN")});
   if (rules.token_may) fields.push_back({"permissions", permissions_value(*rules.token_may)});

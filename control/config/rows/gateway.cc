@@ -180,10 +180,6 @@ void judge_remote_gateways(reload_plan& plan, const options& now, const options&
   }
 }
 
-void pass_over_gateway_option(reading& to, const entry& one) {
-  to.note("gateway " + one.key + " has no effect: the option at the top of the file applies");
-}
-
 constexpr std::array gateway_table{
     option{"name",
            "",
@@ -244,12 +240,9 @@ constexpr std::array gateway_table{
         "write_deadline", "", "",
         or_default<as_seconds_or_duration<&options::gateways, &gateway_options::write_deadline>>(),
         applied_to_gateways, "Time for a gateway to take its output (0: as for clients)"},
-    option{"write_timeout",
-           "",
-           "",
-           {"any", flag_kind::text, pass_over_gateway_option},
-           stateless,
-           "Of nats-server from 2.12 on: no effect"},
+    option{"write_timeout", "", "",
+           as_write_timeout<&options::gateways, &gateway_options::write_timeout>,
+           applied_to_gateways, write_timeout_help},
 };
 
 std::string supercluster_conflict(const options& run) {

@@ -125,6 +125,8 @@ void read_remote_field(reading& to, const entry& one, remote_hub& into) {
     read_denied(to, one, into.denied_exports);
   else if (is("first_info_timeout"))
     read_deadline(to, one, into.first_info_timeout, remote_hub().first_info_timeout);
+  else if (is("dial_timeout"))
+    read_seconds_or_duration(to, one, into.dial_timeout);
   else if (is("compression"))
     read_compression(to, one, protocol::compression_mode::automatic, into.compression);
   else if (is("ws_compress ws_compression websocket_compress websocket_compression"))
@@ -163,6 +165,8 @@ value remote_value(const remote_hub& one, std::size_t& secrets) {
   add_unless_empty("deny_exports", one.denied_exports);
   if (!one.seed.empty())
     fields.push_back({"nkey", secret_value(one.seed, "LEAF_SEED_" + std::to_string(++secrets))});
+  if (one.dial_timeout != duration::zero())
+    fields.push_back({"dial_timeout", *as_value(one.dial_timeout)});
   if (one.tls) fields.push_back({"tls", *tls_value(one.tls)});
   if (is_on(one.compression.mode))
     fields.push_back({"compression", compression_value(one.compression)});
@@ -214,8 +218,6 @@ std::optional<value> leaf_remotes_value(const options& of) {
 }
 
 void judge_leaf_remotes(reload_plan& plan, const options& now, const options& next) {
-  if (!now.leaf.is_on() && !next.leaf.remotes.empty() && plan.refusal.empty())
-    plan.refusal = "the first remote of leafnodes needs a restart";
   const auto is_same = [](const remote_hub& one, const remote_hub& other) {
     return one.key == other.key && std::ranges::equal(one.urls, other.urls, is_same_url) &&
            (!one.proxy || !other.proxy || is_same_url(one.proxy->address, other.proxy->address));

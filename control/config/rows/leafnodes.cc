@@ -5,6 +5,7 @@
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/compression.hh"
 #include "control/config/rows/tls.hh"
+#include "control/config/rows/trusted_proxies.hh"
 #include "control/config/rows/types.hh"
 #include "dataplane/accounts/account.hh"
 #include "protocol/route/leaf.hh"
@@ -81,6 +82,10 @@ void read_leaf_login(reading& to, const entry& one) {
   map single = take_fields(fields, "user username pass password nkey");
   const map account = take_fields(fields, "account");
   for (const entry& each : account) read_text(to, each, into.account);
+  bool requires_proxy = false;
+  if (!lists.empty() || !single.empty())
+    for (const entry& each : take_fields(fields, "proxy_required"))
+      read_proxy_required(to, each, requires_proxy);
   into.auth_timeout = read_login_block(to, take_fields(fields, "timeout proxy_required")).timeout;
   for (const entry& each : fields) to.unknown(each);
   if (!lists.empty())
@@ -88,9 +93,11 @@ void read_leaf_login(reading& to, const entry& one) {
   if (!lists.empty() && !single.empty())
     return to.error(where, "can not have a single user/pass and a users array");
   for (const entry& each : lists) read_leaf_users(to, each);
-  if (single.empty()) return;
-  single.insert(single.end(), account.begin(), account.end());
-  read_leaf_user(to, std::move(single), where);
+  if (!single.empty()) {
+    single.insert(single.end(), account.begin(), account.end());
+    read_leaf_user(to, std::move(single), where);
+  }
+  for (auth::user& each : into.users) each.requires_proxy = each.requires_proxy || requires_proxy;
 }
 
 std::optional<value> leaf_login(const options& of) {
@@ -165,10 +172,6 @@ std::optional<value> leaf_compression(const options& of) {
   return compression_value(of.leaf.compression);
 }
 
-void pass_over_leaf_option(reading& to, const entry& one) {
-  to.note("leafnodes " + one.key + " has no effect: the option at the top of the file applies");
-}
-
 constexpr std::array leaf_table{
     option{"host net", "", "", as_text<&options::leaf, &leaf_options::host>,
            refused_as("LeafNode host"), "Address for leaf nodes"},
@@ -241,12 +244,11 @@ constexpr std::array leaf_table{
     option{"write_deadline", "", "",
            or_default<as_seconds_or_duration<&options::leaf, &leaf_options::write_deadline>>(),
            applied_to_leaves, "Time for a leaf connection to take its output (0: as for clients)"},
-    option{"write_timeout dial_timeout",
-           "",
-           "",
-           {"any", flag_kind::text, pass_over_leaf_option},
-           stateless,
-           "Of nats-server from 2.12 on: no effect"},
+    option{"write_timeout", "", "", as_write_timeout<&options::leaf, &leaf_options::write_timeout>,
+           applied_to_leaves, write_timeout_help},
+    option{"dial_timeout", "", "",
+           or_default<as_seconds_or_duration<&options::leaf, &leaf_options::dial_timeout>>(),
+           applied_to_leaves, "Time for the TCP connection to a remote (0: 1s); 1m at most"},
 };
 
 /// With operators, accounts arrive later.
@@ -294,6 +296,7 @@ void settle_leaf_logins(options& run) {
   own->users = run.leaf.users;
   own->kinds_by_certificate = certified;
   own->allows_users_without_password = run.authorization.allows_users_without_password;
+  own->proxies = run.authorization.proxies;
   own->timeout = run.leaf.login_time();
   run.authorization.leaf = std::move(own);
 }

@@ -23,6 +23,18 @@ void read_max_connections(reading& to, const entry& one) {
             " here, whereas nats-server 2.15 admits no client with it");
 }
 
+constexpr value_type closed_count =
+    or_default<as_number<usual_if_zero, &options::limits, &client_limits::max_closed_clients>>();
+
+/// Each worker keeps so many rows of about 1 KiB.
+void read_max_closed(reading& to, const entry& one) {
+  constexpr std::uint32_t most = 100'000;
+  closed_count.read(to, one);
+  if (to.into.limits.max_closed_clients <= most) return;
+  to.into.limits.max_closed_clients = most;
+  to.note("max_closed_clients is lowered to " + std::to_string(most));
+}
+
 void read_max_sub_tokens(reading& to, const entry& one) {
   constexpr std::int64_t most = 255;
   const auto number = to.integer(one.content);
@@ -89,6 +101,19 @@ constexpr std::array limit_table{
            applied, "PINGs without an answer before a client is closed"},
     option{"write_deadline", "", "", as_deadline<&options::limits, &client_limits::write_deadline>,
            applied, "Time for a client to take its output before it is closed"},
+    option{"write_timeout", "", "",
+           as_write_timeout<&options::limits, &client_limits::write_timeout>, applied,
+           write_timeout_help},
+    option{"no_fast_producer_stall", "", "",
+           or_default<as_boolean<&options::limits, &client_limits::no_fast_producer_stall>>(),
+           applied, "Drop messages for a client that lags, instead of slowing down its publishers"},
+    option{"max_closed_clients",
+           "",
+           "",
+           {"number up to 100000; 0: the default", flag_kind::number, read_max_closed,
+            closed_count.current},
+           refused_as("MaxClosedClients"),
+           "Closed connections that /connz keeps"},
     option{"no_header_support",
            "",
            "",

@@ -1,6 +1,7 @@
 // Logins: the block `authorization`, what stands beside it, and what a reload says about it.
 #include "control/config/rows/accounts.hh"
 #include "control/config/rows/authorization.hh"
+#include "control/config/rows/trusted_proxies.hh"
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
@@ -36,7 +37,8 @@ bool same_users(const auth::rules& one, const auth::rules& other, bool with_keys
       of_kind(one), of_kind(other), [](const auth::user* left, const auth::user* right) {
         return left->name == right->name && left->password.reveal() == right->password.reveal() &&
                left->key == right->key && left->may == right->may && left->flow == right->flow &&
-               left->connection_kinds == right->connection_kinds && left->account == right->account;
+               left->connection_kinds == right->connection_kinds &&
+               left->account == right->account && left->requires_proxy == right->requires_proxy;
       });
 }
 
@@ -79,6 +81,7 @@ void judge_authorization(reload_plan& plan, const options& before, const options
   say_if(now.token.reveal() != next.token.reveal(), "token");
   const bool same_single = one == nullptr || other == nullptr || one->may == other->may;
   say_if(!same_single || now.token_may != next.token_may, "permissions");
+  say_if(now.requires_proxy != next.requires_proxy, "proxy_required");
   if (now.timeout != next.timeout)
     plan.changes.push_back("Reloaded: authorization timeout = " + seconds_text(next.timeout));
   say_if(!same_users(now, next, false), "users");
@@ -159,6 +162,13 @@ constexpr std::array login_table{
            {"text", flag_kind::text, read_sentinel, sentinel_value},
            judged_by(judge_sentinel, "changes"),
            "In operator mode, the bearer token of clients that send no user token"},
+    option{"proxies",
+           "",
+           "",
+           {"block: trusted, a list of blocks with a key", flag_kind::text, read_trusted_proxies,
+            trusted_proxies_value},
+           applied_as("Reloaded: proxies trusted keys"),
+           "Public nkeys of the proxies that may sign connections"},
     option{"accounts",
            "",
            "",

@@ -1,8 +1,6 @@
-// Options of features that we lack. One that asks for such a feature is refused, since a start
-// would promise the feature. Many files mention these options without asking for anything.
+// Options of features that we lack.
 #include "control/config/rows/option.hh"
 
-#include <algorithm>
 #include <array>
 
 namespace wirebird::config {
@@ -12,47 +10,27 @@ namespace {
 /// A port of 0 or below asks for no profiling.
 void read_profiling(reading& to, const entry& one) {
   const auto port = to.integer(one.content);
-  if (port && *port > 0) to.unsupported(one);
+  if (port && *port > 0) to.without_effect(one, "there is no Go profiler");
 }
 
-void read_proxies(reading& to, const entry& one) {
-  if (!one.content.is_variable && !is_nothing(one.content)) to.unsupported(one);
+void read_block_rate(reading& to, const entry& one) {
+  to.without_effect(one, "there is no Go profiler");
 }
 
-constexpr value_type missing(void (*read)(reading&, const entry&),
-                             flag_kind flag = flag_kind::text) noexcept {
-  return {"not supported", flag, read};
-}
-
-constexpr std::array profiling_rows{
-    option{"prof_port", "profile", "port", missing(read_profiling, flag_kind::number), stateless,
+constexpr std::array profiling_table{
+    option{"prof_port",
+           "profile",
+           "port",
+           {"port; no effect", flag_kind::number, read_profiling},
+           stateless,
            "Profiling HTTP port"},
+    option{"prof_block_rate",
+           "",
+           "",
+           {"any; no effect", flag_kind::text, read_block_rate},
+           stateless,
+           "Sampling rate of Go's block profiler"},
 };
-
-constexpr std::array other_rows{
-    option{"proxies", "", "", missing(read_proxies), stateless, "Proxies that sign connections"},
-};
-
-/// The log gives the help text of the row as the reason.
-void read_without_effect(reading&, const entry&);
-constexpr value_type any_value{"any", flag_kind::text, read_without_effect};
-
-constexpr std::array rows_without_effect{
-    option{"max_closed_clients", "", "", any_value, stateless,
-           "/connz keeps up to 10,000 closed connections"},
-    option{"no_fast_producer_stall", "", "", any_value, stateless,
-           "Publishers are slowed down for a subscriber that lags; its messages are not dropped"},
-    option{"write_timeout", "", "", any_value, stateless,
-           "A client that exceeds write_deadline is always closed"},
-    option{"trace_headers", "", "", any_value, stateless,
-           "Headers are not traced on their own; trace logs whole messages"},
-    option{"prof_block_rate", "", "", any_value, stateless, "There is no Go profiler"},
-};
-
-void read_without_effect(reading& to, const entry& one) {
-  for (const option& row : rows_without_effect)
-    if (is_named(row.names, one.key)) to.without_effect(one, row.help);
-}
 
 }  // namespace
 
@@ -74,8 +52,8 @@ void refuse_guard_unless_variable(reading& to, const entry& one) {
   if (!one.content.is_variable) refuse_guard(to, one);
 }
 
-missing_tables missing_rows() noexcept {
-  return {profiling_rows, other_rows, rows_without_effect};
+std::span<const option> profiling_rows() noexcept {
+  return profiling_table;
 }
 
 }  // namespace wirebird::config

@@ -81,8 +81,8 @@ constexpr nested_field token_field{"token", "text", "",
 constexpr nested_field timeout_field{
     "timeout", "seconds or duration", "2s",
     "Time to log in; with TLS the default is the TLS timeout plus 1s"};
-constexpr nested_field proxy_field{"proxy_required", "not supported", "",
-                                   "Admit only connections that a proxy has signed"};
+constexpr nested_field proxy_field{"proxy_required", "boolean", "false",
+                                   "Admit only connections that a trusted proxy has signed"};
 
 constexpr nested_field rate_limit_field{"rate_limit", "block: see Rate Limit", "",
                                         "What all its clients may publish on this server"};
@@ -223,6 +223,8 @@ constexpr std::array fields_of_leaf_remote{
     nested_field{"ignore_discovered_servers", "boolean", "false",
                  "Dial no servers that the hub announces"},
     nested_field{"first_info_timeout", "duration", "1s", "Time for the hub's first INFO"},
+    nested_field{"dial_timeout", "seconds or duration", "",
+                 "Time for the TCP connection (default: as in the block leafnodes)"},
     nested_field{"ws_no_masking websocket_no_masking", "boolean", "false",
                  "Send WebSocket frames without a mask if the hub agrees"},
     nested_field{"isolate_leafnode_interest isolate", "boolean", "false",

@@ -1,6 +1,7 @@
 // Operator mode: `operator`, `resolver` and the options beside them. config/operators.hh reads the
 // operator tokens and checks the combination.
 #include "control/config/duration.hh"
+#include "control/config/file/file_reader.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
 #include "control/config/url.hh"
@@ -242,8 +243,34 @@ std::optional<value> preload_value(const options& of) {
 }
 
 void judge_operators(reload_plan& plan, const options& now, const options& next) {
-  if (now.operators.trusted != next.operators.trusted && plan.refusal.empty())
+  if (!std::ranges::is_permutation(now.operators.trusted, next.operators.trusted) &&
+      plan.refusal.empty())
     plan.refusal = "config reload not supported for TrustedOperators: restart the server";
+}
+
+/// Another store would not know which tokens are outdated, so revoked users could return.
+void judge_resolver(reload_plan& plan, const options& now, const options& next) {
+  const resolver_options& before = now.operators.resolver;
+  const resolver_options& after = next.operators.resolver;
+  if (before == after) return;
+  plan.add_change("Reloaded: resolver");
+  if ((before.kind != after.kind || before.directory != after.directory) && plan.refusal.empty())
+    plan.refusal = "config reload not supported for resolver: its type or dir has changed";
+}
+
+void judge_resolver_tls(reload_plan& plan, const options& now, const options& next) {
+  const resolver_tls& after = next.operators.tls;
+  if (now.operators.tls == after) return;
+  plan.add_change("Reloaded: resolver_tls");
+  if (!plan.refusal.empty()) return;
+  if (!now.operators.tls.ca_file.empty() && after.ca_file.empty() && !after.is_insecure &&
+      now.operators.resolver.url == next.operators.resolver.url)
+    plan.refusal =
+        "resolver_tls would trust other authorities, because ca_file is missing: is an included "
+        "file empty? If you mean that, restart the server";
+  for (const std::string* const path : {&after.ca_file, &after.cert_file, &after.key_file})
+    if (!path->empty() && system_sources(false).open(*path).text.empty())
+      plan.refusal = "resolver_tls: cannot read " + *path;
 }
 
 void judge_preload(reload_plan& plan, const options& now, const options& next) {
@@ -272,7 +299,7 @@ constexpr std::array operator_table{
            "",
            "",
            {"MEMORY, URL(address) or a block", flag_kind::text, read_resolver, resolver_value},
-           refused,
+           judged_by(judge_resolver, "changes, except type and dir"),
            "Where account tokens come from (default: the operator's account_server_url)"},
     option{"resolver_preload",
            "",
@@ -284,7 +311,7 @@ constexpr std::array operator_table{
            "",
            "",
            {"block", flag_kind::text, read_resolver_tls, resolver_tls_value},
-           refused,
+           judged_by(judge_resolver_tls, "changes"),
            "ca_file, cert_file, key_file and insecure for a resolver with an https URL"},
     option{"resolver_pinned_accounts",
            "",

@@ -12,7 +12,6 @@
 namespace wirebird::config {
 
 std::span<const option_table> all_options() noexcept {
-  static const missing_tables missing = missing_rows();
   static const std::array tables{
       option_table{"Server Options", "", server_rows()},
       option_table{"Control Options", "", control_rows()},
@@ -30,9 +29,7 @@ std::span<const option_table> all_options() noexcept {
       option_table{"Discovery Options", "discovery", discovery_rows()},
       option_table{"Service Options", "services", services_rows()},
       option_table{"WebSocket Options", "websocket", websocket_rows(), "ws"},
-      option_table{"Profiling Options", "", missing.profiling},
-      option_table{"Other Features", "", missing.others},
-      option_table{"Options Without Effect", "", missing.without_effect},
+      option_table{"Profiling Options", "", profiling_rows()},
       option_table{"Common Options", "", command_rows()},
   };
   return tables;

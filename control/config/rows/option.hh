@@ -100,6 +100,7 @@ void read_block(reading&, const map&, std::string_view block);
 [[nodiscard]] std::span<const option> cluster_rows() noexcept;
 [[nodiscard]] std::span<const option> discovery_rows() noexcept;
 [[nodiscard]] std::span<const option> services_rows() noexcept;
+[[nodiscard]] std::span<const option> profiling_rows() noexcept;
 [[nodiscard]] std::span<const option> command_rows() noexcept;
 
 /// `false`, an empty text, an empty list or block, port 0.
@@ -109,13 +110,5 @@ void read_block(reading&, const map&, std::string_view block);
 void refuse_guard(reading&, const entry&);
 /// Likewise, but an entry that the file uses as a variable is accepted.
 void refuse_guard_unless_variable(reading&, const entry&);
-
-/// Features of nats-server that we lack, in the order of its --help.
-struct missing_tables {
-  std::span<const option> profiling;
-  std::span<const option> others;
-  std::span<const option> without_effect;
-};
-[[nodiscard]] missing_tables missing_rows() noexcept;
 
 }  // namespace wirebird::config

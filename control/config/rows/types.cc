@@ -68,6 +68,14 @@ void excuse_errors_from(reading& to, std::size_t first) {
   to.errors.resize(first);
 }
 
+void read_write_timeout(reading& to, const entry& one, std::string& policy) {
+  const std::string* const text = one.content.as<std::string>();
+  if (text != nullptr && (*text == "close" || *text == "retry"))
+    policy = *text;
+  else if (text == nullptr || (!text->empty() && *text != "default"))
+    to.without_effect(one, "it must be default, close or retry");
+}
+
 void read_deadline(reading& to, const entry& one, duration& field, duration usual) {
   duration length{};
   if (one.content.as<std::string>() != nullptr) {

@@ -147,6 +147,16 @@ inline constexpr value_type as_seconds_or_duration{"seconds or duration", flag_k
                                                    },
                                                    current<Path...>};
 
+/// An invalid value only causes a warning, because earlier releases accepted any.
+void read_write_timeout(reading&, const entry&, std::string& policy);
+template <auto... Path>
+inline constexpr value_type as_write_timeout{
+    "default, retry or close", flag_kind::text,
+    [](reading& to, const entry& one) { read_write_timeout(to, one, field<Path...>(to.into)); },
+    current<Path...>};
+inline constexpr std::string_view write_timeout_help =
+    "close: write_deadline also ends a peer that takes a part of its output (default: retry)";
+
 /// The same type with another name in the documentation.
 constexpr value_type named(std::string_view name, value_type of) noexcept {
   of.name = name;

@@ -59,6 +59,7 @@ void read_origins(reading& to, const entry& one) {
       to.error(each.where,
                "error parsing allowed origins: unsupported type " +
                    std::string(list != nullptr ? "in array " : "").append(type_name(each)));
+  std::ranges::sort(to.into.websocket.allowed_origins);  // another order is no change for a reload
 }
 
 void read_ws_headers(reading& to, const entry& one) {

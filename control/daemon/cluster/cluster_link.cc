@@ -54,7 +54,8 @@ cluster_link::cluster_link(boost::asio::io_context& loop, link& to, const std::s
   }
   if (!gateway_settings::parse(settings).name.empty())
     links_.add(protocol::link_kind::gateway, std::make_unique<gateways>(links_, start_number()));
-  if (leaf_settings::parse(settings).is_on)
+  serves_leaf_nodes_ = leaf_settings::parse(settings).is_on;
+  if (serves_leaf_nodes_)
     links_.add(protocol::link_kind::leaf, std::make_unique<leaf_nodes>(links_, start_number()));
 }
 

@@ -42,6 +42,7 @@ class cluster_link {
   /// A line for wirebird's log.
   void log(std::string_view text) { links_.log(text); }
 
+  [[nodiscard]] bool serves_leaf_nodes() const noexcept { return serves_leaf_nodes_; }
   /// For pages.
   [[nodiscard]] cluster_view view() const { return links_.view(); }
 
@@ -62,6 +63,7 @@ class cluster_link {
   resolver resolver_;
   link_table links_;
   route_decider* routes_ = nullptr;  ///< in links_; null without a cluster port
+  bool serves_leaf_nodes_ = false;
 };
 
 }  // namespace wirebird::control

@@ -36,6 +36,7 @@ void add_identity(json_text& out, const settings& server, const cluster_view& cl
   out.add("server_name", server.server_name);
   out.add("version", server.version);
   out.add("proto", server.proto);
+  out.add_unless_empty("git_commit", server.git_commit);
   out.add("go", server.go);
   out.add("host", server.host);
   out.add("port", server.port);
@@ -134,10 +135,30 @@ void add_certificate_facts(json_text& out, const tls_settings& tls, std::string_
   add_certificate_expiry(out, tls, use);
 }
 
+void add_write_timeout(json_text& out, const settings& server, std::string_view listener) {
+  for (std::size_t i = 0; i + 1 < server.write_timeouts.size(); i += 2)
+    if (server.write_timeouts[i] == listener)
+      out.add_unless_empty("write_timeout", server.write_timeouts[i + 1]);
+}
+
+void add_trusted_proxies(json_text& out, const settings& server) {
+  if (server.trusted_proxies.empty()) return;
+  out.begin_object("proxies");
+  out.begin_array("trusted");
+  for (const std::string& each : server.trusted_proxies) {
+    out.begin_object();
+    out.add("key", each);
+    out.end_object();
+  }
+  out.end_array();
+  out.end_object();
+}
+
 void add_listeners(json_text& out, const snapshot& from, const engine_query& engine) {
   const auto add = [&](const char* key, auto add_members, const auto& options) {
     out.begin_object(key);
     add_members(out, options);
+    add_write_timeout(out, from.server, key);
     add_certificate_facts(out, from.server.tls, key);
     out.end_object();
   };
@@ -157,6 +178,7 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   add_engine_object(out, "jetstream", from, engine);
   out.add("tls_timeout", static_cast<double>(from.server.tls.timeout) / 1e9);
   out.add("write_deadline", from.server.write_deadline);
+  add_write_timeout(out, from.server, "client");
   add_usage(out, from, engine);
   out.begin_object("http_req_stats");
   for (const auto& [path, count] : from.requests) out.add(path, count);
@@ -168,6 +190,7 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   out.add_unless_empty("system_account", from.server.system_account);
   add_slow_consumer_stats(out, from, false);
   add_stale_connection_stats(out, from, false);
+  add_trusted_proxies(out, from.server);
   out.begin_object("disk_io_wait_stats");  // of JetStream's storage
   for (const char* none : {"waiters", "waits", "wait_time", "max_wait_time"}) out.add(none, 0);
   out.end_object();

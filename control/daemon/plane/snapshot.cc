@@ -15,9 +15,6 @@ namespace wirebird::control {
 
 namespace {
 
-/// Closed connections that pages show, of all workers together.
-constexpr std::size_t closed_max = 10'000;
-
 using connection_rows = std::vector<protocol::plane::connection_row>;
 
 template <typename Clock>
@@ -189,6 +186,10 @@ settings settings::parse(const std::string& json) {
       keys::tags.into(made.tags),
       keys::metadata.into(made.metadata),
       keys::config_digest.into(made.config_digest),
+      keys::write_timeouts.into(made.write_timeouts),
+      keys::trusted_proxies.into(made.trusted_proxies),
+      keys::git_commit.into(made.git_commit),
+      keys::max_closed_clients.into(made.max_closed_clients),
       keys::operator_tokens.into(made.operator_tokens),
   };
   protocol::plane::read_settings(json, wanted);
@@ -250,7 +251,8 @@ snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
                   [&ended](const auto& one) { return std::ranges::binary_search(ended, one.cid); });
   }
   std::ranges::stable_sort(made.closed, {}, &protocol::plane::connection_row::stop_ns);
-  if (made.closed.size() > closed_max)
+  if (const std::uint64_t closed_max = made.server.max_closed_clients;
+      made.closed.size() > closed_max)
     made.closed.erase(made.closed.begin(),
                       made.closed.end() - static_cast<std::ptrdiff_t>(closed_max));
   add_accounts(made, memory, wanted.accounts);

@@ -66,6 +66,10 @@ struct settings {
   std::vector<std::string> metadata;  ///< keys and values in turns
   std::string config_digest;
   std::vector<std::string> operator_tokens;
+  std::vector<std::string> write_timeouts;  ///< as keys::write_timeouts says
+  std::vector<std::string> trusted_proxies;
+  std::string git_commit;
+  std::uint64_t max_closed_clients = 10'000;  ///< of all workers together
 
   /// The name on routes and in the system account.
   [[nodiscard]] const std::string& peer_name() const noexcept {

@@ -46,7 +46,8 @@ std::string cluster::open(const config::options& options, transport& connections
     why_not = serve(protocol::link_kind::gateway, gateway_policy_, connections,
                     options.gateways.host, options.gateways.port);
   }
-  if (why_not.empty() && options.leaf.is_on()) {
+  // A reload may add the first remote.
+  if (why_not.empty() && (options.leaf.is_on() || !options.config_file.empty())) {
     why_not = serve(protocol::link_kind::leaf, leaf_policy_, connections, options.leaf.host,
                     options.leaf.port);
     for (worker::worker* const each : workers) {

@@ -35,7 +35,7 @@ class cluster {
   void log_lack_of_control();
   /// After a reload, when the workers have the new options.
   void use(const config::options&);
-  /// null without options for links of any kind.
+  /// null if there are no links of any kind, and no reload can add one.
   [[nodiscard]] route_registry* routes() noexcept {
     return routes_.is_serving() ? &routes_ : nullptr;
   }

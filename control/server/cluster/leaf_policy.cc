@@ -17,6 +17,8 @@ namespace {
 
 /// Escaped, it still fits one command to a worker.
 constexpr std::size_t credentials_bytes_max = 10 * 1024;
+/// wirebird-control gives the whole handshake no more.
+constexpr duration leaf_attempt_max = std::chrono::minutes(1);
 
 /// Runs on a worker, once for each attempt to connect that reaches a hub.
 bool sign_leaf_login(protocol::leaf_connect& said, std::string_view nonce) {
@@ -34,7 +36,7 @@ bool sign_leaf_login(protocol::leaf_connect& said, std::string_view nonce) {
   return true;
 }
 
-broker::leaf_remote leaf_remote_of(const config::remote_hub& from) {
+broker::leaf_remote leaf_remote_of(const config::remote_hub& from, duration dial_timeout) {
   broker::leaf_remote made{
       .account = from.account,
       .is_hub = from.is_hub,
@@ -50,13 +52,14 @@ broker::leaf_remote leaf_remote_of(const config::remote_hub& from) {
       .asks_for_deflate = from.asks_for_deflate,
       .paths = from.paths,
       .compression = from.compression};
+  if (from.dial_timeout > duration::zero()) dial_timeout = from.dial_timeout;
+  made.dial_timeout = std::min(dial_timeout, leaf_attempt_max);
   if (!from.proxy) return made;
   const config::route_url& address = from.proxy->address;
   made.has_proxy = true;
   if (!address.user.empty())
     made.proxy_login = (address.user + ":").append(address.password.reveal());
-  // wirebird-control gives the whole handshake no more.
-  made.proxy_timeout = std::min<duration>(from.proxy->timeout, std::chrono::minutes(1));
+  made.proxy_timeout = std::min(from.proxy->timeout, leaf_attempt_max);
   return made;
 }
 
@@ -81,7 +84,7 @@ std::shared_ptr<const broker::leaf_rules> leaf_rules_of(const config::options& o
   made->allows_mqtt_subjects = from.allows_mqtt_subjects;
   made->cluster = options.cluster.name;
   for (const config::remote_hub& each : from.remotes)
-    if (!each.is_disabled) made->remotes.emplace(each.key, leaf_remote_of(each));
+    if (!each.is_disabled) made->remotes.emplace(each.key, leaf_remote_of(each, from.dial_timeout));
   made->sign = sign_leaf_login;
   made->has_jetstream = options.jetstream.is_on;
   made->domain = options.jetstream.domain;

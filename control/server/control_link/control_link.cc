@@ -56,7 +56,7 @@ std::string control_link::listen(const config::options& options, transport& conn
 
 /// Whether the configuration has something for wirebird-control to do.
 bool control_link::needs_control(const config::options& options) const {
-  return options.monitor.http_port || has_links_ || has_system_users(options) ||
+  return options.monitor.http_port || options.has_links() || has_system_users(options) ||
          !options.control.socket.empty() || options.control.listen || options.services.is_on() ||
          engine_->mqtt_port != 0;  // control applies max_subscriptions there
 }
@@ -65,7 +65,6 @@ std::string control_link::open(const config::options& options,
                                const protocol::server_info& identity, const broker::options& rules,
                                surroundings around) {
   link_ports_ = around.link_ports;
-  has_links_ = around.routes != nullptr;
   engine_ = around.engine;
   const bool can_reload = !options.config_file.empty();  // and then need it
   if (!can_reload && !needs_control(options)) return "";
@@ -79,7 +78,9 @@ std::string control_link::open(const config::options& options,
   if (std::string why_not = open_relays(); !why_not.empty()) return why_not;
   if (options.monitor.http_port)
     if (std::string why_not = listen(options, around.connections); !why_not.empty()) return why_not;
-  if (std::string why_not = make_memory(around.list_bytes); !why_not.empty()) return why_not;
+  if (std::string why_not = make_memory(around.list_bytes, options.limits.max_closed_clients);
+      !why_not.empty())
+    return why_not;
   const auto now = static_cast<std::uint64_t>(worker::read_clock().time_since_epoch().count());
   times_ = {.start_ns = now, .start_wall_ns = wall_clock_ns(), .load_ns = now};
   if (std::string why_not = describe(options, identity, rules, times_); !why_not.empty())
@@ -132,10 +133,13 @@ std::string control_link::open_relays() {
   return "";
 }
 
-std::string control_link::make_memory(std::size_t list_bytes) {
+std::string control_link::make_memory(std::size_t list_bytes, std::size_t closed_rows) {
   const std::string names = worker::counter_names(*workers_.front());
-  memory_.emplace(status_memory::shape{
-      .workers = workers_.size(), .counter_names = names, .list_bytes = list_bytes});
+  status_memory::shape wanted{
+      .workers = workers_.size(), .counter_names = names, .list_bytes = list_bytes};
+  // Never fewer, because readers also learn from these rows which open connections have ended.
+  wanted.closed = std::max(wanted.closed, closed_rows);
+  memory_.emplace(wanted);
   if (memory_->error() != 0)
     return std::string("cannot make the memory for wirebird-control: ") +
            std::strerror(memory_->error());

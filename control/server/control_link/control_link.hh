@@ -35,7 +35,7 @@ class control_link {
   struct surroundings {
     std::vector<worker::worker*> workers;
     transport& connections;
-    route_registry* routes;  ///< null without links to other servers
+    route_registry* routes;  ///< null if the server can have no links to others
     std::array<std::uint16_t, protocol::link_kinds> link_ports;
     server_orders orders;
     std::size_t list_bytes;       ///< as of status_memory::shape
@@ -101,7 +101,7 @@ class control_link {
   void prepare_captures(const config::options&);
   void prepare_process(const config::options&, surroundings&);
   [[nodiscard]] std::string open_relays();
-  [[nodiscard]] std::string make_memory(std::size_t list_bytes);
+  [[nodiscard]] std::string make_memory(std::size_t list_bytes, std::size_t closed_rows);
   /// Writes the configuration that was described last into the shared memory.
   void publish(const config::options&);
   [[nodiscard]] std::string listen(const config::options&, transport&);
@@ -128,8 +128,7 @@ class control_link {
   std::string settings_;    ///< for the plane memory
   std::uint16_t port_ = 0;  ///< number of the monitoring port, also if the kernel chose it; 0: none
   std::array<std::uint16_t, protocol::link_kinds> link_ports_{};  ///< by kind, likewise
-  bool has_links_ = false;
-  const std::string cluster_name_ = new_cluster_name();  ///< where none is configured
+  const std::string cluster_name_ = new_cluster_name();           ///< where none is configured
 };
 
 }  // namespace wirebird::agent

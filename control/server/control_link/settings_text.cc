@@ -201,6 +201,21 @@ void add_engine(protocol::plane::settings_writer& text, const engine_status& eng
   text.set(keys::mqtt_port, std::uint64_t{engine.mqtt_port});
 }
 
+/// What only monitoring reads.
+void add_shown_options(protocol::plane::settings_writer& text, const config::options& options) {
+  text.set(keys::git_commit, options.commit);
+  text.set(keys::max_closed_clients, std::uint64_t{options.limits.max_closed_clients});
+  text.set(keys::write_timeouts, std::vector<std::string>{"client", options.limits.write_timeout,
+                                                          "cluster", options.cluster.write_timeout,
+                                                          "gateway", options.gateways.write_timeout,
+                                                          "leaf", options.leaf.write_timeout});
+  std::vector<std::string> proxies;
+  proxies.reserve(options.authorization.proxies.size());
+  for (const auto& each : options.authorization.proxies) proxies.push_back(each->text);
+  text.set(keys::trusted_proxies, proxies);
+  text.set(keys::operator_tokens, operator_tokens_of(options.operators));
+}
+
 void add_links(protocol::plane::settings_writer& text, const config::options& options,
                const protocol::server_info& identity, const other_listeners& listens) {
   if (listens.port_of(protocol::link_kind::route) != 0 || options.leaf.is_on()) {
@@ -276,7 +291,7 @@ std::string settings_text(const config::options& options, const protocol::server
   text.set(keys::tags, options.server_tags);
   text.set(keys::metadata, options.server_metadata);
   if (!options.config_file.empty()) text.set(keys::config_digest, digest_of(options));
-  text.set(keys::operator_tokens, operator_tokens_of(options.operators));
+  add_shown_options(text, options);
   text.set(keys::pid, number(getpid()));
   text.set(keys::workers, number(workers));
   text.set(keys::monitor_allow, options.control.allow);

@@ -8,11 +8,11 @@
 /// Lines about the server itself, in nats-server's words. Main thread.
 namespace wirebird::agent {
 
-inline void log_start(log& log, const protocol::server_info& identity) {
+inline void log_start(log& log, const protocol::server_info& identity, const std::string& commit) {
   log.info("Starting nats-server");
   log.info("  Version:  " + identity.version);
   log.info("  Wirebird: " + identity.wirebird_version);
-  log.info("  Git:      [not set]");
+  log.info("  Git:      [" + (commit.empty() ? "not set" : commit) + "]");
   if (!identity.cluster.empty()) log.info("  Cluster:  " + identity.cluster);
   log.info("  Name:     " + identity.server_name);
   log.info("  ID:       " + identity.server_id);

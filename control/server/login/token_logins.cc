@@ -70,6 +70,9 @@ void token_logins::take(hashed_login login, std::shared_ptr<const auth::authenti
 void token_logins::begin(const job_pointer& next) {
   auth::login_question& asked = *next->login.question;
   const auth::rules& rules = next->by->configured();
+  asked.proxy = next->by->signing_proxy(asked);
+  if (const auto why = next->by->proxy_refusal(asked, asked.proxy != nullptr))
+    return refuse(*next, std::string(*why));
   if (!rules.by_tokens && rules.callout) {
     asked.said.jwt = {};  // as in nats-server, a service gets only a token that was verified
     if (const auth::user* const guest = next->by->guest_for(asked)) {
@@ -185,6 +188,7 @@ void token_logins::conclude(job& done, jwt::result<auth::user> user) {
   if (!user) return refuse(done, std::move(user.error));
   const auth::login_question& asked = *done.login.question;
   auth::login_answer answer = answer_to(asked, *done.by, auth::verdict::accepted);
+  answer.proxy = asked.proxy;
   answer.user = std::make_shared<const auth::user>(std::move(*user));
   {
     const std::lock_guard guard(mutex_);

@@ -83,6 +83,13 @@ void account_resolver::apply_preload(const preload& tokens, bool is_start) {
   }
 }
 
+void account_resolver::use(const config::resolver_options& next) {
+  const config::resolver_options before = std::exchange(options_, next);
+  if (before.ttl != next.ttl) store_.on_new_ttl();
+  if (before.url == next.url) return;
+  for (const auto& [key, attempt] : wanted_) schedule(key, clock_.now());
+}
+
 void account_resolver::reload(const preload& tokens) {
   news_.is_reloaded = true;
   apply_preload(tokens, false);

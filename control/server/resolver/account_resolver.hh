@@ -51,6 +51,8 @@ class account_resolver {
   /// Reads the directory and the preloaded tokens. returns: why it failed, or an empty text.
   [[nodiscard]] std::string open(const preload&);
   void look_up_with(lookup_sender sender) { send_lookup_ = std::move(sender); }
+  /// requires: the same kind and directory as before.
+  void use(const config::resolver_options&);
   /// Applies the preloaded tokens of a new configuration, and files that were changed by hand.
   void reload(const preload&);
 

@@ -101,9 +101,10 @@ void resolver_thread::describe_server(protocol::server_description server) {
   requests_.server = std::move(server);
 }
 
-void resolver_thread::reload(account_resolver::preload tokens) {
+void resolver_thread::reload(const config::operator_options& options) {
+  if (fetcher_) fetcher_->use(options.resolver, options.tls);
   const std::lock_guard guard(mutex_);
-  requests_.reload = std::move(tokens);
+  requests_.reload = options;
   eventfd_write(to_resolver_.get(), 1);
 }
 
@@ -193,7 +194,10 @@ bool resolver_thread::take_requests() {
     if (taken.engine->has_engine && cluster_domain_ && !older_engines_)
       older_engines_.emplace(*client_, *cluster_domain_);
   }
-  if (taken.reload) resolver_.reload(*taken.reload);
+  if (taken.reload) {
+    resolver_.use(taken.reload->resolver);
+    resolver_.reload(taken.reload->preloaded);
+  }
   for (const url_fetcher::response& each : taken.responses)
     resolver_.on_lookup(each.key, jwt::token_in(each.token),
                         each.error.empty() ? "the response is empty" : each.error);

@@ -49,7 +49,7 @@ class resolver_thread final : public accounts::account_demand {
   void start(worker::worker& first, const protocol::server_info&, const applier&);
   void describe_server(protocol::server_description);
   void on_engine(const engine_progress&);
-  void reload(account_resolver::preload);
+  void reload(const config::operator_options&);
   /// It is readable when serve() has work.
   [[nodiscard]] int descriptor() const noexcept { return to_main_.get(); }
   void serve(const applier&);
@@ -66,7 +66,7 @@ class resolver_thread final : public accounts::account_demand {
     std::vector<std::string> fetched;
     std::vector<std::string> wanted;
     std::vector<url_fetcher::response> responses;
-    std::optional<account_resolver::preload> reload;
+    std::optional<config::operator_options> reload;
     std::optional<protocol::server_description> server;
     std::optional<engine_progress> engine;
   };

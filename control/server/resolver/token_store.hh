@@ -64,6 +64,9 @@ class token_store {
   [[nodiscard]] std::string remove(std::string_view key);
   /// Drops cached tokens whose time to live has passed. returns: those of accounts in use.
   std::vector<std::string> drop_stale(duration now);
+  void on_new_ttl() noexcept {
+    next_stale_ = options_.ttl == duration::zero() ? duration::max() : duration::zero();
+  }
   /// When drop_stale() has work; duration::max() for never.
   [[nodiscard]] duration next_stale() const noexcept { return next_stale_; }
 

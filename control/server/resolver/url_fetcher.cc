@@ -11,6 +11,7 @@
 #include <chrono>
 #include <map>
 #include <stdexcept>
+#include <tuple>
 #include <utility>
 
 namespace wirebird::agent {
@@ -28,9 +29,7 @@ class url_fetcher::transfers {
  public:
   /// throws: std::runtime_error if libcurl cannot be loaded.
   transfers(const config::resolver_options& options, const config::resolver_tls& tls)
-      : options_(options),
-        tls_(tls),
-        base_(options.url + (options.url.ends_with('/') ? "" : "/")) {}
+      : options_(options), tls_(tls) {}
   ~transfers() {
     while (!open_.empty()) end(open_.begin()->first);
     if (multi_ != nullptr) curl_.multi_cleanup(multi_);
@@ -49,10 +48,11 @@ class url_fetcher::transfers {
     if (handle != nullptr) {
       transfer& made = open_[handle];
       made.key = key;
+      made.url = url_of(key);
       if (configure(handle, made) && curl_.multi_add_handle(multi_, handle) == CURLM_OK) return;
       end(handle);
     }
-    results_.push_back(failure(key, "libcurl refuses the request"));
+    results_.push_back(failure(key, url_of(key), "libcurl refuses the request"));
   }
 
   /// Waits for progress or for wake(). returns: the requests that have ended.
@@ -71,6 +71,7 @@ class url_fetcher::transfers {
  private:
   struct transfer {
     std::string key;
+    std::string url;
     std::string body;
     bool is_too_large = false;
     std::array<char, CURL_ERROR_SIZE> error{};
@@ -92,7 +93,7 @@ class url_fetcher::transfers {
       return text.empty() ? set_file(CURLOPT_SSLKEY, path) : set(CURLOPT_SSLKEY_BLOB, &key);
     };
     const long timeout_ms = std::chrono::ceil<std::chrono::milliseconds>(options_.timeout).count();
-    return set(CURLOPT_URL, (base_ + own.key).c_str()) && set(CURLOPT_PROXY, "") &&
+    return set(CURLOPT_URL, own.url.c_str()) && set(CURLOPT_PROXY, "") &&
            set(CURLOPT_NOSIGNAL, 1L) && set(CURLOPT_TIMEOUT_MS, timeout_ms) &&
            set(CURLOPT_PROTOCOLS_STR, "http,https") && set(CURLOPT_FOLLOWLOCATION, 1L) &&
            set(CURLOPT_MAXREDIRS, account_server_redirects_max) &&
@@ -119,12 +120,13 @@ class url_fetcher::transfers {
     long status = 0;
     curl_.easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
     if (own.is_too_large)
-      results_.push_back(failure(own.key, "the response is larger than 1 MiB"));
+      results_.push_back(failure(own.key, own.url, "the response is larger than 1 MiB"));
     else if (code != CURLE_OK)
-      results_.push_back(failure(
-          own.key, own.error.front() != '\0' ? own.error.data() : curl_.easy_strerror(code)));
+      results_.push_back(
+          failure(own.key, own.url,
+                  own.error.front() != '\0' ? own.error.data() : curl_.easy_strerror(code)));
     else if (status != 200)
-      results_.push_back(failure(own.key, "status " + std::to_string(status)));
+      results_.push_back(failure(own.key, own.url, "status " + std::to_string(status)));
     else
       results_.push_back({own.key, std::move(own.body), ""});
     end(handle);
@@ -136,13 +138,17 @@ class url_fetcher::transfers {
     open_.erase(handle);
   }
 
-  [[nodiscard]] response failure(const std::string& key, const std::string& why) const {
-    return {key, "", "could not fetch <" + config::without_credentials(base_) + key + ">: " + why};
+  [[nodiscard]] std::string url_of(const std::string& key) const {
+    return options_.url + (options_.url.ends_with('/') ? "" : "/") + key;
+  }
+
+  [[nodiscard]] static response failure(const std::string& key, const std::string& url,
+                                        const std::string& why) {
+    return {key, "", "could not fetch <" + config::without_credentials(url) + ">: " + why};
   }
 
   const config::resolver_options& options_;
   const config::resolver_tls& tls_;
-  std::string base_;
   const control::curl_library& curl_ = control::curl_library::get();
   CURLM* multi_ = nullptr;
   std::map<CURL*, transfer> open_;
@@ -181,11 +187,17 @@ void url_fetcher::start(std::function<void(response)> on_result) {
     while (!is_stopping_) {
       std::unique_lock guard(mutex_);
       const std::vector<std::string> keys = std::exchange(queued_, {});
+      if (next_) std::tie(options_, tls_) = *std::exchange(next_, std::nullopt);
       guard.unlock();
       for (const std::string& each : keys) transfers_->begin(each);
       for (response& each : transfers_->run()) tell(std::move(each));
     }
   });
+}
+
+void url_fetcher::use(const config::resolver_options& options, const config::resolver_tls& tls) {
+  const std::lock_guard guard(mutex_);
+  next_.emplace(options, tls);
 }
 
 void url_fetcher::fetch(std::string key) {

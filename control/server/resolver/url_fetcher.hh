@@ -7,8 +7,10 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 namespace wirebird::agent {
@@ -38,6 +40,8 @@ class url_fetcher {
   void start(std::function<void(response)> on_result);
   /// Any thread. A response follows within the timeout. `key`: a valid account key.
   void fetch(std::string key);
+  /// Any thread. It applies to the requests that begin from now on.
+  void use(const config::resolver_options&, const config::resolver_tls&);
 
  private:
   class transfers;
@@ -47,6 +51,7 @@ class url_fetcher {
   std::unique_ptr<transfers> transfers_;
   std::mutex mutex_;
   std::vector<std::string> queued_;  ///< guarded by `mutex_`
+  std::optional<std::pair<config::resolver_options, config::resolver_tls>> next_;  ///< likewise
   std::atomic<bool> is_stopping_{false};
   std::thread thread_;
 };

@@ -10,9 +10,11 @@ void client_session::apply_flow_rules(instant now) {
   const auth::flow_rules& of_user = user == nullptr ? none : user->flow;
   const auth::flow_rules& of_account =
       account().defined == nullptr ? none : account().defined->flow;
-  set_policy(
-      of_user.slow_consumer.value_or(of_account.slow_consumer.value_or(auth::slow_consumer_rule())),
-      state_.interest.hash(), now);
+  auth::slow_consumer_rule usual;
+  if (state_.rules.no_fast_producer_stall)
+    usual = {.policy = protocol::slow_consumer_policy::drop_newest, .has_write_deadline = true};
+  set_policy(of_user.slow_consumer.value_or(of_account.slow_consumer.value_or(usual)),
+             state_.interest.hash(), now);
   const bool is_limited = of_user.rate.is_set() || of_account.rate.is_set();
   if (is_limited && limiter_ == nullptr) limiter_ = std::make_unique<rate_limiter>(*this, traffic_);
   if (limiter_ != nullptr) limiter_->set_limits(of_user.rate, of_account.rate, now);

@@ -103,6 +103,7 @@ void client_login::on_verdict(const auth::login_answer& answer, instant now) {
   if (!owner_.join(*account, now)) return;
   pending_.reset();
   if (owner_.terms_.is_websocket) owner_.connection_->websocket()->awaits_login = false;
+  proxy_ = answer.proxy;
   if (user_ != answer.user)
     set_user(answer.user, user_ != nullptr && user_->may == answer.user->may);
   if (!follow_token(now)) return;

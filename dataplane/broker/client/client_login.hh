@@ -86,6 +86,7 @@ class client_login final : public login_party {
   client_session& owner_;
   std::unique_ptr<pending_login> pending_;  ///< until there is a verdict
   std::shared_ptr<const auth::user> user_;
+  auth::proxy_pointer proxy_;               ///< that has signed the connection; may be null
   std::unique_ptr<reply_permits> replies_;  ///< with `allow_responses`
   std::unique_ptr<token_watch> token_;
   subscription_review review_;

@@ -50,6 +50,10 @@ bool client_login::follow_token(instant now) {
 }
 
 bool client_login::follow(const auth::user_mapping& successors, instant now) {
+  if (successors.distrusts(proxy_)) {
+    refuse_login(now);
+    return true;
+  }
   if (token_ != nullptr) return true;  // the configuration has not decided this login
   const auto* const successor = user_ == nullptr ? nullptr : successors.find_successor(*user_);
   if (successor == nullptr) return false;

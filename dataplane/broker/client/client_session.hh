@@ -212,6 +212,6 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   client_meter meter_;
 };
 
-static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1400);
+static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1432);
 
 }  // namespace wirebird::broker

@@ -87,9 +87,15 @@ void trace_connect(const subscriber& from, const protocol::connect_options& said
 }
 
 void trace_payload(const subscriber& from, const publication& message, std::uint32_t bytes_max) {
+  std::size_t size = message.item.content_bytes();
+  if (from.flow().rules.traces_headers_only) {
+    constexpr std::size_t end_bytes = 4;  // the empty line behind the headers
+    if (message.item.header_size <= end_bytes) return;
+    size = message.item.header_size - end_bytes;
+  }
   const std::size_t allowed =
       bytes_max == 0 ? trace_bytes_max : std::min<std::size_t>(bytes_max, trace_bytes_max);
-  const std::size_t limit = std::min<std::size_t>(allowed, message.item.content_bytes());
+  const std::size_t limit = std::min(allowed, size);
   std::string shown;
   std::size_t skipped = message.stored_offset() + message.item.content_offset();
   for (const slice& piece : message.stored->pieces()) {
@@ -98,7 +104,7 @@ void trace_payload(const subscriber& from, const publication& message, std::uint
     skipped -= skips;
     shown.append(text.substr(skips, limit - shown.size()));
   }
-  if (shown.size() < message.item.content_bytes()) shown.append("...");
+  if (shown.size() < size) shown.append("...");
   from.trace("<<-", "MSG_PAYLOAD: [" + quoted(shown) + "]");
 }
 

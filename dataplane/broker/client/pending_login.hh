@@ -78,6 +78,7 @@ void add_credentials(auth::login_question& question, const auto& connect) {
   question.said.token = auth::secret(connect.auth_token);
   question.said.nkey = connect.nkey;
   question.said.signature = connect.sig;
+  question.said.proxy_signature = connect.proxy_sig;
   question.said.jwt = auth::secret(connect.jwt);
 }
 

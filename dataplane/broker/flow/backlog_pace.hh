@@ -67,7 +67,9 @@ struct subscriber_backlog {
   /// Publishers that asked for its pace during the backlog. A few are enough: one that reads on
   /// takes a stopped subscriber to its limit, which ends the wait of all.
   std::array<remote_publisher, 8> uninformed{};
-  bool owes_pace = false;                  ///< `uninformed` has one
+  bool owes_pace = false;          ///< `uninformed` has one
+  std::uint64_t due_position = 0;  ///< with a strict write deadline, the output up to here...
+  instant due_at{};                ///< ...must be taken by then
   std::unique_ptr<engine_backlog> engine;  ///< only of a link to the storage engine
 };
 

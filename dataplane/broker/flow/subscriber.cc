@@ -42,7 +42,7 @@ subscriber::~subscriber() = default;
 
 peer_timeouts subscriber::timeouts() const noexcept {
   const options& rules = flow_.rules;
-  peer_timeouts own;
+  peer_timeouts own{.is_deadline_strict = rules.is_deadline_strict};
   duration interval_max = duration::max();
   if (terms_.link == link_class::route) {
     own = rules.route.timeouts;
@@ -51,9 +51,11 @@ peer_timeouts subscriber::timeouts() const noexcept {
     interval_max = route_ping_interval_max;
   } else if (terms_.link == link_class::gateway) {
     own.write_deadline = rules.gateway_write_deadline;
+    own.is_deadline_strict = rules.is_gateway_deadline_strict;
     interval_max = gateway_ping_interval_max;
   } else if (is_leaf_connection(terms_.link)) {
     own.write_deadline = rules.leaf_write_deadline;
+    own.is_deadline_strict = rules.is_leaf_deadline_strict;
   }
   if (terms_.is_websocket) own.ping_interval = rules.websocket_ping_interval;
   if (own.ping_interval <= duration::zero()) own.ping_interval = rules.ping_interval;
@@ -154,15 +156,30 @@ void subscriber::flush(instant now) {
   if (!write_watch_.is_armed()) flow_.timers.arm(write_watch_, now + timeouts().write_deadline);
 }
 
+instant subscriber::strict_deadline(bool restarts, instant now) {
+  subscriber_backlog& timed = note_backlog(now);
+  if (restarts || output_->begin_position() >= timed.due_position) {
+    timed.due_position = flushed_to_;
+    timed.due_at = now + timeouts().write_deadline;
+  }
+  return timed.due_at;
+}
+
 void subscriber::on_write_watch(instant now) {
-  if (has_policy()) return follow_policy(now);  // it has no write deadline
-  if (is_engine()) return;                      // only unanswered PINGs end its link
+  const bool was_stalled = flow_.stalls.was_stalled_at(write_watch_.deadline());
+  if (has_policy()) {
+    follow_policy(now);
+    if (!held_->rule().has_write_deadline) return;
+  }
+  if (is_engine()) return;  // only unanswered PINGs end its link
   // Nothing waits: the next flush that leaves something arms the timer again.
   if (output_->begin_position() >= flushed_to_) return;
-  if (flow_.stalls.was_stalled_at(write_watch_.deadline())) progress_at_ = now;
-  const instant deadline = progress_at_ + timeouts().write_deadline;
+  if (was_stalled) progress_at_ = now;
+  instant deadline = progress_at_ + timeouts().write_deadline;
+  if (timeouts().is_deadline_strict)
+    deadline = std::min(deadline, strict_deadline(was_stalled, now));
   if (now < deadline) {
-    flow_.timers.arm(write_watch_, deadline);
+    if (!write_watch_.is_armed()) flow_.timers.arm(write_watch_, deadline);
     return;
   }
   close_as_slow(flow_.counts.slow_consumers_write_deadline,

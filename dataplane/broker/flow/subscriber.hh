@@ -200,6 +200,8 @@ class subscriber : public stream::handler,
 
   void commit_outlet();
   void on_write_watch(instant now);
+  /// returns: when the output that is being timed must have been taken whole.
+  [[nodiscard]] instant strict_deadline(bool restarts, instant now);
   void check_pending(instant now);
   /// Counts the memory of its output against its account, and sets its marks by what is left.
   void charge_output() noexcept;

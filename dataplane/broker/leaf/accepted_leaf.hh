@@ -75,6 +75,7 @@ class accepted_leaf final : public leaf_session, private login_party {
   std::unique_ptr<pending_login> pending_;        ///< until there is a verdict
   std::unique_ptr<protocol::leaf_connect> said_;  ///< from CONNECT until it has joined
   std::shared_ptr<const auth::user> user_;        ///< null: it needed no login
+  auth::proxy_pointer proxy_;                     ///< that has signed the connection; may be null
   std::unique_ptr<reply_permits> replies_;        ///< with `allow_responses`
   std::unique_ptr<token_watch> token_;            ///< null: its user has no token
   std::string duplicate_key_;

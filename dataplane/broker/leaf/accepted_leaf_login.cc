@@ -47,6 +47,7 @@ void accepted_leaf::on_verdict(const auth::login_answer& answer, instant now) {
     return follow(answer.user, now);
   }
   user_ = answer.user;
+  proxy_ = answer.proxy;
   admit(*account, now);
   if (is_open() && user_->token != nullptr) follow_token(now);
   resume(pause_reason::verdict, now);
@@ -78,6 +79,7 @@ void accepted_leaf::follow_token(instant now) {
 
 void accepted_leaf::review(const auth::user_mapping* successors, instant now) {
   follow_compression(rules().compression, now);
+  if (is_open() && successors != nullptr && successors->distrusts(proxy_)) return refuse_login(now);
   if (!is_open() || !is_registered()) return;
   if (token_ != nullptr) return follow_token(now);
   if (only_account()->defined == nullptr) return close_for({}, "Account Removed", now);

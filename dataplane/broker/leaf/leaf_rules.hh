@@ -31,6 +31,7 @@ struct leaf_remote {
   bool has_proxy = false;
   std::string proxy_login{};  ///< `user:password`; empty: none
   duration proxy_timeout{};
+  duration dial_timeout{};                       ///< 0: the default
   protocol::compression_settings compression{};  ///< its level changes on an open connection
 
   [[nodiscard]] bool operator==(const leaf_remote&) const = default;
