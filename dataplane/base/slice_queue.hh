@@ -21,6 +21,9 @@ class slice_queue {
   /// The first run of bytes. requires: !empty().
   [[nodiscard]] const slice& front() const noexcept { return slices_.front(); }
 
+  /// requires: index < slices().
+  [[nodiscard]] const slice& operator[](std::size_t index) const noexcept { return slices_[index]; }
+
   /// Empty slices are dropped.
   void push_back(slice piece) {
     if (piece.empty()) return;

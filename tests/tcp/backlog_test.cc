@@ -70,6 +70,18 @@ TEST_F(backlogged, input_that_the_handler_leaves_keeps_its_order_and_is_not_work
   EXPECT_TRUE(user.received == sent);
 }
 
+TEST_F(backlogged, input_is_not_copied_again_for_each_pause_of_the_handler) {
+  user.takes_at_most = 7;
+  user.pauses_on_bytes = true;
+  const std::uint64_t before = stack_->counts().copied_bytes.value();
+  for (int i = 0; i < 200; ++i) {
+    turn();
+    user.below->resume_reading();
+  }
+  EXPECT_LE(stack_->counts().copied_bytes.value() - before, 40'000U);
+  EXPECT_EQ(user.received, sent.substr(0, sent.size() - (40'000 - 200 * 7)));
+}
+
 TEST_F(backlogged, input_is_overtaken_by_a_sparse_connection_but_does_not_starve) {
   constexpr std::uint16_t other = 50001;
   turn();

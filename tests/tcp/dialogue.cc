@@ -64,6 +64,7 @@ void recorder::on_bytes(slice_queue& unread, instant now) {
   std::size_t left = takes_at_most;
   if (closes_on_bytes) below->close(now);
   if (aborts_on_bytes) below->abort(now);
+  if (pauses_on_bytes) below->pause_reading();
   while (!unread.empty() && left > 0) {
     const slice& front = unread.front();
     const std::size_t count = std::min<std::size_t>(front.size(), left);

@@ -55,6 +55,7 @@ class recorder final : public stream::handler {
   bool closes_at_end = false;                   ///< close() when the peer has closed
   bool aborts_on_bytes = false;
   bool closes_on_bytes = false;
+  bool pauses_on_bytes = false;
   stream::connection* below = nullptr;
 };
 

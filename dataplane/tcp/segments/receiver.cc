@@ -136,18 +136,15 @@ bool receiver::resume() noexcept {
 void receiver::offer_front(stream::handler& user, std::size_t bytes, instant now) {
   slice_queue& front = env_.offered;
   slice_queue& unread = buffer_.unread();
-  while (front.size() < bytes) {
-    const slice& first = unread.front();
-    const auto size =
-        static_cast<std::uint32_t>(std::min<std::size_t>(first.size(), bytes - front.size()));
-    front.push_back(first.part(0, size));
-    unread.consume(size);
+  // The queue's own slices are not split: each half would count as a whole block, and a handler
+  // that pauses often would have the buffer compacted again and again.
+  for (std::size_t i = 0; front.size() < bytes; ++i) {
+    const std::size_t size = std::min<std::size_t>(unread[i].size(), bytes - front.size());
+    front.push_back(unread[i].part(0, static_cast<std::uint32_t>(size)));
   }
   user.on_bytes(front, now);
-  if (front.empty()) return;
-  // What the handler has left returns to the front of the stream.
-  for (; !unread.empty(); unread.consume(unread.front().size())) front.push_back(unread.front());
-  std::swap(front, unread);
+  unread.consume(bytes - front.size());
+  front.consume(front.size());
 }
 
 std::uint32_t receiver::offer(stream::handler& user, instant now, stream::work_budget& budget,
