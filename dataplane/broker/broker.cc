@@ -100,7 +100,10 @@ bool broker::is_settled() const noexcept {
 void broker::flush(instant now, stream::work_budget& budget) {
   state_->peers.resume(now);
   state_->stopped.resume(now);
-  if (!budget.is_output_behind()) state_->fanouts.resume(now);
+  if (budget.is_output_behind())
+    state_->fanouts.postpone();
+  else
+    state_->fanouts.resume(now);
   if (state_->traces.has_traces()) state_->traces.settle(now);
   if (state_->own.has_posted()) state_->own.publish_posted(now);
   if (to_review_ > 0 || reviews_again_ || !state_->reviews.empty()) review_some(now);

@@ -94,6 +94,8 @@ class fanout {
                              unsigned lane, std::uint64_t question, instant now);
   /// Continues unfinished fan-outs, oldest first, and sets the budget for this iteration.
   void resume(instant now);
+  /// Replaces resume() for one iteration. The worker stays awake for the unfinished fan-outs.
+  void postpone() noexcept { waiting_for_budget_ = has_unfinished(); }
   /// The publisher is gone; its messages are still delivered.
   void forget(const publisher&) noexcept;
 

@@ -34,10 +34,12 @@ class scan_window {
     if (next_ != end_) [[likely]]
       return next_++;
     scanned_item* const first = storage_.entries.data();
+    // A batch that ends after its first item has not scanned further ones in vain.
+    scanned_item* const limit = first + (end_ == nullptr ? 1 : entries_max);
     scanned_item* end = first;
     while (scan(line, *end)) {
       const protocol::batch_item& item = end->item;
-      if (++end == first + entries_max || item.count > 1) break;
+      if (++end == limit || item.count > 1) break;
       line += item.stride;
     }
     if (end == first) return nullptr;

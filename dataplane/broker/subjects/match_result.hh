@@ -119,7 +119,9 @@ class match_result {
   /// Loads what a delivery reads first. A literal subscription comes first, and is the least used.
   [[gnu::always_inline]] void prefetch() const noexcept {
     __builtin_prefetch(&routes_);
-    if (!targets_.empty()) __builtin_prefetch(targets_.front());
+    if (targets_.empty()) return;
+    __builtin_prefetch(targets_.front());
+    __builtin_prefetch(targets_.front() + 1);  // its sid
   }
 
   /// Memory of the lists, room for more included.
