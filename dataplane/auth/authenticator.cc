@@ -130,15 +130,16 @@ proxy_pointer authenticator::signing_proxy(const login_question& asked) const {
 
 std::optional<std::string_view> authenticator::proxy_refusal(const login_question& asked,
                                                              bool is_proxied) const {
-  // A callout may admit a listed user with another password, so the claimed name counts too.
-  const user* claimed = client_of(asked).user;
-  if (const auto known = by_key_.find(asked.said.nkey);
-      claimed == nullptr && known != by_key_.end())
-    claimed = known->second;
-  if (const auto known = by_name_.find(asked.said.user);
-      claimed == nullptr && known != by_name_.end())
-    claimed = known->second;
-  return is_proxied ? std::nullopt : refusal_without_proxy(asked, claimed);
+  if (is_proxied) return std::nullopt;
+  // A callout may admit any name, and none is proved here, so a name can only add a requirement.
+  const auto listed = [](const auto& users, const std::string& name) -> const user* {
+    const auto known = users.find(name);
+    return known == users.end() ? nullptr : known->second;
+  };
+  for (const user* const claimed :
+       {client_of(asked).user, listed(by_key_, asked.said.nkey), listed(by_name_, asked.said.user)})
+    if (const auto why = refusal_without_proxy(asked, claimed)) return why;
+  return refusal_without_proxy(asked, nullptr);
 }
 
 std::optional<std::string_view> authenticator::refusal_without_proxy(const login_question& asked,
@@ -179,7 +180,7 @@ const user* authenticator::namesake(const user& other) const {
 
 user_mapping authenticator::map_users(const std::shared_ptr<const authenticator>& before) const {
   user_mapping successors;
-  successors.trust(rules_->proxies);
+  successors.trust(rules_->proxies, rules_->requires_proxy);
   if (before != nullptr) successors.keep(before);
   map_users(before.get(), successors);
   if (of_leaves_) of_leaves_->map_users(before ? before->of_leaves_.get() : nullptr, successors);

@@ -36,16 +36,21 @@ class user_mapping {
     return found == successors_.end() ? nullptr : &found->second;
   }
 
-  void trust(std::vector<proxy_pointer> proxies) { proxies_ = std::move(proxies); }
-  /// Whether a connection that this proxy has signed must end. `proxy` may be null.
-  [[nodiscard]] bool distrusts(const proxy_pointer& proxy) const noexcept {
-    return proxy != nullptr && std::ranges::none_of(proxies_, [&proxy](const proxy_pointer& one) {
-             return one->key == proxy->key;
-           });
+  void trust(std::vector<proxy_pointer> proxies, bool are_required) {
+    proxies_ = std::move(proxies);
+    requires_proxy_ = are_required;
+  }
+  /// Whether a connection that this proxy has signed must end. `proxy` may be null. `has_token`: a
+  /// token or a callout has decided the login, so no successor expresses the requirement.
+  [[nodiscard]] bool distrusts(const proxy_pointer& proxy, bool has_token) const noexcept {
+    if (proxy == nullptr) return has_token && requires_proxy_;
+    return std::ranges::none_of(
+        proxies_, [&proxy](const proxy_pointer& one) { return one->key == proxy->key; });
   }
 
  private:
   std::vector<proxy_pointer> proxies_;
+  bool requires_proxy_ = false;
   std::unordered_map<const user*, successor> successors_;
   std::vector<std::shared_ptr<const void>> kept_;
 };

@@ -81,7 +81,7 @@ def test_a_callout_does_not_avoid_the_requirement():
         users: [{{user: service, password: service}}, {{ {USER} }}]
         auth_callout {{ issuer: {minting.Key('A').public}, auth_users: [service] }} }}''')
     service = server.client('service').subscribe('$SYS.REQ.USER.AUTH')
-    for login in ANN, ANN | {'pass': 'wrong'}, {'user': 'other'}:
+    for login in ANN, ANN | {'pass': 'wrong'}, {'user': 'other'}, {'user': 'service', 'nkey': 'x'}:
         assert not is_admitted(connect(server, None, login))
     expect(service.flush().messages, [])
     connect(server, proxy, ANN)

@@ -50,7 +50,7 @@ bool client_login::follow_token(instant now) {
 }
 
 bool client_login::follow(const auth::user_mapping& successors, instant now) {
-  if (successors.distrusts(proxy_)) {
+  if (successors.distrusts(proxy_, token_ != nullptr)) {
     refuse_login(now);
     return true;
   }
