@@ -165,6 +165,7 @@ engine_updater::action engine_updater::open_links(instant now) {
 }
 
 engine_updater::action engine_updater::end_round(instant now) {
+  waker_.close();
   stage_ = stage::idle;
   due_ = refused_.empty() ? never : now + refused_account_pause;
   if (restart_cause_.empty()) {

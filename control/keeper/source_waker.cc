@@ -61,7 +61,6 @@ void source_waker::greet() {
     if (is_readable_by(remote, deadline)) recv(remote.get(), login.data(), login.size(), 0);
   }
   remotes_ = 0;
-  listener_ = owned_descriptor();
 }
 
 }  // namespace wirebird::agent

@@ -22,6 +22,8 @@ class source_waker {
   [[nodiscard]] std::string open(const engine_access&, instant now);
   /// Greets the remotes of open(), if any. It blocks for a few seconds at most.
   void greet();
+  /// Frees the port. The remotes have no login, so the engine must not have them any more.
+  void close() noexcept { listener_ = owned_descriptor(); }
 
  private:
   instant due_ = never;
