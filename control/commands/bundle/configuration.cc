@@ -60,6 +60,7 @@ bundled_configuration read_for_bundle(const std::string& path, redactor& secrets
   config::command read = config::read_command_line(static_cast<int>(words.size()), words.data(),
                                                    config::system_sources(false));
   if (!read.run) return {.error = read.fault.substr(0, read.fault.find_last_not_of('\n') + 1)};
+  for (auto& header : read.run->websocket.headers) header.second = redacted;
   const config::monitoring& monitor = read.run->monitor;
   bundled_configuration made{.effective = config::effective(*read.run),
                              .log_file = read.run->log.file};

@@ -74,8 +74,7 @@ std::optional<value> ws_headers(const options& of) {
   if (of.websocket.headers.empty()) return std::nullopt;
   map fields;
   for (const auto& [name, content] : of.websocket.headers)
-    fields.push_back({name, secret_value(auth::secret(content),
-                                         "WEBSOCKET_HEADER_" + std::to_string(fields.size() + 1))});
+    fields.push_back({name, {content, {}, false}});
   return value{std::move(fields), {}, false};
 }
 

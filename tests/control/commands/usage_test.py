@@ -66,11 +66,9 @@ def test_the_check_prints_the_warnings_of_the_start():
         assert warning in error and error.endswith(' is valid\n'), error
 
 
-def test_the_values_of_websocket_headers_stay_secret():
+def test_a_refused_reload_does_not_log_websocket_headers():
     server = Server(config='websocket { listen: "127.0.0.1:-1", no_tls: true\n'
                            'headers { X-Key: canary1 } }')
-    printed = run('-c', server.file, '--effective')
-    assert '$WEBSOCKET_HEADER_1' in printed and 'canary' not in printed, printed
     assert not server.reload_with('canary1', 'canary2')
     assert 'canary' not in server.log
 
