@@ -327,6 +327,13 @@ def test_only_restrictions_of_an_issued_token_are_enforced():
         assert not node.reload(node.text.replace('auth_users: [auth]', 'auth_users: [app]'))
 
 
+def test_only_a_reload_that_requires_a_proxy_closes_direct_clients():
+    with serving() as (node, service):
+        direct = admitted(node, service)
+        assert node.reload(node.text.replace('auth_callout', 'proxy_required: true, auth_callout'))
+        assert b'Authorization Violation' in direct.rest()
+
+
 def test_only_errors_in_the_block_are_named():
     key = m.Key('A')
     for fields, error in (('auth_users: [a]', 'require an issuer'),
