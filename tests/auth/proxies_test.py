@@ -75,6 +75,13 @@ def test_a_reload_requires_a_proxy(binary):
         assert b'Authorization Violation' in direct.rest() and is_admitted(proxied)
 
 
+@on_both
+def test_a_signature_that_is_no_string_closes_the_connection(binary):
+    peer = Connection(Server(binary, workers=1)).greeted()
+    peer.send('CONNECT {"proxy_sig":1}\r\n')
+    assert b'+OK' not in peer.rest()
+
+
 def test_a_callout_does_not_avoid_the_requirement():
     proxy = minting.Key('U')
     server = Server(workers=1, config=trusting(proxy) + f'''authorization {{ timeout: 60, {REQUIRED}
