@@ -79,16 +79,14 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
   client_state& state = state_;
   bool is_direct = publishes_directly();
   const account_id id = account().id;
-  const auto scan = [&](const char* line, scanned_item& out) {
-    if (!scanner.scan_client(line, out.item)) return false;
-    out.hash = state.interest.hash()(out.item.subject, id);
-    return !out.item.has_headers() ||
-           (terms_.headers && !has_special_headers(out.item.headers(), account()));
+  const auto scan = [&](const char* line, protocol::batch_item& out, std::uint64_t& hash,
+                        std::string_view*) {
+    if (!scanner.scan_client(line, out)) return false;
+    hash = state.interest.hash()(out.subject, id);
+    return !out.has_headers() || (terms_.headers && !has_special_headers(out.headers(), account()));
   };
   scan_window ahead(state.interest.cache());
-  while (const scanned_item* const scanned = ahead.next(at, scan)) {
-    item = scanned->item;
-    next.hash = scanned->hash;
+  while (ahead.next(at, scan, next)) {
     match_result& plan = state.interest.plan_for(next.key());
     if (is_direct && plan.is_direct() && item.count == 1 && !item.is_large() &&
         (item.reply.empty() || !is_reserved_reply(item.reply)) &&

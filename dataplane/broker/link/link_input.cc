@@ -41,23 +41,23 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
   const bool is_direct = owner.terms().link == link_class::route && state.fanouts.may_append();
   protocol::link_arguments first;
   std::uint64_t tally = 0;
-  const auto scan = [&](const char* line, scanned_item& out) {
-    if (!scanner.scan_link(line, is_leaf, out.item, named)) return false;
+  const auto scan = [&](const char* line, protocol::batch_item& out, std::uint64_t& hash,
+                        std::string_view* groups) {
+    if (!scanner.scan_link(line, is_leaf, out, named)) return false;
     if (next.from.account == nullptr) [[unlikely]] {
       next.from.account = owner.find_account(named.account);
       if (next.from.account == nullptr) return false;
       owner.set_origin(named.origin);
       first = named;
     }
-    out.hash = state.interest.hash()(out.item.subject, next.from.account->id);
-    out.queues = named.queues;
+    hash = state.interest.hash()(out.subject, next.from.account->id);
+    *groups = named.queues;
     return named.account.data() == first.account.data() && named.origin == first.origin &&
-           !(out.item.has_headers() && asks_for_trace(out.item.headers(), *next.from.account));
+           !(out.has_headers() && asks_for_trace(out.headers(), *next.from.account));
   };
   scan_window ahead(state.interest.cache());
-  while (const scanned_item* const scanned = ahead.next(at, scan)) {
-    item = scanned->item;
-    next.hash = scanned->hash;
+  std::string_view queues;
+  while (ahead.next(at, scan, next, &queues)) {
     const bool is_ordinary =
         is_direct && item.count == 1 && !item.is_large() && !may_be_reply_of_server(item.reply);
     match_result* const plan = is_ordinary ? &state.interest.plan_for(next.key()) : nullptr;
@@ -65,12 +65,12 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
       at += item.stride;
       tally += outlet::tally_of(1, item.total_size);
       state.traffic.on_link_message(item, next.from.account->id, now);
-      if (state.fanouts.append<true>(next, *plan, scanned->queues, now)) [[likely]]
+      if (state.fanouts.append<true>(next, *plan, queues, now)) [[likely]]
         continue;
       next.stored.reset();
       if (state.fanouts.holds(owner)) owner.pause(pause_reason::fanout);
     } else {
-      at = take_item(owner, next, scanned->queues, at, now);
+      at = take_item(owner, next, queues, at, now);
     }
     if (!owner.may_read()) break;
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/publish/publication.hh"
 #include "dataplane/broker/subjects/match_cache.hh"
 #include "protocol/batch_item.hh"
 
@@ -11,12 +12,6 @@
 
 namespace wirebird::broker {
 
-struct scanned_item {
-  protocol::batch_item item;
-  std::uint64_t hash = 0;   ///< of the subject in its account
-  std::string_view queues;  ///< set only for the messages of links
-};
-
 /// Scans several items ahead of their delivery, and prefetches their plans together.
 ///
 /// A lookup is a chain of dependent loads. With thousands of subjects most of them miss the
@@ -26,31 +21,31 @@ class scan_window {
   /// Leaves the entries uninitialised, which a lone message could not afford.
   explicit scan_window(const match_cache& plans) noexcept : plans_(plans) {}
 
-  /// `scan(line, entry)` fills an entry, or returns false at the end of the batch.
-  /// returns: the item that begins at `line`, or null. requires: `line` follows the preceding item,
-  /// or one of its messages if it had several.
+  /// Sets the item and the hash of `message` to those that begin at `line`, and for links `queues`.
+  /// `scan(line, item, hash, queues)` reads one item. Both return false at the end of the batch.
+  /// requires: `line` follows the preceding item, or one of its messages if it had several.
   template <typename Scan>
-  [[nodiscard]] const scanned_item* next(const char* line, const Scan& scan) {
-    if (next_ != end_) [[likely]]
-      return next_++;
-    scanned_item* const first = storage_.entries.data();
-    // A batch that ends after its first item has not scanned further ones in vain.
-    scanned_item* const limit = first + (end_ == nullptr ? 1 : entries_max);
-    scanned_item* end = first;
-    while (scan(line, *end)) {
-      const protocol::batch_item& item = end->item;
-      if (++end == limit || item.count > 1) break;
-      line += item.stride;
+  [[nodiscard]] bool next(const char* line, const Scan& scan, publication& message,
+                          std::string_view* queues = nullptr) {
+    if (next_ == end_) {
+      if (--unbuffered_ > 0 || !should_fill())
+        return scan(line, message.item, message.hash, queues);
+      fill(line, scan);
+      if (next_ == end_) return false;
     }
-    if (end == first) return nullptr;
-    if (plans_.needs_prefetch())
-      for (const scanned_item& each : std::span(first, end)) plans_.prefetch(each.hash);
-    next_ = first + 1;
-    end_ = end;
-    return first;
+    message.item = next_->item;
+    message.hash = next_->hash;
+    if (queues != nullptr) *queues = next_->queues;
+    ++next_;
+    return true;
   }
 
  private:
+  struct scanned_item {
+    protocol::batch_item item;
+    std::uint64_t hash = 0;
+    std::string_view queues;
+  };
   static constexpr std::size_t entries_max = 32;
   union storage {
     storage() noexcept : none() {}
@@ -58,7 +53,28 @@ class scan_window {
     std::array<scanned_item, entries_max> entries;
   };
 
+  [[nodiscard]] bool should_fill() noexcept {
+    if (plans_.needs_prefetch()) return true;
+    unbuffered_ = INT32_MAX;
+    return false;
+  }
+  template <typename Scan>
+  void fill(const char* line, const Scan& scan) {
+    scanned_item* const first = storage_.entries.data();
+    scanned_item* end = first;
+    while (scan(line, end->item, end->hash, &end->queues)) {
+      const protocol::batch_item& item = end->item;
+      if (++end == first + entries_max || item.count > 1) break;
+      line += item.stride;
+    }
+    for (const scanned_item& each : std::span(first, end)) plans_.prefetch(each.hash);
+    next_ = first;
+    end_ = end;
+  }
+
   const match_cache& plans_;
+  /// Counts down to the first fill, so a batch that ends early has scanned nothing in vain.
+  std::int32_t unbuffered_ = 3;
   const scanned_item* next_ = nullptr;
   const scanned_item* end_ = nullptr;
   storage storage_;
