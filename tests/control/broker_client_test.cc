@@ -85,7 +85,10 @@ TEST(system_service, an_account_with_too_many_requests_takes_nothing_from_others
   const auto accounts = std::make_shared<const account_directory>(
       std::vector<account_directory::entry>{{"$G"}, {"A"}});
   system_service service(loop, "N1", orders, {[accounts] { return accounts; }, {}, {}, {}, {}},
-                         [&pages](page_plan, const auto&) { ++pages; });
+                         [&pages](const page_plan& plan, const auto&) {
+                           // The periodic statistics list no connections, and do not count.
+                           if (plan.rows.open) ++pages;
+                         });
   boost::asio::local::stream_protocol::socket control(loop);
   boost::asio::local::stream_protocol::socket broker(loop);
   boost::asio::local::connect_pair(control, broker);
@@ -101,7 +104,7 @@ TEST(system_service, an_account_with_too_many_requests_takes_nothing_from_others
   };
   EXPECT_EQ(ask("ACCOUNT.$G.CONNZ", "_R_.ABCDEF.61", 300), system_service::of_account_max);
   EXPECT_EQ(ask("ACCOUNT.A.CONNZ", "_R_.ABCDEF.62", 300), system_service::of_account_max);
-  EXPECT_EQ(ask("SERVER.PING.VARZ", "inbox", 300), system_service::under_way_max);
+  EXPECT_EQ(ask("SERVER.PING.CONNZ", "inbox", 300), system_service::under_way_max);
 }
 
 TEST(active_servers, count_until_they_end_or_are_silent) {
