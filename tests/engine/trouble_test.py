@@ -109,10 +109,10 @@ def check_requests(first, second):
     for endpoint in 'jsz', 'streamz':
         target = f'/tierz?node={second.id}&endpoint={endpoint}'
         wait_for(endpoint, lambda: first.json_of(target)['streams'])
-        with contextlib.closing(first.monitoring_connection()) as stranger:
-            stranger.source_address = '127.0.0.2', 0
-            stranger.request('GET', target)
-            expect(stranger.getresponse().status, 403)
+        with contextlib.closing(first.monitoring_connection()) as unlisted:
+            unlisted.source_address = '127.0.0.2', 0
+            unlisted.request('GET', target)
+            expect(unlisted.getresponse().status, 403)
 
 
 def check_views(page):

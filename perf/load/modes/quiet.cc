@@ -20,7 +20,7 @@ class quiet_client {
  public:
   explicit quiet_client(const options& settings)
       : subject_(settings.subject + ".quiet.client"),
-        patience_(settings.drain),
+        timeout_(settings.drain),
         ends_([this](std::size_t end, std::string_view& input) { check(end, input); }) {
     ends_.add(settings.server(), "SUB " + subject_ + " 1\r\n", settings.login);
     ends_.add(settings.server(), "", settings.login);
@@ -51,7 +51,7 @@ class quiet_client {
   static constexpr nanoseconds pause_min = 1'000'000;
 
   void receive() {
-    const bool is_overdue = now_ns() - sent_at_ > patience_;
+    const bool is_overdue = now_ns() - sent_at_ > timeout_;
     the_wire().advance();
     ends_.read(receiver);
     if (!is_overdue || !is_waiting()) return;
@@ -73,7 +73,7 @@ class quiet_client {
   }
 
   std::string subject_;
-  nanoseconds patience_;
+  nanoseconds timeout_;
   client_set ends_;
   std::unique_ptr<histogram> round_trips_ = std::make_unique<histogram>();
   random dice_{1};
@@ -83,9 +83,9 @@ class quiet_client {
   nanoseconds due_ = 0;
 };
 
-void drain_busy_clients(pubsub& busy, nanoseconds patience) {
+void drain_busy_clients(pubsub& busy, nanoseconds timeout) {
   nanoseconds moved_at = now_ns();
-  while (!busy.all_delivered() && !busy.is_broken() && now_ns() - moved_at < patience) {
+  while (!busy.all_delivered() && !busy.is_broken() && now_ns() - moved_at < timeout) {
     const std::uint64_t before = busy.delivered();
     busy.receive(busy.publish(0, 0) ? 0 : nanoseconds_per_second / 1000);
     if (busy.delivered() != before) moved_at = now_ns();

@@ -86,13 +86,13 @@ void client_set::poll(bool may_wait) {
     read(event.data.u64);
 }
 
-void client_set::finish(nanoseconds patience) {
+void client_set::finish(nanoseconds timeout) {
   for (int round = 0; round < 2 && !has_failed(); ++round) {
     for (std::size_t i = 0; i < clients_.size(); ++i) {
       clients_[i].awaits_pong = true;
       send(i, "PING\r\n");
     }
-    const nanoseconds end = now_ns() + patience;
+    const nanoseconds end = now_ns() + timeout;
     for (std::size_t i = 0; i < clients_.size(); ++i) {
       while (clients_[i].awaits_pong && !has_failed() && now_ns() < end) poll(true);
       if (clients_[i].awaits_pong) fail(i, "the server does not answer PING");

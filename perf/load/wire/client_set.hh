@@ -34,7 +34,7 @@ class client_set {
   /// Continues output and reads what has arrived. `may_wait`: for a millisecond.
   void poll(bool may_wait);
   /// Makes two round trips on each connection, so that a surplus message is seen too.
-  void finish(nanoseconds patience);
+  void finish(nanoseconds timeout);
 
   /// Only the first fault is kept.
   void fail(std::size_t client, const std::string& why);
