@@ -6,6 +6,7 @@
 #include "dataplane/base/time.hh"
 #include "protocol/route/compression.hh"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -38,7 +39,8 @@ struct remote_hub {
   duration dial_timeout{};  ///< 0: that of leaf_options
   protocol::compression_settings compression;
   std::optional<http_proxy> proxy;
-  bool is_hub = false;  ///< the roles are swapped
+  std::optional<duration> migrate_delay;  ///< set by `js_cluster_migrate`
+  bool is_hub = false;                    ///< the roles are swapped
   bool is_ordered = false;
   bool ignores_gossip = false;
   bool asks_for_no_masking = false;
@@ -71,6 +73,10 @@ struct leaf_options {
   std::optional<tls_block> usual_remote_tls;
 
   [[nodiscard]] bool is_on() const noexcept { return port || !remotes.empty(); }
+  [[nodiscard]] bool migrates_leaders() const noexcept {
+    return std::ranges::any_of(remotes,
+                               [](const remote_hub& one) { return one.migrate_delay.has_value(); });
+  }
   [[nodiscard]] duration login_time() const noexcept {
     if (auth_timeout != duration::zero()) return auth_timeout;
     return tls ? tls->rules.timeout + std::chrono::seconds(1) : auth::default_timeout;

@@ -31,6 +31,7 @@ void visit_fields(engine_setup& of, auto& visit) {
   visit(of.link_payload);
   visit(of.known);
   visit(of.accounts);
+  visit(of.migrating);
 }
 
 struct setup_writer {

@@ -37,6 +37,7 @@ struct engine_setup {
   std::int64_t link_payload = 0;  ///< `max_payload` while new links open; 0: as in `body`
   std::set<std::string> known;    ///< accounts that may get a link
   std::map<std::string, account_setup> accounts;
+  std::set<std::string> migrating;  ///< accounts in which a clustered engine must lead nothing
 };
 
 [[nodiscard]] std::string encode_setup(engine_setup);

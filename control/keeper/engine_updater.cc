@@ -181,9 +181,12 @@ engine_updater::action engine_updater::end_round(instant now) {
   return action::restart;
 }
 
-engine_updater::action engine_updater::reload_with(link_set links, const std::string& remotes) {
-  std::string text = setup_.body + remotes;
-  if (mode_ != link_mode::route)
+engine_updater::action engine_updater::reload_with(link_set links,
+                                                   const config::plain_remotes& remotes) {
+  std::string text = setup_.body;
+  if (mode_ == link_mode::route)
+    text += config::derive_clustered_remotes(remotes, setup_.migrating);
+  else
     text += config::derive_engine_links(setup_.links, first_accounts_, links);
   // The limit cannot stay that high: it is also the burst of a consumer with a rate limit.
   if (is_opening_links_ && setup_.link_payload > 0)

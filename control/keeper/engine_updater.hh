@@ -66,7 +66,7 @@ class engine_updater {
   result<account_status> apply(const std::string& name, const account_setup&);
   [[nodiscard]] action open_links(instant now);
   [[nodiscard]] action end_round(instant now);
-  [[nodiscard]] action reload_with(link_set, const std::string& remotes = {});
+  [[nodiscard]] action reload_with(link_set, const config::plain_remotes& remotes = {});
   [[nodiscard]] std::set<std::string> wanted_accounts() const;
 
   engine_setup setup_;

@@ -36,20 +36,20 @@ void source_waker::on_leaf(instant now) noexcept {
   due_ = std::max(now, earliest_);
 }
 
-std::string source_waker::open(const engine_access& engine, instant now) {
+config::plain_remotes source_waker::open(const engine_access& engine, instant now) {
   due_ = never;
   earliest_ = now + waking_pause;
   const auto accounts = accounts_with_silent_sources(engine);
-  if (!accounts || accounts->empty()) return "";
+  if (!accounts || accounts->empty()) return {};
   listener_.reset(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
   auto* const name = reinterpret_cast<sockaddr*>(&address);
   socklen_t size = sizeof address;
   if (::bind(listener_.get(), name, size) != 0 || ::listen(listener_.get(), SOMAXCONN) != 0 ||
       getsockname(listener_.get(), name, &size) != 0)
-    return "";
+    return {};
   remotes_ = accounts->size();
-  return config::derive_plain_remotes(ntohs(address.sin_port), *accounts);
+  return {ntohs(address.sin_port), *accounts};
 }
 
 void source_waker::greet() {

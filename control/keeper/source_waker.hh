@@ -5,7 +5,6 @@
 #include "dataplane/base/time.hh"
 
 #include <cstddef>
-#include <string>
 
 namespace wirebird::agent {
 
@@ -19,7 +18,7 @@ class source_waker {
   void on_leaf(instant now) noexcept;
   [[nodiscard]] instant next_time() const noexcept { return due_; }
   /// returns: the remotes for the engine's file; empty if no stream waits.
-  [[nodiscard]] std::string open(const engine_access&, instant now);
+  [[nodiscard]] config::plain_remotes open(const engine_access&, instant now);
   /// Greets the remotes of open(), if any. It blocks for a few seconds at most.
   void greet();
   /// Frees the port. The remotes have no login, so the engine must not have them any more.

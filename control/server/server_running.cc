@@ -58,6 +58,11 @@ void server::show_engine() {
 }
 
 void server::serve_accounts_and_engine() {
+  // The heartbeats of wirebird-control end the main thread's wait often enough for this.
+  const route_registry* const links =
+      options_.leaf.migrates_leaders() ? cluster_.routes() : nullptr;
+  engine_.follow_remotes(links != nullptr ? links->connected_remotes()
+                                          : std::set<std::string_view>());
   if (engine_.serve()) show_engine();
   accounts_.serve();
 }

@@ -287,16 +287,21 @@ std::string derive_engine_links(const engine_link_options& terms,
   return file_text(file);
 }
 
-std::string derive_plain_remotes(std::uint16_t port, const std::set<std::string>& accounts) {
+std::string derive_clustered_remotes(const plain_remotes& plain,
+                                     const std::set<std::string>& migrating) {
   array remotes;
-  for (const std::string& name : accounts) {
+  const auto add = [&remotes](const std::string& name, std::uint16_t port, bool migrates) {
     map fields;
     put(fields, "url", "nats://127.0.0.1:" + std::to_string(port));
     put(fields, "account", name);
     put(fields, "compression", std::string("off"));
     put(fields, "first_info_timeout", std::string("30s"));
+    if (migrates) put(fields, "js_cluster_migrate", true);
     remotes.push_back({std::move(fields), {}, false});
-  }
+  };
+  for (const std::string& name : plain.accounts) add(name, plain.port, false);
+  for (const std::string& name : migrating) add(name, 0, true);
+  if (remotes.empty()) return "";
   map leafnodes;
   put(leafnodes, "remotes", std::move(remotes));
   map file;

@@ -64,8 +64,15 @@ struct engine_link_options {
                                               const std::set<std::string>& first,
                                               const std::optional<std::set<std::string>>& linked);
 
-/// A block `leafnodes` with one remote for each account, to a loopback port and without a login.
-[[nodiscard]] std::string derive_plain_remotes(std::uint16_t port,
-                                               const std::set<std::string>& accounts);
+/// One remote for each account, to a loopback port and without a login.
+struct plain_remotes {
+  std::uint16_t port = 0;
+  std::set<std::string> accounts;
+};
+
+/// The rest of a clustered engine's file. Each account of `migrating` gets a remote with
+/// `js_cluster_migrate` that cannot connect, so the engine leads none of its streams and consumers.
+[[nodiscard]] std::string derive_clustered_remotes(const plain_remotes&,
+                                                   const std::set<std::string>& migrating);
 
 }  // namespace wirebird::config

@@ -34,6 +34,10 @@ bool engine_version::has_advisories() const noexcept {
   return *this < engine_version{2, 14, 3};
 }
 
+bool engine_version::ends_migration_by_reload() const noexcept {
+  return *this >= engine_version{2, 15, 1};
+}
+
 bool engine_version::has_feature_flags() const noexcept {
   return *this >= engine_version{2, 14, 0};
 }

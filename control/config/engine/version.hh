@@ -19,6 +19,8 @@ struct engine_version {
   /// The level of the JetStream API that this release has at least.
   [[nodiscard]] unsigned api_level() const noexcept;
   [[nodiscard]] bool reloads_remotes() const noexcept { return major > 2 || minor >= 14; }
+  /// Whether it is known to lead again once a reload removes a remote with `js_cluster_migrate`.
+  [[nodiscard]] bool ends_migration_by_reload() const noexcept;
   /// Whether the NATS project has published security advisories that this release does not fix.
   [[nodiscard]] bool has_advisories() const noexcept;
   [[nodiscard]] bool has_feature_flags() const noexcept;

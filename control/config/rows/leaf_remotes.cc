@@ -102,6 +102,26 @@ void read_remote_deflate(reading& to, const entry& one, remote_hub& into) {
   excuse_errors_from(to, first_error);
 }
 
+/// Earlier releases accepted any value.
+void read_remote_migration(reading& to, const entry& one, remote_hub& into) {
+  const std::size_t first_error = to.errors.size();
+  const map* const fields = one.content.as<map>();
+  bool migrates = fields != nullptr;
+  duration delay{};
+  if (fields == nullptr) {
+    read_boolean(to, one, migrates);
+  } else {
+    for (const entry& field : *fields) {
+      if (is_named("leader_migrate_delay", field.key))
+        read_seconds_or_duration(to, field, delay);
+      else
+        to.without_effect(field, "the only field is leader_migrate_delay");
+    }
+  }
+  into.migrate_delay = migrates ? std::optional(delay) : std::nullopt;
+  excuse_errors_from(to, first_error);
+}
+
 void read_remote_field(reading& to, const entry& one, remote_hub& into) {
   const auto is = [&one](std::string_view names) { return is_named(names, one.key); };
   if (const auto* const known = std::ranges::find_if(remote_switches, is, &remote_switch::names);
@@ -132,7 +152,7 @@ void read_remote_field(reading& to, const entry& one, remote_hub& into) {
   else if (is("ws_compress ws_compression websocket_compress websocket_compression"))
     read_remote_deflate(to, one, into);
   else if (is("jetstream_cluster_migrate js_cluster_migrate"))
-    to.without_effect(one, "leaders stay where they are when a leaf connection ends");
+    read_remote_migration(to, one, into);
   else if (is("proxy"))
     into.proxy = read_leaf_proxy(to, one);
   else
@@ -167,6 +187,10 @@ value remote_value(const remote_hub& one, std::size_t& secrets) {
     fields.push_back({"nkey", secret_value(one.seed, "LEAF_SEED_" + std::to_string(++secrets))});
   if (one.dial_timeout != duration::zero())
     fields.push_back({"dial_timeout", *as_value(one.dial_timeout)});
+  if (one.migrate_delay) {
+    map migration{{"leader_migrate_delay", *as_value(*one.migrate_delay)}};
+    fields.push_back({"js_cluster_migrate", {std::move(migration), {}, false}});
+  }
   if (one.tls) fields.push_back({"tls", *tls_value(one.tls)});
   if (is_on(one.compression.mode))
     fields.push_back({"compression", compression_value(one.compression)});

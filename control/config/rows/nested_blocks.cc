@@ -236,8 +236,9 @@ constexpr std::array fields_of_leaf_remote{
                  "off, accept, s2_fast, s2_better, s2_best or s2_auto (true)"},
     nested_field{"ws_compression ws_compress websocket_compression websocket_compress", "boolean",
                  "false", "Ask a WebSocket hub for permessage-deflate"},
-    nested_field{"js_cluster_migrate jetstream_cluster_migrate", "any; no effect", "",
-                 "Moving JetStream leaders"},
+    nested_field{"js_cluster_migrate jetstream_cluster_migrate",
+                 "boolean, or block: leader_migrate_delay", "false",
+                 "Lead no stream or consumer of the account while this remote is down"},
     nested_field{"proxy", "block: see Leaf Proxy", "",
                  "HTTP proxy through which the hub is dialled"},
 };

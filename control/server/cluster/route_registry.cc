@@ -78,6 +78,13 @@ void route_registry::serve(protocol::link_kind kind, const link_policy& policy) 
     each->broker.host_of(kind)->tell(each->routes ? *each->routes : each->routes.emplace());
 }
 
+std::set<std::string_view> route_registry::connected_remotes() const {
+  std::set<std::string_view> keys;
+  for (const auto& [id, one] : routes_)
+    if (one.kind == protocol::link_kind::leaf && one.is_registered) keys.insert(one.remote);
+  return keys;
+}
+
 void route_registry::close_if(protocol::link_kind kind,
                               const std::function<bool(const link&)>& is_affected,
                               std::string_view error, std::string_view reason) {

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -52,6 +53,8 @@ class route_registry {
   void serve(protocol::link_kind, const link_policy&);
   /// Whether the server has links of any kind.
   [[nodiscard]] bool is_serving() const noexcept { return policies_ != decltype(policies_)(); }
+  /// returns: the keys of the leaf remotes that have a connection. lifetime: until take_events().
+  [[nodiscard]] std::set<std::string_view> connected_remotes() const;
   /// For reloads. It has no effect in lame duck mode, because the links would not come back.
   void close_if(protocol::link_kind, const std::function<bool(const link&)>&,
                 std::string_view error, std::string_view reason);

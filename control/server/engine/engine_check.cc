@@ -66,6 +66,10 @@ std::vector<std::string> engine_warnings(const config::options& run,
   if (!run.jetstream.feature_flags.empty() && !version.has_feature_flags())
     all.push_back("feature_flags has no effect: the storage engine, " + name +
                   ", is older than 2.14");
+  if (run.leaf.migrates_leaders() && config::has_clustered_engine(run) &&
+      !version.ends_migration_by_reload())
+    all.push_back("js_cluster_migrate has no effect: the storage engine, " + name +
+                  ", is older than 2.15.1");
   if (run.operators.is_on() && config::has_clustered_engine(run) &&
       !auth::read_nkey(auth::key_role::account, run.system_account))
     all.emplace_back(

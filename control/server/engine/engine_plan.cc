@@ -79,7 +79,12 @@ bool engine_plan::update(const config::options& run) {
   setup_.link_payload = run.mqtt.port ? 0 : made.payload_ceiling;
   setup_.links = {terms.version, terms.link_port, terms.secret, run.system_account,
                   operator_ ? terms.system_key : run.system_account};
-  if (setup_.body == old_body && setup_.accounts == old_accounts) return false;
+  const auto old_migrating = std::exchange(setup_.migrating, {});
+  for (const auto& [name, account] : setup_.accounts)
+    if (!account.tiers.empty() && cut_off_accounts.contains(name)) setup_.migrating.insert(name);
+  if (setup_.body == old_body && setup_.accounts == old_accounts &&
+      setup_.migrating == old_migrating)
+    return false;
   ++setup_.serial;
   return true;
 }

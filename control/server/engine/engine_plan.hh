@@ -26,7 +26,8 @@ class engine_plan {
 
   config::engine_terms terms;
   jetstream_accounts token_accounts;
-  std::set<std::string> stored_accounts;  ///< keys that have a directory in the store
+  std::set<std::string> stored_accounts;   ///< keys that have a directory in the store
+  std::set<std::string> cut_off_accounts;  ///< the result of remote_outages::update()
 
  private:
   void update_configured(const config::options&);

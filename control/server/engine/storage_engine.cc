@@ -189,6 +189,8 @@ result<> storage_engine::switch_over(protocol::server_info& identity) {
   stop();
   on_engine_gone();
   status_ = {};
+  plan_.cut_off_accounts.clear();
+  outages_ = {};
   program_.clear();
   failure_.clear();
   is_stopping_ = is_leaving_ = false;
@@ -201,6 +203,23 @@ result<> storage_engine::switch_over(protocol::server_info& identity) {
   const result<> opened = open_store();
   const std::string error = opened ? start(identity) : give_up(opened.error);
   return {error.empty(), error};
+}
+
+void storage_engine::follow_remotes(const std::set<std::string_view>& connected) {
+  if (!is_on() || !arguments_.is_clustered || !plan_.terms.version.ends_migration_by_reload())
+    return;
+  const std::set<std::string> accounts =
+      outages_.update(options_.leaf, connected, worker::read_clock());
+  if (accounts == plan_.cut_off_accounts) return;
+  const auto before = std::exchange(plan_.cut_off_accounts, accounts);
+  for (const std::string& name : accounts)
+    if (!before.contains(name))
+      log_.warning("JetStream leaders of account " + name +
+                   " leave this server: a leafnode remote is down");
+  for (const std::string& name : before)
+    if (!accounts.contains(name))
+      log_.info("JetStream leaders of account " + name + " may return to this server");
+  reload();
 }
 
 void storage_engine::on_lame_duck() {

@@ -7,6 +7,7 @@
 #include "control/server/engine/engine_plan.hh"
 #include "control/server/engine/engine_status.hh"
 #include "control/server/engine/keeper_link.hh"
+#include "control/server/engine/remote_outages.hh"
 #include "control/server/log/log.hh"
 #include "protocol/server_info.hh"
 
@@ -66,6 +67,8 @@ class storage_engine {
   }
   /// returns: the listener for the first worker, once; otherwise -1.
   [[nodiscard]] int take_listener() noexcept { return is_on() ? listeners_.take_link() : -1; }
+  /// Applies `js_cluster_migrate`, after every poll(). `connected`: as in remote_outages.
+  void follow_remotes(const std::set<std::string_view>& connected);
   void on_lame_duck();
   /// The engine has not answered. The keeper restarts it if it hangs.
   void examine() {
@@ -109,6 +112,7 @@ class storage_engine {
   restart_backoff keeper_backoff_{std::chrono::seconds(1), std::chrono::seconds(10)};
   engine_listeners listeners_;
   engine_plan plan_;
+  remote_outages outages_;
   change_tracker changes_{listeners_.gate, log_};
   engine_progress progress_;
   std::uint64_t accounts_version_ = 0;
