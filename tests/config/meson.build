@@ -37,3 +37,6 @@ test('config_setups', find_program('python3'), args: files('setups_test.py'),
 
 test('config_effects', find_program('python3'), args: files('effects_test.py'),
   env: pages_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 600)
+
+test('config_slow_links', find_program('python3'), args: files('slow_links_test.py'),
+  env: pages_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 600)

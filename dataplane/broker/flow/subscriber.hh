@@ -124,6 +124,9 @@ class subscriber : public stream::handler,
   /// Asked before messages are written to a link that lags. returns: true if they must be left out
   /// (engine_backlog.hh). They are counted then, and their publisher gets no 503.
   [[nodiscard]] bool drops_for_engine(const offered_publishes&, const publisher_ref&, instant now);
+  /// With `no_fast_producer_stall`: it is a link that lags, and loses the messages of this
+  /// publisher instead of making it wait.
+  [[nodiscard]] bool drops_messages_of(const publisher_ref&) const noexcept;
   /// It has got a message of this publisher, which wants to know how fast this subscriber is.
   void show_pace(const publisher_ref&, instant now);
   /// A message did not fit: the arena has no free block.

@@ -19,9 +19,20 @@ duration subscriber::alive_for(instant now) const noexcept {
   return waiting_bytes() == 0 ? most : progress_at_ + most - now;
 }
 
+/// Servers and the storage engine rely on their own messages, so only those of clients are dropped.
+bool subscriber::drops_messages_of(const publisher_ref& from) const noexcept {
+  return flow_.rules.no_fast_producer_stall && lags() && terms_.link != link_class::none &&
+         !is_engine() && from.link == nullptr &&
+         from.account->id != flow_.rules.account_table->system();
+}
+
 void subscriber::throttle_publisher(const publisher_ref& from, instant now) {
   backlog_pace& pace = note_backlog(now).pace;
   if (is_engine()) return throttle_for_engine(from, now);
+  if (drops_messages_of(from)) {
+    is_waited_for_ = true;  // so the message that has made it lag may exceed `max_pending`
+    return;
+  }
   pace.on_lag(output_->end_position(), now);
   const duration alive = alive_for(now);
   // Only a watched message shows its publisher which other subscribers a long wait would starve.

@@ -98,6 +98,11 @@ bool link_delivery::write(const target& at, const publication& message) {
       link.drops_for_engine({at.subject, item.reply, item.count, item.content_bytes()},
                             message.from, now))
     return true;
+  if (link.lags() && link.drops_messages_of(message.from)) {
+    flow_.counts.policy_dropped_msgs.add(item.count);
+    flow_.counts.policy_dropped_bytes.add(std::uint64_t{item.count} * item.total_size);
+    return true;
+  }
   if (!make_room(link)) return false;
   const protocol::route_message_op line = line_for(at, message);
   protocol::write_front(writer_.new_front(protocol::size_of_front(line)), line);
