@@ -4,6 +4,7 @@
 #include "control/jwt/permissions.hh"
 #include "control/jwt/time_windows.hh"
 #include "dataplane/auth/callout_subject.hh"
+#include "dataplane/auth/proxy_refusals.hh"
 #include "dataplane/auth/signature.hh"
 
 #include <algorithm>
@@ -43,7 +44,7 @@ auth::signing_key apply_signer(user_claims& user, const auth::account_logins& ac
 }
 
 void check_connection(const auth::user_terms& terms, const auth::login_question& asked) {
-  require(!terms.requires_proxy || asked.proxy != nullptr, "User JWT requires a trusted proxy");
+  require(!terms.requires_proxy || asked.proxy != nullptr, auth::token_proxy_refusal);
   require((terms.connection_kinds.value_or(asked.kind) & asked.kind) != 0,
           "Connection type not allowed");
 }

@@ -1,6 +1,7 @@
 #include "dataplane/auth/authenticator.hh"
 
 #include "dataplane/auth/password.hh"
+#include "dataplane/auth/proxy_refusals.hh"
 #include "dataplane/auth/signature.hh"
 
 #include <algorithm>
@@ -145,11 +146,10 @@ std::optional<std::string_view> authenticator::proxy_refusal(const login_questio
 std::optional<std::string_view> authenticator::refusal_without_proxy(const login_question& asked,
                                                                      const user* one) const {
   if (!asked.said.proxy_signature.empty() && !rules_->proxies.empty())
-    return "proxy is not trusted";
+    return untrusted_proxy_refusal;
   const bool is_listed =
       one != nullptr && one != token_holder_.get() && one != &rules_->over_websocket.holder;
-  if (is_listed ? rules_->needs_proxy(*one) : rules_->requires_proxy)
-    return "proxy connection required";
+  if (is_listed ? rules_->needs_proxy(*one) : rules_->requires_proxy) return missing_proxy_refusal;
   return std::nullopt;
 }
 

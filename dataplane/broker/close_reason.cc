@@ -1,5 +1,7 @@
 #include "dataplane/broker/close_reason.hh"
 
+#include "dataplane/auth/proxy_refusals.hh"
+
 namespace wirebird::broker {
 
 std::string_view to_string(close_reason reason) noexcept {
@@ -27,8 +29,22 @@ std::string_view to_string(close_reason reason) noexcept {
     case close_reason::authentication_expired: return "Authentication Expired";
     case close_reason::credentials_revoked: return "Credentials Revoked";
     case close_reason::maximum_subscriptions_exceeded: return "Maximum Subscriptions Exceeded";
+    case close_reason::proxy_not_trusted: return "Proxy Not Trusted";
+    case close_reason::proxy_required: return "Proxy Required";
   }
   return "Unknown State";
+}
+
+close_reason close_reason_of_refusal(std::string_view refusal) noexcept {
+  if (refusal == auth::untrusted_proxy_refusal) return close_reason::proxy_not_trusted;
+  if (refusal == auth::missing_proxy_refusal || refusal.ends_with(auth::token_proxy_refusal))
+    return close_reason::proxy_required;
+  return close_reason::authentication_failure;
+}
+
+bool is_refused_login(close_reason reason) noexcept {
+  return reason == close_reason::authentication_failure ||
+         reason == close_reason::proxy_not_trusted || reason == close_reason::proxy_required;
 }
 
 }  // namespace wirebird::broker

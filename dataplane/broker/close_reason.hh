@@ -29,8 +29,13 @@ enum class close_reason : std::uint8_t {
   authentication_expired,
   credentials_revoked,
   maximum_subscriptions_exceeded,
+  proxy_not_trusted,
+  proxy_required,
 };
 
 [[nodiscard]] std::string_view to_string(close_reason) noexcept;
+/// `refusal`: the `reason` of an auth::login_answer.
+[[nodiscard]] close_reason close_reason_of_refusal(std::string_view refusal) noexcept;
+[[nodiscard]] bool is_refused_login(close_reason) noexcept;
 
 }  // namespace wirebird::broker

@@ -64,6 +64,7 @@ struct session_summary {
   const auth::token_login* token = nullptr;  ///< null: it has not logged in with a user token
   std::string_view jwt{};                    ///< from CONNECT
   protocol::compression_mode compression{};
+  std::string_view proxy_key{};  ///< of the trusted proxy that has signed the connection
 };
 
 /// One subscription as monitoring lists it. Views are good during the call only.

@@ -204,6 +204,7 @@ struct connection_row {
   row_text<250> user_rest;   ///< what did not fit into `user`
   flow_record flow;
   std::uint64_t compression;  ///< of a route or leaf connection: a compression_mode
+  row_text<63> proxy_key;     ///< of the trusted proxy that has signed the connection
 
   void set_user(std::string_view whole) noexcept {
     user.assign(whole);
@@ -213,7 +214,7 @@ struct connection_row {
     return std::string(user.view()).append(user_rest.view());
   }
 };
-static_assert(sizeof(connection_row) == 1168);
+static_assert(sizeof(connection_row) == 1232);
 static_assert(std::is_trivially_copyable_v<connection_row>);
 
 /// Messages, and the bytes of their headers and payloads, as the server sees them.
@@ -242,7 +243,7 @@ struct account_row {
 /// What precedes a row or a text: odd while the writer is at work.
 inline constexpr std::size_t sequence_bytes = 8;
 inline constexpr std::size_t row_stride = sequence_bytes + sizeof(connection_row);
-static_assert(row_stride == 1176);
+static_assert(row_stride == 1240);
 inline constexpr std::size_t account_row_stride = sequence_bytes + sizeof(account_row);
 /// A text_record: sequence, length in bytes as a 64-bit number, text.
 inline constexpr std::size_t text_head_bytes = 2 * sequence_bytes;

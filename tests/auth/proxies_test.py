@@ -2,7 +2,9 @@
 
 import json
 
-from tests.harness import WIREBIRD, Connection, Server, expect, free_port, main, minting, on_both
+from tests.harness import (WIREBIRD, Connection, Server, expect, free_port, main, minting, on_both,
+                           wait_for)
+from tests.harness.nodes import SYSTEM, operator_of
 from tests.links.pairs import jetstream
 
 ANN = {'user': 'ann', 'pass': 'ann'}
@@ -30,6 +32,14 @@ def is_admitted(peer):
     return True
 
 
+def wait_for_listing(server, target, field, wanted):
+    """`wanted`: the value of the field for each name."""
+    def listed():
+        rows = server.json_of(target)['leafs' if target == '/leafz' else 'connections']
+        return {each.get('name'): each.get(field) for each in rows}
+    wait_for(f'{wanted} in {target}', lambda: wanted.items() <= listed().items())
+
+
 def check_logins(binary, config, login, port=None):
     first, second, unknown = (minting.Key(role) for role in 'UAU')
     with Server(binary, config=trusting(first, second) + config, workers=2) as server:
@@ -38,8 +48,15 @@ def check_logins(binary, config, login, port=None):
             peers.append(connect(port or server, proxy, login | {'name': f'n{number}'}))
             expect(is_admitted(peers[-1]), number < 2)
         expect(server.json_of('/varz')['proxies']['trusted'][0], {'key': first.public})
+        wait_for_listing(server, '/leafz' if port else '/connz', 'proxy',
+                         {'n0': {'key': first.public}, 'n1': {'key': second.public}})
         assert server.reload(trusting(second) + config)
         assert b'Authorization Violation' in peers[0].rest()
+        if not port:
+            closed = '/connz?state=closed'
+            wait_for_listing(server, closed, 'proxy', {'n0': {'key': first.public}, 'n2': None})
+            wait_for_listing(server, closed, 'reason', {
+                'n0': 'Proxy Not Trusted', 'n2': 'Proxy Not Trusted', 'n3': 'Proxy Required'})
         if server.is_ours:  # nats-server closes the clients of a single user at every reload
             assert is_admitted(peers[1])
 
@@ -80,6 +97,18 @@ def test_a_signature_that_is_no_string_closes_the_connection(binary):
     peer = Connection(Server(binary, workers=1)).greeted()
     peer.send('CONNECT {"proxy_sig":1}\r\n')
     assert b'+OK' not in peer.rest()
+
+
+@on_both
+def test_a_refusal_is_an_event_with_its_reason(binary):
+    server = Server(binary, workers=1, config=trusting(minting.Key('U')) + f'''system_account: SYS
+        authorization {{ timeout: 60 }}
+        accounts {{ {SYSTEM}, A {{ users: [{{ {USER}, {REQUIRED} }}] }} }}''')
+    events = operator_of(server).subscribe('$SYS.SERVER.*.CLIENT.AUTH.ERR')
+    for proxy, reason in (None, 'Proxy Required'), (minting.Key('U'), 'Proxy Not Trusted'):
+        assert not is_admitted(connect(server, proxy, ANN))
+        event = events.take(lambda each: each.subject.endswith('.AUTH.ERR'))
+        expect(json.loads(event.body)['reason'], reason)
 
 
 def test_a_callout_does_not_avoid_the_requirement():

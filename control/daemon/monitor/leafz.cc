@@ -33,6 +33,7 @@ void add_leaf(json_text& out, const snapshot& from, const protocol::plane::conne
   const auto mode = static_cast<protocol::compression_mode>(one.compression);
   out.add("compression", is_on(mode) ? compression_name(mode) : "off");
   if (one.is_websocket != 0) out.add("websocket", true);
+  add_trusted_proxy(out, one);
   out.begin_object("wirebird");
   out.add("start", go_time(from.wall_ns(one.start_ns)));
   out.add("pending_bytes", one.pending_bytes);

@@ -14,8 +14,6 @@ namespace wirebird::control {
 
 namespace {
 
-constexpr std::string_view login_failed = "Authentication Failure";
-
 /// What each event begins with. `kind`: the last part of its type.
 void begin_event(json_text& out, std::string_view kind, const snapshot& from,
                  message_context& context) {
@@ -78,7 +76,9 @@ std::string connections_event(const std::string& account, const snapshot& from,
 }
 
 bool has_failed(const protocol::plane::connection_row& client) {
-  return client.reason.view() == login_failed;
+  const std::string_view reason = client.reason.view();
+  return reason == "Authentication Failure" || reason == "Proxy Not Trusted" ||
+         reason == "Proxy Required";
 }
 
 system_message event_of(const client_report& client, const snapshot& from,

@@ -136,7 +136,7 @@ void event_log::on_slow_consumer(const broker::client_identity& client,
 void event_log::on_account_client(const broker::session_summary& client,
                                   const broker::close_reason* why, instant now) noexcept {
   if (!feed_.is_watched()) return;
-  const bool has_failed = why != nullptr && *why == broker::close_reason::authentication_failure;
+  const bool has_failed = why != nullptr && broker::is_refused_login(*why);
   if (client.account == accounts::global_name && !has_failed && !feed_.shows_global_account())
     return;
   const protocol::plane::connection_row row = worker::row_of(client, why, now);

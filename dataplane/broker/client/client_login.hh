@@ -49,6 +49,10 @@ class client_login final : public login_party {
 
   /// returns: null before the login.
   [[nodiscard]] const auth::user* user() const noexcept { return user_.get(); }
+  /// returns: an empty text unless a trusted proxy has signed the connection.
+  [[nodiscard]] std::string_view proxy_key() const noexcept {
+    return proxy_ == nullptr ? std::string_view() : proxy_->text;
+  }
   /// returns: null unless the user has a token.
   [[nodiscard]] const token_watch* token() const noexcept { return token_.get(); }
   /// May reduce the item to its first message. requires: the client has permissions, and

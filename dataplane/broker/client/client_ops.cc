@@ -88,7 +88,7 @@ void client_session::refuse_login(instant now, std::string_view reason) {
   if (reason.empty() && is_before_login()) reason = login_->pending()->refusal();
   if (!reason.empty()) text.append(" - ").append(reason);
   state_.counts.authorization_violations.add();
-  close_with("-ERR 'Authorization Violation'\r\n", text, close_reason::authentication_failure, now);
+  close_with("-ERR 'Authorization Violation'\r\n", text, close_reason_of_refusal(reason), now);
 }
 
 void client_session::on_info(std::string_view json, instant now) {

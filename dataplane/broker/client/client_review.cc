@@ -1,4 +1,5 @@
 // What a new configuration changes for a client that is connected.
+#include "dataplane/auth/proxy_refusals.hh"
 #include "dataplane/broker/client/client_login.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/quoted.hh"
@@ -51,7 +52,8 @@ bool client_login::follow_token(instant now) {
 
 bool client_login::follow(const auth::user_mapping& successors, instant now) {
   if (successors.distrusts(proxy_, token_ != nullptr)) {
-    refuse_login(now);
+    owner_.refuse_login(
+        now, proxy_ == nullptr ? auth::missing_proxy_refusal : auth::untrusted_proxy_refusal);
     return true;
   }
   if (token_ != nullptr) return true;  // the configuration has not decided this login

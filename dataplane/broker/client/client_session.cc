@@ -84,7 +84,9 @@ session_summary client_session::summary() const noexcept {
           link_class::none,
           describe_flow(),
           user == nullptr ? nullptr : user->token.get(),
-          knows_jwt ? std::string_view(connect_->jwt) : std::string_view()};
+          knows_jwt ? std::string_view(connect_->jwt) : std::string_view(),
+          {},
+          login_ == nullptr ? std::string_view() : login_->proxy_key()};
 }
 
 void client_session::tell_info(instant now) {
@@ -137,7 +139,7 @@ void client_session::on_closing(close_reason reason, instant now) {
     state_.surplus.remove(*listed_);
     leave_account();
     state_.events.on_client_closed(identity(), reason);
-    if (is_connected_ || reason == close_reason::authentication_failure)
+    if (is_connected_ || is_refused_login(reason))
       state_.events.on_account_client(summary(), &reason, now);
   }
   if (terms_.is_websocket) tell_close_reason(*connection_->websocket(), reason);

@@ -207,6 +207,7 @@ session_summary accepted_leaf::describe() const noexcept {
   session_summary self = leaf_session::describe();
   if (user_ != nullptr) self.user = user_->name;
   if (user_ != nullptr) self.token = user_->token.get();
+  if (proxy_ != nullptr) self.proxy_key = proxy_->text;
   return self;
 }
 

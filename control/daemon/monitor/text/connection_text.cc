@@ -103,6 +103,13 @@ std::string address_text(const std::array<std::uint8_t, 16>& octets) {
   return text.data();
 }
 
+void add_trusted_proxy(json_text& out, const protocol::plane::connection_row& one) {
+  if (one.proxy_key.view().empty()) return;
+  out.begin_object("proxy");
+  out.add("key", one.proxy_key.view());
+  out.end_object();
+}
+
 void add_connection(json_text& out, const snapshot& from,
                     const protocol::plane::connection_row& one, bool with_auth,
                     subscription_detail detail) {
@@ -141,6 +148,7 @@ void add_connection(json_text& out, const snapshot& from,
   if (with_auth)
     add_user_token(out, from.user_token_of(one.cid),
                    from.accounts->name_tag_of(from.account_of(one)));
+  add_trusted_proxy(out, one);
   add_own_fields(out, one);
   out.end_object();
 }
