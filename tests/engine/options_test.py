@@ -34,6 +34,15 @@ def store_of_level(level):
 
 
 @on_both
+def test_a_reload_changes_the_compaction_of_metadata(binary):
+    server = start(binary, 'meta_compact: 5')
+    assert server.reload_with(
+        'meta_compact: 5', 'meta_compact: 6, meta_compact_size: 1MB, meta_compact_sync: true')
+    assert not server.has_logged('needs a restart')
+    assert not server.reload_with('meta_compact: 6', 'unique_tag: zone')
+
+
+@on_both
 def test_limits_with_variables_and_feature_flags_take_effect(binary):
     server = start(
         binary, 'limits { MOST: 7, max_ack_pending: $MOST, max_request_batch: $max_ack_pending }',

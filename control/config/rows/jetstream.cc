@@ -251,7 +251,7 @@ void judge_jetstream(reload_plan& plan, const options& now, const options& next)
       return found == fields.end() ? "" : printed(found->content);
     };
     if (text(before.passed) == text(after.passed)) continue;
-    if (name == "max_memory_store" || name == "max_file_store")
+    if (name == "max_memory_store" || name == "max_file_store" || name.starts_with("meta_compact"))
       plan.add_change("Reloaded: jetstream " + name + " = " + text(after.passed));
     else if (plan.refusal.empty())  // without the values, since some are keys
       plan.refusal = "config reload not supported for JetStream: its " + name + " has changed";
@@ -273,13 +273,16 @@ void defer(reading& to, const entry& one) {
 using deferred = reading::engine_entries;
 
 constexpr std::array jetstream_table{
-    option{"jetstream",
-           "js jetstream",
-           "",
-           {"boolean, or block: see JetStream", flag_kind::boolean, defer<&deferred::jetstream>,
-            jetstream_value},
-           judged_by(judge_jetstream, "added or removed; otherwise only the storage limits change"),
-           "Enable JetStream functionality"},
+    option{
+        "jetstream",
+        "js jetstream",
+        "",
+        {"boolean, or block: see JetStream", flag_kind::boolean, defer<&deferred::jetstream>,
+         jetstream_value},
+        judged_by(
+            judge_jetstream,
+            "added or removed; otherwise only the storage limits and meta_compact fields change"),
+        "Enable JetStream functionality"},
     option{"store_dir storedir",
            "sd store_dir",
            "dir",
