@@ -245,6 +245,8 @@ struct options {
   bool pin_workers = false;         ///< each has a core of its own; else they run on any
   bool show_topology = false;       ///< print the plan of workers and end
   idle_strategy idle = idle_strategy::adaptive;  ///< unless said: as suits the transport
+  std::uint8_t client_dscp = 0;                  ///< of packets to NATS, WebSocket and MQTT clients
+  std::uint8_t route_dscp = 0;  ///< of packets on routes, leaf connections and gateways
 
   [[nodiscard]] bool has_links() const noexcept {
     return cluster.port || gateways.is_on() || leaf.is_on();

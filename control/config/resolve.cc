@@ -157,10 +157,11 @@ std::string services_conflict(const options& run) {
 }
 
 /// A server that owns a network card has the machine to itself: each core that the card's NUMA node
-/// can spare gets a worker. The worker polls all the time, since the card sends it no interrupts.
+/// can spare gets a worker. The worker polls all the time, unless interrupts can wake it.
 void suit_transport(const reading& read, options& run) {
   if (!run.nic.starts_with("pci:") && !run.nic.starts_with("vmbus:")) return;
-  if (!read.asked_idle) run.idle = idle_strategy::spin;
+  const bool has_interrupts = run.nic.find(",interrupts") != std::string::npos;
+  if (!read.asked_idle && !has_interrupts) run.idle = idle_strategy::spin;
   if (!read.any_core) run.pin_workers = true;
 }
 

@@ -31,6 +31,8 @@ struct header_template {
   std::uint64_t version = 0;             ///< of the sink's routes and neighbours
   std::array<std::uint8_t, 54> bytes{};  ///< Ethernet, then IPv4 or IPv6
   bool is_v4 = false;
+  std::uint8_t dscp = 0;         ///< the only field that the sender sets, before the first datagram
+  std::size_t queued_until = 0;  ///< the position behind the flow's last frame in the sink's queue
 };
 
 /// The way down: takes datagrams, puts IP and Ethernet in front and queues them for the port.
@@ -47,6 +49,9 @@ class datagram_sink {
   /// Datagrams that would be queued without a drop now; a sender stops at 0 and goes on in the next
   /// iteration.
   [[nodiscard]] virtual std::size_t room() const noexcept = 0;
+  /// Whether the flow's next datagram would overtake a backlog, and so needs no room(). It must not
+  /// have attached payload.
+  [[nodiscard]] virtual bool may_overtake(const header_template&) const noexcept { return false; }
   /// Largest IP packet that the link carries, bytes (1500 on Ethernet).
   [[nodiscard]] virtual std::uint32_t mtu() const noexcept = 0;
 

@@ -46,6 +46,9 @@ class link final : public datagram_sink {
   }
   /// Also stops at the last frames of the pool, which are kept for receiving.
   [[nodiscard]] std::size_t room() const noexcept override { return out_.room(); }
+  [[nodiscard]] bool may_overtake(const header_template& headers) const noexcept override {
+    return out_.may_overtake(headers);
+  }
   [[nodiscard]] std::uint32_t mtu() const noexcept override { return out_.mtu(); }
 
   /// Where ICMP errors about segments of ours go; nowhere without. `sink` outlives the link.

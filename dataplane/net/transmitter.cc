@@ -20,11 +20,15 @@ std::uint32_t ip_header_bytes_of(const datagram& packet) noexcept {
 
 /// Writes the IP header of `packet` for a payload of `size` bytes.
 void emit_ip(const datagram& packet, std::uint16_t size, std::uint16_t identification,
-             ipv4_checksum checksum, mutable_bytes into) noexcept {
+             std::uint8_t dscp, ipv4_checksum checksum, mutable_bytes into) noexcept {
   const auto protocol = static_cast<std::uint8_t>(packet.protocol);
-  if (!packet.destination.is_v4())
-    return emit(ipv6_header{packet.source, packet.destination, size, protocol, ipv4_ttl}, into);
-  const ipv4_header header{.total_bytes = static_cast<std::uint16_t>(size + ipv4_header_bytes),
+  const auto traffic_class = static_cast<std::uint8_t>(dscp << 2);
+  if (!packet.destination.is_v4()) {
+    emit(ipv6_header{packet.source, packet.destination, size, protocol, ipv4_ttl}, into);
+    return store_be16(into.data(), static_cast<std::uint16_t>(0x6000 | traffic_class << 4));
+  }
+  const ipv4_header header{.traffic_class = traffic_class,
+                           .total_bytes = static_cast<std::uint16_t>(size + ipv4_header_bytes),
                            .identification = identification,
                            .dont_fragment = true,
                            .ttl = ipv4_ttl,
@@ -47,12 +51,12 @@ std::uint8_t* prepend_template(const header_template& headers, frame& payload) n
 
 }  // namespace
 
-void prepend_ip(datagram& packet, std::uint16_t identification) noexcept {
+void prepend_ip(datagram& packet, std::uint16_t identification, std::uint8_t dscp) noexcept {
   frame& payload = packet.payload;
   check(payload.headroom() >= ip_header_bytes_of(packet) + ethernet_header_bytes,
         "a datagram without room for IP and Ethernet in front");
   const auto size = static_cast<std::uint16_t>(payload.size());
-  emit_ip(packet, size, identification,
+  emit_ip(packet, size, identification, dscp,
           payload.marks().offload_checksums ? ipv4_checksum::by_port : ipv4_checksum::here,
           payload.prepend(ip_header_bytes_of(packet)));
 }
@@ -67,7 +71,7 @@ transmitter::transmitter(const address_plan& plan, std::uint32_t mtu, packet_que
       identification_(static_cast<std::uint16_t>(random.next())),
       neighbours_(*this, timers, random, counts) {}
 
-void transmitter::send(datagram&& given, instant now) noexcept {
+void transmitter::send(datagram&& given, instant now, std::uint8_t dscp) noexcept {
   datagram packet = std::move(given);
   if (packet.payload.size() + ip_header_bytes_of(packet) > mtu_)
     return counts_.output_too_big.add();
@@ -76,7 +80,7 @@ void transmitter::send(datagram&& given, instant now) noexcept {
     if (!packet.destination.is_v4()) ask_for_router(now);
     return counts_.output_no_route.add();
   }
-  prepend_ip(packet, identification_++);
+  prepend_ip(packet, identification_++, dscp);
   if (const mac_address* to = neighbours_.find(*hop, now))
     transmit(std::move(packet.payload), *to);
   else
@@ -91,7 +95,7 @@ bool transmitter::rebuild(header_template& headers, const datagram& packet, inst
   headers.version = version();
   headers.is_v4 = packet.destination.is_v4();
   emit({*to, mac_, headers.is_v4 ? ethernet_type::ipv4 : ethernet_type::ipv6}, headers.bytes);
-  emit_ip(packet, 0, 0, ipv4_checksum::by_port,
+  emit_ip(packet, 0, 0, headers.dscp, ipv4_checksum::by_port,
           std::span(headers.bytes).subspan(ethernet_header_bytes));
   return true;
 }
@@ -99,7 +103,8 @@ bool transmitter::rebuild(header_template& headers, const datagram& packet, inst
 // A template holds nothing that depends on the size of a packet, so the MTU is checked for each.
 void transmitter::send_with(header_template& headers, datagram&& packet, instant now) noexcept {
   const bool is_valid = now < headers.valid_until && headers.version == version();
-  if (!is_valid && !rebuild(headers, packet, now)) return send(std::move(packet), now);
+  if (!is_valid && !rebuild(headers, packet, now))
+    return send(std::move(packet), now, headers.dscp);
   frame payload = std::move(packet.payload);
   const std::uint32_t size = payload.size();
   const std::uint32_t total = size + (headers.is_v4 ? ipv4_header_bytes : ipv6_header_bytes);
@@ -114,7 +119,7 @@ void transmitter::send_with(header_template& headers, datagram&& packet, instant
     std::uint8_t* const ip = prepend_template<ipv6_header_bytes>(headers, payload);
     store_be16(ip + 4, static_cast<std::uint16_t>(size));
   }
-  enqueue(std::move(payload));
+  enqueue(std::move(payload), &headers);
 }
 
 void transmitter::send_icmp(frame&& message, const known_path& path) noexcept {
@@ -174,6 +179,11 @@ std::size_t transmitter::room() const noexcept {
   return std::min(transmit_.room(), frames - frames_kept_for_receive);
 }
 
+bool transmitter::may_overtake(const header_template& flow) const noexcept {
+  return transmit_.may_overtake(flow.queued_until) &&
+         queue_.frames().available() > frames_kept_for_receive;
+}
+
 bool transmitter::flush() noexcept {
   const std::size_t sent = transmit_.flush_into(queue_);
   counts_.frames_sent.add(sent);
@@ -203,9 +213,11 @@ void transmitter::enqueue(frame&& packet, const ethernet_header& header) noexcep
   enqueue(std::move(packet));
 }
 
-void transmitter::enqueue(frame&& packet) noexcept {
+void transmitter::enqueue(frame&& packet, header_template* flow) noexcept {
   frame leaving = std::move(packet);
-  if (transmit_.room() == 0) {
+  const bool overtakes = flow != nullptr && transmit_.may_overtake(flow->queued_until) &&
+                         leaving.attached_bytes() == 0;
+  if (!overtakes && transmit_.room() == 0) {
     counts_.transmit_queue_full.add();
     return;
   }
@@ -215,8 +227,10 @@ void transmitter::enqueue(frame&& packet) noexcept {
     const mutable_bytes padding = leaving.append(std::min(short_of, leaving.tailroom()));
     std::fill(padding.begin(), padding.end(), std::uint8_t{0});
   }
-  transmit_.push(std::move(leaving));
   counts_.frames_queued.add();
+  if (overtakes) return transmit_.push_ahead(std::move(leaving));
+  transmit_.push(std::move(leaving));
+  if (flow != nullptr) flow->queued_until = transmit_.end();
 }
 
 }  // namespace wirebird::net

@@ -31,7 +31,7 @@ class transmitter final : private neighbour_output {
               counters&);
 
   /// As link::output().
-  void send(datagram&&, instant now) noexcept;
+  void send(datagram&&, instant now, std::uint8_t dscp = 0) noexcept;
   /// As link::output_with().
   void send_with(header_template&, datagram&&, instant now) noexcept;
   /// Sends a message of ICMP or ICMPv6, as the family is, and computes its checksum.
@@ -49,6 +49,7 @@ class transmitter final : private neighbour_output {
 
   /// As those of link.
   [[nodiscard]] std::size_t room() const noexcept;
+  [[nodiscard]] bool may_overtake(const header_template&) const noexcept;
   bool flush() noexcept;
   [[nodiscard]] bool has_queued() const noexcept { return !transmit_.empty(); }
 
@@ -62,7 +63,7 @@ class transmitter final : private neighbour_output {
   void transmit(frame&&, const mac_address& to) noexcept override;
   void enqueue(frame&&, const ethernet_header&) noexcept;
   /// requires: the frame has all its headers.
-  void enqueue(frame&&) noexcept;
+  void enqueue(frame&&, header_template* flow = nullptr) noexcept;
   [[nodiscard]] std::uint64_t version() const noexcept {
     return plan_.version() + neighbours_.version();
   }
@@ -81,6 +82,6 @@ class transmitter final : private neighbour_output {
 };
 
 /// Puts the header of the addresses' family in front. requires: headroom for IP and Ethernet.
-void prepend_ip(datagram&, std::uint16_t identification) noexcept;
+void prepend_ip(datagram&, std::uint16_t identification, std::uint8_t dscp = 0) noexcept;
 
 }  // namespace wirebird::net

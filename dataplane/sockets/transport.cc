@@ -159,7 +159,7 @@ stream::connection* transport::adopt_connection(int descriptor, precedence which
 
 stream::connection* transport::connect(const endpoint& remote, stream::handler& user,
                                        const std::optional<ip_address>& source) {
-  const open_result opened = open_connecting(remote, limits_.buffers, source);
+  const open_result opened = open_connecting(remote, limits_.buffers, source, limits_.dialled_dscp);
   if (opened.descriptor < 0) {
     host_.counts.connects_refused.add();
     return nullptr;

@@ -35,6 +35,7 @@ struct options {
   std::array<int, 2> descriptors_max{std::numeric_limits<int>::max(),
                                      std::numeric_limits<int>::max()};
   kernel_buffers buffers{};  ///< of connections that come by listen()
+  std::uint8_t dialled_dscp = 0;
 };
 
 struct listen_result {

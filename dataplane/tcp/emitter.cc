@@ -8,8 +8,8 @@
 
 namespace wirebird::tcp {
 
-frame emitter::begin(const four_tuple& tuple, segment& what) {
-  if (sink_.room() == 0) {
+frame emitter::begin(const four_tuple& tuple, segment& what, const flow_cache* single) {
+  if (sink_.room() == 0 && (single == nullptr || !sink_.may_overtake(single->headers))) {
     counts_.sends_delayed_queue_full.add();
     return {};
   }
@@ -25,8 +25,10 @@ frame emitter::begin(const four_tuple& tuple, segment& what) {
 }
 
 void emitter::finish(const four_tuple& tuple, flow_cache& cache, frame&& packet, instant now) {
-  if (cache.checksum_seed == 0)
+  if (cache.checksum_seed == 0) {
     cache.checksum_seed = checksum_seed(tuple.local.address, tuple.remote.address);
+    cache.headers.dscp = dscps_.of(tuple.local.port);
+  }
   fill_checksum(packet, cache.checksum_seed, fills_checksums_);
   counts_.segments_out.add();
   sink_.output_with(
@@ -36,7 +38,7 @@ void emitter::finish(const four_tuple& tuple, flow_cache& cache, frame&& packet,
 
 bool emitter::send(const four_tuple& tuple, flow_cache& cache, segment& what, const text& with,
                    instant now) {
-  frame packet = begin(tuple, what);
+  frame packet = begin(tuple, what, with.size > with.mss ? nullptr : &cache);
   if (!packet) return false;
   if (with.size > with.mss) {
     packet.marks().segment_bytes = static_cast<std::uint16_t>(with.mss);
@@ -57,7 +59,7 @@ bool emitter::send(const four_tuple& tuple, segment what, instant now) {
 }
 
 bool emitter::send(const four_tuple& tuple, flow_cache& cache, segment& what, instant now) {
-  frame packet = begin(tuple, what);
+  frame packet = begin(tuple, what, &cache);
   if (!packet) return false;
   finish(tuple, cache, std::move(packet), now);
   return true;

@@ -4,6 +4,7 @@
 #include "dataplane/base/packet_queue.hh"
 #include "dataplane/stream/send_queue.hh"
 #include "dataplane/tcp/counters.hh"
+#include "dataplane/tcp/dscp_table.hh"
 #include "dataplane/tcp/flow.hh"
 #include "dataplane/tcp/handshake/rate_limit.hh"
 #include "dataplane/tcp/segments/segment.hh"
@@ -54,9 +55,11 @@ class emitter {
   [[nodiscard]] std::size_t room() const noexcept { return sink_.room(); }
   /// The largest MSS that a segment over this link and in one frame allows.
   [[nodiscard]] std::uint16_t mss(const four_tuple&) const noexcept;
+  [[nodiscard]] dscp_table& dscps() noexcept { return dscps_; }
 
  private:
-  [[nodiscard]] frame begin(const four_tuple&, segment& what);
+  /// `single`: the flow's cache if the packet is a single segment, which may overtake; else null.
+  [[nodiscard]] frame begin(const four_tuple&, segment& what, const flow_cache* single);
   void finish(const four_tuple&, flow_cache&, frame&&, instant now);
 
   frame_pool& frames_;
@@ -66,6 +69,7 @@ class emitter {
   unsigned resets_per_second_;
   bool fills_checksums_;
   bool sends_large_;
+  dscp_table dscps_;
 };
 
 }  // namespace wirebird::tcp

@@ -43,6 +43,8 @@ class stack final : public path_error_sink {
   [[nodiscard]] stream::connection* connect(endpoint local, const endpoint& remote,
                                             stream::handler& user, instant now);
 
+  [[nodiscard]] dscp_table& dscps() noexcept { return out_.dscps(); }
+
   /// connect() opens nothing more.
   [[nodiscard]] bool is_full() const noexcept { return used_ >= options_.connections_max; }
 

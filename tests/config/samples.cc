@@ -140,6 +140,8 @@ const std::map<std::string_view, std::string> samples{
     {"dataplane.workers", "2"},
     {"dataplane.cores", "\"1,2\""},
     {"dataplane.idle", "spin"},
+    {"dataplane.client_dscp", "10"},
+    {"dataplane.route_dscp", "46"},
     {"websocket.host", "127.0.0.1"},
     {"websocket.port", "8080"},
     {"websocket.advertise", "\"a:1\""},

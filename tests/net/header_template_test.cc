@@ -50,6 +50,41 @@ TEST_F(header_templates, give_the_same_ipv4_packets_as_lookups) {
   EXPECT_EQ(load_be16(offloaded.at(0).data() + 24), 0);
 }
 
+TEST_F(header_templates, let_a_quiet_flow_overtake_a_full_port_without_starving_others) {
+  introduce("10.0.0.20", peer_mac);
+  header_template quiet;
+  header_template busy;
+  header_template unknown;
+  const auto put = [&](header_template& flow, std::string_view labels) {
+    for (const char label : labels)
+      link_->output_with(flow,
+                         {ip("10.0.0.10"), ip("10.0.0.20"), ip_protocol::tcp,
+                          queue_.make(packet_bytes(40, static_cast<std::uint8_t>(label)))},
+                         now_);
+  };
+  const auto take = [&](std::size_t count) {
+    queue_.accept_only(count);
+    link_->flush();
+    std::string labels;
+    for (const packet_bytes& each : queue_.take_sent()) labels += static_cast<char>(each.back());
+    return labels;
+  };
+  put(quiet, "1");
+  put(busy, "abc");
+  EXPECT_EQ(take(2), "1a");
+  put(busy, "d");
+  put(unknown, "r");
+  put(quiet, "23");
+  EXPECT_EQ(take(1), "2");
+  EXPECT_EQ(take(2), "3b");
+  put(quiet, std::string(64, '4'));
+  EXPECT_EQ(take(64), std::string(64, '4'));
+  put(quiet, "5");
+  EXPECT_EQ(take(1), "c");
+  put(quiet, "6");
+  EXPECT_EQ(take(10), "dr56");
+}
+
 TEST_F(header_templates, do_not_let_a_packet_exceed_the_mtu) {
   introduce("10.0.0.20", peer_mac);
   EXPECT_EQ(send("10.0.0.20", packet_bytes(1480)).size(), 1U);

@@ -140,6 +140,20 @@ void read_memory_limit(reading& to, const entry& one) {
     to.into.memory_limit = static_cast<std::uint64_t>(*bytes);
 }
 
+template <auto Field>
+void read_dscp(reading& to, const entry& one) {
+  const auto number = to.integer(one.content);
+  if (!number) return;
+  if (*number < 0 || *number > 63)
+    to.error(one.content.where, one.key + " must be a number from 0 to 63");
+  else
+    to.into.*Field = static_cast<std::uint8_t>(*number);
+}
+
+template <auto Field>
+constexpr value_type as_dscp{"number from 0 to 63", flag_kind::number, read_dscp<Field>,
+                             current<Field>};
+
 std::optional<value> workers(const options& of) {
   return of.workers ? as_value(*of.workers) : as_value(std::string("auto"));
 }
@@ -211,6 +225,10 @@ constexpr std::array dataplane_table{
            {"spin or adaptive", flag_kind::text, read_idle, idle},
            refused,
            "spin: poll always; adaptive: sleep when quiet (default: adaptive; spin with pci:)"},
+    option{"client_dscp", "client_dscp", "number", as_dscp<&options::client_dscp>, refused,
+           "DSCP of packets to NATS, WebSocket and MQTT clients"},
+    option{"route_dscp", "route_dscp", "number", as_dscp<&options::route_dscp>, refused,
+           "DSCP of packets on routes, leaf connections and gateways"},
 };
 
 }  // namespace

@@ -44,6 +44,8 @@ std::string transport::open(const config::options& options, const sockets::optio
                             std::span<worker::worker* const> workers, dhcp_session& dhcp) {
   const auto address = listen_address(options.host);
   if (!address) return "Error listening on port: " + where_of(options) + ", no such host";
+  client_dscp_ = options.client_dscp;
+  route_dscp_ = options.route_dscp;
   workers_.assign(workers.begin(), workers.end());
   const endpoint local{*address, options.port};
   if (std::string why_not = options.nic.empty() ? open_sockets(limits)
@@ -60,7 +62,14 @@ std::string transport::open(const config::options& options, const sockets::optio
   return "";
 }
 
-std::string transport::open_sockets(const sockets::options& limits) {
+std::uint8_t transport::dscp_of(worker::listener_kind kind) const noexcept {
+  using enum worker::listener_kind;
+  if (kind == route || kind == leaf || kind == gateway) return route_dscp_;
+  return kind == monitoring || kind == engine ? std::uint8_t{0} : client_dscp_;
+}
+
+std::string transport::open_sockets(sockets::options limits) {
+  limits.dialled_dscp = route_dscp_;
   buffers_ = limits.buffers;
   for (worker::worker* const one : workers_) {
     const on_node here(one->node);
@@ -90,6 +99,7 @@ sockets::listen_result transport::bind(worker::listener_kind kind, const endpoin
 sockets::listen_result transport::bind_on_kernel(worker::listener_kind kind, const endpoint& at) {
   const sockets::open_result opened = sockets::bind_listener(at, buffers_);
   if (opened.error != 0) return {0, opened.error};
+  sockets::set_dscp(opened.descriptor, dscp_of(kind));
   listeners_[static_cast<std::size_t>(kind)] = opened.descriptor;
   return {opened.port, share_listener(kind, opened.descriptor)};
 }
@@ -124,6 +134,7 @@ sockets::listen_result transport::bind_port(worker::listener_kind kind, const en
     if (!one->port->tcp.listen({at.address, number}, one->listeners.of(kind)))
       return {0, EADDRINUSE};
     one->listeners.port(kind) = number;
+    one->port->tcp.dscps().set(number, dscp_of(kind));
   }
   return {number, 0};
 }

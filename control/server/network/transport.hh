@@ -72,7 +72,8 @@ class transport {
   [[nodiscard]] std::string open_port(const config::options&, const sockets::options&,
                                       const endpoint& local, std::span<worker::worker* const>,
                                       dhcp_session&);
-  [[nodiscard]] std::string open_sockets(const sockets::options&);
+  [[nodiscard]] std::string open_sockets(sockets::options);
+  [[nodiscard]] std::uint8_t dscp_of(worker::listener_kind) const noexcept;
   [[nodiscard]] sockets::listen_result bind_port(worker::listener_kind, const endpoint& at);
   /// On a port that shares the kernel's address: takes TCP segments to it from the kernel.
   void take_from_kernel(std::uint16_t first, std::uint16_t last);
@@ -84,6 +85,8 @@ class transport {
 
   std::vector<worker::worker*> workers_;
   sockets::kernel_buffers buffers_;
+  std::uint8_t client_dscp_ = 0;
+  std::uint8_t route_dscp_ = 0;
   /// On kernel sockets, by kind: the listening socket, which the first worker owns, and the
   /// balancer that distributes its connections between several workers.
   std::array<int, worker::listener_kinds> listeners_ = [] {

@@ -150,6 +150,7 @@ std::string transport::open_port(const config::options& options, const sockets::
     auto& queue = one.capture_of.emplace(made->queue_of(number));
     auto& path = one.port.emplace(ours.link, settings, queue, one.memory, one.port_timers,
                                   one.choices, one.secret);
+    path.tcp.dscps().set_dialled(route_dscp_);
     const auto receives = [director = &made->director, number](const endpoint& remote,
                                                                const endpoint& to) {
       return director->worker_of(remote, to) == number;

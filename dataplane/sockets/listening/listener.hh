@@ -42,7 +42,11 @@ struct kernel_buffers {
 /// descriptor, that of the attempt, which has failed at once. The kernel chooses the local address
 /// unless `source` is one of this machine.
 [[nodiscard]] open_result open_connecting(const endpoint& remote, const kernel_buffers&,
-                                          const std::optional<ip_address>& source) noexcept;
+                                          const std::optional<ip_address>& source,
+                                          std::uint8_t dscp = 0) noexcept;
+
+/// Marks the packets of a socket, and of the connections that it accepts.
+void set_dscp(int descriptor, std::uint8_t dscp) noexcept;
 
 /// For a peer on this machine. The network is never congested then, and where the machine uses BBR,
 /// its timers take more than a third of the processor time of messages of 1 KiB.
