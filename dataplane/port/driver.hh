@@ -108,6 +108,8 @@ class driver {
   /// Lets the device read this memory at its virtual address, until the process ends.
   /// requires: facts().limits.external_buffers. returns: why it cannot, or an empty string.
   [[nodiscard]] virtual std::string map_for_dma(mutable_bytes) { return "it does not use DMA"; }
+  /// Starts the traffic with a peer in another process, after the last map_for_dma().
+  virtual void attach_peer() {}
   /// As port::take_ports() says. returns: what the device has refused, or an empty text.
   [[nodiscard]] virtual std::string take_ports(std::uint16_t /*first*/, std::uint16_t /*last*/) {
     return {};

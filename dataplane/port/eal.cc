@@ -1,12 +1,11 @@
 #include "dataplane/port/eal.hh"
 
 #include "dataplane/port/memory.hh"
+#include "dataplane/port/signals_blocked.hh"
 
 #include <cerrno>
-#include <csignal>
 
 #include <glob.h>
-#include <pthread.h>
 #include <rte_eal.h>
 #include <rte_errno.h>
 #include <rte_hypervisor.h>
@@ -24,26 +23,6 @@ std::size_t mebibytes(std::size_t bytes) {
 std::string memory_text(std::size_t bytes) {
   return std::to_string(mebibytes(bytes)) + " MiB";
 }
-
-/// Threads inherit the mask of their maker: with this around rte_eal_init, DPDK's interrupt thread
-/// is never chosen to handle a signal. Faults stay deliverable: DPDK probes memory with SIGBUS.
-class signals_blocked {
- public:
-  signals_blocked() noexcept {
-    sigset_t blocked;
-    sigfillset(&blocked);
-    for (const int fault : {SIGBUS, SIGSEGV, SIGFPE, SIGILL, SIGTRAP, SIGABRT})
-      sigdelset(&blocked, fault);
-    sigdelset(&blocked, SIGURG);  // by which the server makes a thread drop its capabilities
-    pthread_sigmask(SIG_SETMASK, &blocked, &before_);
-  }
-  ~signals_blocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
-  signals_blocked(const signals_blocked&) = delete;
-  signals_blocked& operator=(const signals_blocked&) = delete;
-
- private:
-  sigset_t before_{};
-};
 
 /// DPDK ties the main thread to its processors and gives the others to its own threads; naming all
 /// that we may run on leaves both where they are. One lcore: DPDK starts no workers.
@@ -105,6 +84,7 @@ std::vector<std::string> arguments_for(const eal_options& options, std::size_t m
   if (!options.physical_reason.empty()) arguments.emplace_back("--iova-mode=pa");
   if (!options.wants_vdev_netvsc && vdev_netvsc_adds_itself())
     arguments.emplace_back("--vdev=net_vdev_netvsc,ignore=1");
+  if (options.shares_memory) arguments.emplace_back("--single-file-segments");
   if (!huge) arguments.emplace_back("--no-huge");
   if (options.debug_log) {
     arguments.emplace_back("--log-level=debug");

@@ -22,6 +22,7 @@ struct eal_options {
   std::string physical_reason{};
   bool has_virtual_addresses = false;  ///< they use those with or without an IOMMU
   bool wants_vdev_netvsc = false;      ///< `--nic` names that driver
+  bool shares_memory = false;          ///< with another process, which maps a few files only
   bool no_huge = false;                ///< ordinary pages even where huge ones are free
   bool debug_log = false;              ///< DPDK's own log to stderr
   eal_log::formatter debug_format = nullptr;

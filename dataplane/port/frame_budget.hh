@@ -37,17 +37,21 @@ inline constexpr std::uint32_t lro_bytes_max = 16 * 1024;
 }
 
 /// The descriptors of a receive ring in which every packet has room for the longest LRO packet.
-[[nodiscard]] constexpr std::uint16_t lro_ring_entries(std::uint32_t bytes) noexcept {
-  return static_cast<std::uint16_t>(ring_entries *
-                                    std::bit_ceil((lro_bytes_max + bytes - 1) / bytes));
+[[nodiscard]] constexpr std::uint16_t lro_ring_entries(
+    std::uint32_t bytes, std::uint32_t packets = ring_entries) noexcept {
+  return static_cast<std::uint16_t>(
+      std::min(32'768U, packets * std::bit_ceil((lro_bytes_max + bytes - 1) / bytes)));
 }
 
 /// The frames that one queue pair of one device can hold. Memory is reserved before the driver is
 /// known, so the figure for LRO covers mlx5's longer ring, and bnxt's aggregation ring of four
 /// times the entries with a buffer for each of 1,024 flows.
-[[nodiscard]] constexpr std::size_t device_frames(std::uint32_t bytes, bool lro) noexcept {
-  constexpr std::size_t ring = ring_entries;
-  return ring + (lro ? std::max<std::size_t>(lro_ring_entries(bytes), 6 * ring) : ring);
+[[nodiscard]] constexpr std::size_t device_frames(std::uint32_t bytes, bool lro,
+                                                  std::uint32_t receive_ring = ring_entries,
+                                                  std::uint32_t send_ring = ring_entries) noexcept {
+  if (!lro) return send_ring + receive_ring;
+  return send_ring +
+         std::max<std::size_t>(lro_ring_entries(bytes, receive_ring), 5 * receive_ring + 1024);
 }
 
 /// The frames of a worker that would get `usual` ones of the usual size. The link's queue and the

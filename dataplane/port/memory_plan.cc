@@ -18,12 +18,14 @@ std::size_t driver_bytes(nic_kind kind) noexcept {
 frame_pool_dpdk::shape shape_of_pool(const port_options& options, std::uint32_t mtu) {
   const nic_kind kind = options.nic.kind;
   const std::size_t in_rings = kind == nic_kind::tap ? 0 : nic::frames_in_rings(options.nic, mtu);
-  const std::uint32_t bytes = nic::frame_bytes(kind, mtu);
+  const std::uint32_t bytes = nic::frame_bytes(options.nic, mtu);
   const std::size_t frames =
       frame_budget::worker_frames(options.frames_per_queue, bytes) + in_rings;
   // What the kernel holds when an AF_XDP socket closes is gone with it. A NIC's driver may lose any
   // number of frames, which the port reports.
-  const std::size_t lost = kind == nic_kind::af_xdp ? in_rings : 0;
+  // memif without copies does not empty its rings.
+  const std::size_t lost =
+      kind == nic_kind::af_xdp || is_zero_copy_memif(options.nic) ? in_rings : 0;
   return {.frames = frames,
           .data_bytes = bytes,
           .for_hardware = options.nic.is_hardware(),

@@ -1,23 +1,29 @@
 #include "dataplane/port/nic_spec.hh"
 
 #include <algorithm>
+#include <bit>
 #include <charconv>
 #include <cstddef>
 
 #include <net/if.h>
+#include <sys/un.h>
 
 namespace wirebird::port {
 
 namespace {
 
 constexpr std::string_view forms =
-    "tap:NAME, af_xdp:INTERFACE, pci:ADDRESS, vmbus:UUID or vdev:NAME,ARGUMENTS";
+    "tap:NAME, af_xdp:INTERFACE, pci:ADDRESS, vmbus:UUID, virtio_user:PATH or vdev:NAME,ARGUMENTS";
 constexpr std::size_t name_bytes_max = IFNAMSIZ - 1;
 constexpr unsigned queue_max = 1023;
 /// The driver's own bound: what it would take from the kernel at once (UINT16_MAX).
 constexpr unsigned busy_budget_max = 65535;
 constexpr unsigned mtu_min = 576;  // RFC 1122 3.3.2
 constexpr unsigned vlan_max = 4094;
+/// A ring must hold the longest chain of buffers.
+constexpr unsigned ring_entries_min = 128;
+constexpr unsigned ring_entries_max = 8192;
+constexpr unsigned virtio_queue_pairs_max = 8;
 constexpr std::size_t bond_members_max = 4;
 constexpr std::string_view driver_prefix = "driver.";
 /// An AF_XDP frame has one page at most, for the packet, the mbuf and both headrooms.
@@ -81,9 +87,13 @@ std::string unknown_option(std::string_view option, nic_kind kind) {
   const char* own = "vlan=N, ";
   if (kind == nic_kind::af_xdp) own = "queue=N, busy_budget=N, zero_copy, ";
   if (kind == nic_kind::pci)
-    own = "bond=MODE, exclusive, lro, no_lro, driver.KEY=VALUE, vlan=N, host=INTERFACE, ";
+    own =
+        "rx_ring=N, tx_ring=N, pause=MODE, interrupts, bond=MODE, exclusive, lro, no_lro, "
+        "driver.KEY=VALUE, vlan=N, host=INTERFACE, ";
   if (kind == nic_kind::vmbus)
-    own = "vf=ADDRESS, no_lro, driver.KEY=VALUE, vlan=N, host=INTERFACE, ";
+    own = "rx_ring=N, tx_ring=N, vf=ADDRESS, no_lro, driver.KEY=VALUE, vlan=N, host=INTERFACE, ";
+  if (kind == nic_kind::virtio_user)
+    own = "server, queues=N, mac=ADDRESS, rx_ring=N, tx_ring=N, no_lro, vlan=N, ";
   return "unknown option " + std::string(option) + "; there are " + own + "mtu=N and no_offloads";
 }
 
@@ -97,6 +107,43 @@ std::string read_driver_argument(std::string_view argument, nic_spec& into) {
     return "an argument for the driver is driver.KEY=VALUE, as in driver.large_llq_hdr=1";
   if (!into.arguments.empty()) into.arguments += ',';
   into.arguments += argument;
+  return {};
+}
+
+pause_mode pause_named(std::string_view name) {
+  if (name == "off") return pause_mode::off;
+  if (name == "rx") return pause_mode::rx;
+  if (name == "tx") return pause_mode::tx;
+  return name == "on" ? pause_mode::on : pause_mode::unchanged;
+}
+
+bool is_unicast_mac(std::string_view text) {
+  constexpr std::string_view zero = "00:00:00:00:00:00";
+  const auto fits = [](char given, char shape) {
+    return shape == ':' ? given == ':' : is_hex({&given, 1});
+  };
+  return std::ranges::equal(text, zero, fits) && text != zero &&
+         std::string_view("02468ace").find(text[1]) != std::string_view::npos;
+}
+
+result<> read_virtio_option(std::string_view option, nic_spec& into) {
+  std::string_view value = option;
+  const std::string_view key = cut(value, '=');
+  if (option == "server") {
+    into.listens = true;
+  } else if (option == "no_lro") {
+    into.lro = false;
+  } else if (key == "queues") {
+    into.queue_pairs = number(value, virtio_queue_pairs_max).value_or(0);
+    if (into.queue_pairs == 0)
+      return error_result("queues is a number from 1 to " + std::to_string(virtio_queue_pairs_max));
+  } else if (key == "mac") {
+    into.mac = lower_hex(value);
+    if (!is_unicast_mac(into.mac))
+      return error_result("mac is a unicast address, as in mac=02:00:00:00:00:01");
+  } else {
+    return error_result(unknown_option(option, into.kind));
+  }
   return {};
 }
 
@@ -117,6 +164,11 @@ std::string read_hardware_option(std::string_view option, nic_spec& into) {
     into.lro = true;
   } else if (option == "no_lro") {
     into.lro = false;
+  } else if (is_pci && option == "interrupts") {
+    into.interrupts = true;
+  } else if (is_pci && key == "pause") {
+    into.pause = pause_named(value);
+    if (into.pause == pause_mode::unchanged) return "pause is off, rx, tx or on";
   } else if (is_pci && key == "bond") {
     if (value != "lacp" && value != "active-backup") return "bond is active-backup or lacp";
     if (into.bond == bond_mode::none)
@@ -148,6 +200,14 @@ std::string read_option(std::string_view option, nic_spec& into) {
     if (is_xdp) return "the kernel tags for AF_XDP: name its VLAN interface, as in af_xdp:eth0.5";
     into.vlan = static_cast<std::uint16_t>(number(value, vlan_max).value_or(0));
     if (into.vlan == 0) return "vlan is a number from 1 to " + std::to_string(vlan_max);
+  } else if ((key == "rx_ring" || key == "tx_ring") && !is_xdp && into.kind != nic_kind::tap) {
+    const unsigned entries = number(value, ring_entries_max).value_or(0);
+    if (entries < ring_entries_min || !std::has_single_bit(entries))
+      return std::string(key) + " is a power of two from " + std::to_string(ring_entries_min) +
+             " to " + std::to_string(ring_entries_max);
+    (key == "rx_ring" ? into.receive_ring : into.send_ring) = static_cast<std::uint16_t>(entries);
+  } else if (into.kind == nic_kind::virtio_user) {
+    return read_virtio_option(option, into).error;
   } else if (into.is_hardware()) {
     return read_hardware_option(option, into);
   } else if (is_xdp && option == "zero_copy") {
@@ -203,10 +263,30 @@ std::string read_vmbus(std::string_view text, nic_spec& into) {
   return read_options(text, into);
 }
 
+std::string read_virtio_user(std::string_view text, nic_spec& into) {
+  constexpr std::size_t path_bytes_max = sizeof(sockaddr_un::sun_path) - 1;
+  into.kind = nic_kind::virtio_user;
+  into.lro = into.interrupts = true;
+  into.name = cut(text, ',');
+  if (into.name.empty()) return "the path is missing, as in virtio_user:/run/vhost/nats.sock";
+  if (into.name.size() > path_bytes_max)
+    return "the path of a socket has at most " + std::to_string(path_bytes_max) + " bytes";
+  if (std::ranges::any_of(into.name, [](unsigned char c) { return c < ' '; }))
+    return "the path has a control character";
+  return read_options(text, into);
+}
+
 /// Names begin with the driver's, which DPDK looks for: `net_` and what follows.
 std::string read_vdev(std::string_view text, nic_spec& into) {
   into.name = cut(text, ',');
   into.arguments = text;
+  constexpr std::string_view ours = ",peer_offloads";
+  if (const std::size_t at = (into.arguments + ',').find(std::string(ours) + ',');
+      at != std::string::npos) {
+    if (!into.name.starts_with("net_vhost")) return "peer_offloads is for net_vhost";
+    into.peer_offloads = true;
+    into.arguments.erase(at, ours.size());
+  }
   const std::string_view name = into.name;
   if (!name.starts_with("net_") || !std::ranges::all_of(name, belongs_in_name))
     return "not a virtual device of DPDK, as in vdev:net_af_packet0,iface=eth1";
@@ -239,6 +319,8 @@ result<nic_spec> parse_nic_spec(std::string_view text) {
   } else if (kind == "vmbus") {
     made.kind = nic_kind::vmbus;
     fault = read_vmbus(rest, made);
+  } else if (kind == "virtio_user") {
+    fault = read_virtio_user(rest, made);
   } else if (kind == "vdev") {
     made.kind = nic_kind::vdev;
     fault = read_vdev(rest, made);
@@ -255,6 +337,7 @@ std::string shown(const nic_spec& spec) {
     case nic_kind::af_xdp: return "interface " + spec.name;
     case nic_kind::pci: return (spec.bond == bond_mode::none ? "PCI device " : "bond ") + spec.name;
     case nic_kind::vmbus: return "VMBus device " + spec.name;
+    case nic_kind::virtio_user: return "vhost-user socket " + spec.name;
     case nic_kind::vdev: break;
   }
   return "virtual device " + spec.name;

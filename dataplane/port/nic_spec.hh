@@ -12,14 +12,18 @@ namespace wirebird::port {
 
 /// Which driver the device has and where it comes from.
 enum class nic_kind : std::uint8_t {
-  tap,     ///< made at start: our end is the port, the other end an interface of the kernel
-  af_xdp,  ///< an interface of the kernel, whose packets an XDP program hands to us
-  pci,     ///< a NIC that a DPDK driver runs, or a bond of several
-  vmbus,   ///< the synthetic NIC of Hyper-V and Azure
-  vdev,    ///< any other virtual device that DPDK has a driver for
+  tap,          ///< made at start: our end is the port, the other end an interface of the kernel
+  af_xdp,       ///< an interface of the kernel, whose packets an XDP program hands to us
+  pci,          ///< a NIC that a DPDK driver runs, or a bond of several
+  vmbus,        ///< the synthetic NIC of Hyper-V and Azure
+  vdev,         ///< any other virtual device that DPDK has a driver for
+  virtio_user,  ///< DPDK's virtio driver on the vhost-user socket of a virtual switch
 };
 
 enum class bond_mode : std::uint8_t { none, active_backup, lacp };
+
+/// Whether a NIC obeys pause frames (rx), and whether it sends them (tx).
+enum class pause_mode : std::uint8_t { unchanged, off, rx, tx, on };
 
 /// Bytes of the largest IP packet, where neither `--nic` nor the device names another.
 inline constexpr std::uint32_t mtu_default = 1500;
@@ -28,7 +32,8 @@ inline constexpr std::uint32_t jumbo_mtu_max = 9216;
 /// Which device to own, as `--nic` names it.
 struct nic_spec {
   nic_kind kind = nic_kind::tap;
-  /// Interface (1 to 15 bytes), PCI addresses with domain and joined by `+`, UUID or device name.
+  /// Interface (1 to 15 bytes), PCI addresses with domain and joined by `+`, UUID, device name or
+  /// the path of a socket.
   std::string name;
   std::string arguments;             ///< for DPDK's driver: `KEY=VALUE`, separated by commas
   std::optional<std::uint32_t> mtu;  ///< 576 to 9216 bytes; on AF_XDP to 3300
@@ -54,15 +59,35 @@ struct nic_spec {
   /// Else the kernel's interface on such a NIC; set by adopt_kernel_interface().
   std::string kernel_interface{};
 
+  // pci, vmbus, virtio_user
+  std::uint16_t receive_ring = 0;  ///< descriptors; 0: the default
+  std::uint16_t send_ring = 0;
+  bool interrupts = false;  ///< received packets wake a sleeping worker
+  pause_mode pause = pause_mode::unchanged;
+
+  // virtio_user
+  bool listens = false;  ///< we create the socket, and the switch connects
+  unsigned queue_pairs = 1;
+  std::string mac{};
+
+  /// Of vdev:net_vhost: the virtio driver at the other end has TSO and LRO.
+  bool peer_offloads = false;
+
   [[nodiscard]] bool is_hardware() const noexcept {
     return kind == nic_kind::pci || kind == nic_kind::vmbus;
   }
 };
 
-/// Reads `tap:NAME`, `af_xdp:INTERFACE`, `pci:ADDRESS[+ADDRESS...]`, `vmbus:UUID` and
-/// `vdev:NAME[,ARGUMENTS]`; all but the last take the options of docs/running.md. Refuses names
-/// that the kernel refuses or that would not arrive at the driver as written.
+/// Reads `tap:NAME`, `af_xdp:INTERFACE`, `pci:ADDRESS[+ADDRESS...]`, `vmbus:UUID`,
+/// `virtio_user:PATH` and `vdev:NAME[,ARGUMENTS]`; all but the last take the options of
+/// docs/running.md. Refuses names that the kernel refuses or that would not arrive at the driver as
+/// written.
 [[nodiscard]] result<nic_spec> parse_nic_spec(std::string_view text);
+
+/// Whether the device is a memif client whose peer reads and writes our frames.
+[[nodiscard]] inline bool is_zero_copy_memif(const nic_spec& spec) noexcept {
+  return spec.kind == nic_kind::vdev && spec.arguments.find("zero-copy=yes") != std::string::npos;
+}
 
 /// As messages name the device: `TAP device wb0`, `interface eth1`, `PCI device 0000:01:00.0`.
 [[nodiscard]] std::string shown(const nic_spec&);

@@ -30,6 +30,7 @@ struct port::parts {
   std::string name;
   std::string path;
   std::string memory_notice;
+  std::string lending_notice;  ///< of a virtual device
   hardware_survey hardware;
   std::string refusal;  ///< of take_ports()
   unsigned queues = 1;
@@ -106,6 +107,8 @@ std::string port::start_dpdk(const port_options& options, parts& made) {
                              .physical_reason = made.hardware.physical_reason,
                              .has_virtual_addresses = made.hardware.has_virtual_addresses,
                              .wants_vdev_netvsc = options.nic.name.starts_with("net_vdev_netvsc"),
+                             .shares_memory = options.nic.kind == nic_kind::virtio_user ||
+                                              is_zero_copy_memif(options.nic),
                              .no_huge = options.no_huge,
                              .debug_log = options.debug_log,
                              .debug_format = options.debug_format});
@@ -196,6 +199,12 @@ result<std::unique_ptr<port>> port::open(const port_options& options) {
     made->views.push_back(std::make_unique<port_queue>(at, facts, *made->pools[index]));
   }
   std::unique_ptr<port> opened(new port(std::move(made)));
+  // A peer maps our memory when it attaches. Nothing is pinned, so NUMA nodes do not matter yet.
+  if (!options.nic.is_hardware() && facts.limits.external_buffers)
+    for (unsigned index = 0; index < options.workers; ++index)
+      if (const result<> lent = opened->lend_arena(index); !lent)
+        opened->parts_->lending_notice = lent.error;
+  opened->parts_->device->attach_peer();
   if (!options.nic.host.empty() && !options.ours.is_leased)
     fault = opened->share_with_host(options.nic.host, facts.capabilities.mtu, options.ours);
   if (!fault.empty()) return error_result(std::move(fault));
@@ -232,21 +241,25 @@ packet_queue& port::queue(unsigned index) noexcept {
 }
 
 std::string port::map_arena(unsigned worker) {
+  return parts_->is_hardware ? lend_arena(worker).error : parts_->lending_notice;
+}
+
+result<> port::lend_arena(unsigned worker) {
   const device_facts& facts = parts_->device->facts();
   arena* const memory = parts_->memories.at(worker);
-  if (worker >= queues() || memory == nullptr || !parts_->is_hardware ||
-      !facts.capabilities.segments_tcp)
-    return {};
+  if (worker >= queues() || memory == nullptr || !facts.capabilities.segments_tcp) return {};
   const std::string copies =
       parts_->name + " sends copies of payloads instead of reading them in place: ";
-  if (!facts.limits.external_buffers) return copies + "its driver sends only from its own buffers";
+  if (!facts.limits.external_buffers)
+    return error_result(copies + "its driver sends only from its own buffers");
+  check(parts_->is_hardware || memory->blocks_in_use() == 0, "sharing an arena erases it");
   // Mapping pins memory, so it covers only as much as is in flight at a time. This also bounds what
   // a NIC can hold.
   constexpr std::size_t mapped_bytes_max = std::size_t{32} << 20;
   const mutable_bytes front =
       memory->prefer_front(std::min(mapped_bytes_max, memory->limit_bytes() / 8));
   if (const std::string cause = parts_->device->map_for_dma(front); !cause.empty())
-    return copies + cause;
+    return error_result(copies + cause);
   parts_->device->queue(worker).use_arena(*memory, front);
   return {};
 }

@@ -109,6 +109,8 @@ class port {
   [[nodiscard]] static std::string start_dpdk(const port_options&, parts&);
   [[nodiscard]] static std::string make_pools(const port_options&, std::uint32_t mtu, parts&);
   [[nodiscard]] static std::string open_device(const port_options&, parts&);
+  /// Does the work of map_arena(); the error is its notice.
+  result<> lend_arena(unsigned worker);
 
   std::unique_ptr<parts> parts_;
 };

@@ -65,16 +65,18 @@ std::size_t port_queue::receive(std::span<frame> into) noexcept {
   for (std::size_t wanted = into.size(); wanted > 0;) {
     const std::size_t got = place_.queue->receive(into.subspan(kept, wanted), counts_);
     if (got == 0) break;
+    // A driver may count the buffers of an LRO packet against the burst.
+    const bool has_more =
+        got == wanted || (device_.limits.lro && into[kept + got - 1].attached_bytes() > 0);
     const std::size_t ours = place_.vlan == 0 ? got : keep_own_vlan(into.subspan(kept, got));
     for (frame& one : into.subspan(kept, ours)) {
       bytes += one.size() + one.attached_bytes();
       if (place_.trusts_checksums) one.marks() = {.checksums_verified = true};
     }
     frames += ours;
-    const bool is_lone = frames == 1 && got < wanted;
+    const bool is_lone = frames == 1 && !has_more;
     kept = is_lone ? 1 : coalescer_.add(into.first(kept + ours), kept);
-    if (got < wanted || ours < got || frames >= coalesced_frames_max ||
-        bytes >= coalesced_bytes_max)
+    if (!has_more || ours < got || frames >= coalesced_frames_max || bytes >= coalesced_bytes_max)
       break;
     wanted = (into.size() - kept) / receive_step * receive_step;
   }

@@ -25,12 +25,12 @@ def shell(command):
     subprocess.run(['sh', '-ec', command], check=True)
 
 
-def prepare_wire(mtu):
+def prepare_wire(mtu, flags=''):
     if os.environ.get('WIREBIRD_TEST_NETWORK') != 'own':
         raise server.Skipped('important: a fake NIC needs root')
     if 'wire' not in dict(socket.if_nameindex()).values():
         pathlib.Path('/proc/sys/net/ipv6/conf/default/accept_dad').write_text('0')
-        shell(f'ip tuntap add wire mode tap; ip address add {OUR_IPV4}/24 dev wire\n'
+        shell(f'ip tuntap add wire mode tap {flags}; ip address add {OUR_IPV4}/24 dev wire\n'
               f'ip address add {OUR_IPV6}/64 dev wire nodad')
         for family in ('ipv4', 'ipv6'):
             neighbours = pathlib.Path(f'/proc/sys/net/{family}/neigh/wire')

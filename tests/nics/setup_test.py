@@ -37,6 +37,19 @@ def test_ena_gets_its_arguments_and_the_mtu_of_aws():
         assert bench.metric('port_receive_errors_total') == 0
 
 
+def test_ring_sizes_and_pause_frames_reach_the_driver():
+    with running('ice', ',rx_ring=4096,tx_ring=256,pause=rx') as bench:
+        assert 'rings of 4096 and 256' in bench.log and 'pause mode 1' in bench.log
+        deliver(IPV4, [1_000_000])
+    with running('ice', ',rx_ring=8192') as bench:
+        assert 'runs with rx_ring=4096 and tx_ring=1024' in bench.log
+        assert 'pause mode' not in bench.log
+    with running('mlx5', ',lro,rx_ring=2048,pause=off') as bench:
+        assert 'rings of 2048 and 1024' in bench.log and 'pause mode 0' in bench.log
+    assert 'refuses the option pause' in refusal('ena', ',pause=on')
+    assert 'has no receive interrupts' in refusal('gve', ',interrupts')
+
+
 def test_an_mtu_that_the_device_cannot_have_is_refused():
     assert 'takes an MTU of at most 1460, not 1500' in refusal('gve', ',mtu=1500')
     assert 'refuses an MTU of 9000' in refusal('netvsc', ',mtu=9000')

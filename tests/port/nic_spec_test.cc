@@ -118,6 +118,15 @@ TEST(nic_spec, refusals_say_what_is_wrong) {
         row{"vmbus:f8615163-0001-1000-2000-6045bd00000g", "not the UUID"},
         row{"vmbus:f8615163-0001-1000-2000-6045bd000001,vf=x", "vf is the address"},
         row{"af_xdp:eth1,mtu=9000", "from 576 to 3300"},
+        row{"pci:0a:1f.7,rx_ring=1000", "rx_ring is a power of two from 128 to 8192"},
+        row{"virtio_user:/a,tx_ring=64", "tx_ring is a power of two"},
+        row{"tap:a,rx_ring=512", "unknown option rx_ring"},
+        row{"pci:0a:1f.7,pause", "pause is off, rx, tx or on"},
+        row{"virtio_user:,server", "the path is missing"},
+        row{"virtio_user:/a,queues=9", "from 1 to 8"},
+        row{"virtio_user:/a,mac=01:00:00:00:00:01", "mac is a unicast address"},
+        row{"virtio_user:/a,pause=on", "there are server, queues=N"},
+        row{"vdev:net_memif0,id=1,peer_offloads", "is for net_vhost"},
         row{"vdev:eth1", "not a virtual device of DPDK"}}) {
     const auto result = parse_nic_spec(wanted.text);
     EXPECT_FALSE(result.value) << wanted.text;

@@ -1,6 +1,8 @@
 #include "tests/support/transport.hh"
 
 #include "tests/support/machine.hh"
+#include "tests/support/process.hh"
+#include "tests/support/scratch_folder.hh"
 
 #include <cerrno>
 #include <cstdlib>
@@ -36,6 +38,9 @@ constexpr const char* xdp_name = "wirebird1";
 constexpr const char* xdp_host_name = "wirebird2";
 constexpr const char* xdp_host_address = "10.223.0.1";
 constexpr const char* xdp_broker_address = "10.223.0.2";
+constexpr const char* switch_tap_name = "wirebird3";
+constexpr const char* switch_host_address = "10.229.0.1";
+constexpr const char* switch_broker_address = "10.229.0.2";
 
 // Behind the loopback's translated address stands the broker on the TAP device.
 constexpr const char* nat_address = "127.0.0.2";
@@ -165,6 +170,22 @@ std::string binary_for(transport where) {
   return variable(where == transport::oracle ? "WIREBIRD_ORACLE" : "WIREBIRD_BINARY");
 }
 
+/// The peer of all brokers on virtio-user, from its first use until the program ends.
+struct virtual_switch {
+  virtual_switch() {
+    if (!eventually([this] { return running.output().find("is ready") != std::string::npos; }))
+      throw std::runtime_error("the virtual switch does not start: " + running.output());
+    const control_socket control;
+    control.give_address(switch_tap_name, SIOCSIFADDR, switch_host_address);
+    control.give_address(switch_tap_name, SIOCSIFNETMASK, "255.255.255.0");
+    control.bring_up(switch_tap_name);
+  }
+
+  scratch_folder folder;
+  std::string path = std::string(folder.path()) + "/vhost";
+  process running{{variable("WIREBIRD_VHOST_SWITCH"), path, switch_tap_name}};
+};
+
 }  // namespace
 
 const emulated_card* card_of(transport where) {
@@ -202,7 +223,11 @@ std::optional<std::string> why_not(transport where) {
   if (where == transport::af_xdp && why_no_own_network.empty() && !why_no_veth.empty())
     return why_no_veth;
   const bool is_on_card = card_of(where) != nullptr;
-  if (!has_tap(where) && where != transport::af_xdp && !is_on_card) return std::nullopt;
+  if (where == transport::virtio_user && variable("WIREBIRD_VHOST_SWITCH").empty())
+    return "no virtual switch is named in the environment";
+  if (!has_tap(where) && where != transport::af_xdp && where != transport::virtio_user &&
+      !is_on_card)
+    return std::nullopt;
   if (!why_no_own_network.empty()) return why_no_own_network;
   if (where == transport::af_xdp) return std::nullopt;
   if (is_on_card) return machine::why_not();
@@ -253,6 +278,11 @@ broker_setting setting_for(transport where, std::uint16_t port) {
     setting.port = port == 0 ? tap_port : port;
     setting.arguments = {"--nic", std::string("af_xdp:") + xdp_name, "--ip",
                          std::string(xdp_broker_address) + "/24"};
+  } else if (where == transport::virtio_user) {
+    static const virtual_switch peer;
+    setting.host = switch_broker_address;
+    setting.port = port == 0 ? tap_port : port;
+    setting.arguments = {"--nic", "virtio_user:" + peer.path, "--ip", setting.host + "/24"};
   } else if (const emulated_card* const card = card_of(where)) {
     static_cast<void>(machine::running());
     setting.binary = machine::broker_inside();
@@ -293,6 +323,7 @@ void leave_checksums_to_cards(bool wanted) {
 
 std::string host_address(transport where) {
   if (const emulated_card* const card = card_of(where)) return card->outside();
+  if (where == transport::virtio_user) return switch_host_address;
   if (speaks_ipv6(where)) return tap_host_ipv6;
   return where == transport::af_xdp ? xdp_host_address : tap_host_address;
 }
@@ -308,6 +339,7 @@ std::string name_of(const testing::TestParamInfo<transport>& info) {
     case transport::kernel: return "kernel";
     case transport::tap: return "tap";
     case transport::af_xdp: return "af_xdp";
+    case transport::virtio_user: return "virtio_user";
     case transport::nat: return "nat";
     case transport::oracle: return "oracle";
     case transport::virtio: return "virtio";

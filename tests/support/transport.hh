@@ -18,6 +18,7 @@ enum class transport : std::uint8_t {
   kernel,
   tap,
   af_xdp,
+  virtio_user,  ///< through tests/nics/vhost_switch.cc to a TAP device
   nat,
   oracle,
   virtio,
@@ -77,11 +78,13 @@ void leave_checksums_to_cards(bool wanted);
 }  // namespace wirebird::support
 
 /// Runs every TEST_P of `suite` on each transport; tests/system/meson.build picks one by name.
-#define WIREBIRD_ON_EVERY_TRANSPORT(suite)                                                         \
-  INSTANTIATE_TEST_SUITE_P(                                                                        \
-      on, suite,                                                                                   \
-      testing::Values(wirebird::support::transport::kernel, wirebird::support::transport::tap,     \
-                      wirebird::support::transport::af_xdp, wirebird::support::transport::oracle), \
+#define WIREBIRD_ON_EVERY_TRANSPORT(suite)                                                     \
+  INSTANTIATE_TEST_SUITE_P(                                                                    \
+      on, suite,                                                                               \
+      testing::Values(wirebird::support::transport::kernel, wirebird::support::transport::tap, \
+                      wirebird::support::transport::af_xdp,                                    \
+                      wirebird::support::transport::virtio_user,                               \
+                      wirebird::support::transport::oracle),                                   \
       wirebird::support::name_of)
 
 /// Besides, through each emulated network card.

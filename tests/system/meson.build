@@ -50,6 +50,15 @@ if nats_dep.found() and (system_binary or system_oracle.found())
         suite: ['system', transport],
         timeout: 600)
     endforeach
+    if have_port
+      system_environment.set('WIREBIRD_VHOST_SWITCH', vhost_switch.full_path())
+      test('system_virtio_user', system_test,
+        args: '--gtest_filter=*/virtio_user',
+        env: system_environment,
+        depends: [wirebird_exe, vhost_switch],
+        suite: ['system', 'virtio_user'],
+        timeout: 600)
+    endif
     # A virtual machine with emulated cards computes every instruction, and has no AVX-512: the
     # build must say so. `tools/soak cards` plays the same with full loads.
     if march in ['x86-64-v2', 'x86-64-v3'] and get_option('b_sanitize') == 'none'

@@ -14,6 +14,8 @@ namespace {
 constexpr std::uint64_t mebibyte = 1024 * 1024;
 /// Includes its head and DPDK's own fields.
 constexpr std::size_t bytes_per_frame = 3 * 1024;
+/// virtio-user has fewer frames of 9 KiB, which amount to this much for each usual one.
+constexpr std::size_t bytes_per_long_frame = 8 * 1024;
 
 std::string in_mebi(std::uint64_t bytes) {
   return std::to_string(bytes / mebibyte) + " MiB";
@@ -36,8 +38,9 @@ budget budget_of(const config::options& options, std::size_t workers, std::size_
   made.files = share_files(open_files, workers, monitored);
   made.found = found;
   made.is_asked = options.memory_limit != 0;
-  const std::size_t frame_bytes =
-      made.on_kernel_sockets ? 0 : worker::frames_per_queue * bytes_per_frame;
+  const std::size_t each =
+      options.nic.starts_with("virtio_user:") ? bytes_per_long_frame : bytes_per_frame;
+  const std::size_t frame_bytes = made.on_kernel_sockets ? 0 : worker::frames_per_queue * each;
   made.memory = share_memory(made.is_asked ? options.memory_limit : usable_of(found.bytes), workers,
                              frame_bytes);
   made.heap_before = heap_bytes();

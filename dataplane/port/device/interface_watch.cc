@@ -74,7 +74,7 @@ class interface_watch final : public device_watch {
 
 std::string interface_of(const nic_spec& spec) {
   if (spec.kind == nic_kind::tap || spec.kind == nic_kind::af_xdp) return spec.name;
-  if (spec.is_hardware()) return {};
+  if (spec.is_hardware() || spec.name.starts_with("net_vhost")) return {};  // that names a socket
   // The virtual devices that stand on an interface all name it so.
   const std::string arguments = "," + spec.arguments;
   constexpr std::string_view key = ",iface=";

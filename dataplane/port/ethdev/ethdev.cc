@@ -50,6 +50,17 @@ link_state ethdev::link() const {
           .speed_mbps = has_speed ? now.link_speed : 0};
 }
 
+// The thresholds and the negotiation stay as the driver has them.
+int ethdev::set_pause(pause_mode mode) const {
+  rte_eth_fc_conf settings{};
+  if (const int error = rte_eth_dev_flow_ctrl_get(id, &settings); error != 0) return error;
+  settings.mode = mode == pause_mode::on   ? RTE_ETH_FC_FULL
+                  : mode == pause_mode::rx ? RTE_ETH_FC_RX_PAUSE
+                  : mode == pause_mode::tx ? RTE_ETH_FC_TX_PAUSE
+                                           : RTE_ETH_FC_NONE;
+  return rte_eth_dev_flow_ctrl_set(id, &settings);
+}
+
 void ethdev::add_statistics(std::vector<nic_statistic>& into) const {
   const int count = has_failed ? 0 : rte_eth_xstats_get_names(id, nullptr, 0);
   if (count <= 0) return;

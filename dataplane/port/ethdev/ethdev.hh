@@ -2,6 +2,7 @@
 
 #include "dataplane/port/ethdev/driver_quirks.hh"
 #include "dataplane/port/nic_health.hh"
+#include "dataplane/port/nic_spec.hh"
 
 #include <cstdint>
 #include <optional>
@@ -27,6 +28,8 @@ struct ethdev {
 
   /// Asking also restarts the negotiation of an SFP+ module on ixgbe.
   [[nodiscard]] link_state link() const;
+  /// requires: a started device. returns: a negative errno, or 0.
+  [[nodiscard]] int set_pause(pause_mode) const;
   void add_statistics(std::vector<nic_statistic>& into) const;
 };
 

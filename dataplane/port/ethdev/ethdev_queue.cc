@@ -55,6 +55,21 @@ frame_marks checksum_marks(std::uint64_t flags, byte_view frame) noexcept {
   return marks;
 }
 
+/// The buffers are not in our cache, and the hardware does not prefetch from one to the next.
+/// requires: `skipped` lies in the first buffer; the chain has enough bytes.
+void copy_from_chain(const rte_mbuf& first, std::uint32_t skipped, mutable_bytes into) noexcept {
+  for (const rte_mbuf* part = &first; part != nullptr && !into.empty(); part = part->next) {
+    if (const rte_mbuf* const next = part->next)
+      for (std::uint32_t at = 0; at < std::min<std::uint32_t>(next->data_len, frame_data_bytes);
+           at += RTE_CACHE_LINE_MIN_SIZE)
+        __builtin_prefetch(rte_pktmbuf_mtod_offset(next, const char*, at));
+    const std::size_t count = std::min<std::size_t>(part->data_len - skipped, into.size());
+    std::memcpy(into.data(), rte_pktmbuf_mtod_offset(part, const char*, skipped), count);
+    into = into.subspan(count);
+    skipped = 0;
+  }
+}
+
 /// The mbuf of a frame that stays the caller's.
 rte_mbuf& mbuf_behind(frame& one) noexcept {
   frame_buffer& head = *one.release();
@@ -71,7 +86,14 @@ void ethdev_queue::use_pool(frame_pool_dpdk& pool) noexcept {
 
 void ethdev_queue::use_arena(arena& memory, byte_view mapped) {
   memory_ = &memory;
-  if (!mapped.empty()) loans_ = std::make_shared<lent_blocks>(mapped);
+  if (!mapped.empty())
+    loans_ = std::make_shared<lent_blocks>(mapped, place_.is_read_by_core ? &memory : nullptr);
+}
+
+int ethdev_queue::use_interrupt(std::mutex& mask) {
+  interrupt_ = std::make_shared<receive_interrupt>(place_.device, place_.index, mask);
+  place_.descriptor = interrupt_->descriptor();
+  return interrupt_->open();
 }
 
 void ethdev_queue::release_lent_blocks() noexcept {
@@ -114,10 +136,7 @@ frame ethdev_queue::frame_of_chain(rte_mbuf& packet, counters& counts) const noe
   const std::uint32_t size = layout ? layout->payload_bytes : 0;
   const std::uint32_t headers = layout ? tag_bytes + layout->payload_at : 0;
   buffer* const block = size > 0 && memory_ != nullptr ? memory_->take(size) : nullptr;
-  if (block != nullptr) {
-    const void* const payload = rte_pktmbuf_read(&packet, headers, size, block->bytes);
-    if (payload != block->bytes) std::memcpy(block->bytes, payload, size);
-  }
+  if (block != nullptr) copy_from_chain(packet, headers, {block->bytes, size});
   rte_pktmbuf_free(std::exchange(packet.next, nullptr));
   packet.nb_segs = 1;
   if (size == 0) {
@@ -151,8 +170,10 @@ std::size_t ethdev_queue::receive(std::span<frame> into, counters& counts) noexc
   if (!overtaken_.empty()) [[unlikely]]
     overtaken_.send(place_.device, place_.index, counts);
   std::array<rte_mbuf*, burst_frames> packets;
-  const auto wanted = static_cast<std::uint16_t>(std::min(into.size(), packets.size()));
+  const auto wanted =
+      static_cast<std::uint16_t>(std::min<std::size_t>(into.size(), receive_limit_));
   const std::size_t count = rte_eth_rx_burst(place_.device, place_.index, packets.data(), wanted);
+  if (count > 0 && interrupt_ != nullptr) interrupt_->disarm();
   std::size_t kept = 0;
   for (rte_mbuf* const packet : std::span(packets).first(count)) {
     const bool is_external = RTE_MBUF_HAS_EXTBUF(packet) != 0;
@@ -162,6 +183,9 @@ std::size_t ethdev_queue::receive(std::span<frame> into, counters& counts) noexc
                  is_external ? frame_of_external(*packet, counts) : frame_of_chain(*packet, counts))
       into[kept++] = std::move(one);
   }
+  // A whole burst of large segments would not fit the cache.
+  if (place_.copies_large_segments && kept > 0)
+    receive_limit_ = into[kept - 1].attached_bytes() > 0 ? 2 : burst_frames;
   return kept;
 }
 
@@ -323,7 +347,7 @@ void ethdev_queue::reclaim() noexcept {
 // Some drivers take back what they have sent only with the next burst; an empty one will do.
 bool ethdev_queue::prepare_to_sleep() noexcept {
   static_cast<void>(rte_eth_tx_burst(place_.device, place_.index, &placeholder_, 0));
-  return true;
+  return interrupt_ == nullptr || interrupt_->prepare_to_sleep();
 }
 
 }  // namespace wirebird::port

@@ -2,6 +2,7 @@
 
 #include "dataplane/port/driver.hh"
 #include "dataplane/port/ethdev/overtaken_packets.hh"
+#include "dataplane/port/ethdev/receive_interrupt.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -30,6 +31,8 @@ class ethdev_queue final : public driver_queue {
     bool fills_ip_checksum = false;   ///< virtual cards fill in TCP's only
     offload_limits limits{};
     cleanup_function cleanup = nullptr;  ///< null: DPDK's
+    bool is_read_by_core = false;        ///< a switch on another core plays the NIC
+    bool copies_large_segments = false;  ///< the driver does, when it receives them
   };
   explicit ethdev_queue(const place& at) noexcept : place_(at) {}
 
@@ -40,6 +43,11 @@ class ethdev_queue final : public driver_queue {
   void release_lent_blocks() noexcept override;
   [[nodiscard]] bool prepare_to_sleep() noexcept override;
   [[nodiscard]] int descriptor() const noexcept override { return place_.descriptor; }
+
+  /// Lets the queue's interrupt wake the worker. returns: a negative errno, or 0.
+  [[nodiscard]] int use_interrupt(std::mutex& mask);
+  /// Before the device stops.
+  void end_interrupt() noexcept { interrupt_.reset(); }
 
  private:
   [[nodiscard]] frame frame_of(rte_mbuf&) const noexcept;
@@ -61,6 +69,7 @@ class ethdev_queue final : public driver_queue {
   std::uint32_t polls_since_send_ = 0;
   std::uint32_t lent_since_reclaim_ = 0;  ///< bytes
   bool has_cleanup_ = true;
+  std::uint16_t receive_limit_ = burst_frames;
 
   // A driver may end a burst at a packet that it will never accept, as if its ring were full.
   std::uint32_t stalls_ = 0;  ///< consecutive bursts of which it accepted nothing
@@ -70,6 +79,7 @@ class ethdev_queue final : public driver_queue {
   std::uint16_t suspects_ = 0;
 
   overtaken_packets overtaken_;
+  std::shared_ptr<receive_interrupt> interrupt_;
 };
 
 }  // namespace wirebird::port

@@ -19,10 +19,12 @@ namespace wirebird::port {
 ///
 /// It belongs to the worker's thread, but a driver may free mbufs on any thread: bnxt empties its
 /// rings on DPDK's interrupt thread when it recovers from a reset.
-class lent_blocks {
+class lent_blocks final : private buffer_home {
  public:
   /// `mapped`: the memory that the NIC can read at its virtual address.
-  explicit lent_blocks(byte_view mapped);
+  /// `clearing_home`: the home of all blocks if another core reads them instead; else null. This
+  /// object must then outlive the blocks.
+  explicit lent_blocks(byte_view mapped, buffer_home* clearing_home = nullptr);
   lent_blocks(const lent_blocks&) = delete;
   lent_blocks& operator=(const lent_blocks&) = delete;
   ~lent_blocks() = default;
@@ -51,8 +53,10 @@ class lent_blocks {
   };
   static void on_freed(void* address, void* opaque) noexcept;
   void end_loan(loan&) noexcept;
+  void recycle(buffer&) noexcept override;
 
   byte_view mapped_;
+  buffer_home* clearing_home_;
   std::vector<loan> loans_;
   loan* free_ = nullptr;
   std::atomic<loan*> deferred_{nullptr};

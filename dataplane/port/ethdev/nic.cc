@@ -1,8 +1,8 @@
 #include "dataplane/port/ethdev/nic.hh"
 
 #include "dataplane/port/device/interface_facts.hh"
+#include "dataplane/port/device/local_mac.hh"
 #include "dataplane/port/ethdev/bond.hh"
-#include "dataplane/port/ethdev/dma_mapping.hh"
 #include "dataplane/port/ethdev/multicast.hh"
 #include "dataplane/port/ethdev/nic_offloads.hh"
 #include "dataplane/port/frame_budget.hh"
@@ -17,7 +17,6 @@
 #include <rte_dev.h>
 #include <rte_errno.h>
 #include <rte_ethdev.h>
-#include <rte_timer.h>
 
 namespace wirebird::port {
 
@@ -26,8 +25,15 @@ namespace {
 constexpr auto link_poll = std::chrono::milliseconds(50);
 constexpr int link_polls_max = 100;  // five seconds: autonegotiation takes up to three
 
-std::uint16_t ring_frames(nic_kind kind) noexcept {
-  return kind == nic_kind::af_xdp ? xdp_device::ring_frames : frame_budget::ring_entries;
+/// `asked`: one of the sizes in `spec`.
+std::uint16_t ring_frames(const nic_spec& spec, std::uint16_t asked) noexcept {
+  if (asked != 0) return asked;
+  return spec.kind == nic_kind::af_xdp ? xdp_device::ring_frames : frame_budget::ring_entries;
+}
+
+/// The size of all rings of a virtio-user device. A queue may use fewer descriptors.
+std::uint16_t virtio_ring_entries(const nic_spec& spec) noexcept {
+  return std::max(ring_frames(spec, spec.receive_ring), ring_frames(spec, spec.send_ring));
 }
 
 std::string failure(const nic_spec& spec, const std::string& what, int error, eal_log& log) {
@@ -45,11 +51,15 @@ std::size_t nic::frames_in_rings(const nic_spec& spec, std::uint32_t mtu) noexce
   if (spec.kind == nic_kind::af_xdp) return std::size_t{2} * xdp_device::ring_frames;
   // A VF behind a VMBus device has rings of its own.
   const std::size_t devices = spec.pci_addresses.size() + (spec.kind == nic_kind::pci ? 0 : 1);
-  return devices * frame_budget::device_frames(frame_bytes(spec.kind, mtu), spec.lro);
+  return devices * frame_budget::device_frames(
+                       frame_bytes(spec, mtu), spec.lro && spec.is_hardware(),
+                       ring_frames(spec, spec.receive_ring), ring_frames(spec, spec.send_ring));
 }
 
-std::uint32_t nic::frame_bytes(nic_kind kind, std::uint32_t mtu) noexcept {
-  if (kind != nic_kind::af_xdp) return frame_budget::frame_bytes(mtu);
+std::uint32_t nic::frame_bytes(const nic_spec& spec, std::uint32_t mtu) noexcept {
+  // A switch fills a few long buffers much faster than many short ones.
+  if (spec.kind == nic_kind::virtio_user && spec.lro && spec.offloads) mtu = std::max(mtu, 9000U);
+  if (spec.kind != nic_kind::af_xdp) return frame_budget::frame_bytes(mtu);
   return std::max(frame_data_bytes, xdp_device::headroom_bytes + ethernet_bytes + mtu);
 }
 
@@ -59,6 +69,8 @@ result<std::unique_ptr<driver>> nic::attach(const nic_spec& spec, const own_traf
   std::string fault;
   if (spec.is_hardware())
     fault = made->find_hardware(log);
+  else if (spec.kind == nic_kind::virtio_user)
+    fault = made->add_virtio_user(log).error;
   else if (spec.kind == nic_kind::vdev)
     fault = made->add_virtual(spec.name, spec.arguments, log);
   else
@@ -96,6 +108,25 @@ std::string nic::add_virtual(const std::string& name, const std::string& argumen
   if (!found) return failure(spec_, "could not be opened", error != 0 ? error : ENODEV, log);
   device_ = found->id;
   members_.push_back(std::move(*found));
+  if (relay_ == nullptr && name.starts_with("net_virtio_user") &&
+      arguments.find("path=/dev/vhost") == std::string::npos)
+    facts_.add_notice(shown(spec_) +
+                      " does not survive a restart of its peer: use --nic virtio_user:PATH");
+  return {};
+}
+
+result<> nic::add_virtio_user(eal_log& log) {
+  const unsigned pairs = std::min(spec_.queue_pairs, workers_);
+  auto opened = vhost::relay::open(spec_.name, spec_.listens, pairs);
+  if (!opened) return error_result(shown(spec_) + ": " + opened.error);
+  relay_ = std::move(opened.value);
+  const std::string mac = spec_.mac.empty() ? to_string(macs_for(spec_.name).ours) : spec_.mac;
+  std::string fault = add_virtual("net_virtio_user0",
+                                  "path=" + relay_->driver_path() + ",mac=" + mac +
+                                      ",queues=" + std::to_string(pairs) +
+                                      ",queue_size=" + std::to_string(virtio_ring_entries(spec_)),
+                                  log);
+  if (!fault.empty()) return error_result(std::move(fault));
   return {};
 }
 
@@ -136,16 +167,38 @@ std::string nic::start(pools frames, const rss_key& key, eal_log& log) {
   for (const auto& pool : frames) pool->flush_cache();
   fault = spec_.kind == nic_kind::af_xdp ? take_over_xdp() : direct_traffic(queues, key);
   if (!fault.empty()) return fault;
+  if (const result<> set = set_pause(log); !set) return set.error;
   if (xdp_ == nullptr) wait_for_link();
+  return make_queues(queues, log).error;
+}
+
+result<> nic::set_pause(eal_log& log) const {
+  if (spec_.pause == pause_mode::unchanged) return {};
+  log.clear();
+  for (const ethdev& each : members_)
+    if (const int error = each.set_pause(spec_.pause); error != 0)
+      return error_result(failure(spec_, "refuses the option pause", error, log));
+  return {};
+}
+
+result<> nic::make_queues(std::uint16_t count, eal_log& log) {
   const bool fills_ip_checksum = (granted_.txmode.offloads & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) != 0;
-  for (std::uint16_t index = 0; index < queues; ++index)
+  for (std::uint16_t index = 0; index < count; ++index)
     queues_.emplace_back(
         ethdev_queue::place{.device = device_,
                             .index = index,
                             .descriptor = xdp_ != nullptr ? xdp_->descriptor(index) : -1,
                             .verifies_checksums = facts_.capabilities.verifies_checksums,
                             .fills_ip_checksum = fills_ip_checksum,
-                            .limits = facts_.limits});
+                            .limits = facts_.limits,
+                            .is_read_by_core = relay_ != nullptr,
+                            .copies_large_segments = spec_.peer_offloads});
+  if (!spec_.interrupts) return {};
+  log.clear();
+  for (ethdev_queue& each : queues_)
+    if (const int error = each.use_interrupt(interrupt_mask_); error != 0)
+      return error_result(failure(spec_, "has no receive interrupts", error, log));
+  facts_.path += ", interrupts";
   return {};
 }
 
@@ -156,7 +209,7 @@ std::string nic::choose_mtu(frame_pool_dpdk& pool) {
     if (spec_.is_hardware() && mtu > each.info.max_mtu)
       return shown(spec_) + " takes an MTU of at most " + std::to_string(each.info.max_mtu) +
              ", not " + std::to_string(mtu);
-  if (frame_headroom_bytes + frame_bytes(spec_.kind, mtu) >
+  if (frame_headroom_bytes + frame_bytes(spec_, mtu) >
       rte_pktmbuf_data_room_size(&pool.mempool())) {
     facts_.add_notice(shown(spec_) + " runs with an MTU of " + std::to_string(mtu_default) +
                       ", because no memory was reserved for its own: add mtu=" +
@@ -181,6 +234,7 @@ std::string nic::configure(std::uint16_t queues, const rss_key& key, eal_log& lo
     granted_.rxmode.mtu = facts_.capabilities.mtu;
     choose_offloads(granted_, info, members_, spec_);
     granted_.intr_conf.rmv = (*info.dev_flags & RTE_ETH_DEV_INTR_RMV) != 0 ? 1 : 0;
+    granted_.intr_conf.rxq = spec_.interrupts ? 1 : 0;
     if (queues > 1) ask_for_rss(granted_, info, key);
     error = rte_eth_dev_configure(device_, queues, queues, &granted_);
   }
@@ -188,7 +242,8 @@ std::string nic::configure(std::uint16_t queues, const rss_key& key, eal_log& lo
   port_capabilities& can = facts_.capabilities;
   can.verifies_checksums = (granted_.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_CKSUM) != 0;
   can.fills_checksums = granted_.txmode.offloads != 0;
-  can.segments_tcp = (granted_.txmode.offloads & RTE_ETH_TX_OFFLOAD_TCP_TSO) != 0;
+  can.segments_tcp = (granted_.txmode.offloads & RTE_ETH_TX_OFFLOAD_TCP_TSO) != 0 ||
+                     (spec_.peer_offloads && can.fills_checksums);
   return {};
 }
 
@@ -205,23 +260,34 @@ std::string nic::set_mtu(eal_log& log) {
 }
 
 int nic::set_up_queues(pools frames) {
-  std::uint16_t receive_ring = ring_frames(spec_.kind);
-  std::uint16_t send_ring = receive_ring;
+  std::uint16_t receive_ring = ring_frames(spec_, spec_.receive_ring);
+  std::uint16_t send_ring = ring_frames(spec_, spec_.send_ring);
   if ((granted_.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_LRO) != 0 &&
       std::ranges::all_of(members_, &driver_quirks::reserves_descriptors_for_lro, &ethdev::quirks))
-    receive_ring = frame_budget::lro_ring_entries(frame_bytes(spec_.kind, facts_.capabilities.mtu));
+    receive_ring =
+        frame_budget::lro_ring_entries(frame_bytes(spec_, facts_.capabilities.mtu), receive_ring);
   if (spec_.kind != nic_kind::af_xdp) {
+    const std::pair asked(receive_ring, send_ring);
     const int error = rte_eth_dev_adjust_nb_rx_tx_desc(device_, &receive_ring, &send_ring);
     if (error != 0) return error;
+    if (spec_.receive_ring + spec_.send_ring > 0 && asked != std::pair(receive_ring, send_ring))
+      facts_.add_notice(shown(spec_) + " runs with rx_ring=" + std::to_string(receive_ring) +
+                        " and tx_ring=" + std::to_string(send_ring) +
+                        ", the nearest sizes that it has");
     facts_.sent_frames_kept = send_ring * members_.size();
   }
+  // virtio frees sent buffers once all but this many entries are done. By default that is so late
+  // that lent blocks have left the cache.
+  rte_eth_txconf early_free = members_.front().info.default_txconf;
+  early_free.tx_free_thresh = static_cast<std::uint16_t>(virtio_ring_entries(spec_) - 4);
   const auto node = static_cast<unsigned>(memory_node());
   for (std::size_t index = 0; index < frames.size(); ++index) {
     const auto queue = static_cast<std::uint16_t>(index);
     int error = rte_eth_rx_queue_setup(device_, queue, receive_ring, node, nullptr,
                                        &frames[index]->mempool());
     if (error != 0) return error;
-    error = rte_eth_tx_queue_setup(device_, queue, send_ring, node, nullptr);
+    error = rte_eth_tx_queue_setup(device_, queue, send_ring, node,
+                                   relay_ != nullptr ? &early_free : nullptr);
     if (error != 0) return error;
     frames[index]->flush_cache();
   }
@@ -291,7 +357,7 @@ std::string nic::direct_traffic(std::uint16_t queues, const rss_key& key) {
 
 std::string nic::take_over_xdp() {
   auto taken =
-      xdp_device::take_over(spec_, ours_, frame_bytes(spec_.kind, facts_.capabilities.mtu), facts_);
+      xdp_device::take_over(spec_, ours_, frame_bytes(spec_, facts_.capabilities.mtu), facts_);
   if (!taken) return taken.error;
   xdp_ = std::move(taken.value);
   return copy_arp_from(spec_.name);
@@ -316,80 +382,14 @@ void nic::wait_for_link() {
 
 nic::~nic() {
   xdp_.reset();
+  if (relay_ != nullptr) relay_->detach();
+  for (ethdev_queue& each : queues_) each.end_interrupt();
   const auto close = [](std::uint16_t device) {
     rte_eth_dev_stop(device);
     rte_eth_dev_close(device);
   };
   if (spec_.bond != bond_mode::none && device_ != no_device) close(device_);
   for (const ethdev& each : members_) close(each.id);
-}
-
-std::unique_ptr<device_watch> nic::watch() const {
-  const std::string interface = interface_of(spec_);
-  if (!interface.empty()) return watch_interface(interface);
-  std::vector<std::uint16_t> devices;
-  devices.reserve(members_.size());
-  for (const ethdev& each : members_) devices.push_back(each.id);
-  return watch_events(devices);
-}
-
-std::vector<link_state> nic::links() const {
-  if (const std::string interface = interface_of(spec_); !interface.empty()) {
-    const auto found = facts_of_interface(interface);
-    const bool is_up = !found || found->has_carrier;  // the watch reports one that is gone
-    return {{.device = spec_.name, .is_up = is_up, .is_active = is_up, .speed_mbps = 0}};
-  }
-  // ENA's watchdog is a timer of the thread that started the device. It alone reports a reset.
-  rte_timer_manage();
-  std::vector<link_state> all;
-  for (const ethdev& each : members_) {
-    link_state& link = all.emplace_back(each.link());
-    if (link.is_up && spec_.bond != bond_mode::none)
-      link.is_active = is_active_member(device_, spec_.bond, each);
-  }
-  return all;
-}
-
-result<> nic::remove_members(std::uint32_t failed) {
-  for (std::size_t i = 0; spec_.bond != bond_mode::none && i < members_.size(); ++i) {
-    if ((failed >> i & 1) == 0 || std::exchange(members_[i].has_failed, true)) continue;
-    if (std::ranges::none_of(members_, &link_state::is_up, &ethdev::link) ||
-        !remove_from_bond(device_, members_[i]))
-      return error_result(members_[i].name +
-                          " was removed or reset, and no other member of the bond can take over");
-  }
-  return {};
-}
-
-std::vector<nic_statistic> nic::statistics() const {
-  std::vector<nic_statistic> all;
-  if (spec_.is_hardware())
-    for (const ethdev& each : members_) each.add_statistics(all);
-  return all;
-}
-
-std::string nic::map_for_dma(mutable_bytes memory) {
-  std::vector<rte_device*> devices;
-  devices.reserve(members_.size());
-  for (const ethdev& each : members_) devices.push_back(each.info.device);
-  return map_memory(devices, memory);
-}
-
-std::string nic::take_ports(std::uint16_t first, std::uint16_t last) {
-  if (xdp_ != nullptr) xdp_->take_ports(first, last);
-  const std::string fault = isolation_ != nullptr ? isolation_->take_ports(first, last) : "";
-  if (fault.empty()) return {};
-  return "refuses a flow rule for TCP port " + std::to_string(first) + ": " + fault;
-}
-
-device_losses nic::losses() const {
-  if (xdp_ != nullptr) return xdp_->losses();
-  rte_eth_stats stats{};
-  if (rte_eth_stats_get(device_, &stats) != 0) return {};
-  return {.missed = stats.imissed,
-          .receive_errors = stats.ierrors,
-          .no_frame = stats.rx_nombuf,
-          .send_errors = stats.oerrors};
 }
 
 }  // namespace wirebird::port

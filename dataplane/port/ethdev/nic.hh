@@ -7,6 +7,7 @@
 #include "dataplane/port/ethdev/flow_isolation.hh"
 #include "dataplane/port/nic_spec.hh"
 #include "dataplane/port/own_traffic.hh"
+#include "dataplane/port/vhost/relay.hh"
 #include "dataplane/port/xdp/xdp_device.hh"
 
 #include <cstdint>
@@ -16,14 +17,14 @@
 
 namespace wirebird::port {
 
-/// A device that one of DPDK's drivers runs: a NIC on PCI or VMBus, a bond of NICs, AF_XDP, or
-/// another virtual device.
+/// A device that one of DPDK's drivers runs: a NIC on PCI or VMBus, a bond of NICs, AF_XDP,
+/// virtio-user or another virtual device.
 class nic final : public driver {
  public:
   /// Frames that the receive and transmit rings of one queue pair can hold together.
   [[nodiscard]] static std::size_t frames_in_rings(const nic_spec&, std::uint32_t mtu) noexcept;
   /// The data room that a frame needs for a packet of this MTU.
-  [[nodiscard]] static std::uint32_t frame_bytes(nic_kind, std::uint32_t mtu) noexcept;
+  [[nodiscard]] static std::uint32_t frame_bytes(const nic_spec&, std::uint32_t mtu) noexcept;
 
   /// Makes the device known to DPDK, so that its place in the machine is. `queues`: how many are
   /// wanted, one for each worker.
@@ -45,6 +46,7 @@ class nic final : public driver {
   result<> remove_members(std::uint32_t failed) override;
   [[nodiscard]] arp_copies* arp() const noexcept override { return arp_.get(); }
   [[nodiscard]] std::string map_for_dma(mutable_bytes) override;
+  void attach_peer() override;
   [[nodiscard]] std::string take_ports(std::uint16_t first, std::uint16_t last) override;
 
  private:
@@ -62,6 +64,9 @@ class nic final : public driver {
   [[nodiscard]] std::string take_over_xdp();
   [[nodiscard]] std::string copy_arp_from(const std::string& interface);
   result<> check_free_frames(pools) const;
+  result<> add_virtio_user(eal_log&);
+  result<> set_pause(eal_log&) const;
+  result<> make_queues(std::uint16_t count, eal_log&);
   void describe_vf();
   void wait_for_link();
 
@@ -74,7 +79,9 @@ class nic final : public driver {
   std::uint16_t device_ = no_device;  ///< the port that we use: the member's, or the bond's
   rte_eth_conf granted_{};
   device_facts facts_;
+  std::mutex interrupt_mask_;
   std::vector<ethdev_queue> queues_;
+  std::unique_ptr<vhost::relay> relay_;
   std::unique_ptr<xdp_device> xdp_;
   std::unique_ptr<flow_isolation> isolation_;
   std::unique_ptr<arp_copies> arp_;

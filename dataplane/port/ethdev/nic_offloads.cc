@@ -89,7 +89,7 @@ void choose_offloads(rte_eth_conf& wanted, rte_eth_dev_info device, std::span<co
     // A driver that names no limit accepts only 0.
     wanted.rxmode.max_lro_pkt_size = std::min(device.max_lro_pkt_size, frame_budget::lro_bytes_max);
   }
-  if (spec.vlan != 0)
+  if (spec.vlan != 0 && spec.kind != nic_kind::virtio_user)
     wanted.rxmode.offloads |= device.rx_offload_capa & RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
 }
 
@@ -109,6 +109,15 @@ offload_limits limits_of(std::span<const ethdev> devices, const rte_eth_conf& gr
     limits.ipv6_checksums = limits.ipv6_checksums && prepares_ipv6(each, false, pool);
     limits.ipv6_tso = limits.ipv6_tso && limits.ipv6_checksums && prepares_ipv6(each, true, pool);
   }
+  if (spec.kind == nic_kind::virtio_user || spec.peer_offloads) {
+    // Software reads these buffers, whatever their size and number.
+    limits.external_buffers = true;
+    limits.buffer_bytes_max = UINT16_MAX;
+    limits.tso_buffers_max = limits.segment_buffers_max = 64;
+  }
+  // net_vhost passes on large segments in both directions, but offers neither TSO nor LRO.
+  if (spec.kind == nic_kind::vdev && spec.name.starts_with("net_vhost")) limits.lro = true;
+  if (spec.peer_offloads) limits.ipv6_tso = limits.ipv6_checksums;
   return limits;
 }
 

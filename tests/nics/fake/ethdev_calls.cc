@@ -214,6 +214,8 @@ int rte_eth_dev_start(uint16_t) {
     }
   publish_burst_functions();
   nic().is_started = true;
+  fake::say("rings of " + std::to_string(nic().receive_queues.at(0).packets_max) + " and " +
+            std::to_string(nic().send_queues.at(0).ring_size));
   return 0;
 }
 
@@ -273,6 +275,22 @@ int rte_eth_dev_vlan_filter(uint16_t, uint16_t vlan, int) {
   if ((nic().conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_VLAN_FILTER) == 0) return -ENOSYS;
   nic().vlans.push_back(vlan);
   return 0;
+}
+
+// The NICs of clouds have no pause frames.
+int rte_eth_dev_flow_ctrl_get(uint16_t, rte_eth_fc_conf* settings) {
+  settings->high_water = 1;
+  return std::strcmp(nic().is.driver, "net_ena") == 0 ? -ENOTSUP : 0;
+}
+
+int rte_eth_dev_flow_ctrl_set(uint16_t, rte_eth_fc_conf* settings) {
+  if (settings->high_water != 1) fake::violation("the thresholds of pause frames were lost");
+  fake::say("pause mode " + std::to_string(settings->mode));
+  return 0;
+}
+
+int rte_eth_dev_rx_intr_ctl_q(uint16_t, uint16_t, int, int, void*) {
+  return -ENOTSUP;
 }
 
 int rte_eth_allmulticast_enable(uint16_t) {
