@@ -6,6 +6,7 @@ nothing is left behind, however we end, and nothing outside is ever touched.
 
 import os
 import subprocess
+import tempfile
 
 DIE_WITH_US = ('setpriv', '--pdeathsig', 'KILL', '--')
 OFFLOADS = ('rx', 'tx', 'sg', 'tso', 'gso', 'gro')
@@ -113,9 +114,10 @@ class MemoryPath(Path):
     prefix = '10.224.0.1/24'
     socket = '/wirebird-memif'  # abstract: it goes with the namespace
 
-    def __init__(self):
+    def __init__(self, load_tool, name='dataplane only'):
+        self.load_tool = load_tool
         both = Namespace()
-        super().__init__('dataplane only', '10.224.0.1', both, both)
+        super().__init__(name, '10.224.0.1', both, both)
         self.generator_words = ('--nic', self.nic('client'), '--ip', '10.224.0.2/24')
 
     def nic(self, role):
@@ -123,7 +125,30 @@ class MemoryPath(Path):
 
     def is_open(self):
         probe = self.generator_side.command('grep', '-q', self.socket, '/proc/net/unix')
-        return subprocess.run(probe).returncode == 0
+        if subprocess.run(probe).returncode != 0:
+            return False
+        # The server waits for its first peer before it becomes ready.
+        self.generator_side.run(self.load_tool, 'idle', '--seconds', '0.01', '--warm-up', '0',
+                                '--server', self.address + ':4222', *self.generator_words)
+        return True
+
+
+class VirtioPath(MemoryPath):
+    """The server runs DPDK's virtio driver, and the load tool is its vhost-user back end."""
+
+    def __init__(self, load_tool: str) -> None:
+        self.folder = tempfile.TemporaryDirectory()
+        self.socket = self.folder.name + '/vhost'
+        super().__init__(load_tool, 'virtio-user')
+
+    def nic(self, role: str) -> str:
+        if role == 'server':
+            return f'virtio_user:{self.socket},server'
+        return f'vdev:net_vhost0,iface={self.socket},client=1,tso=1,peer_offloads'
+
+    def end(self) -> None:
+        super().end()
+        self.folder.cleanup()
 
 
 def may_make_tap():

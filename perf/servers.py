@@ -135,8 +135,10 @@ def stop(process):
 def wirebirds(name, program, flags, xdp_options):
     """Wirebird on kernel sockets, on a TAP device, on AF_XDP and in shared memory."""
     flags = flags.split()
-    has_control = (program.parent / '../control/wirebird-control').exists()
+    has_control = any((program.parent / folder / 'wirebird-control').exists()
+                      for folder in ('.', '../control'))
     socket = f'/tmp/wirebird-compare-{os.getpid()}' if has_control else None
+    monitoring = ['-m', str(PORT + 4000), '--control_socket', socket] if socket else []
 
     def on_sockets(path):
         return [str(program), '-a', path.address, '-p', str(PORT), *flags]
@@ -152,20 +154,20 @@ def wirebirds(name, program, flags, xdp_options):
 
     def on_memory(path):
         return [str(program), '--nic', path.nic('server'), '--ip', path.prefix, '--no-huge',
-                '--idle', 'spin', '-p', str(PORT),
-                *(['-m', str(PORT + 4000), '--control_socket', socket] if socket else []), *flags]
+                '--idle', 'spin', '-p', str(PORT), *monitoring, *flags]
 
     def with_two(path):
         return [*on_sockets(path), '--workers', '2']
 
-    return (Server(name, program, on_sockets, SOCKETS),
+    return (Server(name, program, lambda path: [*on_sockets(path), *monitoring], SOCKETS,
+                   control_socket=socket),
             Server(name, program, lambda path: [*on_sockets(path), '--workers', '4'], SOCKETS[:1],
                    workers=4),
             Cluster(name, program, *flags),
             Cluster(name, program, *flags, '--workers', '4', workers=4),
             Server(f'{name}, 2 workers', program, with_two, SOCKETS[:1], workers=2),
-            Server(f'{name}, own stack', program, on_memory, ('dataplane only',), own_stack=True,
-                   control_socket=socket),
+            Server(f'{name}, own stack', program, on_memory, ('dataplane only', 'virtio-user'),
+                   own_stack=True, control_socket=socket),
             Server(f'{name}, own stack', program, on_tap, ('TAP',), own_stack=True),
             Server(f'{name}, AF_XDP', program, on_xdp, SOCKETS[1:], own_stack=True))
 

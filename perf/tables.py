@@ -3,12 +3,13 @@
 import statistics
 
 import memory_nic
+import residence
 import servers
 import workloads
 
 # Where only our own stack runs, it is held against the kernel's.
 BASELINE_PATH = {'TAP': 'veth, offloads on', 'dataplane only': 'loopback',
-                 memory_nic.PATH: 'loopback'}
+                 'virtio-user': 'loopback', memory_nic.PATH: 'loopback'}
 
 
 def short(number):
@@ -58,7 +59,9 @@ def ratio_cell(reports, keys, baseline):
 def cpu_cell(reports, _keys, _baseline):
     middle, spread = median_and_spread(reports, 'server_cpu_ns_per_message')
     percent, _ = median_and_spread(reports, 'server_cpu_percent')
-    return f'{short(middle)} ±{spread:.0%} ({percent:.0f} %)'
+    busy, _ = median_and_spread(reports, residence.BUSY)
+    return (f'{short(middle)} ±{spread:.0%} ({percent:.0f} %)'
+            + (f', busy {short(busy)}' if busy else ''))
 
 
 def table(results, path, title, cell):

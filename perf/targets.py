@@ -4,6 +4,7 @@ import dataclasses
 from collections.abc import Iterator
 
 import memory_nic
+import residence
 import tables
 import workloads
 
@@ -139,11 +140,25 @@ def nic_over_sockets(bound, workload, variant):
     return Target(Figure(workload, server=variant, path=memory_nic.PATH), bound, Figure(workload))
 
 
+def driver_targets() -> Iterator[Target]:
+    """DPDK's real drivers beside kernel sockets."""
+    for row in ('ticks, 1 worker', '1→1 1 KiB', '1→1 64 KiB', '1→1000 128 B'):
+        yield Target(Figure(row, residence.BUSY, OWN_STACK, 'virtio-user'), 0.5,
+                     Figure(row, residence.BUSY), is_most=True)
+    for row in ('1→1 128 B', '1→1 1 KiB', '1→1000 128 B'):
+        yield Target(Figure(row, server=OWN_STACK, path=MEMORY), 0.8, Figure(row))
+    requests = '1000 req / 4 resp', 'requests_per_second'
+    yield Target(Figure(*requests, OWN_STACK, MEMORY), 6, Figure(*requests))
+    yield Target(Figure('open loop 100k/s', 'latency_p50_us', OWN_STACK, MEMORY), 5, is_most=True,
+                 unit=' µs')
+
+
 NIC_BOUNDS = {'1→1 128 B': 2, '1→1 1 KiB': 2.5, '1→1 64 KiB': 3, '1→1000 128 B': 5}
 
 TARGETS = (
     *mixed_targets(),
     *quiet_targets(),
+    *driver_targets(),
     *(over_peer(0.9, f'1→1 {size} KiB', peer=REFERENCE) for size in (8, 16, 32, 64)),
     *(nic_over_sockets(bound, row, memory_nic.WARM) for row, bound in NIC_BOUNDS.items()),
     *(nic_over_sockets(1.2, row, memory_nic.COLD) for row in NIC_BOUNDS),
