@@ -96,9 +96,10 @@ void warn_of_missing_passwords(const options& run, std::vector<std::string>& war
   const auth::rules& rules = run.authorization;
   const auto has_one = [&run](const auth::rules& of, unsigned kinds) {
     return std::ranges::any_of(of.users, [&](const auth::user& one) {
-      return lacks_password(one) && (one.connection_kinds & kinds) != 0 &&
-             !of.maps_certificate_to(one) && one.name != of.no_auth_user &&
-             one.name != of.over_websocket.no_auth_user && one.name != run.mqtt.logins.no_auth_user;
+      return lacks_password(one) && one.name != of.local_user &&
+             (one.connection_kinds & kinds) != 0 && !of.maps_certificate_to(one) &&
+             one.name != of.no_auth_user && one.name != of.over_websocket.no_auth_user &&
+             one.name != run.mqtt.logins.no_auth_user;
     });
   };
   if (has_one(rules, auth::every_connection_kind) ||

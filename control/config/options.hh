@@ -181,6 +181,18 @@ struct services_options {
   [[nodiscard]] bool is_on() const { return catalogue || gateway; }
 };
 
+/// The listener for clients on this machine.
+struct unix_socket_options {
+  std::string path;  ///< empty: there is none
+  std::uint32_t mode = 0660;
+  std::string group;  ///< a name or a number; empty: that of the server
+  std::string user;   ///< of clients without credentials; empty: none
+  bool shared_memory = true;
+  std::uint32_t ring_size = 512 * 1024;  ///< bytes in each direction
+
+  [[nodiscard]] bool offers_rings() const noexcept { return !path.empty() && shared_memory; }
+};
+
 struct lame_duck {
   duration length = std::chrono::minutes(2);
   duration grace = std::chrono::seconds(10);
@@ -221,6 +233,7 @@ struct options {
   monitoring monitor;
   control_plane control;
   websocket_options websocket;
+  unix_socket_options unix_socket;
   cluster_options cluster;
   gateway_options gateways;
   leaf_options leaf;

@@ -12,6 +12,7 @@
 #include "control/config/rows/option.hh"
 #include "control/config/rows/proxy_protocol.hh"
 #include "control/config/rows/tls.hh"
+#include "control/config/rows/unix_socket.hh"
 #include "control/config/rows/websocket.hh"
 #include "control/config/url.hh"
 
@@ -238,6 +239,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
     if (!conflict.empty()) result.conflicts.push_back(std::move(conflict));
   settle_jetstream(to);
   settle_ocsp(to);
+  settle_unix_socket(to);
   drop_unwanted_system_account(to);
   suit_transport(to, run);
   add_notes(run);

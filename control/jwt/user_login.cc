@@ -84,6 +84,8 @@ void admit(user_claims& user, const auth::account_logins* account, bool is_from_
   if (!is_from_callout && !token.is_bearer) check_nonce(user, asked);
   require(account == nullptr || !is_revoked(account->revocations, user.subject, user.issued_at),
           "User authentication revoked");
+  require(!asked.is_local || user.terms.sources.empty(),
+          "Bad src: a client of the Unix socket is in no network");
   token.ends = check_place_and_time(user, asked.from, time.now);
 
   // nats-server ignores the limits of a callout's token, so services often leave them out.

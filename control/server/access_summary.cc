@@ -103,6 +103,11 @@ std::string access_summary(const config::options& options, std::string_view clie
                                                : "the users of clients, ") +
             (leaf.tls ? tls_access(leaf.tls->rules) : "no TLS");
   if (options.websocket.port) text += "; WebSocket clients " + websocket_access(options);
+  if (!options.unix_socket.path.empty()) {
+    text += "; Unix socket: no TLS";
+    if (!options.unix_socket.user.empty())
+      text += ", and a client without credentials is the user " + options.unix_socket.user;
+  }
   if (options.services.gateway) {
     text += "; http gateway: every address may send requests";
     if (!options.services.user.empty()) text += " as the user " + options.services.user;

@@ -22,6 +22,15 @@ broker::login_rules with_own(broker::login_rules rules, const auth::listener_log
   return rules;
 }
 
+broker::login_rules for_unix_socket(broker::login_rules rules, const auth::rules& logins) {
+  if (logins.local_needs_secret) {
+    rules.required = true;
+    rules.without_connect = false;
+  }
+  if (!logins.local_user.empty()) rules.without_connect = rules.is_announced = true;
+  return rules;
+}
+
 void add_write_rules(broker::options& rules, const config::options& options) {
   rules.write_deadline = options.limits.write_deadline;
   rules.is_deadline_strict = options.limits.write_timeout == "close";
@@ -66,6 +75,7 @@ broker::options rules_of(const config::options& options, const broker::options* 
   }
   rules.websocket_login = with_own(rules.login, logins.over_websocket);
   rules.websocket_ping_interval = options.websocket.ping_interval;
+  rules.local_login = for_unix_socket(rules.login, logins);
   if (previous != nullptr && options.operators.is_on())
     rules.account_table = previous->account_table;  // the resolver changes it
   else

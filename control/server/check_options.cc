@@ -36,7 +36,7 @@ std::string nic_fault(const config::options& options) {
   if (const char* const fault = net::fault_of(link)) return fault;
   const std::optional<ip_address> host = parse_ip(options.host);
   const net::address_plan plan(link);
-  if (!host || means_any(options.host) ||
+  if (!host || means_any(options.host) || is_kernel_address(*host) ||
       std::ranges::any_of(plan.all(), [&host](const auto& one) { return one.address == *host; }))
     return "";
   return "cannot listen on " + options.host + ": the port's address is " +

@@ -91,6 +91,7 @@ int server::run() {
 
 void server::shut_down() {
   log_.info("Initiating Shutdown...");
+  socket_file_.remove();
   engine_.stop();
   control_.tell_end();
   accounts_.stop();
@@ -124,12 +125,31 @@ std::string server::open(const placement& placed) {
       !why_not.empty())
     return why_not;
   dhcp_.apply_to(options_);
+  if (const result<> opened = open_unix_socket(); !opened)
+    return "unix_socket: cannot listen at " + options_.unix_socket.path + ": " + opened.error;
   auto& told = snapshots_.first().identity.websocket;
   if (auto fault = open_websocket(options_, transport_, workers_.all(), told); !fault.empty())
     return fault;
   if (auto fault = cluster_.open(options_, transport_, workers_.all()); !fault.empty())
     return fault;
   return engine_.open(transport_, workers_.all(), placed.others);
+}
+
+result<> server::open_unix_socket() {
+  const config::unix_socket_options& wanted = options_.unix_socket;
+  if (wanted.path.empty()) return {};
+  auto listener = socket_file_.listen(wanted, privileges_.next_uid(), privileges_.next_gid());
+  if (!listener) return error_result(listener.error);
+  std::string line = "Listening for local clients on " + wanted.path;
+  std::unique_ptr<sockets::ring_budget> rings;
+  if (wanted.offers_rings()) {
+    rings = std::make_unique<sockets::ring_budget>(wanted.ring_size, budget_.memory.rings);
+    line += ", with shared memory for " + std::to_string(rings->available());
+  }
+  if (const int error = transport_.adopt_unix_socket(listener->release(), std::move(rings)))
+    return error_result(cause_of(error));
+  log_.info(line);
+  return {};
 }
 
 std::string server::open_control() {
@@ -159,9 +179,9 @@ void server::log_access() {
 
 void server::write_ports_file() {
   std::optional<served_port> monitoring = control_.monitoring();
-  if (monitoring && !options_.nic.empty()) monitoring->host = transport_.host();
+  if (monitoring) monitoring->host = transport_.host_for(monitoring->host);
   if (monitoring) monitoring->has_tls = options_.monitor.tls.has_value();
-  const served_port routes{options_.nic.empty() ? options_.cluster.host : transport_.host(),
+  const served_port routes{transport_.host_for(options_.cluster.host),
                            cluster_.ports()[protocol::index_of(protocol::link_kind::route)],
                            options_.cluster.tls.has_value()};
   const std::string why_not =

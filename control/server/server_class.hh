@@ -9,6 +9,7 @@
 #include "control/server/log/log.hh"
 #include "control/server/login/auth_service.hh"
 #include "control/server/network/dhcp_session.hh"
+#include "control/server/network/socket_file.hh"
 #include "control/server/ocsp/ocsp_service.hh"
 #include "control/server/placement/budget.hh"
 #include "control/server/placement/placement.hh"
@@ -51,6 +52,7 @@ class server {
   std::string open(const placement& placed);
   /// returns: why not, or an empty text.
   std::string open_control();
+  result<> open_unix_socket();
   /// Only wirebird-control opens routes, so a server in a cluster is not ready before one has
   /// connected. Routes outlive control, so the server stays ready after that.
   void announce_readiness();
@@ -99,6 +101,7 @@ class server {
   bool is_ready_ = false;
   instant closing_at_ = never;  // end of a lame duck's grace period
   std::optional<ports_file> ports_file_;
+  socket_file socket_file_;
   control_link control_{log_};
   dhcp_session dhcp_{log_};
   transport transport_;  // the port outlives the workers that use it

@@ -178,6 +178,7 @@ bool server::serve_ocsp() {
 
 void server::enter_lame_duck() {
   if (is_leaving()) return;
+  socket_file_.remove();
   log_.info("Entering lame duck mode, stop accepting new clients");
   manager_.on_lame_duck(options_.leave.length);
   engine_.on_lame_duck();

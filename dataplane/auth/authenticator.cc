@@ -49,6 +49,7 @@ authenticator::authenticator(std::shared_ptr<const rules> given, std::uint64_t g
     return nullptr;
   };
   if (!rules_->no_auth_user.empty()) anonymous_ = guest_named(rules_->no_auth_user);
+  if (!rules_->local_user.empty()) local_user_ = guest_named(rules_->local_user);
   if (rules_->admits_anonymous) anonymous_ = token_holder_.get();
   const std::string& guest = rules_->over_websocket.no_auth_user;
   websocket_anonymous_ = guest.empty() ? anonymous_ : guest_named(guest);
@@ -198,7 +199,8 @@ void authenticator::map_users(const authenticator* before, user_mapping& success
   // A certificate may name another user now. One that has also proved a secret may stay.
   const auto may_stay = [&](const user& one) {
     return rules_->kinds_by_certificate == before->rules_->kinds_by_certificate &&
-           (rules_->kinds_by_certificate == 0 || one.key || !one.password.empty());
+           ((rules_->kinds_by_certificate == 0 && !rules_->local_needs_secret) || one.key ||
+            !one.password.empty());
   };
   for (const user& one : before->rules_->users) {
     const user* const now = namesake(one);
@@ -214,6 +216,18 @@ void authenticator::map_users(const authenticator* before, user_mapping& success
 }
 
 authenticator::finding authenticator::client_of(const login_question& asked) const {
+  if (!asked.is_local) return by_credentials(asked);
+  const bool is_anonymous = asked.said.empty() && asked.said.nkey.empty();
+  if (is_anonymous && local_user_ != nullptr) return {.user = local_user_, .is_guest = true};
+  const finding found = by_credentials(asked);
+  const bool is_name_alone = found.user != nullptr && found.user != token_holder_.get() &&
+                             !found.user->key && found.user->password.empty();
+  if (rules_->local_needs_secret && (is_anonymous || found.is_guest || is_name_alone))
+    return {.reason = "A client of the Unix socket has no certificate; see unix_socket { user }"};
+  return found;
+}
+
+authenticator::finding authenticator::by_credentials(const login_question& asked) const {
   const credentials& said = asked.said;
   if (asked.kind == websocket && rules_->over_websocket.has_credentials())
     return own_login(rules_->over_websocket, said);

@@ -70,6 +70,7 @@ class authenticator {
   [[nodiscard]] std::optional<std::string_view> refusal_without_proxy(const login_question&,
                                                                       const user*) const;
   [[nodiscard]] finding client_of(const login_question&) const;
+  [[nodiscard]] finding by_credentials(const login_question&) const;
   [[nodiscard]] finding without_credentials(const login_question&) const;
   [[nodiscard]] finding by_password(const user&, const secret& said) const;
   [[nodiscard]] finding own_login(const listener_logins&, const credentials&) const;
@@ -91,6 +92,7 @@ class authenticator {
   const user* anonymous_ = nullptr;                         ///< clients without credentials
   const user* websocket_anonymous_ = nullptr;               ///< the same over WebSocket
   std::shared_ptr<const user> token_holder_;  ///< clients with the token, or without credentials
+  const user* local_user_ = nullptr;
   secret usual_hash_;  ///< of the cost that most users have; empty: no password is a hash
   mutable proven_passwords proven_;
   std::unique_ptr<const authenticator> of_leaves_;  ///< null: they have no users of their own

@@ -63,6 +63,7 @@ struct login_question {
   instant expires = never;  ///< the client waits no longer
   client_details details{};
   proxy_pointer proxy{};  ///< set from authenticator::signing_proxy() before a token is checked
+  bool is_local = false;  ///< it came through the Unix socket, so it has no address or certificate
 };
 
 /// returns of a judgement: not to be overlooked.

@@ -127,7 +127,11 @@ struct rules {
   bool allows_unencrypted_callout_responses = false;  ///< although the service has an xkey
   std::vector<proxy_pointer> proxies{};
   bool requires_proxy =
-      false;  ///< of the token, the single user, and clients that are no listed user
+      false;                 ///< of the token, the single user, and clients that are no listed user
+  std::string local_user{};  ///< of clients of the Unix socket without credentials; empty: none
+  /// The client port requires a certificate, so the Unix socket admits no client without a secret,
+  /// except as `local_user`.
+  bool local_needs_secret = false;
 
   [[nodiscard]] bool needs_proxy(const user& one) const noexcept {
     return one.requires_proxy || (requires_proxy && single_user && one.account.empty());

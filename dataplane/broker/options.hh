@@ -80,6 +80,7 @@ struct options {
   bool traces_headers_only = false;
   /// Clients without a slow-consumer policy of their own lose the newest messages when they lag.
   bool no_fast_producer_stall = false;
+  login_rules local_login;  ///< on the Unix socket
   login_rules login;
   login_rules websocket_login;
   route_rules route;

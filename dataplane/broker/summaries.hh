@@ -7,6 +7,7 @@
 #include "dataplane/broker/close_reason.hh"
 #include "dataplane/broker/link_class.hh"
 #include "dataplane/stream/connection.hh"
+#include "dataplane/stream/local_peer.hh"
 #include "protocol/route/compression.hh"
 #include "protocol/slow_consumer_policy.hh"
 
@@ -65,6 +66,7 @@ struct session_summary {
   std::string_view jwt{};                    ///< from CONNECT
   protocol::compression_mode compression{};
   std::string_view proxy_key{};  ///< of the trusted proxy that has signed the connection
+  stream::local_peer process{};
 };
 
 /// One subscription as monitoring lists it. Views are good during the call only.

@@ -2,6 +2,7 @@
 
 #include "dataplane/sockets/kernel_facts.hh"
 #include "dataplane/sockets/limits.hh"
+#include "dataplane/sockets/rings/ring_channel.hh"
 #include "dataplane/sockets/socket_error.hh"
 
 #include <utility>
@@ -29,6 +30,7 @@ connection::~connection() {
 }
 
 void connection::close_socket() noexcept {
+  rings_.reset();
   if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));
   deadline_.disarm();
 }

@@ -10,12 +10,17 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <string_view>
+
+#include <sys/types.h>
 
 namespace wirebird::sockets {
 
-/// One kernel socket behind the stream interface. Owned by its transport, on that worker's thread;
-/// under 400 bytes, and no memory for bytes while nothing is unread or unsent.
+/// One kernel socket, or the rings that have replaced it, behind the stream interface. Owned by its
+/// transport, on that worker's thread; about 400 bytes, and no memory for bytes while nothing is
+/// unread or unsent.
 ///
 /// What its handler does to it (flush, close, resume_reading, ...) writes to the socket at most and
 /// puts it in line for a turn; handlers are called from turns only, so calls never nest.
@@ -40,6 +45,7 @@ class connection final : public stream::connection,
   void abort(instant now) override;
   [[nodiscard]] endpoint remote() const noexcept override { return remote_; }
   [[nodiscard]] endpoint local() const noexcept override { return local_; }
+  [[nodiscard]] stream::local_peer process() const noexcept override { return process_; }
   void set_user_timeout(std::chrono::seconds) noexcept override;
   /// What the kernel has taken is no longer in output().
   [[nodiscard]] std::size_t sent_bytes() const noexcept override { return 0; }
@@ -51,6 +57,10 @@ class connection final : public stream::connection,
   void await_connected(int error) noexcept;
   /// Takes note of what epoll says, a mask of EPOLLIN and its like.
   void on_ready(std::uint32_t events) noexcept;
+  /// The socket is a client of the Unix socket listener.
+  void become_local() noexcept;
+  /// Replaces on_ready() for the events of such a socket.
+  void on_local_events(std::uint32_t events) noexcept;
   /// What a turn left behind.
   enum class outcome : std::uint8_t {
     stays,
@@ -65,6 +75,7 @@ class connection final : public stream::connection,
   /// The socket goes back to the kernel with a RST, at once.
   void reset_socket() noexcept;
   [[nodiscard]] std::uint32_t slot() const noexcept { return slot_; }
+  [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
   void mark_due() noexcept;
 
  private:
@@ -87,6 +98,10 @@ class connection final : public stream::connection,
   [[nodiscard]] bool may_read() const noexcept;
   /// returns: how many new bytes wait to be offered, `bytes_max` at most.
   [[nodiscard]] std::size_t receive(instant now, std::size_t bytes_max, std::size_t& moved_bytes);
+  /// Like recv(), from the rings if there are any.
+  [[nodiscard]] ssize_t read_some(mutable_bytes into, int flags) noexcept;
+  /// Grants the request, or ends the connection with an error.
+  void switch_to_rings(std::string_view request, instant now);
   void read_quantum(instant now, stream::work_budget&, std::size_t& moved_bytes);
   void offer(instant now);
   /// Takes from the kernel what the handler has taken, and the rest unless the handler has paused.
@@ -96,6 +111,7 @@ class connection final : public stream::connection,
   std::size_t send(instant now);
   /// returns: bytes that the kernel took; 0 stops the sending for now.
   [[nodiscard]] std::size_t send_some(instant now);
+  [[nodiscard]] ssize_t write_to_socket(instant now) noexcept;
   void on_send_error(int error, instant now);
   void discard(std::size_t& moved_bytes);
   void finish_close(instant now);
@@ -111,6 +127,8 @@ class connection final : public stream::connection,
   deadline deadline_;
   unread_input unread_;
   stream::input_meter meter_;
+  std::unique_ptr<ring_channel> rings_;
+  stream::local_peer process_;
   readiness ready_;
   endpoint remote_;
   endpoint local_;

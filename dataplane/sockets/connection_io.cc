@@ -1,6 +1,7 @@
 // The system calls of a connection: what is read, written and thrown away.
 #include "dataplane/sockets/connection.hh"
 #include "dataplane/sockets/limits.hh"
+#include "dataplane/sockets/rings/ring_channel.hh"
 #include "dataplane/sockets/socket_error.hh"
 
 #include <algorithm>
@@ -22,6 +23,11 @@ void connection::read_quantum(instant now, stream::work_budget& budget, std::siz
   });
 }
 
+ssize_t connection::read_some(mutable_bytes into, int flags) noexcept {
+  if (rings_) return rings_->read(into);
+  return recv(descriptor_, into.data(), into.size(), MSG_DONTWAIT | flags);
+}
+
 std::size_t connection::receive(instant now, std::size_t bytes_max, std::size_t& moved_bytes) {
   const mutable_bytes room = shared_.block.room();
   if (room.empty()) {
@@ -29,14 +35,23 @@ std::size_t connection::receive(instant now, std::size_t bytes_max, std::size_t&
     wait_for_memory(now);
     return 0;
   }
-  const bool peeks = unread_.empty() && shared_.has_much_unread();
-  const std::size_t most = std::min({room.size(), bytes_max, peeks ? peek_bytes_max : bytes_max});
-  const ssize_t count = recv(descriptor_, room.data(), most, MSG_DONTWAIT | (peeks ? MSG_PEEK : 0));
+  const bool may_ask_for_rings = !has_spoken_ && process_.is_local && !rings_;
+  const bool saves_memory = unread_.empty() && shared_.has_much_unread();
+  // Bytes that stayed in a ring could change before the handler sees them again.
+  const bool peeks = saves_memory && !rings_ && !may_ask_for_rings;
+  if (saves_memory) bytes_max = std::min(bytes_max, peeks ? peek_bytes_max : short_read_bytes_max);
+  const std::size_t most = std::min(room.size(), bytes_max);
+  const ssize_t count = read_some(room.first(most), peeks ? MSG_PEEK : 0);
   if (count > 0) {
     const auto size = static_cast<std::uint32_t>(count);
     if (size < most) ready_.on_short_read();
     list_hook<aside_tag>::unlink();
-    shared_.counts.receives.add();
+    (rings_ ? shared_.counts.shm_reads : shared_.counts.receives).add();
+    if (may_ask_for_rings && as_text(room.first(size)).starts_with(protocol::shm::request_prefix)) {
+      moved_bytes += line().bounds.first_words_cost_bytes;
+      switch_to_rings(as_text(room.first(size)), now);
+      return 0;
+    }
     const bool is_first = !std::exchange(has_spoken_, true);
     moved_bytes +=
         is_first ? std::max<std::size_t>(size, line().bounds.first_words_cost_bytes) : size;
@@ -82,7 +97,7 @@ void connection::take_peeked() {
   if (leaves_rest) ready_.on_bytes_left();
   std::size_t left = unread_.end_peek(leaves_rest);
   shared_.counts.received_bytes.add(left);
-  std::array<std::uint8_t, peek_bytes_max> scrap;  // MSG_TRUNC: never written to
+  std::array<std::uint8_t, peek_bytes_max> scrap;  // with MSG_TRUNC, TCP copies nothing
   while (left > 0 && descriptor_ >= 0) {
     const ssize_t count = recv(descriptor_, scrap.data(), left, MSG_DONTWAIT | MSG_TRUNC);
     if (count > 0)
@@ -113,23 +128,28 @@ std::size_t connection::send(instant now) {
   return sent;
 }
 
-std::size_t connection::send_some(instant now) {
+ssize_t connection::write_to_socket(instant now) noexcept {
   std::array<byte_view, send_runs_max> runs;
   std::array<iovec, send_runs_max> pieces;
-  const std::uint64_t from = output().begin_position();
-  const std::size_t count = output().gather(from, runs);
+  const std::size_t count = output().gather(output().begin_position(), runs);
   for (std::size_t i = 0; i < count; ++i)
     pieces[i] = {const_cast<std::uint8_t*>(runs[i].data()), runs[i].size()};
   msghdr message{};
   message.msg_iov = pieces.data();
   message.msg_iovlen = count;
   const ssize_t sent = sendmsg(descriptor_, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
+  if (sent > 0) shared_.counts.sends.add();
+  shared_.pace.on_activity(now);
+  return sent;
+}
+
+std::size_t connection::send_some(instant now) {
+  const ssize_t sent = rings_ ? rings_->write(output(), now) : write_to_socket(now);
   if (sent <= 0) {
     on_send_error(errno, now);
     return 0;
   }
-  shared_.counts.sends.add();
-  output().acknowledge(from + static_cast<std::uint64_t>(sent));
+  output().acknowledge(output().begin_position() + static_cast<std::uint64_t>(sent));
   return static_cast<std::size_t>(sent);
 }
 
@@ -177,11 +197,11 @@ void connection::finish_close(instant now) {
 }
 
 void connection::discard(std::size_t& moved_bytes) {
-  std::array<std::uint8_t, 16 * 1024> scrap;  // MSG_TRUNC: never written to
+  std::array<std::uint8_t, 16 * 1024> scrap;  // with MSG_TRUNC, TCP copies nothing
   std::size_t turn_bytes = 0;
   while (ready_.is_readable() && discarded_ < linger_bytes_max &&
          turn_bytes < discard_bytes_per_turn) {
-    const ssize_t count = recv(descriptor_, scrap.data(), scrap.size(), MSG_DONTWAIT | MSG_TRUNC);
+    const ssize_t count = read_some(scrap, MSG_TRUNC);
     if (count > 0) {
       const auto size = static_cast<std::size_t>(count);
       if (size < scrap.size()) ready_.on_short_read();

@@ -32,6 +32,12 @@ struct counters {
   counter ended_timed_out;              ///< connections that timed out
   counter ended_unreachable;            ///< connections whose peer became unreachable
   counter ended_out_of_memory;          ///< connections that ended for lack of memory
+  counter shm_opened;                   ///< connections that switched to shared memory
+  counter shm_refused;                  ///< requests for shared memory that were refused
+  counter shm_corrupt;                  ///< connections that ended with an invalid ring index
+  counter shm_reads;                    ///< reads that took bytes from shared memory
+  counter shm_wakeups_sent;             ///< wake-ups sent to shared-memory clients
+  counter shm_wakeups_received;         ///< wake-ups received from shared-memory clients
 
   /// Calls `visit(name, counter)` for each.
   template <typename Visitor>
@@ -62,6 +68,12 @@ struct counters {
     visit("ended_timed_out", ended_timed_out);
     visit("ended_unreachable", ended_unreachable);
     visit("ended_out_of_memory", ended_out_of_memory);
+    visit("shm_opened", shm_opened);
+    visit("shm_refused", shm_refused);
+    visit("shm_corrupt", shm_corrupt);
+    visit("shm_reads", shm_reads);
+    visit("shm_wakeups_sent", shm_wakeups_sent);
+    visit("shm_wakeups_received", shm_wakeups_received);
   }
 };
 

@@ -76,6 +76,8 @@ inline constexpr std::size_t unread_bytes_max = 256 * 1024;
 inline constexpr std::size_t unread_fraction_max = 32;
 /// Such a connection is read so many bytes at a time: what is left is read again.
 inline constexpr std::size_t peek_bytes_max = 16 * 1024;
+/// The same for a ring, which cannot keep what the handler leaves.
+inline constexpr std::size_t short_read_bytes_max = 4 * 1024;
 
 /// Pieces of output handed to the kernel in one system call: 1 KiB of stack.
 inline constexpr std::size_t send_runs_max = 64;

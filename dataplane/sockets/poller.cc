@@ -30,6 +30,13 @@ int poller::watch(int descriptor, std::uint32_t events, std::uint64_t token) noe
   return epoll_ctl(epoll_, EPOLL_CTL_ADD, descriptor, &wanted) == 0 ? 0 : errno;
 }
 
+void poller::change(int descriptor, std::uint32_t events, std::uint64_t token) noexcept {
+  epoll_event wanted{};
+  wanted.events = events;
+  wanted.data.u64 = token;
+  epoll_ctl(epoll_, EPOLL_CTL_MOD, descriptor, &wanted);
+}
+
 void poller::forget(int descriptor) noexcept {
   epoll_event unused{};
   epoll_ctl(epoll_, EPOLL_CTL_DEL, descriptor, &unused);

@@ -32,6 +32,8 @@ class poller {
 
   /// `events`: EPOLLIN and its like. returns: errno, 0 when the descriptor is watched from now on.
   [[nodiscard]] int watch(int descriptor, std::uint32_t events, std::uint64_t token) noexcept;
+  /// Replaces the events of a descriptor that is being watched.
+  void change(int descriptor, std::uint32_t events, std::uint64_t token) noexcept;
   /// Needed for a descriptor whose socket stays open elsewhere; closing the last one does it too.
   void forget(int descriptor) noexcept;
 

@@ -64,13 +64,15 @@ void transport::stop_listening(const stream::acceptor& user) noexcept {
 }
 
 void transport::wait(duration longest) noexcept {
-  if (has_work() || std::exchange(woken_, false)) return;
+  if (!prepare_to_sleep() || std::exchange(woken_, false)) return;
   poller_.collect(longest);
 }
 
 void transport::poll(instant now, stream::work_budget& budget) {
   host_.polled_at = now;
-  dispatch_events(now);
+  if (host_.pace.is_due(now, !host_.rings.empty()) || !poller_.events().empty())
+    dispatch_events(now);
+  if (!host_.rings.empty()) host_.rings.poll(now);
   waiting_line& backlog = host_.line_of(line_kind::backlogged);
   const instant began = backlog.due.empty() ? never : budget.read_clock();
   for (const line_kind kind : {line_kind::closing, line_kind::opening, line_kind::established})
@@ -87,6 +89,7 @@ void transport::poll(instant now, stream::work_budget& budget) {
 }
 
 void transport::dispatch_events(instant now) {
+  host_.pace.on_poll(now);
   for (std::size_t i = 0; i < collects_per_poll; ++i) {
     // A ring that ended a wait() has done its work; one that is found here must end the next.
     const bool waited = !poller_.events().empty();
@@ -106,12 +109,20 @@ void transport::dispatch_events(instant now) {
 void transport::dispatch(const epoll_event& event, instant now) {
   const auto generation = static_cast<std::uint32_t>(event.data.u64 >> 32);
   const auto slot = static_cast<std::uint32_t>(event.data.u64);
+  host_.pace.on_activity(now);
   if (generation == 0) {
     if (slot <= listeners_.size() && listeners_[slot - 1]) accept_from(*listeners_[slot - 1], now);
     return;
   }
   place& at = places_[slot];
-  if (at.generation == generation && at.occupant) at.occupant->on_ready(event.events);
+  if (at.generation != generation || !at.occupant) return;
+  connection& ready = *at.occupant;
+  if (!ready.process().is_local) return ready.on_ready(event.events);
+  // Otherwise each wake-up that the client reads would wake this worker in turn.
+  if (ready.process().uses_shared_memory && (event.events & EPOLLOUT) != 0)
+    poller_.change(ready.descriptor(), connection_events & ~std::uint32_t{EPOLLOUT},
+                   event.data.u64);
+  ready.on_local_events(event.events);
 }
 
 void transport::accept_from(listener& from, instant now) {
@@ -167,6 +178,7 @@ stream::connection* transport::connect(const endpoint& remote, stream::handler& 
   connection* const fresh = place_connection(precedence::first, opened.descriptor, remote);
   if (fresh == nullptr) return nullptr;
   fresh->set_handler(user);
+  host_.pace.expect_messages();
   fresh->await_connected(opened.error);
   ++connections_;
   return fresh;
@@ -190,6 +202,9 @@ connection* transport::place_connection(precedence which, int descriptor, const 
   ++in_use_;
   at.occupant = std::make_unique<connection>(host_, which, descriptor, remote, local, slot);
   connection& fresh = *at.occupant;
+  // The socket pairs of our own processes have no name.
+  if (named && own.storage.ss_family == AF_UNIX && own.length > sizeof(sa_family_t))
+    fresh.become_local();
   if (poller_.watch(descriptor, connection_events, token_of(slot)) == 0) return &fresh;
   host_.counts.register_errors.add();
   fresh.reset_socket();

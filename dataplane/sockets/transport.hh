@@ -44,7 +44,8 @@ struct listen_result {
 };
 
 /// The kernel's TCP behind the stream interface: one worker's sockets on that worker's thread,
-/// non-blocking, readiness from one epoll instance. Only wake() may be called from elsewhere.
+/// non-blocking, readiness from one epoll instance. Only wake() and poll_pace::request_poll() may
+/// be called from elsewhere.
 ///
 /// poll() once per iteration calls handlers and acceptors; nothing else does. Costs one system call
 /// per poll plus one per read and per flush; nothing grows with the number of idle connections.
@@ -89,6 +90,9 @@ class transport {
                                             const std::optional<ip_address>& source = {});
   /// `sink` hears when accepting stops for want of descriptors or memory; outlives the transport.
   void report_rests_to(rest_sink& sink) noexcept { host_.rests.report_to(sink); }
+  /// Lets clients of a Unix socket listener ask for rings. The budget outlives the transport.
+  void offer_rings(ring_budget& memory) noexcept { host_.ring_memory = &memory; }
+  [[nodiscard]] poll_pace& pace() noexcept { return host_.pace; }
   /// Closes all listeners; connections stay. Not from within a handler's call.
   void stop_listening() noexcept;
   /// Closes the listeners whose connections go to `user`; those that other workers accept for it
@@ -102,6 +106,14 @@ class transport {
   void poll(instant now) {
     stream::work_budget untimed;
     poll(now, untimed);
+  }
+  /// Whether poll() would do anything.
+  [[nodiscard]] bool needs_poll(instant now) const noexcept {
+    return !host_.rings.empty() || host_.pace.is_due(now, false) || has_work();
+  }
+  /// For a worker that sleeps on descriptor(). returns: whether it may sleep now.
+  [[nodiscard]] bool prepare_to_sleep() noexcept {
+    return !has_work() && (host_.rings.empty() || host_.rings.prepare_to_sleep());
   }
   /// Sleeps until a socket is ready, wake() was called since the last wait() or `longest` has
   /// passed; not at all while there is work. The caller then polls, after looking at whatever a

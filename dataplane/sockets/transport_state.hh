@@ -5,7 +5,10 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/sockets/counters.hh"
 #include "dataplane/sockets/listening/accept_rests.hh"
+#include "dataplane/sockets/poll_pace.hh"
 #include "dataplane/sockets/read_block.hh"
+#include "dataplane/sockets/rings/ring_budget.hh"
+#include "dataplane/sockets/rings/ring_poller.hh"
 #include "dataplane/sockets/waiting_line.hh"
 
 #include <algorithm>
@@ -58,6 +61,9 @@ struct transport_state {
   counters counts;
   std::size_t unread_bytes = 0;  ///< memory of what all handlers have left
   instant polled_at{};
+  poll_pace pace;
+  ring_poller rings;
+  ring_budget* ring_memory = nullptr;  ///< null: clients get no shared memory
   accept_rests rests;
   read_block block;
   /// Indexed by line_kind.

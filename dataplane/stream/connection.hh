@@ -3,6 +3,7 @@
 #include "dataplane/base/address.hh"
 #include "dataplane/base/slice_queue.hh"
 #include "dataplane/base/time.hh"
+#include "dataplane/stream/local_peer.hh"
 #include "dataplane/stream/send_queue.hh"
 
 #include <chrono>
@@ -101,6 +102,7 @@ class connection {
 
   [[nodiscard]] virtual endpoint remote() const noexcept = 0;
   [[nodiscard]] virtual endpoint local() const noexcept = 0;
+  [[nodiscard]] virtual local_peer process() const noexcept { return {}; }
   /// null: its listener has no TLS. Lives as long as the connection.
   [[nodiscard]] virtual const tls_facts* tls() const noexcept { return nullptr; }
   /// Null unless this is a WebSocket filter. Good as long as the connection.

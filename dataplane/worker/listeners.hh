@@ -22,9 +22,10 @@ enum class listener_kind : std::uint8_t {
   leaf,
   gateway,
   mqtt,
-  engine
+  engine,
+  unix_socket
 };
-inline constexpr std::size_t listener_kinds = 8;
+inline constexpr std::size_t listener_kinds = 9;
 
 [[nodiscard]] constexpr listener_kind listener_of(protocol::link_kind kind) noexcept {
   constexpr std::array all{listener_kind::route, listener_kind::leaf, listener_kind::gateway};

@@ -3,7 +3,6 @@
 #include "dataplane/sockets/listening/descriptor_message.hh"
 #include "protocol/plane/messages.hh"
 
-#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstddef>
@@ -16,13 +15,6 @@
 namespace wirebird::worker {
 
 namespace {
-
-constexpr duration rest_with_pages_max = std::chrono::milliseconds(1);
-/// For `busy_time` after input from the gateway, a worker at a port looks for more this often.
-constexpr duration busy_look_interval = std::chrono::microseconds(50);
-constexpr duration busy_time = std::chrono::milliseconds(5);
-/// Sockets to control: those that the relay accepts, and as many that are closing.
-constexpr std::size_t own_sockets_max = 1024;
 
 /// Time between two connections to the broker, for a control that closes them at once.
 constexpr duration reconnect_pause = std::chrono::milliseconds(100);
@@ -43,13 +35,9 @@ int connect_through(int handover, char purpose) noexcept {
 
 }  // namespace
 
-monitoring::monitoring(const control_address& control, sockets::transport* sockets, arena& memory,
+monitoring::monitoring(const control_address& control, sockets::transport& sockets,
                        timer_wheel& timers)
-    : control_(control),
-      sockets_(sockets != nullptr
-                   ? *sockets
-                   : own_.emplace(sockets::options{own_sockets_max}, memory, timers)),
-      relay_(*this, timers) {}
+    : control_(control), sockets_(sockets), relay_(*this, timers) {}
 
 monitoring::~monitoring() {
   const std::unique_ptr<internal_offer> left(offered_.load());
@@ -78,33 +66,11 @@ void monitoring::connect_internal(instant now) {
   sockets_.admit(acceptor, sockets::precedence::second, {offer->descriptor, {}}, now);
 }
 
-bool monitoring::poll(instant now) {
+void monitoring::poll(instant now) {
   connect_control(now);
   connect_client(now);
   if (broker_ != nullptr && offered_.load(std::memory_order_relaxed) != nullptr)
     connect_internal(now);
-  if (!own_) return false;
-  const bool is_asked = must_look_.load(std::memory_order_relaxed) && must_look_.exchange(false);
-  // Requests to the server come rarely, and may wait a millisecond: a look is a system call.
-  const bool has_pages = relay_.connections() > 0 || own_->lingering() > 0;
-  const duration interval = has_busy_client() ? busy_look_interval : rest_with_pages_max;
-  const bool is_due = own_->connections() > 0 && now - looked_at_ >= interval;
-  if (!has_pages && !is_due && !is_asked && !is_shared_) return false;
-  looked_at_ = now;
-  const std::uint64_t before = own_->counts().receives.value();
-  own_->poll(now);
-  const bool has_input = own_->counts().receives.value() != before;
-  if (has_input) heard_at_ = now;
-  return has_input || own_->has_work();
-}
-
-bool monitoring::has_busy_client() const noexcept {
-  return clients_given_ > 0 && looked_at_ - heard_at_ < busy_time;
-}
-
-duration monitoring::rest_limit(duration time) const noexcept {
-  if (!own_ || (relay_.connections() == 0 && clients_given_ == 0)) return time;
-  return std::min(time, has_busy_client() ? busy_look_interval : rest_with_pages_max);
 }
 
 void monitoring::connect_control(instant now) {

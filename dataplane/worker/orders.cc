@@ -22,11 +22,10 @@ void orders::obey(worker& self, instant now) {
     }
     if (next.announces && self.port) self.port->link.announce(now);
     if (next.engine_listener >= 0 && self.number == 0) {
-      sockets::transport& kernel = self.sockets ? *self.sockets : self.http->share_transport();
-      if (self.port) self.port->queue.wake_by(kernel.descriptor());
+      self.sockets->pace().set_interval_max(duration::zero());
       // After a failure the engine logs that it cannot connect.
-      static_cast<void>(
-          kernel.adopt_listener(next.engine_listener, self.listeners.of(listener_kind::engine)));
+      static_cast<void>(self.sockets->adopt_listener(next.engine_listener,
+                                                     self.listeners.of(listener_kind::engine)));
     }
     if (next.leaves) {
       leaving_ = true;
@@ -34,6 +33,7 @@ void orders::obey(worker& self, instant now) {
         if (self.sockets) self.sockets->stop_listening(self.listeners.of(kind));
         if (self.port) self.port->tcp.stop_listening(self.listeners.port(kind));
       }
+      if (self.sockets) self.sockets->stop_listening(self.local_clients);
       self.broker.leave(next.grace, next.length, now);
       clients_left_.store(self.broker.open_sessions(), std::memory_order_relaxed);
     }

@@ -39,7 +39,7 @@ std::size_t receive(port_path& port, std::size_t bytes_max, instant now) {
 /// Counts the work of the kernel transport; a change means that there was work.
 std::uint64_t activity(const sockets::transport& sockets) noexcept {
   const auto& counts = sockets.counts();
-  return counts.receives.value() + counts.accepted.value();
+  return counts.receives.value() + counts.shm_reads.value() + counts.accepted.value();
 }
 
 /// The receive ring is a FIFO. For a sparse client to overtake a backlog, the backlog has to move
@@ -73,12 +73,12 @@ bool iterate(worker& self, instant now) {
     self.port->tcp.deliver(now, self.budget);
     if (received_bytes >= early_ack_bytes_min) self.port->tcp.flush(now);
   }
-  if (self.sockets) {
+  if (self.sockets && self.sockets->needs_poll(now)) {
     const std::uint64_t before = activity(*self.sockets);
     self.sockets->poll(now, self.budget);
     busy = busy || activity(*self.sockets) != before || self.sockets->has_work();
   }
-  if (self.http) busy = self.http->poll(now) || busy;
+  if (self.http) self.http->poll(now);
   if (self.status) self.status->run_commands(self, now);
   self.timers.advance(now, timers_max);
   if (self.port) self.port_timers.advance(now, port_timers_max);

@@ -155,6 +155,7 @@ connection_row row_of(const broker::session_summary& from, const broker::close_r
   row.version.assign(from.version);
   row.set_user(from.user);
   row.proxy_key.assign(from.proxy_key);
+  row.process = {from.process.pid, from.process.is_local, from.process.uses_shared_memory};
   row.flow = record_of(from.flow);
   row.takes_info = from.takes_info ? 1 : 0;
   row.account_id = from.account.empty() ? 0 : from.account_id + 1;

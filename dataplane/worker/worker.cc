@@ -45,6 +45,7 @@ worker::worker(const worker_options& options, const broker::options& rules,
       rests(events),
       tls(memory, timers, events),
       proxies(options.proxies, memory, timers, refusals) {
+  listeners.open(listener_kind::unix_socket, local_clients);
   listeners.open(listener_kind::client, broker);
   listeners.open(listener_kind::websocket, broker);
   tls.put_in_front(listeners, listener_kind::client);

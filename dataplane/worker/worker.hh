@@ -10,11 +10,10 @@
 #include "dataplane/crossing/mesh.hh"
 #include "dataplane/net/link.hh"
 #include "dataplane/relay/passthrough.hh"
-#include "dataplane/sockets/dialer.hh"
 #include "dataplane/sockets/transport.hh"
-#include "dataplane/tcp/dialer.hh"
 #include "dataplane/tcp/stack.hh"
 #include "dataplane/worker/capture.hh"
+#include "dataplane/worker/dialers.hh"
 #include "dataplane/worker/listeners.hh"
 #include "dataplane/worker/load_meter.hh"
 #include "dataplane/worker/monitoring.hh"
@@ -72,19 +71,14 @@ struct rest_events final : sockets::rest_sink {
   broker::event_sink& events;
 };
 
-/// Opens connections to other servers over the worker's transport.
-struct dialers {
-  /// null until the worker has its transport.
-  [[nodiscard]] stream::dialer* get() noexcept {
-    if (over_port) return &*over_port;
-    return over_sockets ? &*over_sockets : nullptr;
+/// Passes clients of the Unix socket to the broker. Transports tell listeners apart by their
+/// acceptors, so this one needs its own.
+struct local_acceptor final : stream::acceptor {
+  explicit local_acceptor(stream::acceptor& sessions) noexcept : next(sessions) {}
+  stream::handler* on_accepted(stream::connection& client, instant now) override {
+    return next.on_accepted(client, now);
   }
-  void reset() noexcept {
-    over_port.reset();
-    over_sockets.reset();
-  }
-  std::optional<tcp::dialer> over_port;
-  std::optional<sockets::dialer> over_sockets;
+  stream::acceptor& next;
 };
 
 /// Everything that one core owns, by value and without logic: poll_loop.hh moves packets through
@@ -94,6 +88,14 @@ struct worker {
   /// `identity`, `rules`, `ids` and `events` outlive the worker.
   worker(const worker_options&, const broker::options& rules, const protocol::server_info& identity,
          broker::id_source& ids, broker::event_sink& events);
+
+  /// Any thread: ends the worker's present sleep, or the next one.
+  void wake() noexcept {
+    if (port)
+      port->queue.wake();
+    else if (sockets)
+      sockets->wake();
+  }
 
   /// The lanes to the other workers of the process; null: there are none. Outlives the worker.
   crossing::mesh* mesh;
@@ -106,6 +108,7 @@ struct worker {
   siphash_key secret;
   std::optional<route_channel> routes;  ///< with a cluster: the broker's events about routes
   ::wirebird::broker::broker broker;
+  local_acceptor local_clients{broker};
   refusal_events refusals;
   rest_events rests;
   tls_stages tls;
@@ -114,8 +117,8 @@ struct worker {
   relay::passthrough* mqtt = nullptr;         ///< the stage of `listeners` for the MQTT port
   std::optional<capture_queue> capture_of;    ///< between the port and its queue
   std::optional<port_path> port;              ///< with --nic
-  std::optional<sockets::transport> sockets;  ///< without --nic
-  dialers dials;                              ///< opens connections over that transport
+  std::optional<sockets::transport> sockets;  ///< absent only in simulations
+  dialers dials;
   stream::work_budget budget;
   load_meter load;
   std::optional<status_writer> status;  ///< with a monitoring port, likewise the next

@@ -85,7 +85,7 @@ void worker_thread::run() {
 void worker_thread::iterate_once() {
   const instant now = ended_at_ ? *std::exchange(ended_at_, std::nullopt) : read_clock();
   orders_.obey(self_, now);
-  if (self_.routes) self_.routes->obey(self_.broker, self_.dials.get(), self_.tls, now);
+  if (self_.routes) self_.routes->obey(self_.broker, &self_.dials, self_.tls, now);
   bool busy = iterate(self_, now);
   busy = list_for_control(now) || busy;
   if (busy || !self_.broker.flushed().empty()) {
@@ -121,6 +121,11 @@ void worker_thread::rest(instant now, bool busy) {
   if (self_.mesh != nullptr) self_.mesh->doorbell_of(self_.number).runs_on(sched_getcpu());
   const std::uint64_t taken = messages_taken();
   if (std::exchange(messages_taken_, taken) != taken) idle_.on_messages(now);
+  // If the port has not ended the sleep, a socket may have.
+  if (std::exchange(slept_at_port_, false) && !busy && self_.sockets) {
+    self_.sockets->pace().request_poll();
+    busy = true;
+  }
   if (busy) {
     idle_.on_busy(now);
     return;
@@ -152,7 +157,9 @@ void worker_thread::sleep(duration time) {
   }
   // A port does not signal that it accepts frames again.
   if (self_.port->link.has_queued()) time = std::min(time, held_frames_rest_max);
-  self_.port->queue.wait(self_.http ? self_.http->rest_limit(time) : time);
+  if (self_.sockets && !self_.sockets->prepare_to_sleep()) return;
+  self_.port->queue.wait(time);
+  slept_at_port_ = true;
 }
 
 bool worker_thread::is_drained() const noexcept {

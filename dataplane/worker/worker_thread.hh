@@ -26,10 +26,7 @@ struct leftovers {
 class waker final : public crossing::wakeable {
  public:
   explicit waker(worker& self) noexcept : self_(self) {}
-  void wake() noexcept override {
-    if (self_.sockets) self_.sockets->wake();
-    if (self_.port) self_.port->queue.wake();
-  }
+  void wake() noexcept override { self_.wake(); }
 
  private:
   worker& self_;
@@ -82,6 +79,7 @@ class worker_thread {
   worker& self_;
   idle idle_;
   std::uint64_t messages_taken_ = 0;  ///< count at the last check
+  bool slept_at_port_ = false;        ///< before the present iteration
   waker waker_;
   std::atomic<bool> stopping_{false};
   std::atomic<bool> woken_{false};  ///< set when no other thread uses the transports any more

@@ -171,6 +171,13 @@ struct flow_record {
   std::uint32_t policy;        ///< a slow_consumer_policy
 };
 
+/// A client of the Unix socket; zeros for others.
+struct process_record {
+  std::uint32_t pid;
+  std::uint16_t is_local;  ///< 0 or 1, like the next
+  std::uint16_t uses_shared_memory;
+};
+
 /// What this server is on a leaf connection.
 enum class leaf_role : std::uint8_t { none, hub, spoke };
 
@@ -205,6 +212,7 @@ struct connection_row {
   flow_record flow;
   std::uint64_t compression;  ///< of a route or leaf connection: a compression_mode
   row_text<63> proxy_key;     ///< of the trusted proxy that has signed the connection
+  process_record process;
 
   void set_user(std::string_view whole) noexcept {
     user.assign(whole);
@@ -214,7 +222,7 @@ struct connection_row {
     return std::string(user.view()).append(user_rest.view());
   }
 };
-static_assert(sizeof(connection_row) == 1232);
+static_assert(sizeof(connection_row) == 1240);
 static_assert(std::is_trivially_copyable_v<connection_row>);
 
 /// Messages, and the bytes of their headers and payloads, as the server sees them.
@@ -243,7 +251,7 @@ struct account_row {
 /// What precedes a row or a text: odd while the writer is at work.
 inline constexpr std::size_t sequence_bytes = 8;
 inline constexpr std::size_t row_stride = sequence_bytes + sizeof(connection_row);
-static_assert(row_stride == 1240);
+static_assert(row_stride == 1248);
 inline constexpr std::size_t account_row_stride = sequence_bytes + sizeof(account_row);
 /// A text_record: sequence, length in bytes as a 64-bit number, text.
 inline constexpr std::size_t text_head_bytes = 2 * sequence_bytes;

@@ -1,5 +1,6 @@
 #include "control/config/rows/address.hh"
 #include "control/config/rows/types.hh"
+#include "control/config/rows/unix_socket.hh"
 
 #include <array>
 
@@ -13,14 +14,6 @@ void read_mode(reading& to, const entry& one) {
   if (*text != "spawn" && *text != "external")
     to.error(one.content.where, "control " + quoted(*text) + " is neither spawn nor external");
   to.into.control.external = *text == "external";
-}
-
-void read_path(reading& to, const entry& one, std::string& field) {
-  constexpr std::size_t path_bytes_max = 107;  // of an address of a unix socket
-  read_text(to, one, field);
-  if (field.size() > path_bytes_max)
-    to.error(one.content.where, one.key + ": the path of a socket has at most " +
-                                    std::to_string(path_bytes_max) + " bytes");
 }
 
 void read_control_listen(reading& to, const entry& one) {
@@ -41,10 +34,10 @@ std::optional<value> monitor_allow(const options& of) {
 }
 
 void read_link(reading& to, const entry& one) {
-  read_path(to, one, to.into.control.link);
+  read_socket_path(to, one, to.into.control.link);
 }
 void read_socket(reading& to, const entry& one) {
-  read_path(to, one, to.into.control.socket);
+  read_socket_path(to, one, to.into.control.socket);
 }
 
 constexpr std::array control_table{

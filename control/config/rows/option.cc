@@ -4,6 +4,7 @@
 #include "control/config/rows/jetstream.hh"
 #include "control/config/rows/leafnodes.hh"
 #include "control/config/rows/ocsp.hh"
+#include "control/config/rows/unix_socket.hh"
 #include "control/config/rows/websocket.hh"
 
 #include <algorithm>
@@ -29,6 +30,7 @@ std::span<const option_table> all_options() noexcept {
       option_table{"Discovery Options", "discovery", discovery_rows()},
       option_table{"Service Options", "services", services_rows()},
       option_table{"WebSocket Options", "websocket", websocket_rows(), "ws"},
+      option_table{"Unix Socket Options", "unix_socket", unix_socket_rows()},
       option_table{"Profiling Options", "", profiling_rows()},
       option_table{"Common Options", "", command_rows()},
   };
@@ -75,6 +77,8 @@ void read_block(reading& to, const map& from, std::string_view block) {
       read_gateway_block(to, one);
     else if (block.empty() && is_named("leafnodes leaf", one.key))
       read_leaf_block(to, one);
+    else if (block.empty() && is_named("unix_socket", one.key) && one.content.as<map>() == nullptr)
+      to.unknown(one);  // which accepts a variable of that name
     else if (!block.empty() || !read_inner_block(to, one))
       to.unknown(one);
   }

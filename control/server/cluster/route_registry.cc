@@ -60,11 +60,6 @@ bool is_quiet_end(std::string_view reason) {
   return std::ranges::find(quiet, reason) != quiet.end();
 }
 
-void wake_for_orders(worker::worker& one) {
-  if (one.sockets) one.sockets->wake();
-  if (one.port) one.port->queue.wake();
-}
-
 }  // namespace
 
 void route_registry::open(std::vector<worker::worker*> workers) {
@@ -103,7 +98,7 @@ bool route_registry::give(std::size_t worker, std::string packet) {
   worker::worker& one = *workers_[worker];
   waiting_messages& late = late_orders_[worker];
   const bool is_given = late.empty() && one.routes->give(packet);
-  wake_for_orders(one);
+  one.wake();
   if (is_given || late.add(std::move(packet))) return true;
   if (follows_ && !std::exchange(repeats_, true))
     log_.error("a worker takes no orders about routes");
@@ -119,7 +114,7 @@ void route_registry::give_late_orders() {
     if (late_orders_[i].empty()) continue;
     late_orders_[i].flush(
         [&](std::string_view packet) { return workers_[i]->routes->give(packet); });
-    wake_for_orders(*workers_[i]);
+    workers_[i]->wake();
   }
 }
 
@@ -300,7 +295,7 @@ void route_registry::take_events() {
     workers_[i]->routes->take_events([&](const plane::message_view& packet) {
       std::visit(event_visitor{*this, i}, plane::decode<plane::from_wirebird>(packet));
     });
-    if (workers_[i]->routes->has_backlog()) wake_for_orders(*workers_[i]);
+    if (workers_[i]->routes->has_backlog()) workers_[i]->wake();
   }
   take_verdicts();
   give_late_orders();

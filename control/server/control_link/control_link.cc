@@ -75,7 +75,7 @@ std::string control_link::open(const config::options& options,
   if (std::string why_not = listeners_.open(options); !why_not.empty()) return why_not;
   if (options.services.gateway)
     log_.info("Starting http gateway on " + to_string(*options.services.gateway));
-  if (std::string why_not = open_relays(); !why_not.empty()) return why_not;
+  open_relays();
   if (options.monitor.http_port)
     if (std::string why_not = listen(options, around.connections); !why_not.empty()) return why_not;
   if (std::string why_not = make_memory(around.list_bytes, options.limits.max_closed_clients);
@@ -119,18 +119,14 @@ void control_link::prepare_process(const config::options& options, surroundings&
   process_.emplace(log_, events_, around.routes, std::move(wanted));
 }
 
-std::string control_link::open_relays() {
+void control_link::open_relays() {
   for (worker::worker* const each : workers_) {
-    each->http.emplace(address_, each->sockets ? &*each->sockets : nullptr, each->memory,
-                       each->timers);
-    if (each->http->error() != 0)
-      return std::string("cannot reach wirebird-control: ") + std::strerror(each->http->error());
+    each->http.emplace(address_, *each->sockets, each->timers);
     each->listeners.open(worker::listener_kind::monitoring, each->http->acceptor());
     each->tls.put_in_front(each->listeners, worker::listener_kind::monitoring);
     each->proxies.put_in_front(each->listeners, worker::listener_kind::monitoring);
   }
   workers_.front()->http->connect_to(workers_.front()->broker);
-  return "";
 }
 
 std::string control_link::make_memory(std::size_t list_bytes, std::size_t closed_rows) {

@@ -100,7 +100,7 @@ class control_link {
   // Steps of open(), in its order.
   void prepare_captures(const config::options&);
   void prepare_process(const config::options&, surroundings&);
-  [[nodiscard]] std::string open_relays();
+  void open_relays();
   [[nodiscard]] std::string make_memory(std::size_t list_bytes, std::size_t closed_rows);
   /// Writes the configuration that was described last into the shared memory.
   void publish(const config::options&);

@@ -17,11 +17,6 @@ namespace {
 namespace plane = protocol::plane;
 using answer = std::optional<order_outcome>;
 
-void wake(worker::worker& one) {
-  if (one.sockets) one.sockets->wake();
-  if (one.port) one.port->queue.wake();
-}
-
 }  // namespace
 
 struct control_orders::visitor {
@@ -32,7 +27,7 @@ struct control_orders::visitor {
     if (!order.accounts.empty()) self.server_.describe_accounts(order.accounts);
     for (worker::worker* const each : self.workers_) {
       each->status->ask(order.number, order.wanted);
-      wake(*each);
+      each->wake();
     }
     return {};
   }
@@ -42,7 +37,7 @@ struct control_orders::visitor {
     bool taken = true;
     for (worker::worker* const each : self.workers_) {
       taken = each->status->command(command) && taken;
-      wake(*each);
+      each->wake();
     }
     return order_outcome{.error = taken ? "" : "too many commands wait for the workers"};
   }

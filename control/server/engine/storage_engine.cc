@@ -135,7 +135,7 @@ result<> storage_engine::listen_for_mqtt(transport& connections,
     return error_result("Unable to listen for MQTT connections: listen tcp " +
                         config::join_host_port(mqtt.host, *mqtt.port) +
                         ": bind: " + cause_of(bound.error));
-  status_.mqtt_host = options_.nic.empty() ? mqtt.host : connections.host();
+  status_.mqtt_host = connections.host_for(mqtt.host);
   status_.mqtt_port = bound.port;
   return {};
 }

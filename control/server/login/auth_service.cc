@@ -32,17 +32,15 @@ void auth_service::open(const std::vector<worker::worker*>& workers) {
   first_ = workers.front();
   helper_.emplace(threads_);
   for (worker::worker* const each : workers)
-    each->broker.judge_logins_at(helper_->open_window([each] {
-      if (each->sockets) each->sockets->wake();
-      if (each->port) each->port->queue.wake();
-    }));
+    each->broker.judge_logins_at(helper_->open_window([each] { each->wake(); }));
 }
 
 std::shared_ptr<const auth::user_mapping> auth_service::judge_by(
     const config::options& options, const protocol::server_info& identity) {
   const auth::rules& rules = options.authorization;
   const auto before = std::exchange(judge_, nullptr);
-  if (!rules.required() && !rules.over_websocket.has_credentials() && rules.leaf == nullptr)
+  if (!rules.required() && !rules.over_websocket.has_credentials() && rules.leaf == nullptr &&
+      !rules.local_needs_secret)
     return std::make_shared<const auth::user_mapping>();
   judge_ =
       std::make_shared<const auth::authenticator>(rules_to_judge_by(rules), options.generation);

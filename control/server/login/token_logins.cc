@@ -83,8 +83,9 @@ void token_logins::begin(const job_pointer& next) {
     next->callout_account = rules.callout->account;
     return call_out(next);
   }
-  auto user = jwt::check_user_token(asked.said.jwt.reveal(), rules.default_sentinel.reveal(),
-                                    read_login_time().now);
+  std::string_view sentinel = rules.default_sentinel.reveal();
+  if (asked.is_local && rules.local_needs_secret) sentinel = {};
+  auto user = jwt::check_user_token(asked.said.jwt.reveal(), sentinel, read_login_time().now);
   if (!user) return refuse(*next, std::move(user.error));
   next->claims = std::move(user.value);
   find_account(next);

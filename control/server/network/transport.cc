@@ -55,11 +55,27 @@ std::string transport::open(const config::options& options, const sockets::optio
   const sockets::listen_result bound = bind(worker::listener_kind::client, local);
   if (bound.error != 0) return listen_error(where_of(options), bound.error);
   port_ = bound.port;
-  host_ = options.host;
-  if (const auto& own = workers.front()->port)
-    host_ = to_string(*address != ip_address{} ? *address : own->link.addresses().all()[0].address);
+  if (const auto& own = workers.front()->port) {
+    const bool names_port = *address != ip_address{} && is_on_port(*address);
+    port_host_ = to_string(names_port ? *address : own->link.addresses().all()[0].address);
+    if (!is_on_port(*address))
+      notices_.push_back("Clients do not use the NIC: " + options.host +
+                         " is an address of the kernel");
+  }
+  host_ = host_for(options.host);
   listens_on_ = config::join_host_port(host_, port_);
   return "";
+}
+
+std::string transport::host_for(const std::string& wanted) const {
+  if (port_of_our_own_ == nullptr) return wanted;
+  const ip_address address = listen_address(wanted).value_or(ip_address{});
+  return address == ip_address{} ? port_host_ : to_string(address);
+}
+
+bool transport::is_on_port(const ip_address& address) const noexcept {
+  const auto& own = workers_.front()->port;
+  return own && (address == ip_address{} || own->link.addresses().find(address) != nullptr);
 }
 
 std::uint8_t transport::dscp_of(worker::listener_kind kind) const noexcept {
@@ -84,7 +100,7 @@ std::string transport::open_sockets(sockets::options limits) {
 
 sockets::listen_result transport::bind(worker::listener_kind kind, const endpoint& at) {
   endpoint wanted = at;
-  if (port_of_our_own_ != nullptr) {
+  if (is_on_port(at.address)) {
     const sockets::listen_result bound = bind_port(kind, at);
     if (bound.error != 0 || !shares_address_) return bound;
     const net::local_address* const only =
@@ -92,6 +108,8 @@ sockets::listen_result transport::bind(worker::listener_kind kind, const endpoin
     if (only != nullptr && only->announcer != net::announced_by::kernel) return bound;
     take_from_kernel(bound.port, bound.port);
     wanted.port = bound.port;
+  } else if (kind == worker::listener_kind::route) {
+    for (worker::worker* const one : workers_) one->dials.prefers_kernel = true;
   }
   return bind_on_kernel(kind, wanted);
 }
@@ -102,6 +120,13 @@ sockets::listen_result transport::bind_on_kernel(worker::listener_kind kind, con
   sockets::set_dscp(opened.descriptor, dscp_of(kind));
   listeners_[static_cast<std::size_t>(kind)] = opened.descriptor;
   return {opened.port, share_listener(kind, opened.descriptor)};
+}
+
+int transport::adopt_unix_socket(int descriptor, std::unique_ptr<sockets::ring_budget> rings) {
+  rings_ = std::move(rings);
+  if (rings_ != nullptr)
+    for (worker::worker* const one : workers_) one->sockets->offer_rings(*rings_);
+  return share_listener(worker::listener_kind::unix_socket, descriptor);
 }
 
 /// Opens the listener on every worker. returns: errno, or 0.
@@ -116,6 +141,7 @@ int transport::share_listener(worker::listener_kind kind, int descriptor) {
     int own = descriptor;
     if (i > 0) error = duplicate(descriptor, own);
     sockets::transport& kernel = *workers_[i]->sockets;
+    if (precedence == sockets::precedence::first) kernel.pace().expect_messages();
     stream::acceptor& user = workers_[i]->listeners.of(kind);
     if (error == 0) error = kernel.adopt_listener(own, user, precedence);
     if (error == 0 && balancer != nullptr) error = kernel.share(*balancer, i, user, precedence);
@@ -126,9 +152,6 @@ int transport::share_listener(worker::listener_kind kind, int descriptor) {
 sockets::listen_result transport::bind_port(worker::listener_kind kind, const endpoint& at) {
   constexpr std::array<std::uint16_t, worker::listener_kinds> usual{4222, 8222, 6222, 8080,
                                                                     7422, 7222, 1883};
-  if (at.address != ip_address{} &&
-      workers_.front()->port->link.addresses().find(at.address) == nullptr)
-    return {0, EADDRNOTAVAIL};
   const std::uint16_t number = at.port != 0 ? at.port : usual[static_cast<std::size_t>(kind)];
   for (worker::worker* const one : workers_) {
     if (!one->port->tcp.listen({at.address, number}, one->listeners.of(kind)))

@@ -20,10 +20,10 @@ namespace wirebird::agent {
 
 class dhcp_session;
 
-/// The way connections reach a server: a port of our own, or the kernel's sockets. A port that
-/// shares its address with the kernel comes with both: the machine's own programs and its other
-/// interfaces reach the server through sockets. Each listener is on every worker. Use it on the
-/// main thread before the workers run; it outlives them.
+/// The ways in which connections reach a server: the kernel's sockets, and with --nic a port of our
+/// own beside them. A listener uses the one that has its address. A wildcard means the port, and
+/// also the kernel if they share an address. Each listener is on every worker. Use it on the main
+/// thread before the workers run; it outlives them.
 class transport {
  public:
   /// Opens the configured transport and gives it to the workers; clients are refused until
@@ -34,8 +34,11 @@ class transport {
   /// Reserves `at` for connections of this kind. Port 0: any free one, or on a port of our own the
   /// kind's usual one. returns: errno, or the port.
   [[nodiscard]] sockets::listen_result bind(worker::listener_kind, const endpoint& at);
-  /// The same on the kernel's sockets alone. requires: the workers have them.
+  /// The same on the kernel's sockets alone.
   [[nodiscard]] sockets::listen_result bind_on_kernel(worker::listener_kind, const endpoint& at);
+  /// Accepts clients from a listening Unix socket, which it takes over. `rings`: null without
+  /// shared memory. returns: errno, 0 on success.
+  [[nodiscard]] int adopt_unix_socket(int descriptor, std::unique_ptr<sockets::ring_budget> rings);
   [[nodiscard]] const sockets::kernel_buffers& buffers() const noexcept { return buffers_; }
   /// Accepts connections of this kind from now on; on a port of our own, once the workers run.
   /// requires: bind(). returns: errno, 0 on success.
@@ -46,6 +49,8 @@ class transport {
   [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
   /// The configured host, or our address on a port of our own.
   [[nodiscard]] const std::string& host() const noexcept { return host_; }
+  /// The same for another listener, whose configured host is `wanted`.
+  [[nodiscard]] std::string host_for(const std::string& wanted) const;
   /// The address for clients, `host:port`.
   [[nodiscard]] const std::string& listens_on() const noexcept { return listens_on_; }
   /// Description of the port for the log; empty on the kernel's sockets.
@@ -75,6 +80,7 @@ class transport {
   [[nodiscard]] std::string open_sockets(sockets::options);
   [[nodiscard]] std::uint8_t dscp_of(worker::listener_kind) const noexcept;
   [[nodiscard]] sockets::listen_result bind_port(worker::listener_kind, const endpoint& at);
+  [[nodiscard]] bool is_on_port(const ip_address&) const noexcept;
   /// On a port that shares the kernel's address: takes TCP segments to it from the kernel.
   void take_from_kernel(std::uint16_t first, std::uint16_t last);
   [[nodiscard]] int share_listener(worker::listener_kind, int descriptor);
@@ -103,6 +109,8 @@ class transport {
   std::vector<std::string> notices_;
   std::uint16_t port_ = 0;
   std::string host_;
+  std::string port_host_;  ///< what a wildcard means on a port of our own
+  std::unique_ptr<sockets::ring_budget> rings_;
   std::string listens_on_;
 };
 

@@ -5,6 +5,7 @@
 #include "control/server/network/port_addresses.hh"
 #include "control/server/network/transport.hh"
 #include "control/server/placement/on_node.hh"
+#include "control/server/process/listen_address.hh"
 #include "dataplane/port/device/hardware.hh"
 #include "dataplane/port/frame_budget.hh"
 #include "dataplane/port/port.hh"
@@ -100,6 +101,17 @@ port::port_options options_of_port(const config::options& options, const port::n
   return wanted;
 }
 
+void dial_over_port(worker::worker& one, const steering::flow_director& director) {
+  const net::address_plan& plan = one.port->link.addresses();
+  const auto receives = [&director, number = one.number](const endpoint& remote,
+                                                         const endpoint& to) {
+    return director.worker_of(remote, to) == number;
+  };
+  const auto source = [&plan](const ip_address& remote) { return plan.source_for(remote); };
+  one.dials.over_port.emplace(one.port->tcp, one.timers, one.choices, source, receives);
+  one.dials.port_addresses = &plan;
+}
+
 }  // namespace
 
 std::string transport::open_port(const config::options& options, const sockets::options& limits,
@@ -115,12 +127,12 @@ std::string transport::open_port(const config::options& options, const sockets::
   if (!opened.value) return opened.error;
   if (options.dhcp) ours = leased_addresses(options, *spec.value, *opened.value, dhcp);
   if (!ours.fault.empty()) return ours.fault;
-  if (local.address != ip_address{} && std::ranges::count(ours.all, local.address) == 0)
+  if (local.address != ip_address{} && std::ranges::count(ours.all, local.address) == 0 &&
+      !is_kernel_address(local.address))
     return "cannot listen on " + options.host + ": the port's address is " +
            to_string(ours.all.front());
   shares_address_ = ours.link.is_shared;
-  if (shares_address_ || options.jetstream.is_on)
-    if (std::string why_not = open_sockets(limits); !why_not.empty()) return why_not;
+  if (std::string why_not = open_sockets(limits); !why_not.empty()) return why_not;
   const port::port& nic = *opened.value;
   if (spec.value->is_hardware() && !options.dhcp) {
     ours.link.mtu = opened.value->queue(0).capabilities().mtu;
@@ -151,18 +163,13 @@ std::string transport::open_port(const config::options& options, const sockets::
     auto& path = one.port.emplace(ours.link, settings, queue, one.memory, one.port_timers,
                                   one.choices, one.secret);
     path.tcp.dscps().set_dialled(route_dscp_);
-    const auto receives = [director = &made->director, number](const endpoint& remote,
-                                                               const endpoint& to) {
-      return director->worker_of(remote, to) == number;
-    };
-    const auto source = [&plan = path.link.addresses()](const ip_address& remote) {
-      return plan.source_for(remote);
-    };
-    one.dials.over_port.emplace(path.tcp, one.timers, one.choices, source, receives);
+    dial_over_port(one, made->director);
     if (workers.size() > 1 && number == steering::flow_director::reassembler)
       path.link.pass_reassembled_to(*made->views[number]);
     queue.annotate_from(path.tcp);
-    if (one.sockets) queue.wake_by(one.sockets->descriptor());
+    queue.wake_by(one.sockets->descriptor());
+    if (!shares_address_ && !options.jetstream.is_on)
+      one.sockets->pace().set_interval_max(sockets::poll_pace::for_control);
   }
   take_from_kernel(tcp::limits::ephemeral_port_first,
                    tcp::limits::ephemeral_port_first + (tcp::limits::ephemeral_ports - 1));

@@ -58,7 +58,7 @@ std::string open_websocket(const config::options& options, transport& connection
   }
   const auto bound = connections.bind(websocket_kind, {*address, *wanted.port});
   if (bound.error != 0) return websocket_error(wanted.host, *wanted.port, cause_of(bound.error));
-  made.host = made.listen_host = options.nic.empty() ? wanted.host : connections.host();
+  made.host = made.listen_host = connections.host_for(wanted.host);
   made.port = made.listen_port = bound.port;
   made.is_secure = wanted.is_secure();
   const std::string fault = use_advertised(wanted.advertise, made.host, made.port);

@@ -43,6 +43,10 @@ budget budget_of(const config::options& options, std::size_t workers, std::size_
   const std::size_t frame_bytes = made.on_kernel_sockets ? 0 : worker::frames_per_queue * each;
   made.memory = share_memory(made.is_asked ? options.memory_limit : usable_of(found.bytes), workers,
                              frame_bytes);
+  if (options.unix_socket.offers_rings()) {
+    made.memory.rings = made.memory.heap / 3;
+    made.memory.heap -= made.memory.rings;
+  }
   made.heap_before = heap_bytes();
   return made;
 }
@@ -97,6 +101,7 @@ std::string text_of(const budget& there) {
   text += "; messages " + (there.workers > 1 ? std::to_string(there.workers) + " x " : "") +
           in_mebi(shares.arena) + ", subscriptions " + in_mebi(shares.heap) + ", sockets " +
           in_mebi(shares.kernel);
+  if (shares.rings > 0) text += ", shared memory " + in_mebi(shares.rings);
   return text;
 }
 

@@ -15,6 +15,7 @@ struct memory_budget {
   std::size_t heap = 0;     ///< of all: subscriptions and texts of CONNECT (heap_rules.hh)
   std::size_t kernel = 0;   ///< of all: sockets and buffers; with a port, TCP's unread text
   std::size_t tables = 0;   ///< of all workers: heap that they need without a client
+  std::size_t rings = 0;    ///< of all: memory that is shared with clients
 
   /// Number of clients for which there is memory.
   [[nodiscard]] std::uint32_t connections_max() const noexcept;

@@ -1,5 +1,8 @@
 #include "control/server/process/listen_address.hh"
 
+#include "control/server/process/files.hh"
+
+#include <algorithm>
 #include <array>
 
 #include <netdb.h>
@@ -27,6 +30,12 @@ std::optional<ip_address> listen_address(const std::string& host) {
   if (!address) address = ask_resolver(host);
   if (address == ip_address::from_v4(0)) return ip_address{};
   return address;
+}
+
+bool is_kernel_address(const ip_address& address) {
+  if (address.is_v4() && address.v4() >> 24 == 127) return true;
+  return std::ranges::any_of(own_addresses(),
+                             [&](const std::string& one) { return parse_ip(one) == address; });
 }
 
 bool means_any(const std::string& host) {

@@ -14,4 +14,7 @@ namespace wirebird::agent {
 /// Whether the host is a form of "any". It does not ask the resolver.
 [[nodiscard]] bool means_any(const std::string& host);
 
+/// Whether an interface of the kernel has this address.
+[[nodiscard]] bool is_kernel_address(const ip_address&);
+
 }  // namespace wirebird::agent

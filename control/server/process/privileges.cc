@@ -81,7 +81,7 @@ std::string privileges::prepare(const std::string& user, std::string_view nic) {
     if (std::string why_not = find(user); !why_not.empty()) return why_not;
   if (!nic.starts_with("tap:")) return "";  // other devices need more to open
   std::vector<unsigned> kept = capabilities_needed(nic, true);
-  kept.insert(kept.end(), {CAP_NET_BIND_SERVICE, CAP_SETPCAP});
+  kept.insert(kept.end(), {CAP_CHOWN, CAP_NET_BIND_SERVICE, CAP_SETPCAP});
   choose(kept);
   return capng_apply(CAPNG_SELECT_CAPS) == 0 ? "" : failure("give up capabilities");
 }

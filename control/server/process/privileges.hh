@@ -19,6 +19,9 @@ class privileges {
   [[nodiscard]] std::string prepare(const std::string& user, std::string_view nic);
   /// A warning for the operator although the server starts; or an empty text.
   [[nodiscard]] const std::string& notice() const noexcept { return notice_; }
+  /// The ids that become_user() will set; -1 if the user does not change. requires: prepare().
+  [[nodiscard]] uid_t next_uid() const noexcept { return changes_user_ ? uid_ : ~uid_t{0}; }
+  [[nodiscard]] gid_t next_gid() const noexcept { return changes_user_ ? gid_ : ~gid_t{0}; }
   /// During its lifetime, files are opened and created as that user: a path that works at the start
   /// also works later. requires: prepare().
   class as_user {

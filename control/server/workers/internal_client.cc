@@ -19,11 +19,6 @@ namespace {
 constexpr duration internal_reconnect_pause = std::chrono::milliseconds(50);
 constexpr std::size_t internal_read_bytes = 64 * 1024;
 
-void wake_for_internal_client(worker::worker& one) {
-  if (one.sockets) one.sockets->wake();
-  if (one.port) one.port->queue.wake();
-}
-
 }  // namespace
 
 internal_client::internal_client(worker::worker& first, std::string account,
@@ -58,7 +53,7 @@ void internal_client::connect(instant now) {
   socket_.reset(ends[0]);
   reader_.emplace().limit_messages_to(message_bytes_max_);
   output_.insert(0, subscriptions_);
-  wake_for_internal_client(worker_);
+  worker_.wake();
 }
 
 /// The output may begin in the middle of a message, so it is dropped.
@@ -69,7 +64,7 @@ void internal_client::disconnect() {
 }
 
 void internal_client::notify() {
-  if (worker_.http->on_internal_activity()) wake_for_internal_client(worker_);
+  worker_.sockets->pace().request_poll();
 }
 
 void internal_client::receive(const receiver& on_message) {

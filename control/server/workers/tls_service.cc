@@ -111,8 +111,7 @@ bool tls_service::run_step() {
     held.lock();
     check(from.steps->done.push(due), "more steps than the queue holds");
     held.unlock();
-    if (from.owner->sockets) from.owner->sockets->wake();
-    if (from.owner->port) from.owner->port->queue.wake();
+    from.owner->wake();
     return true;
   }
   return false;

@@ -76,6 +76,7 @@ const stream::tls_facts* client_login::tls_of_login() const noexcept {
 void client_login::complete(auth::login_question& asked) const {
   if (owner_.terms_.is_websocket) asked.kind = auth::websocket;
   if (rules_of_login().challenges) asked.nonce = owner_.state_.logins.nonce_of(owner_.id());
+  asked.is_local = owner_.terms_.is_local;
   const protocol::connect_options* const said = owner_.connect_.get();
   if (said == nullptr) return;
   add_credentials(asked, *said);

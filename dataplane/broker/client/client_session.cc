@@ -16,6 +16,7 @@ client_session::client_session(client_state& shared, stream::connection& connect
       input_(shared.limits_before_connect) {
   terms_.is_websocket = connection.websocket() != nullptr;
   terms_.account = &shared.tenants.global();
+  terms_.is_local = connection.process().is_local;
 }
 
 bool client_session::greet(std::string_view info_line, instant now) {
@@ -86,7 +87,8 @@ session_summary client_session::summary() const noexcept {
           user == nullptr ? nullptr : user->token.get(),
           knows_jwt ? std::string_view(connect_->jwt) : std::string_view(),
           {},
-          login_ == nullptr ? std::string_view() : login_->proxy_key()};
+          login_ == nullptr ? std::string_view() : login_->proxy_key(),
+          connection_->process()};
 }
 
 void client_session::tell_info(instant now) {

@@ -36,6 +36,7 @@ void client_state::apply(const options& next, const protocol::server_info& next_
 }
 
 const login_rules& client_state::login_of(const client_session& client) const noexcept {
+  if (client.terms().is_local) return rules.local_login;
   return client.terms().is_websocket ? rules.websocket_login : rules.login;
 }
 
@@ -54,6 +55,7 @@ std::string client_state::info_line(const client_session& client, info_purpose p
   if (login.challenges) info.nonce = logins.nonce_of(client.id());
   info.client_id = client.id();
   info.client_ip = to_string(client.remote().address);
+  if (client.terms().is_local) info.tls_required = info.tls_available = info.tls_verify = false;
   if (client.terms().is_websocket) {
     const protocol::websocket_info& listener = identity->websocket;
     info.host = listener.host;

@@ -43,6 +43,7 @@ struct delivery_terms {
   bool is_control = false;           ///< it is wirebird-control: no page, limit or trace shows it
   bool is_websocket = false;         ///< it came through the WebSocket listener
   link_class link = link_class::none;
+  bool is_local = false;  ///< it came through the Unix socket
 };
 
 /// returns: the reason of a connection that its transport ended.

@@ -121,6 +121,10 @@ void add_connection(json_text& out, const snapshot& from,
   out.add("type", client_type(one));
   out.add("ip", address_text(one.address));
   out.add("port", one.port);
+  if (one.process.is_local != 0) {
+    out.add("transport", one.process.uses_shared_memory != 0 ? "shm" : "unix");
+    out.add("pid", one.process.pid);
+  }
   out.add("start", go_time(from.wall_ns(one.start_ns)));
   out.add("last_activity", go_time(from.wall_ns(one.last_activity_ns)));
   if (is_closed) {

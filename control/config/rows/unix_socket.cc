@@ -1,0 +1,123 @@
+#include "control/config/rows/unix_socket.hh"
+
+#include "control/config/rows/types.hh"
+#include "protocol/shm/ring.hh"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+namespace wirebird::config {
+
+namespace {
+
+std::optional<std::string> text_or_digits(reading& to, const value& given) {
+  if (const auto* const number = given.as<std::int64_t>()) return std::to_string(*number);
+  return to.text(given);
+}
+
+void read_unix_path(reading& to, const entry& one) {
+  std::string& path = to.into.unix_socket.path;
+  read_socket_path(to, one, path);
+  if (path.find('\0') != std::string::npos)
+    to.error(one.content.where, "unix_socket path has a NUL byte");
+}
+
+/// The digits are octal with or without quotes, as for chmod.
+void read_unix_mode(reading& to, const entry& one) {
+  const auto text = text_or_digits(to, one.content);
+  if (!text) return;
+  std::uint32_t& bits = to.into.unix_socket.mode;
+  const char* const end = text->data() + text->size();
+  const auto [stop, error] = std::from_chars(text->data(), end, bits, 8);
+  if (error != std::errc{} || stop != end || bits > 0777)
+    to.error(one.content.where,
+             "unix_socket mode " + quoted(*text) + " is not an octal mode up to 0777");
+}
+
+std::optional<value> unix_mode(const options& of) {
+  std::string text = "0";
+  for (const unsigned shift : {6U, 3U, 0U})
+    text += std::to_string(of.unix_socket.mode >> shift & 7);
+  return as_value(text);
+}
+
+void read_unix_group(reading& to, const entry& one) {
+  to.into.unix_socket.group = text_or_digits(to, one.content).value_or("");
+}
+
+void read_shm_ring_size(reading& to, const entry& one) {
+  const auto bytes = to.integer(one.content);
+  if (!bytes) return;
+  if (!protocol::shm::is_ring_size(static_cast<std::size_t>(*bytes)))
+    return to.error(one.content.where,
+                    "unix_socket ring_size must be a power of two from 64KB to 64MB");
+  to.into.unix_socket.ring_size = static_cast<std::uint32_t>(*bytes);
+}
+
+constexpr std::array unix_socket_table{
+    option{"path",
+           "unix_socket",
+           "path",
+           {"path, 107 bytes at most", flag_kind::text, read_unix_path,
+            current<&options::unix_socket, &unix_socket_options::path>},
+           refused_as("unix_socket path"),
+           "Unix socket for clients on this machine (default: none)"},
+    option{"mode",
+           "",
+           "",
+           {"octal digits", flag_kind::text, read_unix_mode, unix_mode},
+           refused_as("unix_socket mode"),
+           "Permissions of the socket; a client needs write access"},
+    option{"group",
+           "",
+           "",
+           {"name or number", flag_kind::text, read_unix_group,
+            current<&options::unix_socket, &unix_socket_options::group>},
+           refused_as("unix_socket group"),
+           "Group of the socket (default: that of the server)"},
+    option{"user", "", "", as_text<&options::unix_socket, &unix_socket_options::user>,
+           applied_as("Reloaded: unix_socket user"),
+           "NATS user of its clients that send no credentials"},
+    option{"shared_memory", "", "",
+           as_boolean<&options::unix_socket, &unix_socket_options::shared_memory>,
+           refused_as("unix_socket shared_memory"), "Its clients may switch to shared memory"},
+    option{"ring_size",
+           "",
+           "",
+           {"power of two from 64KB to 64MB", flag_kind::number, read_shm_ring_size,
+            current<&options::unix_socket, &unix_socket_options::ring_size>},
+           refused_as("unix_socket ring_size"),
+           "Bytes of shared memory for each client and direction"},
+};
+
+}  // namespace
+
+std::span<const option> unix_socket_rows() noexcept {
+  return unix_socket_table;
+}
+
+void read_socket_path(reading& to, const entry& one, std::string& field) {
+  constexpr std::size_t path_bytes_max = 107;
+  read_text(to, one, field);
+  if (field.size() > path_bytes_max)
+    to.error(one.content.where, one.key + ": the path of a socket has at most " +
+                                    std::to_string(path_bytes_max) + " bytes");
+}
+
+void settle_unix_socket(reading& to) {
+  options& run = to.into;
+  const unix_socket_options& wanted = run.unix_socket;
+  if (wanted.path.empty()) return;
+  if (wanted.path == run.control.socket || wanted.path == run.control.link)
+    to.error("unix_socket needs another path than control_socket and control_link");
+  auth::rules& logins = run.authorization;
+  logins.local_user = wanted.user;
+  logins.local_needs_secret =
+      run.tls && run.tls->rules.verifies_clients && !run.tls->rules.allows_plain;
+  if (!wanted.user.empty() && std::ranges::count(logins.users, wanted.user, &auth::user::name) == 0)
+    to.error("unix_socket user " + quoted(wanted.user) +
+             " is not a user of the authorization block or of an account");
+}
+
+}  // namespace wirebird::config

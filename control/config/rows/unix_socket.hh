@@ -1,0 +1,18 @@
+#pragma once
+
+#include "control/config/rows/option.hh"
+
+#include <span>
+#include <string>
+
+namespace wirebird::config {
+
+[[nodiscard]] std::span<const option> unix_socket_rows() noexcept;
+
+/// Reads a path that must fit into the address of a Unix socket.
+void read_socket_path(reading&, const entry&, std::string& field);
+
+/// Derives the login rules of the listener, once the users and the TLS options are known.
+void settle_unix_socket(reading&);
+
+}  // namespace wirebird::config

@@ -1,0 +1,140 @@
+#include "dataplane/sockets/rings/ring_channel.hh"
+
+#include "dataplane/base/owned_descriptor.hh"
+#include "dataplane/sockets/connection.hh"
+#include "dataplane/sockets/listening/descriptor_message.hh"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include <sys/epoll.h>
+
+namespace wirebird::sockets {
+
+namespace {
+
+/// Output is published in parts, so that the client reads one while the next is copied.
+constexpr std::size_t ring_write_bytes_max = 32 * 1024;
+
+ssize_t fail_with(int error) noexcept {
+  errno = error;
+  return -1;
+}
+
+}  // namespace
+
+result<std::unique_ptr<ring_channel>> ring_channel::open(std::string_view request,
+                                                         connection& owner, transport_state& shared,
+                                                         int socket) {
+  namespace shm = protocol::shm;
+  if (shared.ring_memory == nullptr) return error_result("Shared Memory Is Disabled");
+  if (request != shm::request_line) return error_result("Unsupported Shared Memory Version");
+  if (!shared.ring_memory->take()) return error_result("Shared Memory Budget Exceeded");
+  auto made = std::make_unique<ring_channel>(owner, shared, socket);
+  const owned_descriptor memory(shm::create_memory(shared.ring_memory->ring_bytes()));
+  if (!memory || made->memory_.map(memory.get()) != 0 || !owner.output().empty() ||
+      !send_descriptors(socket, shm::grant_line, std::array{memory.get()}))
+    return error_result("No Memory Or File Descriptor For Shared Memory");
+  made->in_ = shm::consumer(made->memory_.to_server());
+  made->out_ = shm::producer(made->memory_.to_client());
+  made->keep_polling(shared.polled_at);
+  return {std::move(made)};
+}
+
+ring_channel::~ring_channel() {
+  if (is_corrupt()) shared_.counts.shm_corrupt.add();
+  shared_.ring_memory->give_back();
+}
+
+void ring_channel::keep_polling(instant now) noexcept {
+  used_at_ = now;
+  shared_.rings.add(*this);
+}
+
+void ring_channel::wake_client() noexcept {
+  shared_.counts.shm_wakeups_sent.add();
+  owes_wake_up_ = !protocol::shm::wake_peer(socket_);
+  if (owes_wake_up_) shared_.rings.add(*this);
+}
+
+ssize_t ring_channel::read(mutable_bytes into) noexcept {
+  if (has_read_the_end_) return 0;
+  const byte_view bytes = in_.readable();
+  if (is_corrupt()) return fail_with(ECONNRESET);
+  awaits_bytes_ = bytes.size() < into.size() && !socket_has_end_;
+  keep_polling(shared_.polled_at);
+  if (bytes.empty()) {
+    has_read_the_end_ = socket_has_end_;
+    return has_read_the_end_ ? 0 : fail_with(EAGAIN);
+  }
+  const std::size_t count = std::min(bytes.size(), into.size());
+  std::memcpy(into.data(), bytes.data(), count);
+  in_.consume(count);
+  if (in_.release()) wake_client();
+  return static_cast<ssize_t>(count);
+}
+
+ssize_t ring_channel::write(stream::send_queue& output, instant now) noexcept {
+  const std::size_t wanted = std::min<std::size_t>(output.size(), ring_write_bytes_max);
+  const mutable_bytes space = out_.writable(wanted);
+  if (is_corrupt()) return fail_with(ECONNRESET);
+  if (space.empty()) {
+    if (is_client_gone_) return fail_with(EPIPE);
+    awaits_space_ = true;
+    keep_polling(now);
+    return fail_with(EAGAIN);
+  }
+  const std::size_t most = std::min(wanted, space.size());
+  std::array<byte_view, 8> runs;
+  std::size_t count = 0;
+  while (count < most) {
+    const std::size_t found = output.gather(output.begin_position() + count, runs);
+    for (std::size_t i = 0; i < found && count < most; ++i) {
+      const std::size_t size = std::min(runs[i].size(), most - count);
+      std::memcpy(space.data() + count, runs[i].data(), size);
+      count += size;
+    }
+  }
+  out_.commit(count);
+  if (out_.publish()) wake_client();
+  return static_cast<ssize_t>(count);
+}
+
+// Every further wake-up is an event of its own, so one read is enough.
+std::uint32_t ring_channel::on_socket_events(std::uint32_t events) noexcept {
+  std::array<char, 64> wake_ups;
+  if (recv(socket_, wake_ups.data(), wake_ups.size(), MSG_DONTWAIT) > 0)
+    shared_.counts.shm_wakeups_received.add();
+  if ((events & (EPOLLHUP | EPOLLERR)) != 0) is_client_gone_ = true;
+  if ((events & EPOLLRDHUP) != 0 || is_client_gone_) socket_has_end_ = true;
+  keep_polling(shared_.polled_at);
+  return socket_has_end_ ? std::uint32_t{EPOLLRDHUP | EPOLLOUT} : 0U;
+}
+
+void ring_channel::poll() noexcept {
+  if (wants_wake_up_) {
+    wants_wake_up_ = false;
+    in_.cancel_wait();
+    out_.cancel_wait();
+  }
+  if (owes_wake_up_) wake_client();
+  if (awaits_bytes_ && in_.has_new_bytes()) {
+    awaits_bytes_ = false;
+    owner_.on_ready(EPOLLIN);
+  }
+  if (awaits_space_ && out_.has_new_space()) {
+    awaits_space_ = false;
+    owner_.on_ready(EPOLLOUT);
+  }
+}
+
+bool ring_channel::prepare_wait() noexcept {
+  wants_wake_up_ = true;
+  return !owes_wake_up_ && (!awaits_bytes_ || in_.prepare_wait()) &&
+         (!awaits_space_ || out_.prepare_wait());
+}
+
+}  // namespace wirebird::sockets

@@ -1,0 +1,64 @@
+#pragma once
+
+#include "dataplane/base/result.hh"
+#include "dataplane/sockets/transport_state.hh"
+#include "dataplane/stream/send_queue.hh"
+#include "protocol/shm/mapping.hh"
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include <sys/types.h>
+
+namespace wirebird::sockets {
+
+/// The server's end of a pair of rings (protocol/shm/README.md). It behaves like a non-blocking,
+/// edge-triggered socket, so its connection is scheduled, paused and closed like any other. The
+/// client may change the memory at any time: each byte is copied once and never read again.
+class ring_channel : public list_hook<polled_tag> {
+ public:
+  /// Answers `request` by passing new rings through `socket`, which must outlive the channel.
+  /// An error is the text for the client's -ERR.
+  static result<std::unique_ptr<ring_channel>> open(std::string_view request, connection& owner,
+                                                    transport_state&, int socket);
+  /// For open(), which has taken one share of the budget.
+  ring_channel(connection& owner, transport_state& shared, int socket) noexcept
+      : owner_(owner), shared_(shared), socket_(socket) {}
+  ~ring_channel();
+
+  /// Like recv(): returns the count, 0 at the end of the stream, or -1 with errno set.
+  [[nodiscard]] ssize_t read(mutable_bytes into) noexcept;
+  /// Like send(), for the front of `output`, which it does not remove.
+  [[nodiscard]] ssize_t write(stream::send_queue& output, instant now) noexcept;
+  /// Takes a wake-up or the end of the socket. returns: the events for the connection.
+  [[nodiscard]] std::uint32_t on_socket_events(std::uint32_t events) noexcept;
+
+  /// Reports new bytes and new space to the connection.
+  void poll() noexcept;
+  /// Asks the client for wake-ups until the next poll(). returns: false if poll() has work.
+  [[nodiscard]] bool prepare_wait() noexcept;
+  [[nodiscard]] instant used_at() const noexcept { return used_at_; }
+
+ private:
+  void keep_polling(instant now) noexcept;
+  void wake_client() noexcept;
+  [[nodiscard]] bool is_corrupt() const noexcept { return in_.is_corrupt() || out_.is_corrupt(); }
+
+  connection& owner_;
+  transport_state& shared_;
+  protocol::shm::consumer in_;
+  protocol::shm::producer out_;
+  protocol::shm::mapping memory_;
+  instant used_at_{};
+  int socket_;
+  bool awaits_bytes_ = true;   ///< the last read emptied the ring
+  bool awaits_space_ = false;  ///< the last write found the ring full
+  bool wants_wake_up_ = false;
+  bool owes_wake_up_ = false;    ///< the kernel had no memory for the last one
+  bool socket_has_end_ = false;  ///< the client writes no more
+  bool is_client_gone_ = false;  ///< it reads no more either
+  bool has_read_the_end_ = false;
+};
+
+}  // namespace wirebird::sockets

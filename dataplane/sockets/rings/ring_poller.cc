@@ -1,0 +1,53 @@
+#include "dataplane/sockets/rings/ring_poller.hh"
+
+#include "dataplane/sockets/rings/ring_channel.hh"
+
+#include <chrono>
+#include <cstddef>
+
+namespace wirebird::sockets {
+
+namespace {
+
+/// A ring costs a few nanoseconds in each iteration, and a wake-up a few microseconds. So a few
+/// rings are polled for long after their last use, and many only briefly.
+constexpr std::size_t few_rings = 16;
+constexpr duration polling_time_of_few = std::chrono::milliseconds(100);
+constexpr duration polling_time_of_many = std::chrono::microseconds(500);
+
+}  // namespace
+
+ring_poller::ring_poller() noexcept = default;
+ring_poller::~ring_poller() = default;
+
+void ring_poller::add(ring_channel& channel) noexcept {
+  if (!channel.is_linked()) polled_.push_back(channel);
+}
+
+void ring_poller::poll(instant now) noexcept {
+  std::size_t count = 0;
+  polled_.for_each([&count](ring_channel& each) {
+    each.poll();
+    ++count;
+  });
+  if (now < next_removal_) return;
+  next_removal_ = now + polling_time_of_many;
+  remove_idle(now - (count <= few_rings ? polling_time_of_few : polling_time_of_many));
+}
+
+void ring_poller::remove_idle(instant used_before) noexcept {
+  intrusive_list<ring_channel, polled_tag> all;
+  all.splice_back(polled_);
+  while (!all.empty()) {
+    ring_channel& each = all.pop_front();
+    if (each.used_at() >= used_before || !each.prepare_wait()) polled_.push_back(each);
+  }
+}
+
+bool ring_poller::prepare_to_sleep() noexcept {
+  bool may_sleep = true;
+  polled_.for_each([&](ring_channel& each) { may_sleep = may_sleep && each.prepare_wait(); });
+  return may_sleep;
+}
+
+}  // namespace wirebird::sockets

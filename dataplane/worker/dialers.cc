@@ -1,0 +1,25 @@
+#include "dataplane/worker/dialers.hh"
+
+#include "dataplane/sockets/kernel_route.hh"
+
+namespace wirebird::worker {
+
+bool dialers::uses_port(const ip_address& to, instant now) const noexcept {
+  if (!over_port) return false;
+  const net::address_plan& port = *port_addresses;
+  if (port.find(to) != nullptr || port.is_neighbour(to)) return true;
+  const sockets::kernel_route route = sockets::find_kernel_route(to);
+  if (route != sockets::kernel_route::through_router) return route == sockets::kernel_route::none;
+  // The choice must not depend on whether a router advertisement has arrived yet.
+  const bool has_router =
+      port.next_hop(to, now) != nullptr || (!to.is_v4() && port.learns_router());
+  return has_router && !prefers_kernel;
+}
+
+bool dialers::dial(std::uint64_t number, const endpoint& to, duration timeout,
+                   stream::dial_user& user, instant now) {
+  if (uses_port(to.address, now)) return over_port->dial(number, to, timeout, user, now);
+  return over_sockets && over_sockets->dial(number, to, timeout, user, now);
+}
+
+}  // namespace wirebird::worker
