@@ -37,7 +37,8 @@ class Connection:
         elif hasattr(to, 'port'):
             to = to.host, port or to.port
         self.socket = socket.create_connection(to, self.patience) if isinstance(to, tuple) else to
-        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if getattr(self.socket, 'family', None) != socket.AF_UNIX:
+            self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.received, self.info, self.is_closed = b'', {}, False
         cleanup.callback(self.close)
 

@@ -11,6 +11,7 @@ short_tests = {
   'leaf_nodes': ['links/leaf_links', 'messages_cross_in_both_directions_and_stay_in_their_account'],
   'compression_and_proxy': ['links/leaf_proxy', 'each_scheme_with_compression'],
   'flow_control': ['control/flow', 'on_kernel_sockets'],
+  'shared_memory': ['local/listener', 'messages_cross_all_transports_and_connz_names_them'],
   'ocsp': ['tls/ocsp_peers', 'status_and_options_decide'],
   'json_log': ['control/json_log', 'each_line_is_an_object_whatever_a_client_says'],
   'traffic': ['control/insight/tier', 'one_node_shows_the_traffic_and_the_endpoints_of_all'],

@@ -3,6 +3,7 @@
 #include "tests/support/raw_client.hh"
 
 #include <cstdlib>
+#include <map>
 #include <sstream>
 #include <stdexcept>
 #include <utility>
@@ -48,6 +49,14 @@ broker_process::broker_process(transport where, broker_setting setting,
       limit);
   if (!ready || !child_->is_running()) {
     throw std::runtime_error("the broker did not get ready; it said:\n" + child_->output());
+  }
+  if (!setting_.unix_socket.empty()) {
+    static std::map<std::uint16_t, std::weak_ptr<ring_bridge>> by_port;  // a successor shares it
+    bridge_ = by_port[setting_.port].lock();
+    if (!bridge_)
+      bridge_ = std::make_shared<ring_bridge>(setting_.host, setting_.port, setting_.unix_socket);
+    by_port[setting_.port] = bridge_;
+    return;
   }
   attach_host(where_);
   // The kernel repeats a SYN that was lost after a second: a new attempt is sooner.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "tests/support/process.hh"
+#include "tests/support/ring_bridge.hh"
 #include "tests/support/transport.hh"
 
 #include <cstdint>
@@ -31,6 +32,7 @@ class broker_process {
  private:
   transport where_;
   broker_setting setting_;
+  std::shared_ptr<ring_bridge> bridge_;
   std::unique_ptr<process> child_;
 };
 

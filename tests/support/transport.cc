@@ -283,6 +283,14 @@ broker_setting setting_for(transport where, std::uint16_t port) {
     setting.host = switch_broker_address;
     setting.port = port == 0 ? tap_port : port;
     setting.arguments = {"--nic", "virtio_user:" + peer.path, "--ip", setting.host + "/24"};
+  } else if (where == transport::shm) {
+    static const scratch_folder sockets;
+    setting.host = "127.0.0.3";
+    setting.port = port == 0 ? free_port() : port;
+    setting.unix_socket = std::string(sockets.path()) + "/" + std::to_string(setting.port);
+    // The budget must cover a thousand clients on any machine. They touch little of it.
+    setting.arguments = {
+        "-a", "127.0.0.1", "--unix_socket", setting.unix_socket, "--memory_limit", "17179869184"};
   } else if (const emulated_card* const card = card_of(where)) {
     static_cast<void>(machine::running());
     setting.binary = machine::broker_inside();
@@ -340,6 +348,7 @@ std::string name_of(const testing::TestParamInfo<transport>& info) {
     case transport::tap: return "tap";
     case transport::af_xdp: return "af_xdp";
     case transport::virtio_user: return "virtio_user";
+    case transport::shm: return "shm";
     case transport::nat: return "nat";
     case transport::oracle: return "oracle";
     case transport::virtio: return "virtio";

@@ -19,6 +19,7 @@ enum class transport : std::uint8_t {
   tap,
   af_xdp,
   virtio_user,  ///< through tests/nics/vhost_switch.cc to a TAP device
+  shm,          ///< shared memory, through ring_bridge.hh
   nat,
   oracle,
   virtio,
@@ -38,6 +39,7 @@ struct broker_setting {
   std::vector<std::string> arguments;
   std::string host;
   std::uint16_t port = 0;
+  std::string unix_socket{};  ///< if set, `host` is that of a ring_bridge to it
 };
 
 /// `HOST:PORT`, with an address of IPv6 in brackets.
@@ -82,7 +84,7 @@ void leave_checksums_to_cards(bool wanted);
   INSTANTIATE_TEST_SUITE_P(                                                                    \
       on, suite,                                                                               \
       testing::Values(wirebird::support::transport::kernel, wirebird::support::transport::tap, \
-                      wirebird::support::transport::af_xdp,                                    \
+                      wirebird::support::transport::af_xdp, wirebird::support::transport::shm, \
                       wirebird::support::transport::virtio_user,                               \
                       wirebird::support::transport::oracle),                                   \
       wirebird::support::name_of)

@@ -74,6 +74,17 @@ if nats_dep.found() and (system_binary or system_oracle.found())
           timeout: 900)
       endforeach
     endif
+    # The tests of the start and the command line do not use the rings.
+    # ThreadSanitizer's shadow of each new mapping would count as a leak in the tests of memory.
+    shm_environment = system_environment
+    shm_environment.set('WIREBIRD_WORKERS', '2')
+    test('system_shm_2_workers', system_test,
+      args: '--gtest_filter=*/shm' + threads_leave_out
+        + (threads_leave_out == '' ? ':-*/start.*:*/command_line.*' : ':*/churn.*:*/scale.*'),
+      env: shm_environment,
+      depends: wirebird_exe,
+      suite: ['system', 'workers', 'shm'] + threads_suite,
+      timeout: 600)
     # All of it; four sanitised ones on two cores only cost time, except where it is their threads
     # that are looked at.
     worker_counts = {'none': ['2', '4'], 'thread': ['4']}

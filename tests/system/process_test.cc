@@ -18,7 +18,8 @@ TEST_P(lifecycle, logs_in_the_usual_format_that_it_listens_and_is_ready) {
   EXPECT_THAT(log, testing::ContainsRegex(
                        R"(\[[0-9]+\] [0-9]{4}/[0-9]{2}/[0-9]{2} [0-9:]{8}\.[0-9]{6} \[INF\] )"
                        "Server is ready\n"));
-  const std::string address = host_and_port(broker().host(), broker().port());
+  const std::string host = GetParam() == transport::shm ? "127.0.0.1" : broker().host();
+  const std::string address = host_and_port(host, broker().port());
   EXPECT_NE(log.find("[INF] Listening for client connections on " + address + "\n"),
             std::string::npos)
       << log;

@@ -202,7 +202,8 @@ TEST_P(reloading, users_that_join_the_system_account_get_answers) {
 }
 
 INSTANTIATE_TEST_SUITE_P(on, reloading,
-                         testing::Values(transport::kernel, transport::tap, transport::oracle),
+                         testing::Values(transport::kernel, transport::tap, transport::shm,
+                                         transport::oracle),
                          name_of);
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "dataplane/sockets/rings/ring_poller.hh"
 
+#include "dataplane/sockets/connection.hh"
 #include "dataplane/sockets/rings/ring_channel.hh"
 
 #include <chrono>

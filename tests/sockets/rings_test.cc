@@ -1,0 +1,168 @@
+#include "tests/sockets/world.hh"
+#include "tests/support/ring_client.hh"
+#include "tests/support/scratch_folder.hh"
+
+#include <chrono>
+#include <memory>
+#include <string>
+
+namespace wirebird::sockets {
+namespace {
+
+class shared_rings : public testing::Test {
+ protected:
+  static constexpr std::size_t ring_bytes = protocol::shm::ring_bytes_min;
+
+  void SetUp() override {
+    const std::string path = std::string(folder_.path()) + "/socket";
+    const sockaddr_un at = support::unix_address(path);
+    const int listening = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    ASSERT_EQ(bind(listening, reinterpret_cast<const sockaddr*>(&at), sizeof at), 0);
+    ASSERT_EQ(start_listening(listening), 0);
+    ASSERT_EQ(home_.transport.adopt_listener(listening, home_), 0);
+    home_.transport.offer_rings(budget_);
+    peer_ = std::make_unique<support::ring_client>(path);
+    home_.run();
+    peer_->read_socket();
+    ASSERT_TRUE(peer_->has_rings);
+  }
+
+  std::size_t write(std::string_view text) {
+    const auto space = peer_->out.writable(text.size());
+    const std::size_t count = text.copy(reinterpret_cast<char*>(space.data()), space.size());
+    peer_->publish(count);
+    return count;
+  }
+  std::string read() {
+    std::string text(as_text(peer_->in.readable()));
+    peer_->release(text.size());
+    return text;
+  }
+  void become_idle() {
+    home_.run();
+    home_.skip(std::chrono::milliseconds(200));
+    home_.run();
+  }
+  [[nodiscard]] const counters& counts() const { return home_.transport.counts(); }
+
+  support::scratch_folder folder_;
+  ring_budget budget_{ring_bytes, 3 * ring_bytes};
+  world home_;
+  std::unique_ptr<support::ring_client> peer_;
+};
+
+TEST_F(shared_rings, a_busy_client_needs_no_wake_up) {
+  write("one");
+  home_.step();
+  EXPECT_EQ(home_.last().received, "one");
+  home_.last().say("two");
+  EXPECT_EQ(read(), "two");
+  become_idle();
+  EXPECT_EQ(counts().shm_wakeups_received.value() + counts().shm_wakeups_sent.value(), 0U);
+}
+
+TEST_F(shared_rings, an_idle_ring_is_not_read_until_its_wake_up) {
+  become_idle();
+  peer_->out.writable(1)[0] = 'x';
+  peer_->out.commit(1);
+  ASSERT_TRUE(peer_->out.publish());
+  become_idle();
+  EXPECT_EQ(home_.last().received, "");
+  protocol::shm::wake_peer(peer_->socket.get());
+  home_.run();
+  EXPECT_EQ(home_.last().received, "x");
+}
+
+TEST_F(shared_rings, a_worker_does_not_sleep_past_new_bytes) {
+  write("before");
+  EXPECT_FALSE(home_.transport.prepare_to_sleep());
+  home_.run();
+  EXPECT_TRUE(home_.transport.prepare_to_sleep());
+  peer_->out.commit(1);
+  EXPECT_TRUE(peer_->out.publish());
+}
+
+TEST_F(shared_rings, full_rings_continue_after_both_sides_have_slept) {
+  const std::string text = pattern(5 * ring_bytes + 7);
+  home_.last().say(text);
+  std::string arrived;
+  std::size_t written = 0;
+  for (std::size_t round = 1; round <= 5; ++round) {
+    written += write(std::string_view(text).substr(written));
+    arrived += read();
+    ASSERT_TRUE(round % 2 == 0 ? peer_->in.prepare_wait() : peer_->out.prepare_wait());
+    become_idle();
+    peer_->read_socket();
+    EXPECT_EQ(peer_->wake_ups.size(), round);
+  }
+  write(std::string_view(text).substr(written));
+  home_.run();
+  EXPECT_TRUE(arrived + read() == text);
+  EXPECT_TRUE(home_.last().received == text);
+}
+
+TEST_F(shared_rings, bytes_of_a_client_that_has_left_outlast_a_pause) {
+  home_.last().wire().pause_reading();
+  write("last words");
+  peer_.reset();
+  become_idle();
+  ASSERT_FALSE(home_.last().ended());
+  home_.last().wire().resume_reading();
+  home_.run();
+  EXPECT_EQ(home_.last().received, "last words");
+  EXPECT_EQ(home_.last().ends_of_stream, 1U);
+}
+
+TEST_F(shared_rings, nothing_follows_the_end_of_the_stream) {
+  shutdown(peer_->socket.get(), SHUT_WR);
+  become_idle();
+  write("late");
+  peer_.reset();
+  become_idle();
+  EXPECT_EQ(home_.last().ends_of_stream, 1U);
+  EXPECT_EQ(home_.last().received, "");
+}
+
+TEST_F(shared_rings, output_does_not_wait_for_a_dead_client) {
+  home_.last().say(pattern(2 * ring_bytes));
+  become_idle();
+  EXPECT_EQ(budget_.available(), 0U);
+  peer_.reset();
+  become_idle();
+  EXPECT_TRUE(home_.last().ended());
+  EXPECT_EQ(budget_.available(), 1U);
+}
+
+TEST_F(shared_rings, bytes_that_the_handler_has_seen_cannot_change) {
+  recorder& session = home_.last();
+  session.reader = [&session](slice_queue&) { session.wire().pause_reading(); };
+  write("allowed");
+  home_.run();
+  peer_->memory.to_server().data[0] = '!';
+  session.reader = nullptr;
+  session.wire().resume_reading();
+  home_.run();
+  EXPECT_EQ(session.received, "allowed");
+}
+
+TEST(kernel_polling, slows_down_while_sockets_are_quiet) {
+  using std::chrono::microseconds;
+  const instant now(std::chrono::hours(1));
+  poll_pace pace;
+  pace.on_poll(now);
+  EXPECT_TRUE(pace.is_due(now, false)) << "the only transport";
+  EXPECT_FALSE(pace.is_due(now + microseconds(4), true));
+  EXPECT_TRUE(pace.is_due(now + microseconds(5), true));
+  pace.set_interval_max(poll_pace::for_control);
+  EXPECT_FALSE(pace.is_due(now + microseconds(999), false));
+  EXPECT_TRUE(pace.is_due(now + microseconds(1000), false));
+  pace.request_poll();
+  EXPECT_TRUE(pace.is_due(now, false));
+  pace.on_poll(now);
+  EXPECT_FALSE(pace.is_due(now + microseconds(1), false));
+  pace.on_activity(now);
+  EXPECT_TRUE(pace.is_due(now + microseconds(1), false));
+}
+
+}  // namespace
+}  // namespace wirebird::sockets
