@@ -130,11 +130,11 @@ void worker_thread::rest(instant now, bool busy) {
     idle_.on_busy(now);
     return;
   }
+  if (!idle_.may_sleep()) return;
   const instant deadline = next_deadline(self_);
   duration time = idle_.rest(now, deadline);
   // What it polls for may come from the worker that waits for this CPU.
-  if (time == duration::zero() && idle_.may_sleep() && self_.mesh != nullptr &&
-      self_.mesh->shares_cpu(self_.number))
+  if (time == duration::zero() && self_.mesh != nullptr && self_.mesh->shares_cpu(self_.number))
     time = idle_.sleep(now, deadline);
   if (time == duration::zero()) return;
   ended_at_.reset();
