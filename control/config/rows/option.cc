@@ -54,6 +54,8 @@ const option* find_row(std::string_view block, std::string_view name) noexcept {
 
 /// returns: whether the entry is a block with a table of its own.
 bool read_inner_block(reading& to, const entry& one) {
+  // Files that are older than this block may have a variable of its name.
+  if (one.content.is_variable && is_named("unix_socket", one.key)) return false;
   for (const option_table& table : all_options()) {
     if (one.key.empty() || !(is_named(table.block, one.key) || is_named(table.alias, one.key)))
       continue;
@@ -77,8 +79,6 @@ void read_block(reading& to, const map& from, std::string_view block) {
       read_gateway_block(to, one);
     else if (block.empty() && is_named("leafnodes leaf", one.key))
       read_leaf_block(to, one);
-    else if (block.empty() && is_named("unix_socket", one.key) && one.content.as<map>() == nullptr)
-      to.unknown(one);  // which accepts a variable of that name
     else if (!block.empty() || !read_inner_block(to, one))
       to.unknown(one);
   }
