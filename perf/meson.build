@@ -22,6 +22,8 @@ if jetstream_client_dep.found()
     cpp_args: off_path_args, dependencies: [jetstream_client_dep, threads_dep])
 endif
 
+subdir('client')
+
 # Without implicit include directories: perf/compare would pass for the header <compare>.
 # Micro-benchmarks: `meson test --benchmark` measures; as tests they run tiny (without the million-
 # subscription tables), and fail when what they measure does not do what it should.

@@ -1,4 +1,5 @@
 // wirebird-client: what `wirebird COMMAND` runs.
+#include "client/failure.hh"
 #include "control/commands/command_line.hh"
 #include "control/commands/commands.hh"
 #include "control/config/flags/client_commands.hh"
@@ -58,6 +59,9 @@ int main(int argc, char** argv) {
   } catch (const failure& why) {
     std::fprintf(stderr, "wirebird: %s\n", why.what());
     return why.code;
+  } catch (const wirebird::client::failure& why) {
+    std::fprintf(stderr, "wirebird: %s\n", why.what());
+    return why.kind == wirebird::client::cause::invalid ? exit_usage : exit_failure;
   } catch (const std::exception& why) {
     std::fprintf(stderr, "wirebird: %s\n", why.what());
     return exit_failure;

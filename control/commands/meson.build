@@ -12,8 +12,7 @@ commands_lib = static_library('commands', 'balancer/balance.cc', 'balancer/rende
   'registry_options.cc', 'register/announcer.cc',
   'register/child.cc', 'register/options.cc', 'register/presence.cc', 'register/register.cc',
   balancer_templates,
-  'connect/connection.cc', 'connect/context.cc', 'connect/login.cc', 'connect/options.cc',
-  'connect/server_pool.cc', 'connect/settings.cc', 'connect/subscriber.cc', 'connect/transport.cc',
+  'connect/connection.cc', 'connect/context.cc', 'connect/options.cc',
   'bundle/archive.cc', 'bundle/bundle.cc', 'bundle/configuration.cc', 'bundle/redactor.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: [config_dep, jwt_dep, openssl_dep, program_options_dep, threads_dep, zlib_dep],
@@ -31,5 +30,5 @@ host_command_lib = static_library('host_command', 'host/change.cc', 'host/cpu_se
 # The programs load libcurl at run time. This link makes the package and the image include it.
 commands_dep = declare_dependency(
   link_args: '-Wl,--push-state,--no-as-needed,-lcurl,--pop-state',
-  link_with: [host_command_lib, commands_lib],
+  link_with: [host_command_lib, commands_lib, client_lib],
   dependencies: [config_dep, jwt_dep, registry_dep, program_options_dep, threads_dep, zlib_dep])

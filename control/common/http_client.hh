@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/common/host_port.hh"
+#include "control/common/tls_files.hh"
 
 #include <chrono>
 #include <cstddef>
@@ -21,15 +22,6 @@ struct http_endpoint : host_port {
   /// `text`: `[http://|https://]host:port`. returns: port 0 for malformed text.
   [[nodiscard]] static http_endpoint parse(std::string_view text);
   [[nodiscard]] bool operator==(const http_endpoint&) const = default;
-};
-
-/// PEM files for HTTPS. They are read for each request, so renewed files need no restart.
-struct tls_files {
-  std::string ca_file{};    ///< the only trusted authorities; empty: those of the machine
-  std::string cert_file{};  ///< the client certificate; empty: none
-  std::string key_file{};   ///< its key; empty: the key is in `cert_file`
-
-  [[nodiscard]] bool operator==(const tls_files&) const = default;
 };
 
 /// libcurl for one of several equivalent servers: one request at a time, in the calling thread,

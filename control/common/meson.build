@@ -1,9 +1,13 @@
+# The client library links only this part.
+secret_file_lib = static_library('secret_file', 'secret_file.cc',
+  include_directories: root_include, cpp_args: control_args, dependencies: protocol_dep)
+
 # The commands link only this part, which needs neither an event loop nor the sandbox.
 common_lib = static_library('common',
-  'host_port.cc', 'http_client.cc', 'secret_file.cc',
+  'host_port.cc', 'http_client.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: [os_dep, protocol_dep, asio_dep], override_options: control_groups)
-common_dep = declare_dependency(link_with: common_lib,
+common_dep = declare_dependency(link_with: [common_lib, secret_file_lib],
   dependencies: [os_dep, protocol_dep, asio_dep])
 
 common_async_lib = static_library('common_async',

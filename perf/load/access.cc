@@ -1,59 +1,20 @@
 #include "perf/load/access.hh"
 
-#include "control/commands/connect/login.hh"
 #include "control/commands/connect/options.hh"
 #include "control/common/secret_file.hh"
-#include "perf/load/wire/connection.hh"
-#include "perf/load/wire/port_wire.hh"
-#include "perf/load/wire/tls_wire.hh"
-#include "protocol/server_info.hh"
+#include "perf/load/wire/tls_client.hh"
+#include "perf/load/wire/wire.hh"
 
 #include <algorithm>
 #include <charconv>
 #include <memory>
 #include <utility>
 
+#include <openssl/ssl.h>
+
 namespace wirebird::load {
 
 namespace {
-
-class configured_handshake final : public handshake {
- public:
-  configured_handshake(commands::connect_settings settings, bool wants_tls)
-      : settings_(std::move(settings)),
-        wants_tls_(wants_tls || settings_.tls != control::tls_files{}) {}
-
-  void before_info(int number, const server_address& server) const override {
-    if (settings_.tls_first) the_wire().start_tls(number, server.host);
-  }
-
-  std::string after_info(int number, const server_address& server,
-                         std::string_view json) const override {
-    protocol::server_info info;
-    if (!protocol::read_info(json, info)) throw start_error("the server's INFO is invalid");
-    const commands::server_url& url = url_of(server);
-    if (!settings_.tls_first && (wants_tls_ || url.demands_tls || info.tls_required)) {
-      if (!info.tls_required && !info.tls_available)
-        throw start_error(server.host + ":" + server.port + " does not offer TLS");
-      the_wire().start_tls(number, server.host);
-    }
-    protocol::json_object_writer login;
-    commands::add_login(login, settings_.login, url, info.nonce);
-    const std::string object = std::move(login).finish();
-    return object.substr(1, object.size() - 2);
-  }
-
- private:
-  /// The server of --publish-to is treated like the first one.
-  [[nodiscard]] const commands::server_url& url_of(const server_address& server) const {
-    for (const commands::server_url& each : settings_.servers)
-      if (each.host == server.host && each.port == server.port) return each;
-    return settings_.servers.front();
-  }
-
-  commands::connect_settings settings_;
-  bool wants_tls_;
-};
 
 /// A selected context may name a production server, so only `--context` sends a load there.
 commands::connect_settings resolve(std::vector<std::string> words) {
@@ -68,6 +29,7 @@ commands::connect_settings resolve(std::vector<std::string> words) {
 
 // The error does not quote the URL, which may have a password.
 server_address checked_address(const commands::server_url& url) {
+  if (url.is_local()) return {url.text(), ""};
   std::uint16_t number = 0;
   const char* const end = url.port.data() + url.port.size();
   if (url.host.empty() || std::from_chars(url.port.data(), end, number).ptr != end || number == 0)
@@ -86,19 +48,38 @@ tls::credentials read_tls_files(const control::tls_files& files) {
   return texts;
 }
 
+void use_server_tls_engine(commands::connect_settings& settings, bool verifies) {
+  // The wire ends after main(), and needs OpenSSL until then.
+  OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
+  settings.start_tls = [files = read_tls_files(settings.tls), verifies,
+                        shared = std::make_shared<tls_client::shared>()](
+                           std::unique_ptr<client::channel> below, const client::server_url& to) {
+    if (!shared->terms) {
+      tls::settings rules;
+      rules.verifies_servers = verifies;
+      const auto made = tls::context::make(rules, files);
+      if (!made) throw start_error("TLS: " + made.error);
+      shared->terms = made.value;
+    }
+    return std::make_unique<tls_client>(*shared, std::move(below), to.host);
+  };
+}
+
 }  // namespace
 
 void open_access(options& settings) {
   commands::connect_settings resolved = resolve(settings.connect_words);
   bool verifies = !settings.tls || !resolved.tls.ca_file.empty();
-  for (const commands::server_url& each : resolved.servers) {
+  for (commands::server_url& each : resolved.servers) {
     settings.servers.push_back(checked_address(each));
     verifies = verifies || each.demands_tls;
+    each.demands_tls = each.demands_tls || settings.tls;
   }
   settings.inbox_prefix = resolved.inbox_prefix;
-  use_wire(settings.nic.empty() ? open_tls_wire(read_tls_files(resolved.tls), verifies)
-                                : open_port_wire(settings.nic, settings.ip));
-  use_handshake(std::make_unique<configured_handshake>(std::move(resolved), settings.tls));
+  use_server_tls_engine(resolved, verifies);
+  the_wire().configure(
+      std::move(resolved),
+      settings.nic.empty() ? nullptr : client::open_own_stack({settings.nic, settings.ip}));
 }
 
 }  // namespace wirebird::load

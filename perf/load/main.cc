@@ -59,7 +59,7 @@ int main(int argument_count, char** arguments) {
     out.add("mode", wirebird::load::name_of(settings->mode));
     if (settings->mode != run_mode::jitter) {
       open_access(*settings);
-      out.add("server", settings->server().host + ":" + settings->server().port);
+      out.add("server", settings->server().text());
     }
     run(*settings, out);
     if (settings->json) {

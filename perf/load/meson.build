@@ -1,6 +1,6 @@
-# Connections, readers and figures, for other programs that judge a server.
+# Readers and figures, for other programs that judge a server.
 load_engine = files('figures/histogram.cc', 'messages/message_reader.cc',
-  'messages/sequence_check.cc', 'wire/connection.cc', 'wire/wire.cc')
+  'messages/sequence_check.cc', 'wire/open_files.cc')
 
 mixed_traffic_lib = static_library('mixed_traffic', 'mixed/traffic.cc', 'mixed/ledger.cc',
   include_directories: root_include, cpp_args: off_path_args, override_options: in_groups,
@@ -12,18 +12,15 @@ load_lib = static_library('load',
   'messages/batch.cc', 'messages/message_reader.cc', 'messages/sequence_check.cc',
   'modes/churn.cc', 'modes/idle.cc', 'modes/jitter.cc', 'modes/latency.cc', 'modes/pubsub.cc',
   'modes/request.cc', 'modes/throughput.cc',
-  'wire/connection.cc', 'wire/wire.cc',
+  'wire/open_files.cc', 'wire/wire.cc',
   'wire/client_set.cc', 'modes/mixed.cc', 'modes/quiet.cc', 'modes/verify.cc', 'verify/sizes.cc',
   'verify/sweep.cc', 'quantity.cc',
   include_directories: root_include, cpp_args: off_path_args, link_with: mixed_traffic_lib,
   dependencies: [program_options_dep, protocol_dep], override_options: in_groups)
-load_dep = declare_dependency(link_with: load_lib, include_directories: root_include,
-  dependencies: program_options_dep)
+load_dep = declare_dependency(link_with: [load_lib, client_lib, secret_file_lib],
+  include_directories: root_include, dependencies: [jwt_dep, program_options_dep])
 
-# Over our own stack the generator is as busy as the server: it is built like the packet path.
-port_wire = have_port ? ['wire/port_wire.cc', 'wire/flow.cc'] : ['wire/port_wire_missing.cc']
-wirebird_bench = executable('wirebird-bench', 'main.cc', port_wire,
-  'wire/tls_client.cc', 'wire/tls_wire.cc', 'access.cc', link_with: commands_lib,
-  dependencies: [load_dep, registry_dep, tls_crypto_dep, cpu_check_dep,
-    have_port ? [worker_dep, port_dep] : []],
+wirebird_bench = executable('wirebird-bench', 'main.cc', 'wire/tls_client.cc', 'access.cc',
+  link_with: [commands_lib, own_stack_lib],
+  dependencies: [load_dep, registry_dep, tls_crypto_dep, cpu_check_dep],
   cpp_args: off_path_args, override_options: in_groups, install: true)

@@ -28,8 +28,9 @@ enum class run_mode : std::uint8_t {
 
 struct server_address {
   std::string host;
-  std::string port;
+  std::string port;  // empty: `host` is the URL of a Unix socket
 
+  [[nodiscard]] std::string text() const { return port.empty() ? host : host + ":" + port; }
   [[nodiscard]] bool operator==(const server_address&) const = default;
 };
 

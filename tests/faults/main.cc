@@ -1,4 +1,4 @@
-#include "perf/load/wire/connection.hh"
+#include "perf/load/wire/open_files.hh"
 #include "tests/faults/clients/slow_reader.hh"
 #include "tests/faults/stage.hh"
 

@@ -2,7 +2,9 @@
 """The Debian package, unpacked but not installed. fresh_root_test.py installs it."""
 
 import functools
+import os
 import re
+import select
 import shutil
 import subprocess
 import sys
@@ -10,6 +12,16 @@ import sys
 from tests import harness as server
 from tests.packaging import shipped
 from tests.packaging.shipped import output, require
+
+STOCK_PUBLISHER = '''#include <nats/nats.h>
+int main(int argc, char** argv) {
+  natsOptions* options;
+  natsConnection* nats;
+  return natsOptions_Create(&options) || natsOptions_SetURL(options, argv[1]) ||
+         natsOptions_SetTimeout(options, 30000) || natsConnection_Connect(&nats, options) ||
+         natsConnection_PublishString(nats, "prices.tea", "42") || natsConnection_Flush(nats);
+}
+'''
 
 
 @functools.cache
@@ -31,7 +43,71 @@ def unit():
 
 def test_lintian_finds_no_error_or_warning():
     require('lintian')
-    output('lintian', '--allow-root', '--fail-on', 'error,warning', package())
+    output('lintian', '--allow-root', '--fail-on', 'error,warning',
+           *package().parent.glob('*.deb'))
+
+
+@functools.cache
+def library_files():
+    folder = shipped.temporary_folder()
+    for each in package().parent.glob('libwirebird*.deb'):
+        output('dpkg-deb', '--extract', each, folder)
+    return folder
+
+
+def library_directory():
+    return next(library_files().glob('usr/lib/*/libwirebird.so')).parent
+
+
+def compiled(compiler, standard, source, library='wirebird'):
+    """Builds outside the checkout, with only the flags of the packaged pkg-config file."""
+    flags = output('pkg-config', '--cflags', '--libs', library, env=os.environ | {
+        'PKG_CONFIG_LIBDIR': str(library_directory() / 'pkgconfig'),
+        'PKG_CONFIG_SYSROOT_DIR': str(library_files())})
+    folder = shipped.temporary_folder()
+    output(compiler, f'-std={standard}', '-Wall', '-Wextra', '-Wpedantic', '-Werror', source,
+           *flags.split(), f'-Wl,-rpath,{library_directory()}', cwd=folder)
+    return folder / 'a.out'
+
+
+def test_examples_exchange_messages_with_a_stock_client_on_another_node():
+    examples = library_files() / 'usr/share/doc/libwirebird-dev/examples'
+    subscribe = compiled('cc', 'c99', examples / 'subscribe.c')
+    request = compiled('c++', 'c++17', examples / 'request.cc')
+    folder = server.folder()
+    (folder / 'stock.c').write_text(STOCK_PUBLISHER)
+    output('cc', 'stock.c', '-o', 'stock', '-lnats', cwd=folder)
+    near, far = server.cluster([str(files() / 'usr/bin/wirebird')] * 2,
+                               lambda index: f'unix_socket {{ path: "{folder}/{index}.sock" }}')
+    url = f'shm://{folder}/0.sock'
+    with shipped.running(subscribe, url, 'prices.>', stdout=subprocess.PIPE) as subscriber:
+        server.wait_for('the interest', lambda: 'prices.>' in str(far.routes()))
+        server.settle([far.client()], [near.client()])
+        output(folder / 'stock', f'nats://127.0.0.1:{far.port}')
+        assert select.select([subscriber.stdout], [], [], server.PATIENCE)[0]
+        server.expect(subscriber.stdout.readline(), 'prices.tea 42\n')
+    responder = near.client().subscribe('echo')
+    with shipped.running(request, url, 'echo', 'hello', stdout=subprocess.PIPE) as requester:
+        question = responder.take()
+        responder.publish(question.reply, question.body.upper())
+        server.expect(requester.communicate(timeout=server.PATIENCE)[0], 'HELLO\n')
+
+
+def test_libraries_export_the_header_and_only_the_optional_one_needs_dpdk():
+    exported = set()
+    for name in 'libwirebird.so.1', 'libwirebird-nic.so.1':
+        dynamic = output('readelf', '--dynamic', library_directory() / name)
+        assert f'soname: [{name}]' in dynamic and ('librte_' in dynamic) == ('nic' in name), dynamic
+        symbols = output('nm', '--dynamic', '--demangle', library_directory() / name)
+        assert 'U operator new(unsigned long)' in symbols, "it must be the application's"
+        exported |= set(re.findall(r'^\w+ [^A] (.*)', symbols, re.MULTILINE))
+    header = (library_files() / 'usr/include/wirebird.h').read_text()
+    server.expect(exported,
+                  {name + '@@WIREBIRD_1' for name in re.findall(r'(wirebird_\w+)\(', header)})
+    source = server.folder() / 'nic.c'
+    source.write_text('#include <wirebird.h>\nint main(void) { return wirebird_use_nic('
+                      'wirebird_new(), "", "", 0) != WIREBIRD_INVALID; }\n')
+    output(compiled('cc', 'c99', source, 'wirebird-nic'))
 
 
 def test_default_configuration_serves_this_machine():

@@ -1,16 +1,14 @@
 #pragma once
 
+#include "client/session.hh"
+#include "control/commands/command_line.hh"
 #include "control/commands/connect/settings.hh"
-#include "control/commands/connect/transport.hh"
-#include "control/common/client_protocol.hh"
-#include "protocol/server_info.hh"
 
 #include <chrono>
-#include <cstddef>
-#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace wirebird::commands {
 
@@ -25,14 +23,19 @@ struct message {
   [[nodiscard]] bool means_no_responders() const;
 };
 
-/// A client's connection. One thread; calls wait. Failures are thrown as `failure`.
+/// The client library as a command uses it: calls wait, and errors are thrown as `failure`.
 class connection {
  public:
   using clock = std::chrono::steady_clock;
 
-  /// Connects and logs in. `timeout`: how long the server may take to accept the connection, and
-  /// for each answer.
-  connection(const server_url&, const connect_settings&, std::chrono::seconds timeout);
+  static constexpr double usual_reconnect_seconds = 60;
+
+  /// Logs in at the first server that admits the client. The loss of that server is a failure.
+  explicit connection(connect_settings);
+  /// The same with subscriptions that move to any server that answers within `reconnect_seconds` of
+  /// a loss. Standard error says so. Messages in between are lost, as with every NATS client.
+  connection(connect_settings, const std::vector<std::string>& subjects, std::string_view queue,
+             double reconnect_seconds);
 
   /// `headers`: a whole block, or empty.
   void publish(std::string_view subject, std::string_view reply, std::string_view headers,
@@ -44,27 +47,17 @@ class connection {
   /// returns: the next message, or nothing at `end`.
   [[nodiscard]] std::optional<message> next(clock::time_point end);
 
-  /// What the server said last about itself and its cluster.
-  [[nodiscard]] const protocol::server_info& info() const noexcept { return info_; }
-  [[nodiscard]] bool is_secure() const noexcept { return transport_.is_secure(); }
+  /// requires: no call has failed.
+  [[nodiscard]] const client::connection& current() const noexcept { return *session_.link(); }
 
  private:
-  void log_in(const server_url&, const connect_settings&);
-  void send_all();
-  /// Reads what has come, until `end`. returns: false if nothing came.
-  bool receive(clock::time_point end);
-  void take(std::string_view input);
+  [[nodiscard]] wirebird_status send_all();
+  /// Reconnects until `end` if the status allows that. Throws otherwise.
+  void recover(wirebird_status, clock::time_point end);
 
-  std::chrono::seconds timeout_;
-  transport transport_;
-  protocol::server_info info_;
-  std::string out_;
-  control::server_reader reader_;
-  std::deque<message> received_;
-  std::size_t pongs_missing_ = 0;
-  bool is_greeted_ = false;
-  bool has_failed_ = false;
-  unsigned subscriptions_ = 0;
+  clock::duration timeout_;
+  client::session session_;
+  std::optional<double> reconnect_seconds_;  ///< set for a subscriber
 };
 
 /// `seconds` from now; 0: never.

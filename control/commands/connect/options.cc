@@ -23,7 +23,8 @@ void check_tls_files(const control::tls_files& files) {
 
 void connect_options::add_to(command_line& line) {
   line.add("server,s", value_of(urls_, "URL")->composing(),
-           "[tls://][USER:PASSWORD@]HOST[:PORT]; several, repeated or separated by commas, are "
+           "[tls://][USER:PASSWORD@]HOST[:PORT], unix:///PATH or shm:///PATH; several, repeated or "
+           "separated by commas, are "
            "tried in turn (default: $NATS_URL, the context, or 127.0.0.1:4222)");
   line.begin_group("Connection options");
   login_settings& login = given_.login;

@@ -1,7 +1,7 @@
 // wirebird pub, sub
 #include "control/commands/commands.hh"
+#include "control/commands/connect/connection.hh"
 #include "control/commands/connect/options.hh"
-#include "control/commands/connect/subscriber.hh"
 #include "control/commands/messages/text.hh"
 
 #include <cstdint>
@@ -23,11 +23,11 @@ int publish(const std::vector<std::string>& arguments) {
   server.add_to(line);
   const std::vector<std::string> words = line.parse(arguments, 1, 2);
   const std::string block = header_block(headers);
-  server_pool servers(server.settings());
+  const connect_settings settings = server.settings();
   const std::string body = words.size() == 2 ? words[1] : read_input();
-  const auto to = servers.connect();
-  for (; count > 0; --count) to->publish(words[0], reply, block, body);
-  to->flush();
+  connection to(settings);
+  for (; count > 0; --count) to.publish(words[0], reply, block, body);
+  to.flush();
   if (as_json) print({words[0], reply, block, body}, true, false);
   return exit_done;
 }
@@ -36,7 +36,7 @@ int subscribe(const std::vector<std::string>& arguments) {
   connect_options server;
   std::string queue;
   std::uint64_t count = 0;
-  double seconds = 0, reconnect = subscriber::usual_reconnect_seconds;
+  double seconds = 0, reconnect = connection::usual_reconnect_seconds;
   bool as_json = false;
   command_line line("sub SUBJECT...",
                     "Prints messages, a line each: the subject and the text. Ends by Ctrl-C.");
@@ -48,7 +48,7 @@ int subscribe(const std::vector<std::string>& arguments) {
   line.add_duration("reconnect", reconnect,
                     "how long to try after losing the server; 0: exit at once (default: 1m)");
   const std::vector<std::string> words = line.parse(arguments, 1, SIZE_MAX);
-  subscriber from(server.settings(), words, queue, reconnect);
+  connection from(server.settings(), words, queue, reconnect);
   const auto end = end_after(seconds);
   for (std::uint64_t received = 0; count == 0 || received < count; ++received) {
     const std::optional<message> one = from.next(end);

@@ -1,7 +1,7 @@
 // wirebird req, reply
 #include "control/commands/commands.hh"
+#include "control/commands/connect/connection.hh"
 #include "control/commands/connect/options.hh"
-#include "control/commands/connect/subscriber.hh"
 #include "control/commands/messages/text.hh"
 #include "protocol/headers.hh"
 
@@ -70,14 +70,14 @@ int request(const std::vector<std::string>& arguments) {
   const connect_settings settings = server.settings();
   if (std::isnan(seconds)) seconds = usual_timeout(5);
   const std::string body = words.size() == 2 ? words[1] : read_input();
-  const auto to = server_pool(settings).connect();
+  connection to(settings);
   const std::string inbox = settings.new_inbox();
-  to->subscribe(inbox, "");
-  to->publish(words[0], inbox, block, body);
+  to.subscribe(inbox, "");
+  to.publish(words[0], inbox, block, body);
   const auto end = end_after(seconds);
   std::string error;
   for (; replies > 0; --replies) {
-    const std::optional<message> answer = to->next(end);
+    const std::optional<message> answer = to.next(end);
     if (!answer) throw failure("no answer in time", exit_timeout);
     if (answer->means_no_responders())
       throw failure(words[0] + " has no subscription", exit_no_responders);
@@ -91,7 +91,7 @@ int request(const std::vector<std::string>& arguments) {
 
 int reply(const std::vector<std::string>& arguments) {
   connect_options server;
-  double reconnect = subscriber::usual_reconnect_seconds;
+  double reconnect = connection::usual_reconnect_seconds;
   std::string command, queue = "wirebird-reply";
   std::vector<std::string> headers;
   std::uint64_t count = 0;
@@ -111,16 +111,16 @@ int reply(const std::vector<std::string>& arguments) {
                     "how long to try after losing the server; 0: exit at once (default: 1m)");
   const std::vector<std::string> words = line.parse(arguments, 1, 2);
   const std::string block = header_block(headers);
-  subscriber to(server.settings(), {words[0]}, queue, reconnect);
+  connection to(server.settings(), {words[0]}, queue, reconnect);
   for (std::uint64_t answers = 0; count == 0 || answers < count;) {
     const std::optional<message> one = to.next(end_after(0));
     if (!one || one->reply.empty()) continue;
     if (as_json) print(*one, true, false);
     if (command.empty()) {
-      to.publish(one->reply, block, words.size() == 2 ? words[1] : one->body);
+      to.publish(one->reply, "", block, words.size() == 2 ? words[1] : one->body);
     } else {
       const command_result made = answer_of(command, *one);
-      to.publish(one->reply, made.headers.empty() ? block : made.headers, made.body);
+      to.publish(one->reply, "", made.headers.empty() ? block : made.headers, made.body);
     }
     ++answers;
   }

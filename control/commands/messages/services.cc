@@ -1,7 +1,7 @@
 // wirebird services
 #include "control/commands/commands.hh"
+#include "control/commands/connect/connection.hh"
 #include "control/commands/connect/options.hh"
-#include "control/commands/connect/server_pool.hh"
 #include "control/commands/messages/text.hh"
 #include "control/common/http_client.hh"
 #include "control/registry/instance.hh"
@@ -25,15 +25,15 @@ using instance_row = json::object;
 
 std::vector<instance_row> ask_services(const connect_settings& server, const std::string& prefix,
                                        const std::string& name, double seconds) {
-  const auto to = server_pool(server).connect();
+  connection to(server);
   const std::string inbox = server.new_inbox();
-  to->subscribe(inbox, "");
-  to->flush();
+  to.subscribe(inbox, "");
+  to.flush();
   const auto begin = connection::clock::now();
-  to->publish(control::stats_subject(prefix) + (name.empty() ? "" : "." + name), inbox, "", "");
+  to.publish(control::stats_subject(prefix) + (name.empty() ? "" : "." + name), inbox, "", "");
   std::vector<instance_row> found;
   const auto end = end_after(seconds);
-  while (const std::optional<message> answer = to->next(end)) {
+  while (const std::optional<message> answer = to.next(end)) {
     if (answer->means_no_responders()) break;
     const std::chrono::duration<double, std::milli> rtt = connection::clock::now() - begin;
     const auto one = control::service_instance::parse(answer->body);

@@ -1,7 +1,7 @@
 // wirebird trace
 #include "control/commands/commands.hh"
+#include "control/commands/connect/connection.hh"
 #include "control/commands/connect/options.hh"
-#include "control/commands/connect/server_pool.hh"
 #include "control/commands/json_fields.hh"
 #include "control/commands/messages/text.hh"
 #include "protocol/subject.hh"
@@ -169,11 +169,11 @@ int trace(const std::vector<std::string>& arguments) {
   if (!delivers) headers.emplace_back("Nats-Trace-Only: true");
   const std::string block = header_block(headers);
 
-  const auto to = server_pool(settings).connect();
-  to->subscribe(inbox, "");
-  require_tracing(*to, inbox, end_after(seconds));
-  to->publish(words[0], "", block, words.size() == 2 ? words[1] : "");
-  trace_report report = collect_trace(*to, inbox, end_after(seconds), as_json);
+  connection to(settings);
+  to.subscribe(inbox, "");
+  require_tracing(to, inbox, end_after(seconds));
+  to.publish(words[0], "", block, words.size() == 2 ? words[1] : "");
+  trace_report report = collect_trace(to, inbox, end_after(seconds), as_json);
   if (!as_json) report.print();
   if (std::fflush(stdout) != 0) throw failure("cannot write the output");
   if (!report.refusal().empty()) throw failure("the server says: " + report.refusal());

@@ -64,9 +64,10 @@ std::vector<control::host_port> own_places(const std::string& tier_host, std::ui
   return places;
 }
 
-const std::string& first_host(const register_options& of) {
+std::string first_host(const register_options& of) {
   if (!of.registries.etcd.empty()) return of.registries.etcd.front().host;
-  return of.tier.servers.empty() ? of.registries.consul.front().host : of.tier.servers.front().host;
+  if (of.tier.servers.empty()) return of.registries.consul.front().host;
+  return of.tier.servers.front().is_local() ? "127.0.0.1" : of.tier.servers.front().host;
 }
 
 void add_supervision(command_line& line, register_options& into) {

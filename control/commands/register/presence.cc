@@ -29,10 +29,13 @@ std::string time_now() {
 }  // namespace
 
 presence::presence(connect_settings tier, control::server_entry instance, std::string prefix)
-    : servers_(std::move(tier), server_silence_max),
+    : settings_(std::move(tier)),
+      servers_(settings_.servers),
       instance_(std::move(instance)),
       prefix_(std::move(prefix)),
-      started_(time_now()) {}
+      started_(time_now()) {
+  settings_.timeout = server_silence_max;
+}
 
 void presence::announce() {
   if (!link_) move_on();
@@ -42,11 +45,12 @@ void presence::announce() {
     link_.reset();
     throw;
   }
-  if (link_->info().ldm) move_on();
+  if (link_->current().info().ldm) move_on();
 }
 
 void presence::move_on() {
-  auto next = servers_.connect_to_next();
+  settings_.servers = {servers_.next()};
+  auto next = std::make_unique<connection>(settings_);
   for (const std::string& verb : {prefix_ + ".PING", prefix_ + ".INFO", prefix_ + ".STATS"}) {
     const std::string by_name = verb + '.' + instance_.name;
     next->subscribe(verb, "");
@@ -66,7 +70,7 @@ void presence::serve() {
   const auto end = connection::clock::now() + std::chrono::milliseconds(100);
   while (connection::clock::now() < end)
     if (const std::optional<message> question = link_->next(end)) answer(*question);
-  servers_.learn_from(*link_);
+  servers_.learn_from(link_->current());
 }
 
 void presence::answer(const message& question) {

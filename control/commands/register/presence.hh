@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/commands/connect/server_pool.hh"
+#include "control/commands/connect/connection.hh"
 #include "control/registry/registry.hh"
 
 #include <memory>
@@ -27,7 +27,8 @@ class presence final : public control::directory {
   void serve();
   void answer(const message& question);
 
-  server_pool servers_;
+  connect_settings settings_;
+  client::server_pool servers_;
   const control::server_entry instance_;
   const std::string prefix_;
   const std::string started_;

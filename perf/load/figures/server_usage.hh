@@ -4,7 +4,7 @@
 #pragma once
 
 #include "perf/load/figures/report.hh"
-#include "perf/load/wire/connection.hh"
+#include "perf/load/wire/open_files.hh"
 
 #include <cstdint>
 #include <optional>

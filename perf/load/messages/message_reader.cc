@@ -1,10 +1,10 @@
 #include "perf/load/messages/message_reader.hh"
 
-#include "perf/load/wire/wire.hh"
-
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+
+#include <sys/socket.h>
 
 namespace wirebird::load {
 
@@ -31,7 +31,8 @@ void message_reader::expect(std::string_view subject, std::string_view sid, std:
 
 std::ptrdiff_t message_reader::receive(int socket, std::span<char> space) {
   while (true) {
-    const ssize_t received = the_wire().receive(socket, space, false);
+    const ssize_t received =
+        source != nullptr ? source(socket, space) : ::recv(socket, space.data(), space.size(), 0);
     if (received > 0) return received;
     if (received < 0 && errno == EINTR) continue;
     if (received < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) return 0;

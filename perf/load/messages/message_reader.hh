@@ -36,6 +36,9 @@ enum class read_outcome {
 
 class message_reader {
  public:
+  // Replaces recv(2) where the number of a connection is not a descriptor.
+  static inline std::ptrdiff_t (*source)(int connection, std::span<char> into) = nullptr;
+
   // Messages with exactly this "MSG subject sid size\r\n" take the fast path. The subject's last
   // `varying` characters may be any: the handler looks at them.
   void expect(std::string_view subject, std::string_view sid, std::size_t size,

@@ -29,7 +29,6 @@ churn::churn(const options& settings)
       per_nanosecond_(settings.churn / static_cast<double>(nanoseconds_per_second)),
       start_(now_ns()) {
   link_.set_up("", settings.login);
-  link_.start();
 }
 
 bool churn::step(nanoseconds now) {

@@ -49,15 +49,14 @@ void wait_for_route(const options& settings, const server_address& from, const s
   reader.set_up("SUB " + subject + " 1\r\n", settings.login);
   connection writer(from.host, from.port);
   writer.set_up("", settings.login);
-  reader.start();
-  writer.start();
   const std::string message = "PUB " + subject + " 0\r\n\r\n";
   constexpr nanoseconds patience = 10 * nanoseconds_per_second;
   constexpr timespec pause{.tv_sec = 0, .tv_nsec = 1'000'000};
   std::array<char, 1024> answer{};
   for (const nanoseconds end = now_ns() + patience; now_ns() < end; nanosleep(&pause, nullptr)) {
     static_cast<void>(the_wire().send(writer.number(), message));
-    const ssize_t count = the_wire().receive(reader.number(), answer, false);
+    the_wire().advance();
+    const ssize_t count = the_wire().receive(reader.number(), answer);
     if (count > 0 && answer[0] == 'M') return;
   }
   throw start_error("no message comes over a route from the server that publishers connect to");
@@ -127,7 +126,6 @@ pubsub::publisher::publisher(const options& settings, const subjects& names, std
           "", settings.size_bytes, number, frames_per_batch(settings)) {
   if (names.in_turn()) frames.vary_subject(names.digits(), names.count());
   link.set_up("", settings.publisher_login);
-  link.start();
 }
 
 pubsub::subscriber::subscriber(const options& settings, const subjects& names, std::uint64_t number)
@@ -136,7 +134,6 @@ pubsub::subscriber::subscriber(const options& settings, const subjects& names, s
                 names.in_turn() ? names.digits() : 0);
   const std::string queue = settings.in_groups ? " q" + std::to_string(number) : "";
   link.set_up("SUB " + names.of_subscriber(number) + queue + " 1\r\n", settings.login);
-  link.start();
 }
 
 pubsub::pubsub(const options& settings)

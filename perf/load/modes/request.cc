@@ -26,7 +26,6 @@ struct peer {
   peer(const options& settings, std::string_view subscription, std::string_view login)
       : link(settings.server().host, settings.server().port) {
     link.set_up(subscription, login);
-    link.start();
   }
 
   // Sends as much of `output` as the socket takes. returns: false when the connection is lost.

@@ -19,8 +19,7 @@ namespace {
 std::size_t describe_ends(const options& settings, report& out) {
   connection first(settings.server().host, settings.server().port);
   first.set_up("", settings.login);
-  protocol::server_info info;
-  if (!protocol::read_info(first.info(), info)) throw start_error("the server's INFO is invalid");
+  const protocol::server_info& info = the_wire().latest_info();
   out.add("server_name", excerpt_of(info.server_name));
   out.add("server_version", excerpt_of(info.version));
   out.add("server_commit", excerpt_of(info.git_commit));

@@ -23,7 +23,6 @@ void client_set::add(const server_address& server, std::string_view subscription
                      std::string_view login) {
   connection link(server.host, server.port);
   link.set_up(subscriptions, login, true);
-  link.start();
   clients_.push_back({std::move(link)});
 }
 
@@ -46,8 +45,7 @@ void client_set::send(std::size_t client, std::string_view text) {
 void client_set::read(std::size_t client) {
   member& from = clients_[client];
   const std::size_t kept = from.input.copy(scratch_.data(), kept_input_bytes_max);
-  const ssize_t count =
-      the_wire().receive(from.link.number(), std::span(scratch_).subspan(kept), false);
+  const ssize_t count = the_wire().receive(from.link.number(), std::span(scratch_).subspan(kept));
   if (count == 0) fail(client, "the server closed the connection");
   if (count < 0 && errno != EAGAIN && errno != EINTR) fail(client, std::strerror(errno));
   if (count <= 0) return;

@@ -12,16 +12,26 @@ namespace wirebird::load {
 
 using tls::outcome;
 
-tls_client::tls_client(shared& with, int connection, const std::string& host)
-    : shared_(with), connection_(connection) {
-  do {
-    state_ = engine_.shake_hands(shared_.terms, {&host, 1}, *this);
-  } while (flush() && state_ == outcome::needs_input && fetch() > 0);
+bool tls_client::open() {
+  while (send_records()) {
+    if (state_ == outcome::done) {
+      static_cast<void>(engine_.finish_handshake());
+      decrypt_rest();
+      return true;
+    }
+    errno = 0;
+    if (state_ != outcome::needs_input || (std::exchange(has_sent_hello_, true) && fetch() <= 0))
+      break;
+    state_ = engine_.shake_hands(*shared_.terms, {&host_, 1}, *this);
+  }
   if (state_ == outcome::failed)
     throw start_error("the TLS handshake has failed: " + engine_.take_error());
-  if (state_ != outcome::done) throw start_error("the TLS handshake has failed");
-  static_cast<void>(engine_.finish_handshake());
-  decrypt_rest();
+  if (errno != EAGAIN) on_open_timeout();
+  return false;
+}
+
+void tls_client::on_open_timeout() {
+  throw start_error("the TLS handshake has failed");
 }
 
 mutable_bytes tls_client::append(std::size_t count) {
@@ -30,10 +40,10 @@ mutable_bytes tls_client::append(std::size_t count) {
   return mutable_bytes(output_).first(output_end_).last(count);
 }
 
-bool tls_client::flush() {
+bool tls_client::send_records() {
   while (output_sent_ < output_end_) {
     const byte_view rest = byte_view(output_).first(output_end_).subspan(output_sent_);
-    const ssize_t sent = shared_.below.send(connection_, as_text(rest));
+    const ssize_t sent = below_->write(as_text(rest));
     if (sent <= 0) return false;
     output_sent_ += static_cast<std::size_t>(sent);
   }
@@ -41,10 +51,10 @@ bool tls_client::flush() {
   return true;
 }
 
-ssize_t tls_client::send(std::string_view bytes) {
+ssize_t tls_client::write(std::string_view bytes) {
   constexpr std::size_t batch_bytes = 8 * tls::record_text_bytes_max;
   std::size_t taken = 0;
-  while (flush()) {
+  while (send_records()) {
     taken += std::exchange(output_text_, 0);
     if (taken >= bytes.size()) return static_cast<ssize_t>(bytes.size());
     const std::string_view batch = bytes.substr(taken, batch_bytes);
@@ -59,7 +69,7 @@ ssize_t tls_client::send(std::string_view bytes) {
 }
 
 ssize_t tls_client::fetch() {
-  const ssize_t count = shared_.below.receive(connection_, shared_.input, false);
+  const ssize_t count = below_->read(shared_.input);
   is_drained_ = std::cmp_less(count, shared_.input.size());
   if (count > 0)
     input_ = as_bytes(std::string_view(shared_.input.data(), static_cast<std::size_t>(count)));
@@ -82,19 +92,19 @@ void tls_client::decrypt_rest() {
   while (state_ == outcome::done) text_.append(room.data(), decrypt(room));
 }
 
-ssize_t tls_client::receive(std::span<char> into, bool looks) {
+ssize_t tls_client::read(std::span<char> into) {
   is_drained_ = false;
   while (text_.empty()) {
     errno = EPROTO;
     if (state_ != outcome::needs_input) return state_ == outcome::closed ? 0 : -1;
     if (const ssize_t count = fetch(); count <= 0) return count;
     state_ = outcome::done;
-    const std::size_t count = looks ? 0 : decrypt(into);
+    const std::size_t count = decrypt(into);
     decrypt_rest();
     if (count > 0) return static_cast<ssize_t>(count);
   }
   const std::size_t count = text_.copy(into.data(), into.size());
-  if (!looks) text_.erase(0, count);
+  text_.erase(0, count);
   return static_cast<ssize_t>(count);
 }
 

@@ -2,12 +2,13 @@
 // would make the tool slower than the server that it measures.
 #pragma once
 
+#include "client/channel/channel.hh"
 #include "dataplane/tls/crypto/context.hh"
 #include "dataplane/tls/crypto/engine.hh"
-#include "perf/load/wire/wire.hh"
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,24 +16,31 @@
 
 namespace wirebird::load {
 
-class tls_client final : private tls::wire {
+class tls_client final : public client::channel, private tls::wire {
  public:
   // What the connections of one thread share.
   struct shared {
-    load::wire& below;
-    const tls::context& terms;
+    std::shared_ptr<const tls::context> terms;
     std::vector<char> input = std::vector<char>(128 * 1024);
   };
 
-  // Does the handshake. throws: start_error.
-  tls_client(shared&, int connection, const std::string& host);
+  tls_client(shared& with, std::unique_ptr<client::channel> below, std::string host)
+      : shared_(with), below_(std::move(below)), host_(std::move(host)) {}
 
-  // As those of load::wire. The caller offers bytes that were not taken again.
-  [[nodiscard]] ssize_t send(std::string_view bytes);
-  [[nodiscard]] ssize_t receive(std::span<char> into, bool looks);
-  // After receive(): there may be more, although no event will tell.
-  [[nodiscard]] bool has_more() const noexcept {
-    return !text_.empty() || !is_drained_ || state_ != tls::outcome::needs_input;
+  // These two throw a start_error.
+  bool open() override;
+  void on_open_timeout() override;
+  ssize_t write(std::string_view bytes) override;
+  ssize_t read(std::span<char> into) override;
+  bool advance(client::clock::time_point now) override { return below_->advance(now); }
+  int descriptor() const noexcept override { return below_->descriptor(); }
+  bool has_input() override {
+    return !text_.empty() || !is_drained_ || state_ != tls::outcome::needs_input ||
+           below_->has_input();
+  }
+  bool has_space() override { return below_->has_space(); }
+  std::optional<pollfd> prepare_wait(bool has_output) override {
+    return below_->prepare_wait(has_output || output_sent_ < output_end_);
   }
 
  private:
@@ -41,18 +49,20 @@ class tls_client final : private tls::wire {
   void consume(std::size_t count) noexcept override { input_ = input_.subspan(count); }
   [[nodiscard]] mutable_bytes append(std::size_t count) override;
 
-  [[nodiscard]] bool flush();
+  [[nodiscard]] bool send_records();
   [[nodiscard]] ssize_t fetch();
   [[nodiscard]] std::size_t decrypt(std::span<char> into);
   void decrypt_rest();
 
   shared& shared_;
-  int connection_;
+  std::unique_ptr<client::channel> below_;
+  std::string host_;
+  bool has_sent_hello_ = false;
   tls::engine engine_;
   tls::outcome state_ = tls::outcome::needs_input;
   byte_view input_;          // in shared::input; empty between calls
   std::string text_;         // decrypted, and not taken yet
-  bool is_drained_ = false;  // the last receive() has emptied the socket
+  bool is_drained_ = false;  // the last read() has emptied the socket
   std::vector<std::uint8_t> output_;
   std::size_t output_end_ = 0;
   std::size_t output_sent_ = 0;

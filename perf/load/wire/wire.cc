@@ -1,6 +1,7 @@
 #include "perf/load/wire/wire.hh"
 
-#include "perf/load/quantity.hh"
+#include "client/connection.hh"
+#include "perf/load/messages/message_reader.hh"
 
 #include <algorithm>
 #include <array>
@@ -8,112 +9,163 @@
 #include <cstring>
 #include <utility>
 
-#include <fcntl.h>
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
 namespace wirebird::load {
 
 namespace {
 
-constexpr time_t answer_seconds_max = 10;
-
-// returns: -1 and errno when nothing answers there.
-int dial(const addrinfo& address) {
-  const int socket = ::socket(address.ai_family, address.ai_socktype | SOCK_CLOEXEC, 0);
-  if (socket < 0) return socket;
-  const timeval patience{answer_seconds_max, 0};
-  const int yes = 1;
-  setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-  setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
-  setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
-  if (::connect(socket, address.ai_addr, address.ai_addrlen) == 0) return socket;
-  const int error = errno;
-  ::close(socket);
-  errno = error;
-  return -1;
-}
-
-class kernel_sockets final : public wire {
- public:
-  kernel_sockets() : epoll_(epoll_create1(EPOLL_CLOEXEC)) {}
-  ~kernel_sockets() override { ::close(epoll_); }
-  kernel_sockets(const kernel_sockets&) = delete;
-  kernel_sockets& operator=(const kernel_sockets&) = delete;
-
-  [[nodiscard]] int connect(const std::string& host, const std::string& port) override {
-    addrinfo hints{};
-    hints.ai_socktype = SOCK_STREAM;
-    addrinfo* found = nullptr;
-    if (const int error = getaddrinfo(host.c_str(), port.c_str(), &hints, &found); error != 0) {
-      throw start_error(host + ": " + gai_strerror(error));
-    }
-    const std::unique_ptr<addrinfo, void (*)(addrinfo*)> addresses(found, &freeaddrinfo);
-    int socket = -1;
-    for (const addrinfo* next = found; next != nullptr && socket < 0; next = next->ai_next) {
-      socket = dial(*next);
-    }
-    if (socket < 0) {
-      throw start_error("no server at " + host + ":" + port + ": " + std::strerror(errno));
-    }
-    return socket;
+std::string start_error_text(const client::failure& why, const server_address& server) {
+  using client::cause;
+  if (why.kind == cause::timeout)
+    return std::string("waiting for the server: ") + std::strerror(EAGAIN);
+  if (why.detail.empty())
+    return why.kind == cause::ended ? "the server closed a connection while it was set up"
+                                    : why.what();
+  switch (why.kind) {
+    case cause::unknown_host: return server.host + ": " + why.detail;
+    case cause::unreachable: return "no server at " + server.text() + ": " + why.detail;
+    case cause::refused: return "the server says -ERR '" + why.detail + "'";
+    case cause::protocol: return "the server greets with \"" + why.detail + "\" instead of INFO";
+    default: return "waiting for the server: " + why.detail;
   }
-  void start(int connection) override {
-    fcntl(connection, F_SETFL, fcntl(connection, F_GETFL) | O_NONBLOCK);
-  }
-  void close(int connection) noexcept override { ::close(connection); }
-
-  [[nodiscard]] ssize_t send(int connection, std::string_view bytes) override {
-    return ::send(connection, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-  }
-  [[nodiscard]] ssize_t receive(int connection, std::span<char> into, bool looks) override {
-    return ::recv(connection, into.data(), into.size(), looks ? MSG_PEEK : 0);
-  }
-
-  void add(int connection, std::uint32_t events, std::uint64_t index) override {
-    epoll_event event{};
-    event.events = events;
-    event.data.u64 = index;
-    if (epoll_ctl(epoll_, EPOLL_CTL_ADD, connection, &event) != 0) {
-      throw start_error(std::string("epoll: ") + std::strerror(errno));
-    }
-  }
-  [[nodiscard]] std::span<const epoll_event> wait(nanoseconds patience) override {
-    constexpr nanoseconds per_millisecond = 1'000'000;
-    const auto timeout = static_cast<int>((patience + per_millisecond - 1) / per_millisecond);
-    const int ready = epoll_wait(epoll_, events_.data(), static_cast<int>(events_.size()), timeout);
-    return std::span(events_).first(static_cast<std::size_t>(std::max(ready, 0)));
-  }
-
- private:
-  int epoll_;
-  std::array<epoll_event, 512> events_{};
-};
-
-std::unique_ptr<wire>& current() {
-  static std::unique_ptr<wire> one = open_kernel_wire();
-  return one;
 }
 
 }  // namespace
 
-void wire::start_tls(int, const std::string&) {
-  throw start_error("TLS is not available with --nic");
+void wire::configure(client::connect_settings settings, std::shared_ptr<client::own_stack> stack) {
+  settings_ = std::move(settings);
+  settings_.name = "wirebird-bench";
+  settings_.profile = {.language = "c++",
+                       .version = "0.2.0",
+                       .takes_cluster_updates = false,
+                       .takes_no_responders = false};
+  stack_ = std::move(stack);
+  if (stack_)
+    settings_.open_tcp = [this](const client::server_url& to) { return stack_->connect(to); };
+  message_reader::source = [](int number, std::span<char> into) {
+    return the_wire().receive(number, into);
+  };
 }
 
-std::unique_ptr<wire> open_kernel_wire() {
-  return std::make_unique<kernel_sockets>();
+client::server_url wire::url_of(const server_address& server) const {
+  for (const client::server_url& each : settings_.servers)
+    if ((each.is_local() ? each.text() : each.host) == server.host && each.port == server.port)
+      return each;
+  // The server of --publish-to is treated like the first one.
+  const client::server_url& first = settings_.servers.front();
+  return {first.user_info, server.host, server.port, first.demands_tls};
+}
+
+int wire::connect(const server_address& server, std::string_view subscriptions,
+                  std::string_view login, bool takes_headers) {
+  client::connect_settings own = settings_;
+  client::server_url url = url_of(server);
+  own.profile.takes_headers = takes_headers;
+  if (login.find(':') != login.npos) {
+    own.login = {};
+    url.user_info.clear();
+    for (const char each : login) url.user_info += each == '%' ? "%25" : std::string(1, each);
+  }
+  entry made;
+  try {
+    client::connection link(url, own);
+    link.establish(subscriptions);
+    info_ = link.info();
+    made.channel = link.io().detach(made.unread);
+  } catch (const client::failure& why) {
+    throw start_error(start_error_text(why, server));
+  }
+  made.is_polled = made.channel->descriptor() < 0;
+  const auto number = static_cast<int>(entries_.size());
+  entries_.push_back(std::move(made));
+  if (url.over == client::transport::shared_memory) rings_.push_back(number);
+  return number;
+}
+
+void wire::close(int number) noexcept {
+  for (std::vector<int>* const list : {&polled_, &rings_, &buffered_}) std::erase(*list, number);
+  at(number).channel.reset();
+}
+
+ssize_t wire::send(int number, std::string_view bytes) {
+  entry& to = at(number);
+  const ssize_t count = to.channel->write(bytes);
+  if (std::cmp_less(count, bytes.size())) to.is_refused = true;
+  return count;
+}
+
+ssize_t wire::receive(int number, std::span<char> into) {
+  entry& from = at(number);
+  const std::size_t kept = from.unread.copy(into.data(), into.size());
+  if (kept > 0) from.unread.erase(0, kept);
+  const ssize_t count = kept > 0 ? static_cast<ssize_t>(kept) : from.channel->read(into);
+  if (count > 0 && from.events != 0 && !from.is_polled && (kept > 0 || from.channel->has_input()))
+    buffered_.push_back(number);
+  return count;
+}
+
+void wire::add(int number, std::uint32_t events, std::uint64_t index) {
+  entry& added = at(number);
+  added.events = events;
+  added.index = index;
+  if (added.is_polled) return polled_.push_back(number);
+  if (!added.unread.empty() || added.channel->has_input()) buffered_.push_back(number);
+  if (!epoll_) epoll_.reset(epoll_create1(EPOLL_CLOEXEC));
+  epoll_event event{events, {.u64 = index}};
+  if (epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, added.channel->descriptor(), &event) != 0)
+    throw start_error(std::string("epoll: ") + std::strerror(errno));
+}
+
+void wire::advance() {
+  if (!stack_ && rings_.empty()) return;
+  const auto now = client::clock::now();
+  if (stack_) stack_->advance(now);
+  for (const int number : rings_) at(number).channel->advance(now);
+}
+
+std::span<const epoll_event> wire::wait(nanoseconds patience) {
+  events_.clear();
+  const bool may_sleep = epoll_ && !stack_ && polled_.empty();
+  const nanoseconds end = may_sleep || patience == 0 ? 0 : now_ns() + patience;
+  do {
+    advance();
+    collect_polled_events();
+    if (epoll_) collect_socket_events(may_sleep && buffered_.empty() ? patience : 0);
+  } while (events_.empty() && end != 0 && now_ns() < end);
+  return events_;
+}
+
+void wire::collect_polled_events() {
+  for (const int number : polled_) {
+    entry& each = at(number);
+    std::uint32_t happened = 0;
+    if (!each.unread.empty() || each.channel->has_input()) happened = each.events & EPOLLIN;
+    if ((each.events & EPOLLOUT) != 0 && each.is_refused && each.channel->has_space()) {
+      each.is_refused = false;
+      happened |= EPOLLOUT;
+    }
+    if (happened != 0) events_.push_back({happened, {.u64 = each.index}});
+  }
+}
+
+void wire::collect_socket_events(nanoseconds patience) {
+  constexpr nanoseconds per_millisecond = 1'000'000;
+  const auto timeout = static_cast<int>((patience + per_millisecond - 1) / per_millisecond);
+  std::array<epoll_event, 512> ready;
+  const int count = epoll_wait(epoll_.get(), ready.data(), static_cast<int>(ready.size()), timeout);
+  events_.insert(events_.end(), ready.begin(), ready.begin() + std::max(count, 0));
+  for (const int number : buffered_) {
+    const std::uint64_t index = at(number).index;
+    const auto reports_it = [index](const epoll_event& one) {
+      return one.data.u64 == index && (one.events & EPOLLIN) != 0;
+    };
+    if (std::ranges::none_of(events_, reports_it)) events_.push_back({EPOLLIN, {.u64 = index}});
+  }
+  buffered_.clear();
 }
 
 wire& the_wire() {
-  return *current();
-}
-
-void use_wire(std::unique_ptr<wire> other) {
-  current() = std::move(other);
+  static wire one;
+  return one;
 }
 
 }  // namespace wirebird::load

@@ -1,50 +1,75 @@
-// What carries the connections of a run: the kernel's sockets, or our own TCP/IP stack over a port
-// of DPDK, so that a dataplane is measured without a kernel in between.
+// The connections of a run. The client library connects and logs in; the modes then read and write
+// its channels themselves, because they send prepared batches and check the server's exact bytes.
 #pragma once
 
-#include "perf/load/figures/clock.hh"
+#include "client/nic/own_stack.hh"
+#include "dataplane/base/owned_descriptor.hh"
+#include "perf/load/options.hh"
+#include "protocol/server_info.hh"
 
 #include <cstdint>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <sys/epoll.h>
 #include <sys/types.h>
 
 namespace wirebird::load {
 
-// Connections have numbers; on the kernel's sockets these are their descriptors. One thread, but
-// for the kernel's send() and receive().
+// Connections have numbers. One thread.
 class wire {
  public:
-  virtual ~wire() = default;
+  // `stack`: null for the kernel's TCP. requires: there are no connections yet.
+  void configure(client::connect_settings, std::shared_ptr<client::own_stack> stack);
 
-  // Until start() the connection's reads and writes wait, 10 s at most.
-  // throws: start_error when there is no server.
-  [[nodiscard]] virtual int connect(const std::string& host, const std::string& port) = 0;
-  // Does the handshake, before start(). throws: start_error, also if this wire has no TLS.
-  virtual void start_tls(int connection, const std::string& host);
-  virtual void start(int connection) = 0;
-  virtual void close(int connection) noexcept = 0;
+  // Waits until the server has accepted the login and the SUB lines. `login`: USER:PASSWORD, or
+  // empty for that of the settings. throws: std::runtime_error.
+  [[nodiscard]] int connect(const server_address&, std::string_view subscriptions,
+                            std::string_view login, bool takes_headers);
+  [[nodiscard]] const protocol::server_info& latest_info() const { return info_; }
+  void close(int number) noexcept;
 
-  // As send(2) and recv(2): -1 and errno. `looks`: the bytes stay unread.
-  [[nodiscard]] virtual ssize_t send(int connection, std::string_view bytes) = 0;
-  [[nodiscard]] virtual ssize_t receive(int connection, std::span<char> into, bool looks) = 0;
+  // As send(2) and recv(2) without waiting: -1 and errno.
+  [[nodiscard]] ssize_t send(int number, std::string_view bytes);
+  [[nodiscard]] ssize_t receive(int number, std::span<char> into);
 
   // As epoll_ctl(2) and epoll_wait(2), for all connections that were added: `index` comes back with
   // an event. `patience`: 0: does not wait. lifetime: until the next call. throws: start_error.
-  virtual void add(int connection, std::uint32_t events, std::uint64_t index) = 0;
-  [[nodiscard]] virtual std::span<const epoll_event> wait(nanoseconds patience) = 0;
+  void add(int number, std::uint32_t events, std::uint64_t index);
+  [[nodiscard]] std::span<const epoll_event> wait(nanoseconds patience);
   // Moves bytes where no kernel does. Events are left for wait().
-  virtual void advance() {}
+  void advance();
+
+ private:
+  struct entry {
+    std::unique_ptr<client::channel> channel{};
+    std::string unread{};  // came with the end of the handshake
+    std::uint32_t events = 0;
+    std::uint64_t index = 0;
+    bool is_polled = false;
+    bool is_refused = true;
+  };
+
+  [[nodiscard]] entry& at(int number) { return entries_[static_cast<std::size_t>(number)]; }
+  [[nodiscard]] client::server_url url_of(const server_address&) const;
+  void collect_polled_events();
+  void collect_socket_events(nanoseconds patience);
+
+  client::connect_settings settings_;
+  std::shared_ptr<client::own_stack> stack_;
+  protocol::server_info info_;
+  std::vector<entry> entries_;
+  std::vector<int> polled_;    // added connections without a descriptor
+  std::vector<int> rings_;     // all connections over shared memory
+  std::vector<int> buffered_;  // these may have input which epoll cannot see
+  owned_descriptor epoll_;     // none until a socket is added
+  std::vector<epoll_event> events_;
 };
 
-[[nodiscard]] std::unique_ptr<wire> open_kernel_wire();
-// The one that this process uses: the kernel's sockets, unless use_wire() has said otherwise.
+// The one that this process uses.
 [[nodiscard]] wire& the_wire();
-// requires: there are no connections yet.
-void use_wire(std::unique_ptr<wire>);
 
 }  // namespace wirebird::load

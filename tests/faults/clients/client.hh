@@ -1,7 +1,7 @@
 #pragma once
 
 #include "perf/load/messages/message_reader.hh"
-#include "perf/load/wire/connection.hh"
+#include "tests/faults/clients/raw_connection.hh"
 
 #include <span>
 #include <string>
@@ -39,7 +39,7 @@ class client {
   [[nodiscard]] const std::string& why() const { return reader_.fault(); }
 
  private:
-  load::connection link_;
+  raw_connection link_;
   load::message_reader reader_;
   std::string out_;
 };

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "perf/load/figures/clock.hh"
-#include "perf/load/wire/connection.hh"
+#include "perf/load/wire/open_files.hh"
 #include "tests/support/deadline.hh"
 
 #include <cstddef>

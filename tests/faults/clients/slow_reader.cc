@@ -1,6 +1,6 @@
 #include "tests/faults/clients/slow_reader.hh"
 
-#include "perf/load/wire/connection.hh"
+#include "tests/faults/clients/raw_connection.hh"
 
 #include <array>
 #include <exception>
@@ -13,7 +13,7 @@ namespace wirebird::faults {
 
 int read_until_killed(const char* host, const char* port, const char* subject) {
   try {
-    load::connection link(host, port);
+    raw_connection link(host, port);
     const int small = 16 * 1024;  // so that what it does not take is soon the broker's
     ::setsockopt(link.number(), SOL_SOCKET, SO_RCVBUF, &small, sizeof small);
     link.set_up("SUB " + std::string(subject) + " 1\r\n");

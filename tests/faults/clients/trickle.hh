@@ -1,7 +1,7 @@
 #pragma once
 
 #include "perf/load/figures/clock.hh"
-#include "perf/load/wire/connection.hh"
+#include "tests/faults/clients/raw_connection.hh"
 
 #include <atomic>
 #include <cstdint>
@@ -22,7 +22,7 @@ class trickle {
  private:
   void run(std::size_t bytes_per_second);
 
-  load::connection link_;
+  raw_connection link_;
   load::descriptor stop_;  // readable: it is over
   std::thread thread_;
 };

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "perf/load/wire/connection.hh"
+#include "perf/load/wire/open_files.hh"
 #include "tests/faults/probe/phase.hh"
 
 #include <deque>

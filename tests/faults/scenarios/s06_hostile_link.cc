@@ -1,4 +1,4 @@
-#include "perf/load/wire/connection.hh"
+#include "perf/load/wire/open_files.hh"
 #include "tests/faults/control_plane.hh"
 #include "tests/faults/scenarios.hh"
 

@@ -1,5 +1,5 @@
 #include "perf/load/figures/clock.hh"
-#include "perf/load/wire/connection.hh"
+#include "perf/load/wire/open_files.hh"
 #include "tests/faults/clients/crowd.hh"
 #include "tests/faults/clients/load_pump.hh"
 #include "tests/faults/control_plane.hh"

@@ -1,5 +1,5 @@
 #include "perf/load/figures/clock.hh"
-#include "perf/load/wire/connection.hh"
+#include "perf/load/wire/open_files.hh"
 #include "tests/faults/control_plane.hh"
 #include "tests/faults/health.hh"
 #include "tests/faults/scenarios.hh"

@@ -2,7 +2,7 @@
 
 #include "dataplane/base/address.hh"
 #include "dataplane/base/bytes.hh"
-#include "perf/load/wire/connection.hh"
+#include "perf/load/wire/open_files.hh"
 
 #include <array>
 #include <cstdint>

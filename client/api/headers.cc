@@ -1,0 +1,33 @@
+// The functions of wirebird.h for header blocks.
+#include "protocol/headers.hh"
+
+#include "client/api/handle.hh"
+
+wirebird_bytes wirebird_header(const wirebird_message* message, const char* name) {
+  if (message == nullptr || name == nullptr) return {};
+  for (const auto& each :
+       wirebird::protocol::headers({message->headers.data, message->headers.size}))
+    if (each.name == name) return {each.value.empty() ? "" : each.value.data(), each.value.size()};
+  return {};
+}
+
+wirebird_status wirebird_add_header(char* buffer, size_t capacity, size_t* size, const char* name,
+                                    const char* value) {
+  constexpr std::string_view version_line = "NATS/1.0\r\n", colon = ": ", block_end = "\r\n\r\n";
+  if (buffer == nullptr || size == nullptr || name == nullptr || value == nullptr)
+    return WIREBIRD_INVALID;
+  const std::string_view key = name, text = value, block(buffer, *size);
+  if (key.empty() || !wirebird::client::is_one_word(key) || key.find(':') != key.npos ||
+      text.find_first_of("\r\n") != text.npos)
+    return WIREBIRD_INVALID;
+  if (block.size() > capacity || !(block.empty() || block.ends_with(block_end)))
+    return WIREBIRD_INVALID;
+  std::size_t end = block.empty() ? version_line.size() : block.size() - 2;
+  if (end + key.size() + colon.size() + text.size() + block_end.size() > capacity)
+    return WIREBIRD_FULL;
+  if (block.empty()) version_line.copy(buffer, end);
+  for (const std::string_view part : {key, colon, text, block_end})
+    end += part.copy(buffer + end, part.size());
+  *size = end;
+  return WIREBIRD_OK;
+}

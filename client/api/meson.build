@@ -1,0 +1,44 @@
+# The shared libraries. They consist of the objects that the programs also use.
+library_version = '1.0.0'
+exports = meson.current_source_dir() / 'exports.map'
+libraries = {
+  'wirebird': {
+    'about': 'NATS client for shared memory, Unix sockets, TCP and TLS',
+    'sources': files('client.cc', 'headers.cc', 'options.cc'),
+    'archives': [client_lib, secret_file_lib, jwt_lib, login_lib, auth_lib, protocol_lib, base_lib],
+    'needs': [openssl_dep, sodium_dep, crypt_dep, cctz_dep, boost_json_dep],
+    'requires': [],
+  },
+}
+if have_port
+  libraries += {
+    'wirebird-nic': {
+      'about': 'TCP/IP stack on AF_XDP and DPDK for libwirebird',
+      'sources': files('nic.cc'),
+      'archives': [own_stack_lib, port_lib, tcp_lib, net_lib, stream_lib, base_lib],
+      'needs': [dpdk_dep.partial_dependency(link_args: true, links: true), bond_dep],
+      'requires': ['wirebird'],
+    },
+  }
+endif
+
+client_libraries = []
+foreach name, library : libraries
+  # link_with would add the server's operator new, which must not get into an application.
+  archive_paths = []
+  foreach archive : library['archives']
+    archive_paths += archive.full_path()
+  endforeach
+  client_libraries += shared_library(name, library['sources'], version: library_version,
+    include_directories: client_include, cpp_args: march_args, override_options: in_groups,
+    link_args: ['-Wl,--version-script=' + exports, '-Wl,--gc-sections', archive_paths],
+    link_depends: [library['archives'], exports], dependencies: library['needs'], install: true)
+  configure_file(input: 'library.pc.in', output: name + '.pc',
+    configuration: {'name': name, 'about': library['about'], 'version': meson.project_version(),
+      'requires': ' '.join(library['requires']), 'prefix': get_option('prefix'),
+      'libdir': '${prefix}' / get_option('libdir'),
+      'includedir': '${prefix}' / get_option('includedir')},
+    install_dir: get_option('libdir') / 'pkgconfig')
+endforeach
+libwirebird_dep = declare_dependency(link_with: client_libraries,
+  include_directories: client_include, compile_args: have_port ? '-DWIREBIRD_HAVE_PORT=1' : [])

@@ -1,0 +1,142 @@
+#include "client/connection.hh"
+
+#include "client/login.hh"
+#include "client/waiting.hh"
+#include "protocol/writer.hh"
+
+namespace wirebird::client {
+
+namespace {
+
+/// The space for PONGs behind a full send buffer, which its last message may have overrun.
+constexpr std::size_t pong_reserve_bytes = std::size_t{8} << 20;
+
+/// After these errors the server closes the connection, and a new one can succeed.
+bool is_temporary(std::string_view error) {
+  for (const char* known : {"Stale Connection", "Slow Consumer", "Authentication Expired"})
+    if (error.find(known) != error.npos) return true;
+  return false;
+}
+
+}  // namespace
+
+failure refusal(std::string_view text) {
+  return {cause::refused, "the server says: " + std::string(text), std::string(text)};
+}
+
+connection::connection(server_url to, const connect_settings& settings)
+    : settings_(settings), server_(std::move(to)), io_(server_, settings) {
+  enter(stage::opening);
+}
+
+void connection::enter(stage next) {
+  stage_ = next;
+  deadline_ = clock::now() + (is_established() ? settings_.ping_interval : settings_.timeout);
+}
+
+void connection::establish(std::string_view operations) {
+  first_operations_ = operations;
+  while (!is_established())
+    if (poll() == event::idle) sleep_on(io_.prepare_wait(), deadline_);
+  io_.send();
+}
+
+connection::event connection::poll() {
+  if (stage_ == stage::opening) [[unlikely]] {
+    if (!io_.below().open()) return on_idle();
+    continue_handshake();
+    return event::progress;
+  }
+  if (!io_.read(last_)) return on_idle();
+  if (last_.kind == protocol::event::message && is_established()) [[likely]]
+    return event::message;
+  return on_control_line();
+}
+
+bool connection::needs_tls_now() const {
+  if (is_secure_ || server_.is_local()) return false;
+  if (!has_info_) return settings_.tls_first;
+  if (info_.tls_required) return true;
+  const bool is_wanted = server_.demands_tls || settings_.tls != control::tls_files{};
+  if (is_wanted && !info_.tls_available)
+    throw failure(cause::tls, server_.text() + " does not offer TLS");
+  return is_wanted;
+}
+
+void connection::continue_handshake() {
+  if (needs_tls_now()) {
+    io_.add_tls(server_, settings_);
+    is_secure_ = true;
+    enter(stage::opening);
+  } else if (!has_info_) {
+    enter(stage::awaiting_info);
+  } else {
+    io_.write(connect_line(settings_, server_, info_.nonce, is_secure_) + first_operations_);
+    ping();
+    enter(stage::logging_in);
+  }
+}
+
+std::uint64_t connection::ping() {
+  io_.write(protocol::ping_line);
+  io_.send();
+  return ++pings_;
+}
+
+connection::event connection::on_control_line() {
+  switch (last_.kind) {
+    case protocol::event::info:
+      // Half of an INFO could lack the demand for TLS.
+      if (protocol::server_info latest; protocol::read_info(last_.text, latest))
+        info_ = std::move(latest);
+      else if (!has_info_)
+        throw failure(cause::protocol, "the server's INFO is invalid");
+      if (!std::exchange(has_info_, true)) continue_handshake();
+      break;
+    case protocol::event::ping:
+      // A server that sends PINGs and does not read must not fill the memory.
+      if (has_info_ && io_.buffered_bytes() < settings_.send_buffer_bytes + pong_reserve_bytes)
+        io_.write(protocol::pong_line);
+      io_.send();
+      break;
+    case protocol::event::pong:
+      if (pongs_ < pings_ && ++pongs_ == 1) enter(stage::established);
+      break;
+    case protocol::event::err:
+      if (!is_established() || is_temporary(last_.text)) throw refusal(last_.text);
+      return event::error;
+    default: break;
+  }
+  // A server that keeps talking must not prolong the handshake for ever.
+  if (!is_established() && clock::now() >= deadline_ + settings_.timeout) on_timeout();
+  return event::progress;
+}
+
+connection::event connection::on_idle() {
+  io_.send();
+  const clock::time_point now = clock::now();
+  if (io_.below().advance(now)) return event::progress;
+  if (io_.take_progress() && is_established()) {
+    is_probing_ = false;
+    deadline_ = now + settings_.ping_interval;
+  }
+  if (now < deadline_) return event::idle;
+  on_timeout();
+  deadline_ = now + settings_.timeout;
+  return event::progress;
+}
+
+void connection::on_timeout() {
+  if (stage_ == stage::opening) return io_.below().on_open_timeout();
+  if (stage_ == stage::awaiting_info) {
+    std::string why = "the server does not speak; this may not be its client port";
+    if (!settings_.tls_first && !server_.is_local())
+      why.append(", or it may need ").append(settings_.option_prefix).append("tlsfirst");
+    throw failure(cause::timeout, why);
+  }
+  if (!is_established() || std::exchange(is_probing_, true))
+    throw failure(cause::timeout, "the server does not answer");
+  ping();
+}
+
+}  // namespace wirebird::client

@@ -1,0 +1,74 @@
+#pragma once
+
+#include "client/failure.hh"
+#include "client/operation_stream.hh"
+#include "protocol/server_info.hh"
+
+#include <cstdint>
+
+namespace wirebird::client {
+
+/// One connection to one server: its handshake, INFO, PING and PONG. After an exception, it can
+/// only be destroyed.
+class connection {
+ public:
+  enum class event : std::uint8_t {
+    idle,      ///< nothing is left to do without waiting
+    progress,  ///< something was handled internally
+    message,
+    error,  ///< an -ERR that need not end the connection
+  };
+
+  /// Starts to connect. The settings must outlive the connection.
+  connection(server_url, const connect_settings&);
+
+  /// Handles one operation, or else sends output, without waiting. Throws a failure if the
+  /// connection ends, and another std::runtime_error for an unusable file.
+  [[nodiscard]] event poll();
+  /// Waits until the server has accepted the login and then `operations`. Messages are dropped.
+  void establish(std::string_view operations = {});
+  /// The message or the error that poll() has reported.
+  [[nodiscard]] const operation& last() const noexcept { return last_; }
+  /// When poll() is due even without input.
+  [[nodiscard]] clock::time_point deadline() const noexcept { return deadline_; }
+
+  [[nodiscard]] bool is_established() const noexcept { return stage_ == stage::established; }
+  /// Only an established connection may be written to.
+  [[nodiscard]] operation_stream& io() noexcept { return io_; }
+  /// Sends a PING. returns: its number, from 1.
+  std::uint64_t ping();
+  [[nodiscard]] bool is_answered(std::uint64_t number) const noexcept { return pongs_ >= number; }
+
+  [[nodiscard]] const server_url& server() const noexcept { return server_; }
+  /// What the server said last about itself and its cluster.
+  [[nodiscard]] const protocol::server_info& info() const noexcept { return info_; }
+  [[nodiscard]] bool is_secure() const noexcept { return is_secure_; }
+
+ private:
+  enum class stage : std::uint8_t { opening, awaiting_info, logging_in, established };
+
+  void enter(stage);
+  void continue_handshake();
+  [[nodiscard]] bool needs_tls_now() const;
+  [[nodiscard]] event on_control_line();
+  [[nodiscard]] event on_idle();
+  void on_timeout();
+
+  const connect_settings& settings_;
+  server_url server_;
+  operation_stream io_;
+  operation last_;
+  stage stage_ = stage::opening;
+  bool has_info_ = false;
+  bool is_secure_ = false;
+  bool is_probing_ = false;  ///< a PING has followed a silence
+  clock::time_point deadline_;
+  std::uint64_t pings_ = 0, pongs_ = 0;
+  std::string first_operations_;
+  protocol::server_info info_;
+};
+
+/// The failure for the text of an -ERR.
+[[nodiscard]] failure refusal(std::string_view text);
+
+}  // namespace wirebird::client

@@ -1,0 +1,20 @@
+# What the commands, wirebird-bench and the shared libraries of api/ have in common. Its users also
+# link control/jwt and secret_file_lib.
+client_include = [root_include, include_directories('include')]
+client_lib = static_library('client',
+  'channel/shm_channel.cc', 'channel/socket_channel.cc', 'channel/tls_channel.cc', 'connection.cc',
+  'login.cc', 'operation.cc', 'server_pool.cc', 'session.cc', 'settings.cc',
+  'operation_stream.cc', 'waiting.cc',
+  include_directories: client_include, cpp_args: march_args, gnu_symbol_visibility: 'hidden',
+  dependencies: [protocol_dep, openssl_dep],
+  # As one unit, the path of a message is inlined.
+  override_options: get_option('group_size') == 1 ? [] : ['unity=on', 'unity_size=100'])
+
+own_stack_lib = static_library('own_stack',
+  have_port ? ['nic/port_stack.cc', 'nic/tcp_channel.cc'] : 'nic/port_stack_missing.cc',
+  include_directories: client_include, cpp_args: march_args, gnu_symbol_visibility: 'hidden',
+  dependencies: [port_dep, net_dep, tcp_dep], override_options: in_groups)
+
+install_headers('include/wirebird.h', 'include/wirebird.hh')
+install_data('examples/subscribe.c', 'examples/request.cc',
+  install_dir: get_option('datadir') / 'doc/libwirebird-dev/examples')

@@ -1,0 +1,59 @@
+#include "client/nic/tcp_channel.hh"
+
+#include "client/failure.hh"
+
+namespace wirebird::client {
+
+tcp_channel::tcp_channel(std::shared_ptr<port_stack> stack, const endpoint& server)
+    : stack_(std::move(stack)), server_(server), link_(stack_->dial(server, *this)) {}
+
+tcp_channel::~tcp_channel() {
+  if (link_ != nullptr) stack_->abort(*link_);
+}
+
+bool tcp_channel::open() {
+  if (!is_established_ && link_ == nullptr) on_open_timeout();
+  return is_established_;
+}
+
+void tcp_channel::on_open_timeout() {
+  throw failure(cause::unreachable, "no server at " + to_string(server_));
+}
+
+bool tcp_channel::advance(clock::time_point now) {
+  stack_->advance(now);
+  return has_input();
+}
+
+void tcp_channel::on_bytes(slice_queue& unread, instant) {
+  while (!unread.empty() && input_.size() < bytes_max) {
+    const byte_view next = unread.front().bytes();
+    input_.append(as_text(next));
+    unread.consume(next.size());
+  }
+  has_left_input_ = !unread.empty();
+}
+
+void tcp_channel::on_ended(stream::end_reason, instant) {
+  has_ended_ = true;
+  stack_->forget(*std::exchange(link_, nullptr));
+}
+
+ssize_t tcp_channel::read(std::span<char> into) {
+  if (input_.empty())
+    return has_ended_ && (!has_left_input_ || link_ == nullptr) ? 0 : fail_with(EAGAIN);
+  const std::size_t count = input_.view().copy(into.data(), into.size());
+  input_.consume(count);
+  if (input_.empty() && has_left_input_ && link_ != nullptr) link_->resume_reading();
+  return static_cast<ssize_t>(count);
+}
+
+ssize_t tcp_channel::write(std::string_view bytes) {
+  if (link_ == nullptr) return fail_with(EPIPE);
+  bytes = bytes.substr(0, bytes_max - std::min(link_->output().size(), bytes_max));
+  if (bytes.empty() || !link_->output().append_copy(as_bytes(bytes))) return fail_with(EAGAIN);
+  stack_->touch(*link_);
+  return static_cast<ssize_t>(bytes.size());
+}
+
+}  // namespace wirebird::client

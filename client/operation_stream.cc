@@ -1,0 +1,152 @@
+#include "client/operation_stream.hh"
+
+#include "client/channel/shm_channel.hh"
+#include "client/channel/tls_channel.hh"
+#include "client/failure.hh"
+#include "protocol/put_text.hh"
+
+namespace wirebird::client {
+
+namespace {
+
+constexpr std::size_t read_bytes_min = 64 * 1024;
+/// So much queued output leaves without a call of send(). A ring needs no system call for that.
+constexpr std::size_t socket_batch_bytes = 64 * 1024, ring_batch_bytes = 16 * 1024;
+constexpr std::size_t size_digits_max = 10;
+/// All of HPUB except its subjects and its payload.
+constexpr std::size_t framing_bytes_max = sizeof "HPUB    \r\n\r\n" + 2 * size_digits_max;
+
+char* put_size(char* out, std::size_t size) noexcept {
+  *out++ = ' ';
+  return std::to_chars(out, out + size_digits_max, size).ptr;
+}
+
+char* put_message(char* out, const protocol::message_view& message) noexcept {
+  using protocol::put;
+  const bool has_headers = !message.headers.empty();
+  if (has_headers) out = put(out, 'H');
+  out = protocol::put_argument(put(put(out, "PUB "), message.subject), message.reply);
+  if (has_headers) out = put_size(out, message.headers.size());
+  out = put(put_size(out, message.headers.size() + message.body.size()), "\r\n");
+  return put(put(put(out, message.headers), message.body), "\r\n");
+}
+
+}  // namespace
+
+operation_stream::operation_stream(const server_url& to, const connect_settings& settings) {
+  if (to.over == transport::shared_memory) {
+    auto rings = std::make_unique<shm_channel>(to);
+    rings_ = rings.get();
+    channel_ = std::move(rings);
+  } else if (to.over == transport::tcp && settings.open_tcp) {
+    channel_ = settings.open_tcp(to);
+  } else {
+    channel_ = std::make_unique<socket_channel>(to);
+  }
+}
+
+void operation_stream::add_tls(const server_url& to, const connect_settings& settings) {
+  parsed_ += std::exchange(unparsed_, {}).size();
+  channel_ = start_tls(std::move(channel_), to, settings);
+}
+
+void operation_stream::consume_parsed() noexcept {
+  if (parsed_ == 0) return;
+  if (input_.empty())
+    rings_->consume(parsed_);
+  else
+    input_.consume(parsed_);
+  parsed_ = 0;
+}
+
+bool operation_stream::read(operation& into) {
+  consume_parsed();
+  for (;;) {
+    while (unparsed_.size() < needed_) {
+      if (!fetch()) {
+        if (write_error_ != 0) end(write_error_);
+        return false;
+      }
+      has_progress_ = true;
+    }
+    needed_ = parse_operation(unparsed_, into);
+    if (needed_ <= unparsed_.size()) break;
+  }
+  parsed_ = std::exchange(needed_, 1);
+  unparsed_.remove_prefix(parsed_);
+  return true;
+}
+
+bool operation_stream::fetch() {
+  if (rings_ == nullptr || !input_.empty() || !rings_->can_peek(needed_)) return fetch_copy();
+  const std::size_t known = unparsed_.size();
+  unparsed_ = rings_->peek();
+  return unparsed_.size() > known;
+}
+
+bool operation_stream::fetch_copy() {
+  std::span<char> space = input_.reserve(read_bytes_min);
+  // The copy from a ring stops at the end of a long message, so the next one is read in place.
+  if (const std::size_t missing = needed_ - input_.size(); rings_ != nullptr && missing > 1)
+    space = space.first(std::min(space.size(), missing));
+  const ssize_t count = channel_->read(space);
+  if (count == 0 || (count < 0 && errno != EAGAIN)) end(count == 0 ? 0 : errno);
+  if (count > 0) input_.commit(static_cast<std::size_t>(count));
+  unparsed_ = input_.view();
+  return count > 0;
+}
+
+void operation_stream::end(int error) const {
+  throw failure(cause::ended, channel_->explain_end(error), error == 0 ? "" : std::strerror(error));
+}
+
+void operation_stream::write(std::string_view operations) {
+  output_.append(operations);
+}
+
+void operation_stream::write(const protocol::message_view& message) {
+  const std::size_t most = framing_bytes_max + message.subject.size() + message.reply.size() +
+                           message.headers.size() + message.body.size();
+  char* const in_ring = rings_ != nullptr && output_.empty() ? rings_->reserve(most) : nullptr;
+  char* const begin = in_ring != nullptr ? in_ring : output_.reserve(most).data();
+  const auto size = static_cast<std::size_t>(put_message(begin, message) - begin);
+  if (in_ring != nullptr)
+    rings_->commit(size);
+  else
+    output_.commit(size);
+  unsent_ += size;
+  if (unsent_ >= (rings_ != nullptr ? ring_batch_bytes : socket_batch_bytes)) send_output();
+}
+
+void operation_stream::send_output() {
+  unsent_ = 0;
+  while (!output_.empty() && write_error_ == 0) {
+    const ssize_t count = channel_->write(output_.view());
+    if (count <= 0) {
+      is_blocked_ = count < 0 && errno == EAGAIN;
+      if (!is_blocked_) write_error_ = count < 0 && errno != 0 ? errno : EPIPE;
+      break;
+    }
+    output_.consume(static_cast<std::size_t>(count));
+    if (std::exchange(is_blocked_, false)) has_progress_ = true;
+  }
+  channel_->flush();
+}
+
+std::optional<pollfd> operation_stream::prepare_wait() {
+  const std::size_t buffered = output_.size();
+  send();
+  // The caller may be waiting for exactly the space that this send() has made.
+  if (output_.size() < buffered || write_error_ != 0) return std::nullopt;
+  // After an operation, only the next read() shows whether more input is there.
+  if (parsed_ > 0) return std::nullopt;
+  return channel_->prepare_wait(!output_.empty());
+}
+
+std::unique_ptr<channel> operation_stream::detach(std::string& unread) {
+  consume_parsed();
+  unread = input_.view();
+  return std::move(channel_);
+}
+
+}  // namespace wirebird::client

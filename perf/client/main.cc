@@ -1,0 +1,142 @@
+// Measures one path from a publisher to a subscriber for perf/client_library, and prints JSON.
+#include "client/include/wirebird.hh"
+#include "perf/client/path.hh"
+#include "perf/load/figures/clock.hh"
+#include "perf/load/figures/histogram.hh"
+
+#include <csignal>
+#include <cstdio>
+#include <vector>
+
+#include <sched.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+namespace wirebird::paths {
+
+namespace {
+
+using load::nanoseconds;
+using load::now_ns;
+
+constexpr nanoseconds warm_up = 100'000'000, timeout = 10 * load::nanoseconds_per_second;
+
+void send_number(path& through, std::string& payload, std::int64_t number, bool more_follows) {
+  std::memcpy(payload.data(), &number, sizeof number);
+  through.send(payload, more_follows);
+}
+
+/// iceoryx and ZeroMQ drop messages until the subscription has spread.
+void await_path(path& through, std::string& payload) {
+  for (std::int64_t probe = 0; probe < 500; ++probe) {
+    send_number(through, payload, probe, false);
+    for (const nanoseconds end = now_ns() + 20'000'000; now_ns() < end; through.serve_publisher())
+      if (through.receive() == probe) return;
+  }
+  throw std::runtime_error("no message arrives");
+}
+
+/// Open loop: a message counts from the moment at which it was due.
+void measure_latency(path& through, std::string& payload, nanoseconds duration,
+                     nanoseconds interval) {
+  constexpr std::int64_t in_flight_max = 200;  // below the queues of iceoryx and ZeroMQ
+  const auto latency = std::make_unique<load::histogram>();
+  const std::int64_t count = (warm_up + duration) / interval;
+  const nanoseconds start = now_ns();
+  for (std::int64_t sent = 0, received = 0; received < count;) {
+    const nanoseconds now = now_ns() - start;
+    require(now < duration + timeout, "the path does not take this rate");
+    if (sent == received && now < sent * interval) continue;
+    while (sent < count && now >= sent * interval && sent - received < in_flight_max)
+      send_number(through, payload, sent++, false);
+    for (std::optional<std::int64_t> number; received < sent && (number = through.receive());) {
+      require(*number == received++, "a message was lost");
+      if (*number * interval >= warm_up) latency->record(now_ns() - start - *number * interval);
+    }
+    if (sent == received) through.serve_publisher();
+  }
+  std::printf("{\"latency_p50_us\": %.3f, \"latency_p99_us\": %.3f}\n",
+              static_cast<double>(latency->percentile_ns(50)) / 1000,
+              static_cast<double>(latency->percentile_ns(99)) / 1000);
+}
+
+/// Closed loop, in batches of 64 KiB with up to 512 KiB on their way.
+void measure_rate(path& through, std::string& payload, nanoseconds duration) {
+  const std::int64_t batch = std::max<std::int64_t>(64 * 1024 / std::ssize(payload), 1);
+  std::int64_t sent = 0, received = 0, before = 0;
+  for (const nanoseconds length : {warm_up, duration}) {
+    before = received;
+    for (const nanoseconds end = now_ns() + length; now_ns() < end;) {
+      if (sent - received > 7 * batch)
+        through.serve_publisher();
+      else
+        for (std::int64_t i = 1; i <= batch; ++i) send_number(through, payload, sent++, i < batch);
+      while (const auto number = through.receive())
+        require(*number == received++, "a message was lost");
+    }
+  }
+  std::printf("{\"per_second\": %.0f}\n",
+              static_cast<double>(received - before) / load::seconds_of(duration));
+}
+
+/// Keeps idle subscribers until standard input ends.
+void hold_idle_clients(const char* url, std::size_t count) {
+  std::vector<connection> clients(count);
+  for (connection& each : clients) {
+    each.connect(url);
+    each.subscribe("idle");
+    each.check(each.flush(std::chrono::seconds(10)));
+  }
+  std::puts("connected");
+  std::fflush(stdout);
+  std::getchar();
+}
+
+void run(std::vector<const char*> words) {
+  if (words.size() == 3 && words[0] == std::string_view("idle"))
+    return hold_idle_clients(words[1], std::stoul(words[2]));
+  require(words.size() == 5 || words.size() == 7,
+          "usage: client_path latency|light|rate BYTES SECONDS "
+          "library|libnats|zeromq|iceoryx|rings URL "
+          "[NIC IP], or client_path idle URL COUNT");
+  words.resize(7);
+  std::string payload(std::max(std::stoul(words[1]), sizeof(std::int64_t)), 'x');
+  const std::string_view mode = words[0], kind = words[3];
+  std::unique_ptr<path> through;
+  if (kind == "library") through = through_library(words[4], words[5], words[6]);
+  if (kind == "libnats") through = through_libnats(words[4]);
+  if (kind == "zeromq") through = through_zeromq(words[4]);
+  if (kind == "iceoryx") through = through_iceoryx(payload.size());
+  if (kind == "rings") through = through_bare_rings(payload.size());
+  require(through && (mode == "rate" || mode == "latency" || mode == "light"),
+          "unknown mode or path");
+  await_path(*through, payload);
+  const auto duration = static_cast<nanoseconds>(std::stod(words[2]) * 1e9);
+  if (mode == "rate") return measure_rate(*through, payload, duration);
+  measure_latency(*through, payload, duration, mode == "light" ? 200'000 : 10'000);
+}
+
+}  // namespace
+
+void start_relay(const std::function<void()>& relay) {
+  const pid_t parent = getpid(), child = fork();
+  require(child >= 0, "cannot start the relay");
+  if (child > 0) return;
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  cpu_set_t core;
+  CPU_ZERO(&core);
+  CPU_SET(0, &core);
+  if (getppid() == parent && sched_setaffinity(0, sizeof core, &core) == 0) relay();
+  _exit(1);
+}
+
+}  // namespace wirebird::paths
+
+int main(int argc, char** argv) {
+  try {
+    wirebird::paths::run({argv + 1, argv + argc});
+  } catch (const std::exception& why) {
+    std::fprintf(stderr, "client_path: %s\n", why.what());
+    return 1;
+  }
+}

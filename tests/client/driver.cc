@@ -1,0 +1,187 @@
+// Lets the Python tests call libwirebird. Each line of input is a call, and each line of output is
+// its status and results. Words are percent-encoded and end with a space.
+#include "client/include/wirebird.hh"
+#include "tests/client/allocations.hh"
+
+#include <array>
+#include <iostream>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include <poll.h>
+
+namespace {
+
+using word_list = std::vector<std::string>;
+using std::chrono::milliseconds;
+constexpr int long_wait = 30'000;
+
+word_list decode(const std::string& line) {
+  word_list words(1);
+  for (std::size_t at = 0; at < line.size(); ++at) {
+    if (line[at] == ' ') {
+      words.emplace_back();
+    } else if (line[at] != '%') {
+      words.back() += line[at];
+    } else {
+      words.back() += static_cast<char>(std::stoi(line.substr(at + 1, 2), nullptr, 16));
+      at += 2;
+    }
+  }
+  words.resize(8);
+  return words;
+}
+
+class driver {
+ public:
+  driver() {
+    std::string period;
+    for (int i = 0; i < 251; ++i) period += static_cast<char>(i);
+    while (pattern_.size() < 1'100'000) pattern_ += period;
+  }
+
+  void answer(const word_list& words) {
+    wirebird_status status = WIREBIRD_OK;
+    results_.str("");
+    try {
+      status = call(words[0], words);
+    } catch (const wirebird::error& why) {
+      status = why.status();
+    }
+    if (status != WIREBIRD_OK) add(nats_.last_error());
+    std::cout << status << ' ' << results_.str() << std::endl;
+  }
+
+ private:
+  wirebird_status call(const std::string& verb, const word_list& words) {
+    const auto number = [&](std::size_t at) { return std::stoul(words[at]); };
+    const auto text = [&](std::size_t at) { return words[at].c_str(); };
+    if (verb == "publish")
+      return nats_.publish({words[1], words[2], words[3], words[4]},
+                           words[5].empty() ? 0 : WIREBIRD_MORE);
+    if (verb == "respond") return nats_.publish({held_.reply(), held_.payload()});
+    if (verb == "next") return show(nats_.next(held_, milliseconds(number(1))));
+    if (verb == "wait") return show(next(words[1]));
+    if (verb == "request")
+      return show(nats_.request({words[1], words[2]}, held_, milliseconds(number(3))));
+    if (verb == "flush") return nats_.flush(milliseconds(number(1)));
+    if (verb == "drain") return nats_.drain();
+    if (verb == "fill") return fill();
+    if (verb == "add_header") return add_header(words);
+    if (verb == "set")
+      nats_.set(text(1), text(2));
+    else if (verb == "connect")
+      nats_.connect(text(1));
+    else if (verb == "subscribe")
+      results_ << nats_.subscribe(text(1), text(2)) << ' ';
+    else if (verb == "unsubscribe")
+      nats_.unsubscribe(number(1));
+    else if (verb == "header")
+      add(held_.header(text(1)));
+    else if (verb == "is_readable")
+      results_ << is_readable(0) << ' ';
+    else if (verb == "stream")
+      stream(words[1], number(2), number(3), number(4));
+    else if (verb == "skip")
+      for (std::size_t left = number(1); left > 0; --left) nats_.check(next("descriptor"));
+    else if (verb == "requests")
+      requests(number(1));
+    else if (verb == "allocations")
+      results_ << allocation_count() << ' ';
+#ifdef WIREBIRD_HAVE_PORT
+    else if (verb == "use_nic")
+      nats_.use_nic(text(1), text(2), text(3));
+#endif
+    else
+      throw std::logic_error("unknown call " + verb);
+    return WIREBIRD_OK;
+  }
+
+  void add(std::string_view word) {
+    for (const char each : word)
+      if (each == ' ' || each == '%' || each == '\n')
+        results_ << (each == ' ' ? "%20" : each == '%' ? "%25" : "%0A");
+      else
+        results_ << each;
+    results_ << ' ';
+  }
+  wirebird_status show(wirebird_status status) {
+    if (status != WIREBIRD_OK) return status;
+    for (const auto part : {held_.subject(), held_.payload(), held_.reply(), held_.headers()})
+      add(part);
+    results_ << held_.subscription() << ' ';
+    return status;
+  }
+  wirebird_status add_header(const word_list& words) {
+    std::array<char, 40> block{};
+    std::size_t size = words[1].copy(block.data(), block.size());
+    const wirebird_status status =
+        wirebird_add_header(block.data(), block.size(), &size, words[2].c_str(), words[3].c_str());
+    add({block.data(), size});
+    return status;
+  }
+
+  bool is_readable(int timeout) {
+    pollfd event{nats_.prepare_wait(), POLLIN, 0};
+    return poll(&event, 1, timeout) > 0;
+  }
+  /// `how`: block, spin or descriptor. The test ends the process if a wake-up is lost.
+  wirebird_status next(std::string_view how) {
+    if (how == "block") return nats_.next(held_, wirebird::connection::forever);
+    wirebird_status status = WIREBIRD_TIMEOUT;
+    while (status == WIREBIRD_TIMEOUT && (how == "spin" || is_readable(long_wait)))
+      status = nats_.next(held_, {});
+    return status;
+  }
+
+  /// Publishes until that fails, and shows how often it has succeeded.
+  wirebird_status fill() {
+    wirebird_status status = WIREBIRD_OK;
+    int count = 0;
+    while (count < 1000 && (status = nats_.publish({"fill", payload(0, 60'000)})) == WIREBIRD_OK)
+      ++count;
+    results_ << count << ' ';
+    return status;
+  }
+  [[nodiscard]] std::string_view payload(std::size_t number, std::size_t most) const {
+    return std::string_view(pattern_).substr(number % 251, most - number * 104'729 % (most + 1));
+  }
+  /// Sends messages of many sizes to itself and compares them. Shows the allocations.
+  void stream(std::string_view how, std::size_t count, std::size_t most, std::size_t window) {
+    const std::size_t before = allocation_count();
+    for (std::size_t sent = 0, received = 0; received < count; ++received) {
+      nats_.check(sent == received ? WIREBIRD_OK : next(how));
+      const bool is_first = sent == received;
+      // The message must stay intact while others are published.
+      for (; sent < count && sent < received + window; ++sent)
+        nats_.check(nats_.publish(
+            {"stream", payload(sent, most), "", sent % 3 == 0 ? "NATS/1.0\r\nA: b\r\n\r\n" : ""},
+            sent % 2 == 0 ? WIREBIRD_MORE : 0));
+      if (is_first) nats_.check(next(how));
+      if (held_.payload() != payload(received, most) ||
+          held_.header("A") != (received % 3 == 0 ? "b" : ""))
+        throw std::logic_error("message " + std::to_string(received) + " is damaged");
+    }
+    results_ << allocation_count() - before << ' ';
+  }
+  void requests(std::size_t count) {
+    const std::size_t before = allocation_count();
+    for (; count > 0; --count)
+      if (nats_.request({"absent", ""}, held_, milliseconds(long_wait)) != WIREBIRD_NO_RESPONDERS)
+        throw std::logic_error("the request has another result");
+    results_ << allocation_count() - before << ' ';
+  }
+
+  wirebird::connection nats_;
+  wirebird::message held_;
+  std::string pattern_;
+  std::ostringstream results_;
+};
+
+}  // namespace
+
+int main() {
+  driver one;
+  for (std::string line; std::getline(std::cin, line);) one.answer(decode(line));
+}

@@ -1,0 +1,14 @@
+# The shared libraries, through their public headers.
+client_driver = executable('driver', 'allocations.cc', 'driver.cc', cpp_args: test_args,
+  dependencies: libwirebird_dep)
+client_test_needs = [client_driver, wirebird_exe, control_exe, client_exe, wirebird_bench]
+client_test_environment = pages_environment
+client_test_environment.set('WIREBIRD_DRIVER', client_driver.full_path())
+foreach name : have_port ? ['library', 'own_stack'] : ['library']
+  test('client_' + name, find_program('python3'), args: files(name + '_test.py'),
+    env: client_test_environment, depends: client_test_needs, suite: 'system', timeout: 300)
+endforeach
+test('short_client_library', find_program('python3'),
+  args: [files('library_test.py'), 'test_messages_requests_and_drain'],
+  env: client_test_environment, depends: client_test_needs, suite: ['system', 'short'],
+  timeout: 300)
