@@ -29,7 +29,7 @@ siphash_key new_secret() {
 net::link_options addresses_of(const nic_settings& settings) {
   const auto address = parse_interface_address(settings.ip);
   if (!address) throw failure(cause::invalid, "--ip " + settings.ip + ": ADDRESS/LENGTH is wanted");
-  const net::link_options options{.address = *address, .gateway = parse_ip(settings.gateway)};
+  net::link_options options{.address = *address, .gateway = parse_ip(settings.gateway)};
   if (!settings.gateway.empty() && !options.gateway)
     throw failure(cause::invalid, "the gateway " + settings.gateway + " is not an IP address");
   if (const char* const fault = net::fault_of(options))
@@ -102,6 +102,8 @@ void port_stack::abort(stream::connection& link) {
 }
 
 void port_stack::advance(clock::time_point now) {
+  for (tcp_channel* const each : holders_) each->release_frames();
+  holders_.clear();
   receive_frames(instant_of(now));
   tcp_.deliver(instant_of(now));
   timers_.advance(instant_of(now));

@@ -9,6 +9,8 @@
 
 namespace wirebird::client {
 
+class tcp_channel;
+
 /// What a worker's poll loop does, for the connections of a client.
 class port_stack final : public own_stack, public std::enable_shared_from_this<port_stack> {
  public:
@@ -25,6 +27,9 @@ class port_stack final : public own_stack, public std::enable_shared_from_this<p
     if (touched_.empty() || touched_.back() != &link) touched_.push_back(&link);
   }
   void forget(stream::connection& link) noexcept { std::erase(touched_, &link); }
+  /// The channel holds received frames, and must copy them before the next ones arrive.
+  void note_holder(tcp_channel& holder) { holders_.push_back(&holder); }
+  void forget_holder(tcp_channel& holder) noexcept { std::erase(holders_, &holder); }
   void send(clock::time_point now);
   /// Resets the connection. Its handler gets no further call.
   void abort(stream::connection&);
@@ -48,6 +53,7 @@ class port_stack final : public own_stack, public std::enable_shared_from_this<p
   endpoint local_;
   deaf_handler aborted_;
   std::vector<stream::connection*> touched_;
+  std::vector<tcp_channel*> holders_;
   net::link link_;
   tcp::stack tcp_;
 };

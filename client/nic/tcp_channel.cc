@@ -8,6 +8,7 @@ tcp_channel::tcp_channel(std::shared_ptr<port_stack> stack, const endpoint& serv
     : stack_(std::move(stack)), server_(server), link_(stack_->dial(server, *this)) {}
 
 tcp_channel::~tcp_channel() {
+  stack_->forget_holder(*this);
   if (link_ != nullptr) stack_->abort(*link_);
 }
 
@@ -26,12 +27,18 @@ bool tcp_channel::advance(clock::time_point now) {
 }
 
 void tcp_channel::on_bytes(slice_queue& unread, instant) {
-  while (!unread.empty() && input_.size() < bytes_max) {
-    const byte_view next = unread.front().bytes();
-    input_.append(as_text(next));
-    unread.consume(next.size());
+  stack_->note_holder(*this);
+  while (!unread.empty() && unread_bytes_ < bytes_max) {
+    const auto size = unread.front().size();
+    arrived_.push_back(unread.front());
+    unread_bytes_ += size;
+    unread.consume(size);
   }
   has_left_input_ = !unread.empty();
+}
+
+void tcp_channel::release_frames() {
+  for (; !arrived_.empty(); arrived_.pop_front()) input_.append(as_text(arrived_.front().bytes()));
 }
 
 void tcp_channel::on_ended(stream::end_reason, instant) {
@@ -40,11 +47,21 @@ void tcp_channel::on_ended(stream::end_reason, instant) {
 }
 
 ssize_t tcp_channel::read(std::span<char> into) {
-  if (input_.empty())
+  if (unread_bytes_ == 0)
     return has_ended_ && (!has_left_input_ || link_ == nullptr) ? 0 : fail_with(EAGAIN);
-  const std::size_t count = input_.view().copy(into.data(), into.size());
+  std::size_t count = input_.view().copy(into.data(), into.size());
   input_.consume(count);
-  if (input_.empty() && has_left_input_ && link_ != nullptr) link_->resume_reading();
+  while (count < into.size() && !arrived_.empty()) {
+    slice& first = arrived_.front();
+    const std::size_t copied = as_text(first.bytes()).copy(&into[count], into.size() - count);
+    count += copied;
+    if (copied == first.size())
+      arrived_.pop_front();
+    else
+      first.remove_prefix(static_cast<std::uint32_t>(copied));
+  }
+  unread_bytes_ -= count;
+  if (unread_bytes_ == 0 && has_left_input_ && link_ != nullptr) link_->resume_reading();
   return static_cast<ssize_t>(count);
 }
 

@@ -17,9 +17,12 @@ class tcp_channel final : public channel, private stream::handler {
   ssize_t read(std::span<char> into) override;
   void flush() override { stack_->send(clock::now()); }
   bool advance(clock::time_point now) override;
-  bool has_input() override { return !input_.empty() || has_ended_; }
+  bool has_input() override { return unread_bytes_ > 0 || has_ended_; }
   bool has_space() override { return link_ != nullptr && link_->output().size() <= bytes_max / 2; }
   std::optional<pollfd> prepare_wait(bool) override { return std::nullopt; }
+
+  /// Copies the input that was not read at once, so that an idle reader holds no frames of the NIC.
+  void release_frames();
 
  private:
   /// The size of the buffer in each direction.
@@ -30,12 +33,14 @@ class tcp_channel final : public channel, private stream::handler {
   void on_progress(instant) override { is_established_ = true; }
   void on_ended(stream::end_reason, instant) override;
 
+  std::size_t unread_bytes_ = 0;
+  bool has_ended_ = false;
   std::shared_ptr<port_stack> stack_;
   endpoint server_;
   byte_queue input_;
+  ring_queue<slice> arrived_;    ///< follows `input_`
   bool has_left_input_ = false;  ///< with the stack, because the buffer was full
   bool is_established_ = false;
-  bool has_ended_ = false;
   stream::connection* link_;  ///< null after its end
 };
 
