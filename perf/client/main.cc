@@ -39,7 +39,7 @@ void await_path(path& through, std::string& payload) {
 /// Open loop: a message counts from the moment at which it was due.
 void measure_latency(path& through, std::string& payload, nanoseconds duration,
                      nanoseconds interval) {
-  constexpr std::int64_t in_flight_max = 200;  // below the queues of iceoryx and ZeroMQ
+  constexpr std::int64_t in_flight_max = 200;  // below the queue of iceoryx
   const auto latency = std::make_unique<load::histogram>();
   const std::int64_t count = (warm_up + duration) / interval;
   const nanoseconds start = now_ns();

@@ -58,6 +58,10 @@ class zeromq_path final : public path {
       void* const context = zmq_ctx_new();
       output_ = zmq_socket(context, output_type);
       input_ = zmq_socket(context, input_type);
+      // ZeroMQ drops messages at its high-water mark, and learns late that a queue has drained.
+      const int unlimited = 0;
+      for (void* const each : {output_, input_})
+        zmq_setsockopt(each, ZMQ_SNDHWM, &unlimited, sizeof unlimited);
       require(attach(output_, (url + ".out").c_str()) == 0 &&
                   attach(input_, (url + ".in").c_str()) == 0,
               "cannot open ZeroMQ's sockets");
