@@ -1,0 +1,94 @@
+#include "protocol/mqtt/jetstream.hh"
+
+#include "protocol/base64.hh"
+#include "protocol/headers.hh"
+#include "protocol/json_reader.hh"
+#include "protocol/subject.hh"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+namespace wirebird::protocol::mqtt {
+
+namespace {
+
+/// Takes a key or a value, and the separator behind it. requires: a part of valid JSON.
+std::string_view take_json_element(std::string_view& rest) noexcept {
+  rest.remove_prefix(std::min(rest.find_first_not_of(" \t\r\n"), rest.size()));
+  std::size_t size = 0;
+  int depth = 0;
+  for (bool is_quoted = false; size < rest.size(); ++size) {
+    const char letter = rest[size];
+    if (letter == '\\') ++size;
+    if (letter == '"') is_quoted = !is_quoted;
+    if (is_quoted) continue;
+    if (depth == 0 && (letter == ':' || letter == ',' || letter == '}')) break;
+    if (letter == '{' || letter == '[') ++depth;
+    if (letter == '}' || letter == ']') --depth;
+  }
+  const std::string_view element = rest.substr(0, size);
+  rest.remove_prefix(std::min(size + 1, rest.size()));
+  return element;
+}
+
+}  // namespace
+
+raw_members split_object(std::string_view json) {
+  raw_members all;
+  if (json.empty() || !read_json_object(json, {})) return all;
+  json.remove_prefix(json.find('{') + 1);
+  for (auto key = take_json_element(json); key.starts_with('"'); key = take_json_element(json)) {
+    std::string name;
+    const std::array wanted{json_member{"key", &name}};
+    if (!read_json_object(std::string("{\"key\":").append(key).append("}"), wanted)) return {};
+    all[name] = take_json_element(json);
+  }
+  return all;
+}
+
+std::uint64_t number_in(std::string_view text, int base) noexcept {
+  std::uint64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number, base);
+  return number;
+}
+
+api_response read_response(std::string_view header_block, std::string_view json) {
+  if (json.empty() && headers(header_block).status() == "503")
+    return {api_error::no_responders, "JetStream is not available"};
+  api_response response{.json = json};
+  stream_message& message = response.message;
+  std::uint64_t status = 0;
+  std::uint64_t code = 0;
+  const std::array of_error{json_member{"code", &status}, json_member{"err_code", &code},
+                            json_member{"description", &response.description}};
+  const std::array of_message{
+      json_member{"seq", &message.sequence}, json_member{"subject", &message.subject},
+      json_member{"hdrs", &message.headers}, json_member{"data", &message.payload},
+      json_member{"time", &message.time}};
+  const json_members error_members{of_error};
+  const json_members message_members{of_message};
+  const std::array wanted{
+      json_member{"seq", &response.sequence}, json_member{"domain", &response.domain},
+      json_member{"duplicate", &response.is_duplicate}, json_member{"error", &error_members},
+      json_member{"message", &message_members}};
+  if (!read_json_object(json, wanted)) return {api_error::other, "invalid response of JetStream"};
+  response.error = code == 0 && status != 0 ? api_error::other : static_cast<api_error>(code);
+  message.headers = from_base64(message.headers);
+  message.payload = from_base64(message.payload);
+  return response;
+}
+
+std::optional<delivery_info> read_ack_subject(std::string_view subject) noexcept {
+  if (!subject.starts_with("$JS.ACK.")) return std::nullopt;
+  // The longer form has a domain and an account in front of the stream and the consumer.
+  std::array<std::string_view, 11> parts;
+  std::size_t count = 0;
+  for (const std::string_view token : tokens(subject))
+    if (count < parts.size()) parts[count++] = token;
+  if (count != 9 && count != parts.size()) return std::nullopt;
+  return delivery_info{number_in(parts[count - 5]), number_in(parts[count - 4]),
+                       number_in(parts[count - 2])};
+}
+
+}  // namespace wirebird::protocol::mqtt

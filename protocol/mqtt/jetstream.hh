@@ -1,0 +1,76 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+/// The responses of the JetStream API that MQTT needs.
+namespace wirebird::protocol::mqtt {
+
+/// The members of a JSON object with the text of their values, so that unknown ones can be kept.
+using raw_members = std::map<std::string, std::string_view, std::less<>>;
+/// returns: no member if the text is no valid object.
+[[nodiscard]] raw_members split_object(std::string_view json);
+/// returns: 0 unless the text begins with a number.
+[[nodiscard]] std::uint64_t number_in(std::string_view text, int base = 10) noexcept;
+
+/// JetStream's `err_code`; other values occur too. Those below 10000 are Wirebird's own.
+enum class api_error : std::uint64_t {
+  none = 0,
+  no_responders,
+  timeout,
+  other,
+  unavailable = 10008,
+  consumer_not_found = 10014,
+  message_not_found = 10037,
+  stream_exists = 10058,
+  stream_not_found = 10059,
+  wrong_sequence = 10071,
+  store_failed = 10077,
+  sequence_in_flight = 10164,
+};
+
+/// The message in a response to STREAM.MSG.GET.
+struct stream_message {
+  std::uint64_t sequence = 0;
+  std::string subject{};
+  std::string headers{};
+  std::string payload{};
+  std::string time{};
+};
+
+struct api_response {
+  api_error error = api_error::none;
+  std::string description{};
+  std::uint64_t sequence = 0;  ///< this and the next two acknowledge a publish
+  std::string domain{};
+  bool is_duplicate = false;
+  stream_message message{};
+  std::string_view json{};
+
+  [[nodiscard]] bool failed() const noexcept { return error != api_error::none; }
+  /// The subject has another last message than the publisher expected.
+  [[nodiscard]] bool is_conflict() const noexcept {
+    return error == api_error::wrong_sequence || error == api_error::sequence_in_flight;
+  }
+  [[nodiscard]] bool is_outage() const noexcept {
+    return error == api_error::no_responders || error == api_error::timeout ||
+           error == api_error::unavailable;
+  }
+};
+
+[[nodiscard]] api_response read_response(std::string_view header_block, std::string_view json);
+
+/// What the reply subject of a consumer's message says.
+struct delivery_info {
+  std::uint64_t deliveries = 0;
+  std::uint64_t sequence = 0;  ///< in the stream
+  std::uint64_t time = 0;      ///< when the stream stored it
+};
+
+[[nodiscard]] std::optional<delivery_info> read_ack_subject(std::string_view) noexcept;
+
+}  // namespace wirebird::protocol::mqtt

@@ -1,0 +1,168 @@
+#include "protocol/mqtt/records.hh"
+
+#include "protocol/base64.hh"
+#include "protocol/headers.hh"
+#include "protocol/json_reader.hh"
+#include "protocol/json_writer.hh"
+#include "protocol/mqtt/topics.hh"
+#include "protocol/subject.hh"
+
+#include <algorithm>
+#include <array>
+
+namespace wirebird::protocol::mqtt {
+
+namespace {
+
+char flags_digit(publish_flags flags) noexcept {
+  return "0123456789abcdef"[flags.bits()];
+}
+
+/// Any client with the permission can write records, so their subjects are checked like input.
+bool is_usable_subject(std::string_view subject) noexcept {
+  return subject.size() <= subject_bytes_max && is_well_formed(subject) &&
+         subject.find_first_of(" \t\r\n") == std::string_view::npos;
+}
+
+}  // namespace
+
+header_writer& header_writer::add(std::string_view name, std::string_view value) {
+  if (!value.empty() && value.find_first_of("\r\n") == std::string_view::npos)
+    block_.append(name).append(":").append(value).append("\r\n");
+  return *this;
+}
+
+std::string_view header_value(std::string_view block, std::string_view name) noexcept {
+  for (const auto& each : headers(block))
+    if (each.name == name) return each.value;
+  return {};
+}
+
+std::string_view publish_headers(std::uint8_t qos) noexcept {
+  static constexpr std::array<std::string_view, 3> blocks{"NATS/1.0\r\nNmqtt-Pub:0\r\n\r\n",
+                                                          "NATS/1.0\r\nNmqtt-Pub:1\r\n\r\n",
+                                                          "NATS/1.0\r\nNmqtt-Pub:2\r\n\r\n"};
+  return blocks[qos];
+}
+
+std::uint8_t qos_in(std::string_view header_block) noexcept {
+  if (header_block.empty() || header_block == publish_headers(0)) return 0;
+  const std::uint64_t qos = number_in(header_value(header_block, publish_header).substr(0, 1));
+  return static_cast<std::uint8_t>(std::min<std::uint64_t>(qos, 2));
+}
+
+std::string unreleased_headers(const message& of, std::string_view unmapped) {
+  return header_writer()
+      .add(publish_header, std::string{'2', flags_digit(of.flags)})
+      .add("Nmqtt-Subject", of.subject)
+      .add("Nmqtt-Mapped", unmapped == of.subject ? std::string_view() : unmapped)
+      .finish();
+}
+
+std::optional<message> read_unreleased(const stream_message& stored) {
+  const std::string_view value = header_value(stored.headers, publish_header);
+  const std::string_view subject = header_value(stored.headers, "Nmqtt-Subject");
+  if (!value.starts_with('2') || !is_usable_subject(subject)) return std::nullopt;
+  return message{
+      std::string(subject), stored.payload, {2, (number_in(value.substr(1, 1), 16) & 1U) != 0}};
+}
+
+header_writer retained_headers(const message& of) {
+  std::string topic;
+  topic_of_subject(of.subject, topic);
+  std::string flags(of.payload.empty() ? 1 : 0, '-');
+  flags.push_back(flags_digit(of.flags));
+  header_writer block;
+  block.add("Nmqtt-RTopic", topic).add("Nmqtt-RFlags", flags);
+  block.add("Nmqtt-ROrigin", of.origin).add("Nmqtt-RSource", of.user);
+  return block;
+}
+
+std::optional<message> read_retained(const stream_message& stored) {
+  message found;
+  std::uint64_t flags = 0;
+  if (const auto digits = header_value(stored.headers, "Nmqtt-RFlags"); !digits.empty()) {
+    flags = number_in(digits, 16);
+    found.payload = stored.payload;
+    found.user = header_value(stored.headers, "Nmqtt-RSource");
+    found.origin = header_value(stored.headers, "Nmqtt-ROrigin");
+  } else {
+    const std::array wanted{json_member{"subject", &found.subject}, json_member{"flags", &flags},
+                            json_member{"msg", &found.payload}, json_member{"source", &found.user},
+                            json_member{"origin", &found.origin}};
+    if (!read_json_object(stored.payload, wanted)) return std::nullopt;
+    found.payload = from_base64(found.payload);
+  }
+  if (stored.subject.starts_with(retained_stream.prefix))
+    found.subject = stored.subject.substr(retained_stream.prefix.size());
+  found.flags = publish_flags::of(static_cast<unsigned>(flags));
+  if (flags > 0xf || found.flags.qos > 2 || found.payload.empty() ||
+      !is_usable_subject(found.subject))
+    return std::nullopt;
+  return found;
+}
+
+std::optional<consumer_record> read_consumer(std::string_view json) {
+  constexpr std::size_t name_bytes_max = 255;
+  consumer_record found{.json = std::string(json)};
+  std::int64_t threshold = 0;
+  const std::array wanted{json_member{"durable_name", &found.name},
+                          json_member{"deliver_subject", &found.deliver_subject},
+                          json_member{"max_ack_pending", &found.max_ack_pending},
+                          json_member{"mem_storage", &found.is_volatile},
+                          json_member{"inactive_threshold", &threshold}};
+  if (!read_json_object(found.json, wanted)) return std::nullopt;
+  const std::string& subject = found.deliver_subject;
+  if (!is_usable_subject(found.name) || found.name.size() > name_bytes_max ||
+      found.name.find_first_of(".*>") != std::string::npos || !is_usable_subject(subject) ||
+      !is_literal(subject) ||
+      !(subject.starts_with("$MQTT.sub.") || subject.starts_with("$MQTT.deliver.pubrel.")))
+    return std::nullopt;
+  found.is_volatile = found.is_volatile || threshold > 0;
+  return found;
+}
+
+std::optional<session_record> read_session(std::string_view json) {
+  session_record found;
+  const std::array wanted{json_member{"id", &found.client_id},
+                          json_member{"clean", &found.is_clean},
+                          json_member{"wirebird_ledger", &found.ledger}};
+  if (!read_json_object(json, wanted)) return std::nullopt;
+  raw_members members = split_object(json);
+  for (const auto& [subject, qos] : split_object(members["subs"]))
+    if (is_usable_subject(subject) && is_valid_subscription(subject))
+      found.filters[subject] =
+          static_cast<std::uint8_t>(std::min<std::uint64_t>(number_in(qos), 2));
+  raw_members consumers = split_object(members["cons"]);
+  consumers[pubrel_sid] = members["pubrel"];
+  for (const auto& [sid, configuration] : consumers)
+    if (auto consumer = read_consumer(configuration)) found.consumers[sid] = std::move(*consumer);
+  return found;
+}
+
+std::string session_json(const session_record& record, std::string_view origin) {
+  const auto append_member = [](std::string& object, std::string_view key, std::string_view json) {
+    object.push_back(object.empty() ? '{' : ',');
+    append_json_string(object, key);
+    object.append(":").append(json);
+  };
+  std::string filters;
+  for (const auto& [subject, qos] : record.filters)
+    append_member(filters, subject, std::to_string(qos));
+  std::string consumers;
+  for (const auto& [sid, consumer] : record.consumers)
+    if (sid != pubrel_sid) append_member(consumers, sid, consumer.json);
+
+  json_object_writer out;
+  out.add("origin", origin);
+  out.add("id", record.client_id);
+  if (record.is_clean) out.add("clean", true);
+  if (!filters.empty()) out.add_json("subs", filters + "}");
+  if (!consumers.empty()) out.add_json("cons", consumers + "}");
+  if (const auto pubrel = record.consumers.find(pubrel_sid); pubrel != record.consumers.end())
+    out.add_json("pubrel", pubrel->second.json);
+  out.add_if_set("wirebird_ledger", record.ledger);
+  return std::move(out).finish();
+}
+
+}  // namespace wirebird::protocol::mqtt

@@ -1,0 +1,139 @@
+#include "protocol/mqtt/topics.hh"
+
+#include "protocol/subject.hh"
+#include "protocol/utf8.hh"
+
+#include <optional>
+
+namespace wirebird::protocol::mqtt {
+
+namespace {
+
+bool convert_levels(std::string_view topic, bool allows_wildcards, std::string& subject) {
+  subject.resize(2 * topic.size() + 1);
+  char* out = subject.data();
+  const char* level = out;
+  for (const char letter : topic) {
+    switch (letter) {
+      case '/':
+        if (out == level) *out++ = '/';
+        *out++ = '.';
+        level = out;
+        break;
+      case '.':
+        *out++ = '/';
+        *out++ = '/';
+        break;
+      case '+':
+      case '#':
+        if (!allows_wildcards) return false;
+        *out++ = letter == '+' ? '*' : '>';
+        break;
+      case ' ':
+      case '\t':
+      case '\r':
+      case '\n':
+      case '\f':
+      case '\x7f': return false;
+      default: *out++ = letter;
+    }
+  }
+  if (out == level) *out++ = '/';
+  subject.resize(static_cast<std::size_t>(out - subject.data()));
+  return !topic.empty() && is_valid_text(topic);
+}
+
+std::optional<std::uint64_t> take_varint(std::string_view& rest) noexcept {
+  std::uint64_t value = 0;
+  for (unsigned shift = 0; shift < 64 && !rest.empty(); shift += 7) {
+    const auto digit = static_cast<std::uint8_t>(rest.front());
+    rest.remove_prefix(1);
+    value |= std::uint64_t{digit & 0x7fU} << shift;
+    if (digit < 0x80) return value;
+  }
+  return std::nullopt;
+}
+
+/// Skips one field of a Protocol Buffers message. returns: its tag; nothing if it is malformed.
+std::optional<std::uint64_t> skip_protobuf_field(std::string_view& rest) noexcept {
+  const auto tag = take_varint(rest);
+  if (!tag || *tag >> 3U == 0 || *tag >> 3U > INT32_MAX) return std::nullopt;
+  std::uint64_t size = UINT64_MAX;
+  switch (*tag & 7U) {
+    case 0: size = take_varint(rest) ? 0 : size; break;
+    case 1: size = 8; break;
+    case 2: size = take_varint(rest).value_or(size); break;
+    case 5: size = 4; break;
+    default: break;
+  }
+  if (size > rest.size()) return std::nullopt;
+  rest.remove_prefix(size);
+  return tag;
+}
+
+}  // namespace
+
+bool is_valid_text(std::string_view text) noexcept {
+  while (!text.empty()) {
+    const auto first = static_cast<std::uint8_t>(text.front());
+    const std::size_t size = first < 0x80 ? 1 : utf8_length(text);
+    if (first == 0 || size == 0) return false;
+    text.remove_prefix(size);
+  }
+  return true;
+}
+
+bool subject_of_topic(std::string_view topic, std::string& subject) {
+  return convert_levels(topic, false, subject);
+}
+
+std::string subject_of_filter(std::string_view filter) {
+  std::string subject;
+  if (!convert_levels(filter, true, subject) || !is_valid_subscription(subject)) subject.clear();
+  return subject;
+}
+
+void topic_of_subject(std::string_view subject, std::string& topic) {
+  topic.resize(subject.size());
+  char* out = topic.data();
+  bool is_escaped = false;
+  for (const char letter : subject) {
+    if (letter != '/')
+      *out++ = letter == '.' ? '/' : letter;
+    else if (is_escaped)
+      *out++ = '.';
+    is_escaped = letter == '/' && !is_escaped;
+  }
+  topic.resize(static_cast<std::size_t>(out - topic.data()));
+}
+
+sparkplug_kind sparkplug_kind_of(std::string_view subject) noexcept {
+  using enum sparkplug_kind;
+  constexpr std::string_view root = "spBv1//0.";
+  const bool is_certificate = subject.starts_with(certificate_prefix);
+  if (is_certificate) subject.remove_prefix(certificate_prefix.size());
+  if (!subject.starts_with(root)) return none;
+  // The root is followed by the group, the type, the node, and perhaps a device.
+  if (const std::size_t levels = count_tokens(subject); levels != 4 && levels != 5) return none;
+  const std::string_view type = subject.substr(subject.find('.', root.size()) + 1, 7);
+  if (type == "NBIRTH." || type == "DBIRTH.") return is_certificate ? birth_certificate : birth;
+  return !is_certificate && (type == "NDEATH." || type == "DDEATH.") ? death : none;
+}
+
+std::string with_timestamp(std::string_view payload, std::uint64_t unix_ms) {
+  constexpr std::uint64_t timestamp_tag = 8;
+  std::string_view rest = payload;
+  std::size_t kept = 0;
+  for (; !rest.empty(); kept = payload.size() - rest.size()) {
+    const auto tag = skip_protobuf_field(rest);
+    if (!tag) return std::string(payload);
+    if (*tag == timestamp_tag) break;
+  }
+  std::string changed(payload.substr(0, kept));
+  changed.push_back(static_cast<char>(timestamp_tag));
+  for (; unix_ms >= 0x80; unix_ms >>= 7U) changed.push_back(static_cast<char>(unix_ms | 0x80U));
+  changed.push_back(static_cast<char>(unix_ms));
+  return changed.append(rest);
+}
+
+}  // namespace wirebird::protocol::mqtt
