@@ -66,6 +66,8 @@ struct server_info {
   std::int64_t api_level = 0;    ///< of JetStream
   std::string wirebird_version;  ///< our own version under the key `wirebird`
   websocket_info websocket{};    ///< has no key
+  std::string mqtt_host{};       ///< of the MQTT listener; has no key, like the port
+  std::uint16_t mqtt_port = 0;
   // These are not in INFO. System messages show them; see server_description.hh.
   std::vector<std::string> tags{};
   std::vector<std::string> metadata{};

@@ -62,8 +62,7 @@ std::vector<std::pair<const char*, protection>> other_listeners(const options& r
   if (run.gateways.is_on())
     all.emplace_back("gateway", protection_of_servers(run.gateways.tls, run.gateways.user));
   if (const mqtt_options& mqtt = run.mqtt; mqtt.port)
-    all.emplace_back("mqtt", protection{access_of_clients(rules, mqtt.logins), mqtt.has_tls,
-                                        mqtt.verifies_clients, mqtt.has_pins});
+    all.emplace_back("mqtt", protection_by(mqtt.tls, access_of_clients(rules, mqtt.logins)));
   if (run.services.gateway) {
     const bool has_login = !run.services.user.empty() || !run.services.token_file.empty();
     all.emplace_back("services gateway",
@@ -109,7 +108,6 @@ void warn_of_missing_passwords(const options& run, std::vector<std::string>& war
         rules.allows_users_without_password
             ? "Whoever knows the name of a user without a password can log in"
             : "A user without a password can log in only with allow_users_without_password: true");
-  // The storage engine checks these logins.
   if (run.mqtt.port && !rules.allows_users_without_password &&
       (lacks_password(run.mqtt.logins.holder) ||
        (rules.kinds_by_certificate == 0 && has_one(rules, auth::mqtt))))

@@ -54,6 +54,14 @@ std::vector<std::string> load_certificates(options& run, const sources& from) {
   if (errors.empty()) load(run.monitor.tls);  // it has the same files
   load(run.cluster.tls);
   load(run.websocket.tls);
+  if (errors.empty()) {
+    load(run.mqtt.tls);
+    if (!errors.empty() && run.ignore_unsupported) {
+      run.notes.push_back(errors.front() + "; mqtt is ignored");
+      run.mqtt = {};
+      errors.clear();
+    }
+  }
   if (errors.empty() && run.leaf.is_on()) {
     if (run.leaf.port) load(run.leaf.tls);
     load(run.leaf.usual_remote_tls);

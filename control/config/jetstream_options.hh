@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/config/file/value.hh"
+#include "control/config/tls_block.hh"
 #include "dataplane/auth/rules.hh"
 
 #include <cstdint>
@@ -52,11 +53,18 @@ struct mqtt_options {
   std::string host = "0.0.0.0";       ///< listen address, as written
   std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no listener
   auth::listener_logins logins;
-  bool has_tls = false;
-  bool verifies_clients = false;  ///< `verify` or `verify_and_map`
-  bool has_pins = false;
-  bool maps_certificates = false;  ///< `verify_and_map`
-  map passed;                      ///< the other fields, which only the engine interprets
+  std::optional<tls_block> tls;
+  // Zero stands for the default.
+  duration ack_wait{};
+  duration api_timeout{};
+  duration consumer_inactive_threshold{};
+  std::uint16_t max_ack_pending = 0;
+  std::int64_t stream_replicas = 0;
+  std::string js_domain;
+  bool has_memory_consumers = false;
+  bool rejects_qos2 = false;
+  bool downgrades_qos2 = false;
+  map written;  ///< the fields from `ack_wait` on, as the file has them
 };
 
 }  // namespace wirebird::config

@@ -12,7 +12,7 @@ config_rows = files('rows/accounts.cc', 'rows/address.cc',
   'accounts/fields.cc', 'accounts/import_cycles.cc', 'accounts/imports.cc', 'accounts/linking.cc',
   'accounts/mappings.cc', 'rows/operators.cc',
   'rows/callout.cc',
-  'rows/jetstream.cc', 'engine/fields.cc', 'engine/mqtt_block.cc', 'engine/mqtt_rates.cc',
+  'rows/jetstream.cc', 'engine/fields.cc', 'rows/mqtt.cc',
   'rows/compression.cc', 'rows/leaf_proxy.cc', 'rows/ocsp.cc', 'rows/trusted_proxies.cc',
   'rows/unix_socket.cc')
 config_sources = files('command_line.cc', 'cpu_list.cc', 'duration.cc', 'effective.cc',

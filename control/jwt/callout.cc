@@ -35,7 +35,8 @@ void add_client(protocol::json_object_writer& out, const auth::login_question& a
     out.add_unless_empty("name_tag", sentinel->name);
   }
   out.add("kind", is_leaf ? "Leafnode" : "Client");
-  if (!is_leaf) out.add("type", asked.kind == auth::websocket ? "websocket" : "nats");
+  if (!is_leaf) out.add("type", auth::client_type_of(asked.kind));
+  out.add_unless_empty("mqtt_id", asked.details.mqtt_id);
   if (!asked.said.signature.empty()) out.add_unless_empty("nonce", asked.nonce);
   out.end_object();
 }

@@ -22,7 +22,6 @@ constexpr std::array<std::pair<std::string_view, keeper_report>, 5> engine_level
 constexpr std::array<std::pair<std::string_view, meaning>, 8> state_lines{{
     {"ID: ", meaning::id},
     {"Listening for client connections on ", meaning::client_port},
-    {"Listening for MQTT clients on ", meaning::mqtt_port},
     {"Server is ready", meaning::ready},
     {"Reloaded server configuration", meaning::reloaded},
     {"Failed to reload server configuration", meaning::reload_failed},
@@ -68,8 +67,7 @@ engine_line read_engine_line(std::string_view line) noexcept {
       made.text.find("] lookup for ") != made.text.npos)
     made.what = meaning::missed_account;
   if (made.what == meaning::id) made.text.remove_prefix(made.text.rfind(' ') + 1);
-  if (made.what == meaning::client_port || made.what == meaning::mqtt_port)
-    made.text.remove_prefix(made.text.rfind(':') + 1);
+  if (made.what == meaning::client_port) made.text.remove_prefix(made.text.rfind(':') + 1);
   if (made.what == meaning::other && is_noise(made.text, made.level)) made.what = meaning::noise;
   return made;
 }

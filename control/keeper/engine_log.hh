@@ -14,7 +14,6 @@ struct engine_line {
     noise,  ///< about what only Wirebird uses; it would mislead readers and parsers of the log
     id,     ///< `text` is the server ID
     client_port,  ///< `text` is the port, as for the next
-    mqtt_port,
     ready,
     reloaded,
     reload_failed,

@@ -58,7 +58,6 @@ struct running_engine {
   engine_updater updater;
   std::string id;
   std::uint16_t client_port = 0;
-  std::string mqtt_port = "0";
   bool is_ready = false;
   bool is_ending = false;  ///< because the keeper has told it to
   instant interrupt_at = never;
@@ -287,14 +286,12 @@ class keeper {
       case client_port:
         std::from_chars(line.text.begin(), line.text.end(), engine.client_port);
         return;
-      case mqtt_port: engine.mqtt_port = line.text; return;
       case ready:
         has_started_ = engine.is_ready = true;
         record_release(store_path(arguments_.store_dir), program_.version);
         engine.updater.on_ready(engine.client_port, engine.id);
         return send_report(keeper_report::started,
-                           engine.id + " " + engine.mqtt_port + " " +
-                               std::to_string(engine.client_port) +
+                           engine.id + " " + std::to_string(engine.client_port) +
                                (engine.updater.has_unlimited_links() ? " 1" : " 0"));
       case reloaded: return engine.updater.on_reloaded(true);
       case reload_failed:

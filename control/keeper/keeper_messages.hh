@@ -26,7 +26,7 @@ enum class keeper_report : char {
   version = 'V',  ///< the store is locked and the program fits it: `VERSION PATH`
   failure = 'F',  ///< why there will be no engine; the keeper ends
   stored = 'O',   ///< comes before `version`, for each account that has a directory in the store
-  /// The engine has recovered its streams: `ID MQTT_PORT CLIENT_PORT UNLIMITED`. The last is 1 if
+  /// The engine has recovered its streams: `ID CLIENT_PORT UNLIMITED`. The last is 1 if
   /// new links will take messages of any size.
   started = 'S',
   ended = 'X',

@@ -114,7 +114,7 @@ store_access take_store(const std::string& store_dir, const std::string& user) {
   result.lock =
       owned_descriptor(openat(found.place.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   const std::string owned = "the store " + store.string() + " belongs to " + name_of_user(owner);
-  // Any user can create the default directory, and the engine gets the passwords of MQTT users.
+  // Any user can create the default directory, and the engine gets the secret of its links.
   if (store_dir == default_store_dir() && owner != usual.uid && owner != 0) {
     result.error = owned + ", who may not be trusted: name it in store_dir to use it";
     return result;

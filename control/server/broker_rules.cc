@@ -1,8 +1,12 @@
 #include "control/server/broker_rules.hh"
 
+#include "control/config/engine/derivation.hh"
 #include "control/config/engine/domains.hh"
+#include "control/config/rows/jetstream.hh"
 #include "control/server/cluster/leaf_policy.hh"
 #include "control/server/login/login_delegate.hh"
+#include "control/server/network/sha256.hh"
+#include "dataplane/broker/mqtt/mqtt_rules.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -29,6 +33,36 @@ broker::login_rules for_unix_socket(broker::login_rules rules, const auth::rules
   }
   if (!logins.local_user.empty()) rules.without_connect = rules.is_announced = true;
   return rules;
+}
+
+void add_mqtt_rules(broker::options& rules, const config::options& options,
+                    const broker::options* previous) {
+  const config::mqtt_options& from = options.mqtt;
+  const auth::rules& logins = options.authorization;
+  rules.mqtt_login = with_own(rules.login, from.logins);
+  if (!rules.mqtt_login.required && logins.timeout + from.logins.timeout == duration::zero())
+    rules.mqtt_login.timeout = broker::mqtt_open_connect_timeout;
+  const auto made = std::make_shared<broker::mqtt_rules>();
+  if (from.ack_wait != duration::zero()) made->ack_wait = from.ack_wait;
+  if (from.api_timeout != duration::zero()) made->api_timeout = from.api_timeout;
+  if (from.max_ack_pending != 0) made->max_ack_pending = from.max_ack_pending;
+  made->consumer_inactive_threshold = from.consumer_inactive_threshold;
+  if (from.stream_replicas > 0)
+    made->stream_replicas = static_cast<std::size_t>(from.stream_replicas);
+  else if (options.jetstream.is_on && config::has_clustered_engine(options))
+    made->stream_replicas = std::min<std::size_t>(config::expected_servers(options), 3);
+  made->has_memory_consumers = from.has_memory_consumers;
+  made->rejects_qos2 = from.rejects_qos2;
+  made->downgrades_qos2 = from.downgrades_qos2;
+  made->domain = from.js_domain;
+  made->own_domain = options.jetstream.domain;
+  made->account_domains = options.jetstream.default_domains;
+  made->sha256 = sha256;
+  if (!logins.by_tokens && !logins.callout && !from.logins.has_credentials() &&
+      (logins.kinds_by_certificate & auth::mqtt) == 0)
+    for (const auth::user& each : logins.users) made->users.emplace(each.name, each.may);
+  if (previous != nullptr && previous->mqtt != nullptr) made->takeovers = previous->mqtt->takeovers;
+  rules.mqtt = made;
 }
 
 void add_write_rules(broker::options& rules, const config::options& options) {
@@ -76,6 +110,7 @@ broker::options rules_of(const config::options& options, const broker::options* 
   rules.websocket_login = with_own(rules.login, logins.over_websocket);
   rules.websocket_ping_interval = options.websocket.ping_interval;
   rules.local_login = for_unix_socket(rules.login, logins);
+  if (options.mqtt.port) add_mqtt_rules(rules, options, previous);
   if (previous != nullptr && options.operators.is_on())
     rules.account_table = previous->account_table;  // the resolver changes it
   else

@@ -15,7 +15,7 @@ server_base_lib = static_library('server_base',
   dependencies: server_deps, override_options: control_groups)
 server_lib = static_library('server',
   'network/dhcp_session.cc', 'network/identity.cc', 'network/nic_news.cc', 'network/port_news.cc',
-  'network/transport.cc', 'network/websocket_listener.cc',
+  'network/transport.cc', 'network/websocket_listener.cc', 'network/mqtt_listener.cc',
   'workers/event_feed.cc', 'workers/event_log.cc', 'workers/internal_client.cc',
   'workers/tls_service.cc', 'workers/worker_pool.cc',
   'capture/capture_run.cc', 'capture/pcapng.cc',

@@ -1,10 +1,10 @@
 #include "control/server/server.hh"
 
-#include "control/config/engine/mqtt_rates.hh"
 #include "control/server/access_summary.hh"
 #include "control/server/broker_rules.hh"
 #include "control/server/log/server_lines.hh"
 #include "control/server/network/identity.hh"
+#include "control/server/network/mqtt_listener.hh"
 #include "control/server/network/websocket_listener.hh"
 #include "control/server/nic_check.hh"
 #include "control/server/placement/machine.hh"
@@ -63,6 +63,10 @@ int server::run() {
   control_.wait_for_pages(signals_.descriptor());
   if (auto fault = listen_for_websocket(first.identity.websocket, transport_, log_); !fault.empty())
     return fail(fault);
+  // With `ignore_unsupported`, the engine may have failed.
+  if (first.identity.jetstream || !options_.jetstream.is_on)
+    if (const auto done = listen_for_mqtt(options_, first.identity, transport_, log_); !done)
+      return fail(done.error);
   if (const std::string why_not = transport_.listen_for_clients(); !why_not.empty())
     return fail(why_not);
   log_.info("Listening for client connections on " + transport_.listens_on());
@@ -75,9 +79,6 @@ int server::run() {
   log_access();
   static_cast<void>(auth_service_.judge_by(options_, first.identity));
   tls_service_.open(workers_.all(), first);
-  first.mqtt_rates = config::mqtt_rates_of(options_);
-  for (worker::worker* const each : workers_.all())
-    if (each->mqtt != nullptr) each->mqtt->use(first.mqtt_rates);
   workers_.start();
   if (placed.pinned) workers_.pin(placed.workers);
   accounts_.start();
@@ -130,6 +131,11 @@ std::string server::open(const placement& placed) {
   auto& told = snapshots_.first().identity.websocket;
   if (auto fault = open_websocket(options_, transport_, workers_.all(), told); !fault.empty())
     return fault;
+  if (auto done = open_mqtt(options_, transport_, workers_.all(), snapshots_.first().identity);
+      !done) {
+    if (!options_.ignore_unsupported) return done.error;
+    log_.warning(done.error + "; mqtt is ignored");
+  }
   if (auto fault = cluster_.open(options_, transport_, workers_.all()); !fault.empty())
     return fault;
   return engine_.open(transport_, workers_.all(), placed.others);

@@ -1,5 +1,4 @@
 // What a running server does: reloads, lame duck mode, signals and the main loop.
-#include "control/config/engine/mqtt_rates.hh"
 #include "control/server/broker_rules.hh"
 #include "control/server/log/server_lines.hh"
 #include "control/server/network/identity.hh"
@@ -128,7 +127,6 @@ std::string server::try_reload() {
   update_identity(next, made->identity);
   add_tls(next, *made);
   if (const result<> prepared = ocsp_.prepare(next); !prepared) return prepared.error;
-  made->mqtt_rates = config::mqtt_rates_of(next, made->mqtt_rates != nullptr);
   if (std::string why_not = advertise(next, transport_.port(), made->identity); !why_not.empty())
     return why_not;
   if (std::string why_not = control_.prepare(next, made->identity, made->rules); !why_not.empty())
@@ -181,7 +179,6 @@ void server::enter_lame_duck() {
   socket_file_.remove();
   log_.info("Entering lame duck mode, stop accepting new clients");
   manager_.on_lame_duck(options_.leave.length);
-  engine_.on_lame_duck();
   auto made = snapshots_.copy();
   made->identity.ldm = true;
   cluster_.describe(made->identity);

@@ -53,11 +53,13 @@ authenticator::authenticator(std::shared_ptr<const rules> given, std::uint64_t g
   if (rules_->admits_anonymous) anonymous_ = token_holder_.get();
   const std::string& guest = rules_->over_websocket.no_auth_user;
   websocket_anonymous_ = guest.empty() ? anonymous_ : guest_named(guest);
+  const std::string& mqtt_guest = rules_->over_mqtt.no_auth_user;
+  mqtt_anonymous_ = mqtt_guest.empty() ? anonymous_ : guest_named(mqtt_guest);
 }
 
 duration authenticator::login_time(connection_kind kind) const noexcept {
-  const duration own = rules_->over_websocket.timeout;
-  if (kind == websocket && own != duration::zero()) return own;
+  const listener_logins* const own = rules_->logins_of(kind);
+  if (own != nullptr && own->timeout != duration::zero()) return own->timeout;
   return rules_->timeout == duration::zero() ? default_timeout : rules_->timeout;
 }
 
@@ -148,8 +150,8 @@ std::optional<std::string_view> authenticator::refusal_without_proxy(const login
                                                                      const user* one) const {
   if (!asked.said.proxy_signature.empty() && !rules_->proxies.empty())
     return untrusted_proxy_refusal;
-  const bool is_listed =
-      one != nullptr && one != token_holder_.get() && one != &rules_->over_websocket.holder;
+  const bool is_listed = one != nullptr && one != token_holder_.get() &&
+                         one != &rules_->over_websocket.holder && one != &rules_->over_mqtt.holder;
   if (is_listed ? rules_->needs_proxy(*one) : rules_->requires_proxy) return missing_proxy_refusal;
   return std::nullopt;
 }
@@ -193,9 +195,11 @@ void authenticator::map_users(const authenticator* before, user_mapping& success
   successors.add(*token_holder_, token_holder_);
   const listener_logins& own = rules_->over_websocket;
   successors.add(own.holder, kept(&own.holder));
+  successors.add(rules_->over_mqtt.holder, kept(&rules_->over_mqtt.holder));
   if (before == nullptr || (rules_->requires_proxy && !before->rules_->requires_proxy)) return;
   // A reload cannot change the logins of a listener.
   successors.add(before->rules_->over_websocket.holder, kept(&own.holder));
+  successors.add(before->rules_->over_mqtt.holder, kept(&rules_->over_mqtt.holder));
   // A certificate may name another user now. One that has also proved a secret may stay.
   const auto may_stay = [&](const user& one) {
     return rules_->kinds_by_certificate == before->rules_->kinds_by_certificate &&
@@ -229,13 +233,14 @@ authenticator::finding authenticator::client_of(const login_question& asked) con
 
 authenticator::finding authenticator::by_credentials(const login_question& asked) const {
   const credentials& said = asked.said;
-  if (asked.kind == websocket && rules_->over_websocket.has_credentials())
-    return own_login(rules_->over_websocket, said);
+  if (const listener_logins* const own = rules_->logins_of(asked.kind);
+      own != nullptr && own->has_credentials())
+    return own_login(*own, asked);
   if (!by_key_.empty() && !said.nkey.empty()) return {signer_of(asked)};
   if (!rules_->users.empty()) {
     if ((rules_->kinds_by_certificate & asked.kind) != 0 && !rules_->single_user)
       return certified(asked);
-    return said.empty() ? without_credentials(asked) : named(said);
+    return said.empty() ? without_credentials(asked) : named(asked);
   }
   if (rules_->token.empty()) return {};
   return compare(*token_holder_, rules_->token, said.token);
@@ -244,28 +249,37 @@ authenticator::finding authenticator::by_credentials(const login_question& asked
 authenticator::finding authenticator::without_credentials(const login_question& asked) const {
   const bool is_websocket = asked.kind == websocket ||
                             (asked.kind == leafnode_websocket && rules_->allows_leaf_no_auth_user);
-  const user* const guest = is_websocket ? websocket_anonymous_ : anonymous_;
+  const user* const guest = is_mqtt(asked.kind) ? mqtt_anonymous_
+                            : is_websocket      ? websocket_anonymous_
+                                                : anonymous_;
   // A leaf node gets all interest of its account, so by default `no_auth_user` is not for it.
   const bool needs_option = asked.listener == listener_kind::leaf && guest != token_holder_.get() &&
                             !rules_->allows_leaf_no_auth_user;
   if (guest != nullptr && !needs_option) return {.user = guest, .is_guest = true};
-  finding refusal = named(asked.said);
+  finding refusal = named(asked);
   if (guest != nullptr || (asked.kind == leafnode_websocket && websocket_anonymous_ != nullptr))
     refusal.reason =
         "no_auth_user applies to leaf nodes only with leafnodes { allow_no_auth_user: true }";
   return refusal;
 }
 
-authenticator::finding authenticator::by_password(const user& one, const secret& said) const {
+authenticator::finding authenticator::by_password(const user& one,
+                                                  const login_question& asked) const {
+  const secret& said = asked.said.password;
   if (!one.password.empty() || !said.empty()) return compare(one, one.password, said);
   if (rules_->allows_users_without_password) return {&one};
+  // Devices rely on this since the first release with MQTT, and the log warns of it.
+  if (asked.kind == mqtt &&
+      (rules_->kinds_by_certificate == 0 || &one == &rules_->over_mqtt.holder))
+    return {&one};
   return {.reason = "The user has no password, which needs allow_users_without_password: true"};
 }
 
 authenticator::finding authenticator::own_login(const listener_logins& by,
-                                                const credentials& said) const {
+                                                const login_question& asked) const {
+  const credentials& said = asked.said;
   if (!by.token.empty()) return compare(by.holder, by.token, said.token);
-  const finding found = by_password(by.holder, said.password);
+  const finding found = by_password(by.holder, asked);
   return said.user == by.holder.name ? found : finding{nullptr, found.hash, found.said};
 }
 
@@ -312,12 +326,13 @@ authenticator::finding authenticator::certified(const login_question& asked) con
 
 /// An unknown name, and a wrong guess at a clear password, take as long as a wrong guess at a
 /// password that is kept as a hash, if there is any.
-authenticator::finding authenticator::named(const credentials& said) const {
+authenticator::finding authenticator::named(const login_question& asked) const {
+  const credentials& said = asked.said;
   const auto known = by_name_.find(said.user);
   const user* const one = known == by_name_.end() || said.user.empty() ? nullptr : known->second;
   const bool has_no_login =
       one == nullptr || (one->password.empty() && rules_->maps_certificate_to(*one));
-  const finding found = has_no_login ? finding{} : by_password(*one, said.password);
+  const finding found = has_no_login ? finding{} : by_password(*one, asked);
   if (found.user != nullptr || found.hash != nullptr || usual_hash_.empty()) return found;
   return {nullptr, &usual_hash_, &said.password, found.reason};
 }

@@ -72,12 +72,12 @@ class authenticator {
   [[nodiscard]] finding client_of(const login_question&) const;
   [[nodiscard]] finding by_credentials(const login_question&) const;
   [[nodiscard]] finding without_credentials(const login_question&) const;
-  [[nodiscard]] finding by_password(const user&, const secret& said) const;
-  [[nodiscard]] finding own_login(const listener_logins&, const credentials&) const;
+  [[nodiscard]] finding by_password(const user&, const login_question&) const;
+  [[nodiscard]] finding own_login(const listener_logins&, const login_question&) const;
   [[nodiscard]] const user* signer_of(const login_question&) const;
   [[nodiscard]] const user* holder_of(const certified_names&, connection_kind) const;
   [[nodiscard]] finding certified(const login_question&) const;
-  [[nodiscard]] finding named(const credentials&) const;
+  [[nodiscard]] finding named(const login_question&) const;
   [[nodiscard]] finding compare(const user&, const secret& kept, const secret& said) const;
   [[nodiscard]] login_answer answer(const login_question&, const finding&) const;
   /// returns: the user with that name or that key; null: there is none.
@@ -91,6 +91,7 @@ class authenticator {
   std::multimap<name_attributes, const user*> by_subject_;  ///< whose name is a distinguished one
   const user* anonymous_ = nullptr;                         ///< clients without credentials
   const user* websocket_anonymous_ = nullptr;               ///< the same over WebSocket
+  const user* mqtt_anonymous_ = nullptr;                    ///< the same over MQTT
   std::shared_ptr<const user> token_holder_;  ///< clients with the token, or without credentials
   const user* local_user_ = nullptr;
   secret usual_hash_;  ///< of the cost that most users have; empty: no password is a hash

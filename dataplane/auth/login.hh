@@ -48,6 +48,7 @@ struct client_details {
   int protocol = 0;
   std::string_view tls_version, tls_cipher;  ///< constants; empty without TLS
   std::vector<std::string> certificates;     ///< the verified chain in PEM
+  std::string mqtt_id{};
 };
 
 /// One question: may this connection log in, and as which user?

@@ -56,6 +56,14 @@ enum connection_kind : std::uint8_t {
 };
 inline constexpr std::uint8_t every_connection_kind = 63;
 
+[[nodiscard]] constexpr bool is_mqtt(connection_kind kind) noexcept {
+  return kind == mqtt || kind == mqtt_websocket;
+}
+/// The type of a client, as events name it.
+[[nodiscard]] constexpr const char* client_type_of(connection_kind kind) noexcept {
+  return is_mqtt(kind) ? "mqtt" : kind == websocket ? "websocket" : "nats";
+}
+
 struct token_login;
 
 /// A user that may connect: by name and password, or by an nkey.
@@ -108,8 +116,9 @@ struct rules {
   std::optional<permissions> token_may;  ///< for clients with the token
   std::vector<user> users;
   listener_logins over_websocket{};
-  bool single_user = false;  ///< `users` has one that was given without a list
-  std::string no_auth_user;  ///< user of clients without credentials; empty: none
+  listener_logins over_mqtt{};  ///< also for MQTT over WebSocket
+  bool single_user = false;     ///< `users` has one that was given without a list
+  std::string no_auth_user;     ///< user of clients without credentials; empty: none
   /// Clients without credentials may do everything in the common account: only the system account
   /// has users.
   bool admits_anonymous = false;
@@ -133,6 +142,10 @@ struct rules {
   /// except as `local_user`.
   bool local_needs_secret = false;
 
+  /// returns: null if the listener of this kind cannot have logins of its own.
+  [[nodiscard]] const listener_logins* logins_of(connection_kind kind) const noexcept {
+    return is_mqtt(kind) ? &over_mqtt : kind == websocket ? &over_websocket : nullptr;
+  }
   [[nodiscard]] bool needs_proxy(const user& one) const noexcept {
     return one.requires_proxy || (requires_proxy && single_user && one.account.empty());
   }

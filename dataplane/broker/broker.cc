@@ -3,6 +3,8 @@
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/client_state.hh"
 #include "dataplane/broker/limits.hh"
+#include "dataplane/broker/mqtt/mqtt_client.hh"
+#include "dataplane/broker/mqtt/mqtt_service.hh"
 #include "dataplane/stream/websocket_link.hh"
 
 #include <algorithm>
@@ -31,11 +33,24 @@ broker::broker(const options& rules, const protocol::server_info& identity, aren
 broker::~broker() = default;
 
 stream::handler* broker::on_accepted(stream::connection& connection, instant now) {
-  if (const stream::websocket_link* const link = connection.websocket(); link && link->is_leaf)
-    return leaves_.on_accepted(connection, now);
+  const stream::websocket_link* const link = connection.websocket();
+  if (link != nullptr && link->is_leaf) return leaves_.on_accepted(connection, now);
+  return accept_client(connection, link != nullptr && link->is_mqtt, now);
+}
+
+mqtt_service& broker::mqtt_side() {
+  const auto connect = [this](stream::connection& with, std::string_view name, instant now) {
+    return static_cast<client_session*>(on_internal(with, name, now));
+  };
+  if (mqtt_ == nullptr) mqtt_ = std::make_unique<mqtt_service>(*state_, connect);
+  return *mqtt_;
+}
+
+stream::handler* broker::accept_client(stream::connection& connection, bool is_mqtt, instant now) {
   const std::uint64_t id = state_->ids.next_client_id();
   auto made = std::make_unique<client_session>(*state_, connection, id, now);
-  if (!made->greet(state_->info_line(*made), now)) {
+  if (is_mqtt) made->speak_mqtt(std::make_unique<mqtt_client>(*made, mqtt_side()));
+  if (!made->greet(is_mqtt ? std::string() : state_->info_line(*made), now)) {
     state_->counts.connections_no_memory.add();
     return nullptr;
   }
@@ -50,7 +65,7 @@ stream::handler* broker::on_accepted(stream::connection& connection, instant now
     accepted.refuse_for_server(now);
   } else if (state_->heap.is_full()) {
     accepted.refuse_for_memory(now);
-  } else {
+  } else if (!is_mqtt) {
     accepted.admit(now);
     engine_.hold_if_starting(accepted);
   }
@@ -104,6 +119,7 @@ void broker::flush(instant now, stream::work_budget& budget) {
     state_->fanouts.postpone();
   else
     state_->fanouts.resume(now);
+  if (mqtt_ != nullptr) mqtt_->run(now);
   if (state_->traces.has_traces()) state_->traces.settle(now);
   if (state_->own.has_posted()) state_->own.publish_posted(now);
   if (to_review_ > 0 || reviews_again_ || !state_->reviews.empty()) review_some(now);
@@ -175,7 +191,8 @@ bool broker::has_work() const noexcept {
   return state_->fanouts.has_work() || state_->flushes.has_work() || !state_->ending.empty() ||
          state_->stopped.has_work() || (!links_.empty() && links_have_work()) || to_tell_ > 0 ||
          to_review_ > 0 || !state_->reviews.empty() || state_->own.has_posted() ||
-         state_->logins.has_work() || state_->tenants.has_unsent_demand();
+         state_->logins.has_work() || state_->tenants.has_unsent_demand() ||
+         (mqtt_ != nullptr && mqtt_->has_work());
 }
 
 void broker::apply(const options& rules, const protocol::server_info& identity, bool tells,
@@ -205,6 +222,7 @@ void broker::review(const auth::user_mapping& successors) noexcept {
   successors_ = &successors;
   reviews_again_ = false;
   leaves_.review_later(successors);
+  if (mqtt_ != nullptr) mqtt_->review_retained_messages();
   to_review_ = sessions_.size();
 }
 

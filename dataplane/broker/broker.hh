@@ -30,6 +30,7 @@ namespace wirebird::broker {
 class auth_client;
 class client_session;
 struct client_state;
+class mqtt_service;
 class traffic_insight;
 
 /// The broker of one worker: accepts connections, speaks the NATS client protocol on them, and
@@ -52,6 +53,8 @@ class broker final : public stream::acceptor, private client_closer {
 
   /// Sends INFO. returns: the session, or null when there is no memory for INFO.
   [[nodiscard]] stream::handler* on_accepted(stream::connection&, instant now) override;
+  /// The same for clients that speak MQTT.
+  [[nodiscard]] stream::acceptor& mqtt_clients() noexcept { return mqtt_acceptor_; }
   /// The connection's peer is wirebird-control, which answers requests to this server as a client
   /// of the system account. requires: not serves_control().
   [[nodiscard]] stream::handler& on_control(stream::connection&, instant now);
@@ -160,6 +163,16 @@ class broker final : public stream::acceptor, private client_closer {
   [[nodiscard]] std::size_t subscriptions() const noexcept;
 
  private:
+  struct mqtt_acceptor final : stream::acceptor {
+    explicit mqtt_acceptor(broker& of) noexcept : owner(of) {}
+    stream::handler* on_accepted(stream::connection& client, instant now) override {
+      return owner.accept_client(client, true, now);
+    }
+    broker& owner;
+  };
+
+  [[nodiscard]] stream::handler* accept_client(stream::connection&, bool is_mqtt, instant now);
+  [[nodiscard]] mqtt_service& mqtt_side();
   /// Removes the subscriptions of closed clients, a bounded number per iteration.
   void clean_up();
   // Only while there are links to other servers.
@@ -177,7 +190,9 @@ class broker final : public stream::acceptor, private client_closer {
   routes gateways_;
   engine_links engine_;
   leaves leaves_;
-  std::size_t to_tell_ = 0;  ///< one past the highest place that may lack the last INFO
+  mqtt_acceptor mqtt_acceptor_{*this};
+  std::unique_ptr<mqtt_service> mqtt_;  ///< null until the first MQTT client
+  std::size_t to_tell_ = 0;             ///< one past the highest place that may lack the last INFO
   const auth::user_mapping* successors_ = nullptr;  ///< null: only accounts are reviewed
   std::size_t to_review_ = 0;   ///< one past the highest place that was not reviewed yet
   bool reviews_again_ = false;  ///< an account has changed during the review

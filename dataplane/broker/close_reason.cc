@@ -31,6 +31,8 @@ std::string_view to_string(close_reason reason) noexcept {
     case close_reason::maximum_subscriptions_exceeded: return "Maximum Subscriptions Exceeded";
     case close_reason::proxy_not_trusted: return "Proxy Not Trusted";
     case close_reason::proxy_required: return "Proxy Required";
+    case close_reason::duplicate_client_id: return "Duplicate Client ID";
+    case close_reason::storage_failure: return "Storage Failure";
   }
   return "Unknown State";
 }

@@ -31,6 +31,8 @@ enum class close_reason : std::uint8_t {
   maximum_subscriptions_exceeded,
   proxy_not_trusted,
   proxy_required,
+  duplicate_client_id,
+  storage_failure,
 };
 
 [[nodiscard]] std::string_view to_string(close_reason) noexcept;

@@ -63,10 +63,14 @@ struct counters {
   counter reads_paused_no_memory;    ///< times that reading from a client stopped: no memory
   counter partial_messages_evicted;  ///< clients closed: incomplete message, and memory short
 
-  counter rate_limit_pauses;     ///< times that reading from a client stopped: its rate limit
-  counter policy_dropped_msgs;   ///< messages dropped by a slow-consumer policy
-  counter policy_dropped_bytes;  ///< headers and payload of messages dropped by such a policy
-  counter engine_dropped_msgs;   ///< messages dropped because the storage engine did not keep up
+  counter rate_limit_pauses;       ///< times that reading from a client stopped: its rate limit
+  counter policy_dropped_msgs;     ///< messages dropped by a slow-consumer policy
+  counter policy_dropped_bytes;    ///< headers and payload of messages dropped by such a policy
+  counter mqtt_connections;        ///< MQTT clients accepted
+  counter mqtt_malformed_packets;  ///< MQTT clients closed for an invalid packet
+  counter mqtt_storage_errors;     ///< operations of MQTT clients that failed in JetStream
+  counter mqtt_takeovers;          ///< MQTT clients closed because another one has their client ID
+  counter engine_dropped_msgs;     ///< messages dropped because the storage engine did not keep up
 
   counter worker_messages_sent;       ///< messages sent to other workers, once for each worker
   counter worker_messages_received;   ///< messages received from other workers
@@ -200,6 +204,10 @@ struct counters {
     visit("rate_limit_pauses", rate_limit_pauses);
     visit("policy_dropped_msgs", policy_dropped_msgs);
     visit("policy_dropped_bytes", policy_dropped_bytes);
+    visit("mqtt_connections", mqtt_connections);
+    visit("mqtt_malformed_packets", mqtt_malformed_packets);
+    visit("mqtt_storage_errors", mqtt_storage_errors);
+    visit("mqtt_takeovers", mqtt_takeovers);
     visit("engine_dropped_msgs", engine_dropped_msgs);
     visit("route_in_msgs", route_in_msgs);
     visit("route_in_bytes", route_in_bytes);

@@ -54,6 +54,7 @@ struct client_identity {
   link_class link = link_class::none;
   bool is_websocket = false;
   const ip_address* forwarded_for = nullptr;  ///< X-Forwarded-For of a WebSocket client
+  bool is_mqtt = false;                       ///< `name` is its client ID
 };
 
 /// Why a client was too slow: which limit, and what waited for it.

@@ -1,3 +1,7 @@
+mqtt_sources = files('publish/mqtt_delivery.cc', 'mqtt/internal_client.cc', 'mqtt/mqtt_client.cc',
+  'mqtt/mqtt_client_publish.cc', 'mqtt/mqtt_service.cc', 'mqtt/mqtt_session.cc',
+  'mqtt/mqtt_session_filters.cc', 'mqtt/mqtt_store.cc', 'mqtt/packet_reader.cc',
+  'mqtt/retained_messages.cc', 'mqtt/stored_deliveries.cc', 'mqtt/stream_setup.cc')
 broker_lib = static_library('broker',
   'arrivals/arrived_messages.cc', 'arrivals/lane_reader.cc', 'bridge/account_bridge.cc',
   'bridge/account_bridge_responses.cc', 'bridge/account_bridge_tracing.cc', 'bridge/latency.cc',
@@ -36,6 +40,6 @@ broker_lib = static_library('broker',
   'tenants/remote_accounts.cc', 'tenants/system_imports.cc', 'trace/message_trace.cc',
   include_directories: root_include, cpp_args: packet_path_args + ['-fno-plt'],
   dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep, s2_dep],
-  override_options: in_groups)
+  sources: mqtt_sources, override_options: in_groups)
 broker_dep = declare_dependency(link_with: broker_lib,
   dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep, s2_dep])

@@ -58,6 +58,7 @@ struct gateway_rules {
 };
 
 struct leaf_rules;
+struct mqtt_rules;
 
 /// The configuration of a broker: one immutable, numbered snapshot that all workers share and that
 /// outlives their brokers. Defaults are nats-server's.
@@ -83,6 +84,8 @@ struct options {
   login_rules local_login;  ///< on the Unix socket
   login_rules login;
   login_rules websocket_login;
+  login_rules mqtt_login;
+  std::shared_ptr<const mqtt_rules> mqtt;  ///< null: the server has no MQTT listener
   route_rules route;
   gateway_rules gateway;
   /// Null: the server has no leaf nodes. Once set, it is set in all later snapshots.

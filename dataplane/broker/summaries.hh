@@ -67,6 +67,7 @@ struct session_summary {
   protocol::compression_mode compression{};
   std::string_view proxy_key{};  ///< of the trusted proxy that has signed the connection
   stream::local_peer process{};
+  bool is_mqtt = false;  ///< `name` is its client ID
 };
 
 /// One subscription as monitoring lists it. Views are good during the call only.

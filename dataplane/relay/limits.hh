@@ -15,13 +15,6 @@ inline constexpr std::size_t connections_max = 512;
 /// page that its client has not read.
 inline constexpr std::size_t waiting_bytes_max = 128 * 1024;
 
-/// The same for a connection that is passed through. There may be as many of those as of clients,
-/// and their back-pressure belongs in the process that serves them.
-inline constexpr std::size_t passed_bytes_max = 32 * 1024;
-
-/// An MQTT client at its rate limit waits at least so long, so that its wake-ups cost little.
-inline constexpr auto rate_wait_min = std::chrono::milliseconds(10);
-
 /// Connections served in one iteration, to either side, and about how many bytes. The others keep
 /// their place in the queue. Each write wakes control, which costs 8 us.
 inline constexpr std::size_t flushes_per_iteration = 8;

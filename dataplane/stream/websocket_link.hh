@@ -34,6 +34,7 @@ struct websocket_link {
   cookie_login cookies;
   std::optional<ip_address> forwarded_for;  ///< the peer's claim: for the log only
   bool is_leaf = false;                     ///< the request was for `/leafnode`
+  bool is_mqtt = false;                     ///< the request was for `/mqtt`
   bool compresses = false;                  ///< permessage-deflate is agreed
   bool awaits_login = false;  ///< set by the session: the filter does little work for the peer
   /// For the close frame; the session sets both before close().

@@ -178,9 +178,10 @@ std::string key_text(const request_terms& terms) {
   return {letters.begin(), letters.begin() + size};
 }
 
-outcome agree(const request& asked, const rules& by, bool is_leaf) {
+outcome agree(const request& asked, const rules& by, bool is_leaf, bool is_mqtt) {
   outcome made;
   made.is_leaf = is_leaf;
+  made.is_mqtt = is_mqtt;
   made.has_no_masking = is_leaf && iequals(asked[no_masking_header], "true");
   made.compresses = by.compression && offers_deflate(asked);
   made.cookies = {cookie(asked, by.cookie_names.user), cookie(asked, by.cookie_names.password),
@@ -195,6 +196,7 @@ outcome agree(const request& asked, const rules& by, bool is_leaf) {
         "Sec-WebSocket-Extensions: permessage-deflate; server_no_context_takeover; "
         "client_no_context_takeover\r\n";
   if (made.has_no_masking) made.response.append(no_masking_header).append(": true\r\n");
+  if (is_mqtt) made.response += "Sec-WebSocket-Protocol: mqtt\r\n";
   for (const auto& [name, value] : by.headers) made.response += name + ": " + value + "\r\n";
   made.response += "\r\n";
   return made;
@@ -223,11 +225,13 @@ outcome answer(std::string_view head, const rules& by) noexcept {
   if (const std::string_view fault = origin_fault(asked, by); !fault.empty())
     return refuse(http::status::forbidden, fault);
   const std::string_view path = asked.target().substr(0, asked.target().find('?'));
-  if (path.ends_with("/mqtt")) return refuse(http::status::not_found, "MQTT is not supported");
+  const bool is_mqtt = path.ends_with("/mqtt");
+  if (is_mqtt && !by.serves_mqtt)
+    return refuse(http::status::not_found, "MQTT needs a port in the block mqtt");
   const bool is_leaf = path.ends_with("/leafnode");
   if (is_leaf && !by.serves_leaf_nodes)
     return refuse(http::status::not_found, "leaf nodes need a port in the block leafnodes");
-  return agree(asked, by, is_leaf);
+  return agree(asked, by, is_leaf, is_mqtt);
 }
 
 std::string request_for(const request_terms& terms) {

@@ -26,6 +26,7 @@ struct rules {
   stream::cookie_login cookie_names;         ///< an empty name matches no cookie
   std::vector<std::pair<std::string, std::string>> headers;  ///< added to each 101 response
   bool serves_leaf_nodes = false;
+  bool serves_mqtt = false;
 };
 
 struct outcome {
@@ -37,6 +38,7 @@ struct outcome {
   std::optional<ip_address> forwarded_for;  ///< the first X-Forwarded-For, if it is one address
   bool is_leaf = false;
   bool has_no_masking = false;  ///< a leaf node may send frames without a mask
+  bool is_mqtt = false;
 };
 
 /// The first handshake would load OpenSSL's providers, which takes milliseconds. This does it

@@ -57,6 +57,7 @@ void connection::answer_request(instant now) {
   link_.cookies = std::move(answer.cookies);
   link_.forwarded_for = answer.forwarded_for;
   link_.is_leaf = answer.is_leaf;
+  link_.is_mqtt = answer.is_mqtt;
   if (answer.has_no_masking) frames_.allow_unmasked();
   is_upgraded_ = true;
   link_.compresses = answer.compresses;

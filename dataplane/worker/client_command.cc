@@ -10,11 +10,6 @@ void run_command(client_command next, worker& self, instant now) {
     case client_command::action::close: clients.kick(next.client, now); break;
     case client_command::action::ask_to_leave: clients.ask_to_leave(next.client, now); break;
     case client_command::action::close_account_surplus: clients.close_account_surplus(now); break;
-    case client_command::action::close_mqtt:
-      if (self.mqtt == nullptr) break;
-      if (const auto remote = self.mqtt->close(next.source, now))
-        self.refusals.on_refused(*remote, "MQTT client closed: Maximum Subscriptions Exceeded");
-      break;
   }
 }
 

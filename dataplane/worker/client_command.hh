@@ -1,6 +1,5 @@
 #pragma once
 
-#include "dataplane/base/address.hh"
 #include "dataplane/base/time.hh"
 
 #include <cstdint>
@@ -11,10 +10,9 @@ struct worker;
 
 /// What wirebird-control wants done with a client. A worker that lacks the client ignores it.
 struct client_command {
-  enum class action : std::uint8_t { close, ask_to_leave, close_account_surplus, close_mqtt };
+  enum class action : std::uint8_t { close, ask_to_leave, close_account_surplus };
   action what = action::close;
   std::uint64_t client = 0;
-  endpoint source{};  ///< for close_mqtt: where the storage engine sees the client
 };
 
 /// On the worker's thread.

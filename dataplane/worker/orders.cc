@@ -14,7 +14,6 @@ void orders::obey(worker& self, instant now) {
       self.broker.apply(next.next->rules, next.next->identity, next.tells_clients, now);
       self.tls.use(next.next->tls, next.next->rules.heap_bytes_max);
       self.tls.use(next.next->remote_tls);
-      if (self.mqtt != nullptr) self.mqtt->use(next.next->mqtt_rates);
     }
     if (next.next != nullptr && next.next->successors != nullptr) {
       self.broker.review(*next.next->successors);
@@ -29,7 +28,8 @@ void orders::obey(worker& self, instant now) {
     }
     if (next.leaves) {
       leaving_ = true;
-      for (const listener_kind kind : {listener_kind::client, listener_kind::websocket}) {
+      for (const listener_kind kind :
+           {listener_kind::client, listener_kind::websocket, listener_kind::mqtt}) {
         if (self.sockets) self.sockets->stop_listening(self.listeners.of(kind));
         if (self.port) self.port->tcp.stop_listening(self.listeners.port(kind));
       }

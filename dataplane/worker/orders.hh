@@ -1,6 +1,5 @@
 #pragma once
 
-#include "dataplane/auth/mqtt_rates.hh"
 #include "dataplane/auth/user_mapping.hh"
 #include "dataplane/base/spsc_ring.hh"
 #include "dataplane/base/time.hh"
@@ -25,7 +24,6 @@ struct snapshot {
   std::shared_ptr<const auth::user_mapping> successors;
   tls_contexts tls{};
   remote_contexts remote_tls{};
-  std::shared_ptr<const auth::mqtt_rates> mqtt_rates{};  ///< null: no MQTT client has a limit
 };
 
 /// An order of the main thread to one worker: a new snapshot, lame duck, or an announcement.

@@ -146,7 +146,8 @@ connection_row row_of(const broker::session_summary& from, const broker::close_r
   connection_row row = common_row_of(from);
   row.cid = from.id;
   row.port = from.remote.port;
-  row.is_websocket = from.is_websocket ? 1 : 0;
+  if (from.is_websocket) row.speaks = protocol::plane::client_protocol::websocket;
+  if (from.is_mqtt) row.speaks = protocol::plane::client_protocol::mqtt;
   if (from.link == broker::link_class::leaf) row.leaf = protocol::plane::leaf_role::hub;
   if (from.link == broker::link_class::hub) row.leaf = protocol::plane::leaf_role::spoke;
   row.address = from.remote.address.octets;

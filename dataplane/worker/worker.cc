@@ -48,6 +48,7 @@ worker::worker(const worker_options& options, const broker::options& rules,
   listeners.open(listener_kind::unix_socket, local_clients);
   listeners.open(listener_kind::client, broker);
   listeners.open(listener_kind::websocket, broker);
+  listeners.open(listener_kind::mqtt, broker.mqtt_clients());
   tls.put_in_front(listeners, listener_kind::client);
   for (std::size_t i = 0; i < protocol::link_kinds; ++i) {
     const auto kind = static_cast<protocol::link_kind>(i);

@@ -9,7 +9,6 @@
 #include "dataplane/broker/broker.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "dataplane/net/link.hh"
-#include "dataplane/relay/passthrough.hh"
 #include "dataplane/sockets/transport.hh"
 #include "dataplane/tcp/stack.hh"
 #include "dataplane/worker/capture.hh"
@@ -114,7 +113,6 @@ struct worker {
   tls_stages tls;
   proxy_stages proxies;
   listener_set listeners;                     ///< for connections of each kind
-  relay::passthrough* mqtt = nullptr;         ///< the stage of `listeners` for the MQTT port
   std::optional<capture_queue> capture_of;    ///< between the port and its queue
   std::optional<port_path> port;              ///< with --nic
   std::optional<sockets::transport> sockets;  ///< absent only in simulations

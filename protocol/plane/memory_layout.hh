@@ -181,6 +181,9 @@ struct process_record {
 /// What this server is on a leaf connection.
 enum class leaf_role : std::uint8_t { none, hub, spoke };
 
+/// The `name` of an MQTT client is its client ID.
+enum class client_protocol : std::uint8_t { nats, websocket, mqtt };
+
 /// One client or leaf connection. Times are nanoseconds of the monotonic clock, 0: never.
 struct connection_row {
   std::uint64_t cid;
@@ -195,7 +198,7 @@ struct connection_row {
   std::uint64_t out_bytes;
   std::uint32_t subscriptions;
   std::uint16_t port;
-  std::uint8_t is_websocket;  ///< 0 or 1
+  client_protocol speaks;
   leaf_role leaf;
   std::array<std::uint8_t, 16> address;  ///< IPv4 in its mapped form
   row_text<159> name;                    ///< what CONNECT said, and so on

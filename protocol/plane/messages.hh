@@ -86,17 +86,6 @@ struct ask_to_leave {
   static void fields(auto& self, auto& of) { of.needs(field_tag::number, self.client); }
 };
 
-/// Closes an MQTT client that has more subscriptions than it may have. Answered by `taken`.
-struct mqtt_limit_exceeded {
-  static constexpr message_type type = message_type::mqtt_limit_exceeded;
-  std::string_view address{};  ///< this and the port: where the storage engine sees the client
-  std::uint16_t port = 0;
-  static void fields(auto& self, auto& of) {
-    of.may_have(field_tag::address, self.address, address_bytes_max);
-    of.may_have(field_tag::port, self.port);
-  }
-};
-
 /// The number of clients that accounts have on the other servers of the cluster.
 struct remote_connections {
   static constexpr message_type type = message_type::remote_connections;
@@ -314,7 +303,7 @@ using from_control =
                  close_connection, capture, lame_duck, reload, follow_routes, route_texts,
                  dial_route, register_route, send_to_route, close_route, client_urls, log_line,
                  serve_requests, end_is_told, connect_client, pass_gateway, ask_to_leave,
-                 remote_connections, mqtt_limit_exceeded, engine_silent>;
+                 remote_connections, engine_silent>;
 using from_wirebird =
     std::variant<malformed, unknown, unsupported, hello, taken, refused, resync, opened, closed,
                  slow_consumer, configured, account_client, route_opened, route_info, route_connect,

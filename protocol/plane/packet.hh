@@ -70,7 +70,7 @@ enum class message_type : std::uint16_t {
   ask_to_leave = 43,
   lame_duck_began = 44,
   remote_connections = 45,
-  mqtt_limit_exceeded = 46,
+  // 46 was used by an earlier release.
   engine_silent = 50,
 };
 

@@ -82,6 +82,7 @@ inline constexpr setting<bool> engine_disk_full{"engine_disk_full"};
 inline constexpr setting<std::string> peer_name{"peer_name"};
 inline constexpr setting<std::string> mqtt_host{"mqtt_host"};
 inline constexpr setting<std::uint64_t> mqtt_port{"mqtt_port"};
+inline constexpr setting<std::string> mqtt_options{"mqtt_options"};  ///< JSON, as in /varz
 
 // The client listener and its limits.
 inline constexpr setting<std::string> host{"host"};

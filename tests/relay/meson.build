@@ -1,2 +1,2 @@
-test('relay', executable('relay_test', 'relay_test.cc', 'mqtt_limiter_test.cc',
+test('relay', executable('relay_test', 'relay_test.cc',
   cpp_args: test_args, dependencies: [relay_dep, gtest_dep]))

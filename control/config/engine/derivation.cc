@@ -4,7 +4,6 @@
 #include "control/config/engine/fields.hh"
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/jetstream.hh"
-#include "control/config/rows/ocsp.hh"
 #include "control/config/rows/types.hh"
 #include "protocol/percent_encoding.hh"
 
@@ -19,7 +18,6 @@ namespace wirebird::config {
 namespace {
 
 constexpr const char* any_loopback_port = "127.0.0.1:-1";
-constexpr const char* anonymous_user = "wirebird-anonymous";
 constexpr const char* locked_user = "wirebird-locked";
 /// Wirebird adds a header to requests between accounts, which may then exceed `max_payload`.
 constexpr std::int64_t header_allowance = 64 * 1024;
@@ -33,10 +31,6 @@ array list_of(const std::vector<std::string>& texts) {
   array list;
   for (const std::string& each : texts) list.push_back({each, {}, false});
   return list;
-}
-
-double in_seconds(duration length) {
-  return std::chrono::duration<double>(length).count();
 }
 
 /// An empty `allow` permits everything here, but nothing in some releases of nats-server.
@@ -60,91 +54,10 @@ value engine_user(std::string name, std::string password, const char* connection
   return {std::move(fields), {}, false};
 }
 
-/// The token that MQTT clients log in with; null if they log in as users.
-const auth::secret* mqtt_token(const options& run) {
-  if (!run.mqtt.port || !run.mqtt.logins.holder.name.empty()) return nullptr;
-  if (run.authorization.requires_proxy && run.mqtt.logins.token.empty()) return nullptr;
-  for (const auth::secret* const each : {&run.mqtt.logins.token, &run.authorization.token})
-    if (!each->empty()) return each;
-  return nullptr;
-}
-
-/// Adds the users that may use MQTT, for that port alone. returns: the user of clients without
-/// credentials, or an empty name.
-std::string add_mqtt_users(const options& run, const engine_terms& terms, engine_users& users) {
-  const auth::rules& rules = run.authorization;
-  const auto add = [&users](const auth::user& one) {
-    users[one.account].push_back(
-        engine_user(one.name, std::string(one.password.reveal()), "MQTT", one.may));
-  };
-  if (!run.mqtt.logins.holder.name.empty()) {
-    add(run.mqtt.logins.holder);
-    return "";
-  }
-  const std::string& wanted =
-      run.mqtt.logins.no_auth_user.empty() ? rules.no_auth_user : run.mqtt.logins.no_auth_user;
-  // A user that a certificate names elsewhere must not get in here by the name alone.
-  const bool needs_password = rules.kinds_by_certificate != 0 && !run.mqtt.maps_certificates;
-  std::string without_login;
-  for (const auth::user& one : rules.users) {
-    if (one.key || rules.needs_proxy(one) || (one.connection_kinds & auth::mqtt) == 0) continue;
-    if (one.name == wanted) without_login = wanted;
-    if (one.name == wanted || !needs_password || !one.password.empty()) add(one);
-  }
-  if (!wanted.empty() || !rules.is_open()) return without_login;
-  users[""].push_back(engine_user(anonymous_user, terms.secret, "MQTT"));
-  return anonymous_user;
-}
-
-map mqtt_block(const options& run, const engine_terms& terms, engine_users& users) {
-  map fields = run.mqtt.passed;
-  put(fields, "listen", std::string(any_loopback_port));
-  // Sessions are stored under the domain's name. The empty `default_js_domain` of a standalone
-  // engine would replace it, and hide the sessions that nats-server has stored.
-  if (!has_clustered_engine(run) && !run.jetstream.domain.empty() &&
-      std::ranges::count(fields, "js_domain", &entry::key) == 0)
-    put(fields, "js_domain", run.jetstream.domain);
-  map login;
-  const duration own_timeout = run.mqtt.logins.timeout;
-  const duration timeout =
-      own_timeout != duration::zero() ? own_timeout : run.authorization.timeout;
-  if (timeout != duration::zero()) put(login, "timeout", in_seconds(timeout));
-  if (const auth::secret* const token = mqtt_token(run))
-    put(login, "token", std::string(token->reveal()));
-  else if (std::string name = add_mqtt_users(run, terms, users); !name.empty())
-    put(fields, "no_auth_user", std::move(name));
-  if (!login.empty()) put(fields, "authorization", std::move(login));
-  return fields;
-}
-
-/// nats-server exempts a route from this limit, but not the leaf connections of a standalone
-/// engine, which carry the interest of all clients. There, control/daemon/system/mqtt_limits.hh
-/// applies it.
-bool may_limit_subscriptions(const options& run) noexcept {
-  return run.mqtt.port && has_clustered_engine(run);
-}
-
-/// The limits of an account that concern MQTT clients.
-map mqtt_limits(const accounts::account_limits& limits, const options& run) {
-  map fields;
-  // A standalone engine counts the account's link to Wirebird as one of its connections.
-  const std::int64_t links = has_clustered_engine(run) ? 0 : 1;
-  if (limits.connections)
-    put(fields, "max_connections", std::min<std::int64_t>(*limits.connections + links, INT32_MAX));
-  if (limits.payload) put(fields, "max_payload", std::int64_t{*limits.payload});
-  if (limits.subscriptions && may_limit_subscriptions(run))
-    put(fields, "max_subscriptions", std::min<std::int64_t>(*limits.subscriptions, INT32_MAX));
-  return fields;
-}
-
 map account_blocks(const options& run, const engine_terms& terms, engine_users& users) {
   std::map<std::string, map> all;
   for (const std::string& name : terms.former) all.try_emplace(name);
-  for (const auto& one : run.accounts) {
-    map& fields = all[one->name];
-    if (run.mqtt.port && !mqtt_limits(one->limits, run).empty())
-      put(fields, "limits", mqtt_limits(one->limits, run));
-  }
+  for (const auto& one : run.accounts) all.try_emplace(one->name);
   for (const engine_account& one : terms.accounts)
     all[one.name].push_back({"jetstream", limits_value(one.limits)});
   for (auto& [name, list] : users)
@@ -156,17 +69,14 @@ map account_blocks(const options& run, const engine_terms& terms, engine_users& 
 }
 
 /// Adds accounts and users such that the client port admits only the supervisor.
-void add_logins(map& file, const options& run, const engine_terms& terms, engine_users users) {
+void add_logins(map& file, const options& run, const engine_terms& terms) {
   if (!terms.operator_token.empty()) {
     put(file, "operator", terms.operator_token);
     put(file, "resolver", "URL(" + terms.resolver_url + ")");
     return put(file, "system_account", terms.system_key);
   }
   map authorization;
-  if (mqtt_token(run) != nullptr) {  // nats-server allows no users beside it
-    put(authorization, "token", terms.secret);
-    return put(file, "authorization", std::move(authorization));
-  }
+  engine_users users;
   const auth::permission nothing{.allow = {}, .deny = {{">", ""}}};
   users[""].push_back(engine_user(locked_user, terms.secret, "WEBSOCKET",
                                   auth::permissions{nothing, nothing, std::nullopt}));
@@ -186,16 +96,13 @@ void add_logins(map& file, const options& run, const engine_terms& terms, engine
 /// returns: the engine's `max_pending`.
 std::int64_t add_engine_limits(map& file, const options& run) {
   const client_limits& limits = run.limits;
-  const std::int64_t payload =
-      std::min(limits.max_payload + (run.mqtt.port ? 0 : header_allowance), engine_payload_max);
+  const std::int64_t payload = std::min(limits.max_payload + header_allowance, engine_payload_max);
   const auto pending = static_cast<std::int64_t>(
       std::clamp<std::uint64_t>(limits.max_pending, client_limits().max_pending, INT64_MAX));
   put(file, "max_payload", payload);
   put(file, "max_pending", std::max(pending, payload));
   put(file, "max_control_line", std::min<std::int64_t>(limits.max_control_line, INT32_MAX));
   put(file, "max_connections", std::min<std::int64_t>(limits.max_connections, INT32_MAX));
-  if (limits.max_subscriptions <= INT32_MAX && may_limit_subscriptions(run))
-    put(file, "max_subscriptions", std::int64_t{limits.max_subscriptions});
   file.push_back({"write_deadline", *as_value(limits.write_deadline)});
   return std::max(pending, payload);
 }
@@ -203,14 +110,6 @@ std::int64_t add_engine_limits(map& file, const options& run) {
 std::string link_url(std::string_view user, const std::string& secret, std::uint16_t port) {
   return "nats://" + protocol::percent_encoded(user) + ":" + secret +
          "@127.0.0.1:" + std::to_string(port);
-}
-
-/// The servers that a new cluster waits for before it elects its first leader.
-std::size_t expected_servers(const options& run) {
-  std::size_t count = run.cluster.routes.size();
-  for (const remote_gateway& each : run.gateways.remotes)
-    if (each.name != run.gateways.name) count += each.urls.size();
-  return std::max<std::size_t>(count, run.discovery.is_on() ? 3 : 1);
 }
 
 map engine_cluster_block(const options& run, const engine_terms& terms) {
@@ -268,6 +167,13 @@ value leaf_remote(const std::string& account, bool is_later, const engine_link_o
 
 }  // namespace
 
+std::size_t expected_servers(const options& run) {
+  std::size_t count = run.cluster.routes.size();
+  for (const remote_gateway& each : run.gateways.remotes)
+    if (each.name != run.gateways.name) count += each.urls.size();
+  return std::max<std::size_t>(count, run.discovery.is_on() ? 3 : 1);
+}
+
 std::string derive_engine_links(const engine_link_options& terms,
                                 const std::set<std::string>& first,
                                 const std::optional<std::set<std::string>>& linked) {
@@ -321,8 +227,6 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   map file;
   put(file, "listen", std::string(any_loopback_port));
   if (!run.server_name.empty()) put(file, "server_name", run.server_name);
-  if (run.server_name.empty() && run.mqtt.port && terms.version < engine_version{2, 10, 0})
-    put(file, "server_name", std::string("wirebird"));  // MQTT needs one in these releases
   std::vector<std::string> tags = run.server_tags;
   tags.emplace_back(engine_tag);  // the dashboard shows it as a part of its node
   if (!terms.operator_token.empty()) tags.emplace_back(token_engine_tag);
@@ -334,15 +238,12 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   // Nearly all subjects that the engine matches are unique, such as acknowledgements and inboxes.
   // For the others, each connection has a cache of its own.
   put(file, "disable_sublist_cache", true);
-  for (entry& each : ocsp_of_engine(run)) file.push_back(std::move(each));
   const std::int64_t pending = add_engine_limits(file, run);
   map jetstream = run.jetstream.passed;
   put(jetstream, "store_dir", terms.store_dir);
   if (!run.jetstream.domain.empty()) put(jetstream, "domain", run.jetstream.domain);
   put(file, "jetstream", std::move(jetstream));
-  engine_users users;
-  if (run.mqtt.port) put(file, "mqtt", mqtt_block(run, terms, users));
-  add_logins(file, run, terms, std::move(users));
+  add_logins(file, run, terms);
   if (has_clustered_engine(run)) put(file, "cluster", engine_cluster_block(run, terms));
   return {file_text(file), std::min(pending, engine_payload_max)};
 }

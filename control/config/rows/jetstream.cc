@@ -1,7 +1,7 @@
 #include "control/config/rows/jetstream.hh"
 
 #include "control/config/engine/fields.hh"
-#include "control/config/engine/mqtt_block.hh"
+#include "control/config/rows/mqtt.hh"
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
@@ -311,7 +311,7 @@ constexpr std::array jetstream_table{
            "",
            {"block: see MQTT", flag_kind::text, defer<&deferred::mqtt>, mqtt_value},
            judged_by(judge_mqtt, "all but the listener and its logins"),
-           "Listener for MQTT clients; needs jetstream"},
+           "Listener for MQTT clients; needs JetStream here or on a linked server"},
 };
 
 }  // namespace
@@ -339,7 +339,9 @@ void settle_jetstream(reading& to) {
     run.jetstream = std::move(off);
     run.mqtt = {};
   }
-  if (run.mqtt.maps_certificates) run.authorization.kinds_by_certificate |= auth::mqtt;
+  run.authorization.over_mqtt = run.mqtt.logins;
+  if (run.mqtt.tls && run.mqtt.tls->maps_users)
+    run.authorization.kinds_by_certificate |= auth::mqtt | auth::mqtt_websocket;
   if (run.jetstream.is_on) {
     to.no_system_account = false;  // JetStream needs one, so nats-server makes one as well
     return;

@@ -303,10 +303,19 @@ constexpr std::array fields_of_mqtt{
     nested_field{"ack_wait ackwait", "duration", "30s", "Time until a message is sent again"},
     nested_field{"max_ack_pending max_pending max_inflight", "number", "1024",
                  "Unacknowledged messages of one subscription"},
-    nested_field{"js_domain js_api_timeout api_timeout stream_replicas consumer_replicas "
-                 "consumer_memory_storage consumer_inactive_threshold consumer_auto_cleanup "
-                 "reject_qos2_publish downgrade_qos2_subscribe",
-                 "as in nats-server", "", "Passed to the engine"},
+    nested_field{"js_domain", "text", "", "JetStream domain that stores sessions and messages"},
+    nested_field{"js_api_timeout api_timeout", "duration", "5s",
+                 "Time for a response of JetStream"},
+    nested_field{"stream_replicas", "number", "",
+                 "Replicas of new streams (default: one for each route, 3 at most)"},
+    nested_field{"consumer_replicas", "number", "", "No effect, as in nats-server"},
+    nested_field{"consumer_memory_storage", "boolean", "false", "Keep new consumers in memory"},
+    nested_field{"consumer_inactive_threshold consumer_auto_cleanup", "duration", "",
+                 "Time after which an absent client's messages are no longer kept"},
+    nested_field{"reject_qos2_publish", "boolean", "false",
+                 "Close a client that publishes with QoS 2"},
+    nested_field{"downgrade_qos2_subscribe", "boolean", "false",
+                 "Grant QoS 1 to subscriptions that ask for QoS 2"},
 };
 
 constexpr std::array all_nested_blocks{

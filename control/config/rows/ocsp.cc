@@ -101,8 +101,6 @@ bool asks_for_staples(const options& of) {
 void judge_ocsp(reload_plan& plan, const options& now, const options& next) {
   if (now.ocsp.mode != next.ocsp.mode || now.ocsp.urls != next.ocsp.urls)
     plan.add_change("Reloaded: OCSP");
-  const auto of_mqtt = [](const options& of) { return ocsp_of_engine(of).empty() ? "off" : "on"; };
-  plan.refuse_change("OCSP of the MQTT listener", of_mqtt(now), of_mqtt(next));
   const bool checks_links = asks_for_staples(now) && (now.cluster.tls || now.gateways.tls);
   if (checks_links && !next.ocsp.mode && plan.refusal.empty())
     plan.refusal =
@@ -217,43 +215,15 @@ value ocsp_peer_value(const ocsp_peer_options& of) {
 void settle_ocsp(reading& to) {
   options& run = to.into;
   if (run.jetstream.is_on) run.ocsp.store_dir = run.jetstream.store_dir;
+  // nats-server applies the `ocsp_peer` of clients to MQTT clients too.
+  if (auto& own = run.mqtt.tls; own && own->rules.verifies_clients && !own->ocsp_peer && run.tls)
+    own->ocsp_peer = run.tls->ocsp_peer;
+  if (run.mqtt.tls && !run.mqtt.tls->rules.verifies_clients) run.mqtt.tls->ocsp_peer.reset();
   for (const std::optional<tls_block>* const each : {&run.tls, &run.websocket.tls, &run.leaf.tls})
     if (*each && (*each)->checks_revocation() && !(*each)->rules.verifies_clients)
       to.error((*each)->place +
                "OCSP peer verification for client connections requires TLS verify (mTLS) to be "
                "enabled");
-}
-
-/// nats-server takes `ocsp_peer` and the issuer of its staple from the block `tls` of clients, also
-/// for MQTT. So the engine gets such a block, although its client port never carries TLS.
-map ocsp_of_engine(const options& run) {
-  const auto block = std::ranges::find(run.mqtt.passed, std::string("tls"), &entry::key);
-  if (!run.mqtt.port || block == run.mqtt.passed.end()) return {};
-  map fields;
-  std::optional<value> peer;
-  if (run.tls && run.tls->checks_revocation()) peer = ocsp_peer_value(*run.tls->ocsp_peer);
-  if (const map* const given = block->content.as<map>()) {
-    for (const entry& each : *given) {
-      if (is_named("cert_file key_file ca_file certs certificates", each.key))
-        fields.push_back(each);
-      if (is_named("ocsp_peer", each.key)) peer = each.content;
-    }
-  }
-  map file;
-  if (asks_for_staples(run)) {
-    std::vector<std::string> urls = run.ocsp.urls;
-    if (urls.size() > 1) urls.resize(1);  // nats-server cannot read a list
-    file.push_back({"ocsp", stapling_value(*run.ocsp.mode, urls)});
-  }
-  if (run.mqtt.verifies_clients && peer && !is_nothing(*peer)) {
-    put(fields, "verify", true);
-    fields.push_back({"ocsp_peer", *peer});
-    file.push_back({"ocsp_cache", current_ocsp_cache(run).value_or(*as_value(true))});
-  }
-  if (file.empty()) return file;
-  put(file, "tls", std::move(fields));
-  put(file, "allow_non_tls", true);
-  return file;
 }
 
 }  // namespace wirebird::config

@@ -14,7 +14,4 @@ namespace wirebird::config {
 /// Checks the blocks `tls` once all listeners are known.
 void settle_ocsp(reading&);
 
-/// The entries that make the storage engine apply OCSP to its MQTT listener.
-[[nodiscard]] map ocsp_of_engine(const options&);
-
 }  // namespace wirebird::config

@@ -1,6 +1,5 @@
 #include "control/common/go_text.hh"
 #include "control/common/json_text.hh"
-#include "control/daemon/monitor/engine.hh"
 #include "control/daemon/monitor/http/page.hh"
 #include "control/daemon/monitor/text/connection_text.hh"
 #include "control/daemon/monitor/text/page_head.hh"
@@ -140,7 +139,11 @@ bool is_wanted(const snapshot& from, const row& one, const connz_options& option
   if (options.cid != 0) return one.cid == options.cid && (is_member || !options.is_for_account);
   if (!is_member) return false;
   if (!options.user.empty() && one.whole_user() != options.user) return false;
-  if (!options.mqtt_client.empty()) return false;  // the engine has those
+  if (!options.mqtt_client.empty()) {
+    decltype(one.name) wanted{};  // cut as the row has cut it
+    wanted.assign(options.mqtt_client);
+    if (!is_mqtt(one) || one.name.view() != wanted.view()) return false;
+  }
   if (options.filter_subject.empty() || one.stop_ns != 0) return true;
   return std::ranges::any_of(from.listed_of(one.cid), [&](const listed_subscription& each) {
     return protocol::overlap(each.subject, options.filter_subject);
@@ -183,37 +186,13 @@ page no_account(const snapshot& from, const connz_options& options) {
   return {.body = std::move(out).take()};
 }
 
-/// Asks the storage engine for as many MQTT clients as the page could show.
-std::shared_ptr<engine_query> mqtt_query(const connz_options& options) {
-  // With a client ID, nats-server ignores the account.
-  if (options.cid != 0 && (options.cid <= mqtt_cid_offset || options.is_for_account))
-    return nullptr;
-  constexpr std::int64_t most = INT32_MAX / 4;
-  constexpr std::int64_t other_connections = 2;  // a link and the supervisor
-  protocol::json_object_writer made;
-  made.add_if_set("sort", options.sort);
-  made.add("auth", options.with_auth);
-  made.add("subscriptions", options.subscriptions == subscription_detail::subjects);
-  made.add("subscriptions_detail", options.subscriptions == subscription_detail::all);
-  made.add("limit",
-           std::min(options.offset, most) + std::min(options.limit, most) + other_connections);
-  if (options.cid != 0) made.add("cid", options.cid - mqtt_cid_offset);
-  made.add("state", static_cast<std::int64_t>(options.state));
-  made.add_if_set("user", options.user);
-  made.add_if_set("acc", options.account);
-  made.add_if_set("mqtt_client", options.mqtt_client);
-  made.add_if_set("filter_subject", options.filter_subject);
-  return engine_connz_query(std::move(made).finish());
-}
-
-/// MQTT clients follow the others.
-page render_connz(const snapshot& from, const connz_options& options, const mqtt_clients& mqtt) {
+page render_connz(const snapshot& from, const connz_options& options) {
   check_sort(options);
   const bool is_known = options.account.empty() || from.accounts->has(options.account);
   if (!is_known) return no_account(from, options);
   auto [chosen, total] = select(from, options);
   sort_rows(chosen, options.sort, from.monotonic_now_ns);
-  const std::size_t all = chosen.size() + mqtt.listed;
+  const std::size_t all = chosen.size();
   const std::size_t begin = std::min(static_cast<std::size_t>(options.offset), all);
   const std::size_t count = std::min(static_cast<std::size_t>(options.limit), all - begin);
 
@@ -221,15 +200,12 @@ page render_connz(const snapshot& from, const connz_options& options, const mqtt
   out.begin_object();
   add_page_head(out, from);
   out.add("num_connections", count);
-  out.add("total", total + mqtt.total);
+  out.add("total", total);
   out.add("offset", options.offset);
   out.add("limit", options.limit);
   out.begin_array("connections");
   for (std::size_t i = begin; i < begin + count; ++i)
-    if (i < chosen.size())
-      add_connection(out, from, *chosen[i], options.with_auth, options.subscriptions);
-    else
-      mqtt.add(out, i - chosen.size());
+    add_connection(out, from, *chosen[i], options.with_auth, options.subscriptions);
   out.end_array();
   out.end_object();
   return {.body = std::move(out).take()};
@@ -243,11 +219,10 @@ page_plan plan_with(connz_options options) {
                            .subscriptions = options.subscriptions != subscription_detail::none ||
                                             !options.filter_subject.empty(),
                            .user_tokens = options.with_auth};
-  const auto engine = mqtt_query(options);
-  const auto render = [options = std::move(options), engine](const snapshot& from) {
-    return render_connz(from, options, engine ? mqtt_clients_in(*engine) : mqtt_clients());
+  const auto render = [options = std::move(options)](const snapshot& from) {
+    return render_connz(from, options);
   };
-  return {wanted, render, false, engine};
+  return {wanted, render};
 }
 
 }  // namespace

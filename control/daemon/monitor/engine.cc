@@ -116,13 +116,8 @@ std::shared_ptr<engine_query> engine_varz_query() {
   return made;
 }
 
-void add_engine_object(json_text& out, const char* key, const snapshot& from,
-                       const engine_query& asked) {
+void add_engine_object(json_text& out, const char* key, const engine_query& asked) {
   boost::json::object members = take_engine_member(engine_response(asked), key);
-  if (std::string_view(key) == "mqtt" && from.server.engine.mqtt_port != 0) {
-    members["host"] = from.server.engine.mqtt_host;
-    members["port"] = from.server.engine.mqtt_port;
-  }
   out.begin_object(key);
   add_engine_members(out, members);
   out.end_object();
@@ -189,12 +184,6 @@ void add_engine_metrics(metrics_text& out, const snapshot& from, const engine_qu
       "JetStream API requests that failed since the engine started", engine_count(api, "errors"));
 }
 
-std::string mqtt_certificate_expiry(const engine_query& varz) {
-  boost::json::object mqtt = take_engine_member(engine_response(varz), "mqtt");
-  const auto* const expiry = mqtt["tls_cert_not_after"].if_string();
-  return expiry != nullptr ? std::string(*expiry) : "";
-}
-
 std::shared_ptr<engine_query> engine_account_query(const std::string& account) {
   protocol::json_object_writer options;
   options.add("account", account);
@@ -205,49 +194,6 @@ bool is_jetstream_enabled(const engine_query& account) {
   boost::json::object detail = take_engine_member(engine_response(account), "account_detail");
   const bool* const is_enabled = detail["jetstream_enabled"].if_bool();
   return is_enabled != nullptr && *is_enabled;
-}
-
-std::shared_ptr<engine_query> engine_connz_query(std::string options) {
-  auto made = make_engine_query("CONNZ", std::move(options), 2s);
-  made->needs_mqtt = true;
-  return made;
-}
-
-mqtt_clients mqtt_clients_in(const engine_query& asked) {
-  boost::json::object data = engine_response(asked);
-  const std::int64_t total = data["total"].is_int64() ? data["total"].get_int64() : 0;
-  boost::json::array* const all = data["connections"].if_array();
-  if (all == nullptr) return {};
-  std::vector<boost::json::object> listed;
-  for (boost::json::value& each : *all) {
-    boost::json::object* const one = each.if_object();
-    // The others are its links and its supervisor.
-    if (one == nullptr || (*one)["type"] != "mqtt" || !(*one)["cid"].is_int64()) continue;
-    (*one)["cid"] = mqtt_cid_offset + static_cast<std::uint64_t>((*one)["cid"].get_int64());
-    listed.push_back(std::move(*one));
-  }
-  const std::size_t count = listed.size();
-  const auto unlisted =
-      static_cast<std::size_t>(std::max(total - std::ssize(*all), std::int64_t{0}));
-  return {count + unlisted, count, [listed = std::move(listed)](json_text& out, std::size_t index) {
-            out.begin_object();
-            add_engine_members(out, listed[index]);
-            out.end_object();
-          }};
-}
-
-std::vector<mqtt_subscriber> mqtt_subscribers_in(const engine_query& connz) {
-  std::vector<mqtt_subscriber> found;
-  boost::json::object data = engine_response(connz);
-  if (!data["connections"].is_array()) return found;
-  for (boost::json::value& each : data["connections"].get_array()) {
-    boost::json::object* const one = each.if_object();
-    if (one == nullptr || (*one)["type"] != "mqtt" || !(*one)["ip"].is_string()) continue;
-    found.push_back({std::string((*one)["ip"].get_string()),
-                     static_cast<std::uint16_t>(engine_count(*one, "port")),
-                     engine_count(*one, "subscriptions")});
-  }
-  return found;
 }
 
 std::shared_ptr<engine_query> engine_healthz_query(const query& asked) {

@@ -19,8 +19,8 @@ namespace wirebird::control {
 [[nodiscard]] page render_engine_jsz(const snapshot&, const engine_query&);
 
 [[nodiscard]] std::shared_ptr<engine_query> engine_varz_query();
-/// Adds the engine's object of this name, `jetstream` or `mqtt`, or else an empty one.
-void add_engine_object(json_text&, const char* key, const snapshot&, const engine_query&);
+/// Adds the engine's object of this name, or else an empty one.
+void add_engine_object(json_text&, const char* key, const engine_query&);
 /// Adds the member `jetstream` of STATSZ, if the engine has answered.
 void add_engine_statistics(json_text&, const engine_query& varz);
 /// The resident memory of the server, and of its engine if that has answered.
@@ -29,32 +29,10 @@ void add_engine_statistics(json_text&, const engine_query& varz);
 void add_engine_state(json_text&, const snapshot&);
 /// Adds nothing if there is no engine, and only its state if it has not answered.
 void add_engine_metrics(metrics_text&, const snapshot&, const engine_query& varz);
-/// returns: `tls_cert_not_after` of the MQTT listener, or an empty text.
-[[nodiscard]] std::string mqtt_certificate_expiry(const engine_query& varz);
 
 [[nodiscard]] std::shared_ptr<engine_query> engine_account_query(const std::string& account);
 /// returns: false also if there is no engine, or if it has not answered.
 [[nodiscard]] bool is_jetstream_enabled(const engine_query& account);
-
-/// Added to the engine's client IDs, which would otherwise repeat this server's.
-inline constexpr std::uint64_t mqtt_cid_offset = 1'000'000'000'000'000;
-
-/// The MQTT clients that the engine has listed, in its order.
-struct mqtt_clients {
-  std::size_t total = 0;  ///< also those behind the end of its list
-  std::size_t listed = 0;
-  std::function<void(json_text&, std::size_t index)> add;  ///< writes one as an object
-};
-/// `options`: of nats-server's CONNZ request, as JSON.
-[[nodiscard]] std::shared_ptr<engine_query> engine_connz_query(std::string options);
-[[nodiscard]] mqtt_clients mqtt_clients_in(const engine_query&);
-
-struct mqtt_subscriber {
-  std::string address;  ///< this and the port: where the engine sees it
-  std::uint16_t port = 0;
-  std::uint64_t subscriptions = 0;
-};
-[[nodiscard]] std::vector<mqtt_subscriber> mqtt_subscribers_in(const engine_query& connz);
 
 [[nodiscard]] std::shared_ptr<engine_query> engine_healthz_query(const query&);
 /// returns: nothing if there is no engine, or if it is healthy. `with_code`: the body has the

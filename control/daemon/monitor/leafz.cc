@@ -32,12 +32,12 @@ void add_leaf(json_text& out, const snapshot& from, const protocol::plane::conne
   if (with_subjects) add_subscriptions(out, from.listed_of(one.cid), subscription_detail::subjects);
   const auto mode = static_cast<protocol::compression_mode>(one.compression);
   out.add("compression", is_on(mode) ? compression_name(mode) : "off");
-  if (one.is_websocket != 0) out.add("websocket", true);
+  if (one.speaks == protocol::plane::client_protocol::websocket) out.add("websocket", true);
   add_trusted_proxy(out, one);
   out.begin_object("wirebird");
   out.add("start", go_time(from.wall_ns(one.start_ns)));
   out.add("pending_bytes", one.pending_bytes);
-  out.add("is_websocket", one.is_websocket != 0);
+  out.add("is_websocket", one.speaks == protocol::plane::client_protocol::websocket);
   out.add_unless_empty("user", one.whole_user());
   out.add_unless_empty("tls_version", one.tls.version.view());
   out.end_object();

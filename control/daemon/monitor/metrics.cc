@@ -181,7 +181,7 @@ page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t
     out.begin("leafnodes", metric_type::gauge, "leaf connections, accepted and dialled");
     out.add({}, from.leaf_nodes());
   }
-  add_certificate_metrics(out, from.server.tls, mqtt_certificate_expiry(engine));
+  add_certificate_metrics(out, from.server.tls);
   add_engine_metrics(out, from, engine);
   if (from.stored && !from.is_engine_down()) streams::add_metrics(out, *from.stored, streams_max);
   add_account_metrics(out, from, accounts_max);

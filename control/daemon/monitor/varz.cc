@@ -8,6 +8,7 @@
 #include "control/daemon/monitor/text/server_fields.hh"
 #include "control/daemon/monitor/text/times_text.hh"
 #include "control/daemon/monitor/text/token_text.hh"
+#include "protocol/mqtt/jetstream.hh"
 #include "protocol/server_description.hh"
 
 #include <algorithm>
@@ -114,6 +115,13 @@ void add_cluster(json_text& out, const snapshot& from) {
   }
 }
 
+void add_mqtt(json_text& out, const settings& server) {
+  out.add_unless_empty("host", server.mqtt_host);
+  out.add_unless_zero("port", server.mqtt_port);
+  for (const auto& [key, json] : protocol::mqtt::split_object(server.mqtt_options))
+    out.add_json(key, json);
+}
+
 void add_websocket(json_text& out, const websocket_settings& from) {
   out.add_unless_empty("host", from.host);
   out.add_unless_zero("port", from.port);
@@ -154,7 +162,7 @@ void add_trusted_proxies(json_text& out, const settings& server) {
   out.end_object();
 }
 
-void add_listeners(json_text& out, const snapshot& from, const engine_query& engine) {
+void add_listeners(json_text& out, const snapshot& from) {
   const auto add = [&](const char* key, auto add_members, const auto& options) {
     out.begin_object(key);
     add_members(out, options);
@@ -165,7 +173,7 @@ void add_listeners(json_text& out, const snapshot& from, const engine_query& eng
   add("cluster", add_cluster, from);
   add("gateway", add_gateway_options, from.cluster.gateways.settings);
   add("leaf", add_leaf_options, from.cluster.leaf);
-  add_engine_object(out, "mqtt", from, engine);
+  add("mqtt", add_mqtt, from.server);
   add("websocket", add_websocket, from.server.websocket);
 }
 
@@ -174,8 +182,8 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   out.begin_object();
   add_identity(out, from.server, from.cluster);
   add_limits(out, from.server);
-  add_listeners(out, from, engine);
-  add_engine_object(out, "jetstream", from, engine);
+  add_listeners(out, from);
+  add_engine_object(out, "jetstream", engine);
   out.add("tls_timeout", static_cast<double>(from.server.tls.timeout) / 1e9);
   out.add("write_deadline", from.server.write_deadline);
   add_write_timeout(out, from.server, "client");

@@ -10,7 +10,6 @@ struct engine_query {
   std::string name;     ///< such as `JSZ`
   std::string options;  ///< JSON
   std::chrono::seconds timeout{};
-  bool needs_mqtt = false;      ///< it is not sent unless there is an MQTT port
   bool proves_silence = false;  ///< after its timeout, the engine counts as silent
   bool is_optional = false;     ///< it is not sent to a silent engine
   std::string response{};       ///< in its envelope; empty if there was none

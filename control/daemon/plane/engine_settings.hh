@@ -17,9 +17,6 @@ struct engine_settings {
   bool is_disk_full = false;
   /// This server's name among other servers if the engine has taken the configured one; else empty.
   std::string peer_name;
-  std::string mqtt_host;
-  std::uint64_t mqtt_port = 0;
-  std::uint64_t max_subscriptions = 0;  ///< of the server, for one client; 0: no limit
 
   [[nodiscard]] static engine_settings parse(const std::string& json) {
     namespace keys = protocol::plane::keys;
@@ -28,9 +25,7 @@ struct engine_settings {
         json,
         {keys::engine_version.into(made.version), keys::engine_id.into(made.id),
          keys::engine_restarts.into(made.restarts), keys::peer_name.into(made.peer_name),
-         keys::mqtt_host.into(made.mqtt_host), keys::mqtt_port.into(made.mqtt_port),
-         keys::engine_domain.into(made.domain), keys::engine_disk_full.into(made.is_disk_full),
-         keys::max_subscriptions.into(made.max_subscriptions)});
+         keys::engine_domain.into(made.domain), keys::engine_disk_full.into(made.is_disk_full)});
     made.is_on = !made.version.empty();
     return made;
   }

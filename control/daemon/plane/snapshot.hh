@@ -28,9 +28,14 @@ namespace streams {
 struct sample;
 }
 
+[[nodiscard]] inline bool is_mqtt(const protocol::plane::connection_row& row) noexcept {
+  return row.speaks == protocol::plane::client_protocol::mqtt;
+}
+
 /// How a client has connected, in the words of pages and events.
 [[nodiscard]] inline const char* client_type(const protocol::plane::connection_row& row) noexcept {
-  return row.is_websocket != 0 ? "websocket" : "nats";
+  if (is_mqtt(row)) return "mqtt";
+  return row.speaks == protocol::plane::client_protocol::websocket ? "websocket" : "nats";
 }
 
 /// Times in ns.
@@ -60,6 +65,8 @@ struct settings {
   bool lame_duck = false;  ///< accepts no clients and closes the existing ones
   std::vector<std::string> connect_urls;
   websocket_settings websocket;
+  std::string mqtt_host, mqtt_options;
+  std::uint64_t mqtt_port = 0;
   engine_settings engine;
   std::vector<std::string> monitor_allow;
   std::vector<std::string> tags;

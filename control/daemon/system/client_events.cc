@@ -31,7 +31,7 @@ void add_client(json_text& out, const client_report& client, const snapshot& fro
   out.add("id", client.cid);
   out.add("acc", from.account_of(client));
   out.add_unless_empty("user", client.whole_user());
-  out.add_unless_empty("name", client.name.view());
+  out.add_unless_empty(is_mqtt(client) ? "client_id" : "name", client.name.view());
   out.add_unless_empty("lang", client.lang.view());
   out.add_unless_empty("ver", client.version.view());
   out.add_unless_zero("rtt", client.stop_ns == 0 ? 0 : client.rtt_ns);

@@ -19,7 +19,6 @@ engine_requests::engine_requests(boost::asio::io_context& loop, const std::strin
 
 void engine_requests::ask(std::shared_ptr<engine_query> asked, std::function<void()> done) {
   const engine_settings engine = engine_();
-  if (asked->needs_mqtt && engine.mqtt_port == 0) return done();
   if (asked->is_optional && is_silent()) return done();
   const std::string& id = engine.id;
   const std::string inbox = inbox_ + std::to_string(next_number_++);

@@ -53,12 +53,7 @@ system_service::system_service(boost::asio::io_context& loop, std::string server
       events_(loop, std::bind_front(&system_service::with_snapshot, this), publisher(), context_),
       timer_(loop),
       pause_(first_pause) {
-  if (server_.engine) {
-    engine_requests& requests = engine_.emplace(loop, server_id_, server_.engine, publisher());
-    if (const engine_settings engine = server_.engine();
-        engine.mqtt_port != 0 && engine.peer_name.empty())
-      mqtt_limits_.emplace(loop, server_, requests, orders);
-  }
+  if (server_.engine) engine_.emplace(loop, server_id_, server_.engine, publisher());
   if (server_.peers)
     limits_.emplace(loop, server_id_, server_, publisher(), [this] { events_.announce_all(); });
 }

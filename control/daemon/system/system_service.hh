@@ -6,7 +6,6 @@
 #include "control/daemon/system/active_servers.hh"
 #include "control/daemon/system/connection_limits.hh"
 #include "control/daemon/system/engine_requests.hh"
-#include "control/daemon/system/mqtt_limits.hh"
 #include "control/daemon/system/requests.hh"
 #include "control/daemon/system/server_commands.hh"
 
@@ -88,7 +87,6 @@ class system_service {
   account_events events_;
   std::optional<connection_limits> limits_;  ///< absent without a cluster
   std::optional<engine_requests> engine_;
-  std::optional<mqtt_limits> mqtt_limits_;        ///< for a standalone engine with an MQTT port
   std::map<std::string, std::size_t> under_way_;  ///< requests by account
   bool is_ending_ = false;
   boost::asio::steady_timer timer_;

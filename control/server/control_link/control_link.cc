@@ -57,8 +57,7 @@ std::string control_link::listen(const config::options& options, transport& conn
 /// Whether the configuration has something for wirebird-control to do.
 bool control_link::needs_control(const config::options& options) const {
   return options.monitor.http_port || options.has_links() || has_system_users(options) ||
-         !options.control.socket.empty() || options.control.listen || options.services.is_on() ||
-         engine_->mqtt_port != 0;  // control applies max_subscriptions there
+         !options.control.socket.empty() || options.control.listen || options.services.is_on();
 }
 
 std::string control_link::open(const config::options& options,

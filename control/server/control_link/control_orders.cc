@@ -47,12 +47,6 @@ struct control_orders::visitor {
   answer operator()(const plane::ask_to_leave& order) const {
     return to_all_workers({worker::client_command::action::ask_to_leave, order.client});
   }
-  answer operator()(const plane::mqtt_limit_exceeded& order) const {
-    const std::optional<ip_address> address = parse_ip(order.address);
-    if (!address) return order_outcome{.error = "not an address"};
-    return to_all_workers(
-        {.what = worker::client_command::action::close_mqtt, .source = {*address, order.port}});
-  }
 
   answer operator()(const plane::remote_connections& order) const {
     const accounts::account_table& table = self.server_.account_table();

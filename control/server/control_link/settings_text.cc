@@ -5,6 +5,7 @@
 #include "control/server/cluster/client_urls.hh"
 #include "control/server/cluster/gateway_policy.hh"
 #include "control/server/cluster/leaf_policy.hh"
+#include "control/server/network/mqtt_listener.hh"
 #include "control/server/network/sha256.hh"
 #include "dataplane/tls/crypto/context.hh"
 #include "protocol/plane/settings.hh"
@@ -67,6 +68,7 @@ std::vector<std::string> certificate_expiries_of(const config::options& options)
   add("gateway", options.gateways.tls);
   add("leaf", options.leaf.tls);
   add("websocket", options.websocket.tls);
+  add("mqtt", options.mqtt.tls);
   for (const auto& each : options.gateways.remotes) add("gateway_remote", each.tls);
   for (const auto& each : options.leaf.remotes) add("leaf_remote", each.tls);
   std::vector<std::string> texts;
@@ -81,7 +83,7 @@ void add_ocsp_settings(protocol::plane::settings_writer& text, const config::opt
   std::vector<std::string> uses;
   for (const auto& [use, block] :
        {std::pair{"client", &options.tls}, std::pair{"leaf", &options.leaf.tls},
-        std::pair{"websocket", &options.websocket.tls}})
+        std::pair{"websocket", &options.websocket.tls}, std::pair{"mqtt", &options.mqtt.tls}})
     if (*block && (*block)->checks_revocation()) uses.emplace_back(use);
   if (!uses.empty()) text.set(keys::ocsp_peer_uses, uses);
   if (!cache.empty()) text.set(keys::ocsp_peer_cache, cache);
@@ -191,14 +193,19 @@ void add_services(protocol::plane::settings_writer& text, const config::options&
   text.set(keys::services_no_via, from.no_via);
 }
 
+void add_mqtt(protocol::plane::settings_writer& text, const config::options& options,
+              const protocol::server_info& identity) {
+  text.set(keys::mqtt_host, identity.mqtt_host);
+  text.set(keys::mqtt_port, std::uint64_t{identity.mqtt_port});
+  text.set(keys::mqtt_options, mqtt_options_json(options.mqtt));
+}
+
 void add_engine(protocol::plane::settings_writer& text, const engine_status& engine) {
   text.set(keys::engine_version, engine.version);
   text.set(keys::engine_id, engine.id);
   text.set(keys::engine_restarts, engine.restarts);
   text.set(keys::engine_disk_full, engine.is_disk_full);
   if (!engine.peer_name.empty()) text.set(keys::peer_name, engine.peer_name);
-  text.set(keys::mqtt_host, engine.mqtt_host);
-  text.set(keys::mqtt_port, std::uint64_t{engine.mqtt_port});
 }
 
 /// What only monitoring reads.
@@ -270,6 +277,7 @@ std::string settings_text(const config::options& options, const protocol::server
   text.set(keys::lame_duck, identity.ldm);
   text.set(keys::connect_urls, identity.connect_urls);
   if (options.websocket.port) add_websocket(text, options, identity.websocket);
+  if (identity.mqtt_port != 0) add_mqtt(text, options, identity);
   text.set(keys::max_connections, number(rules.max_connections));
   const bool limits_subscriptions = rules.max_subscriptions != UINT32_MAX;
   text.set(keys::max_subscriptions, number(limits_subscriptions ? rules.max_subscriptions : 0));

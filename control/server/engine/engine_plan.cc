@@ -72,11 +72,7 @@ bool engine_plan::update(const config::options& run) {
   setup_.known.erase(run.system_account);
   config::engine_configuration made = config::derive_engine_configuration(run, terms);
   setup_.body = std::move(made.body);
-  // Each reload has to reach an engine that reads certificates.
-  if (run.mqtt.has_tls)
-    setup_.body.append("# ").append(std::to_string(run.generation)).append("\n");
-  // The limit for new links would also apply to MQTT clients.
-  setup_.link_payload = run.mqtt.port ? 0 : made.payload_ceiling;
+  setup_.link_payload = made.payload_ceiling;
   setup_.links = {terms.version, terms.link_port, terms.secret, run.system_account,
                   operator_ ? terms.system_key : run.system_account};
   const auto old_migrating = std::exchange(setup_.migrating, {});

@@ -14,8 +14,6 @@ struct engine_status {
   /// Raft knows a member by its server name, so a clustered engine takes the configured one, and
   /// other servers know Wirebird by this one. Empty for a standalone engine.
   std::string peer_name;
-  std::string mqtt_host;
-  std::uint16_t mqtt_port = 0;
 
   [[nodiscard]] bool operator==(const engine_status&) const = default;
 };

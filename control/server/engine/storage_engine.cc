@@ -55,8 +55,7 @@ std::string storage_engine::open(transport& connections, std::span<worker::worke
   listeners_.attach(connections, workers);
   arguments_.cpus = cpus;
   if (!options_.jetstream.is_on) return "";
-  result<> opened = open_store();
-  if (opened) opened = listen_for_mqtt(connections, workers);
+  const result<> opened = open_store();
   listeners_.gate.is_starting = static_cast<bool>(opened);
   return opened ? "" : give_up(opened.error);
 }
@@ -96,10 +95,6 @@ std::string storage_engine::start(protocol::server_info& identity) {
   configure();
   wait_until([this] { return !started_.id.empty(); }, recovery_wait_max, interrupt_);
   if (!failure_.empty()) return give_up(failure_);
-  if (status_.mqtt_port != 0)
-    log_.info(std::string("Listening for MQTT clients on ") +
-              (options_.mqtt.has_tls ? "tls://" : "mqtt://") +
-              config::join_host_port(status_.mqtt_host, status_.mqtt_port));
   status_.version = plan_.terms.version.text();
   describe(identity);
   broker::engine_gate& gate = listeners_.gate;
@@ -109,7 +104,6 @@ std::string storage_engine::start(protocol::server_info& identity) {
   if (!gate.secret.empty()) return "";  // a worker may be reading these
   gate.secret = plan_.terms.secret;
   gate.later_secret = gate.secret + std::string(config::later_link_suffix);
-  gate.has_mqtt = options_.mqtt.port.has_value();
   gate.server_id = identity.server_id;
   gate.server_name = arguments_.is_clustered ? status_.peer_name : identity.server_name;
   gate.version = identity.version;
@@ -124,20 +118,6 @@ std::string storage_engine::give_up(const std::string& why) {
   if (!options_.ignore_unsupported) return why;
   log_.warning(why + "; jetstream and mqtt are ignored");
   return "";
-}
-
-result<> storage_engine::listen_for_mqtt(transport& connections,
-                                         std::span<worker::worker* const> workers) {
-  const config::mqtt_options& mqtt = options_.mqtt;
-  if (!mqtt.port) return {};
-  const auto bound = listeners_.open_mqtt(mqtt, connections, workers);
-  if (bound.error != 0)
-    return error_result("Unable to listen for MQTT connections: listen tcp " +
-                        config::join_host_port(mqtt.host, *mqtt.port) +
-                        ": bind: " + cause_of(bound.error));
-  status_.mqtt_host = connections.host_for(mqtt.host);
-  status_.mqtt_port = bound.port;
-  return {};
 }
 
 void storage_engine::describe(protocol::server_info& identity) const {
@@ -193,7 +173,7 @@ result<> storage_engine::switch_over(protocol::server_info& identity) {
   outages_ = {};
   program_.clear();
   failure_.clear();
-  is_stopping_ = is_leaving_ = false;
+  is_stopping_ = false;
   listeners_.gate.is_full = listeners_.gate.is_starting = false;
   identity.jetstream = false;
   identity.api_level = 0;
@@ -222,15 +202,9 @@ void storage_engine::follow_remotes(const std::set<std::string_view>& connected)
   reload();
 }
 
-void storage_engine::on_lame_duck() {
-  is_leaving_ = true;
-  listeners_.pass_mqtt_to(0);
-}
-
 void storage_engine::stop() {
   next_keeper_at_ = never;
   if (!keeper_) return;
-  on_lame_duck();
   is_stopping_ = true;
   keeper_->stop();
   wait_until([] { return false; }, engine_stop_time_max);
@@ -307,12 +281,10 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     case keeper_report::api_level: std::istringstream(text) >> api_level_; break;
     case keeper_report::failure: failure_ = text; break;
     case keeper_report::started: {
-      std::uint16_t mqtt_port = 0;
       bool has_unlimited_links = false;
-      std::istringstream(text) >> started_.id >> mqtt_port >> started_.port >> has_unlimited_links;
+      std::istringstream(text) >> started_.id >> started_.port >> has_unlimited_links;
       started_.secret = plan_.setup().secret;
       listeners_.gate.has_unlimited_links = has_unlimited_links;
-      if (!is_leaving_) listeners_.pass_mqtt_to(mqtt_port);
       break;
     }
     case keeper_report::ended: on_engine_gone(); break;
@@ -357,7 +329,6 @@ void storage_engine::on_engine_gone() {
   started_.id.clear();
   status_.id.clear();
   changes_.on_engine_gone();
-  listeners_.pass_mqtt_to(0);
 }
 
 }  // namespace wirebird::agent

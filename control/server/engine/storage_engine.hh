@@ -22,7 +22,7 @@
 
 namespace wirebird::agent {
 
-/// The nats-server that serves `jetstream` and `mqtt`, as the main thread sees it. Without these
+/// The nats-server that serves `jetstream`, as the main thread sees it. Without these
 /// options every call does nothing. It outlives the workers.
 class storage_engine {
  public:
@@ -69,7 +69,6 @@ class storage_engine {
   [[nodiscard]] int take_listener() noexcept { return is_on() ? listeners_.take_link() : -1; }
   /// Applies `js_cluster_migrate`, after every poll(). `connected`: as in remote_outages.
   void follow_remotes(const std::set<std::string_view>& connected);
-  void on_lame_duck();
   /// The engine has not answered. The keeper restarts it if it hangs.
   void examine() {
     if (keeper_) keeper_->examine();
@@ -89,7 +88,6 @@ class storage_engine {
  private:
   [[nodiscard]] bool is_on() const noexcept { return !status_.version.empty(); }
   result<> open_store();
-  result<> listen_for_mqtt(transport&, std::span<worker::worker* const>);
   /// returns: `why`, unless the options say to go on without an engine.
   [[nodiscard]] std::string give_up(const std::string& why);
   /// Handles reports until the condition holds or the keeper ends, for `longest` at most.
@@ -123,7 +121,6 @@ class storage_engine {
   engine_access started_;  ///< its `id` is empty until the engine has recovered its streams
   instant admit_clients_at_ = never;  ///< even if the links are not up
   bool is_unsent_ = false;            ///< the keeper lacks the last setup
-  bool is_leaving_ = false;
   bool is_stopping_ = false;
 };
 

@@ -40,7 +40,7 @@ std::shared_ptr<const auth::user_mapping> auth_service::judge_by(
   const auth::rules& rules = options.authorization;
   const auto before = std::exchange(judge_, nullptr);
   if (!rules.required() && !rules.over_websocket.has_credentials() && rules.leaf == nullptr &&
-      !rules.local_needs_secret)
+      !rules.local_needs_secret && !rules.over_mqtt.has_credentials())
     return std::make_shared<const auth::user_mapping>();
   judge_ =
       std::make_shared<const auth::authenticator>(rules_to_judge_by(rules), options.generation);

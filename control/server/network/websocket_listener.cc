@@ -49,6 +49,7 @@ std::string open_websocket(const config::options& options, transport& connection
   if (!address) return websocket_error(wanted.host, *wanted.port, "no such host");
   websocket::options terms = stage_options(wanted);
   terms.handshake.serves_leaf_nodes = options.leaf.port.has_value();
+  terms.handshake.serves_mqtt = options.mqtt.port.has_value();
   for (worker::worker* const each : workers) {
     each->listeners.put_in_front(
         websocket_kind, std::make_unique<websocket::stage>(terms, each->broker, each->timers,

@@ -37,11 +37,11 @@ class context_source final : public tls::revocation_source {
   std::vector<staple_plan> staples_;
 };
 
-/// nats-server's place, unless the storage engine may write its own staples there as another user.
+/// nats-server's place.
 std::string staple_path(const config::options& options, const certificate& own) {
   if (options.ocsp.store_dir.empty()) return "";
   constexpr std::string_view digits = "0123456789abcdef";
-  std::string path = options.ocsp.store_dir + (options.mqtt.has_tls ? "/wirebird-ocsp/" : "/ocsp/");
+  std::string path = options.ocsp.store_dir + "/ocsp/";
   for (const char each : own.fingerprint()) {
     const auto byte = static_cast<unsigned char>(each);
     path += {digits[byte / 16U], digits[byte % 16U]};
@@ -60,6 +60,7 @@ result<std::unique_ptr<setup>> setup::make(const config::options& options, const
   visit(options.tls, "Client", role::client);
   visit(options.monitor.tls, "Monitoring", role::client);
   if (options.websocket.port) visit(options.websocket.tls, "Client", role::client);
+  visit(options.mqtt.tls, "Client", role::client);
   visit(options.cluster.tls, "Router", role::link);
   visit(options.gateways.tls, "Gateway", role::link);
   for (const auto& each : options.gateways.remotes) visit(each.tls, "Gateway", role::link);

@@ -20,7 +20,8 @@ namespace {
 constexpr std::size_t name_bytes_max = 128;
 constexpr std::size_t text_bytes_max = 33 * 1024;  ///< the longest line of the trace, and some room
 
-const char* id_label(broker::link_class of, bool is_websocket) noexcept {
+const char* id_label(broker::link_class of, bool is_websocket, bool is_mqtt) noexcept {
+  if (is_mqtt) return is_websocket ? "mid_ws:" : "mid:";
   if (of == broker::link_class::none) return is_websocket ? "wid:" : "cid:";
   if (of == broker::link_class::route) return "rid:";
   if (of == broker::link_class::gateway) return "gid:";
@@ -30,14 +31,15 @@ const char* id_label(broker::link_class of, bool is_websocket) noexcept {
 /// `ip:port - cid:7 - "v1.2:go:name" - `; the last part once CONNECT has arrived. A WebSocket
 /// client has its X-Forwarded-For and a slash in front.
 std::string prefix(const broker::client_identity& client) {
-  const auto& [id, remote, name, lang, version, link, is_websocket, forwarded_for] = client;
+  const auto& [id, remote, name, lang, version, link, is_websocket, forwarded_for, is_mqtt] =
+      client;
   std::string text;
   if (forwarded_for != nullptr) {
     const std::string address = to_string(*forwarded_for);
     text = forwarded_for->is_v4() ? address + "/" : "[" + address + "]/";
   }
   text += to_string(remote) + " - ";
-  if (id != 0) text += id_label(link, is_websocket) + std::to_string(id) + " - ";
+  if (id != 0) text += id_label(link, is_websocket, is_mqtt) + std::to_string(id) + " - ";
   if (name.empty() && lang.empty() && version.empty()) return text;
   std::string said;
   if (!version.empty()) said.append("v").append(version);
@@ -80,6 +82,7 @@ void event_log::push(head event, const broker::client_identity& client,
   if (client.forwarded_for != nullptr) event.forwarded_for = *client.forwarded_for;
   event.link = client.link;
   event.is_websocket = client.is_websocket;
+  event.is_mqtt = client.is_mqtt;
   const std::string_view name = prefix_of(client.name, name_bytes_max);
   const std::string_view lang = prefix_of(client.lang, name_bytes_max);
   const std::string_view version = prefix_of(client.version, name_bytes_max);
@@ -188,7 +191,7 @@ void event_log::write(byte_view record, instant now) {
   const std::string text(next(event.text_bytes));
   const std::string client =
       prefix({event.client, event.remote, name, lang, version, event.link, event.is_websocket,
-              event.forwarded_for ? &*event.forwarded_for : nullptr});
+              event.forwarded_for ? &*event.forwarded_for : nullptr, event.is_mqtt});
   const auto tell = [&](log_level level, const std::string& line) {
     log_.about_client(level, line,
                       log_.is_json() ? connection_json(event.client, event.remote, name) : "");

@@ -73,6 +73,7 @@ class event_log final : public broker::event_sink {
     broker::close_reason reason{};
     broker::link_class link = broker::link_class::none;
     bool is_websocket = false;
+    bool is_mqtt = false;
     std::uint8_t name_bytes = 0;
     std::uint8_t lang_bytes = 0;
     std::uint8_t version_bytes = 0;

@@ -42,6 +42,7 @@ worker::tls_contexts contexts_of(const config::options& options) {
   if (options.gateways.is_on()) add(worker::listener_kind::gateway, options.gateways.tls);
   if (options.leaf.port) add(worker::listener_kind::leaf, options.leaf.tls);
   add(worker::listener_kind::websocket, options.websocket.tls);
+  add(worker::listener_kind::mqtt, options.mqtt.tls);
   return all;
 }
 

@@ -16,7 +16,10 @@ void client_session::on_bytes(slice_queue& unread, instant now) {
     std::string_view input = as_text(piece.bytes());
     if (caught_up_bytes_ > 0) input = input.substr(0, caught_up_bytes_);
     const std::size_t offered = input.size();
-    input_.parse(*this, piece, input, now);
+    if (dialect_ != nullptr) [[unlikely]]
+      dialect_->parse(piece, input, now);
+    else
+      input_.parse(*this, piece, input, now);
     // The rest of this piece arrived before everything that the UNSUB waits for.
     const bool is_behind_unsubscribe =
         caught_up_bytes_ > 0 || barrier_.waits_for() == barrier_wait::unsubscribe;

@@ -75,6 +75,8 @@ const stream::tls_facts* client_login::tls_of_login() const noexcept {
 
 void client_login::complete(auth::login_question& asked) const {
   if (owner_.terms_.is_websocket) asked.kind = auth::websocket;
+  if (owner_.terms_.is_mqtt)
+    asked.kind = owner_.terms_.is_websocket ? auth::mqtt_websocket : auth::mqtt;
   if (rules_of_login().challenges) asked.nonce = owner_.state_.logins.nonce_of(owner_.id());
   asked.is_local = owner_.terms_.is_local;
   const protocol::connect_options* const said = owner_.connect_.get();
@@ -83,6 +85,10 @@ void client_login::complete(auth::login_question& asked) const {
   if (rules_of_login().verdict_timeout == duration::zero()) return;
   asked.details = {said->name, said->lang, said->version, said->protocol, {}, {}, {}};
   add_tls_details(asked, tls_of_login());
+  if (!owner_.terms_.is_mqtt) return;
+  asked.details.mqtt_id = std::exchange(asked.details.name, {});
+  // The password may be a bearer token. It stays out of `jwt`, which monitoring shows.
+  if (said->jwt.empty()) asked.said.jwt = asked.said.password;
 }
 
 void client_login::refuse_login(instant now) {

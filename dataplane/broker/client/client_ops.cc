@@ -36,7 +36,11 @@ void client_session::on_connect(std::string_view json, instant now) {
   }
   if (state_.rules.trace) [[unlikely]]
     trace_connect(*this, said);
-  if (terms_.is_websocket) add_cookies(said, connection_->websocket()->cookies);
+  log_in(now);
+}
+
+void client_session::log_in(instant now) {
+  if (terms_.is_websocket) add_cookies(*connect_, connection_->websocket()->cookies);
   if (!state_.login_of(*this).required) {
     if (is_member_ || terms_.is_control || join(state_.tenants.global(), now)) enter(now);
     return;
@@ -50,6 +54,10 @@ void client_session::enter(instant now) {
   const bool is_first = !is_connected_;
   is_connected_ = true;
   apply_limits();
+  if (dialect_ != nullptr) {
+    state_.events.on_account_client(summary(), nullptr, now);
+    return dialect_->on_login(now);
+  }
   keepalive_.measure_soon(state_, first_ping_max, state_.choices, now);
   verbose_ = said.verbose;
   pedantic_ = said.pedantic;
@@ -103,7 +111,7 @@ void client_session::refuse_operation(counter& count, std::string_view text,
   count.add();
   state_.events.on_refusal(identity(), log_text);
   state_.traces.on_refusal(text);
-  reply(std::string("-ERR '").append(text).append("'\r\n"), now);
+  if (!terms_.is_mqtt) reply(std::string("-ERR '").append(text).append("'\r\n"), now);
 }
 
 [[gnu::noinline]] void client_session::refuse_reserved(std::string_view how,
@@ -171,7 +179,8 @@ void client_session::refuse_subscription(const protocol::subscribe_op& op, insta
 
 void client_session::on_interest_changed() {
   note_change(state_.peers.barriers().changes());
-  if (!state_.peers.is_backed_up()) return;
+  // An MQTT client waits for the other workers at the end of each packet.
+  if (terms_.is_mqtt || !state_.peers.is_backed_up()) return;
   state_.counts.clients_paused_queue_full.add();
   pause(pause_reason::lanes);
   static_cast<void>(barrier_.passes(barrier_wait::lanes, *state_.progress));
@@ -215,6 +224,7 @@ void client_session::on_ping(instant now) {
 }
 
 void client_session::pong(instant now) {
+  if (dialect_ != nullptr) return dialect_->on_workers_caught_up(now);
   reply(protocol::pong_line, now);
   if (has_ponged_ || !is_connected_) return tell_info(now);
   has_ponged_ = true;

@@ -145,7 +145,7 @@ bool client_session::may_begin_message(const protocol::publish_op& op, instant n
   return true;
 }
 
-inline bool client_session::is_reserved(std::string_view subject) const noexcept {
+bool client_session::is_reserved(std::string_view subject) const noexcept {
   if (!subject.starts_with('_') && !subject.starts_with('$')) return false;
   return is_gateway_reply(subject) ||
          (subject.starts_with(raft_prefix) && &account() != &state_.tenants.system());
@@ -157,7 +157,7 @@ bool client_session::may_trace_to(std::string_view destination) const noexcept {
          (terms_.may == nullptr || auth::may_publish(*terms_.may, destination));
 }
 
-inline publication client_session::begin_publishing(instant now) noexcept {
+publication client_session::begin_publishing(instant now) noexcept {
   publication next;
   next.from.here = this;
   next.from.account = &account();
@@ -199,6 +199,18 @@ inline bool client_session::publish_as_named(publication& next, match_result& pl
   }
   count_published(item, now);
   return true;
+}
+
+void client_session::publish_checked(publication& next, instant now) {
+  next.from = begin_publishing(now).from;
+  next.received = now;
+  const match_ref plan = next.match(state_.interest);
+  if (plan->crosses_accounts())
+    publish_across(next, *plan, now);
+  else if (!state_.fanouts.publish(next, *plan, {}, now))
+    note_if_unmatched(next, *plan);
+  on_fanout(next, now);
+  state_.output.end();
 }
 
 void client_session::publish_gathered(stored_handle whole, instant now) {
@@ -285,8 +297,7 @@ inline bool client_session::permits(publication& next, instant now) {
   return false;
 }
 
-inline void client_session::count_published(const protocol::batch_item& item,
-                                            instant now) noexcept {
+void client_session::count_published(const protocol::batch_item& item, instant now) noexcept {
   traffic_.in_msgs += item.count;
   traffic_.in_bytes += item.content_bytes();
   if (state_.traffic.is_sample_due()) [[unlikely]]

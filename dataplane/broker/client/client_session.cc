@@ -20,19 +20,25 @@ client_session::client_session(client_state& shared, stream::connection& connect
 }
 
 bool client_session::greet(std::string_view info_line, instant now) {
-  if (!output().append_copy(as_bytes(info_line))) return false;
+  if (!terms_.is_mqtt && !output().append_copy(as_bytes(info_line))) return false;
   ++state_.open;
   ++state_.connected;
   listed_ = &state_.surplus.enrol(id());
   state_.counts.connections.add();
-  keepalive_.start(state_, now);
-  if (state_.login_of(*this).required) {
+  if (!terms_.is_mqtt) keepalive_.start(state_, now);
+  if (terms_.is_mqtt || state_.login_of(*this).required) {
     login_ = std::make_unique<client_login>(*this);
     login_->expect(now);
     if (terms_.is_websocket) connection_->websocket()->awaits_login = true;
   }
   on_output(now);
   return true;
+}
+
+void client_session::speak_mqtt(std::unique_ptr<client_dialect> dialect) noexcept {
+  dialect_ = std::move(dialect);
+  terms_.is_mqtt = true;
+  verbose_ = pedantic_ = false;
 }
 
 void client_session::become_control() noexcept {
@@ -49,6 +55,7 @@ void client_session::become_control() noexcept {
 
 client_identity client_session::identity() const noexcept {
   client_identity made{id(), remote(), {}, {}, {}, link_class::none, terms_.is_websocket};
+  made.is_mqtt = terms_.is_mqtt;
   if (connect_ != nullptr) {
     made.name = connect_->name;
     made.lang = connect_->lang;
@@ -88,7 +95,8 @@ session_summary client_session::summary() const noexcept {
           knows_jwt ? std::string_view(connect_->jwt) : std::string_view(),
           {},
           login_ == nullptr ? std::string_view() : login_->proxy_key(),
-          connection_->process()};
+          connection_->process(),
+          terms_.is_mqtt};
 }
 
 void client_session::tell_info(instant now) {
@@ -132,6 +140,7 @@ void client_session::retire(subscription& leaving) {
 /// Other workers get the last messages and the end of the subscriptions before the client sees its
 /// end. So a client that has seen its end gets nothing more from them.
 void client_session::on_closing(close_reason reason, instant now) {
+  if (dialect_ != nullptr) dialect_->on_closing(reason, now);
   end_flow_rules(now);
   if (!terms_.is_control) {
     rank_traffic();
@@ -163,6 +172,7 @@ void client_session::on_ended(stream::end_reason reason, instant now) {
 
 void client_session::release_input() noexcept {
   input_.release(*this);
+  if (dialect_ != nullptr) dialect_->release_input();
   release_replies();
 }
 

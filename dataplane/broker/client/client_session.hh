@@ -2,6 +2,7 @@
 
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/slice_queue.hh"
+#include "dataplane/broker/client/client_dialect.hh"
 #include "dataplane/broker/client/client_input.hh"
 #include "dataplane/broker/client/client_login.hh"
 #include "dataplane/broker/client/client_state.hh"
@@ -36,6 +37,8 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   /// Sends INFO and begins to count as open. returns: false when there is no memory; then the
   /// session must be destroyed at once.
   [[nodiscard]] bool greet(std::string_view info_line, instant now);
+  /// Before greet(): the client speaks MQTT, so it gets neither INFO nor PING.
+  void speak_mqtt(std::unique_ptr<client_dialect>) noexcept;
   /// After greet(): joins `$G` unless a login is required.
   void admit(instant now);
   /// In place of greet(): it is wirebird-control. It gets no INFO, sends no CONNECT and has no
@@ -48,11 +51,19 @@ class client_session final : public publisher, public list_hook<ending_tag> {
     no_responders_ = true;
   }
 
+  /// For an internal client. lifetime: the limits outlive it.
+  void set_limits(const protocol::limits& of_parser) noexcept { input_.set_limits(of_parser); }
+  /// Publishes a single message whose mapping and permission have been dealt with.
+  void publish_checked(publication&, instant now);
+
   // stream::handler and subscriber.
   void on_bytes(slice_queue& unread, instant now) override;
   void on_ended(stream::end_reason, instant now) override;
   [[nodiscard]] client_identity identity() const noexcept override;
   void retire(subscription&) override;
+  void withhold(std::string_view packets, instant now) override {
+    dialect_->withhold(packets, now);
+  }
 
   // For the broker.
   /// requires: its connection has not ended.
@@ -96,6 +107,7 @@ class client_session final : public publisher, public list_hook<ending_tag> {
  private:
   friend class client_input;
   friend class client_login;
+  friend class mqtt_client;
 
   void on_closing(close_reason, instant now) override;
   void on_barrier_passed(barrier_wait, instant now) override;
@@ -167,6 +179,8 @@ class client_session final : public publisher, public list_hook<ending_tag> {
 
   // client_ops.cc: one handler per operation.
   void on_connect(std::string_view json, instant now);
+  /// Has the credentials in `connect_` checked.
+  void log_in(instant now);
   /// Applies the accepted CONNECT.
   void enter(instant now);
   /// `reason`: for the log; without one, that of the pending login.
@@ -210,8 +224,9 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   bool is_counted_in_account_ : 1 = false;  ///< towards the limit of connections
   client_input input_;
   client_meter meter_;
+  std::unique_ptr<client_dialect> dialect_;  ///< null: it speaks the NATS protocol
 };
 
-static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1432);
+static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1448);
 
 }  // namespace wirebird::broker

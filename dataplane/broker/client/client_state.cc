@@ -37,6 +37,7 @@ void client_state::apply(const options& next, const protocol::server_info& next_
 
 const login_rules& client_state::login_of(const client_session& client) const noexcept {
   if (client.terms().is_local) return rules.local_login;
+  if (client.terms().is_mqtt) return rules.mqtt_login;
   return client.terms().is_websocket ? rules.websocket_login : rules.login;
 }
 

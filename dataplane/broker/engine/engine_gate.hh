@@ -20,8 +20,6 @@ struct engine_gate {
   /// Empty: the engine is standalone, and opens one leaf connection for each account, with the
   /// account's name as the user. Otherwise it opens one route for all accounts.
   std::string cluster;
-  /// The engine has the payload limits of clients, and applies them to its leaf connections too.
-  bool has_mqtt = false;
   /// The store's disk is full. nats-server would leave publishes unanswered, so workers then ignore
   /// the interest of its streams, and publishers get `no responders`. The main thread writes it.
   std::atomic<bool> is_full{false};

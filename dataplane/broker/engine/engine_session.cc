@@ -61,7 +61,6 @@ engine_session::engine_session(engine_links& owner, engine_gate& gate, broker_st
       owner_(owner),
       gate_(gate) {
   if (!is_route()) speak_as_leaf();
-  has_clients_ = gate.has_mqtt;
 }
 
 bool engine_session::greet(const endpoint& local, instant now) {
@@ -129,7 +128,6 @@ void engine_session::admit_leaf(const std::string& account_name, const std::stri
   info.add("remote_account", account_name);
   reply("INFO " + std::move(info).finish() + "\r\n", now);
   output_form_.replaces_requester = output_form_.is_storage_engine = true;
-  output_form_.has_payload_limit = gate_.has_mqtt;
   hides_system_ = account != &state_.tenants.system();
   if (hides_system_) output_form_.filter = this;
   if (!hides_system_) output_form_.api = &owner_.api();
@@ -146,11 +144,7 @@ void engine_session::admit_leaf(const std::string& account_name, const std::stri
   else
     set_interest(*account, {}, {whole_api, {}, 1});
   if (!owner_.api().add(*this, engine_id, now) || !gate_.has_unlimited_links)
-    payload_max_ = needed_payload();
-}
-
-std::uint32_t engine_session::needed_payload() const noexcept {
-  return (gate_.has_mqtt ? only_account()->limits : state_.limits).max_payload;
+    payload_max_ = state_.limits.max_payload;
 }
 
 void engine_session::assume_interest(std::string_view subject, std::string_view queue,
@@ -197,7 +191,7 @@ void engine_session::on_interest_known() noexcept {
 void engine_session::follow_reload(instant now) {
   if (!is_open() || !is_registered()) return;
   if (is_route()) return walk_alone({});
-  if (needed_payload() > payload_max_) close_for({}, "Maximum Payload Raised", now);
+  if (state_.limits.max_payload > payload_max_) close_for({}, "Maximum Payload Raised", now);
 }
 
 void engine_session::count_if_up() noexcept {

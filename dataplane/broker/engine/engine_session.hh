@@ -82,7 +82,6 @@ class engine_session final : public link_session, private link_filter {
   [[nodiscard]] bool is_hidden(std::string_view subject) const noexcept {
     return hides_system_ && subject.starts_with("$SYS.REQ.");
   }
-  [[nodiscard]] std::uint32_t needed_payload() const noexcept;
   void refuse(std::string_view error, instant now);
 
   engine_links& owner_;

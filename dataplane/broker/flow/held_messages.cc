@@ -24,7 +24,7 @@ void write_held_text(std::string& text, const offered_message& message) {
 }  // namespace
 
 bool held_messages::entry::write_to(stream::send_queue& out) const {
-  if (!out.append_copy(as_bytes(text))) return false;
+  if (!out.append_copy(as_bytes(text).subspan(hidden))) return false;
   if (shared != nullptr) shared->refer_to(out, shared_from);
   return true;
 }
@@ -53,6 +53,7 @@ drop_totals held_messages::add(const offered_message& message, const hold_limits
              .size = line.total_size,
              .key_begin = static_cast<std::uint16_t>(line.has_headers ? 5 : 4)};
   write_held_text(made.text, message);
+  if (message.hides_line) made.hidden = static_cast<std::uint32_t>(protocol::size_of(line));
   count_in(made);
   if (rule_.policy != protocol::slow_consumer_policy::keep_last) {
     entries_.push_back(std::move(made));

@@ -23,6 +23,7 @@ struct offered_message {
   std::string_view tail;                  ///< what follows the line, unless it is `shared`
   const stored_handle* shared = nullptr;  ///< a large message, of which no copy is made
   std::uint32_t shared_from = 0;          ///< where the tail begins in its text
+  bool hides_line = false;  ///< the tail is a whole packet, and the line is only its key
 };
 
 /// Bytes that the messages of one client may take.
@@ -46,6 +47,7 @@ class held_messages {
     std::uint32_t hash = 0;       ///< of the key
     std::uint16_t key_begin = 0;  ///< of subject and sid in `text`; 0: it holds replies
     std::uint16_t key_size = 0;   ///< 0: it is not in the index
+    std::uint32_t hidden = 0;     ///< bytes at the front of `text` that are not sent
 
     [[nodiscard]] bool is_reply() const noexcept { return key_begin == 0; }
     [[nodiscard]] std::string_view key() const noexcept {

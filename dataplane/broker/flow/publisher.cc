@@ -166,7 +166,7 @@ void publisher::close_with(std::string_view line, std::string_view log_text, clo
                            instant now) {
   if (!is_open()) return;
   flow_.events.on_client_error(identity(), log_text);
-  if (!line.empty()) reply(line, now);
+  if (!line.empty() && !terms_.is_mqtt) reply(line, now);
   close(reason, now);
 }
 

@@ -26,6 +26,7 @@ enum class pause_reason : std::uint16_t {
   turn = 128,       ///< it has used its part of this iteration
   rate = 256,       ///< its user or its account has used up its rate limit
   engine = 512,     ///< the storage engine is about to become ready
+  storage = 1024,   ///< an MQTT client waits for JetStream
 };
 
 class login_party;

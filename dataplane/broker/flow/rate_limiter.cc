@@ -67,7 +67,12 @@ void rate_limiter::charge(instant now) noexcept {
 
 bool rate_limiter::admits(std::string_view input, instant now) {
   charge(now);
-  if (has_turn_ || !may_be_publish(input)) return true;
+  return !may_be_publish(input) || admits_message(now);
+}
+
+bool rate_limiter::admits_message(instant now) {
+  charge(now);
+  if (has_turn_) return true;
   instant due = now;
   for (const bucket_pair* const pair : {&messages_, &bytes_})
     for (const auto& each : *pair)

@@ -32,6 +32,8 @@ class rate_limiter final : public timer {
   /// returns: whether the operation at the front of `input` may be read. If not, the client is
   /// paused. Only messages wait.
   [[nodiscard]] bool admits(std::string_view input, instant now);
+  /// The same for an operation that is known to be a message.
+  [[nodiscard]] bool admits_message(instant now);
   /// returns: how many messages of the item still fit into this batch; the first one always does.
   [[nodiscard]] std::uint32_t count_allowed(const protocol::batch_item&) const noexcept;
   void describe(flow_summary&) const noexcept;

@@ -42,6 +42,7 @@ struct delivery_terms {
   bool traces = false;               ///< another server that understands trace headers
   bool is_control = false;           ///< it is wirebird-control: no page, limit or trace shows it
   bool is_websocket = false;         ///< it came through the WebSocket listener
+  bool is_mqtt = false;              ///< it gets PUBLISH packets, and no text of the NATS protocol
   link_class link = link_class::none;
   bool is_local = false;  ///< it came through the Unix socket
 };
@@ -134,6 +135,8 @@ class subscriber : public stream::handler,
   void on_delivery_failed(instant now);
   /// The subscription has got as many messages as its UNSUB allows.
   virtual void retire(subscription&) = 0;
+  /// Takes the packets for a subscription with `is_withheld`.
+  virtual void withhold(std::string_view /*packets*/, instant /*now*/) {}
 
   // For the flush queue and the eviction of slow consumers.
   void flush(instant now);

@@ -22,24 +22,12 @@ std::size_t counted_origin_bytes(std::string_view origin) noexcept {
   return origin.size() > added_bytes_max ? origin.size() : 0;
 }
 
-/// The storage engine gives the publish of an MQTT client this one header. What it has stored and
-/// sends again has a reply subject or more headers.
-bool is_mqtt_publish(const publication& message) {
-  constexpr std::string_view front = "NATS/1.0\r\nNmqtt-Pub:";
-  constexpr std::string_view end = "\r\n\r\n";
-  std::string pieces;
-  const std::string_view block = headers_of(message, pieces);
-  return message.item.reply.empty() && block.starts_with(front) &&
-         block.find('\r', front.size()) == block.size() - end.size();
-}
-
-/// Mappings do not apply to the output of streams. They do to the engine's MQTT clients, and to its
-/// own API requests, which may name this server's domain.
+/// Mappings do not apply to the output of streams. They do to the engine's own API requests, which
+/// may name this server's domain.
 bool is_mapped_for_engine(const publication& message) {
   const std::string_view subject = message.item.subject;
-  return (subject.starts_with("$JS.") && subject.find(".API.") != std::string_view::npos &&
-          !message.item.reply.empty()) ||
-         is_mqtt_publish(message);
+  return subject.starts_with("$JS.") && subject.find(".API.") != std::string_view::npos &&
+         !message.item.reply.empty();
 }
 
 }  // namespace

@@ -78,7 +78,7 @@ bool link_session::register_link(const link_role& role) {
   if (role.is_isolated)
     view_.shown &= static_cast<class_set>(
         ~classes(link_class::leaf, link_class::routed_leaf, link_class::hub));
-  if (is_account_edge(of) && has_clients_) links_.fixed().include_mappings();
+  if (is_account_edge(of) && !is_engine()) links_.fixed().include_mappings();
   if (is_account_edge(of) && role.account != nullptr) links_.fixed().cover(role.account->id);
   if (is_account_edge(of) && role.account == nullptr) links_.fixed().cover_all();
   links_.announcements().add(*this);

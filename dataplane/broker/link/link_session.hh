@@ -168,7 +168,6 @@ class link_session : public publisher,
   broker_state& state_;
   link_input input_;
   link_output output_form_;
-  bool has_clients_ = true;  ///< the peer may send messages that mappings apply to
   link_compression compression_;
 
  private:

@@ -48,6 +48,7 @@ protocol::message_op line_for(const subscription& by, const protocol::batch_item
 
 [[gnu::noinline]] bool client_delivery::to_each(std::span<subscription* const> targets,
                                                 publication& message) {
+  mqtt_.forget_item();
   if (!message.suits_outlets()) return deliver_to_each(targets, message);
   bool is_taken = false;
   subscription* const* const end = targets.data() + targets.size();
@@ -164,6 +165,8 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
     flow_.counts.deliveries_refused.add(shown.count - first);
     return false;
   }
+  if (target.terms().is_mqtt) [[unlikely]]
+    return mqtt_.deliver(by, message, shown.subject);
   if (shown.count == 1) return deliver_one(by, message, shown);
   bool is_taken = false;
   // One of the messages may close the subscriber.

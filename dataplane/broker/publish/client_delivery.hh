@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/publish/message_writer.hh"
+#include "dataplane/broker/publish/mqtt_delivery.hh"
 #include "dataplane/broker/publish/publication.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 #include "protocol/ops.hh"
@@ -110,6 +111,7 @@ class client_delivery {
 
   flow_state& flow_;
   message_writer writer_;
+  mqtt_delivery mqtt_{flow_, writer_};
 };
 
 }  // namespace wirebird::broker

@@ -40,8 +40,7 @@ bool link_delivery::is_verbatim(const link_output& link,
                                 const publication& message) const noexcept {
   const protocol::batch_item& item = message.item;
   return message.suits_outlets() &&
-         !(link.replaces_requester &&
-           (item.has_headers() || link.has_payload_limit || link.api != nullptr)) &&
+         !(link.replaces_requester && (item.has_headers() || link.api != nullptr)) &&
          (link.reply_prefix.empty() || item.reply.empty() || flow_.recent->empty()) &&
          origin_on(link, message).empty();
 }

@@ -23,18 +23,14 @@ std::string without_requester(std::string_view block) {
 bool link_delivery::write_with_requester(const target& at, const publication& message) {
   if (!at.link.replaces_requester) return write(at, message);
   const protocol::batch_item& item = message.item;
-  const std::size_t size_max =
-      at.link.has_payload_limit ? at.account.limits.max_payload : UINT32_MAX;
-  const bool is_too_long = item.total_size > size_max;
-  const bool reads_headers = is_too_long || !at.link.is_storage_engine ||
-                             (at.link.api == nullptr && item.subject.starts_with("$JS."));
+  const bool reads_headers =
+      !at.link.is_storage_engine || (at.link.api == nullptr && item.subject.starts_with("$JS."));
   std::string pieces;
   const std::string_view block = headers_of(message, pieces);
   if (at.link.api != nullptr &&
       !at.link.api->on_request(item.subject, item.reply, block, flow_.batch.now))
     return true;
-  const bool has_requester = reads_headers && mentions_request_info(block);
-  if (!has_requester && !is_too_long) return write(at, message);
+  if (!reads_headers || !mentions_request_info(block)) return write(at, message);
 
   const std::string_view account =
       at.link.remote_account.empty() ? at.account.name : at.link.remote_account;
@@ -43,12 +39,8 @@ bool link_delivery::write_with_requester(const target& at, const publication& me
     headers = with_requester_account(block, at.link.requesters->of_requester(block, account));
   else if (!at.link.is_storage_engine)
     headers = with_requester_account(block, account);
-  else if (has_requester)
+  else
     headers = at.link.api != nullptr ? at.link.api->shortened(block) : without_requester(block);
-  if (item.total_size - block.size() + headers.size() > size_max) {
-    flow_.counts.import_messages_lost.add(item.count);
-    return false;
-  }
   message_builder builder(flow_);
   bool is_taken = false;
   for (std::uint32_t i = 0; i < item.count; ++i) {

@@ -45,9 +45,6 @@ struct link_output {
   /// With `replaces_requester`: a JetStream request loses that header instead. The storage engine
   /// would take its account from there, and falls back to the account of the link.
   bool is_storage_engine = false;
-  /// With `is_storage_engine`: it would close the link on a message above the account's
-  /// `max_payload`. Such a message loses that header as well, and is dropped if it stays too long.
-  bool has_payload_limit = false;
   std::string remote_account{};
   std::string reply_prefix{};       ///< of a gateway: for replies that recent_interest covers
   bool takes_bare_replies = false;  ///< like a client, the peer gets replies without `_GR_`

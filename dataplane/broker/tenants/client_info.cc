@@ -81,7 +81,7 @@ void append_json(std::string& out, const client_info& info) {
   append_member(out, "svc", info.service);
   if (info.is_detailed) {
     append_member(out, "user", client.user);
-    append_member(out, "name", client.name);
+    if (!client.is_mqtt) append_member(out, "name", client.name);
     append_member(out, "lang", client.lang);
     append_member(out, "ver", client.version);
   }
@@ -95,7 +95,12 @@ void append_json(std::string& out, const client_info& info) {
     if (client.token != nullptr) append_user_token(out, client);
     const bool is_client = client.link == link_class::none;
     append_member(out, "kind", is_client ? "Client" : "Leafnode");
-    if (is_client) append_member(out, "client_type", client.is_websocket ? "websocket" : "nats");
+    if (is_client)
+      append_member(out, "client_type",
+                    client.is_mqtt        ? "mqtt"
+                    : client.is_websocket ? "websocket"
+                                          : "nats");
+    if (client.is_mqtt) append_member(out, "client_id", client.name);
   }
   append_member(out, "reply", info.reply);
   if (out.back() == ',') out.pop_back();

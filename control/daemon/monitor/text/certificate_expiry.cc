@@ -41,11 +41,8 @@ void add_certificate_expiry(json_text& out, const tls_settings& tls, std::string
   }
 }
 
-void add_certificate_metrics(metrics_text& out, const tls_settings& tls,
-                             const std::string& of_mqtt) {
+void add_certificate_metrics(metrics_text& out, const tls_settings& tls) {
   std::vector<certificate_expiry> all = expiries_in(tls);
-  if (std::tm fields{}; strptime(of_mqtt.c_str(), expiry_format, &fields) != nullptr)
-    all.push_back({.use = "mqtt", .earliest = timegm(&fields)});
   if (all.empty()) return;
   out.begin("tls_cert_not_after_seconds", metric_type::gauge,
             "earliest expiry of the certificates that the server presents, in Unix time");

@@ -140,7 +140,7 @@ void add_connection(json_text& out, const snapshot& from,
   out.add("in_bytes", one.in_bytes);
   out.add("out_bytes", one.out_bytes);
   out.add("subscriptions", one.subscriptions);
-  out.add_unless_empty("name", one.name.view());
+  out.add_unless_empty(is_mqtt(one) ? "mqtt_client" : "name", one.name.view());
   out.add_unless_empty("lang", one.lang.view());
   out.add_unless_empty("version", one.version.view());
   add_tls(out, one.tls, with_auth);

@@ -1,9 +1,9 @@
-#include "control/config/engine/mqtt_block.hh"
+#include "control/config/rows/mqtt.hh"
 
 #include "control/config/engine/fields.hh"
-#include "control/config/engine/mqtt_rates.hh"
 #include "control/config/rows/address.hh"
 #include "control/config/rows/authorization.hh"
+#include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
@@ -14,14 +14,7 @@ namespace wirebird::config {
 
 namespace {
 
-constexpr std::array passed_mqtt_fields{
-    passed_field{"tls", passed_field::type::block,
-                 "cert_file key_file ca_file certs certificates insecure verify verify_and_map "
-                 "verify_cert_and_check_known_urls cipher_suites allow_insecure_cipher_suites "
-                 "curve_preferences timeout connection_rate_limit pinned_certs min_version "
-                 "handshake_first first immediate ocsp_peer allowed_clockskew ca_timeout "
-                 "cache_ttl_when_next_update_unset warn_only unknown_is_good "
-                 "allow_when_ca_unreachable"},
+constexpr std::array mqtt_storage_fields{
     passed_field{"ack_wait ackwait", passed_field::type::duration},
     passed_field{"js_api_timeout api_timeout", passed_field::type::duration},
     passed_field{"max_ack_pending max_pending max_inflight", passed_field::type::number},
@@ -53,16 +46,34 @@ void read_mqtt_logins(reading& to, const entry& one) {
   logins.timeout = found.timeout;
 }
 
-void note_mqtt_tls(const map& tls, mqtt_options& into) {
-  const auto has = [&tls](std::string_view names) {
-    return std::ranges::any_of(tls, [names](const entry& field) {
-      return is_named(names, field.key) && !is_nothing(field.content);
-    });
-  };
-  into.has_tls = true;
-  into.verifies_clients = has("verify verify_and_map");
-  into.has_pins = has("pinned_certs");
-  into.maps_certificates = has("verify_and_map");
+/// `consumer_replicas` has no effect, as in nats-server: consumers have the replicas of their
+/// stream.
+void read_mqtt_storage_field(reading& to, const entry& given) {
+  mqtt_options& into = to.into.mqtt;
+  const std::size_t errors = to.errors.size();
+  pass_field(to, given, mqtt_storage_fields, into.written);
+  if (to.errors.size() != errors || into.written.empty()) return;
+  const entry& one = into.written.back();
+  if (one.key == "ack_wait") read_seconds_or_duration(to, one, into.ack_wait);
+  if (one.key == "js_api_timeout") read_seconds_or_duration(to, one, into.api_timeout);
+  if (one.key == "consumer_memory_storage") read_boolean(to, one, into.has_memory_consumers);
+  if (one.key == "reject_qos2_publish") read_boolean(to, one, into.rejects_qos2);
+  if (one.key == "downgrade_qos2_subscribe") read_boolean(to, one, into.downgrades_qos2);
+  if (one.key == "stream_replicas") into.stream_replicas = to.integer(one.content).value_or(0);
+  if (one.key == "js_domain") {
+    read_text(to, one, into.js_domain);
+    if (into.js_domain.find_first_of(" \t\r\n*>") != std::string::npos)
+      to.error(one.content.where, "mqtt js_domain may not contain *, > or white space");
+  } else if (one.key == "consumer_inactive_threshold") {
+    read_seconds_or_duration(to, one, into.consumer_inactive_threshold);
+    to.errors.resize(errors);  // a negative one means none
+  } else if (one.key == "max_ack_pending") {
+    const std::int64_t number = to.integer(one.content).value_or(0);
+    if (number < 0 || number > UINT16_MAX)
+      to.error(one.content.where, "invalid value " + std::to_string(number) +
+                                      " of max_ack_pending, should be in [0..65535] range");
+    into.max_ack_pending = static_cast<std::uint16_t>(number);
+  }
 }
 
 }  // namespace
@@ -95,10 +106,10 @@ void read_mqtt_block(reading& to, const entry& one) {
       read_mqtt_logins(to, field);
     } else if (is_named("no_auth_user", field.key)) {
       read_text(to, field, into.logins.no_auth_user);
+    } else if (is_named("tls", field.key)) {
+      into.tls = read_tls_block(to, field, tls_use::websocket);
     } else {
-      pass_field(to, field, passed_mqtt_fields, into.passed);
-      const map* const tls = is_named("tls", field.key) ? field.content.as<map>() : nullptr;
-      if (tls != nullptr) note_mqtt_tls(*tls, into);
+      read_mqtt_storage_field(to, field);
     }
   }
   if (into.host.empty()) into.host = mqtt_options().host;
@@ -107,10 +118,12 @@ void read_mqtt_block(reading& to, const entry& one) {
 std::string mqtt_conflict(const options& run) {
   const auth::listener_logins& own = run.mqtt.logins;
   const auth::rules& all = run.authorization;
-  if (!run.jetstream.is_on) return "mqtt requires JetStream to be enabled on this server";
-  if (all.by_tokens || all.callout)
-    return "mqtt cannot be combined with an operator or with auth_callout: the storage engine "
-           "checks MQTT logins itself, by the users of the configuration";
+  if (!run.jetstream.is_on && !run.has_links())
+    return "mqtt requires JetStream to be enabled if running in standalone mode";
+  if (!run.limits.headers) return "mqtt does not work with no_header_support";
+  if (own.has_credentials() && run.operators.is_on())
+    return "mqtt authorization cannot be combined with an operator: clients send a bearer token as "
+           "their password";
   if (own.has_credentials() && !all.users.empty() && !all.single_user)
     return std::string("mqtt authentication ") + (own.token.empty() ? "username" : "token") +
            " not compatible with presence of users/nkeys";
@@ -118,16 +131,6 @@ std::string mqtt_conflict(const options& run) {
       (all.single_user || std::ranges::count(all.users, own.no_auth_user, &auth::user::name) == 0))
     return "mqtt no_auth_user: " + quoted(own.no_auth_user) +
            " not present as user in authorization block or account configuration";
-  const bool uses_common_token = !own.has_credentials() && !all.token.empty();
-  if (uses_common_token && all.token_may)
-    return "mqtt cannot apply permissions to a token: name users instead";
-  const auto is_named_account = [](const auto& one) { return one->name != accounts::global_name; };
-  if ((uses_common_token || !own.token.empty()) &&
-      std::ranges::any_of(run.accounts, is_named_account))
-    return "mqtt cannot combine a token with accounts: name users instead";
-  if (run.mqtt.has_tls && mqtt_rates_of(run) != nullptr)
-    return "mqtt with tls cannot apply rate_limit, because the storage engine ends TLS: leave MQTT "
-           "out of the allowed_connection_types of the limited users, or end TLS in a proxy";
   return "";
 }
 
@@ -145,22 +148,26 @@ std::optional<value> mqtt_value(const options& of) {
     login.push_back({"password", secret_value(logins.holder.password, "MQTT_PASSWORD")});
   }
   if (!login.empty()) put(fields, "authorization", std::move(login));
-  fields.insert(fields.end(), of.mqtt.passed.begin(), of.mqtt.passed.end());
+  if (of.mqtt.tls) fields.push_back({"tls", *tls_value(of.mqtt.tls)});
+  fields.insert(fields.end(), of.mqtt.written.begin(), of.mqtt.written.end());
   return value{std::move(fields), {}, false};
 }
 
 void judge_mqtt(reload_plan& plan, const options& now, const options& next) {
   const auto listener = [](const mqtt_options& of) {
-    return of.port ? (of.has_tls ? "tls://" : "mqtt://") + join_address(of.host, *of.port) : "off";
+    return of.port ? (of.tls ? "tls://" : "mqtt://") + join_address(of.host, *of.port) : "off";
   };
   const auto logins = [](const mqtt_options& of) {
     return std::tuple(of.logins.holder.name, of.logins.holder.password.reveal(),
-                      of.logins.token.reveal(), of.logins.no_auth_user, of.maps_certificates);
+                      of.logins.token.reveal(), of.logins.no_auth_user,
+                      of.tls && of.tls->maps_users);
   };
   plan.refuse_change("MQTT", listener(now.mqtt), listener(next.mqtt));
+  plan.refuse_change("MQTT js_domain", now.mqtt.js_domain, next.mqtt.js_domain);
+  judge_tls_block(plan, "mqtt tls", now.mqtt.tls, next.mqtt.tls);
   if (logins(now.mqtt) != logins(next.mqtt) && plan.refusal.empty())
     plan.refusal = "config reload not supported for MQTT: its authorization has changed";
-  if (printed({now.mqtt.passed, {}, false}) != printed({next.mqtt.passed, {}, false}))
+  if (printed({now.mqtt.written, {}, false}) != printed({next.mqtt.written, {}, false}))
     plan.add_change("Reloaded: mqtt");
 }
 

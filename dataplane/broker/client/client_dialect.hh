@@ -1,0 +1,30 @@
+#pragma once
+
+#include "dataplane/base/buffer.hh"
+#include "dataplane/base/time.hh"
+#include "dataplane/broker/close_reason.hh"
+
+#include <string_view>
+
+namespace wirebird::broker {
+
+/// Replaces the NATS protocol of a client_session, which owns it. Logins, accounts, limits, flow
+/// control and monitoring remain the session's.
+class client_dialect {
+ public:
+  virtual ~client_dialect() = default;
+
+  /// As client_input::parse().
+  virtual void parse(const slice& piece, std::string_view& input, instant now) = 0;
+  /// The client has joined its account.
+  virtual void on_login(instant now) = 0;
+  /// Called where a NATS client would get its PONG.
+  virtual void on_workers_caught_up(instant now) = 0;
+  /// As subscriber::withhold().
+  virtual void withhold(std::string_view packets, instant now) = 0;
+  /// May be called within a fan-out, so it must not publish.
+  virtual void on_closing(close_reason, instant now) = 0;
+  virtual void release_input() noexcept = 0;
+};
+
+}  // namespace wirebird::broker

@@ -1,0 +1,332 @@
+#include "dataplane/broker/mqtt/mqtt_client.hh"
+
+#include "dataplane/broker/client/quoted.hh"
+#include "dataplane/stream/websocket_link.hh"
+#include "protocol/mqtt/topics.hh"
+
+namespace wirebird::broker {
+
+namespace {
+
+/// The longest will, and a long user token.
+constexpr std::size_t mqtt_connect_bytes_max = 96 * 1024;
+constexpr std::size_t mqtt_filters_bytes_max = 256 * 1024;
+/// Beyond this, new messages no longer wait for the retained ones.
+constexpr std::size_t mqtt_withheld_bytes_max = 256 * 1024;
+/// Packets of one client that wait for JetStream.
+constexpr std::size_t mqtt_steps_max = 256;
+
+}  // namespace
+
+mqtt_client::mqtt_client(client_session& owner, mqtt_service& service) noexcept
+    : owner_(owner), service_(service) {
+  service.state.counts.mqtt_connections.add();
+}
+
+void mqtt_client::parse(const slice& piece, std::string_view& input, instant now) {
+  service_.now = last_read_ = now;
+  while (!input.empty() && owner_.may_read()) {
+    if (reader_.is_idle()) {
+      if (!may_begin(input.front())) break;
+      const mqtt::fixed_header header = mqtt::read_fixed_header(input);
+      if (header.size != 0 && header.packet_size() <= input.size()) {
+        if (admits(header)) take_packet(header, input);
+        continue;
+      }
+    }
+    gather(piece, input);
+  }
+  service_.state.output.end();
+}
+
+bool mqtt_client::may_begin(char first) {
+  const mqtt::packet_type type = mqtt::type_of(first);
+  if (phase_ == phase::expecting && first == 'G') {
+    reject("MQTT clients over websocket must connect to the Websocket port, not the MQTT port");
+  } else if ((type == mqtt::packet_type::connect) != (phase_ == phase::expecting)) {
+    reject(phase_ == phase::expecting ? "the first packet should be a CONNECT"
+                                      : "received a second CONNECT packet");
+  } else if (steps_.size() >= mqtt_steps_max) {
+    awaits_steps_ = true;
+    owner_.pause(pause_reason::storage);
+  } else {
+    return type != mqtt::packet_type::publish || owner_.limiter_ == nullptr ||
+           owner_.limiter_->admits_message(service_.now);
+  }
+  return false;
+}
+
+bool mqtt_client::admits(const mqtt::fixed_header& header) {
+  const std::size_t payload_max = owner_.limits().max_payload;
+  std::size_t limit = mqtt_filters_bytes_max;
+  if (header.type == mqtt::packet_type::publish) limit = payload_max + subject_limit();
+  if (header.type == mqtt::packet_type::connect)
+    limit = std::min(payload_max, mqtt_connect_bytes_max);
+  if (header.body_size <= limit) return true;
+  reject_size(header.body_size, header.type == mqtt::packet_type::publish ? payload_max : limit);
+  return false;
+}
+
+void mqtt_client::gather(const slice& piece, std::string_view& input) {
+  const mqtt::fixed_header header = reader_.read_header(input);
+  if (!header.error.empty()) return reject(header.error);
+  if (header.size == 0 || !admits(header)) return;
+  const auto progress = reader_.read_body(owner_, header, piece, input, service_.now);
+  if (progress == packet_reader::progress::no_memory) owner_.pause_for_memory(service_.now);
+  if (progress != packet_reader::progress::whole) return;
+  const std::string packet = reader_.take();
+  std::string_view whole = packet;
+  take_packet(header, whole);
+}
+
+void mqtt_client::take_packet(const mqtt::fixed_header& header, std::string_view& input) {
+  using type = mqtt::packet_type;
+  if (service_.state.rules.trace) owner_.trace("<<-", mqtt::describe(input));
+  if (header.type != type::pingreq) owner_.last_input_ = service_.now;
+  if (header.type == type::publish) return on_publish(header, input);
+  service_.state.output.end();
+  const std::string_view body = input.substr(header.size, header.body_size);
+  input.remove_prefix(header.packet_size());
+  switch (header.type) {
+    case type::connect: return on_connect(mqtt::read_connect(body));
+    case type::subscribe:
+    case type::unsubscribe: return on_filters(header.type, body);
+    case type::disconnect: return on_disconnect();
+    case type::pingreq:
+      return wait_for_workers([this] {
+        steps_.push_back({[this] { send(mqtt::pingresp_packet); }, 1});
+        session_->when_saved([this, step = &steps_.back()] {
+          step->requests = 0;
+          run_steps();
+        });
+      });
+    default: break;
+  }
+  const std::uint16_t id = mqtt::read_packet_id(body);
+  if (id == 0) return reject("packet identifier cannot be 0");
+  if (header.type == type::pubrel) return run_alone([this, id] { release(id); });
+  session_->deliveries.on_acknowledged(header.type, id);
+}
+
+void mqtt_client::on_connect(const mqtt::connect_packet& packet) {
+  const instant now = service_.now;
+  if (packet.refusal) return refuse(*packet.refusal, packet.error);
+  if (!packet.error.empty()) return reject(packet.error);
+  if (packet.client_id.size() > subject_limit())
+    return refuse(mqtt::connect_code::identifier_rejected,
+                  "the client ID exceeds max_control_line");
+  if (const auto& will = packet.will) {
+    if (will->flags.qos == 2 && service_.rules().rejects_qos2)
+      return refuse(mqtt::connect_code::qos2_will_rejected,
+                    "server does not accept QoS2 for Will messages");
+    will_ = std::make_unique<mqtt::message>(
+        mqtt::message{{}, std::string(will->payload), will->flags, std::string(packet.user)});
+    if (!read_topic(will->topic, will_->subject)) return;
+  }
+  phase_ = phase::connecting;
+  if (service_.state.heap.is_full()) return owner_.refuse_for_memory(now);
+  is_clean_ = packet.is_clean;
+  silence_max_ = packet.keep_alive_seconds * 1500ms;
+  owner_.connect_ = std::make_unique<protocol::connect_options>();
+  protocol::connect_options& said = *owner_.connect_;
+  said.name = packet.client_id.empty() ? service_.unique_name() : std::string(packet.client_id);
+  said.user = packet.user;
+  said.auth_token = said.pass = packet.password;
+  if (!service_.state.login_of(owner_).required) {
+    owner_.login_.reset();  // it has only limited the time until now
+    if (owner_.terms_.is_websocket) owner_.connection_->websocket()->awaits_login = false;
+  }
+  owner_.log_in(now);
+}
+
+void mqtt_client::on_login(instant now) {
+  service_.now = now;
+  if (!owner_.is_open()) return;
+  if (will_ != nullptr)
+    if (const std::size_t size = will_->payload.size() + mqtt::publish_headers(0).size();
+        size > owner_.limits().max_payload)
+      return reject_size(size, owner_.limits().max_payload);
+  owner_.pause(pause_reason::storage);
+  session_ = std::make_shared<mqtt_session>(service_.store_of(owner_.account()), *this,
+                                            owner_.connect_->name, is_clean_);
+  session_->open();
+}
+
+void mqtt_client::accept(bool has_session) {
+  if (std::exchange(phase_, phase::connected) == phase::connected) return;
+  if (silence_max_ != duration::zero())
+    service_.state.timers.arm(*this, service_.now + silence_max_);
+  send(mqtt::connack_packet(mqtt::connect_code::accepted, has_session));
+}
+
+void mqtt_client::on_filters(mqtt::packet_type type, std::string_view body) {
+  mqtt::filter_packet packet = mqtt::read_filters(type, body);
+  if (!packet.error.empty()) return reject(packet.error);
+  if (type == mqtt::packet_type::subscribe)
+    return run_alone([this, packet] { session_->subscribe(packet); });
+  // What other workers have sent by now is still delivered.
+  run_alone(
+      [this, packet] { wait_for_workers([this, packet] { session_->unsubscribe(packet); }); });
+}
+
+void mqtt_client::on_disconnect() {
+  phase_ = phase::disconnected;
+  if (!session_->deliveries.ledger.entries().empty()) session_->save_ledger([] {});
+  run_alone([this] { session_->when_saved([this] { close({}, close_reason::client_closed); }); });
+}
+
+void mqtt_client::on_timer(instant now) {
+  // Its packets may have stayed unread.
+  if (!owner_.may_read() || service_.state.stalls.was_stalled_at(deadline())) last_read_ = now;
+  if (now < last_read_ + silence_max_)
+    return service_.state.timers.arm(*this, last_read_ + silence_max_);
+  owner_.close_as_stale(now);
+}
+
+void mqtt_client::on_closing(close_reason reason, instant now) {
+  using enum mqtt::connect_code;
+  service_.now = now;
+  disarm();
+  if (phase_ == phase::connecting &&
+      (is_refused_login(reason) || reason == close_reason::storage_failure)) {
+    const auto packet =
+        mqtt::connack_packet(is_refused_login(reason) ? not_authorized : server_unavailable);
+    static_cast<void>(owner_.output().append_copy(as_bytes(packet)));
+  }
+  if (session_ != nullptr) session_->end();
+  if (will_ != nullptr && phase_ == phase::connected && reason != close_reason::duplicate_client_id)
+    publish_will();
+}
+
+void mqtt_client::close(std::string_view why, close_reason reason) {
+  if (why.empty()) return owner_.close(reason, service_.now);
+  owner_.close_with({}, why, reason, service_.now);
+}
+
+void mqtt_client::refuse(mqtt::connect_code code, std::string_view why) {
+  service_.state.counts.bad_connects.add();
+  send(mqtt::connack_packet(code));
+  close(why, close_reason::protocol_violation);
+}
+
+void mqtt_client::reject(std::string_view error) {
+  service_.state.counts.mqtt_malformed_packets.add();
+  close(error, close_reason::protocol_violation);
+}
+
+void mqtt_client::reject_size(std::size_t bytes, std::size_t limit) {
+  service_.state.counts.payload_too_large.add();
+  close("maximum payload exceeded: " + std::to_string(bytes) + " vs " + std::to_string(limit),
+        close_reason::maximum_payload_exceeded);
+}
+
+void mqtt_client::report(std::string_view action, const mqtt::api_response& response) {
+  service_.state.counts.mqtt_storage_errors.add();
+  std::string text = "unable to ";
+  text.append(action).append(" in account ").append(quoted(owner_.account().name));
+  service_.state.events.on_client_error(owner_.identity(),
+                                        text.append(": ").append(response.description));
+}
+
+std::size_t mqtt_client::subject_limit() const noexcept {
+  return std::min<std::size_t>(service_.state.limits.max_control_line, mqtt::subject_bytes_max);
+}
+
+bool mqtt_client::read_topic(std::string_view topic, std::string& subject) {
+  if (!mqtt::subject_of_topic(topic, subject)) {
+    reject("invalid topic " + quoted(topic.substr(0, 128)) +
+           ": it must be UTF-8 without wildcards, white space or null characters, and not empty");
+  } else if (subject.size() > subject_limit()) {
+    service_.state.counts.control_line_too_long.add();
+    close("the topic exceeds max_control_line", close_reason::maximum_control_line_exceeded);
+  }
+  return owner_.is_open();
+}
+
+void mqtt_client::send_message(std::string_view packet, std::size_t payload_bytes) {
+  owner_.on_delivered(1, payload_bytes, false, service_.now, service_.now);
+  send(packet);
+}
+
+subscription* mqtt_client::find(std::string_view sid) const noexcept {
+  return owner_.subscriptions_.find(sid, owner_.subscriptions_.hash_of(sid));
+}
+
+bool mqtt_client::subscribe(std::string_view subject, const std::string& sid, std::uint8_t qos) {
+  if (is_subscribed(sid)) return true;
+  if (subject.size() > subject_limit()) return false;
+  owner_.on_subscribe({subject, {}, sid}, service_.now);
+  subscription* const added = find(sid);
+  if (added == nullptr) return false;
+  if (owner_.login_ != nullptr) owner_.login_->restart_review();
+  added->has_consumer = qos > 0;
+  added->is_withheld = true;
+  withheld_sids_.push_back(sid);
+  return true;
+}
+
+void mqtt_client::set_qos(std::string_view sid, std::uint8_t qos) noexcept {
+  if (subscription* const known = find(sid)) known->has_consumer = qos > 0;
+}
+
+void mqtt_client::unsubscribe(std::string_view sid) {
+  if (subscription* const known = find(sid)) owner_.retire(*known);
+  owner_.on_interest_changed();
+}
+
+bool mqtt_client::may_receive(std::string_view sid, std::string_view subject) const noexcept {
+  const subscription* const by = find(sid);
+  if (by == nullptr || mqtt::is_hidden_from(sid, subject) || !mqtt::is_valid_text(subject))
+    return false;
+  // The record that names a consumer may be forged, so the allow list is checked too.
+  const auth::permissions* const may = owner_.terms_.may;
+  return may == nullptr || may_subscribe(may, subject, {}) != auth::subscribe_verdict::refused;
+}
+
+void mqtt_client::withhold(std::string_view packets, instant now) {
+  service_.now = now;
+  withheld_.append(packets);
+  if (withheld_.size() < mqtt_withheld_bytes_max && service_.state.heap.may_take(heap_bytes(), 0))
+    return;
+  accept(true);  // only a resumed session has subscriptions before its CONNACK
+  send_withheld();
+}
+
+void mqtt_client::send_withheld() {
+  for (const std::string& sid : std::exchange(withheld_sids_, {}))
+    if (subscription* const known = find(sid)) known->is_withheld = false;
+  if (!withheld_.empty()) send(std::exchange(withheld_, {}));
+}
+
+void mqtt_client::resume_reading() {
+  send_withheld();
+  last_read_ = service_.now;
+  owner_.resume(pause_reason::storage, service_.now);
+}
+
+void mqtt_client::wait_for_workers(continuation next) {
+  after_workers_ = std::move(next);
+  owner_.on_ping(service_.now);
+}
+
+void mqtt_client::on_workers_caught_up(instant now) {
+  service_.now = now;
+  std::exchange(after_workers_, {})();
+}
+
+void mqtt_client::run_alone(continuation next) {
+  owner_.pause(pause_reason::storage);
+  steps_.push_back({std::move(next)});
+  run_steps();
+}
+
+void mqtt_client::run_steps() {
+  while (owner_.is_open() && !steps_.empty() && steps_.front().requests == 0) {
+    const continuation next = std::move(steps_.front().next);
+    steps_.pop_front();
+    if (next) next();
+  }
+  if (steps_.size() <= mqtt_steps_max / 2 && std::exchange(awaits_steps_, false)) resume_reading();
+}
+
+}  // namespace wirebird::broker

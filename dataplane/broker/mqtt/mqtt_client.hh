@@ -1,0 +1,109 @@
+#pragma once
+
+#include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/mqtt/mqtt_service.hh"
+#include "dataplane/broker/mqtt/mqtt_session.hh"
+#include "dataplane/broker/mqtt/packet_reader.hh"
+
+#include <list>
+
+namespace wirebird::broker {
+
+/// The MQTT protocol of one client_session. Publishes are stored concurrently, and all packets are
+/// answered in their order. Anything that sends may close the client.
+class mqtt_client final : public client_dialect, private timer {
+ public:
+  mqtt_client(client_session& owner, mqtt_service&) noexcept;
+  ~mqtt_client() override = default;
+
+  void parse(const slice& piece, std::string_view& input, instant now) override;
+  void on_login(instant now) override;
+  void on_workers_caught_up(instant now) override;
+  void withhold(std::string_view packets, instant now) override;
+  void on_closing(close_reason, instant now) override;
+  void release_input() noexcept override { reader_.release(owner_); }
+
+  // For its session.
+  void accept(bool has_session);
+  void refuse(mqtt::connect_code, std::string_view why);
+  /// `why`: for the log; may be empty.
+  void close(std::string_view why, close_reason);
+  /// Logs a failure of JetStream. `action` completes "unable to".
+  void report(std::string_view action, const mqtt::api_response&);
+  void send(std::string_view packet) { owner_.reply(packet, service_.now); }
+  void send_message(std::string_view packet, std::size_t payload_bytes);
+  /// The messages of a new subscription are withheld until resume_reading(). returns: false if
+  /// permissions or limits refuse it.
+  [[nodiscard]] bool subscribe(std::string_view subject, const std::string& sid, std::uint8_t qos);
+  void set_qos(std::string_view sid, std::uint8_t qos) noexcept;
+  void unsubscribe(std::string_view sid);
+  [[nodiscard]] bool is_subscribed(std::string_view sid) const noexcept {
+    return find(sid) != nullptr;
+  }
+  /// For a stored message, which has not passed the checks of the fan-out.
+  [[nodiscard]] bool may_receive(std::string_view sid, std::string_view subject) const noexcept;
+  /// Goes on when a NATS client would get its PONG.
+  void wait_for_workers(continuation);
+  void resume_reading();
+  [[nodiscard]] bool has_disconnected() const noexcept { return phase_ == phase::disconnected; }
+
+ private:
+  enum class phase : std::uint8_t { expecting, connecting, connected, disconnected };
+  /// What follows once JetStream has confirmed this packet and all earlier ones.
+  struct pending_step {
+    continuation next;
+    unsigned requests = 0;
+  };
+
+  // mqtt_client.cc
+  [[nodiscard]] bool may_begin(char first);
+  [[nodiscard]] bool admits(const mqtt::fixed_header&);
+  void gather(const slice& piece, std::string_view& input);
+  /// Takes the packet at the front of the input, and perhaps more like it.
+  void take_packet(const mqtt::fixed_header&, std::string_view& input);
+  void on_connect(const mqtt::connect_packet&);
+  void on_filters(mqtt::packet_type, std::string_view body);
+  void on_disconnect();
+  void on_timer(instant now) override;
+  void reject(std::string_view error);
+  void reject_size(std::size_t bytes, std::size_t limit);
+  /// returns: false if that has closed the client.
+  [[nodiscard]] bool read_topic(std::string_view topic, std::string& subject);
+  [[nodiscard]] std::size_t subject_limit() const noexcept;
+  [[nodiscard]] subscription* find(std::string_view sid) const noexcept;
+  void send_withheld();
+  /// Reads nothing more, and goes on when all earlier packets are answered.
+  void run_alone(continuation);
+  void run_steps();
+
+  // mqtt_client_publish.cc
+  void on_publish(const mqtt::fixed_header&, std::string_view& input);
+  /// returns: how many packets it has published.
+  [[nodiscard]] std::size_t publish_repeats(std::string_view input, std::size_t packet_size,
+                                            std::size_t payload_size);
+  void publish_one(const mqtt::publish_packet&);
+  [[nodiscard]] bool may_publish(std::string_view subject);
+  /// returns: the handler for a request that the last step waits for.
+  [[nodiscard]] response_handler await(bool is_acknowledged);
+  void release(std::uint16_t id);
+  void store_released(std::uint16_t id, const mqtt::stream_message&);
+  void complete_release(std::uint16_t id);
+  void publish_will();
+
+  client_session& owner_;
+  mqtt_service& service_;
+  packet_reader reader_;
+  std::shared_ptr<mqtt_session> session_;  ///< null before the login
+  std::unique_ptr<mqtt::message> will_;
+  std::list<pending_step> steps_;
+  continuation after_workers_;
+  std::vector<std::string> withheld_sids_;
+  std::string withheld_;
+  duration silence_max_{};  ///< zero: no limit
+  instant last_read_{};
+  phase phase_ = phase::expecting;
+  bool is_clean_ = false;
+  bool awaits_steps_ = false;  ///< it has too many to read on
+};
+
+}  // namespace wirebird::broker

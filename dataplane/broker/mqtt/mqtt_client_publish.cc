@@ -1,0 +1,236 @@
+// The messages of an MQTT client. Present subscribers get them from the fan-out. Those with QoS 1
+// or 2 are also stored, for the consumers of subscriptions with QoS 1 or 2.
+#include "dataplane/broker/mqtt/mqtt_client.hh"
+#include "dataplane/broker/mqtt/retained_messages.hh"
+#include "dataplane/broker/publish/mapped_subject.hh"
+#include "protocol/mqtt/topics.hh"
+#include "protocol/put_text.hh"
+
+#include <charconv>
+
+namespace wirebird::broker {
+
+namespace {
+
+/// The client has repeated a PUBLISH with QoS 2, and the first copy counts.
+bool is_stored_already(const mqtt::api_response& response) noexcept {
+  return response.error == mqtt::api_error::store_failed &&
+         response.description == "maximum messages per subject exceeded";
+}
+
+void store_for_consumers(mqtt_store& store, const mqtt::message& message, response_handler done) {
+  store.append({mqtt::message_stream.subject(message.subject), message.payload,
+                mqtt::publish_headers(message.flags.qos)},
+               std::move(done));
+}
+
+}  // namespace
+
+void mqtt_client::on_publish(const mqtt::fixed_header& header, std::string_view& input) {
+  const mqtt::publish_packet packet =
+      mqtt::read_publish(header.flags, input.substr(header.size, header.body_size));
+  if (!packet.error.empty()) return reject(packet.error);
+  std::string& subject = service_.subject_buffer;
+  if (!read_topic(packet.topic, subject)) return;
+  const std::size_t size = mqtt::publish_headers(0).size() + packet.payload.size();
+  if (size > owner_.limits().max_payload) return reject_size(size, owner_.limits().max_payload);
+  std::size_t count = 1;
+  if (header.flags == 0 && size < protocol::batch_item::large_size && !service_.state.rules.trace &&
+      mqtt::sparkplug_kind_of(subject) != mqtt::sparkplug_kind::birth &&
+      mapping_for(owner_.account(), subject) == nullptr)
+    count = publish_repeats(input, header.packet_size(), packet.payload.size());
+  else
+    publish_one(packet);
+  input.remove_prefix(count * header.packet_size());
+}
+
+/// Packets that differ only in their payload become one item, as the messages of a NATS client do.
+std::size_t mqtt_client::publish_repeats(std::string_view input, std::size_t packet_size,
+                                         std::size_t payload_size) {
+  constexpr std::size_t digits_max = 4;
+  constexpr std::size_t slack_bytes = 64;
+  client_state& state = service_.state;
+  const std::string_view headers = mqtt::publish_headers(0);
+  publication next = owner_.begin_publishing(service_.now);
+  next.from.is_busy = input.size() > quiet_read_bytes_max;
+  protocol::batch_item& item = next.item;
+  item.subject = service_.subject_buffer;
+  item.header_size = static_cast<std::uint32_t>(headers.size());
+  item.total_size = static_cast<std::uint32_t>(headers.size() + payload_size);
+
+  std::array<char, 40> front{};
+  char* end = protocol::put(
+      std::to_chars(front.data(), front.data() + digits_max, item.header_size).ptr, " ");
+  end = protocol::put(
+      protocol::put(std::to_chars(end, end + digits_max, item.total_size).ptr, "\r\n"), headers);
+  const auto front_size = static_cast<std::size_t>(end - front.data());
+  item.body_bytes = item.stride = static_cast<std::uint32_t>(front_size + payload_size + 2);
+
+  const std::string_view same = input.substr(0, packet_size - payload_size);
+  const std::size_t room =
+      std::min<std::size_t>(state.fanouts.item_bytes_max(), arena::block_bytes_max);
+  const std::size_t count_max =
+      std::min(input.size() / packet_size, room / (item.stride + item.subject.size() + 8));
+  while (item.count < count_max &&
+         protocol::equal_texts(input.substr(item.count * packet_size, same.size()), same))
+    ++item.count;
+  if (owner_.limiter_ != nullptr) item.count = std::max(owner_.limiter_->count_allowed(item), 1U);
+
+  service_.body_buffer.resize(arena::block_bytes_max + slack_bytes);
+  char* const bodies = service_.body_buffer.data();
+  for (std::size_t i = 0; i < item.count; ++i) {
+    char* const body = bodies + i * item.stride;
+    std::memcpy(body, front.data(), front.size());
+    protocol::put(
+        protocol::put(body + front_size, input.substr(i * packet_size + same.size(), payload_size)),
+        "\r\n");
+  }
+  item.body = bodies;
+  const std::size_t stride = item.stride;
+  return static_cast<std::size_t>(
+             owner_.take_item(next, *next.match(state.interest), bodies, service_.now) - bodies) /
+         stride;
+}
+
+/// MQTT 3.1.1 cannot refuse a message, so a forbidden one is acknowledged and dropped.
+void mqtt_client::publish_one(const mqtt::publish_packet& packet) {
+  const std::uint8_t qos = packet.flags.qos;
+  if (qos == 2 && service_.rules().rejects_qos2)
+    return close("QoS=2 is disabled for PUBLISH messages", close_reason::protocol_violation);
+  mqtt_store& store = session_->store();
+  const mqtt::message message{service_.mapped(owner_.account(), service_.subject_buffer),
+                              std::string(packet.payload), packet.flags, owner_.connect_->user};
+  const std::string headers =
+      qos == 2 ? mqtt::unreleased_headers(message, service_.subject_buffer) : std::string();
+  if (const std::size_t size = headers.size() + packet.payload.size();
+      size > owner_.limits().max_payload)
+    return reject_size(size, owner_.limits().max_payload);
+  protocol::batch_item counted;
+  counted.subject = message.subject.empty() ? service_.subject_buffer : message.subject;
+  counted.total_size =
+      static_cast<std::uint32_t>(mqtt::publish_headers(qos).size() + packet.payload.size());
+  owner_.count_published(counted, service_.now);
+
+  const bool is_permitted = may_publish(message.subject);
+  if (is_permitted && qos < 2) service_.publish(owner_, message);
+  const bool retains = is_permitted && qos < 2 && is_to_be_retained(message);
+  if (qos == 0 && (!retains || store.is_silent())) {
+    if (retains && !store.is_busy())
+      retain(store, message, [](const auto&) {});
+    else if (retains)
+      service_.state.counts.mqtt_storage_errors.add();
+    return;
+  }
+  const auto answer = qos == 1 ? mqtt::packet_type::puback : mqtt::packet_type::pubrec;
+  steps_.push_back({});
+  if (qos > 0)
+    steps_.back().next = [this, answer, id = packet.id] { send(mqtt::ack_packet(answer, id)); };
+  if (retains) retain(store, message, await(qos > 0));
+  if (is_permitted && qos == 1) store_for_consumers(store, message, await(true));
+  if (is_permitted && qos == 2) {
+    ++session_->unreleased;
+    store.append(
+        {session_->unreleased_subject(std::to_string(packet.id)), message.payload, headers},
+        [next = await(true)](const mqtt::api_response& response) {
+          next(is_stored_already(response) ? mqtt::api_response() : response);
+        });
+  }
+  run_steps();
+  if (!store.is_busy() || !owner_.is_open()) return;
+  owner_.pause(pause_reason::storage);
+  store.when_free(session_->while_connected([this] { resume_reading(); }));
+}
+
+bool mqtt_client::may_publish(std::string_view subject) {
+  if (subject.empty()) return false;
+  const auth::permissions* const may = owner_.terms_.may;
+  if (!owner_.is_reserved(subject) && (may == nullptr || auth::may_publish(*may, subject)))
+    return true;
+  owner_.refuse_subject(subject, service_.now);
+  return false;
+}
+
+response_handler mqtt_client::await(bool is_acknowledged) {
+  ++steps_.back().requests;
+  return session_->while_connected(
+      [this, is_acknowledged, step = &steps_.back()](const mqtt::api_response& response) {
+        if (response.failed() && is_acknowledged)
+          return session_->fail("store a message", response);
+        if (response.failed()) report("store a retained message", response);
+        --step->requests;
+        run_steps();
+      });
+}
+
+void mqtt_client::release(std::uint16_t id) {
+  session_->store().load_last(
+      mqtt::unreleased_stream, session_->unreleased_subject(std::to_string(id)),
+      session_->while_connected([this, id](const mqtt::api_response& found) {
+        if (found.error == mqtt::api_error::message_not_found) return complete_release(id);
+        if (found.failed()) return session_->fail("load a message", found);
+        store_released(id, found.message);
+      }));
+}
+
+/// The message is copied before it is deleted, so a crash cannot lose it, and JetStream discards a
+/// second copy by its ID. These steps go on if the client leaves.
+void mqtt_client::store_released(std::uint16_t id, const mqtt::stream_message& stored) {
+  const auto remove = [id, session = session_,
+                       sequence = stored.sequence](const mqtt::api_response& copied) {
+    if (copied.failed()) return session->fail("store a message", copied);
+    session->store().delete_message(mqtt::unreleased_stream, sequence,
+                                    [id, session](const mqtt::api_response& deleted) {
+                                      if (deleted.failed())
+                                        return session->fail("release a message", deleted);
+                                      if (session->unreleased > 0) --session->unreleased;
+                                      if (session->client() != nullptr)
+                                        session->client()->complete_release(id);
+                                    });
+  };
+  std::optional<mqtt::message> found = mqtt::read_unreleased(stored);
+  if (!found || !may_publish(found->subject)) return remove({});
+  found->user = owner_.connect_->user;
+  const auto on_copied = [remove, &service = service_, session = session_,
+                          message = *found](const mqtt::api_response& copied) {
+    if (copied.failed()) return remove(copied);
+    client_session* const from =
+        session->client() != nullptr ? &session->client()->owner_ : session->store().session();
+    if (!copied.is_duplicate && from != nullptr) service.publish(*from, message);
+    if (!is_to_be_retained(message)) return remove(copied);
+    retain(session->store(), message, remove);
+  };
+  mqtt::header_writer headers;
+  headers.add(mqtt::publish_header, "2")
+      .add("Nats-Msg-Id", std::to_string(stored.sequence) + "@" + stored.time);
+  session_->store().append(
+      {mqtt::message_stream.subject(found->subject), found->payload, headers.finish()}, on_copied);
+}
+
+void mqtt_client::complete_release(std::uint16_t id) {
+  send(mqtt::ack_packet(mqtt::packet_type::pubcomp, id));
+  resume_reading();
+}
+
+/// The client may be gone by the time that a fan-out can begin, so its store publishes the will.
+void mqtt_client::publish_will() {
+  if (owner_.is_reserved(will_->subject)) return;
+  std::optional<auth::permissions> may;
+  if (owner_.terms_.may != nullptr) may = *owner_.terms_.may;
+  service_.soon(
+      [&service = service_, &store = session_->store(), may, will = std::move(*will_)]() mutable {
+        client_session* const from = store.session();
+        if (from == nullptr) return;
+        will.subject = service.mapped(store.account(), will.subject);
+        if (will.subject.empty()) return;
+        counters& counts = service.state.counts;
+        if (may && !auth::may_publish(*may, will.subject)) return counts.publishes_refused.add();
+        service.publish(*from, will);
+        const auto count_failure = [&counts](const mqtt::api_response& response) {
+          if (response.failed()) counts.mqtt_storage_errors.add();
+        };
+        if (is_to_be_retained(will)) retain(store, will, count_failure);
+        if (will.flags.qos > 0) store_for_consumers(store, will, count_failure);
+      });
+}
+
+}  // namespace wirebird::broker

@@ -1,0 +1,53 @@
+#pragma once
+
+#include "dataplane/broker/client/client_state.hh"
+#include "dataplane/broker/mqtt/mqtt_rules.hh"
+#include "protocol/mqtt/records.hh"
+
+#include <functional>
+#include <map>
+#include <vector>
+
+namespace wirebird::broker {
+
+namespace mqtt = protocol::mqtt;
+
+using continuation = std::function<void()>;
+
+/// What the MQTT code of one worker shares: the time, and work that is put off. A continuation runs
+/// outside any fan-out, so it may publish.
+class mqtt_context : private timer {
+ public:
+  /// As broker::on_internal().
+  using connector = std::function<client_session*(stream::connection&, std::string_view, instant)>;
+
+  mqtt_context(client_state& shared, connector to_broker)
+      : state(shared), connect(std::move(to_broker)) {}
+  ~mqtt_context() override = default;
+
+  [[nodiscard]] const mqtt_rules& rules() const noexcept { return *state.rules.mqtt; }
+  /// Runs it at the end of this iteration, or of the next one.
+  void soon(continuation next) { soon_.push_back(std::move(next)); }
+  void after(duration, continuation);
+  /// returns: nats-server's hash of a client ID or a server name.
+  [[nodiscard]] std::string short_hash(std::string_view) const;
+  /// returns: letters and digits that no other server or worker chooses.
+  [[nodiscard]] std::string unique_name(std::size_t size = 22);
+
+  client_state& state;
+  const connector connect;
+  instant now{};  ///< each call from the broker or from a timer sets it
+
+ protected:
+  [[nodiscard]] bool has_continuations() const noexcept { return !soon_.empty(); }
+  void run_continuations();
+
+ private:
+  void on_timer(instant) override;
+
+  std::vector<continuation> soon_;
+  std::multimap<instant, continuation> later_;
+  std::uint64_t names_ = 0;
+};
+
+}  // namespace wirebird::broker

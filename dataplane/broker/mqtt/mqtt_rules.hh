@@ -1,0 +1,64 @@
+#pragma once
+
+#include "dataplane/auth/rules.hh"
+#include "dataplane/base/time.hh"
+
+#include <array>
+#include <atomic>
+#include <map>
+#include <memory>
+#include <string_view>
+
+namespace wirebird::broker {
+
+/// The time for CONNECT where neither a login nor a timeout is configured.
+inline constexpr duration mqtt_open_connect_timeout = std::chrono::seconds(5);
+
+/// The client IDs that were taken over within the last second. Two devices with one ID would
+/// otherwise replace each other as fast as they can connect. A collision only forgets an entry. Any
+/// thread.
+class recent_takeovers {
+ public:
+  static constexpr std::chrono::milliseconds length{1000};
+
+  void add(std::uint64_t hash, instant now) noexcept {
+    slot(hash).store(hash >> 32U << 32U | ticks(now), std::memory_order_relaxed);
+  }
+  void remove(std::uint64_t hash) noexcept { slot(hash).store(0, std::memory_order_relaxed); }
+  [[nodiscard]] bool has(std::uint64_t hash, instant now) noexcept {
+    const std::uint64_t entry = slot(hash).load(std::memory_order_relaxed);
+    return entry >> 32U == hash >> 32U &&
+           ticks(now) - static_cast<std::uint32_t>(entry) < length.count();
+  }
+
+ private:
+  static std::uint32_t ticks(instant now) noexcept {
+    return static_cast<std::uint32_t>(now.time_since_epoch() / std::chrono::milliseconds(1));
+  }
+  std::atomic<std::uint64_t>& slot(std::uint64_t hash) noexcept {
+    return slots_[hash % slots_.size()];
+  }
+
+  std::array<std::atomic<std::uint64_t>, 1024> slots_{};
+};
+
+/// What a worker knows about the block `mqtt`. Defaults are nats-server's.
+struct mqtt_rules {
+  duration ack_wait = std::chrono::seconds(30);
+  duration api_timeout = std::chrono::seconds(5);
+  duration consumer_inactive_threshold{};
+  std::size_t max_ack_pending = 1024;
+  std::size_t stream_replicas = 1;
+  bool has_memory_consumers = false;
+  bool rejects_qos2 = false;
+  bool downgrades_qos2 = false;
+  std::string domain;                                                ///< `js_domain`
+  std::string own_domain;                                            ///< of this server's JetStream
+  std::vector<std::pair<std::string, std::string>> account_domains;  ///< `default_js_domain`
+  /// Who may keep retained messages after a reload. Empty: the configuration does not decide.
+  std::map<std::string, std::optional<auth::permissions>> users;
+  std::array<std::uint8_t, 32> (*sha256)(std::string_view) = nullptr;
+  std::shared_ptr<recent_takeovers> takeovers = std::make_shared<recent_takeovers>();
+};
+
+}  // namespace wirebird::broker

@@ -1,0 +1,101 @@
+#include "dataplane/broker/mqtt/mqtt_service.hh"
+
+#include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/mqtt/retained_messages.hh"
+#include "dataplane/broker/publish/mapped_subject.hh"
+
+namespace wirebird::broker {
+
+namespace {
+
+std::string in_base62(std::span<const std::uint8_t> bytes) {
+  constexpr std::string_view digits =
+      "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+  std::string text;
+  for (const std::uint8_t each : bytes) text.push_back(digits[each % digits.size()]);
+  return text;
+}
+
+}  // namespace
+
+void mqtt_context::after(duration delay, continuation next) {
+  if (state.is_shut_down) return;
+  later_.emplace(now + delay, std::move(next));
+  state.timers.arm(*this, later_.begin()->first);
+}
+
+void mqtt_context::on_timer(instant time) {
+  for (; !later_.empty() && later_.begin()->first <= time; later_.erase(later_.begin()))
+    soon(std::move(later_.begin()->second));
+  if (!later_.empty()) state.timers.arm(*this, later_.begin()->first);
+}
+
+void mqtt_context::run_continuations() {
+  // A response causes a record to be written, and that has to be sent.
+  constexpr int rounds = 3;
+  for (int i = 0; i < rounds && !soon_.empty(); ++i)
+    for (const continuation& each : std::exchange(soon_, {})) each();
+  if (state.is_shut_down) disarm();
+}
+
+std::string mqtt_context::short_hash(std::string_view text) const {
+  return in_base62(rules().sha256(text)).substr(0, 8);
+}
+
+std::string mqtt_context::unique_name(std::size_t size) {
+  std::string seed = state.identity->server_id;
+  seed.append(std::to_string(state.peers.self())).append(" ").append(std::to_string(++names_));
+  seed.append(" ").append(std::to_string(siphash(state.secret, as_bytes(seed))));
+  return in_base62(rules().sha256(seed)).substr(0, size);
+}
+
+mqtt_store& mqtt_service::store_of(account_state& account) {
+  return stores_.try_emplace(account.id, *this, account).first->second;
+}
+
+std::string mqtt_service::mapped(const account_state& account, std::string_view subject) {
+  if (const protocol::subject_mapping* const mapping = mapping_for(account, subject))
+    subject = state.mapper.apply(*mapping, subject);
+  return subject.size() > mqtt::subject_bytes_max ? std::string() : std::string(subject);
+}
+
+void mqtt_service::publish(client_session& from, const mqtt::message& message) {
+  const auto size = static_cast<std::uint32_t>(message.payload.size());
+  publication bare;
+  bare.item.body = message.payload.data();
+  bare.item.body_bytes = size + 2;
+  bare.item.total_size = size;
+  auto made = builder_.rebuild(bare, message.subject, {}, mqtt::publish_headers(message.flags.qos));
+  if (!made) return state.counts.deliveries_no_memory.add();
+  from.publish_checked(*made, now);
+  if (message.flags.qos > 0 && !from.account().services.empty())
+    store_for_exporters(from.account(), message);
+}
+
+/// As in nats-server, the exporter of a service stores the messages that its mappings rename.
+void mqtt_service::store_for_exporters(const account_state& account, const mqtt::message& message) {
+  const match_ref plan = state.interest.match(message.subject, account.id);
+  for (const service_target* const each : plan->services()) {
+    account_state& exporter = state.tenants[each->exporter];
+    const std::string exported(
+        each->rule->to_exporter.apply(message.subject, state.subject_buffer));
+    if (exported.empty()) continue;
+    if (const std::string subject = mapped(exporter, exported);
+        !subject.empty() && subject != exported)
+      store_of(exporter).send({mqtt::message_stream.subject(subject), message.payload,
+                               mqtt::publish_headers(message.flags.qos)});
+  }
+}
+
+void mqtt_service::review_retained_messages() {
+  soon([this] {
+    for (auto& [account, store] : stores_) delete_forbidden_retained(store);
+  });
+}
+
+void mqtt_service::run(instant time) {
+  now = time;
+  run_continuations();
+}
+
+}  // namespace wirebird::broker

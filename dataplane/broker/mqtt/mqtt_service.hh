@@ -1,0 +1,37 @@
+#pragma once
+
+#include "dataplane/broker/mqtt/mqtt_store.hh"
+
+namespace wirebird::broker {
+
+/// The MQTT side of one worker: a store for each account that has had an MQTT client here.
+class mqtt_service final : public mqtt_context {
+ public:
+  using mqtt_context::mqtt_context;
+
+  /// The store stays until the broker ends.
+  [[nodiscard]] mqtt_store& store_of(account_state&);
+  /// Gives the message to the present subscribers. requires: its mapping and permission are dealt
+  /// with.
+  void publish(client_session& from, const mqtt::message&);
+  /// returns: the subject after the account's mappings; empty if they drop the message.
+  [[nodiscard]] std::string mapped(const account_state&, std::string_view subject);
+  /// After a reload.
+  void review_retained_messages();
+
+  /// Once in each iteration.
+  void run(instant);
+  [[nodiscard]] bool has_work() const noexcept { return has_continuations(); }
+
+  // For reuse by the client that is reading.
+  std::string subject_buffer;
+  std::string body_buffer;
+
+ private:
+  void store_for_exporters(const account_state&, const mqtt::message&);
+
+  std::map<account_id, mqtt_store> stores_;
+  message_builder builder_{state};
+};
+
+}  // namespace wirebird::broker

@@ -1,0 +1,120 @@
+#pragma once
+
+#include "dataplane/broker/mqtt/stored_deliveries.hh"
+
+#include <memory>
+
+namespace wirebird::broker {
+
+class mqtt_client;
+
+/// The stored state of one client ID while a connection has it. Each write of its record names the
+/// previous one, so only one connection in the cluster can go on. Open requests keep this object
+/// beyond the end of its client.
+class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
+ public:
+  mqtt_session(mqtt_store&, mqtt_client&, std::string_view client_id, bool is_clean);
+
+  // The client reads nothing during these three. They end with mqtt_client::resume_reading().
+  /// Takes the session over, and sends CONNACK.
+  void open();
+  void subscribe(mqtt::filter_packet);
+  void unsubscribe(const mqtt::filter_packet&);
+  /// The client is closed.
+  void end();
+
+  /// Some connection has written, or has tried to write, the record of this client ID.
+  void on_claim(const mqtt::api_response&);
+  /// Closes the client. `action` completes "unable to".
+  void fail(std::string_view action, const mqtt::api_response&);
+  /// Goes on once the present ledger is stored, if the client is still there. A clean session does
+  /// so at once.
+  void save_ledger(continuation);
+  /// The same for the writes that have been asked for so far.
+  void when_saved(continuation);
+
+  /// returns: a function that calls `next` unless the client has gone.
+  [[nodiscard]] auto while_connected(auto next) {
+    return [self = shared_from_this(), call = std::move(next)](const auto&... arguments) {
+      if (self->client() != nullptr) call(arguments...);
+    };
+  }
+  /// returns: null after end().
+  [[nodiscard]] mqtt_client* client() const noexcept { return client_; }
+  [[nodiscard]] mqtt_store& store() const noexcept { return store_; }
+  [[nodiscard]] bool had_ledger() const noexcept { return had_ledger_; }
+  [[nodiscard]] std::string pubrel_subject() const {
+    return mqtt::pubrel_stream.subject("pubrel.").append(hash_);
+  }
+  [[nodiscard]] std::string unreleased_subject(std::string_view id) const {
+    return mqtt::unreleased_stream.subject(record_.client_id).append(".").append(id);
+  }
+
+  stored_deliveries deliveries{*this};
+  std::size_t unreleased = 0;  ///< QoS 2 messages of this connection that may lack their PUBREL
+
+ private:
+  /// One subscription of a filter. `a/#` has two, because it also matches `a`.
+  struct filter_part {
+    std::string subject;
+    std::string sid;
+    std::uint8_t qos;
+  };
+  /// A SUBSCRIBE in progress, or the filters of a resumed session, which have no packet identifier.
+  struct filter_job {
+    mqtt::filter_packet packet;
+    std::size_t next = 0;
+    std::vector<std::string> confirmed{};  ///< the sids of that filter whose consumers exist
+    std::vector<filter_part> granted{};
+    bool has_changed = false;
+    bool is_acknowledged = false;
+  };
+
+  // mqtt_session.cc
+  void load();
+  void claim(const mqtt::stream_message&);
+  void discard(const mqtt::session_record&);
+  void retry(std::string_view action, const mqtt::api_response&);
+  void accept(bool is_resumed);
+  void close_as_replaced();
+  void save(continuation);
+  void write();
+  void write_record(std::uint64_t replaced, bool claims, response_handler);
+  void clean_up();
+  void purge_unreleased(response_handler);
+  [[nodiscard]] std::uint64_t takeover_key() const;
+
+  // mqtt_session_filters.cc
+  [[nodiscard]] static std::vector<filter_part> parts_of(const mqtt::topic_filter&);
+  void add_filters();
+  [[nodiscard]] bool needs_consumer(const filter_part&) const;
+  void create_consumer(const filter_part&);
+  [[nodiscard]] mqtt::consumer_record new_consumer(const filter_part&) const;
+  void grant_filter();
+  void refuse_filter();
+  void drop_consumer(const std::string& sid);
+  void send_retained(std::size_t part);
+  void acknowledge_filters();
+  void finish_filters();
+  void listen(const filter_part&);
+
+  mqtt_store& store_;
+  mqtt_client* client_;
+  std::string hash_;
+  mqtt::session_record record_;
+  std::uint64_t sequence_ = 0;  ///< of the record; 0 unless this connection owns the session
+  std::string domain_;          ///< that has stored the record
+  std::map<std::string, std::uint64_t> claims_;  ///< the latest one of each domain, while it opens
+  instant give_up_at_{};
+  instant write_at_{};
+  std::vector<continuation> after_write_;
+  std::vector<continuation> after_next_write_;
+  std::vector<std::string> unsaved_;   ///< sids of consumers that no written record has
+  std::vector<std::string> obsolete_;  ///< names of consumers to delete after the next write
+  std::map<std::string, std::uint64_t> listeners_;  ///< by sid
+  std::unique_ptr<filter_job> job_;
+  bool is_writing_ = false;
+  bool had_ledger_ = false;
+};
+
+}  // namespace wirebird::broker

@@ -1,0 +1,217 @@
+// The filters of a session. A SUBSCRIBE adds the subscriptions, creates their consumers, stores the
+// record, waits for the other workers and sends the retained messages. New messages follow those.
+#include "dataplane/broker/mqtt/mqtt_client.hh"
+#include "dataplane/broker/mqtt/mqtt_session.hh"
+#include "dataplane/broker/mqtt/retained_messages.hh"
+#include "protocol/json_writer.hh"
+
+namespace wirebird::broker {
+
+std::vector<mqtt_session::filter_part> mqtt_session::parts_of(const mqtt::topic_filter& filter) {
+  std::vector<filter_part> parts;
+  if (filter.subject.ends_with(".>")) {
+    const std::string parent = filter.subject.substr(0, filter.subject.size() - 2);
+    parts.push_back({parent, parent + " fwc", filter.qos});
+  }
+  if (!filter.subject.empty()) parts.push_back({filter.subject, filter.subject, filter.qos});
+  return parts;
+}
+
+void mqtt_session::subscribe(mqtt::filter_packet packet) {
+  job_ = std::make_unique<filter_job>(filter_job{std::move(packet)});
+  add_filters();
+}
+
+/// Is called again for the same filter after each consumer.
+void mqtt_session::add_filters() {
+  while (job_->next < job_->packet.filters.size()) {
+    mqtt::topic_filter& filter = job_->packet.filters[job_->next];
+    if (filter.qos == 2 && store_.context().rules().downgrades_qos2) filter.qos = 1;
+    std::vector<filter_part> parts = parts_of(filter);
+    const auto add = [this](const filter_part& part) {
+      return client_->subscribe(part.subject, part.sid, part.qos);
+    };
+    if (parts.empty() || filter.subject.starts_with("$MQTT.") || !std::ranges::all_of(parts, add)) {
+      refuse_filter();
+      continue;
+    }
+    if (filter.qos == 2 && !record_.is_clean) parts.push_back({{}, mqtt::pubrel_sid, 2});
+    for (const filter_part& part : parts)
+      if (needs_consumer(part))
+        return store_.when_free(while_connected([this, part] { create_consumer(part); }));
+    grant_filter();
+  }
+  const auto go_on = [this] {
+    client_->wait_for_workers(
+        [this] { send_retained(job_->packet.id == 0 ? job_->granted.size() : 0); });
+  };
+  // The record of a clean session serves only to find its consumers.
+  if ((job_->has_changed && !record_.is_clean) || !unsaved_.empty() || !obsolete_.empty())
+    return save(go_on);
+  go_on();
+}
+
+bool mqtt_session::needs_consumer(const filter_part& part) const {
+  if (part.qos == 0 || std::ranges::count(job_->confirmed, part.sid) > 0) return false;
+  // Creating a consumer again does no harm, and brings back one that has been lost.
+  const auto known = record_.consumers.find(part.sid);
+  return known == record_.consumers.end() || known->second.is_volatile ||
+         (job_->packet.id != 0 && part.sid != mqtt::pubrel_sid);
+}
+
+mqtt::consumer_record mqtt_session::new_consumer(const filter_part& part) const {
+  mqtt_context& context = store_.context();
+  const mqtt_rules& rules = context.rules();
+  const bool is_pubrel = part.sid == mqtt::pubrel_sid;
+  protocol::json_object_writer out;
+  out.add("durable_name",
+          is_pubrel ? "$MQTT_PUBREL_" + hash_ : hash_ + "_" + context.unique_name());
+  out.add("deliver_subject",
+          is_pubrel ? "$MQTT.deliver.pubrel." + hash_ : "$MQTT.sub." + context.unique_name());
+  out.add("filter_subject",
+          is_pubrel ? pubrel_subject() : mqtt::message_stream.subject(part.subject));
+  out.add("deliver_policy", "new");
+  out.add("ack_policy", "explicit");
+  out.add("replay_policy", "instant");
+  out.add("ack_wait", rules.ack_wait.count());
+  out.add("max_ack_pending", rules.max_ack_pending);
+  out.add_unless_zero("inactive_threshold", rules.consumer_inactive_threshold.count());
+  out.add("num_replicas", 0);
+  if (rules.has_memory_consumers) out.add("mem_storage", true);
+  return *mqtt::read_consumer(std::move(out).finish());
+}
+
+void mqtt_session::create_consumer(const filter_part& part) {
+  const bool is_new = !record_.consumers.contains(part.sid);
+  const bool is_pubrel = part.sid == mqtt::pubrel_sid;
+  const mqtt::consumer_record consumer = is_new ? new_consumer(part) : record_.consumers[part.sid];
+  const auto on_response = [=, this,
+                            self = shared_from_this()](const mqtt::api_response& response) {
+    if (is_new && !is_pubrel && (client_ == nullptr || response.error == mqtt::api_error::timeout))
+      store_.delete_consumer(mqtt::message_stream, consumer.name);
+    if (client_ == nullptr) return;
+    // Clients connect again, but hardly any repeats a refused SUBSCRIBE.
+    if (response.is_outage()) return fail("add a JetStream consumer", response);
+    if (response.failed()) client_->report("add a JetStream consumer", response);
+    if (response.failed() && is_new) {
+      refuse_filter();
+    } else {
+      job_->confirmed.push_back(part.sid);
+      if (record_.consumers.emplace(part.sid, consumer).second) unsaved_.push_back(part.sid);
+    }
+    add_filters();
+  };
+  std::uint64_t identifiers = consumer.max_ack_pending;
+  for (const auto& [sid, each] : record_.consumers) identifiers += each.max_ack_pending;
+  if (is_new && identifiers > UINT16_MAX)
+    return on_response(
+        {mqtt::api_error::other, "max_ack_pending for all consumers exceeds the limit of 65535"});
+  const mqtt::stream_names& in = is_pubrel ? mqtt::pubrel_stream : mqtt::message_stream;
+  protocol::json_object_writer body;
+  body.add("stream_name", in.name);
+  body.add_json("config", consumer.json);
+  store_.call("CONSUMER.DURABLE.CREATE", in, std::move(body).finish(), on_response, consumer.name);
+}
+
+void mqtt_session::grant_filter() {
+  const mqtt::topic_filter& filter = job_->packet.filters[job_->next++];
+  job_->confirmed.clear();
+  for (filter_part& part : parts_of(filter)) {
+    client_->set_qos(part.sid, part.qos);
+    if (part.qos == 0) drop_consumer(part.sid);
+    job_->granted.push_back(std::move(part));
+  }
+  const auto known = record_.filters.try_emplace(filter.subject, mqtt::refused_qos).first;
+  if (std::exchange(known->second, filter.qos) != filter.qos) job_->has_changed = true;
+}
+
+/// A filter that the session had before stays as it was.
+void mqtt_session::refuse_filter() {
+  mqtt::topic_filter& filter = job_->packet.filters[job_->next++];
+  job_->confirmed.clear();
+  filter.qos = mqtt::refused_qos;
+  const auto known = record_.filters.find(filter.subject);
+  const bool is_new = known == record_.filters.end();
+  for (const filter_part& part : parts_of(filter)) {
+    if (is_new || !client_->is_subscribed(filter.subject)) client_->unsubscribe(part.sid);
+    if (is_new || known->second == 0) drop_consumer(part.sid);
+  }
+}
+
+void mqtt_session::drop_consumer(const std::string& sid) {
+  if (const auto listener = listeners_.extract(sid)) store_.stop_listening(listener.mapped());
+  const auto consumer = record_.consumers.extract(sid);
+  if (!consumer) return;
+  deliveries.ledger.forget(consumer.mapped().name);
+  obsolete_.push_back(consumer.mapped().name);
+}
+
+void mqtt_session::send_retained(std::size_t part) {
+  if (part == job_->granted.size()) return when_saved([this] { finish_filters(); });
+  const auto send = [this, part](const mqtt::message& found, std::uint64_t) {
+    if (client_ != nullptr) acknowledge_filters();
+    if (client_ == nullptr) return false;
+    const filter_part& to = job_->granted[part];
+    const std::uint8_t qos = std::min(to.qos, found.flags.qos);
+    if (client_->may_receive(to.sid, found.subject) &&
+        !(qos == 2 && store_.context().rules().rejects_qos2))
+      deliveries.send_retained(found, qos);
+    return true;
+  };
+  visit_retained(store_, job_->granted[part].subject, send,
+                 while_connected([this, part](const mqtt::api_response& outcome) {
+                   if (outcome.failed()) client_->report("load retained messages", outcome);
+                   send_retained(outcome.failed() ? job_->granted.size() : part + 1);
+                 }));
+}
+
+void mqtt_session::acknowledge_filters() {
+  if (std::exchange(job_->is_acknowledged, true)) return;
+  if (job_->packet.id != 0) return client_->send(mqtt::suback_packet(job_->packet));
+  client_->accept(true);
+  deliveries.resume();
+}
+
+void mqtt_session::finish_filters() {
+  acknowledge_filters();
+  if (client_ == nullptr) return;
+  listen({{}, mqtt::pubrel_sid, 2});
+  for (const filter_part& part : job_->granted) listen(part);
+  job_.reset();
+  client_->resume_reading();
+}
+
+void mqtt_session::listen(const filter_part& part) {
+  const auto consumer = record_.consumers.find(part.sid);
+  if (consumer == record_.consumers.end() || listeners_.contains(part.sid)) return;
+  // drop_consumer() ends the listener before this entry.
+  const auto on_message = [this, entry = &*consumer](const internal_message& message) {
+    const std::string& sid = entry->first;
+    if (sid == mqtt::pubrel_sid) return deliveries.on_stored_pubrel(message);
+    const auto filter = sid.ends_with(" fwc")
+                            ? record_.filters.find(sid.substr(0, sid.find(' ')) + ".>")
+                            : record_.filters.find(sid);
+    if (filter != record_.filters.end())
+      deliveries.on_message(sid, entry->second.name, filter->second, message);
+  };
+  listeners_[part.sid] = store_.listen(consumer->second.deliver_subject, on_message);
+}
+
+void mqtt_session::unsubscribe(const mqtt::filter_packet& packet) {
+  bool has_changed = false;
+  for (const mqtt::topic_filter& filter : packet.filters) {
+    if (record_.filters.erase(filter.subject) > 0) has_changed = true;
+    for (const filter_part& part : parts_of(filter)) {
+      client_->unsubscribe(part.sid);
+      drop_consumer(part.sid);
+    }
+  }
+  const auto acknowledge = [this, id = packet.id] {
+    client_->send(mqtt::ack_packet(mqtt::packet_type::unsuback, id));
+    if (client_ != nullptr) client_->resume_reading();
+  };
+  if ((has_changed && !record_.is_clean) || !obsolete_.empty()) return save(acknowledge);
+  acknowledge();
+}
+
+}  // namespace wirebird::broker

@@ -1,0 +1,192 @@
+#include "dataplane/broker/mqtt/mqtt_store.hh"
+
+#include "dataplane/broker/mqtt/mqtt_session.hh"
+#include "protocol/json_writer.hh"
+
+namespace wirebird::broker {
+
+namespace {
+
+constexpr std::uint64_t responses_sid = 1;
+constexpr std::uint64_t claims_sid = 2;
+constexpr std::size_t store_requests_max = 1024;
+constexpr std::size_t store_request_bytes_max = 8 * 1024 * 1024;
+constexpr std::size_t store_waiters_per_turn = 16;
+constexpr duration deadline_check_interval = 100ms;
+
+}  // namespace
+
+mqtt_store::mqtt_store(mqtt_context& shared, account_state& in)
+    : internal_client(shared, in),
+      origin_(shared.short_hash(shared.state.names.server)),
+      reply_prefix_("$MQTT.JSA." + shared.unique_name(8) + "."),
+      domain_(shared.rules().domain),
+      last_number_(claims_sid) {
+  for (const auto& [name, usual] : shared.rules().account_domains)
+    if (name == in.name && !usual.empty()) domain_ = usual;
+  if (domain_.empty()) domain_ = shared.rules().own_domain;
+  if (domain_ != shared.rules().own_domain) api_prefix_ = "$JS." + domain_ + ".API.";
+}
+
+void mqtt_store::on_connected() {
+  subscribe(reply_prefix_ + ">", responses_sid);
+  subscribe("$MQTT.JSA.*.SP.*.*", claims_sid);
+}
+
+void mqtt_store::on_disconnected() {
+  const mqtt::api_response lost{mqtt::api_error::no_responders,
+                                "no memory for JetStream's messages"};
+  while (!sessions.empty()) sessions.begin()->second->fail("read from JetStream", lost);
+}
+
+void mqtt_store::request(internal_message message, std::string_view kind, bool is_for_session,
+                         response_handler handler) {
+  message.reply =
+      reply_.assign(reply_prefix_).append(kind).append(".").append(std::to_string(++last_number_));
+  request_bytes_ += message.payload.size();
+  requests_.emplace_hint(
+      requests_.end(), last_number_,
+      open_request{std::move(handler), context().now + context().rules().api_timeout,
+                   message.payload.size(), is_for_session});
+  send(message);
+  watch_deadlines();
+}
+
+void mqtt_store::watch_deadlines() {
+  if (requests_.empty() || std::exchange(is_watching_, true)) return;
+  const instant due = context().now + deadline_check_interval;
+  context().after(deadline_check_interval, [this, due] {
+    // While this worker was stalled, responses stayed unread.
+    if (const duration late = context().now - due; late > deadline_check_interval)
+      for (auto& [number, each] : requests_) each.deadline += late;
+    while (!requests_.empty() && requests_.begin()->second.deadline <= due)
+      finish(requests_.begin()->first,
+             {mqtt::api_error::timeout, "timeout: JetStream does not respond"});
+    is_watching_ = false;
+    watch_deadlines();
+  });
+}
+
+void mqtt_store::finish(std::uint64_t number, const mqtt::api_response& response) {
+  const auto found = requests_.find(number);
+  if (found == requests_.end() || (found->second.is_for_session && is_of_other_domain(response)))
+    return;
+  const auto done = requests_.extract(found);
+  request_bytes_ -= done.mapped().bytes;
+  is_silent_ = response.error == mqtt::api_error::timeout;
+  if (response.is_outage() || response.error == mqtt::api_error::stream_not_found)
+    streams.check_again();
+  done.mapped().handler(response);
+  serve_waiting();
+}
+
+/// The session stream of a server without a domain also takes the records of all domains.
+bool mqtt_store::is_of_other_domain(const mqtt::api_response& response) const noexcept {
+  return !response.failed() && !domain_.empty() && response.domain != domain_;
+}
+
+void mqtt_store::on_message(std::uint64_t sid, const internal_message& message) {
+  const std::string_view subject = message.subject;
+  if (sid == responses_sid) {
+    finish(mqtt::number_in(subject.substr(subject.rfind('.') + 1)),
+           mqtt::read_response(message.headers, message.payload));
+  } else if (sid == claims_sid) {
+    on_claim(subject, mqtt::read_response(message.headers, message.payload));
+  } else if (const auto found = listeners_.find(sid); found != listeners_.end()) {
+    message_handler(found->second)(message);  // a copy, because the call may remove the listener
+  }
+}
+
+void mqtt_store::on_claim(std::string_view subject, const mqtt::api_response& response) {
+  subject = subject.substr(0, subject.rfind('.'));
+  std::vector<std::shared_ptr<mqtt_session>> rivals;
+  for (auto [each, end] = sessions.equal_range(subject.substr(subject.rfind('.') + 1)); each != end;
+       ++each)
+    rivals.push_back(each->second->shared_from_this());
+  for (const auto& each : rivals) each->on_claim(response);
+}
+
+bool mqtt_store::is_full() const noexcept {
+  return requests_.size() >= store_requests_max || request_bytes_ >= store_request_bytes_max;
+}
+
+void mqtt_store::when_free(continuation next) {
+  waiting_.push_back(std::move(next));
+  serve_waiting();
+}
+
+void mqtt_store::serve_waiting() {
+  if (waiting_.empty() || is_full() || std::exchange(is_serving_, true)) return;
+  context().soon([this] {
+    for (std::size_t i = 0; i < store_waiters_per_turn && !waiting_.empty() && !is_full(); ++i) {
+      const continuation next = std::move(waiting_.front());
+      waiting_.pop_front();
+      next();
+    }
+    is_serving_ = false;
+    serve_waiting();
+  });
+}
+
+void mqtt_store::append(internal_message message, response_handler handler) {
+  request(message, "MS", false, std::move(handler));
+}
+
+void mqtt_store::append_session(internal_message message, std::string_view claimed,
+                                response_handler handler) {
+  request(message, std::string(claimed.empty() ? "MS" : "SP.").append(claimed), true,
+          std::move(handler));
+}
+
+void mqtt_store::call(std::string_view operation, const mqtt::stream_names& in,
+                      std::string_view json, response_handler handler, std::string_view consumer) {
+  std::string subject = api_prefix_;
+  subject.append(operation).append(".").append(in.name);
+  if (!consumer.empty()) subject.append(".").append(consumer);
+  request({subject, json}, "API", false, std::move(handler));
+}
+
+void mqtt_store::load_last(const mqtt::stream_names& in, std::string_view subject,
+                           response_handler handler) {
+  protocol::json_object_writer body;
+  body.add("last_by_subj", subject);
+  call("STREAM.MSG.GET", in, std::move(body).finish(), std::move(handler));
+}
+
+void mqtt_store::load_next(const mqtt::stream_names& in, std::string_view subject,
+                           std::uint64_t from, response_handler handler) {
+  protocol::json_object_writer body;
+  body.add("seq", from);
+  body.add("next_by_subj", subject);
+  call("STREAM.MSG.GET", in, std::move(body).finish(), std::move(handler));
+}
+
+void mqtt_store::delete_message(const mqtt::stream_names& in, std::uint64_t sequence,
+                                response_handler handler) {
+  protocol::json_object_writer body;
+  body.add("seq", sequence);
+  body.add("no_erase", true);
+  call("STREAM.MSG.DELETE", in, std::move(body).finish(), std::move(handler));
+}
+
+void mqtt_store::delete_consumer(const mqtt::stream_names& in, const std::string& name,
+                                 int attempts) {
+  const auto on_response = [=, this](const mqtt::api_response& response) {
+    if (response.is_outage() && attempts > 1)
+      context().after(2s, [=, this] { delete_consumer(in, name, attempts - 1); });
+  };
+  when_free([=, this] { call("CONSUMER.DELETE", in, {}, on_response, name); });
+}
+
+std::uint64_t mqtt_store::listen(std::string_view subject, message_handler handler) {
+  listeners_.emplace(++last_number_, std::move(handler));
+  subscribe(subject, last_number_);
+  return last_number_;
+}
+
+void mqtt_store::stop_listening(std::uint64_t number) {
+  listeners_.erase(number);
+  unsubscribe(number);
+}
+
+}  // namespace wirebird::broker

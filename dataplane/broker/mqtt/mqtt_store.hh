@@ -1,0 +1,91 @@
+#pragma once
+
+#include "dataplane/broker/mqtt/internal_client.hh"
+#include "dataplane/broker/mqtt/stream_setup.hh"
+
+#include <deque>
+#include <unordered_map>
+
+namespace wirebird::broker {
+
+class mqtt_session;
+
+/// The access of one worker to the JetStream of one account. Each handler is called once, with a
+/// response or a timeout, and never from within the call that took it.
+class mqtt_store final : public internal_client {
+ public:
+  using message_handler = std::function<void(const internal_message&)>;
+
+  mqtt_store(mqtt_context&, account_state&);
+
+  /// Publishes to a stream.
+  void append(internal_message, response_handler);
+  /// The same for a session record. With a `claimed` hash, all servers see the response, and close
+  /// their client of that session.
+  void append_session(internal_message, std::string_view claimed, response_handler);
+  /// Calls `$JS.API.<operation>.<stream>[.<consumer>]`.
+  void call(std::string_view operation, const mqtt::stream_names&, std::string_view json,
+            response_handler, std::string_view consumer = {});
+  void load_last(const mqtt::stream_names&, std::string_view subject, response_handler);
+  void load_next(const mqtt::stream_names&, std::string_view subject, std::uint64_t from,
+                 response_handler);
+  void delete_message(const mqtt::stream_names&, std::uint64_t sequence, response_handler);
+  /// Nothing waits for this, so it is repeated during an outage.
+  void delete_consumer(const mqtt::stream_names&, const std::string& name, int attempts = 60);
+
+  /// So much is unanswered that clients should wait. JetStream drops what its queues cannot hold.
+  [[nodiscard]] bool is_busy() const noexcept { return is_full() || !waiting_.empty(); }
+  void when_free(continuation);
+  /// The last request has timed out.
+  [[nodiscard]] bool is_silent() const noexcept { return is_silent_; }
+
+  /// returns: the number for stop_listening().
+  [[nodiscard]] std::uint64_t listen(std::string_view subject, message_handler);
+  void stop_listening(std::uint64_t);
+
+  /// The domain in the subjects of new session streams; may be empty.
+  [[nodiscard]] const std::string& domain() const noexcept { return domain_; }
+  /// This server, as records name it.
+  [[nodiscard]] const std::string& origin() const noexcept { return origin_; }
+  /// `$MQTT.JSA.<id>.`
+  [[nodiscard]] const std::string& reply_prefix() const noexcept { return reply_prefix_; }
+
+  stream_setup streams{*this};
+  /// The sessions that have a client, by the hash of its ID. They add and remove themselves.
+  std::multimap<std::string, mqtt_session*, std::less<>> sessions;
+
+ private:
+  struct open_request {
+    response_handler handler;
+    instant deadline;
+    std::size_t bytes;
+    bool is_for_session;
+  };
+
+  void on_connected() override;
+  void on_message(std::uint64_t sid, const internal_message&) override;
+  void on_disconnected() override;
+  void on_claim(std::string_view subject, const mqtt::api_response&);
+  void request(internal_message, std::string_view kind, bool is_for_session, response_handler);
+  void finish(std::uint64_t number, const mqtt::api_response&);
+  void watch_deadlines();
+  void serve_waiting();
+  [[nodiscard]] bool is_full() const noexcept;
+  [[nodiscard]] bool is_of_other_domain(const mqtt::api_response&) const noexcept;
+
+  std::string origin_;
+  std::string reply_prefix_;
+  std::string domain_;
+  std::string api_prefix_ = "$JS.API.";
+  std::string reply_;  ///< for reuse
+  std::map<std::uint64_t, open_request> requests_;
+  std::unordered_map<std::uint64_t, message_handler> listeners_;
+  std::deque<continuation> waiting_;
+  std::size_t request_bytes_ = 0;
+  std::uint64_t last_number_;  ///< of a request or a listener
+  bool is_watching_ = false;
+  bool is_serving_ = false;
+  bool is_silent_ = false;
+};
+
+}  // namespace wirebird::broker

@@ -1,0 +1,206 @@
+#include "dataplane/broker/mqtt/stored_deliveries.hh"
+
+#include "dataplane/broker/mqtt/mqtt_client.hh"
+#include "protocol/mqtt/topics.hh"
+
+namespace wirebird::broker {
+
+namespace {
+
+/// About what the ledger and its index need for one identifier.
+constexpr std::size_t ledger_entry_bytes = 320;
+
+std::string publish_packet_of(std::uint16_t id, mqtt::publish_flags flags, std::string_view subject,
+                              std::string_view payload) {
+  std::string topic;
+  mqtt::topic_of_subject(subject, topic);
+  std::string packet;
+  packet.reserve(mqtt::fixed_header_bytes_max + 4 + topic.size() + payload.size());
+  mqtt::append_publish_front(packet, flags, id, topic, payload.size());
+  packet.append(payload);
+  return packet;
+}
+
+}  // namespace
+
+void stored_deliveries::acknowledge(std::string_view ack_subject) {
+  if (!ack_subject.empty()) session_.store().send({ack_subject});
+}
+
+bool stored_deliveries::may_queue(std::size_t bytes) const noexcept {
+  const client_state& state = session_.store().context().state;
+  return queued_bytes_ < state.rules.max_pending &&
+         state.heap.may_take(std::max(charge_.bytes(),
+                                      state.tenants.charged_heap_bytes(session_.store().account())),
+                             bytes);
+}
+
+void stored_deliveries::on_message(const std::string& sid, const std::string& consumer,
+                                   std::uint8_t qos, const internal_message& message) {
+  const auto info = mqtt::read_ack_subject(message.reply);
+  mqtt_client& client = *session_.client();
+  // A reload may have removed the subscription. Its messages then stay in the stream.
+  if (!info || !message.subject.starts_with(mqtt::message_stream.prefix) ||
+      !client.is_subscribed(sid))
+    return;
+  const std::string_view subject = message.subject.substr(mqtt::message_stream.prefix.size());
+  qos = std::min(qos, mqtt::qos_in(message.headers));
+  std::uint16_t id = ledger.id_of(consumer, info->sequence);
+  if (qos == 0 || !client.may_receive(sid, subject) ||
+      (id == 0 && ledger.was_received(consumer, *info)))
+    return acknowledge(message.reply);
+  // JetStream offers the message again after `ack_wait`.
+  if (!may_queue(message.payload.size())) return;
+
+  std::string stamped;
+  std::string_view payload = message.payload;
+  if (const mqtt_context& context = session_.store().context();
+      mqtt::sparkplug_kind_of(subject) == mqtt::sparkplug_kind::death)
+    payload = stamped = with_time_of_death(payload, context.state.rules, context.now);
+  if (id == 0) {
+    id = ledger.add({consumer, *info, qos, stage::queued, std::string(message.reply)});
+    if (id != 0) enqueue(id, {qos, false, info->deliveries > 1}, subject, payload);
+    return;
+  }
+  mqtt::delivery_ledger::entry& known = *ledger.find(id);
+  known.ack_subject = message.reply;
+  if (known.at == stage::sent) {
+    client.send_message(publish_packet_of(id, {known.qos, false, true}, subject, payload),
+                        payload.size());
+  } else if (known.at == stage::restored) {
+    known.at = stage::queued;
+    enqueue(id, {known.qos, false, true}, subject, payload);
+  }
+}
+
+/// These are not held to `max_ack_pending`, because the client's acknowledgements are not read
+/// before the last one. Without a free identifier they have QoS 0, as in nats-server.
+void stored_deliveries::send_retained(const mqtt::message& message, std::uint8_t qos) {
+  const std::size_t size = message.payload.size();
+  std::uint16_t id = 0;
+  if (qos > 0 && may_queue(size)) id = ledger.add({.qos = qos, .at = stage::sent});
+  if (id == 0)
+    qos = 0;
+  else
+    ++in_flight_;
+  std::string packet = publish_packet_of(id, {qos, true}, message.subject, message.payload);
+  if (qos < 2) return session_.client()->send_message(packet, size);
+  queued_bytes_ += size;
+  session_.save_ledger([this, size, bytes = std::move(packet)] {
+    queued_bytes_ -= size;
+    session_.client()->send_message(bytes, size);
+  });
+}
+
+void stored_deliveries::enqueue(std::uint16_t id, mqtt::publish_flags flags,
+                                std::string_view subject, std::string_view payload) {
+  queue_.push_back(
+      {id, flags.qos < 2, payload.size(), publish_packet_of(id, flags, subject, payload)});
+  queued_bytes_ += queue_.back().bytes.size();
+  if (flags.qos < 2) return send_queued();
+  session_.save_ledger([this, added = &queue_.back()] {
+    added->is_recorded = true;
+    send_queued();
+  });
+}
+
+void stored_deliveries::send_queued() {
+  constexpr std::size_t charge_step = 16 * 1024;
+  const std::size_t window = session_.store().context().rules().max_ack_pending;
+  for (; !queue_.empty() && queue_.front().is_recorded && in_flight_ < window &&
+         session_.client() != nullptr;
+       queue_.pop_front()) {
+    const queued_packet& next = queue_.front();
+    queued_bytes_ -= next.bytes.size();
+    ledger.find(next.id)->at = stage::sent;
+    ++in_flight_;
+    session_.client()->send_message(next.bytes, next.payload_bytes);
+  }
+  const std::size_t bytes = queued_bytes_ + ledger.entries().size() * ledger_entry_bytes;
+  charge_.set(session_.store().account().record, bytes - bytes % charge_step);
+}
+
+void stored_deliveries::on_acknowledged(mqtt::packet_type type, std::uint16_t id) {
+  using enum mqtt::packet_type;
+  const mqtt::delivery_ledger::entry* const known = ledger.find(id);
+  if (type == pubrec && (known == nullptr || pubrels_.contains(id)))
+    return session_.client()->send(mqtt::ack_packet(pubrel, id));
+  if (known == nullptr || known->at == stage::queued ||
+      (type == pubcomp) != (known->at == stage::released))
+    return;
+  if (known->at == stage::sent) --in_flight_;
+  if (type == pubrec) {
+    on_pubrec(id, *known);
+  } else {
+    const bool was_recorded = known->qos == 2;
+    acknowledge(known->ack_subject);
+    ledger.erase(id);
+    pubrels_.erase(id);
+    if (was_recorded) session_.save_ledger([] {});
+  }
+  send_queued();
+}
+
+void stored_deliveries::on_pubrec(std::uint16_t id, const mqtt::delivery_ledger::entry& known) {
+  const std::string consumer = known.consumer;
+  // The client has the message. Should the ledger be lost, the identifier merely stays in use.
+  acknowledge(known.ack_subject);
+  ledger.release(id);
+  session_.save_ledger([this, id] { send_pubrel(id); });
+  if (!ledger.take_wants_floor(consumer)) return;
+  const auto on_info = [this, consumer](const mqtt::api_response& response) {
+    const std::string_view floor = mqtt::split_object(response.json)["ack_floor"];
+    ledger.set_floor(consumer, mqtt::number_in(mqtt::split_object(floor)["stream_seq"]));
+  };
+  session_.store().call("CONSUMER.INFO", mqtt::message_stream, {},
+                        session_.while_connected(on_info), consumer);
+}
+
+void stored_deliveries::on_stored_pubrel(const internal_message& message) {
+  if (!mqtt::read_ack_subject(message.reply)) return;
+  const auto id = static_cast<std::uint16_t>(
+      mqtt::number_in(mqtt::header_value(message.headers, mqtt::pubrel_header)));
+  // A ledger knows all open PUBRELs, so this one counts only after a nats-server had the session.
+  if (id == 0 || session_.had_ledger() || ledger.find(id) != nullptr)
+    return acknowledge(message.reply);
+  ledger.release(id);
+  session_.save_ledger([this, id, reply = std::string(message.reply)] {
+    acknowledge(reply);
+    send_pubrel(id);
+  });
+}
+
+void stored_deliveries::send_pubrel(std::uint16_t id) {
+  const mqtt::delivery_ledger::entry* const known = ledger.find(id);
+  if (known == nullptr || known->at != stage::released || session_.client() == nullptr) return;
+  pubrels_[id] = session_.store().context().now;
+  session_.client()->send(mqtt::ack_packet(mqtt::packet_type::pubrel, id));
+  repeat_pubrels();
+}
+
+void stored_deliveries::repeat_pubrels() {
+  if (pubrels_.empty() || std::exchange(will_repeat_, true)) return;
+  mqtt_context& context = session_.store().context();
+  context.after(std::min<duration>(context.rules().ack_wait, 1s),
+                session_.while_connected([this, &context] {
+                  for (const auto& [id, sent] : pubrels_)
+                    if (context.now - sent >= context.rules().ack_wait) send_pubrel(id);
+                  will_repeat_ = false;
+                  repeat_pubrels();
+                }));
+}
+
+void stored_deliveries::resume() {
+  for (const auto& [id, each] : ledger.entries()) send_pubrel(id);
+}
+
+void stored_deliveries::hand_over() {
+  for (const auto& [id, each] : ledger.entries())
+    if (each.at == stage::released)
+      session_.store().send(
+          {session_.pubrel_subject(),
+           {},
+           mqtt::header_writer().add(mqtt::pubrel_header, std::to_string(id)).finish()});
+}
+
+}  // namespace wirebird::broker

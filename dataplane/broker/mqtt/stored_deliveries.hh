@@ -1,0 +1,60 @@
+#pragma once
+
+#include "dataplane/broker/flow/memory/heap_charge.hh"
+#include "dataplane/broker/mqtt/mqtt_store.hh"
+#include "protocol/mqtt/ledger.hh"
+
+#include <list>
+
+namespace wirebird::broker {
+
+/// The messages that a session gets from JetStream, until the client has acknowledged them. With
+/// QoS 2, neither PUBLISH nor PUBREL leaves before the ledger that records it is stored. All
+/// functions but the last require that the session has its client.
+class stored_deliveries {
+ public:
+  explicit stored_deliveries(mqtt_session& session) noexcept : session_(session) {}
+
+  /// A message of the consumer of a subscription with this QoS.
+  void on_message(const std::string& sid, const std::string& consumer, std::uint8_t qos,
+                  const internal_message&);
+  void send_retained(const mqtt::message&, std::uint8_t qos);
+  /// A message of the session's consumer of PUBRELs.
+  void on_stored_pubrel(const internal_message&);
+  /// PUBACK, PUBREC or PUBCOMP.
+  void on_acknowledged(mqtt::packet_type, std::uint16_t id);
+  /// Sends the PUBRELs that an earlier connection has left open.
+  void resume();
+  /// Leaves the open PUBRELs where a nats-server looks for them.
+  void hand_over();
+
+  mqtt::delivery_ledger ledger;
+
+ private:
+  using stage = mqtt::delivery_ledger::stage;
+  struct queued_packet {
+    std::uint16_t id;
+    bool is_recorded;
+    std::size_t payload_bytes;
+    std::string bytes;
+  };
+
+  [[nodiscard]] bool may_queue(std::size_t bytes) const noexcept;
+  void enqueue(std::uint16_t id, mqtt::publish_flags, std::string_view subject,
+               std::string_view payload);
+  void send_queued();
+  void on_pubrec(std::uint16_t id, const mqtt::delivery_ledger::entry&);
+  void send_pubrel(std::uint16_t id);
+  void repeat_pubrels();
+  void acknowledge(std::string_view ack_subject);
+
+  mqtt_session& session_;
+  std::list<queued_packet> queue_;  ///< they wait for the ledger, or for `max_ack_pending`
+  std::size_t queued_bytes_ = 0;
+  heap_charge charge_;
+  std::size_t in_flight_ = 0;
+  std::map<std::uint16_t, instant> pubrels_;  ///< when each open one was sent
+  bool will_repeat_ = false;
+};
+
+}  // namespace wirebird::broker

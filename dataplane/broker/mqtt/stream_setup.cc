@@ -1,0 +1,121 @@
+#include "dataplane/broker/mqtt/stream_setup.hh"
+
+#include "dataplane/broker/mqtt/mqtt_store.hh"
+#include "protocol/json_reader.hh"
+#include "protocol/json_writer.hh"
+
+namespace wirebird::broker {
+
+namespace {
+
+struct stream_layout {
+  mqtt::stream_names names;
+  bool keeps_one_per_subject = false;  ///< otherwise it keeps what consumers have not acknowledged
+  bool keeps_first = false;
+};
+
+constexpr std::array mqtt_streams{
+    stream_layout{mqtt::session_stream, true}, stream_layout{mqtt::message_stream},
+    stream_layout{mqtt::unreleased_stream, true, true}, stream_layout{mqtt::pubrel_stream},
+    stream_layout{mqtt::retained_stream, true}};
+
+}  // namespace
+
+void stream_setup::ensure(response_handler handler) {
+  if (is_ready_) return handler({});
+  waiting_.push_back(std::move(handler));
+  if (waiting_.size() == 1) look_up(0);
+}
+
+void stream_setup::finish(const mqtt::api_response& outcome) {
+  is_ready_ = !outcome.failed();
+  for (const response_handler& each : std::exchange(waiting_, {})) each(outcome);
+}
+
+void stream_setup::look_up(std::size_t index) {
+  store_.call("STREAM.INFO", mqtt_streams[index].names, {}, [this, index](const auto& response) {
+    if (response.error == mqtt::api_error::stream_not_found) return create(index);
+    on_stream(index, response);
+  });
+}
+
+void stream_setup::create(std::size_t index) {
+  const stream_layout& layout = mqtt_streams[index];
+  const bool has_domain = index == 0 && !store_.domain().empty();
+  protocol::json_object_writer body;
+  body.add("name", layout.names.name);
+  body.add("subjects", std::array{layout.names.subject(has_domain ? store_.domain() + ".>" : ">")});
+  body.add("storage", "file");
+  body.add("num_replicas", store_.context().rules().stream_replicas);
+  body.add("retention", layout.keeps_one_per_subject ? "limits" : "interest");
+  if (layout.keeps_one_per_subject) body.add("max_msgs_per_subject", 1);
+  if (layout.keeps_first) {
+    body.add("discard", "new");
+    body.add("discard_new_per_subject", true);
+  }
+  store_.call("STREAM.CREATE", layout.names, std::move(body).finish(),
+              [this, index](const auto& response) { on_stream(index, response); });
+}
+
+void stream_setup::on_stream(std::size_t index, const mqtt::api_response& response) {
+  if (response.failed()) return finish(response);
+  const std::string configuration(mqtt::split_object(response.json)["config"]);
+  std::vector<std::string> subjects;
+  std::int64_t per_subject = 0;
+  const std::array wanted{protocol::json_member{"subjects", &subjects},
+                          protocol::json_member{"max_msgs_per_subject", &per_subject}};
+  if (!protocol::read_json_object(configuration, wanted) || subjects.empty())
+    return finish({mqtt::api_error::other, "an MQTT stream has no subjects"});
+  if (index == 0) {
+    // The stream keeps the domain that it was created with.
+    const std::string& own = subjects.front();
+    if (!own.starts_with(mqtt::session_stream.prefix) || !own.ends_with(".>") ||
+        own.find_first_of(" \t\r\n") != std::string::npos)
+      return finish({mqtt::api_error::other, "the stream $MQTT_sess has unexpected subjects"});
+    session_prefix_ = own.substr(0, own.size() - 1);
+  }
+  if (index + 1 < mqtt_streams.size()) return look_up(index + 1);
+  if (per_subject == 1) return finish({});
+  update_retained(configuration, false);
+}
+
+/// The limit comes last, because the old messages share one subject.
+void stream_setup::update_retained(const std::string& configuration, bool is_converted) {
+  mqtt::raw_members members = mqtt::split_object(configuration);
+  members["subjects"] = R"(["$MQTT.rmsgs.>"])";
+  if (is_converted) members["max_msgs_per_subject"] = "1";
+  protocol::json_object_writer body;
+  for (const auto& [key, json] : members) body.add_json(key, json);
+  store_.call("STREAM.UPDATE", mqtt::retained_stream, std::move(body).finish(),
+              [=, this](const auto& response) {
+                if (response.failed() || is_converted) return finish(response);
+                convert_next(configuration);
+              });
+}
+
+void stream_setup::convert_next(const std::string& configuration) {
+  store_.load_next(
+      mqtt::retained_stream, "$MQTT.rmsgs", 1, [=, this](const mqtt::api_response& found) {
+        if (found.error == mqtt::api_error::message_not_found)
+          return update_retained(configuration, true);
+        if (found.failed()) return finish(found);
+        const auto delete_old =
+            [=, this, sequence = found.message.sequence](const mqtt::api_response& copied) {
+              if (copied.failed()) return finish(copied);
+              store_.delete_message(
+                  mqtt::retained_stream, sequence, [=, this](const mqtt::api_response& deleted) {
+                    // Another worker may have been faster. The clients try again.
+                    if (deleted.failed())
+                      return finish({mqtt::api_error::unavailable, deleted.description});
+                    convert_next(configuration);
+                  });
+            };
+        const auto old = mqtt::read_retained(found.message);
+        if (!old) return delete_old({});
+        store_.append({mqtt::retained_stream.subject(old->subject), old->payload,
+                       mqtt::retained_headers(*old).finish()},
+                      delete_old);
+      });
+}
+
+}  // namespace wirebird::broker

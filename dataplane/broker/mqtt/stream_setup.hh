@@ -1,0 +1,37 @@
+#pragma once
+
+#include "dataplane/broker/mqtt/mqtt_context.hh"
+
+namespace wirebird::broker {
+
+class mqtt_store;
+
+using response_handler = std::function<void(const mqtt::api_response&)>;
+
+/// Creates the streams that an account lacks, and converts the retained messages of nats-server 2.9
+/// as later releases do. Other workers and servers may do the same at the same time.
+class stream_setup {
+ public:
+  explicit stream_setup(mqtt_store& store) noexcept : store_(store) {}
+
+  /// Calls the handler at once if the streams are known to exist.
+  void ensure(response_handler);
+  void check_again() noexcept { is_ready_ = false; }
+  /// Of the subjects of session records. requires: ensure() has succeeded.
+  [[nodiscard]] const std::string& session_prefix() const noexcept { return session_prefix_; }
+
+ private:
+  void look_up(std::size_t index);
+  void create(std::size_t index);
+  void on_stream(std::size_t index, const mqtt::api_response&);
+  void update_retained(const std::string& configuration, bool is_converted);
+  void convert_next(const std::string& configuration);
+  void finish(const mqtt::api_response&);
+
+  mqtt_store& store_;
+  std::vector<response_handler> waiting_;
+  std::string session_prefix_;
+  bool is_ready_ = false;
+};
+
+}  // namespace wirebird::broker

@@ -1,0 +1,126 @@
+#include "dataplane/broker/publish/mqtt_delivery.hh"
+
+#include "dataplane/broker/flow/held_messages.hh"
+#include "dataplane/broker/flow/output_trace.hh"
+#include "dataplane/broker/publish/message_builder.hh"
+#include "protocol/mqtt/records.hh"
+#include "protocol/mqtt/topics.hh"
+
+#include <cstring>
+
+namespace wirebird::broker {
+
+namespace mqtt = protocol::mqtt;
+
+std::string with_time_of_death(std::string_view payload, const options& rules, instant now) {
+  const duration unix_time = now.time_since_epoch() + rules.wall_clock_offset;
+  return mqtt::with_timestamp(payload, static_cast<std::uint64_t>(unix_time / 1ms));
+}
+
+[[gnu::noinline]] bool mqtt_delivery::deliver(subscription& by, const publication& message,
+                                              std::string_view subject) {
+  if (mqtt::is_hidden_from(by.sid(), subject)) return false;
+  if (!is_encoded_ || subject != subject_) encode(message, subject);
+  if (is_stored_ && by.has_consumer) return true;
+  const protocol::batch_item& item = message.item;
+  if (packets_.empty()) {
+    flow_.counts.deliveries_refused.add(item.count);
+    return false;
+  }
+  subscriber& target = *by.owner;
+  if (by.is_withheld || write_all(target)) {
+    by.delivered += item.count;
+    if (by.is_withheld) target.withhold(packets_, flow_.batch.now);
+    if (target.is_open())
+      writer_.on_written(target, *message.from.account, item.count,
+                         item.count * (item.total_size - item.header_size));
+    return true;
+  }
+  bool is_taken = false;
+  for (std::string_view rest = packets_; !rest.empty() && target.is_open();) {
+    const std::string_view packet = rest.substr(0, mqtt::read_fixed_header(rest).packet_size());
+    rest.remove_prefix(packet.size());
+    if (deliver_one(by, message, packet)) is_taken = true;
+  }
+  return is_taken;
+}
+
+void mqtt_delivery::encode(const publication& message, std::string_view subject) {
+  constexpr std::size_t timestamp_bytes_max = 11;
+  const protocol::batch_item& item = message.item;
+  const std::size_t size = item.total_size - item.header_size;
+  is_encoded_ = true;
+  is_stored_ = mqtt::qos_in(headers_of(message, pieces_)) > 0;
+  last_ = nullptr;
+  if (subject != subject_) {
+    subject_ = subject;
+    mqtt::topic_of_subject(subject, topic_);
+    // A client has to close its connection on such a topic.
+    if (!mqtt::is_valid_text(topic_)) topic_.clear();
+  }
+  packets_.clear();
+  if (topic_.empty() || !mqtt::fits_publish(topic_.size(), size + timestamp_bytes_max)) return;
+  const char* const first = payload_of(message, pieces_).data();
+  const mqtt::sparkplug_kind kind = mqtt::sparkplug_kind_of(subject);
+  if (kind == mqtt::sparkplug_kind::death) {
+    for (std::size_t i = 0; i < item.count; ++i) {
+      const auto payload =
+          with_time_of_death({first + i * item.stride, size}, flow_.rules, flow_.batch.now);
+      mqtt::append_publish_front(packets_, {}, 0, topic_, payload.size());
+      packets_.append(payload);
+    }
+    return;
+  }
+  const bool retains = kind == mqtt::sparkplug_kind::birth_certificate;
+  mqtt::append_publish_front(packets_, {.retains = retains}, 0, topic_, size);
+  const std::size_t front = packets_.size();
+  packets_.append(first, size);
+  packets_.resize(item.count * (front + size));
+  for (std::size_t i = 1; i < item.count; ++i) {
+    char* const packet = packets_.data() + i * (front + size);
+    std::memcpy(packet, packets_.data(), front);
+    std::memcpy(packet + front, first + i * item.stride, size);
+  }
+}
+
+bool mqtt_delivery::write_all(subscriber& target) {
+  const std::size_t bytes = packets_.size();
+  if (!writer_.takes_unchecked(target, false, bytes)) return false;
+  stream::send_queue& out = target.output();
+  if (bytes >= shared_text_min && last_ != nullptr && last_ != &target && last_->is_open() &&
+      last_->output().end_position() == last_end_ && last_->output().size() >= bytes &&
+      out.append_end_of(last_->output(), bytes))
+    return true;
+  if (!out.append_copy(as_bytes(packets_))) return false;
+  last_ = &target;
+  last_end_ = out.end_position();
+  return true;
+}
+
+bool mqtt_delivery::deliver_one(subscription& by, const publication& message,
+                                std::string_view packet) {
+  subscriber& target = *by.owner;
+  const instant now = flow_.batch.now;
+  const std::uint32_t size = message.item.total_size - message.item.header_size;
+  const bool is_behind = target.has_policy() && target.is_behind();
+  const bool has_room =
+      !is_behind &&
+      (!flow_.memory_use.output_is_full() || flow_.eviction.make_room(now) ||
+       flow_.memory_use.may_use_spare(target.output().pinned_bytes() + packet.size()));
+  if (!target.is_open()) return false;
+  if (flow_.rules.trace) trace_reply(target, packet);
+  if (has_room && target.output().append_copy(as_bytes(packet))) {
+    writer_.on_written(target, *message.from.account, 1, size);
+  } else if (target.has_policy()) {
+    const protocol::message_op key{.subject = subject_, .sid = by.sid(), .total_size = size};
+    target.hold_message({.line = key, .tail = packet, .hides_line = true}, now);
+    if (message.from.is_watched) target.show_pace(message.from, now);
+  } else {
+    target.on_delivery_failed(now);
+    return false;
+  }
+  ++by.delivered;
+  return true;
+}
+
+}  // namespace wirebird::broker

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "dataplane/broker/publish/message_writer.hh"
+
+#include <string>
+
+namespace wirebird::broker {
+
+/// returns: the payload of a Sparkplug B death message, with the present time in it.
+[[nodiscard]] std::string with_time_of_death(std::string_view payload, const options&, instant now);
+
+/// Writes items to MQTT clients as PUBLISH packets with QoS 0. These name no subscription, so an
+/// item is encoded once, and its subscribers share the bytes. One worker.
+class mqtt_delivery {
+ public:
+  mqtt_delivery(flow_state& flow, message_writer& writer) noexcept : flow_(flow), writer_(writer) {}
+
+  /// The next delivery may be of another item.
+  void forget_item() noexcept { is_encoded_ = false; }
+  /// returns: whether the subscriber has taken a message. requires: an open subscriber with the
+  /// permission for `subject`, which is the one that it sees.
+  [[nodiscard]] bool deliver(subscription&, const publication&, std::string_view subject);
+
+ private:
+  void encode(const publication&, std::string_view subject);
+  [[nodiscard]] bool write_all(subscriber&);
+  [[nodiscard]] bool deliver_one(subscription&, const publication&, std::string_view packet);
+
+  flow_state& flow_;
+  message_writer& writer_;
+  bool is_encoded_ = false;
+  bool is_stored_ = false;  ///< it was published with QoS 1 or 2
+  std::string subject_;
+  std::string topic_;
+  std::string pieces_;
+  std::string packets_;
+  subscriber* last_ = nullptr;  ///< its output ended with `packets_` at `last_end_`
+  std::uint64_t last_end_ = 0;
+};
+
+}  // namespace wirebird::broker
