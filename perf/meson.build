@@ -16,6 +16,9 @@ executable('segment_path', 'segment_path.cc', include_directories: root_include,
   build_by_default: false)
 subdir('nic')
 
+mqtt_load = executable('mqtt_load', 'mqtt_load.cc', implicit_include_directories: false,
+  include_directories: root_include, cpp_args: off_path_args)
+
 jetstream_client_dep = dependency('libnats', required: false)
 if jetstream_client_dep.found()
   executable('jetstream_load', 'jetstream_load.cc', implicit_include_directories: false,

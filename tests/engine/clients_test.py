@@ -8,9 +8,10 @@ import shutil
 import subprocess
 
 from tests import harness as server
-from tests.engine import engines, mqtt
+from tests.engine import engines
 from tests.engine.engines import NEWEST, OLDEST, Node
 from tests.harness import Client, nodes
+from tests.mqtt import mosquitto
 
 MQTT = 'mqtt { listen: "127.0.0.1:-1" }\n'
 NETWORK = '10.223.0'
@@ -33,13 +34,14 @@ def run_clients(writer, reader, replicas):
 
     persistent = '-c', '-i', 'device'
     for node in reader, writer:
-        mqtt.prepare(node)
-    server.wait_for('a session', lambda: mqtt.receive(
+        mosquitto.prepare(node)
+    server.wait_for('a session', lambda: mosquitto.receive(
         reader, 'orders/+', *persistent, '-E').returncode == 0)
-    assert mqtt.publish(writer, 'orders/1', 'while offline')
-    assert mqtt.receive(reader, 'orders/+', *persistent, '-C', '1').stdout == 'while offline\n'
-    assert mqtt.publish(writer, 'state', 'retained', '-r')
-    assert mqtt.receive(writer, 'state', '-C', '1').stdout == 'retained\n'
+    assert mosquitto.publish(writer, 'orders/1', 'while offline')
+    resumed = mosquitto.receive(reader, 'orders/+', *persistent, '-C', '1')
+    assert resumed.stdout == 'while offline\n'
+    assert mosquitto.publish(writer, 'state', 'retained', '-r')
+    assert mosquitto.receive(writer, 'state', '-C', '1').stdout == 'retained\n'
 
 
 def test_one_server():
@@ -98,12 +100,6 @@ def test_a_reload_adds_jetstream_on_its_own_stack():
             assert node.reload('') and node.reload(text)
             engines.add_stream(client, 'S')
             assert engines.store_message(client, 'S', 500_000 * 'x') == number
-
-
-def test_mqtt_has_its_rate_limit_on_its_own_stack():
-    make_bridge()
-    node = TapNode(1, 'rate_limit: {msgs_per_sec: 20}')
-    mqtt.assert_rate_is_20(node, Client(node))
 
 
 def test_a_cluster_on_its_own_stacks():

@@ -1,8 +1,7 @@
-# `jetstream` and `mqtt`, with real releases of nats-server as the storage engine.
+# `jetstream`, with real releases of nats-server as the storage engine.
 engine_environment = pages_environment
 engine_programs = [wirebird_exe, control_exe]
-engine_scripts = ['start', 'store', 'accounts', 'mqtt', 'mqtt_rates', 'sites', 'settled',
-  'server_object']
+engine_scripts = ['start', 'store', 'accounts', 'sites', 'settled', 'server_object']
 engine_scripts += ['options', 'streamz', 'trouble', 'link', 'reload', 'migration']
 if have_port
   engine_environment.set('WIREBIRD_HAVE_PORT', 'yes')

@@ -1,6 +1,6 @@
 """Mappings, imports and traces on the way to streams and from them."""
 
-from tests.engine import engines, mqtt
+from tests.engine import engines
 from tests.engine.engines import add_stream, call, store_when_heard
 from tests.harness import (WIREBIRD, Server, expect, folder, free_port, main, newest, on_both,
                            repeat, wait_for)
@@ -52,16 +52,6 @@ def test_the_output_of_a_stream_is_not_mapped(binary):
     client = node.client('a')  # the source of a mapping is no subscriber
     wait_for('the end of the interest',
              lambda: not call(client, 'CONSUMER.INFO.S.PUSH').get('push_bound'))
-
-
-def test_an_mqtt_publish_is_mapped_once():
-    node = start(WIREBIRD, 'mqtt { listen: "127.0.0.1:-1" }')
-    client, login = node.client('a'), ('-u', 'a', '-P', 'a')
-    add_republisher(client)
-    mqtt.prepare(node, *login)
-    assert mqtt.publish(node, 'orders/2', 'x', *login)
-    expect(client.take('orders.2').fields['Nats-Subject'], 'stored.orders.2')
-    expect(engines.store_message(client, 'orders.3'), 3)
 
 
 @on_both

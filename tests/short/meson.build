@@ -2,7 +2,8 @@
 # Each row has the script and then its cases. A case that does not exist fails the test.
 short_tests = {
   'engine': ['engine/accounts', 'accounts_of_one_server'],
-  'mqtt': ['engine/mqtt', 'users_permissions_accounts_and_limits'],
+  'mqtt': ['mqtt/logins', 'a_reload_replaces_the_token',
+    'permissions_hold_for_live_stored_and_retained_messages'],
   'token_logins': ['auth/token_logins', 'checks_of_a_login', 'updates_end_logins'],
   'callout': ['auth/callout', 'request_and_response'],
   'resolver': ['resolver/clusters',

@@ -1,0 +1,9 @@
+foreach name : ['messages', 'sessions', 'logins', 'operations', 'bad_input', 'clients', 'sites',
+    'stores', 'crashes', 'random']
+  test('mqtt_' + name, find_program('python3'), args: files(name + '_test.py'),
+    env: engine_environment, depends: [wirebird_exe, control_exe], suite: ['system', 'mqtt'],
+    timeout: 300)
+endforeach
+test('mqtt_load', find_program('python3'), env: engine_environment,
+  args: [files('../../perf/mqtt'), '--smoke', '--binary', wirebird_exe, '--load', mqtt_load],
+  depends: control_exe, suite: ['system', 'mqtt'], timeout: 300)

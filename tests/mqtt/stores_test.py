@@ -1,0 +1,57 @@
+"""What releases and nats-server have stored opens whole, and nats-server opens what we store."""
+
+import json
+import re
+import tarfile
+
+from tests.engine import engines
+from tests.harness import WIREBIRD, expect, folder, main, newest
+from tests.harness.programs import ROOT
+from tests.mqtt.brokers import Broker, hash_of, stored
+from tests.released.mqtt_stores import SETUPS, check, fill
+
+
+def test_the_stores_of_releases():
+    paths = sorted(ROOT.glob('tests/released/*-mqtt.tar.xz'))
+    assert paths
+    for path in paths:
+        for name, change in *((each, {}) for each in SETUPS), ('oldest_engine', {'engine': None}):
+            with tarfile.open(path) as archive:
+                archive.extractall(root := folder())
+            how, *login = SETUPS[name]
+            check(Broker(store=root / name, **how | change), *login)
+
+
+def layout_of(client):
+    """The streams and one record of each kind, without random names."""
+    layout = {each['config']['name']: each['config']
+              for each in engines.call(client, 'STREAM.LIST')['streams']}
+    for stream, subject in (('msgs', 'msgs.orders.1'), ('rmsgs', 'rmsgs.state.a'),
+                            ('qos2in', 'qos2.in.writer.77')):
+        headers, body = stored(client, '$MQTT_' + stream, '$MQTT.' + subject)
+        layout[subject] = headers | {'body': body}
+    session = stored(client, '$MQTT_sess', '$MQTT.sess.site.' + hash_of('reader'))[1]
+    return layout | {'session': json.loads(re.sub(r'[0-9A-Za-z]{16,}"', '"', session))}
+
+
+def expect_all_of(found, wanted, path=''):
+    """`found` may have more keys, and may leave out those that are zero."""
+    for key, value in wanted.items():
+        if isinstance(value, dict):
+            expect_all_of(found.get(key, {}), value, f'{path}/{key}')
+        else:
+            expect((path, key, found.get(key) or None), (path, key, value or None))
+
+
+def test_a_store_moves_between_nats_server_and_wirebird():
+    (how, *login), layouts = SETUPS['domain'], []
+    for writer, reader in (WIREBIRD, newest()), (newest(), WIREBIRD):
+        fill(before := Broker(writer, **how), *login)
+        after = Broker(reader, store=before.store, **how)
+        layouts.append(layout_of(after.client('a')))
+        check(after, *login)
+    expect_all_of(*layouts)
+
+
+if __name__ == '__main__':
+    main(globals())
