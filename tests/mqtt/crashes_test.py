@@ -173,6 +173,17 @@ def test_what_a_full_stream_refuses_is_not_acknowledged():
     expect(subscriber.take()[1:3], ('msgs', 2))
 
 
+def test_consumers_in_memory_return_after_a_restart_of_the_engine():
+    server = Broker(mqtt=OPTIONS + ', consumer_memory_storage: true')
+    device, client = server.device().subscribe('t', qos=1), server.client()
+    os.kill(server.engine(), signal.SIGKILL)
+    server.wait_for_restart()
+    publisher = server.device_soon()
+    wait_for('the consumer', lambda: consumers(client))
+    publisher.publish('t', 'x', 1)
+    expect(device.take().body, 'x')
+
+
 def test_retained_messages_are_followed_after_a_restart_of_the_engine():
     server = Broker(mqtt=OPTIONS)
     server.device().publish('r/before', 'x', 1, True).disconnect()

@@ -77,6 +77,21 @@ def test_each_qos_keeps_the_order_of_a_pipeline(binary):
 
 
 @on_both
+def test_messages_of_one_size_keep_their_own_qos(binary):
+    server = Broker(binary)
+    subscribers = [server.device().subscribe('t', qos=1) for _ in range(6)]
+    wanted = [(str(number), number % 2) for number in range(100, 200)]
+    server.device().send(b''.join(publish_packet('t', *each, id=int(each[0])) for each in wanted))
+    for device in subscribers:
+        expect(sorted(device.take()[1:3] for _ in wanted), wanted)
+    # Behind a route, such messages differ only in their headers.
+    server.client().send(''.join(f'HPUB t 25 28\r\nNATS/1.0\r\nNmqtt-Pub:{qos}\r\n\r\n{body}\r\n'
+                                 for body, qos in wanted))
+    for device in subscribers:
+        expect([device.take()[1:3] for _ in wanted[::2]], wanted[::2])
+
+
+@on_both
 def test_packets_may_arrive_in_any_pieces(binary):
     server = Broker(binary)
     subscriber = server.device().subscribe('t', qos=1)

@@ -144,6 +144,18 @@ def test_waiting_clients_hold_little_memory_and_a_ban_discards_their_backlog():
     expect(listener.take().body, 'last')
 
 
+def test_a_reload_removes_an_account_and_brings_it_back():
+    server = Broker(more=accounts())
+    text, bystander = server.file.read_text(), server.device(user='a')
+    device = server.device('d', 'b', clean=False, will=('will', 'x', 1)).subscribe('t', qos=2)
+    assert server.reload_with('  B {', '# B {')
+    device.ending()
+    assert server.reload(text)
+    device = server.device_soon('d', 'b', clean=False)
+    expect(device.publish('t', 'x', 2).take().body, 'x')
+    exchange(bystander, bystander)
+
+
 def flood(publisher):
     """Sends more than the kernel buffers. Returns the count."""
     for number in range(1500):

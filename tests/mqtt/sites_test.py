@@ -33,6 +33,7 @@ def move_a_session(name, first, second, storage, user=None):
     expect((back.take().body, clients[0].take().body), ('', 'none'))
     first.wait_for_retained(name, {}, user=user)
     back.disconnect()
+    exchange(publisher, publisher, 'x' * 900_000)  # JetStream's API returns more than max_payload
 
 
 def test_a_mixed_cluster_shares_sessions_and_take_overs():
