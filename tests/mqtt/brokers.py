@@ -147,10 +147,10 @@ def wait_until_offline(client, name, **how):
         each.get('push_bound') for each in consumers(client, name, **how)))
 
 
-def wait_until_acknowledged(client):
+def wait_until_acknowledged(client, name=None):
     wait_for('all acknowledgements', lambda: not any(
         each['num_pending'] or each['num_ack_pending']
-        for stream in ('$MQTT_msgs', '$MQTT_out') for each in consumers(client, stream=stream)))
+        for stream in ('$MQTT_msgs', '$MQTT_out') for each in consumers(client, name, stream)))
 
 
 def count_of(client, stream):

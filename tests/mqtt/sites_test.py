@@ -7,6 +7,8 @@ from tests.harness import WIREBIRD, expect, free_port, main, newest, settle, wai
 from tests.mqtt.brokers import (Broker, accounts, cluster, exchange, hash_of, stored,
                                 wait_until_acknowledged, wait_until_offline)
 
+LARGE = 'x' * 900_000  # in base64, as JetStream's API returns it, this exceeds max_payload
+
 
 def move_a_session(name, first, second, storage, user=None):
     """`storage` is a client of the server whose JetStream holds the sessions."""
@@ -20,7 +22,7 @@ def move_a_session(name, first, second, storage, user=None):
     expect((moved.has_session, moved.take()[1:3]), (True, ('offline', 2)))
     second.wait_for_retained(name, {name: 'offline'}, user=user)
     moved.finish_exchanges()
-    wait_until_acknowledged(storage)
+    wait_until_acknowledged(storage, name)
 
     back = first.device(name, user, clean=False).flush()
     expect((back.has_session, moved.ending()), (True, []))
@@ -33,7 +35,6 @@ def move_a_session(name, first, second, storage, user=None):
     expect((back.take().body, clients[0].take().body), ('', 'none'))
     first.wait_for_retained(name, {}, user=user)
     back.disconnect()
-    exchange(publisher, publisher, 'x' * 900_000)  # JetStream's API returns more than max_payload
 
 
 def test_a_mixed_cluster_shares_sessions_and_take_overs():
@@ -42,6 +43,7 @@ def test_a_mixed_cluster_shares_sessions_and_take_overs():
     expect(engines.call(storage, 'STREAM.INFO.$MQTT_msgs')['config']['num_replicas'], 2)
     for number, pair in enumerate(itertools.permutations(servers, 2)):
         move_a_session(f'd{number}', *pair, storage)
+    exchange(device := servers[2].device(), device, LARGE)
 
 
 def hub_and_remote(binary):
@@ -59,7 +61,7 @@ def test_a_leaf_node_without_jetstream_uses_the_domain_of_its_hub():
         hub, remote = hub_and_remote(of_hub)
         leaf, storage = Broker(of_leaf, more + remote, own, None), hub.client('a')
         settle([leaf.client('a')], [storage])
-        exchange(leaf.device_soon('d', 'a'), leaf.device(user='a', web=True))
+        exchange(leaf.device_soon('d', 'a'), leaf.device(user='a', web=True), LARGE)
         stored(storage, '$MQTT_sess', '$MQTT.sess.hub.' + hash_of('d'))
         move_a_session('up', leaf, hub, storage, 'a')
         move_a_session('down', hub, leaf, storage, 'a')
