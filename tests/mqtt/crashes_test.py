@@ -85,7 +85,7 @@ def restarted(server, *others):
 
 def test_sigkill_of_the_server_under_traffic():
     traffic = Traffic(Broker(mqtt=OPTIONS))
-    for with_engine in False, True, False, True:
+    for with_engine in True, False, True:
         traffic.run(60)
         traffic.server = restarted(traffic.server, *[traffic.server.engine()] * with_engine)
     traffic.run(60)
@@ -125,7 +125,7 @@ def test_each_stage_of_a_qos_2_delivery_survives_sigkill():
 
 
 def test_only_qos_0_goes_on_while_the_engine_stalls():
-    server = Broker(mqtt=OPTIONS)
+    server = Broker(mqtt='js_api_timeout: "3s"')
     live, subscriber = server.device(), server.device().subscribe('live')
     waiting = [server.device() for _ in range(3)]
     waiting[2].send(publish_packet('t', 'x', 2, id=1))

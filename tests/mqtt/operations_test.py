@@ -165,7 +165,7 @@ def flood(publisher):
 
 
 def test_a_slow_consumer_is_closed():
-    server = Broker(more='max_pending: 1MB')
+    server = Broker(more='max_pending: 1MB, write_deadline: "500ms"')
     watcher = server.device().subscribe('will')
     server.device('d', will=('will', 'slow')).subscribe('t')
     flood(server.device())

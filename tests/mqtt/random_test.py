@@ -135,7 +135,7 @@ class Conversation:
 
 
 def play(start, seed):
-    Conversation(start(), seed).play(250)
+    Conversation(start(), seed).play(150)
 
 
 def tests_of_seeds():

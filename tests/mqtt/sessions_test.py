@@ -59,8 +59,8 @@ def test_a_will_follows_every_end_but_disconnect(binary):
 @on_both
 def test_the_pings_of_nats_clients_do_not_apply(binary):
     server = Broker(binary, 'ping_interval: "100ms", ping_max: 1')
-    device = server.device()
-    server.device(keep_alive=1).ending()
+    device = server.device_soon()
+    server.device_soon(keep_alive=1).ending()
     expect(device.flush().replies, [])
 
 
