@@ -19,7 +19,7 @@ constexpr std::array<std::pair<std::string_view, keeper_report>, 5> engine_level
     {"] [FTL] ", keeper_report::error},
 }};
 
-constexpr std::array<std::pair<std::string_view, meaning>, 8> state_lines{{
+constexpr std::array<std::pair<std::string_view, meaning>, 7> state_lines{{
     {"ID: ", meaning::id},
     {"Listening for client connections on ", meaning::client_port},
     {"Server is ready", meaning::ready},

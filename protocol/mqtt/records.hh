@@ -29,7 +29,7 @@ struct message {
   std::string subject{};
   std::string payload{};
   publish_flags flags{};
-  std::string user{};    ///< who has published it
+  std::string user{};    ///< of its publisher
   std::string origin{};  ///< the server that has retained it
 };
 

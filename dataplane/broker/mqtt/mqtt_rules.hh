@@ -55,7 +55,7 @@ struct mqtt_rules {
   std::string domain;                                                ///< `js_domain`
   std::string own_domain;                                            ///< of this server's JetStream
   std::vector<std::pair<std::string, std::string>> account_domains;  ///< `default_js_domain`
-  /// Who may keep retained messages after a reload. Empty: the configuration does not decide.
+  /// The users that keep their retained messages at a reload. Empty: all do.
   std::map<std::string, std::optional<auth::permissions>> users;
   std::array<std::uint8_t, 32> (*sha256)(std::string_view) = nullptr;
   std::shared_ptr<recent_takeovers> takeovers = std::make_shared<recent_takeovers>();

@@ -1,4 +1,4 @@
-// The record of a session: who owns it, and how it is written.
+// The record of a session: which connection owns it, and how it is written.
 #include "dataplane/broker/mqtt/mqtt_session.hh"
 
 #include "dataplane/broker/mqtt/mqtt_client.hh"

@@ -90,6 +90,8 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   [[nodiscard]] bool needs_consumer(const filter_part&) const;
   void create_consumer(const filter_part&);
   [[nodiscard]] mqtt::consumer_record new_consumer(const filter_part&) const;
+  void request_consumer(const std::string& sid, const mqtt::consumer_record&, response_handler);
+  void renew_consumers_later();
   void grant_filter();
   void refuse_filter();
   void drop_consumer(const std::string& sid);
@@ -115,6 +117,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   std::unique_ptr<filter_job> job_;
   bool is_writing_ = false;
   bool had_ledger_ = false;
+  bool will_renew_ = false;
 };
 
 }  // namespace wirebird::broker

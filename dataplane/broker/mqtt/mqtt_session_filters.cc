@@ -106,11 +106,31 @@ void mqtt_session::create_consumer(const filter_part& part) {
   if (is_new && identifiers > UINT16_MAX)
     return on_response(
         {mqtt::api_error::other, "max_ack_pending for all consumers exceeds the limit of 65535"});
-  const mqtt::stream_names& in = is_pubrel ? mqtt::pubrel_stream : mqtt::message_stream;
+  request_consumer(part.sid, consumer, on_response);
+}
+
+void mqtt_session::request_consumer(const std::string& sid, const mqtt::consumer_record& consumer,
+                                    response_handler done) {
+  const auto& in = sid == mqtt::pubrel_sid ? mqtt::pubrel_stream : mqtt::message_stream;
   protocol::json_object_writer body;
   body.add("stream_name", in.name);
   body.add_json("config", consumer.json);
-  store_.call("CONSUMER.DURABLE.CREATE", in, std::move(body).finish(), on_response, consumer.name);
+  store_.call("CONSUMER.DURABLE.CREATE", in, std::move(body).finish(), std::move(done),
+              consumer.name);
+}
+
+/// A consumer in memory ends with its server, and nothing announces that.
+void mqtt_session::renew_consumers_later() {
+  if (std::exchange(will_renew_, true)) return;
+  const auto renew = while_connected([this] {
+    for (const auto& [sid, consumer] : record_.consumers)
+      if (consumer.is_volatile) request_consumer(sid, consumer, [](const auto&) {});
+    will_renew_ = false;
+    renew_consumers_later();
+  });
+  // Many sessions together make about 100 requests a second.
+  const duration pause = 3s + 10ms * std::ssize(store_.sessions);
+  store_.context().after(pause, [this, renew] { store_.when_free(renew); });
 }
 
 void mqtt_session::grant_filter() {
@@ -142,7 +162,7 @@ void mqtt_session::drop_consumer(const std::string& sid) {
   if (const auto listener = listeners_.extract(sid)) store_.stop_listening(listener.mapped());
   const auto consumer = record_.consumers.extract(sid);
   if (!consumer) return;
-  deliveries.ledger.forget(consumer.mapped().name);
+  deliveries.forget(consumer.mapped().name);
   obsolete_.push_back(consumer.mapped().name);
 }
 
@@ -184,6 +204,7 @@ void mqtt_session::finish_filters() {
 void mqtt_session::listen(const filter_part& part) {
   const auto consumer = record_.consumers.find(part.sid);
   if (consumer == record_.consumers.end() || listeners_.contains(part.sid)) return;
+  if (consumer->second.is_volatile) renew_consumers_later();
   // drop_consumer() ends the listener before this entry.
   const auto on_message = [this, entry = &*consumer](const internal_message& message) {
     const std::string& sid = entry->first;

@@ -46,9 +46,9 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   const std::string_view subject = message.subject.substr(mqtt::message_stream.prefix.size());
   qos = std::min(qos, mqtt::qos_in(message.headers));
   std::uint16_t id = ledger.id_of(consumer, info->sequence);
-  if (qos == 0 || !client.may_receive(sid, subject) ||
-      (id == 0 && ledger.was_received(consumer, *info)))
-    return acknowledge(message.reply);
+  if (qos == 0 || !client.may_receive(sid, subject)) return acknowledge(message.reply);
+  if (id == 0 && ledger.was_received(consumer, *info))
+    return session_.when_saved([this, reply = std::string(message.reply)] { acknowledge(reply); });
   // JetStream offers the message again after `ack_wait`.
   if (!may_queue(message.payload.size())) return;
 
@@ -143,10 +143,13 @@ void stored_deliveries::on_acknowledged(mqtt::packet_type type, std::uint16_t id
 
 void stored_deliveries::on_pubrec(std::uint16_t id, const mqtt::delivery_ledger::entry& known) {
   const std::string consumer = known.consumer;
-  // The client has the message. Should the ledger be lost, the identifier merely stays in use.
-  acknowledge(known.ack_subject);
+  const std::string reply = known.ack_subject;
   ledger.release(id);
-  session_.save_ledger([this, id] { send_pubrel(id); });
+  // Until the ledger is stored, only a redelivery would lead to the PUBREL after a crash.
+  session_.save_ledger([this, id, reply] {
+    acknowledge(reply);
+    send_pubrel(id);
+  });
   if (!ledger.take_wants_floor(consumer)) return;
   const auto on_info = [this, consumer](const mqtt::api_response& response) {
     const std::string_view floor = mqtt::split_object(response.json)["ack_floor"];
@@ -188,6 +191,16 @@ void stored_deliveries::repeat_pubrels() {
                   will_repeat_ = false;
                   repeat_pubrels();
                 }));
+}
+
+void stored_deliveries::forget(const std::string& consumer) {
+  for (const auto& [id, each] : ledger.entries()) {
+    if (each.consumer != consumer || each.at != stage::sent) continue;
+    ledger.find(id)->at = stage::restored;
+    --in_flight_;
+  }
+  ledger.forget(consumer);
+  session_.store().context().soon(session_.while_connected([this] { send_queued(); }));
 }
 
 void stored_deliveries::resume() {
