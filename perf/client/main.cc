@@ -36,28 +36,36 @@ void await_path(path& through, std::string& payload) {
   throw std::runtime_error("no message arrives");
 }
 
-/// Open loop: a message counts from the moment at which it was due.
+/// Open loop: a message counts from the moment at which it was due. A second histogram has only
+/// the messages that entered an empty path on time, so a pause of the machine counts once in it.
 void measure_latency(path& through, std::string& payload, nanoseconds duration,
                      nanoseconds interval) {
   constexpr std::int64_t in_flight_max = 200;  // below the queue of iceoryx
   const auto latency = std::make_unique<load::histogram>();
+  const auto unqueued = std::make_unique<load::histogram>();
+  std::int64_t last_unqueued = -1;
   const std::int64_t count = (warm_up + duration) / interval;
   const nanoseconds start = now_ns();
   for (std::int64_t sent = 0, received = 0; received < count;) {
     const nanoseconds now = now_ns() - start;
     require(now < duration + timeout, "the path does not take this rate");
     if (sent == received && now < sent * interval) continue;
+    if (sent == received && now < sent * interval + 1000) last_unqueued = sent;
     while (sent < count && now >= sent * interval && sent - received < in_flight_max)
       send_number(through, payload, sent++, false);
     for (std::optional<std::int64_t> number; received < sent && (number = through.receive());) {
       require(*number == received++, "a message was lost");
-      if (*number * interval >= warm_up) latency->record(now_ns() - start - *number * interval);
+      const nanoseconds taken = now_ns() - start - *number * interval;
+      if (*number * interval < warm_up) continue;
+      latency->record(taken);
+      if (*number == last_unqueued) unqueued->record(taken);
     }
     if (sent == received) through.serve_publisher();
   }
-  std::printf("{\"latency_p50_us\": %.3f, \"latency_p99_us\": %.3f}\n",
+  std::printf("{\"latency_p50_us\": %.3f, \"latency_p99_us\": %.3f, \"unqueued_p99_us\": %.3f}\n",
               static_cast<double>(latency->percentile_ns(50)) / 1000,
-              static_cast<double>(latency->percentile_ns(99)) / 1000);
+              static_cast<double>(latency->percentile_ns(99)) / 1000,
+              static_cast<double>(unqueued->percentile_ns(99)) / 1000);
 }
 
 /// Closed loop, in batches of 64 KiB with up to 512 KiB on their way.
