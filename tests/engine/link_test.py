@@ -167,7 +167,7 @@ def test_accounts_come_and_go_beside_a_busy_one():
 
 
 def test_the_link_of_a_later_account_reconnects():
-    """With MQTT, a higher max_payload reopens the links."""
+    """A higher max_payload also applies to the link of an account that a reload has added."""
     mqtt = f'mqtt {{listen: "127.0.0.1:{free_port()}"}}\nmax_payload: 1000\n'
     site = Site(mqtt + accounts(a='true'))
     assert site.change(mqtt + accounts(a='true', b='true'))
