@@ -5,7 +5,7 @@ protocol_sources = files(
   'line_parser.cc', 'parser.cc', 'protocol_error.cc', 'proxy_header.cc', 'batch_scanner.cc',
   'server_info.cc', 'subject.cc', 'utf8.cc', 'writer.cc', 'plane/packet.cc', 'route/arguments.cc',
   'route/connect.cc', 'route/info.cc', 'route/parser.cc',
-  'route/gateway.cc', 'route/leaf.cc',
+  'route/gateway.cc', 'route/leaf.cc', 'route/flow.cc',
   'route/writer.cc', 'base64.cc', 'mapping/destination_token.cc',
   'mapping/subject_mappings.cc', 'mapping/subject_transform.cc', 'trace_headers.cc',
   'subject_sets.cc', 'client_protocol.cc', 'json_log.cc', 'pem_labels.cc',

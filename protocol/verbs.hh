@@ -30,6 +30,7 @@ enum class verb : std::uint8_t {
   lunsub,  ///< LS-
   lmsg,
   account,  ///< A+ and A-
+  flow,     ///< only between Wirebird servers
 };
 
 /// What may stand between a verb and its arguments.
@@ -76,6 +77,7 @@ inline constexpr std::array route_verbs = {
     verb_spelling{"ping", verb::ping, after_verb::ignored},
     verb_spelling{"pong", verb::pong, after_verb::ignored},
     verb_spelling{"info", verb::info, after_verb::optional},
+    verb_spelling{"flow", verb::flow, after_verb::blank},
     verb_spelling{"connect", verb::connect, after_verb::optional},
     verb_spelling{"lmsg", verb::lmsg, after_verb::blank},
     verb_spelling{"ls+", verb::lsub, after_verb::blank},

@@ -125,6 +125,7 @@ broker::options rules_of(const config::options& options, const broker::options* 
   rules.route.exports = options.cluster.exports;
   rules.route.compression = options.cluster.compression;
   add_write_rules(rules, options);
+  rules.route.connections_max = options.cluster.connections_per_peer;
   rules.route.user_timeout =
       std::chrono::duration_cast<std::chrono::seconds>(options.cluster.user_timeout);
   if (options.gateways.is_on())

@@ -30,12 +30,13 @@ broker_state::broker_state(const options& rules_, const protocol::server_info& i
       interest(place.others.empty() ? secret_ : place.hash_key, counts),
       linked(interest, place.self),
       peers(*this, place),
-      routes(peers, place.routes),
+      routes(*this, peers, place.routes),
       latency(*this, interest, own, names, choices,
               worker_name(secret_, identity.server_id, place.self)),
       bridge(*this, interest, linked, output, fanouts, mapper, names, latency, secret,
              worker_name(secret_, identity.server_id, place.self)),
       traces(*this, own, choices, identity) {
+  worker = place.self;
   elsewhere = &peers;
   progress = &peers.barriers();
   interest.limit_exports(rules.route.exports);

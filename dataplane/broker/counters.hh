@@ -103,7 +103,11 @@ struct counters {
   counter route_out_bytes;          ///< headers and payload of messages written to routes
   counter route_slow_consumers;     ///< routes closed as slow consumers
   counter route_stale_connections;  ///< routes closed: PINGs unanswered
-  counter route_interest_refused;   ///< subscriptions of peers ignored: their account has no memory
+  counter route_waits_sent;      ///< requests to a peer's publishers to wait for a subscriber here
+  counter route_waits_received;  ///< requests of peers that a publisher wait for their subscriber
+  counter route_window_waits;    ///< times that a publisher met the full window of a route
+  counter route_silences;        ///< times that the peer of a route fell silent for a second
+  counter route_interest_refused;  ///< subscriptions of peers ignored: their account has no memory
 
   counter leaf_in_msgs;         ///< messages received from leaf connections
   counter leaf_in_bytes;        ///< headers and payload of messages received from leaf connections
@@ -214,6 +218,10 @@ struct counters {
     visit("route_out_msgs", route_out_msgs);
     visit("route_out_bytes", route_out_bytes);
     visit("route_slow_consumers", route_slow_consumers);
+    visit("route_waits_sent", route_waits_sent);
+    visit("route_waits_received", route_waits_received);
+    visit("route_window_waits", route_window_waits);
+    visit("route_silences", route_silences);
     visit("route_stale_connections", route_stale_connections);
     visit("route_interest_refused", route_interest_refused);
     visit("leaf_in_msgs", leaf_in_msgs);

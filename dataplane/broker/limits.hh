@@ -65,6 +65,8 @@ inline constexpr std::size_t postponed_logins_per_turn = 32;
 inline constexpr std::size_t routes_max = 128;
 /// Connections to the cluster port of one worker, with those that are not registered.
 inline constexpr std::size_t route_connections_max = 2 * routes_max;
+/// The largest window of a connection between Wirebird servers: 160 MB/s over a path of 100 ms.
+inline constexpr std::uint64_t route_window_bytes_max = std::uint64_t{16} << 20U;
 /// The first PING measures the round trip: at most this long after the registration.
 inline constexpr duration first_route_ping_max = 1s;
 /// A dead server, or a dead storage engine, takes its share of requests until it is found.
@@ -164,6 +166,8 @@ inline constexpr int stopped_fraction_of_deadline = 2;
 /// Publishers that read again in one iteration when their subscriber has caught up: each may bring
 /// it a message or a read of 64 KiB before it lags again.
 inline constexpr std::size_t resumed_per_turn = 16;
+/// The same for the window of a route, which has room for only a few reads.
+inline constexpr std::size_t resumed_per_window_turn = 2;
 /// Messages that still reach a subscriber while its publishers wait may take this part of the
 /// memory for output, whatever max_pending says.
 inline constexpr std::uint64_t under_way_fraction = 4;

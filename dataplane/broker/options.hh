@@ -46,6 +46,8 @@ struct route_rules {
   auth::permission exports;  ///< subjects whose messages may go to peers
   peer_timeouts timeouts{};  ///< a member that is 0: as for clients
   protocol::compression_settings compression{protocol::compression_mode::not_supported};
+  /// The most connections to one Wirebird peer, with the route; 0: FLOW is not offered.
+  unsigned connections_max = 0;
 };
 
 /// What a worker knows about gateways to other clusters.

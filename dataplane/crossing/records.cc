@@ -27,6 +27,7 @@ struct link_interest_head {
   std::uint32_t queue_bytes;
   std::uint64_t peer;
   std::uint64_t link;
+  bool takes_text;
 };
 
 struct leaf_joined_head {
@@ -111,6 +112,10 @@ std::size_t size_of(const route_state&) noexcept {
   return sizeof(plain_record<route_state>);
 }
 
+std::size_t size_of(const route_signal&) noexcept {
+  return sizeof(plain_record<route_signal>);
+}
+
 std::size_t size_of(const no_responders& what) noexcept {
   return sizeof(no_responders_head) + what.reply.size() + what.subject.size();
 }
@@ -143,7 +148,8 @@ void write(mutable_bytes into, const link_interest& what) noexcept {
   appender out(into);
   out.head(link_interest_head{record_kind::link_interest, what.of, what.is_import, what.route,
                               what.rank, what.members, bytes_of(what.origin),
-                              bytes_of(what.subject), bytes_of(what.queue), what.peer, what.link});
+                              bytes_of(what.subject), bytes_of(what.queue), what.peer, what.link,
+                              what.takes_text});
   out.text(what.origin);
   out.text(what.subject);
   out.text(what.queue);
@@ -157,6 +163,10 @@ void write(mutable_bytes into, const leaf_joined& what) noexcept {
 
 void write(mutable_bytes into, const route_state& what) noexcept {
   appender(into).head(plain_record<route_state>{record_kind::route_state, what});
+}
+
+void write(mutable_bytes into, const route_signal& what) noexcept {
+  appender(into).head(plain_record<route_signal>{record_kind::route_signal, what});
 }
 
 void write(mutable_bytes into, const no_responders& what) noexcept {
@@ -206,10 +216,10 @@ link_interest read_link_interest(byte_view record) noexcept {
   const auto head = in.head<link_interest_head>();
   const std::string_view origin = in.text(head.origin_bytes);
   const std::string_view subject = in.text(head.subject_bytes);
-  return {head.peer,      head.link, head.of,
-          head.is_import, head.rank, head.members,
-          origin,         subject,   in.text(head.queue_bytes),
-          head.route};
+  return {head.peer,      head.link,      head.of,
+          head.is_import, head.rank,      head.members,
+          origin,         subject,        in.text(head.queue_bytes),
+          head.route,     head.takes_text};
 }
 
 leaf_joined read_leaf_joined(byte_view record) noexcept {
@@ -220,6 +230,10 @@ leaf_joined read_leaf_joined(byte_view record) noexcept {
 
 route_state read_route_state(byte_view record) noexcept {
   return extractor(record).head<plain_record<route_state>>().what;
+}
+
+route_signal read_route_signal(byte_view record) noexcept {
+  return extractor(record).head<plain_record<route_signal>>().what;
 }
 
 no_responders read_no_responders(byte_view record) noexcept {

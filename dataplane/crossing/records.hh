@@ -21,6 +21,7 @@ enum class record_kind : std::uint8_t {
   link_interest,  ///< a leaf node or gateway of the sender wants, or no longer wants, a subject
   leaf_joined,    ///< a leaf node has logged in at the sender
   route_state,    ///< a route of the sender has been registered, or has closed
+  route_signal,   ///< from one connection of a route to another
   detached,       ///< the address of a record of another kind
 };
 
@@ -50,7 +51,8 @@ struct link_interest {
   std::string_view origin;
   std::string_view subject;
   std::string_view queue;
-  std::uint8_t route = 0;  ///< number of the route, if the holder is behind one
+  std::uint8_t route = 0;   ///< number of the route, if the holder is behind one
+  bool takes_text = false;  ///< other workers may write its messages in their final form
 };
 
 struct leaf_joined {
@@ -62,6 +64,26 @@ struct route_state {
   std::uint64_t peer = 0;     ///< number of its holder of interest; 0: the route has closed
   std::uint8_t route = 0;     ///< its number
   bool is_forgotten = false;  ///< all of its interest was withdrawn before this record
+  bool has_flow = false;      ///< the peer speaks FLOW, so the route may have data connections
+  bool is_silent = false;     ///< queue groups avoid the peer
+  bool is_leaving = false;    ///< one of the two servers shuts down
+  std::uint64_t link = 0;     ///< connection id
+};
+
+enum class route_event : std::uint8_t {
+  mark_wanted,   ///< a data connection asks its route to write a mark
+  mark_reached,  ///< all workers have applied the input in front of the peer's mark
+  data_lost,     ///< a data connection has ended, so its route has to close
+};
+
+struct route_signal {
+  route_event event{};
+  std::uint8_t reason = 0;  ///< of data_lost: opaque here
+  std::uint64_t to = 0;     ///< connection id at the receiver
+  std::uint64_t route = 0;  ///< connection id
+  std::uint64_t fence = 0;
+  std::uint64_t peer_connection = 0;  ///< of mark_wanted: the other end of the data connection
+  unsigned peer_worker = 0;
 };
 
 struct no_responders {
@@ -78,6 +100,8 @@ struct backpressure {
   std::uint64_t rate = 0;         ///< what it takes; 0: too early to say
   std::uint64_t offered = 0;      ///< what publishers sent before any of them waited
   std::uint64_t nanoseconds = 0;  ///< the longest wait
+  std::uint64_t at_peer = 0;      ///< if `publisher` is a route: the publisher behind it
+  std::uint8_t cause = 0;         ///< opaque here
 };
 
 struct resume {
@@ -88,13 +112,15 @@ struct resume {
 struct pace {
   std::uint64_t publisher = 0;  ///< client id at the receiver
   std::uint64_t subscriber = 0;
-  std::uint64_t rate = 0;  ///< what it can take, as it keeps up; 0: it does not
+  std::uint64_t rate = 0;     ///< what it can take, as it keeps up; 0: it does not
+  std::uint64_t at_peer = 0;  ///< as in backpressure
 };
 
 [[nodiscard]] std::size_t size_of(const interest&) noexcept;
 [[nodiscard]] std::size_t size_of(const link_interest&) noexcept;
 [[nodiscard]] std::size_t size_of(const leaf_joined&) noexcept;
 [[nodiscard]] std::size_t size_of(const route_state&) noexcept;
+[[nodiscard]] std::size_t size_of(const route_signal&) noexcept;
 [[nodiscard]] std::size_t size_of(const no_responders&) noexcept;
 [[nodiscard]] std::size_t size_of(const backpressure&) noexcept;
 [[nodiscard]] std::size_t size_of(const resume&) noexcept;
@@ -105,6 +131,7 @@ void write(mutable_bytes into, const interest&) noexcept;
 void write(mutable_bytes into, const link_interest&) noexcept;
 void write(mutable_bytes into, const leaf_joined&) noexcept;
 void write(mutable_bytes into, const route_state&) noexcept;
+void write(mutable_bytes into, const route_signal&) noexcept;
 void write(mutable_bytes into, const no_responders&) noexcept;
 void write(mutable_bytes into, const backpressure&) noexcept;
 void write(mutable_bytes into, const resume&) noexcept;
@@ -117,6 +144,7 @@ void write(mutable_bytes into, const detached&) noexcept;
 [[nodiscard]] link_interest read_link_interest(byte_view record) noexcept;
 [[nodiscard]] leaf_joined read_leaf_joined(byte_view record) noexcept;
 [[nodiscard]] route_state read_route_state(byte_view record) noexcept;
+[[nodiscard]] route_signal read_route_signal(byte_view record) noexcept;
 [[nodiscard]] no_responders read_no_responders(byte_view record) noexcept;
 [[nodiscard]] backpressure read_backpressure(byte_view record) noexcept;
 [[nodiscard]] resume read_resume(byte_view record) noexcept;

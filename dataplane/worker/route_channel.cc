@@ -143,7 +143,8 @@ struct order_visitor {
                                   .name = order.peer_name,
                                   .has_headers = order.has_headers,
                                   .takes_back_messages = order.takes_back,
-                                  .terms = order.terms};
+                                  .terms = order.terms,
+                                  .data_of = order.data_of};
     to_each_host([&](broker::link_host& host) { host.register_route(order.route, peer, now); });
   }
   void operator()(const plane::send_to_route& order) const {
@@ -227,7 +228,12 @@ bool route_channel::on_route_connect(const broker::route_identity& route,
          push(plane::encode(plane::route_connect{route.id, json}));
 }
 
-// There is at most one of these two for each link that was reported and for each dial.
+// Each of these comes at most once for a link that was reported, or for a dial.
+
+void route_channel::on_route_confirmed(const broker::route_identity& route) noexcept {
+  push_always(plane::encode(plane::route_confirmed{route.id}));
+}
+
 void route_channel::on_route_closed(const broker::route_identity& route,
                                     std::string_view reason) noexcept {
   push_always(plane::encode(plane::route_closed{route.id, route.dial, reason}));

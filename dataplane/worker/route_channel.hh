@@ -67,6 +67,7 @@ class route_channel final : public broker::route_sink {
                                    std::string_view json) noexcept override;
   [[nodiscard]] bool on_route_connect(const broker::route_identity&,
                                       std::string_view json) noexcept override;
+  void on_route_confirmed(const broker::route_identity&) noexcept override;
   void on_route_closed(const broker::route_identity&, std::string_view reason) noexcept override;
   void on_dial_failed(std::uint64_t dial, std::string_view reason) noexcept override;
 

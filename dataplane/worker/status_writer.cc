@@ -87,6 +87,7 @@ void for_each_counter(const worker& self, Visitor&& visit) {
   row.port = from.identity.remote.port;
   row.address = from.identity.remote.address.octets;
   row.name.assign(from.peer_name);
+  row.route_flow = from.flow;
   return row;
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "protocol/plane/route_flow_record.hh"
+
 #include <array>
 #include <atomic>
 #include <cstddef>
@@ -216,6 +218,7 @@ struct connection_row {
   std::uint64_t compression;  ///< of a route or leaf connection: a compression_mode
   row_text<63> proxy_key;     ///< of the trusted proxy that has signed the connection
   process_record process;
+  route_flow_record route_flow;
 
   void set_user(std::string_view whole) noexcept {
     user.assign(whole);
@@ -225,7 +228,7 @@ struct connection_row {
     return std::string(user.view()).append(user_rest.view());
   }
 };
-static_assert(sizeof(connection_row) == 1240);
+static_assert(sizeof(connection_row) == 1288);
 static_assert(std::is_trivially_copyable_v<connection_row>);
 
 /// Messages, and the bytes of their headers and payloads, as the server sees them.
@@ -254,7 +257,7 @@ struct account_row {
 /// What precedes a row or a text: odd while the writer is at work.
 inline constexpr std::size_t sequence_bytes = 8;
 inline constexpr std::size_t row_stride = sequence_bytes + sizeof(connection_row);
-static_assert(row_stride == 1248);
+static_assert(row_stride == 1296);
 inline constexpr std::size_t account_row_stride = sequence_bytes + sizeof(account_row);
 /// A text_record: sequence, length in bytes as a 64-bit number, text.
 inline constexpr std::size_t text_head_bytes = 2 * sequence_bytes;

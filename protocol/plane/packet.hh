@@ -72,6 +72,7 @@ enum class message_type : std::uint16_t {
   remote_connections = 45,
   // 46 was used by an earlier release.
   engine_silent = 50,
+  route_confirmed = 55,
 };
 
 enum class field_tag : std::uint16_t {

@@ -61,7 +61,9 @@ struct dial_route {
   std::string_view server_name{};  ///< that the peer's certificate must have; empty: `address`
   bool is_by_address = false;      ///< `address` will do, too
   link_kind kind = link_kind::route;
-  std::string_view remote{};  ///< which remote of leaf nodes, or which gateway, has the URLs
+  /// The remote of leaf nodes, or the gateway, that has the URLs. For a data connection, the server
+  /// id that the peer must have.
+  std::string_view remote{};
   std::string_view target{};  ///< `host:port` of the peer, if `address` is that of an HTTP proxy
   static void fields(auto& self, auto& of) {
     of.needs(field_tag::dial, self.dial);
@@ -85,15 +87,17 @@ struct register_route {
   std::uint64_t route = 0;
   std::string_view peer_id{};
   std::string_view peer_name{};
-  bool has_headers = false;  ///< the peer takes HMSG
-  bool takes_back = false;   ///< and a message that it sent itself (`echo` of its CONNECT)
-  std::string_view terms{};  ///< what else the link's kind has to know
+  bool has_headers = false;   ///< the peer takes HMSG
+  bool takes_back = false;    ///< and a message that it sent itself (`echo` of its CONNECT)
+  std::string_view terms{};   ///< what else the link's kind has to know
+  std::uint64_t data_of = 0;  ///< only from the main thread: the route of a data connection
   static void fields(auto& self, auto& of) {
     of.needs(field_tag::route, self.route);
     of.needs(field_tag::peer_id, self.peer_id, reason_bytes_max);
     of.may_have(field_tag::peer_name, self.peer_name, reason_bytes_max);
     of.may_have(field_tag::has_headers, self.has_headers);
     of.may_have(field_tag::takes_back, self.takes_back);
+    of.may_have(field_tag::number, self.data_of);
     of.may_have(field_tag::terms, self.terms, route_text_bytes_max);
   }
 };
@@ -195,6 +199,14 @@ struct route_connect {
     of.needs(field_tag::route, self.route);
     of.needs(field_tag::connect, self.connect, connect_bytes_max);
   }
+};
+
+/// Both ends of a connection with FLOW have registered it. Only the main thread gets this event.
+struct route_confirmed {
+  static constexpr message_type type = message_type::route_confirmed;
+  std::uint64_t route = 0;
+
+  static void fields(auto& self, auto& of) { of.needs(field_tag::route, self.route); }
 };
 
 struct route_closed {

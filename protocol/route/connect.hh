@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -22,6 +23,8 @@ struct route_connect {
   bool lnocu = false;            ///< this and the next: as in route_info
   bool ln = false;
   std::string gateway;  ///< only between gateways: the name of the sender's cluster
+  /// Of a data connection: the id that the receiver has given its route.
+  std::uint64_t data_of_route = 0;
 
   // Only read: each shows that the connection is for another port.
   std::string lang;     ///< a client's
@@ -42,6 +45,7 @@ struct route_connect {
     of.add_if_set("lnocu", self.lnocu);
     of.add_if_set("ln", self.ln);
     of.add_if_set("gateway", self.gateway);
+    of.add_if_set("wirebird_route", self.data_of_route);
     of.read_only("lang", self.lang);
     of.read_only("account", self.account);
   }

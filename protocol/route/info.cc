@@ -8,6 +8,10 @@ std::string to_json(const route_info& info) {
   return json_fields_writer(info).finish();
 }
 
+std::string to_json(const flow_offer& offer) {
+  return json_fields_writer(offer).finish();
+}
+
 std::string info_line(const route_info& info) {
   return "INFO " + to_json(info) + " \r\n";
 }

@@ -26,6 +26,23 @@ struct subject_rules {
   }
 };
 
+/// Offers the FLOW protocol (FLOW.md) on the connection that carries the INFO.
+struct flow_offer {
+  std::uint64_t connection = 0;  ///< the sender's id of this connection
+  unsigned worker = 0;           ///< the sender's worker that serves it
+  unsigned workers = 0;
+  unsigned connections_max = 0;  ///< for one peer, with the route
+
+  [[nodiscard]] bool empty() const noexcept { return connection == 0; }
+
+  static void fields(auto& self, auto& of) {
+    of.add("connection", self.connection);
+    of.add("worker", self.worker);
+    of.add("workers", self.workers);
+    of.add("connections_max", self.connections_max);
+  }
+};
+
 /// What INFO says between servers of a cluster. Read from a peer, a missing field has its default.
 struct route_info {
   std::string server_id;
@@ -62,6 +79,7 @@ struct route_info {
   // Only read: what newer servers and gateways add, and we never pass on.
   std::string gateway;
   std::string compression;           ///< workers add our own mode
+  flow_offer flow;                   ///< workers add our own offer
   std::string route_account;         ///< the connection is for this account alone
   std::int64_t route_pool_size = 0;  ///< connections that the sender would open to each peer
 
@@ -87,6 +105,7 @@ struct route_info {
     of.add_if_set("wirebird", self.wirebird);
     of.read_only("gateway", self.gateway);
     of.read_only("compression", self.compression);
+    of.read_only("wirebird_flow", self.flow);
     of.read_only("route_account", self.route_account);
     of.read_only("route_pool_size", self.route_pool_size);
   }
@@ -94,6 +113,7 @@ struct route_info {
 
 /// The text between `INFO ` and the line end.
 [[nodiscard]] std::string to_json(const route_info&);
+[[nodiscard]] std::string to_json(const flow_offer&);
 
 /// The whole line about the sender itself: there a blank stands before CR LF.
 [[nodiscard]] std::string info_line(const route_info&);

@@ -36,6 +36,12 @@ route_event route_parser::on_line(verb name, std::string_view arguments) noexcep
     case verb::pong: return route_event::pong;
     case verb::ok: return route_event::ok;
     case verb::account: return route_event::account;
+    case verb::flow:
+      if (has_flow_ && read_arguments(arguments, *std::construct_at(&operation_.flow)))
+        return route_event::flow;
+      line_parser::fail(has_flow_ ? protocol_error::malformed_arguments
+                                  : protocol_error::unknown_operation);
+      return route_event::error;
     case verb::connect: return route_event::connect;
     case verb::info: return route_event::info;
     case verb::err:

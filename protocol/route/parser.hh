@@ -2,6 +2,7 @@
 
 #include "protocol/line_parser.hh"
 #include "protocol/route/arguments.hh"
+#include "protocol/route/flow.hh"
 #include "protocol/route/ops.hh"
 
 #include <cstdint>
@@ -23,6 +24,7 @@ enum class route_event : std::uint8_t {
   pong,
   ok,
   account,  ///< A+ and A-, which say nothing on a route
+  flow,     ///< flow()
   err,      ///< err(); the peer closes the connection
   error,    ///< error(); final: the parser refuses everything after it
 };
@@ -45,6 +47,8 @@ class route_parser : public line_parser {
   /// malformed.
   void expect_leaf() noexcept { is_leaf_ = true; }
   [[nodiscard]] bool is_leaf() const noexcept { return is_leaf_; }
+  /// Both ends have offered FLOW, which is an unknown operation otherwise.
+  void expect_flow() noexcept { has_flow_ = true; }
   /// The peer has announced `lnocu`: its LS- begins with the origin. The line does not show that.
   void expect_unsubscribe_origins() noexcept { has_unsubscribe_origins_ = true; }
   [[nodiscard]] bool has_unsubscribe_origins() const noexcept { return has_unsubscribe_origins_; }
@@ -58,6 +62,7 @@ class route_parser : public line_parser {
     return operation_.unsubscribe;
   }
   [[nodiscard]] const route_message_op& message() const noexcept { return operation_.message; }
+  [[nodiscard]] const flow_op& flow() const noexcept { return operation_.flow; }
   [[nodiscard]] const err_op& err() const noexcept { return operation_.err; }
 
  private:
@@ -67,6 +72,7 @@ class route_parser : public line_parser {
     route_subscribe_op subscribe;
     route_unsubscribe_op unsubscribe;
     route_message_op message;
+    flow_op flow;
     err_op err;
   };
 
@@ -79,6 +85,7 @@ class route_parser : public line_parser {
   operation operation_;
   bool has_unsubscribe_origins_ = false;
   bool is_leaf_ = false;
+  bool has_flow_ = false;
 };
 
 }  // namespace wirebird::protocol

@@ -183,6 +183,16 @@ void read_user_timeout(reading& to, const entry& one) {
     to.error(one.content.where, "user_timeout needs to be 0 or at least one second");
 }
 
+void read_connections_per_peer(reading& to, const entry& one) {
+  constexpr std::int64_t most = 64;
+  const auto number = to.integer(one.content);
+  if (!number) return;
+  if (*number < 1 || *number > most)
+    to.error(one.content.where, "connections_per_peer needs to be from 1 to 64");
+  else
+    to.into.cluster.connections_per_peer = static_cast<std::uint32_t>(*number);
+}
+
 void read_route_tls(reading& to, const entry& one) {
   to.into.cluster.tls = read_tls_block(to, one, tls_use::cluster);
 }
@@ -278,6 +288,13 @@ constexpr std::array cluster_table{
             current<&options::cluster, &cluster_options::backoff_max>},
            applied_to_cluster,
            "Pauses between attempts to connect double up to this (0: always 1s)"},
+    option{"connections_per_peer",
+           "",
+           "",
+           {"1 to 64", flag_kind::number, read_connections_per_peer,
+            current<&options::cluster, &cluster_options::connections_per_peer>},
+           applied_to_cluster,
+           "Most connections of a new route to a Wirebird server, which has one for each worker"},
     option{"user_timeout",
            "",
            "",

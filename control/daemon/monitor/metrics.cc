@@ -13,6 +13,7 @@
 #include "control/daemon/monitor/text/nic_metrics.hh"
 #include "control/daemon/monitor/text/path_metrics.hh"
 #include "control/daemon/monitor/traffic/traffic_metrics.hh"
+#include "control/daemon/plane/route_rows.hh"
 
 #include <algorithm>
 #include <string>
@@ -163,6 +164,20 @@ void add_routes(metrics_text& out, const snapshot& from) {
   add_route_metric(out, from, "route_subscriptions", metric_type::gauge,
                    "subjects and queue groups that the peer wants",
                    [](const row& one) { return std::uint64_t{one.subscriptions}; });
+  add_route_metric(out, from, "route_connections", metric_type::gauge,
+                   "the route and its data connections", [&from](const row& one) {
+                     return std::max<std::uint64_t>(
+                         connections_of_route(from.route_connections, one.cid).size(), 1);
+                   });
+  add_route_metric(out, from, "route_window_bytes", metric_type::gauge,
+                   "the sum of the windows of those connections; 0 if the peer has none",
+                   [](const row& one) { return one.route_flow.window_bytes; });
+  add_route_metric(out, from, "route_waits_total", metric_type::counter,
+                   "requests of the peer that a publisher wait for its subscriber",
+                   [](const row& one) { return one.route_flow.waits_received; });
+  add_route_metric(out, from, "route_silent", metric_type::gauge,
+                   "1 while queue groups avoid the peer",
+                   [](const row& one) { return std::uint64_t{one.route_flow.is_silent}; });
   add_route_metric(out, from, "route_round_trip_seconds", metric_type::gauge,
                    "last round trip of a PING; 0 before the first one",
                    [](const row& one) { return static_cast<double>(one.rtt_ns) / ns_per_second; });

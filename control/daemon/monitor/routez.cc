@@ -4,11 +4,38 @@
 #include "control/daemon/monitor/text/page_head.hh"
 #include "control/daemon/monitor/text/rules_text.hh"
 #include "control/daemon/monitor/text/subscription_text.hh"
+#include "control/daemon/plane/route_rows.hh"
 #include "protocol/route/compression.hh"
 
 namespace wirebird::control {
 
 namespace {
+
+void add_flow_statistics(json_text& out, const protocol::plane::route_flow_record& flow) {
+  out.add("is_silent", flow.is_silent != 0);
+  out.add("window_bytes", flow.window_bytes);
+  out.add("window_waits", flow.window_waits);
+  out.add("waits_sent", flow.waits_sent);
+  out.add("waits_received", flow.waits_received);
+}
+
+void add_route_connections(json_text& out, const snapshot& from, std::uint64_t route) {
+  out.begin_array("connections");
+  for (const auto& each : connections_of_route(from.route_connections, route)) {
+    out.begin_object();
+    out.add("id", each.cid);
+    out.add("worker", each.route_flow.worker);
+    out.add("port", each.port);
+    out.add("pending_size", each.pending_bytes);
+    out.add("in_msgs", each.in_msgs);
+    out.add("out_msgs", each.out_msgs);
+    out.add("in_bytes", each.in_bytes);
+    out.add("out_bytes", each.out_bytes);
+    add_flow_statistics(out, each.route_flow);
+    out.end_object();
+  }
+  out.end_array();
+}
 
 void add_route(json_text& out, const snapshot& from, const cluster_view::route& one,
                subscription_detail detail) {
@@ -44,6 +71,10 @@ void add_route(json_text& out, const snapshot& from, const cluster_view::route& 
   out.begin_object("wirebird");
   out.add("remote_name", one.peer_name);
   out.add("is_leaving", one.is_leaving);
+  if (figures.route_flow.route != 0) {
+    add_flow_statistics(out, figures.route_flow);
+    add_route_connections(out, from, one.id);
+  }
   out.end_object();
   out.end_object();
 }

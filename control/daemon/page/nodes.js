@@ -38,10 +38,13 @@ function links_table() {
   return new Table('Links', [
     end('From'), end('To'),
     text_column('Kind', link => link.kind,
-      {show: (kind, link) => link.is_down ? badge('down', 'bad') : kind}),
+      {show: (kind, link) => link.is_down ? badge('down', 'bad')
+        : link.is_silent ? badge('silent', 'bad') : kind}),
     number_column('Sent', link => link.out_msgs_per_sec, rate),
     number_column('Received', link => link.in_msgs_per_sec, rate),
     minor(number_column('Pending', link => link.pending, bytes)),
+    minor(number_column('Connections', link => link.route_connections, exact)),
+    minor(number_column('Waits', link => link.waits, exact)),
     minor(number_column('Round trip', link => nanoseconds(link.rtt), duration)),
   ], {empty: 'This server has no routes, leaf nodes or gateways.',
     tone: link => link.is_down && 'bad'});

@@ -1,6 +1,7 @@
 #include "control/daemon/plane/snapshot.hh"
 
 #include "control/daemon/plane/older_accounts.hh"
+#include "control/daemon/plane/route_rows.hh"
 #include "protocol/plane/settings.hh"
 
 #include <algorithm>
@@ -239,6 +240,7 @@ snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
     made.lists = std::async(std::launch::deferred, in_order, std::move(texts));
   }
   std::ranges::sort(made.routes, {}, &protocol::plane::connection_row::cid);
+  made.route_connections = merge_data_connections(made.routes);
   std::ranges::sort(made.connections, {}, &protocol::plane::connection_row::cid);
   const auto twice =
       std::ranges::unique(made.connections, {}, &protocol::plane::connection_row::cid);

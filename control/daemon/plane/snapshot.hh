@@ -149,6 +149,8 @@ struct snapshot {
   std::vector<protocol::plane::history_row> history;       ///< as rows_wanted says
   std::shared_ptr<const std::string> services;  ///< a services_report; null without a catalogue
   std::vector<protocol::plane::connection_row> routes;  ///< figures of its routes, by id
+  /// The connections with FLOW one by one, by route and worker. `routes` has their sums.
+  std::vector<protocol::plane::connection_row> route_connections;
   /// See listed(). The first page that reads them puts them in order, on its own thread: for
   /// hundreds of thousands, the loop would be silent for too long.
   std::shared_future<subscription_lists> lists;

@@ -33,6 +33,10 @@ struct node_link {
   std::uint64_t in_msgs = 0;
   std::uint64_t out_msgs = 0;
   std::uint64_t pending_bytes = 0;
+  // Only routes between Wirebird servers have the next three.
+  std::uint64_t flow_connections = 0;
+  std::uint64_t waits = 0;  ///< in both directions
+  bool is_silent = false;
   std::uint64_t in_msgs_per_second = 0;
   std::uint64_t out_msgs_per_second = 0;
 };

@@ -198,6 +198,10 @@ class link_reader {
     link.rtt = text(member(connection, "rtt"));
     link.in_msgs += number(member(connection, "in_msgs"));
     link.out_msgs += number(member(connection, "out_msgs"));
+    const json::value& own = member(connection, "wirebird");
+    link.flow_connections += elements(member(own, "connections")).size();
+    link.waits += number(member(own, "waits_sent")) + number(member(own, "waits_received"));
+    link.is_silent = link.is_silent || member(own, "is_silent") == true;
     link.pending_bytes +=
         number(member(connection, "pending_size")) + number(member(connection, "pending_bytes"));
   }

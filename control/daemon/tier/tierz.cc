@@ -52,6 +52,11 @@ void add_links_of(json_text& out, const node& from, const id_set& shown) {
       out.add("in_msgs_per_sec", link.in_msgs_per_second);
       out.add("out_msgs_per_sec", link.out_msgs_per_second);
       out.add("pending", link.pending_bytes);
+      if (link.flow_connections > 0) {
+        out.add("route_connections", link.flow_connections);
+        out.add("waits", link.waits);
+        out.add("is_silent", link.is_silent);
+      }
       out.end_object();
     }
 }

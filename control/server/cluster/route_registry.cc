@@ -16,6 +16,10 @@ namespace {
 
 namespace plane = protocol::plane;
 
+using worker_event = std::variant<plane::malformed, plane::unknown, plane::route_opened,
+                                  plane::route_connect, plane::route_info, plane::route_confirmed,
+                                  plane::route_closed, plane::dial_failed>;
+
 /// What the log calls the links of one kind, in the words of nats-server.
 struct link_words {
   std::string_view id, name, closed;
@@ -85,7 +89,7 @@ void route_registry::close_if(protocol::link_kind kind,
                               std::string_view error, std::string_view reason) {
   if (is_leaving_) return;
   for (const auto& [id, one] : routes_)
-    if (one.kind == kind && is_affected(one)) refuse(id, error, reason);
+    if (one.kind == kind && one.data_of == 0 && is_affected(one)) refuse(id, error, reason);
 }
 
 void route_registry::close_accepted(protocol::link_kind kind) {
@@ -150,19 +154,23 @@ void route_registry::obey(const plane::dial_route& order) {
   complete.server_name = terms.server_names;
   complete.is_by_address = terms.is_by_address;
   const std::size_t worker = (terms.worker ? *terms.worker : next_worker_++) % workers_.size();
-  if (give(worker, plane::encode(complete)))
-    dials_[order.dial] = {order.configured_route, std::string(order.remote)};
+  std::string command = plane::encode(complete);
+  if (!give(worker, command)) return;
+  if (order.kind != protocol::link_kind::route) command.clear();
+  dials_[order.dial] = {order.configured_route, std::string(order.remote), std::move(command)};
 }
 
 void route_registry::obey(const plane::register_route& order) {
   const auto found = routes_.find(order.route);
-  if (found == routes_.end()) return;
+  if (found == routes_.end() || found->second.data_of != 0) return;
   const std::string terms = policy_of(found->second).terms(order);
   plane::register_route complete = order;
   complete.terms = terms;
+  complete.data_of = 0;
   if (!pass_on(complete)) return;
-  if (!std::exchange(found->second.is_registered, true))
-    note(found->first, found->second, created_line(found->second));
+  if (std::exchange(found->second.is_registered, true)) return;
+  plan_data_connections(found->second);
+  note(found->first, found->second, created_line(found->second));
 }
 
 void route_registry::obey(const plane::send_to_route& order) {
@@ -250,6 +258,8 @@ struct route_registry::event_visitor {
     if (auto dial = self.dials_.extract(event.dial)) {
       made.configured = dial.mapped().configured;
       made.remote = std::move(dial.mapped().remote);
+      made.dial_command = std::move(dial.mapped().command);
+      made.data_of = dial.mapped().data_of;
     }
     made.is_authorized = event.dial != 0 || !self.policy_of(made).login();
     if (++self.counts_[index_of(made.kind)] > self.policy_of(made).links_max())
@@ -270,12 +280,15 @@ struct route_registry::event_visitor {
     else if (self.policy_of(from).keeps_info(event.info))
       from.last_info = event.info;
     if (from.is_authorized) self.tell(from, plane::encode(event));
+    self.admit_data_connection(event.route, from);
   }
+  void operator()(const plane::route_confirmed& event) const { self.on_confirmed(event.route); }
   void operator()(const plane::route_closed& event) const {
     self.logins_.forget(event.route);
     auto gone = self.routes_.extract(event.route);
     if (!gone) return;
     link& closed = gone.mapped();
+    if (closed.data_of != 0) return self.on_data_connection_closed(closed);
     --self.counts_[index_of(closed.kind)];
     if (closed.is_registered)
       self.note(event.route, closed, std::string(words_of(closed).closed).append(event.reason));
@@ -284,8 +297,11 @@ struct route_registry::event_visitor {
     self.tell(closed, plane::encode(event));
   }
   void operator()(const plane::dial_failed& event) const {
-    self.dials_.erase(event.dial);
-    self.tell(plane::encode(event));
+    const auto failed = self.dials_.extract(event.dial);
+    if (failed && failed.mapped().data_of != 0)
+      self.dial_data_connection(failed.mapped().data_of);
+    else
+      self.tell(plane::encode(event));
   }
   void operator()(const auto&) const {}
 };
@@ -293,7 +309,7 @@ struct route_registry::event_visitor {
 void route_registry::take_events() {
   for (std::size_t i = 0; i < workers_.size(); ++i) {
     workers_[i]->routes->take_events([&](const plane::message_view& packet) {
-      std::visit(event_visitor{*this, i}, plane::decode<plane::from_wirebird>(packet));
+      std::visit(event_visitor{*this, i}, plane::decode<worker_event>(packet));
     });
     if (workers_[i]->routes->has_backlog()) workers_[i]->wake();
   }
@@ -305,6 +321,7 @@ void route_registry::judge(std::uint64_t id, link& from, std::string_view json) 
   std::optional<std::string> connect = policy_of(from).public_connect(json);
   if (!connect) return refuse(id, "", "Malformed CONNECT");
   from.connect = std::move(*connect);
+  notice_data_connection(id, from);
   if (from.is_authorized) return tell(from, plane::encode(plane::route_connect{id, from.connect}));
   std::string user;
   std::string password;
@@ -327,6 +344,7 @@ void route_registry::admit(std::uint64_t id, link& judged) {
   judged.is_authorized = true;
   tell(judged, plane::encode(plane::route_connect{id, judged.connect}));
   if (!judged.info.empty()) tell(judged, plane::encode(plane::route_info{id, judged.info}));
+  admit_data_connection(id, judged);
 }
 
 void route_registry::take_verdicts() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/server/cluster/data_connections.hh"
 #include "control/server/cluster/link_policy.hh"
 #include "control/server/cluster/route_logins.hh"
 #include "control/server/log/log.hh"
@@ -38,10 +39,14 @@ class route_registry {
     std::string remote{};          ///< as in plane::dial_route
     bool is_registered = false;
     bool is_authorized = false;
-    bool is_explained = false;  ///< the cause of its end is logged, here or by control
-    std::string connect{};      ///< the peer's, without its secrets
-    std::string info{};         ///< its first, which is about itself
-    std::string last_info{};    ///< see link_policy::keeps_info()
+    bool is_explained = false;               ///< the cause of its end is logged, here or by control
+    std::string connect{};                   ///< the peer's, without its secrets
+    std::string info{};                      ///< its first, which is about itself
+    std::string last_info{};                 ///< see link_policy::keeps_info()
+    std::string dial_command{};              ///< the encoded command that dialled a route
+    std::optional<data_connections> data{};  ///< of a registered route to a Wirebird server
+    std::uint64_t data_of = 0;               ///< of a data connection: the id of its route
+    bool is_confirmed = false;               ///< see plane::route_confirmed
   };
 
   explicit route_registry(log& sink) : log_(sink) {}
@@ -60,6 +65,8 @@ class route_registry {
                 std::string_view error, std::string_view reason);
   /// The login has changed: closes the links that peers have dialled.
   void close_accepted(protocol::link_kind);
+  /// Applies to the routes that are registered from now on.
+  void set_connections_per_route(unsigned most) noexcept { connections_per_route_ = most; }
 
   // Orders of wirebird-control.
   void obey(const protocol::plane::follow_routes&);
@@ -93,7 +100,9 @@ class route_registry {
  private:
   struct pending_dial {
     std::uint32_t configured = 0;
-    std::string remote;
+    std::string remote{};
+    std::string command{};
+    std::uint64_t data_of = 0;
   };
   struct event_visitor;
 
@@ -108,10 +117,10 @@ class route_registry {
   void judge(std::uint64_t id, link&, std::string_view connect);
   void admit(std::uint64_t id, link&);
   void tell(std::string packet);
-  /// The same with an event of one link, unless control cannot know its kind.
+  /// The same with an event of one link, unless control cannot know that link.
   void tell(const link&, std::string packet);
   [[nodiscard]] bool is_shown(const link& one) const noexcept {
-    return knows_kinds_ || one.kind == protocol::link_kind::route;
+    return one.data_of == 0 && (knows_kinds_ || one.kind == protocol::link_kind::route);
   }
   [[nodiscard]] const link_policy& policy_of(const link& one) const noexcept {
     return *policies_[index_of(one.kind)];
@@ -124,6 +133,18 @@ class route_registry {
   void explain(link&, std::string_view reason);
   void take_verdicts();
 
+  // route_registry_data.cc
+  void plan_data_connections(link& route) const;
+  /// returns: null unless the route exists and may have data connections.
+  [[nodiscard]] data_connections* plan_of(std::uint64_t route);
+  void dial_data_connection(std::uint64_t route);
+  /// Withdraws a connection from control if its CONNECT names a route.
+  void notice_data_connection(std::uint64_t id, link& accepted);
+  /// Registers or closes a data connection once it has logged in and has sent INFO.
+  void admit_data_connection(std::uint64_t id, link&);
+  void on_confirmed(std::uint64_t id);
+  void on_data_connection_closed(const link&);
+
   log& log_;
   std::vector<worker::worker*> workers_;
   std::array<const link_policy*, protocol::link_kinds> policies_{};  ///< null: no such links
@@ -131,14 +152,16 @@ class route_registry {
   route_logins logins_;
   protocol::plane::repeat_limit failures_;
   std::map<std::uint64_t, link> routes_;
-  std::map<std::uint64_t, pending_dial> dials_;  ///< those under way
-  std::vector<waiting_messages> late_orders_;    ///< for each worker
-  std::size_t next_worker_ = 0;                  ///< dials next
-  bool follows_ = false;                         ///< a control wants to hear of routes
-  bool knows_kinds_ = false;                     ///< and of other links
-  bool repeats_ = false;                         ///< events are lost: the whole state comes next
-  bool is_leaving_ = false;                      ///< lame duck
-  waiting_messages events_;                      ///< for control
+  std::map<std::uint64_t, pending_dial> dials_;             ///< those under way
+  std::vector<waiting_messages> late_orders_;               ///< for each worker
+  std::size_t next_worker_ = 0;                             ///< dials next
+  std::uint64_t last_data_dial_ = std::uint64_t{1} << 63U;  ///< beyond the numbers of control
+  unsigned connections_per_route_ = 1;
+  bool follows_ = false;      ///< a control wants to hear of routes
+  bool knows_kinds_ = false;  ///< and of other links
+  bool repeats_ = false;      ///< events are lost: the whole state comes next
+  bool is_leaving_ = false;   ///< lame duck
+  waiting_messages events_;   ///< for control
 };
 
 }  // namespace wirebird::agent

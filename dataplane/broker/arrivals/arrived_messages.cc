@@ -82,6 +82,7 @@ std::string_view take_text(const char*& at, std::size_t bytes) noexcept {
   from.does_not_wait = head.does_not_wait;
   from.is_imported = head.is_imported;
   from.is_busy = head.is_busy;
+  from.at_peer = head.at_peer;
   if (head.trace != nullptr) with_.traces.join(message, *head.trace, now);
   if (!source.empty()) {
     source_.text = source;

@@ -47,6 +47,7 @@ bool lane_reader::apply(worker_link& from, byte_view record, instant now) {
     case crossing::record_kind::message: return messages_.deliver(from, record, now);
     case crossing::record_kind::interest: {
       const crossing::interest change = crossing::read_interest(record);
+      if (!change.route) ++flow_.interest_changes;
       interest_.set_interest(from.to.worker, {change.subject, change.queue, change.members,
                                               change.filtered, change.route});
       break;
@@ -72,17 +73,22 @@ bool lane_reader::apply(worker_link& from, byte_view record, instant now) {
     case crossing::record_kind::route_state:
       routes_.apply(crossing::read_route_state(record));
       break;
+    case crossing::record_kind::route_signal:
+      route_signals->on_signal(crossing::read_route_signal(record), now);
+      break;
     case crossing::record_kind::detached: check(false, "a detached record holds no address");
   }
   return true;
 }
 
 void lane_reader::on_link_interest(unsigned worker, const crossing::link_interest& change) {
+  flow_.on_link_interest(static_cast<link_class>(change.of));
   linked_.apply({.number = change.peer,
                  .link = change.link,
                  .of = static_cast<link_class>(change.of),
                  .worker = static_cast<std::uint8_t>(worker),
                  .is_import = change.is_import,
+                 .takes_text = change.takes_text,
                  .rank = change.rank,
                  .route = change.route,
                  .origin_name = std::string(change.origin)},
@@ -90,17 +96,15 @@ void lane_reader::on_link_interest(unsigned worker, const crossing::link_interes
 }
 
 void lane_reader::on_backpressure(const crossing::backpressure& report, instant now) {
-  flow_.stopped.on_lag(report.subscriber);
-  publisher* const from = flow_.find_publisher(report.publisher);
-  if (from == nullptr) return;
-  const duration wait_max(static_cast<duration::rep>(report.nanoseconds));
-  static_cast<void>(
-      from->wait_for({report.subscriber, report.rate, report.offered, wait_max}, now));
+  const laggard behind{report.subscriber, report.rate, report.offered,
+                       duration(static_cast<duration::rep>(report.nanoseconds)),
+                       static_cast<wait_cause>(report.cause)};
+  flow_.elsewhere->stop_publisher({report.publisher, report.at_peer, lanes_.self}, behind, now);
 }
 
 void lane_reader::on_pace(const crossing::pace& shown, instant now) {
-  publisher* const from = flow_.find_publisher(shown.publisher);
-  if (from != nullptr) from->on_delivered_to(shown.subscriber, shown.rate, now);
+  flow_.elsewhere->show_pace({shown.publisher, shown.at_peer, lanes_.self}, shown.subscriber,
+                             shown.rate, now);
 }
 
 }  // namespace wirebird::broker

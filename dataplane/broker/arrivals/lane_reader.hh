@@ -20,6 +20,14 @@ class leaf_join_listener {
   ~leaf_join_listener() = default;
 };
 
+class route_signal_listener {
+ public:
+  virtual void on_signal(const crossing::route_signal&, instant now) = 0;
+
+ protected:
+  ~route_signal_listener() = default;
+};
+
 /// Takes the records off the lanes from other workers and applies them. One worker.
 class lane_reader {
  public:
@@ -37,6 +45,7 @@ class lane_reader {
   bool receive(instant now) { return !lanes_.all.empty() && receive_from_all(now); }
 
   leaf_join_listener* leaf_joins = nullptr;
+  route_signal_listener* route_signals = nullptr;
 
  private:
   /// Bytes of records taken from one lane per iteration: as much as a transport reads at a time, so

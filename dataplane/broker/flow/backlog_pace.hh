@@ -2,6 +2,7 @@
 
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/flow/engine_backlog.hh"
+#include "dataplane/broker/flow/publisher_ref.hh"
 
 #include <array>
 #include <cstdint>
@@ -51,14 +52,9 @@ class backlog_pace {
 
 /// State of a subscriber that has had a backlog.
 struct subscriber_backlog {
-  struct remote_publisher {
-    std::uint64_t id = 0;  ///< 0: none
-    unsigned worker = 0;
-  };
-
   /// The publisher hears when the backlog has gone, unless a later one takes its place.
-  void owe_pace_to(remote_publisher one) noexcept {
-    uninformed[one.id % uninformed.size()] = one;
+  void owe_pace_to(const publisher_address& one) noexcept {
+    uninformed[(one.connection + one.at_peer % 251) % uninformed.size()] = one;
     owes_pace = true;
   }
 
@@ -66,7 +62,7 @@ struct subscriber_backlog {
   std::uint64_t stopped_workers = 0;  ///< workers with publishers that wait for it, a bit each
   /// Publishers that asked for its pace during the backlog. A few are enough: one that reads on
   /// takes a stopped subscriber to its limit, which ends the wait of all.
-  std::array<remote_publisher, 8> uninformed{};
+  std::array<publisher_address, 8> uninformed{};
   bool owes_pace = false;          ///< `uninformed` has one
   std::uint64_t due_position = 0;  ///< with a strict write deadline, the output up to here...
   instant due_at{};                ///< ...must be taken by then

@@ -19,7 +19,7 @@ struct offered_publishes {
 /// so it cannot be closed like a slow consumer.
 ///
 /// Publishers wait while the engine makes progress. Messages are dropped only where that does not
-/// bound the output: the engine has stalled, or they come from another server, which cannot wait.
+/// bound the output: the engine has stalled, or they come from another server that does not wait.
 /// Even then each subject may use a part of a reserve, so that only flooded subjects lose messages.
 class engine_backlog {
  public:

@@ -64,7 +64,9 @@ void flow_state::make_room_for_replies(instant now) {
 std::uint64_t flow_state::under_way_max() const noexcept {
   const std::uint64_t local = std::uint64_t{limits.max_payload} * resumed_per_turn;
   const std::uint64_t share = memory_use.shares().output;
-  return std::min(local + elsewhere->under_way_max(), share / under_way_fraction);
+  // A window is under way when WAIT is written, and another one may leave before WAIT arrives.
+  const std::uint64_t on_routes = 2 * route_window_bytes_max * paced_routes;
+  return std::min(local + elsewhere->under_way_max() + on_routes, share / under_way_fraction);
 }
 
 std::uint64_t flow_state::hash_of_id(std::uint64_t id) noexcept {

@@ -9,19 +9,20 @@ namespace wirebird::broker {
 
 class barrier;
 struct laggard;
+struct publisher_address;
 
-/// Publishers on other workers, as this worker's subscribers need them. One worker.
+/// Publishers that are known only by their address, as this worker's subscribers need them. One
+/// worker.
 class remote_publishers {
  public:
   /// Asks a publisher to wait for a subscriber that lags. Without room for the request, the next
   /// message brings another one.
-  virtual void stop_publisher(unsigned worker, std::uint64_t publisher, const laggard&,
-                              instant now) = 0;
+  virtual void stop_publisher(const publisher_address&, const laggard&, instant now) = 0;
   /// The subscriber has caught up: its publishers on these workers, a bit each, read again.
   virtual void release_publishers(std::uint64_t workers, std::uint64_t subscriber) = 0;
   /// Tells a publisher how fast one of its subscribers is; see wait_rule::on_delivered().
-  virtual void show_pace(unsigned worker, std::uint64_t publisher, std::uint64_t subscriber,
-                         std::uint64_t rate, instant now) = 0;
+  virtual void show_pace(const publisher_address&, std::uint64_t subscriber, std::uint64_t rate,
+                         instant now) = 0;
   /// returns: bytes that may still arrive after all remote publishers were asked to wait.
   [[nodiscard]] virtual std::size_t under_way_max() const noexcept = 0;
 

@@ -38,7 +38,10 @@ void publisher::stop() {
   keepalive_.disarm();
   flow_.memory_use.forget(*this);
   barrier_.unlink();
-  if (paced_ != nullptr) paced_->forget();
+  if (paced_ != nullptr) {
+    paced_->for_subscriber.forget();
+    paced_->for_window.forget();
+  }
   stop_output();
 }
 
@@ -114,35 +117,44 @@ void publisher::on_barrier(barrier_wait passed, instant now) {
   resume(pause_reason::barrier, now);
 }
 
-bool publisher::wait_for(const laggard& behind, instant now) {
+bool publisher::wait_for(const laggard& behind, std::uint64_t at_peer, instant now) {
   if (!is_open()) return true;  // it sends nothing more
+  if (at_peer != 0 && pacing() != nullptr) {
+    pacing()->stop_publisher(at_peer, behind, now);
+    return true;
+  }
   const bool is_shared = kind() == subscriber_kind::route || terms_.is_control;
   if (is_shared) return false;  // others wait for its messages, too
   if (paced_ == nullptr) paced_ = std::make_unique<paced_publisher>(*this);
-  if (paced_->is_stopped()) return true;
-  const instant until = paced_->rule.wait_for(behind, now);
-  if (until <= now) {
-    flow_.counts.publishers_not_throttled.add();
-    return false;
+  publisher_wait& wait =
+      behind.cause == wait_cause::subscriber ? paced_->for_subscriber : paced_->for_window;
+  if (wait.is_stopped()) return true;
+  instant until = now + behind.wait_max;
+  if (behind.cause != wait_cause::window) {
+    until = paced_->rule.wait_for(behind, now);
+    (until > now ? flow_.counts.publishers_throttled : flow_.counts.publishers_not_throttled).add();
   }
-  flow_.counts.publishers_throttled.add();
-  paced_->waits_for = behind;
-  paced_->since = now;
+  if (until <= now) return false;
+  wait.waits_for = behind;
+  wait.since = now;
   pause(pause_reason::subscriber);
-  flow_.stopped.add(*paced_, until, flow_.timers);
+  flow_.stopped.add(wait, until, flow_.timers);
   return true;
 }
 
-void publisher::on_delivered_to(std::uint64_t to, std::uint64_t rate, instant now) {
+void publisher::on_wait_ended(instant now) {
+  if (!paced_->for_subscriber.is_stopped() && !paced_->for_window.is_stopped())
+    resume(pause_reason::subscriber, now);
+}
+
+void publisher::on_delivered_to(std::uint64_t to, std::uint64_t rate, std::uint64_t at_peer,
+                                instant now) {
+  if (at_peer != 0 && pacing() != nullptr) pacing()->show_pace(at_peer, to, rate, now);
   if (paced_ == nullptr) return;
   paced_->rule.on_delivered(to, rate, now);
-  if (!paced_->is_stopped()) return;
-  // The wait began with the first subscriber of a message, and the others show only now.
-  const instant until = paced_->since + paced_->rule.length_of_wait(paced_->waits_for, now);
-  if (paced_->rule.gives_up(paced_->waits_for, now) || until <= now)
-    paced_->resume(now);
-  else if (until < paced_->deadline())
-    flow_.timers.arm(*paced_, until);
+  // A wait began with the first subscriber of a message, and the others show only now.
+  paced_->for_subscriber.reconsider(flow_.timers, now);
+  paced_->for_window.reconsider(flow_.timers, now);
 }
 
 bool publisher::send_ping(instant now) {

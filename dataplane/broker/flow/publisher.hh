@@ -20,7 +20,7 @@ enum class pause_reason : std::uint16_t {
   memory = 2,       ///< there is no memory for its input or for a reply
   barrier = 4,      ///< other workers have to catch up
   lanes = 8,        ///< a lane to another worker is full
-  subscriber = 16,  ///< a subscriber of its messages lags
+  subscriber = 16,  ///< a subscriber of its messages lags, or the window of a route is full
   verdict = 32,     ///< a login, or the registration of a route, is being decided
   review = 64,      ///< its subscriptions are checked against new permissions
   turn = 128,       ///< it has used its part of this iteration
@@ -56,11 +56,12 @@ class publisher : public subscriber,
   void reply(std::string_view bytes, instant now);
 
   // For subscribers of its messages.
-  /// A subscriber lags. returns: whether this publisher waits for it.
-  [[nodiscard]] bool wait_for(const laggard&, instant now);
+  /// A subscriber lags. returns: whether this publisher waits for it. A route passes both of these
+  /// calls on to the publisher `at_peer`.
+  [[nodiscard]] bool wait_for(const laggard&, std::uint64_t at_peer, instant now);
   /// A subscriber has got a message; see wait_rule::on_delivered().
-  void on_delivered_to(std::uint64_t to, std::uint64_t rate, instant now);
-  void on_subscriber_caught_up(instant now) { resume(pause_reason::subscriber, now); }
+  void on_delivered_to(std::uint64_t to, std::uint64_t rate, std::uint64_t at_peer, instant now);
+  void on_wait_ended(instant now);
 
   // For the memory budget.
   void pause_for_memory(instant now) noexcept;

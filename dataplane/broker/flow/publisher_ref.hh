@@ -9,12 +9,20 @@ class publisher;
 struct account_state;
 struct link_source;
 
+/// Names a publisher on any worker.
+struct publisher_address {
+  std::uint64_t connection = 0;  ///< 0: none
+  std::uint64_t at_peer = 0;     ///< see publisher_ref
+  unsigned worker = 0;
+};
+
 /// The publisher of a message, as the subscribers of the message need it.
 struct publisher_ref {
   publisher* here = nullptr;          ///< null: it is gone, or on another worker
   account_state* account = nullptr;   ///< that the message is in
   message_trace* trace = nullptr;     ///< null: the message is not traced
   const link_source* link = nullptr;  ///< that it came from; null: a client
+  std::uint64_t at_peer = 0;          ///< a route's name for the client behind it; 0: none
   std::uint64_t remote = 0;           ///< id of a publisher on another worker; 0: none...
   std::uint8_t worker = 0;            ///< ...and the number of that worker
   bool is_watched = false;            ///< it wants to know how fast its subscribers are

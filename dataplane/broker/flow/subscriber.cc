@@ -217,6 +217,7 @@ void subscriber::close_as_slow(counter& count, close_reason reason, instant now)
 
 void subscriber::stop_output() {
   phase_ = phase::closing;
+  pacing_ = nullptr;
   held_.reset();
   release_output_charge();
   write_watch_.disarm();

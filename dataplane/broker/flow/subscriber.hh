@@ -7,6 +7,7 @@
 #include "dataplane/broker/events.hh"
 #include "dataplane/broker/flow/backlog_pace.hh"
 #include "dataplane/broker/flow/flow_state.hh"
+#include "dataplane/broker/flow/paced_link.hh"
 #include "dataplane/broker/flow/publisher_ref.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/subjects/subscription.hh"
@@ -131,6 +132,15 @@ class subscriber : public stream::handler,
   [[nodiscard]] bool drops_messages_of(const publisher_ref&) const noexcept;
   /// It has got a message of this publisher, which wants to know how fast this subscriber is.
   void show_pace(const publisher_ref&, instant now);
+  /// returns: null unless it is an open connection to a server that speaks FLOW.
+  [[nodiscard]] paced_link* pacing() const noexcept { return pacing_; }
+  /// Follows the messages of a batch. The peer of a paced link reports the pace of its subscribers.
+  void after_messages(const open_batch& batch) {
+    if (pacing_ != nullptr)
+      pacing_->after_messages(batch.from, batch.now);
+    else if (batch.from.is_watched) [[unlikely]]
+      show_pace(batch.from, batch.now);
+  }
   /// A message did not fit: the arena has no free block.
   void on_delivery_failed(instant now);
   /// The subscription has got as many messages as its UNSUB allows.
@@ -191,6 +201,7 @@ class subscriber : public stream::handler,
 
   flow_state& flow_;
   stream::connection* connection_;
+  paced_link* pacing_ = nullptr;
   delivery_terms terms_;
   session_traffic traffic_;
   instant last_input_;

@@ -25,7 +25,8 @@ bool subscriber::drops_for_engine(const offered_publishes& next, const publisher
                           .sent = output_->end_position(),
                           .reserve = marks_->lag,
                           .is_stalled = is_stalled,
-                          .is_overrun = from.does_not_wait && is_engine_output_full(is_stalled)}))
+                          .is_overrun = (from.does_not_wait || from.at_peer != 0) &&
+                                        is_engine_output_full(is_stalled)}))
     return false;
   flow_.counts.engine_dropped_msgs.add(next.count);
   if (rule->is_first_drop())
@@ -43,7 +44,7 @@ void subscriber::throttle_for_engine(publisher_ref from, instant now) {
     wait = shared_wait_max;
   }
   // No other subscriber can outrun this rate, so a client waits even if others keep up.
-  from.does_not_wait = from.link != nullptr;
+  from.does_not_wait = from.link != nullptr && from.at_peer == 0;
   static_cast<void>(is_waited_for(from, {id_, backlog_pace::unlimited, 0, wait}, now));
 }
 

@@ -47,11 +47,12 @@ void subscriber::throttle_publisher(const publisher_ref& from, instant now) {
 
 bool subscriber::is_waited_for(const publisher_ref& from, const laggard& self, instant now) {
   flow_.stopped.on_lag(id_);
-  if (from.here != nullptr) return from.here->wait_for(self, now);
+  if (from.at_peer != 0 && from.does_not_wait) return false;
+  if (from.here != nullptr) return from.here->wait_for(self, from.at_peer, now);
   if (from.remote == 0) return is_waited_for_;  // the publisher is gone: this was its last message
   if (from.does_not_wait) return false;
   backlog_->stopped_workers |= std::uint64_t{1} << from.worker;
-  flow_.elsewhere->stop_publisher(from.worker, from.remote, self, now);
+  flow_.elsewhere->stop_publisher({from.remote, from.at_peer, from.worker}, self, now);
   return true;
 }
 
@@ -66,17 +67,21 @@ std::uint64_t subscriber::shown_rate() const noexcept {
 void subscriber::show_pace(const publisher_ref& from, instant now) {
   if (from.here == this || !is_open()) return;
   const std::uint64_t rate = shown_rate();
-  if (from.here != nullptr) return from.here->on_delivered_to(id_, rate, now);
-  if (from.remote == 0) return;
-  flow_.elsewhere->show_pace(from.worker, from.remote, id_, rate, now);
-  if (rate == 0) note_backlog(now).owe_pace_to({from.remote, from.worker});
+  if (from.here != nullptr && from.at_peer == 0)
+    return from.here->on_delivered_to(id_, rate, 0, now);
+  const publisher_address address =
+      from.here != nullptr ? publisher_address{from.here->id(), from.at_peer, flow_.worker}
+                           : publisher_address{from.remote, from.at_peer, from.worker};
+  if (address.connection == 0) return;
+  flow_.elsewhere->show_pace(address, id_, rate, now);
+  if (rate == 0) note_backlog(now).owe_pace_to(address);
 }
 
 /// These publishers may wait for another subscriber by now, and then send nothing that would ask.
 void subscriber::show_owed_pace(instant now) {
   if (!std::exchange(backlog_->owes_pace, false)) return;
-  for (const auto& [publisher, worker] : std::exchange(backlog_->uninformed, {}))
-    if (publisher != 0) flow_.elsewhere->show_pace(worker, publisher, id_, shown_rate(), now);
+  for (const publisher_address& each : std::exchange(backlog_->uninformed, {}))
+    if (each.connection != 0) flow_.elsewhere->show_pace(each, id_, shown_rate(), now);
 }
 
 void subscriber::on_backlog_progress(instant now) {

@@ -6,12 +6,19 @@
 
 namespace wirebird::broker {
 
+enum class wait_cause : std::uint8_t {
+  subscriber,
+  window,          ///< the window of a route is full; wait_rule does not apply
+  overdue_window,  ///< the same, but the peer is late and counts as a subscriber
+};
+
 /// A subscriber that lags, as its publishers need it. Rates in bytes a second.
 struct laggard {
   std::uint64_t subscriber = 0;  ///< client id
   std::uint64_t rate = 0;        ///< what it takes; 0: not known yet
   std::uint64_t offered = 0;     ///< what publishers sent before any of them waited
   duration wait_max{};           ///< the publisher decides again after this time at the latest
+  wait_cause cause = wait_cause::subscriber;
 };
 
 /// Decides whether one publisher waits for a subscriber that lags. It waits as long as the

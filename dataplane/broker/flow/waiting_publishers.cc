@@ -7,13 +7,22 @@
 
 namespace wirebird::broker {
 
-void paced_publisher::resume(instant now) {
+void publisher_wait::resume(instant now) {
   forget();
-  rule.on_resumed(since, now);
-  owner_.on_subscriber_caught_up(now);
+  if (waits_for.cause != wait_cause::window) rule_.on_resumed(since, now);
+  owner_.on_wait_ended(now);
 }
 
-void waiting_publishers::add(paced_publisher& publisher, instant until,
+void publisher_wait::reconsider(timer_wheel& timers, instant now) {
+  if (!is_stopped() || waits_for.cause == wait_cause::window) return;
+  const instant until = since + rule_.length_of_wait(waits_for, now);
+  if (rule_.gives_up(waits_for, now) || until <= now)
+    resume(now);
+  else if (until < deadline())
+    timers.arm(*this, until);
+}
+
+void waiting_publishers::add(subscriber_wait& publisher, instant until,
                              timer_wheel& timers) noexcept {
   on_lag(publisher.waits_for.subscriber);
   line_of(publisher.waits_for.subscriber).push_back(publisher);
@@ -32,7 +41,7 @@ void waiting_publishers::on_caught_up(std::uint64_t subscriber) {
 
 bool waiting_publishers::has_any_for(std::uint64_t subscriber) noexcept {
   bool any = false;
-  line_of(subscriber).for_each([&](const paced_publisher& one) {
+  line_of(subscriber).for_each([&](const subscriber_wait& one) {
     any = any || one.waits_for.subscriber == subscriber;
   });
   return any;
@@ -52,10 +61,13 @@ bool waiting_publishers::resume_some(std::uint64_t subscriber, instant now) {
   line others;
   line& waiting = line_of(subscriber);
   for (std::size_t count = 0; count < resumed_per_turn && !waiting.empty();) {
-    paced_publisher& next = waiting.pop_front();
+    subscriber_wait& next = waiting.pop_front();
     const bool is_due = next.waits_for.subscriber == subscriber;
     (is_due ? resumed : others).push_back(next);
-    if (is_due) ++count;
+    if (is_due)
+      count += next.waits_for.cause == wait_cause::subscriber
+                   ? 1
+                   : resumed_per_turn / resumed_per_window_turn;
   }
   const bool is_last = waiting.empty();
   waiting.splice_back(others);

@@ -15,29 +15,49 @@ namespace wirebird::broker {
 class publisher;
 struct stopped_tag;
 
-/// Whether a publisher waits for a subscriber that lags, for which one, and how long. Made when one
-/// of its subscribers lags for the first time; ends with its publisher.
-class paced_publisher final : public timer, public list_hook<stopped_tag> {
+/// A place in the line of those that wait for one subscriber.
+class subscriber_wait : public timer, public list_hook<stopped_tag> {
  public:
-  explicit paced_publisher(publisher& owner) noexcept : owner_(owner) {}
+  /// The subscriber has caught up, or the time is over. This may destroy the object.
+  virtual void resume(instant now) = 0;
+
+  laggard waits_for;  ///< the last one
+
+ private:
+  void on_timer(instant now) final { resume(now); }
+};
+
+/// The wait of a publisher on this worker.
+class publisher_wait final : public subscriber_wait {
+ public:
+  publisher_wait(publisher& owner, wait_rule& rule) noexcept : owner_(owner), rule_(rule) {}
 
   [[nodiscard]] bool is_stopped() const noexcept { return list_hook<stopped_tag>::is_linked(); }
-  /// The publisher reads again.
-  void resume(instant now);
+  void resume(instant now) override;
+  /// The rule has learnt of another subscriber, which may shorten or end the wait.
+  void reconsider(timer_wheel&, instant now);
   /// The publisher is closed.
   void forget() noexcept {
     list_hook<stopped_tag>::unlink();
     disarm();
   }
 
-  wait_rule rule;
-  laggard waits_for;  ///< the last one
-  instant since{};    ///< it waits
+  instant since{};
 
  private:
-  void on_timer(instant now) override { resume(now); }
-
   publisher& owner_;
+  wait_rule& rule_;
+};
+
+/// Made when a publisher has to wait for the first time. A peer's request to wait usually finds the
+/// publisher waiting for that peer's window, so the two waits are independent.
+struct paced_publisher {
+  explicit paced_publisher(publisher& owner) noexcept
+      : for_subscriber(owner, rule), for_window(owner, rule) {}
+
+  wait_rule rule;
+  publisher_wait for_subscriber;
+  publisher_wait for_window;
 };
 
 /// Publishers of this worker that read nothing, each because one of its subscribers lags, on any
@@ -47,7 +67,7 @@ class waiting_publishers {
  public:
   /// The publisher reads nothing until its subscriber has caught up, at most until `until`.
   /// requires: it is not stopped.
-  void add(paced_publisher&, instant until, timer_wheel&) noexcept;
+  void add(subscriber_wait&, instant until, timer_wheel&) noexcept;
   /// The subscriber lags: publishers that wait for it go on waiting.
   void on_lag(std::uint64_t subscriber) noexcept;
   /// The subscriber lags no more, or is gone.
@@ -59,7 +79,7 @@ class waiting_publishers {
   [[nodiscard]] bool has_work() const noexcept { return !caught_up_.empty(); }
 
  private:
-  using line = intrusive_list<paced_publisher, stopped_tag>;
+  using line = intrusive_list<subscriber_wait, stopped_tag>;
   [[nodiscard]] line& line_of(std::uint64_t subscriber) noexcept {
     return lines_[subscriber % lines_.size()];
   }

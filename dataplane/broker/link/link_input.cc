@@ -114,6 +114,7 @@ bool link_input::take_event(link_session& owner, protocol::route_event found, in
     case protocol::route_event::payload: skips_ = skips_ && !parser.payload_complete(); break;
     case protocol::route_event::ping: owner.on_ping(now); break;
     case protocol::route_event::pong: owner.on_pong(now); break;
+    case protocol::route_event::flow: owner.on_flow(parser.flow(), now); break;
     case protocol::route_event::ok:
     case protocol::route_event::account: break;
     case protocol::route_event::err: owner.on_peer_error(parser.err().text, now); break;

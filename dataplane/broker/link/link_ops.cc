@@ -33,6 +33,7 @@ bool is_mapped_for_engine(const publication& message) {
 }  // namespace
 
 void link_session::on_bytes(slice_queue& unread, instant now) {
+  has_input_ = true;
   while (!unread.empty() && may_read()) {
     const slice& piece = unread.front();
     std::string_view input = as_text(piece.bytes());
@@ -116,7 +117,11 @@ void link_session::pace_changes() {
     pause(pause_reason::turn);
     on_work();
   }
-  if (!state_.peers.is_backed_up()) return;
+  wait_for_full_lanes();
+}
+
+void link_session::wait_for_full_lanes() {
+  if (!is_open() || !state_.peers.is_backed_up()) return;
   pause(pause_reason::lanes);
   static_cast<void>(barrier_.passes(barrier_wait::lanes, *state_.progress));
 }

@@ -58,7 +58,7 @@ void link_session::set_source(std::string_view origin) {
 
 bool link_session::register_link(const link_role& role) {
   const link_class of = terms_.link;
-  if (of == link_class::route) {
+  if (of == link_class::route && !role.is_data) {
     number_ = links_.add_route(*this);
     if (!number_) return false;
   }
@@ -69,7 +69,11 @@ bool link_session::register_link(const link_role& role) {
     wanted_.open(
         {.link = id(), .of = of, .origin_name = std::string(role.origin), .output = &output_form_},
         number_);
-  if (number_) state_.routes.on_registered(*number_, wanted_.own()->number);
+  if (number_)
+    state_.routes.on_registered({.peer = wanted_.own()->number,
+                                 .route = static_cast<std::uint8_t>(*number_),
+                                 .has_flow = role.has_flow,
+                                 .link = id()});
   if (!role.announces) {
     output_form_.connection = this;
     return true;
@@ -148,7 +152,7 @@ void link_session::walk_alone(const subject_walk& from) {
 void link_session::end_first_list(instant now) {
   to_send_.reset();
   if (std::exchange(output_form_.connection, this) != nullptr) return;
-  if (number_) state_.routes.on_ready(*number_, wanted_.own()->number);
+  if (number_) state_.routes.on_ready(*number_);
   on_interest_sent(now);
 }
 

@@ -34,6 +34,8 @@ struct link_role {
   std::string_view origin{};
   account_state* account = nullptr;  ///< the only one that it carries; null: all
   bool is_isolated = false;          ///< the peer learns no interest of leaf nodes
+  bool has_flow = false;             ///< both ends have offered FLOW
+  bool is_data = false;              ///< it only carries messages for a route
 };
 
 /// One connection to another server, with all that routes, leaf nodes and gateways have in common:
@@ -67,6 +69,20 @@ class link_session : public publisher,
   /// Forgets the peer's interest in so many slots of the table. returns: whether nothing is left,
   /// and the connection has ended. requires: closed.
   [[nodiscard]] bool clean_up(std::uint32_t slots);
+
+  // For the FLOW protocol.
+  /// The peer's next messages are from this publisher.
+  void set_publisher(std::uint64_t name, std::uint64_t flags) noexcept {
+    sender_.at_peer = name;
+    sender_.is_watched = name != 0 && (flags & protocol::flow_wants_pace) != 0;
+    sender_.does_not_wait = name == 0 || (flags & protocol::flow_does_not_wait) != 0;
+  }
+  /// returns: whether input has arrived since the last call, or may be waiting unread.
+  [[nodiscard]] bool take_sign_of_life() noexcept {
+    return std::exchange(has_input_, false) || !may_read();
+  }
+  /// Stops reading while records for other workers wait for room.
+  void wait_for_full_lanes();
 
   // For the announcer.
   [[nodiscard]] const interest_view& view() const noexcept { return view_; }
@@ -118,6 +134,8 @@ class link_session : public publisher,
     return wanted_.has(account, subject, queue);
   }
   [[nodiscard]] const peer_interest& interest_of_peer() const noexcept { return wanted_; }
+  /// returns: nothing unless it is a registered route.
+  [[nodiscard]] std::optional<unsigned> route_number() const noexcept { return number_; }
   /// For on_closed().
   [[nodiscard]] close_reason why_closed() const noexcept { return why_closed_; }
   [[nodiscard]] instant closed_at() const noexcept { return closed_at_; }
@@ -141,6 +159,8 @@ class link_session : public publisher,
   /// Its end is decided; called once.
   virtual void on_closed(std::string_view reason) = 0;
   virtual void on_pong(instant now);
+  /// Only called after route_parser::expect_flow().
+  virtual void on_flow(const protocol::flow_op&, instant /*now*/) {}
   /// has_work() may have become true, for an owner that does not ask each of its links.
   virtual void on_work() noexcept {}
 
@@ -193,7 +213,7 @@ class link_session : public publisher,
   void set_source(std::string_view origin);
   /// returns: the publication for the next messages of the peer, without an item and an account.
   [[nodiscard]] publication begin_publishing(instant now) noexcept {
-    return {.from = {.here = this, .link = &source_, .does_not_wait = true}, .received = now};
+    return {.from = sender_, .received = now};
   }
   /// returns: null if this server never had the account.
   [[nodiscard]] account_state* find_account(std::string_view name) {
@@ -230,6 +250,7 @@ class link_session : public publisher,
   peer_interest wanted_{state_};
   interest_view view_;
   link_source source_;
+  publisher_ref sender_{.here = this, .link = &source_, .does_not_wait = true};
   interest_charges charges_{state_, state_.peers.workers()};
   /// The peer's interest in accounts that a reload may still add here; it is not sent again then.
   std::map<std::string, waiting_interest, std::less<>> unknown_accounts_;
@@ -237,6 +258,7 @@ class link_session : public publisher,
   instant closed_at_{};
   close_reason why_closed_{};
   bool is_registered_ = false;
+  bool has_input_ = false;
   bool has_lost_line_ = false;
   bool has_skipped_interest_ = false;  ///< of an account that only other workers knew yet
 };

@@ -27,7 +27,8 @@ struct lane_batch {
   std::uint16_t source_bytes = 0;
   std::uint32_t bytes = 0;  ///< of the record; a detached record may lie in a larger block
   account_id account = accounts::global_id;
-  std::uint64_t origin = 0;  ///< connection id of the publisher
+  std::uint64_t origin = 0;   ///< connection id of the publisher
+  std::uint64_t at_peer = 0;  ///< see publisher_ref
   instant received{};
   std::uint64_t tried = 0;  ///< workers that had no member of the group left, a bit each
   trace_record* trace = nullptr;

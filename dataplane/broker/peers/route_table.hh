@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/peers/worker_links.hh"
 #include "dataplane/broker/subjects/route_set.hh"
@@ -16,11 +17,31 @@ namespace wirebird::broker {
 class route_table {
  public:
   /// `shared` is null for a single worker.
-  route_table(worker_links& lanes, crossing::route_numbers* shared) noexcept
-      : lanes_(lanes), numbers_(shared == nullptr ? own_numbers_ : *shared) {}
+  route_table(flow_state& flow, worker_links& lanes, crossing::route_numbers* shared) noexcept
+      : flow_(flow), lanes_(lanes), numbers_(shared == nullptr ? own_numbers_ : *shared) {}
 
-  /// returns: the number of the route's link_peer, or 0 if the route takes no messages.
+  /// returns: the link_peer of the connection that takes this worker's messages for the route, or 0
+  /// if there is none.
   [[nodiscard]] std::uint64_t peer_of(unsigned route) const noexcept { return peers_[route]; }
+
+  /// Whether queue groups avoid the peer.
+  [[nodiscard]] bool is_silent(unsigned route) const noexcept { return silences_[route] != 0; }
+  /// The state of a closed route stays until its number is used again.
+  [[nodiscard]] const crossing::route_state& state_of(unsigned route) const noexcept {
+    return states_[route];
+  }
+  /// returns: the number of the open route with this connection id.
+  [[nodiscard]] std::optional<unsigned> find(std::uint64_t link) const noexcept {
+    for (const crossing::route_state& each : states_)
+      if (each.link == link && each.peer != 0) return each.route;
+    return std::nullopt;
+  }
+
+  // A data connection of this worker calls these.
+  void send_through(unsigned route, std::uint64_t peer) noexcept { peers_[route] = peer; }
+  void set_data_silent(unsigned route, bool is_silent) noexcept {
+    note_silence(route, data_silence, is_silent);
+  }
 
   // The worker that owns a route calls these in this order.
   /// returns: nothing if the server has routes_max routes.
@@ -28,32 +49,59 @@ class route_table {
     return numbers_.take(lanes_.workers());
   }
   /// Other workers learn of a route before its interest, and before its peer can expect messages.
-  void on_registered(unsigned route, std::uint64_t peer) {
-    lanes_.tell_route_state({peer, static_cast<std::uint8_t>(route)});
+  void on_registered(const crossing::route_state& registered) {
+    change(registered);
+    peers_[registered.route] = 0;
   }
-  void on_ready(unsigned route, std::uint64_t peer) noexcept { peers_[route] = peer; }
-  void on_closed(unsigned route) { change({0, static_cast<std::uint8_t>(route)}); }
+  void on_ready(unsigned route) noexcept { peers_[route] = states_[route].peer; }
+  void set_silent(unsigned route, bool is_silent) {
+    states_[route].is_silent = is_silent;
+    change(states_[route]);
+  }
+  void set_leaving(unsigned route) noexcept { states_[route].is_leaving = true; }
+  void on_closed(unsigned route) {
+    crossing::route_state closed = states_[route];
+    closed.peer = 0;
+    change(closed);
+  }
   /// requires: the subject table has no interest of the route any more.
   void on_forgotten(unsigned route) { change({0, static_cast<std::uint8_t>(route), true}); }
 
   void apply(const crossing::route_state& changed) noexcept {
-    peers_[changed.route] = changed.peer;
-    if (changed.is_forgotten) numbers_.release(changed.route);
+    const unsigned route = changed.route;
+    if (changed.is_forgotten) return numbers_.release(route);
+    if (changed.peer != states_[route].peer) {
+      peers_[route] = changed.peer;
+      silences_[route] = 0;
+      if (changed.has_flow)
+        flow_.paced_routes = changed.peer == 0 ? flow_.paced_routes - 1 : flow_.paced_routes + 1;
+    }
+    states_[route] = changed;
+    note_silence(route, route_silence, changed.is_silent);
   }
 
  private:
   static_assert(routes_max == route_set::capacity);
   static_assert(routes_max == crossing::route_numbers::count);
 
+  static constexpr unsigned route_silence = 1;
+  static constexpr unsigned data_silence = 2;
+
+  void note_silence(unsigned route, unsigned bit, bool is_silent) noexcept {
+    silences_[route] = static_cast<std::uint8_t>((silences_[route] & ~bit) | (is_silent ? bit : 0));
+  }
   void change(const crossing::route_state& changed) {
     lanes_.tell_route_state(changed);
     apply(changed);
   }
 
+  flow_state& flow_;
   worker_links& lanes_;
   crossing::route_numbers own_numbers_;
   crossing::route_numbers& numbers_;
   std::array<std::uint64_t, routes_max> peers_{};
+  std::array<std::uint8_t, routes_max> silences_{};
+  std::array<crossing::route_state, routes_max> states_{};
 };
 
 }  // namespace wirebird::broker

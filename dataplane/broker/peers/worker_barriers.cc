@@ -30,7 +30,7 @@ void worker_barriers::mark_sent() noexcept {
 
 void worker_barriers::check_known(instant now) {
   if (marked_ == known_) {
-    if (!for_changes_.empty()) mark_sent();
+    if (!for_changes_.empty() || requested_ > known_) mark_sent();
     return;
   }
   for (worker_link& each : links_.all) {
@@ -45,7 +45,7 @@ void worker_barriers::check_known(instant now) {
     barrier& one = all.pop_front();
     if (!one.on_known(*this, now)) for_changes_.push_back(one);
   }
-  if (!for_changes_.empty()) mark_sent();
+  if (!for_changes_.empty() || requested_ > known_) mark_sent();
 }
 
 bool worker_barriers::is_caught_up() const noexcept {

@@ -22,6 +22,9 @@ class worker_barriers final : public worker_progress {
   /// returns: the last number; 0 for a single worker.
   [[nodiscard]] std::uint64_t changes() const noexcept { return changes_; }
 
+  /// Makes is_known() become true for this change although no connection waits for it.
+  void request(std::uint64_t change) noexcept { requested_ = change; }
+
   [[nodiscard]] bool is_known(std::uint64_t change) const noexcept override {
     return change <= known_;
   }
@@ -44,6 +47,7 @@ class worker_barriers final : public worker_progress {
 
   link_table& links_;
   std::uint64_t changes_ = 0;
+  std::uint64_t requested_ = 0;
   std::uint64_t known_ = 0;   ///< all workers know changes up to this one
   std::uint64_t marked_ = 0;  ///< the last change in front of the mark; known_ without a mark
   intrusive_list<barrier, crossing_tag> for_lanes_;

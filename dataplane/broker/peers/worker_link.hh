@@ -3,6 +3,7 @@
 #include "dataplane/base/ring_queue.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/flow/memory/stored_message.hh"
+#include "dataplane/broker/flow/report_filter.hh"
 #include "dataplane/broker/peers/detached_records.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "dataplane/crossing/worker_set.hh"
@@ -34,16 +35,6 @@ struct worker_link {
     std::size_t bytes = 0;       ///< of payload
     stored_handle message;
   };
-  /// What a publisher on the other worker was told last.
-  struct paced_publisher {
-    std::uint64_t publisher = 0;
-    instant stopped_at{};           ///< to wait for a subscriber
-    std::uint64_t prompt_one = 0;   ///< that this subscriber keeps up; 0: none
-    std::uint64_t prompt_rate = 0;  ///< bytes a second that it can take
-    instant shown_at{};
-  };
-  static constexpr std::size_t publishers_remembered = 16;
-
   crossing::peer_worker to;
   ring_queue<std::string> backlog;  ///< records that must not be lost and wait for room, in order
   ring_queue<kept_message> kept;
@@ -58,7 +49,7 @@ struct worker_link {
   unsigned congestion = 0;          ///< of the incoming lane
   std::uint64_t barrier = 0;        ///< the other worker must take records up to here
   std::uint64_t arrived = 0;        ///< this worker must take records up to here
-  std::array<paced_publisher, publishers_remembered> paced{};  ///< by id
+  report_filter reports;
 };
 
 /// The links to all other workers, and the sets of those that need attention. An iteration visits

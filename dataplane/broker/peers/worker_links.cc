@@ -19,6 +19,7 @@ worker_links::worker_links(flow_state& shared, const crossing::peer_workers& pla
 }
 
 void worker_links::on_interest(const interest_change& changed) {
+  if (!changed.route) ++state_.interest_changes;
   barriers_.next_change();
   for (worker_link& each : links_.all)
     push_surely(each, crossing::interest{changed.subject, changed.queue, changed.members,
@@ -26,6 +27,7 @@ void worker_links::on_interest(const interest_change& changed) {
 }
 
 void worker_links::on_link_interest(const link_peer& peer, const interest_change& changed) {
+  state_.on_link_interest(peer.of);
   barriers_.next_change();
   const crossing::link_interest record{peer.number,
                                        peer.link,
@@ -36,7 +38,8 @@ void worker_links::on_link_interest(const link_peer& peer, const interest_change
                                        peer.origin_name,
                                        changed.subject,
                                        changed.queue,
-                                       static_cast<std::uint8_t>(peer.route)};
+                                       static_cast<std::uint8_t>(peer.route),
+                                       peer.takes_text};
   for (worker_link& each : links_.all) push_surely(each, record);
 }
 

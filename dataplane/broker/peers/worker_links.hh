@@ -50,6 +50,9 @@ class worker_links final : public interest_listener,
   void on_interest(const interest_change&) override;
   void on_link_interest(const link_peer&, const interest_change&) override;
   void tell_route_state(const crossing::route_state&);
+  void send_signal(unsigned worker, const crossing::route_signal& signal) {
+    push_surely(links_[worker], signal);
+  }
   /// Calls the leaf_join_listener of all other workers.
   void tell_leaf_joined(std::uint64_t link, std::string_view identity);
   /// Changes of interest wait for room on a lane: clients that cause more of them have to wait.
@@ -80,11 +83,10 @@ class worker_links final : public interest_listener,
   void tell_no_responders(unsigned worker, const crossing::no_responders&);
 
   // remote_publishers (worker_links_pace.cc).
-  void stop_publisher(unsigned worker, std::uint64_t publisher, const laggard&,
-                      instant now) override;
+  void stop_publisher(const publisher_address&, const laggard&, instant now) override;
   void release_publishers(std::uint64_t workers, std::uint64_t subscriber) override;
-  void show_pace(unsigned worker, std::uint64_t publisher, std::uint64_t subscriber,
-                 std::uint64_t rate, instant now) override;
+  void show_pace(const publisher_address&, std::uint64_t subscriber, std::uint64_t rate,
+                 instant now) override;
   [[nodiscard]] std::size_t under_way_max() const noexcept override;
 
   /// Continues what waited for other workers. Once per iteration, before connections are flushed.
@@ -117,6 +119,9 @@ class worker_links final : public interest_listener,
   /// returns: false when there is no room now.
   template <typename Record>
   [[nodiscard]] bool push(worker_link&, const Record&) noexcept;
+  /// As push(), and counts a report that is lost.
+  template <typename Record>
+  [[nodiscard]] bool push_report(worker_link&, const Record&) noexcept;
   /// Keeps the record, in order, when there is no room now.
   template <typename Record>
   void push_surely(worker_link&, const Record&);

@@ -1,60 +1,63 @@
 // Publishers of one worker that wait for subscribers of another.
+
 #include "dataplane/broker/flow/flow_state.hh"
-#include "dataplane/broker/limits.hh"
+#include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/flow/wait_rule.hh"
 #include "dataplane/broker/peers/worker_links.hh"
 
-#include <utility>
-
 namespace wirebird::broker {
-
 namespace {
 
-/// returns: what this publisher was told; the place of another one if both are not remembered.
-worker_link::paced_publisher& told(worker_link& home, std::uint64_t publisher) noexcept {
-  worker_link::paced_publisher& known = home.paced[publisher % worker_link::publishers_remembered];
-  if (known.publisher != publisher) known = {.publisher = publisher};
-  return known;
+/// A wait for a window must not suppress a wait for a subscriber.
+std::uint64_t report_key(const publisher_address& to, wait_cause cause) noexcept {
+  const std::uint64_t key = to.connection ^ to.at_peer << 24U;
+  return cause == wait_cause::subscriber ? key : key + (std::uint64_t{1} << 62U);
 }
 
 }  // namespace
 
-void worker_links::stop_publisher(unsigned worker, std::uint64_t publisher, const laggard& behind,
-                                  instant now) {
-  worker_link& home = links_[worker];
-  worker_link::paced_publisher& known = told(home, publisher);
-  if (now - known.stopped_at < first_wait_max) return;
-  const crossing::backpressure record{publisher, behind.subscriber, behind.rate, behind.offered,
-                                      static_cast<std::uint64_t>(behind.wait_max.count())};
-  if (!push(home, record)) {
-    state_.counts.worker_notices_lost.add();
+void worker_links::stop_publisher(const publisher_address& to, const laggard& behind, instant now) {
+  if (to.worker == self()) {
+    state_.stopped.on_lag(behind.subscriber);
+    if (publisher* const found = state_.find_publisher(to.connection))
+      static_cast<void>(found->wait_for(behind, to.at_peer, now));
     return;
   }
-  known.stopped_at = now;
-  known.shown_at = {};  // it decides again when it hears of a subscriber that keeps up
+  worker_link& home = links_[to.worker];
+  home.reports.stop(report_key(to, behind.cause), now, [&] {
+    return push_report(
+        home, crossing::backpressure{to.connection, behind.subscriber, behind.rate, behind.offered,
+                                     static_cast<std::uint64_t>(behind.wait_max.count()),
+                                     to.at_peer, static_cast<std::uint8_t>(behind.cause)});
+  });
 }
 
 void worker_links::release_publishers(std::uint64_t workers, std::uint64_t subscriber) {
   for (worker_link& each : links_.all) {
     if ((workers >> each.to.worker & 1) == 0) continue;
-    for (worker_link::paced_publisher& one : each.paced) one.stopped_at = {};
+    each.reports.on_released();
     push_surely(each, crossing::resume{subscriber});
   }
 }
 
-void worker_links::show_pace(unsigned worker, std::uint64_t publisher, std::uint64_t subscriber,
+void worker_links::show_pace(const publisher_address& to, std::uint64_t subscriber,
                              std::uint64_t rate, instant now) {
-  worker_link& home = links_[worker];
-  worker_link::paced_publisher& known = told(home, publisher);
-  const bool is_fresh = now - known.shown_at < pace_shown_for;
-  if (rate == 0 && known.prompt_one != subscriber) return;
-  if (rate != 0 && is_fresh && rate <= known.prompt_rate) return;
-  if (!push(home, crossing::pace{publisher, subscriber, rate})) {
-    state_.counts.worker_notices_lost.add();
+  if (to.worker == self()) {
+    if (publisher* const found = state_.find_publisher(to.connection))
+      found->on_delivered_to(subscriber, rate, to.at_peer, now);
     return;
   }
-  known.prompt_one = rate == 0 ? 0 : subscriber;
-  known.prompt_rate = rate;
-  known.shown_at = now;
+  worker_link& home = links_[to.worker];
+  home.reports.show_pace(report_key(to, wait_cause::subscriber), subscriber, rate, now, [&] {
+    return push_report(home, crossing::pace{to.connection, subscriber, rate, to.at_peer});
+  });
+}
+
+template <typename Record>
+bool worker_links::push_report(worker_link& to, const Record& report) noexcept {
+  if (push(to, report)) return true;
+  state_.counts.worker_notices_lost.add();
+  return false;
 }
 
 std::size_t worker_links::under_way_max() const noexcept {

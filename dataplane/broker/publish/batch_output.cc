@@ -6,7 +6,7 @@ namespace {
 /// Compares what an open outlet or an open record depends on.
 bool is_same_publisher(const publisher_ref& one, const publisher_ref& other) noexcept {
   return one.here == other.here && one.account == other.account && one.link == other.link &&
-         one.remote == other.remote && one.worker == other.worker &&
+         one.remote == other.remote && one.at_peer == other.at_peer && one.worker == other.worker &&
          one.is_watched == other.is_watched && one.is_imported == other.is_imported &&
          one.does_not_wait == other.does_not_wait;
 }
@@ -32,8 +32,7 @@ bool is_same_publisher(const publisher_ref& one, const publisher_ref& other) noe
   is_open_ = false;
   for (subscriber* const each : batch.opened) {
     each->close_outlet();
-    if (batch.from.is_watched) [[unlikely]]
-      each->show_pace(batch.from, batch.now);
+    each->after_messages(batch);
   }
   batch.opened.clear();
   workers_.close_outlets();

@@ -152,7 +152,9 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
   };
   if (serve_one(with_routes ? all : all.clients(), choices_, offer)) [[likely]]
     return true;
-  if (!peers_.add(to, peers_.member_at_link(message, at.plan->link_members(index)))) return false;
+  if (!peers_.add(to, peers_.member_at_link(message, at.plan->link_members(index))) &&
+      !(with_routes && peers_.add(to, peers_.member_at_silent_peer(all))))
+    return false;
   at.has_unfiltered_member = true;
   return true;
 }

@@ -121,6 +121,7 @@ bool lane_delivery::send_item(const publication& message, const assignment& to) 
                   .source_bytes = static_cast<std::uint16_t>(source.size()),
                   .account = from.account->id,
                   .origin = origin.connection,
+                  .at_peer = from.at_peer,
                   .received = message.received,
                   .tried = origin.tried,
                   .trace = from.trace == nullptr ? nullptr : &from.trace->record()};

@@ -46,6 +46,7 @@ bool link_delivery::is_verbatim(const link_output& link,
 }
 
 [[gnu::noinline]] bool link_delivery::open(subscriber& link, bool has_headers, std::size_t bytes) {
+  if (paced_link* const pacing = link.pacing()) pacing->before_messages(flow_.batch.from);
   return writer_.takes_unchecked(link, has_headers, bytes) && link.open_outlet(bytes);
 }
 
@@ -103,6 +104,7 @@ bool link_delivery::write(const target& at, const publication& message) {
     return true;
   }
   if (!make_room(link)) return false;
+  if (paced_link* const pacing = link.pacing()) pacing->before_messages(flow_.batch.from);
   const protocol::route_message_op line = line_for(at, message);
   protocol::write_front(writer_.new_front(protocol::size_of_front(line)), line);
   std::uint32_t done = 0;

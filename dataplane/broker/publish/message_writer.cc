@@ -106,8 +106,7 @@ void message_writer::on_written(subscriber& target, account_state& account, std:
   target.on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now);
   if (target.lags()) [[unlikely]]
     target.throttle_publisher(batch.from, batch.now);
-  if (batch.from.is_watched) [[unlikely]]
-    target.show_pace(batch.from, batch.now);
+  target.after_messages(batch);
 }
 
 }  // namespace wirebird::broker

@@ -34,22 +34,24 @@ bool may_reach(const link_peer& peer, const publication& message) noexcept {
   }
 }
 
-[[gnu::noinline]] std::optional<destination> peer_choice::member_at_link(
-    const publication& message, std::span<subscription* const> members, std::uint64_t workers,
-    const match_result* served) {
+template <typename Predicate>
+std::optional<destination> peer_choice::nearest_member(const publication& message,
+                                                       std::span<subscription* const> members,
+                                                       const Predicate& is_eligible) {
   std::uint64_t nearest = std::numeric_limits<std::uint64_t>::max();
   std::uint64_t weight = 0;
   std::optional<destination> chosen;
   for (const subscription* const one : members) {
     if (one->retired) continue;
     const link_peer& holder = peer_of(*one);
-    const std::uint64_t distance = distance_of(holder);
+    const bool is_silent = holder.of == link_class::routed_leaf && routes_.is_silent(holder.route);
+    const std::uint64_t distance =
+        is_silent ? std::numeric_limits<std::uint64_t>::max() : distance_of(holder);
     const destination candidate{
         holder.of == link_class::routed_leaf ? routes_.peer_of(holder.route) : holder.number,
         one->group->text()};
-    if (distance > nearest || candidate.peer == 0 || (workers >> holder.worker & 1U) == 0 ||
-        !may_reach(holder, message) || (holder.is_here && !links_.accepts(candidate, message)) ||
-        (served != nullptr && served->has_plain(holder)))
+    if (distance > nearest || candidate.peer == 0 || !is_eligible(holder) ||
+        !may_reach(holder, message) || (holder.is_here && !links_.accepts(candidate, message)))
       continue;
     weight = one->weight + (distance == nearest ? weight : 0);
     nearest = distance;
@@ -58,17 +60,39 @@ bool may_reach(const link_peer& peer, const publication& message) noexcept {
   return chosen;
 }
 
+[[gnu::noinline]] std::optional<destination> peer_choice::member_at_link(
+    const publication& message, std::span<subscription* const> members, std::uint64_t workers,
+    const match_result* served) {
+  return nearest_member(message, members, [&](const link_peer& holder) {
+    return (workers >> holder.worker & 1U) != 0 &&
+           (served == nullptr || !served->has_plain(holder));
+  });
+}
+
+[[gnu::noinline]] std::optional<destination> peer_choice::member_at_silent_peer(
+    const group_members& group) {
+  const subscription* const chosen =
+      choose_weighted(group.cluster(), choices_,
+                      [this](const subscription& one) { return routes_.peer_of(one.number) != 0; });
+  if (chosen == nullptr) return std::nullopt;
+  return destination{routes_.peer_of(chosen->number), chosen->group->text()};
+}
+
 std::optional<destination> peer_choice::member_at_own_link(const publication& message,
                                                            const match_result& plan,
                                                            std::string_view group) {
   const auto is_own = [&](const subscription& one) {
     const std::optional<destination> at = member_at(one);
-    return at && at->worker() == worker_ && contains(message.receivers(), link_class::route);
+    return at && at->worker() == worker_ && !may_have_copy(one.number, plan) &&
+           contains(message.receivers(), link_class::route);
   };
   if (const subscription* const routed =
           choose_weighted(plan.group_named(group).cluster(), choices_, is_own))
     return member_at(*routed);
-  return member_at_link(message, plan.link_members_named(group), std::uint64_t{1} << worker_);
+  return nearest_member(message, plan.link_members_named(group), [&](const link_peer& holder) {
+    return holder.is_here &&
+           (holder.of != link_class::routed_leaf || !may_have_copy(holder.route, plan));
+  });
 }
 
 [[gnu::noinline]] std::optional<destination> peer_choice::member_in_cluster(
@@ -82,7 +106,10 @@ std::optional<destination> peer_choice::member_at_own_link(const publication& me
     return may_return || worker_of_peer(peer) != worker_ ||
            linked_.find(peer)->link != from.here->id();
   };
-  const subscription* const chosen = choose_weighted(group.cluster(), choices_, is_candidate);
+  const subscription* chosen = choose_weighted(
+      group.cluster(), choices_,
+      [&](const subscription& one) { return !routes_.is_silent(one.number) && is_candidate(one); });
+  if (chosen == nullptr) chosen = choose_weighted(group.cluster(), choices_, is_candidate);
   if (chosen == nullptr) return std::nullopt;
   return destination{routes_.peer_of(chosen->number), chosen->group->text(), true};
 }

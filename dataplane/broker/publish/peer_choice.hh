@@ -67,9 +67,11 @@ class peer_choice {
     if (entry.kind == subscriber_kind::worker)
       return destination{clients_of_worker(entry.number), entry.group->text()};
     const std::uint64_t peer = routes_.peer_of(entry.number);
-    if (peer == 0) return std::nullopt;
+    if (peer == 0 || routes_.is_silent(entry.number)) return std::nullopt;
     return destination{peer, entry.group->text()};
   }
+  /// The last resort of a group whose other members have all been tried.
+  [[nodiscard]] std::optional<destination> member_at_silent_peer(const group_members&);
   /// Chooses by weight among the nearest leaf nodes and gateways of these workers, a bit each.
   /// Peers with plain interest in `served` are left out, because they already have the message.
   [[nodiscard]] std::optional<destination> member_at_link(const publication&,
@@ -89,6 +91,14 @@ class peer_choice {
  private:
   static constexpr std::size_t link_names_bytes_max = 16 * 1024;
 
+  /// Whether the publisher's worker may have sent the peer a copy on a connection of its own.
+  [[nodiscard]] bool may_have_copy(unsigned route, const match_result& plan) const noexcept {
+    return routes_.state_of(route).has_flow && plan.routes().contains(route);
+  }
+  template <typename Predicate>
+  [[nodiscard]] std::optional<destination> nearest_member(const publication&,
+                                                          std::span<subscription* const> members,
+                                                          const Predicate& is_eligible);
   void add_servers(destinations&, const publication&, const match_result&) const;
 
   unsigned worker_;

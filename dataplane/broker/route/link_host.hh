@@ -17,6 +17,7 @@ struct route_peer {
   bool has_headers = true;          ///< takes HMSG
   bool takes_back_messages = true;  ///< `echo` of its CONNECT: takes a message that it sent itself
   std::string_view terms{};         ///< what else the link's kind has to know
+  std::uint64_t data_of = 0;        ///< of a data connection: the id of its route
 };
 
 /// The links of one kind on one worker, as wirebird-control commands them. On the worker's thread.

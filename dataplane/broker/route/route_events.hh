@@ -3,6 +3,7 @@
 #include "dataplane/base/address.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/summaries.hh"
+#include "protocol/plane/route_flow_record.hh"
 #include "protocol/route/link_kind.hh"
 
 #include <cstddef>
@@ -34,6 +35,8 @@ class route_sink {
   /// The peer sent CONNECT, with its password if it has one.
   [[nodiscard]] virtual bool on_route_connect(const route_identity&,
                                               std::string_view json) noexcept = 0;
+  /// Both ends of a connection with FLOW have registered it. At most once for each connection.
+  virtual void on_route_confirmed(const route_identity&) noexcept {}
   /// Once for each route that was opened. `reason`: as monitoring pages say it.
   virtual void on_route_closed(const route_identity&, std::string_view reason) noexcept = 0;
   virtual void on_dial_failed(std::uint64_t dial, std::string_view reason) noexcept = 0;
@@ -55,6 +58,7 @@ struct route_summary {
   session_traffic traffic;
   std::size_t subscriptions = 0;  ///< subjects, and queue groups of subjects, that the peer wants
   protocol::compression_mode compression{};
+  protocol::plane::route_flow_record flow{};
 };
 
 }  // namespace wirebird::broker

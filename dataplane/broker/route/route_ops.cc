@@ -68,6 +68,8 @@ void route_session::on_connect(std::string_view json, instant now) {
 void route_session::on_info(std::string_view json, instant now) {
   last_input_ = now;
   implied_info_ = {};
+  if (!expected_server_.empty() && !greet_expected_server(json, now)) return;
+  if (is_data_) return;
   // Later INFOs are about other servers, or repeat this.
   if (protocol::route_info info; !has_sent_info_ && protocol::read_info(json, info)) {
     if (compression_.is_undecided() &&
@@ -76,10 +78,26 @@ void route_session::on_info(std::string_view json, instant now) {
       return;
     }
     if (info.lnocu) input_.parser().expect_unsubscribe_origins();
+    if (state_.rules.route.connections_max > 0) peer_offer_ = info.flow;
+    if (!peer_offer_.empty()) input_.parser().expect_flow();
     output_form_.takes_origins = info.lnoc;
     terms_.traces = info.proto >= protocol::tracing_route_proto;
   }
   tell_info(json, now);
+}
+
+/// Behind a balanced address, another server would take the connection for a second route.
+bool route_session::greet_expected_server(std::string_view info_json, instant now) {
+  protocol::route_info info;
+  if (protocol::read_info(info_json, info) && info.server_id == std::exchange(expected_server_, {}))
+    write(std::exchange(held_greeting_, {}));
+  else
+    close_for({}, {}, now);
+  return is_open();
+}
+
+void route_session::on_flow(const protocol::flow_op& op, instant now) {
+  if (extension_ != nullptr) extension_->on_line(op, now);
 }
 
 void route_session::tell_info(std::string_view json, instant now) {
@@ -90,7 +108,7 @@ void route_session::tell_info(std::string_view json, instant now) {
 }
 
 bool route_session::accepts_interest(std::string_view subject) const {
-  return may_cross(state_.rules.route.exports, subject);
+  return !is_data_ && may_cross(state_.rules.route.exports, subject);
 }
 
 bool route_session::may_trace_to(std::string_view destination) const {

@@ -1,6 +1,8 @@
 #include "dataplane/broker/route/route_session.hh"
 
 #include "dataplane/broker/limits.hh"
+#include "dataplane/broker/route/data_flow.hh"
+#include "dataplane/broker/route/route_flow.hh"
 #include "dataplane/broker/route/routes.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
 
@@ -23,12 +25,16 @@ route_session::route_session(routes& all, broker_state& shared, links& all_links
 std::string route_session::own_info_line() const {
   const std::string& line = routes_.info_line();
   const std::size_t end = line.rfind('}');
-  if (compression_.offer().empty() || end == std::string::npos) return line;
-  return line.substr(0, end)
-      .append(R"(,"compression":")")
-      .append(compression_.offer())
-      .append("\"")
-      .append(line, end);
+  if (end == std::string::npos) return line;
+  std::string own = line.substr(0, end);
+  if (!compression_.offer().empty())
+    own.append(R"(,"compression":")").append(compression_.offer()).append("\"");
+  if (const unsigned most = state_.rules.route.connections_max; most > 0) {
+    const auto workers = static_cast<unsigned>(state_.peers.workers());
+    own.append(R"(,"wirebird_flow":)")
+        .append(to_json(protocol::flow_offer{id(), state_.worker, workers, most}));
+  }
+  return own.append(line, end);
 }
 
 void route_session::finish_greeting(instant now) {
@@ -45,8 +51,11 @@ bool route_session::greet(std::string_view lines, instant now) {
   is_greeting_delayed_ = compression_.is_undecided();
   std::string text(lines.substr(0, lines.size() - routes_.info_line().size()));
   if (dial_ == 0 || !is_greeting_delayed_) text += own_info_line();
-  if (!output().append_copy(as_bytes(text))) return false;
-  if (!is_greeting_delayed_)
+  if (!expected_server_.empty())
+    held_greeting_ = std::move(text);
+  else if (!output().append_copy(as_bytes(text)))
+    return false;
+  else if (!is_greeting_delayed_)
     keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
   state_.timers.arm(greeting_timer_, now + (expects_connect() ? state_.rules.route.login_timeout
                                                               : route_greeting_time_max));
@@ -73,14 +82,41 @@ route_summary route_session::summary() const noexcept {
           output().size(),
           traffic_,
           wanted(),
-          compression_.mode()};
+          compression_.mode(),
+          extension_ == nullptr ? protocol::plane::route_flow_record{} : extension_->summary()};
 }
 
 void route_session::register_peer(const route_peer& peer, instant now) {
-  if (!register_link()) return close_for({}, "Maximum Connections Exceeded", now);
+  if (peer.data_of != 0) return register_data_connection(peer, now);
+  if (!register_link({.has_flow = !peer_offer_.empty()}))
+    return close_for({}, "Maximum Connections Exceeded", now);
+  if (const std::optional<unsigned> number = route_number(); number && !peer_offer_.empty()) {
+    extension_ = std::make_unique<route_flow>(
+        connection_flow::collaborators{*this, routes_, state_.routes, state_.worker, *number},
+        state_.peers);
+    pacing_ = extension_.get();
+  }
   if (const gateway_rules& own = state_.rules.gateway; own.is_on() && !peer.terms.empty())
     lead_to(reply_target(protocol::cluster_hash_of(own.reply_prefix), peer.terms));
   admit(peer, now);
+}
+
+void route_session::register_data_connection(const route_peer& peer, instant now) {
+  const std::optional<unsigned> number = state_.routes.find(peer.data_of);
+  if (!number || peer_offer_.empty() || !register_link({.announces = false, .is_data = true}))
+    return close_for({}, {}, now);
+  is_data_ = true;
+  keepalive_.disarm();  // a PONG could wait behind a fence, so heartbeats replace the PINGs
+  extension_ = std::make_unique<data_flow>(
+      connection_flow::collaborators{*this, routes_, state_.routes, state_.worker, *number},
+      state_.fanouts, interest_of_peer().own()->number, peer_offer_);
+  pacing_ = extension_.get();
+  extension_->start(now);
+  admit(peer, now);
+}
+
+void route_session::on_interest_sent(instant now) {
+  if (extension_ != nullptr) extension_->start(now);
 }
 
 void route_session::admit(const route_peer& peer, instant now) {
@@ -93,6 +129,7 @@ void route_session::admit(const route_peer& peer, instant now) {
 
 void route_session::on_closed(std::string_view reason) {
   greeting_timer_.disarm();
+  if (extension_ != nullptr) extension_->on_closed(why_closed(), closed_at());
   routes_.on_closed(*this, reason);
 }
 

@@ -2,11 +2,14 @@
 
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/link/link_session.hh"
+#include "dataplane/broker/route/connection_flow.hh"
 #include "dataplane/broker/route/route_events.hh"
 #include "protocol/protocol_error.hh"
+#include "protocol/route/info.hh"
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -40,6 +43,18 @@ class route_session : public link_session {
   /// `lines` end with routes::info_line(). returns: false when there is no memory for them.
   [[nodiscard]] virtual bool greet(std::string_view lines, instant now);
   virtual void register_peer(const route_peer&, instant now);
+  /// It was dialled as a data connection, and greets only this server. Before greet().
+  void expect_server(std::string_view server_id) { expected_server_ = server_id; }
+  /// returns: null unless it is registered and both ends have offered FLOW.
+  [[nodiscard]] connection_flow* extension() const noexcept { return extension_.get(); }
+  [[nodiscard]] bool is_data_connection() const noexcept { return is_data_; }
+
+  // For connection_flow.
+  void stop_at_fence() noexcept { pause(pause_reason::barrier); }
+  void pass_fence(instant now) {
+    if (is_paused_for(pause_reason::barrier)) resume(pause_reason::barrier, now);
+  }
+  void on_round_trip(duration measured) noexcept { compression_.on_round_trip(measured); }
 
  protected:
   /// Closes a peer that does not greet in time.
@@ -56,6 +71,8 @@ class route_session : public link_session {
   void on_peer_error(std::string_view text, instant now) override;
   void on_protocol_error(protocol::protocol_error, instant now) override;
   void on_closed(std::string_view reason) override;
+  void on_flow(const protocol::flow_op&, instant now) override;
+  void on_interest_sent(instant now) override;
   [[nodiscard]] bool accepts_interest(std::string_view subject) const override;
   [[nodiscard]] bool may_trace_to(std::string_view destination) const override;
   void append_interest_line(std::string& lines, std::string_view account,
@@ -66,11 +83,14 @@ class route_session : public link_session {
   [[nodiscard]] bool expects_connect() const noexcept {
     return dial_ == 0 && !has_sent_connect_ && state_.rules.route.login_required;
   }
+  void register_data_connection(const route_peer&, instant now);
+  /// Sends the greeting of a data connection. returns: false if another server has answered.
+  [[nodiscard]] bool greet_expected_server(std::string_view info_json, instant now);
   /// Lets the registered peer go on.
   void admit(const route_peer&, instant now);
   /// Passes an INFO on. After the first one the peer waits for the decision.
   void tell_info(std::string_view json, instant now);
-  /// This server's INFO line, with its mode of compression.
+  /// This server's INFO line, with its offers of compression and FLOW.
   [[nodiscard]] std::string own_info_line() const;
   /// Sends what had to wait for the decision about compression.
   void finish_greeting(instant now);
@@ -81,7 +101,12 @@ class route_session : public link_session {
   greeting_timer greeting_timer_{*this};
   std::string peer_id_;
   std::string peer_name_;
-  std::string implied_info_;  ///< what the CONNECT says of the peer, until its first INFO
+  std::string implied_info_;         ///< what the CONNECT says of the peer, until its first INFO
+  std::string expected_server_;      ///< see expect_server()
+  std::string held_greeting_;        ///< waits for the INFO of that server
+  protocol::flow_offer peer_offer_;  ///< empty unless both ends offer FLOW
+  std::unique_ptr<connection_flow> extension_;
+  bool is_data_ = false;
   bool has_sent_connect_ = false;
   bool has_sent_info_ = false;
   bool is_greeting_delayed_ = false;

@@ -13,12 +13,14 @@
 namespace wirebird::broker {
 
 routes::routes(broker_state& shared, links& all_links, protocol::link_kind of) noexcept
-    : state_(shared), links_(all_links), kind_(of) {}
+    : state_(shared), links_(all_links), kind_(of) {
+  if (of == protocol::link_kind::route) state_.arrivals.route_signals = this;
+}
 
 routes::~routes() = default;
 
 stream::handler* routes::on_accepted(stream::connection& connection, instant now) {
-  return add(connection, 0, info_line_, now);
+  return add(connection, {}, now);
 }
 
 void routes::set_info(std::string_view json, instant now) {
@@ -32,35 +34,42 @@ void routes::set_info(std::string_view json, instant now) {
     if (each->is_open() && !each->greet(info_line_, now)) each->close_for({}, "Out of Memory", now);
 }
 
-void routes::expect(std::uint64_t dial, std::string_view connect_json, std::string_view) {
-  dials_.emplace_back(dial, "CONNECT " + std::string(connect_json) + "\r\n");
+void routes::expect(std::uint64_t dial, std::string_view connect_json, std::string_view remote) {
+  dials_.push_back({dial, "CONNECT " + std::string(connect_json) + "\r\n",
+                    std::string(kind_ == protocol::link_kind::route ? remote : "")});
 }
 
 stream::handler* routes::on_dialled(std::uint64_t dial, stream::connection& connection,
                                     instant now) {
-  const auto expected = std::ranges::find(dials_, dial, [](const auto& one) { return one.first; });
+  const auto expected = std::ranges::find(dials_, dial, &expected_dial::number);
   if (expected == dials_.end()) return nullptr;
-  const std::string lines = expected->second + info_line_;
+  const expected_dial found = std::move(*expected);
   dials_.erase(expected);
-  stream::handler* const made = add(connection, dial, lines, now);
+  stream::handler* const made = add(connection, found, now);
   if (made == nullptr && sink_ != nullptr) sink_->on_dial_failed(dial, "no room for another route");
   return made;
 }
 
 void routes::on_dial_failed(std::uint64_t dial, std::string_view reason, instant) {
-  std::erase_if(dials_, [dial](const auto& one) { return one.first == dial; });
+  std::erase_if(dials_, [dial](const auto& one) { return one.number == dial; });
   if (sink_ != nullptr) sink_->on_dial_failed(dial, reason);
 }
 
-stream::handler* routes::add(stream::connection& connection, std::uint64_t dial,
-                             std::string_view lines, instant now) {
-  if (sink_ == nullptr || state_.is_shut_down || sessions_.size() >= route_connections_max)
+stream::handler* routes::add(stream::connection& connection, const expected_dial& dialled,
+                             instant now) {
+  const auto counted = std::ranges::count_if(
+      sessions_, [](const auto& each) { return !each->is_data_connection(); });
+  if (sink_ == nullptr || state_.is_shut_down ||
+      std::cmp_greater_equal(counted, route_connections_max))
     return nullptr;
+  const std::uint64_t dial = dialled.number;
+  const std::string lines = dialled.connect_line + info_line_;
   const std::uint64_t id = state_.ids.next_client_id();
   std::unique_ptr<route_session> made =
       kind_ == protocol::link_kind::gateway
           ? std::make_unique<gateway_session>(*this, state_, links_, connection, id, dial, now)
           : std::make_unique<route_session>(*this, state_, links_, connection, id, dial, now);
+  made->expect_server(dialled.server_id);
   if (!lines.empty() && !made->greet(lines, now)) return nullptr;
   if (!sink_->on_route_opened(made->name())) return nullptr;
   state_.by_id.insert(broker_state::hash_of_id(id), *made);
@@ -96,7 +105,10 @@ void routes::follow_compression(instant now) {
 }
 
 void routes::shutdown(instant now) {
-  for (const auto& each : sessions_) each->close(close_reason::server_shutdown, now);
+  for (const auto& each : sessions_) {
+    if (each->is_open() && each->extension() != nullptr) each->extension()->leave();
+    each->close(close_reason::server_shutdown, now);
+  }
 }
 
 std::optional<route_summary> routes::summary(std::size_t place) const noexcept {
@@ -105,8 +117,10 @@ std::optional<route_summary> routes::summary(std::size_t place) const noexcept {
 }
 
 void routes::run(instant now) {
-  for (const auto& each : sessions_)
+  for (const auto& each : sessions_) {
     if (each->is_open()) each->run(now);
+    if (each->is_open() && each->extension() != nullptr) each->extension()->run(now);
+  }
 }
 
 void routes::clean_up() {
@@ -137,6 +151,22 @@ bool routes::tell_connect(const route_session& from, std::string_view json) noex
 
 void routes::on_closed(const route_session& closed, std::string_view reason) noexcept {
   sink_->on_route_closed(closed.name(), reason);
+}
+
+void routes::on_confirmed(const route_session& confirmed) noexcept {
+  if (confirmed.is_open()) sink_->on_route_confirmed(confirmed.name());
+}
+
+void routes::send_signal(unsigned worker, const crossing::route_signal& signal, instant now) {
+  if (worker == state_.worker)
+    on_signal(signal, now);
+  else
+    state_.peers.send_signal(worker, signal);
+}
+
+void routes::on_signal(const crossing::route_signal& signal, instant now) {
+  const route_session* const found = find(signal.to);
+  if (found != nullptr && found->extension() != nullptr) found->extension()->on_signal(signal, now);
 }
 
 bool routes::take_stranger(instant now) noexcept {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/arrivals/lane_reader.hh"
 #include "dataplane/broker/link/links.hh"
 #include "dataplane/broker/route/link_host.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
@@ -22,7 +23,7 @@ struct broker_state;
 /// The routes of one worker, or its gateways: accepts and keeps the connections. Decides nothing:
 /// wirebird-control says what INFO and CONNECT contain and which connections stay. On the worker's
 /// thread, between or within iterations.
-class routes final : public link_host {
+class routes final : public link_host, private route_signal_listener {
  public:
   routes(broker_state& shared, links&, protocol::link_kind) noexcept;
   ~routes();
@@ -39,8 +40,8 @@ class routes final : public link_host {
   void set_info(std::string_view json, instant now) override;
 
   /// An order to dial is under way: its connection will begin with this CONNECT, which has the
-  /// user and the password.
-  void expect(std::uint64_t dial, std::string_view connect_json, std::string_view) override;
+  /// user and the password. `remote`: as in plane::dial_route.
+  void expect(std::uint64_t dial, std::string_view connect_json, std::string_view remote) override;
   /// The connection for an expected dial is there. Sends CONNECT and INFO at once. returns: null
   /// when there is no memory.
   [[nodiscard]] stream::handler* on_dialled(std::uint64_t dial, stream::connection&,
@@ -83,6 +84,9 @@ class routes final : public link_host {
   [[nodiscard]] bool tell_info(const route_session&, std::string_view json) noexcept;
   [[nodiscard]] bool tell_connect(const route_session&, std::string_view json) noexcept;
   void on_closed(const route_session&, std::string_view reason) noexcept;
+  void on_confirmed(const route_session&) noexcept;
+  /// Passes a signal to a connection of any worker, behind all records for that worker.
+  void send_signal(unsigned worker, const crossing::route_signal&, instant now);
   void on_ended() noexcept { --connected_; }
   [[nodiscard]] const std::string& info_line() const noexcept { return info_line_; }
   /// Something that is no server has sent bytes to the route port. returns: whether the log may say
@@ -90,17 +94,23 @@ class routes final : public link_host {
   [[nodiscard]] bool take_stranger(instant now) noexcept;
 
  private:
+  struct expected_dial {
+    std::uint64_t number = 0;
+    std::string connect_line;
+    std::string server_id;  ///< only of a data connection
+  };
+
+  void on_signal(const crossing::route_signal&, instant now) override;
   [[nodiscard]] route_session* find(std::uint64_t route) const noexcept;
-  [[nodiscard]] stream::handler* add(stream::connection&, std::uint64_t dial,
-                                     std::string_view lines, instant now);
+  [[nodiscard]] stream::handler* add(stream::connection&, const expected_dial&, instant now);
   void destroy(std::size_t place);
 
   broker_state& state_;
   links& links_;
   protocol::link_kind kind_;
-  route_sink* sink_ = nullptr;                                ///< null: this server has no cluster
-  std::string info_line_;                                     ///< empty: not known yet
-  std::vector<std::pair<std::uint64_t, std::string>> dials_;  ///< CONNECT lines of expected dials
+  route_sink* sink_ = nullptr;  ///< null: this server has no cluster
+  std::string info_line_;       ///< empty: not known yet
+  std::vector<expected_dial> dials_;
   std::vector<std::unique_ptr<route_session>> sessions_;
   std::size_t connected_ = 0;
   instant next_stranger_told_{};  ///< when the log may name one again

@@ -23,6 +23,7 @@ std::string describe_route(const route_parser& at, route_event what, const std::
     case route_event::ping: return "PING";
     case route_event::pong: return "PONG";
     case route_event::ok: return "+OK";
+    case route_event::flow: return std::string(flow_line(at.flow()).text());
     case route_event::account: return "account";
     case route_event::err: return "-ERR " + std::string(at.err().text);
     case route_event::error: return "error " + std::to_string(static_cast<int>(at.error()));

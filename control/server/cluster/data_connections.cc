@@ -1,0 +1,63 @@
+#include "control/server/cluster/data_connections.hh"
+
+#include "protocol/plane/messages.hh"
+#include "protocol/route/connect.hh"
+
+#include <algorithm>
+
+namespace wirebird::agent {
+namespace {
+
+/// The peer's NIC picks a worker at random. Reaching all of n workers takes about n ln n attempts.
+constexpr unsigned attempts_per_connection = 16;
+
+unsigned wanted_connections(const protocol::flow_offer& own, const protocol::flow_offer& peer) {
+  return std::max(1U, std::min({std::max(own.workers, peer.workers), own.connections_max,
+                                peer.connections_max}));
+}
+
+}  // namespace
+
+data_connections::data_connections(const protocol::flow_offer& own,
+                                   const protocol::route_info& peer, std::string route_command)
+    : route_command_(std::move(route_command)),
+      peer_id_(peer.server_id),
+      route_at_peer_(peer.flow.connection),
+      by_worker_(own.workers),
+      missing_(wanted_connections(own, peer.flow) - 1),
+      attempts_left_(attempts_per_connection * (missing_ + 1)) {
+  by_worker_[own.worker] = 1;
+}
+
+std::optional<data_connections::dial> data_connections::next_dial(std::uint64_t number) {
+  namespace plane = protocol::plane;
+  if (!is_incomplete() || attempts_left_ == 0) return std::nullopt;
+  const auto packet = plane::message_view::parse({route_command_.data(), route_command_.size()});
+  if (!packet) return std::nullopt;
+  auto command = std::get<plane::dial_route>(plane::decode<plane::from_control>(*packet));
+  protocol::route_connect connect;
+  if (!protocol::read_connect(command.connect, connect)) return std::nullopt;
+  connect.data_of_route = route_at_peer_;
+  const std::string json = to_json(connect);
+  command.dial = number;
+  command.connect = json;
+  command.remote = peer_id_;
+  --attempts_left_;
+  const auto worker = std::ranges::min_element(by_worker_) - by_worker_.begin();
+  return dial{static_cast<std::size_t>(worker), plane::encode(command)};
+}
+
+bool data_connections::admit(std::size_t worker, const std::string& server_id) {
+  if (server_id != peer_id_ || missing_ == 0 || by_worker_[worker] > std::ranges::min(by_worker_))
+    return false;
+  ++by_worker_[worker];
+  --missing_;
+  return true;
+}
+
+void data_connections::on_closed(std::size_t worker) noexcept {
+  --by_worker_[worker];
+  ++missing_;
+}
+
+}  // namespace wirebird::agent

@@ -1,0 +1,86 @@
+// The data connections of routes. wirebird-control does not know of them.
+
+#include "control/server/cluster/route_registry.hh"
+#include "protocol/route/connect.hh"
+
+namespace wirebird::agent {
+
+void route_registry::plan_data_connections(link& route) const {
+  protocol::route_info peer;
+  if (route.kind != protocol::link_kind::route || !protocol::read_info(route.info, peer) ||
+      peer.flow.empty())
+    return;
+  const protocol::flow_offer own{.worker = static_cast<unsigned>(route.worker),
+                                 .workers = static_cast<unsigned>(workers_.size()),
+                                 .connections_max = connections_per_route_};
+  route.data.emplace(own, peer, std::move(route.dial_command));
+}
+
+data_connections* route_registry::plan_of(std::uint64_t route) {
+  const auto found = routes_.find(route);
+  if (found == routes_.end()) return nullptr;
+  std::optional<data_connections>& plan = found->second.data;
+  return plan ? &*plan : nullptr;
+}
+
+void route_registry::dial_data_connection(std::uint64_t route) {
+  data_connections* const plan = plan_of(route);
+  if (plan == nullptr || is_leaving_) return;
+  const std::uint64_t number = ++last_data_dial_;
+  if (std::optional<data_connections::dial> next = plan->next_dial(number)) {
+    if (give(next->worker, std::move(next->command))) dials_[number] = {.data_of = route};
+  } else if (plan->is_incomplete()) {
+    note(route, routes_.at(route),
+         "Not all data connections could be opened, so some workers share the route");
+  }
+}
+
+void route_registry::notice_data_connection(std::uint64_t id, link& accepted) {
+  protocol::route_connect connect;
+  if (accepted.kind != protocol::link_kind::route || accepted.dial != 0 || !accepted.info.empty() ||
+      !protocol::read_connect(accepted.connect, connect) || connect.data_of_route == 0)
+    return;
+  tell(accepted, protocol::plane::encode(protocol::plane::route_closed{.route = id}));
+  accepted.data_of = connect.data_of_route;
+}
+
+void route_registry::admit_data_connection(std::uint64_t id, link& one) {
+  if (one.data_of == 0 || !one.is_authorized || one.info.empty() || one.is_registered) return;
+  data_connections* const plan = plan_of(one.data_of);
+  protocol::route_info peer;
+  const bool has_same_direction =
+      plan != nullptr && (routes_.at(one.data_of).dial == 0) == (one.dial == 0);
+  if (!has_same_direction || !protocol::read_info(one.info, peer) ||
+      !plan->admit(one.worker, peer.server_id)) {
+    give(one.worker, protocol::plane::encode(protocol::plane::close_route{.route = id}));
+    return;
+  }
+  one.is_registered = true;
+  --counts_[index_of(one.kind)];  // from now on, the plan of the route bounds it
+  give(one.worker,
+       protocol::plane::encode(protocol::plane::register_route{.route = id,
+                                                               .peer_id = peer.server_id,
+                                                               .peer_name = peer.server_name,
+                                                               .has_headers = peer.headers,
+                                                               .takes_back = true,
+                                                               .data_of = one.data_of}));
+}
+
+void route_registry::on_confirmed(std::uint64_t id) {
+  const auto found = routes_.find(id);
+  if (found == routes_.end()) return;
+  link& one = found->second;
+  one.is_confirmed = true;
+  if (one.dial != 0) dial_data_connection(one.data_of != 0 ? one.data_of : id);
+}
+
+void route_registry::on_data_connection_closed(const link& closed) {
+  if (!closed.is_registered) --counts_[index_of(closed.kind)];
+  // The workers close a route that has lost a confirmed data connection.
+  data_connections* const plan = closed.is_confirmed ? nullptr : plan_of(closed.data_of);
+  if (plan == nullptr) return;
+  if (closed.is_registered) plan->on_closed(closed.worker);
+  if (closed.dial != 0) dial_data_connection(closed.data_of);
+}
+
+}  // namespace wirebird::agent

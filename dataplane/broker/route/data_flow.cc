@@ -1,0 +1,116 @@
+#include "dataplane/broker/route/data_flow.hh"
+
+#include "dataplane/broker/route/route_session.hh"
+#include "dataplane/broker/route/routes.hh"
+
+namespace wirebird::broker {
+namespace {
+
+/// The time for which a route may show signs of life without bringing the awaited mark.
+constexpr duration fence_timeout = 30s;
+/// The time in which the last messages of a server that shuts down are still read.
+constexpr duration drain_timeout = 5s;
+
+}  // namespace
+
+data_flow::data_flow(const collaborators& with, const fanout& fanouts, std::uint64_t destination,
+                     const protocol::flow_offer& of_peer) noexcept
+    : connection_flow(with),
+      fanouts_(fanouts),
+      destination_(destination),
+      peer_(of_peer),
+      route_worker_(worker_of_peer(with.table.state_of(with.route).peer)) {}
+
+bool data_flow::is_in_use() const noexcept {
+  return with_.table.peer_of(with_.route) == destination_;
+}
+
+void data_flow::run(instant now) {
+  const crossing::route_state& route = with_.table.state_of(with_.route);
+  if (route.link == route_id_ && route.peer != 0) {
+    // An unfinished fan-out may hold a message for the route, which the fence would not cover.
+    if (with_.table.peer_of(with_.route) != route.peer || route_worker_ == with_.worker ||
+        !is_confirmed() || fanouts_.has_unfinished())
+      return;
+    with_.table.send_through(with_.route, destination_);
+    send_fence(now);
+  } else if (is_leaving_ || (route.link == route_id_ && route.is_leaving)) {
+    is_leaving_ = true;
+    close_at(now + drain_timeout, close_reason::client_closed);
+    // The peer's interest no longer matters, but the first fence keeps its messages in order.
+    if (reached_fence_ > 0) reach(UINT64_MAX, now);
+  } else {
+    with_.session.close(close_reason::client_closed, now);
+  }
+}
+
+void data_flow::before_messages(const publisher_ref& from) {
+  const flow_state& flow = with_.session.flow();
+  if (fenced_changes_ != flow.interest_changes) send_fence(flow.batch.now);
+  connection_flow::before_messages(from);
+}
+
+void data_flow::send_fence(instant now) {
+  fenced_changes_ = with_.session.flow().interest_changes;
+  ++sent_fence_;
+  with_.host.send_signal(route_worker_,
+                         {.event = crossing::route_event::mark_wanted,
+                          .to = route_id_,
+                          .route = route_id_,
+                          .fence = sent_fence_,
+                          .peer_connection = peer_.connection,
+                          .peer_worker = peer_.worker},
+                         now);
+  with_.session.write(protocol::flow_line({protocol::flow_word::after, {sent_fence_}}).text());
+}
+
+bool data_flow::on_fence_line(const protocol::flow_op& op) {
+  if (op.word != protocol::flow_word::after) return false;
+  awaited_fence_ = op.numbers[0];
+  fence_wait_ = {};
+  if (awaited_fence_ > reached_fence_) with_.session.stop_at_fence();
+  return true;
+}
+
+void data_flow::on_signal(const crossing::route_signal& signal, instant now) {
+  if (signal.event == crossing::route_event::mark_reached && signal.route == route_id_)
+    reach(signal.fence, now);
+}
+
+void data_flow::reach(std::uint64_t fence, instant now) {
+  reached_fence_ = std::max(reached_fence_, fence);
+  if (reached_fence_ >= awaited_fence_) with_.session.pass_fence(now);
+}
+
+void data_flow::on_silence(bool is_silent) {
+  if (is_in_use()) with_.table.set_data_silent(with_.route, is_silent);
+}
+
+void data_flow::on_heartbeat(duration silence, instant now) {
+  route_session& session = with_.session;
+  session.on_round_trip(round_trip());
+  // The route's own PINGs decide about a peer that is silent on all connections.
+  if (with_.table.state_of(with_.route).is_silent) return;
+  if (awaited_fence_ > reached_fence_) fence_wait_ += heartbeat_interval;
+  const peer_timeouts timeouts = session.timeouts();
+  if (fence_wait_ > fence_timeout)
+    session.close_with({}, "The route has not brought the mark that a data connection waits for",
+                       close_reason::stale_connection, now);
+  else if ((silence - drain_timeout) / timeouts.ping_max > timeouts.ping_interval)
+    session.close_as_stale(now);
+}
+
+void data_flow::on_closed(close_reason reason, instant now) {
+  connection_flow::on_closed(reason, now);
+  // Messages on the route could overtake those that are still under way, so there is no fallback.
+  if (is_in_use()) with_.table.send_through(with_.route, 0);
+  if (!is_confirmed() || is_leaving_) return;
+  with_.host.send_signal(route_worker_,
+                         {.event = crossing::route_event::data_lost,
+                          .reason = static_cast<std::uint8_t>(reason),
+                          .to = route_id_,
+                          .route = route_id_},
+                         now);
+}
+
+}  // namespace wirebird::broker

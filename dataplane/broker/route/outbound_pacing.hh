@@ -1,0 +1,78 @@
+#pragma once
+
+#include "dataplane/broker/flow/publisher_ref.hh"
+#include "dataplane/broker/flow/wait_rule.hh"
+#include "dataplane/broker/route/send_window.hh"
+#include "protocol/route/flow.hh"
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+namespace wirebird::broker {
+
+class subscriber;
+
+/// Paces this server's publishers on one connection to a peer. It names each publisher in front of
+/// its messages, and makes it wait for the window and for the subscribers that the peer reports.
+class outbound_pacing {
+ public:
+  outbound_pacing(subscriber& link, unsigned worker, unsigned route) noexcept
+      : link_(link), worker_(worker), route_(route) {}
+
+  void before_messages(const publisher_ref&);
+  void after_messages(const publisher_ref&, instant now);
+  void send_sync(instant now);
+
+  /// returns: false if the ACK does not answer the oldest SYNC.
+  [[nodiscard]] bool on_ack(std::uint64_t position, instant now);
+  void on_wait(const protocol::flow_op&, instant now);
+  void on_go(std::uint64_t subscriber_at_peer);
+  void on_pace(const protocol::flow_op&, instant now);
+  /// Ends the waits for the window. Publishers decide again with their next messages.
+  void release_window();
+  /// Ends the waits for all subscribers of the peer.
+  void release_subscribers();
+
+  [[nodiscard]] const send_window& window() const noexcept { return window_; }
+  [[nodiscard]] std::uint64_t waits_received() const noexcept { return waits_received_; }
+  [[nodiscard]] std::uint64_t window_waits() const noexcept { return window_waits_; }
+
+ private:
+  /// A publisher that has used the connection. The peer can make only these publishers wait.
+  struct sender {
+    std::uint64_t name = 0;
+    instant sent_at{};
+    std::uint64_t bytes = 0;  ///< written since the messages that end at `position`, inclusive
+    std::uint64_t position = 0;
+  };
+
+  /// returns: 0 for a publisher that never waits.
+  [[nodiscard]] std::uint64_t name_of(const publisher_ref&) const noexcept;
+  [[nodiscard]] sender& slot_of(std::uint64_t name);
+  /// returns: how much longer a peer may make the publisher wait without a further message.
+  [[nodiscard]] duration wait_allowed(std::uint64_t name, instant now);
+  /// returns: an id that no connection of this server and no subscriber of another peer has.
+  [[nodiscard]] std::uint64_t local_id_of(std::uint64_t subscriber_at_peer) const noexcept;
+  [[nodiscard]] std::uint64_t window_id() const noexcept;
+  [[nodiscard]] duration stopped_after() const noexcept;
+  void wait_for_window(const publisher_ref&, bool is_bulk, instant now);
+  /// returns: the bit of the publisher's worker.
+  [[nodiscard]] std::uint64_t stop(std::uint64_t name, const laggard&, instant now);
+  void release(std::uint64_t id, std::uint64_t workers);
+
+  subscriber& link_;
+  unsigned worker_;
+  unsigned route_;
+  send_window window_;
+  std::vector<sender> senders_;  ///< by a hash of the name; a collision only delays a wait
+  std::map<std::uint64_t, std::uint64_t> waiting_workers_;  ///< a bit each, by local_id_of()
+  std::uint64_t window_workers_ = 0;                        ///< the same for the window
+  std::uint64_t named_ = 0;                                 ///< in the last FROM, like the flags
+  std::uint64_t flags_ = 0;
+  std::uint64_t counted_to_ = 0;  ///< the output up to this position is attributed to senders
+  std::uint64_t waits_received_ = 0;
+  std::uint64_t window_waits_ = 0;
+};
+
+}  // namespace wirebird::broker

@@ -1,0 +1,37 @@
+#pragma once
+
+#include "dataplane/base/ring_queue.hh"
+#include "dataplane/broker/route/connection_flow.hh"
+
+namespace wirebird::broker {
+
+class worker_links;
+
+/// The part of the FLOW protocol that only the route has. It writes the marks that this server's
+/// data connections ask for, and passes the peer's marks on once all workers have applied the
+/// input in front of them.
+class route_flow final : public connection_flow {
+ public:
+  route_flow(const collaborators& with, worker_links& lanes) noexcept
+      : connection_flow(with), lanes_(lanes) {}
+
+  void on_signal(const crossing::route_signal&, instant now) override;
+  void run(instant now) override;
+
+ private:
+  struct pending_mark {
+    std::uint64_t change = 0;  ///< see worker_barriers
+    std::uint64_t connection = 0;
+    std::uint64_t fence = 0;
+    unsigned worker = 0;
+  };
+
+  [[nodiscard]] bool on_fence_line(const protocol::flow_op&) override;
+  void on_silence(bool is_silent) override;
+  void on_leaving() override;
+
+  worker_links& lanes_;
+  ring_queue<pending_mark> marks_;
+};
+
+}  // namespace wirebird::broker

@@ -1,0 +1,57 @@
+#pragma once
+
+#include "dataplane/base/ring_queue.hh"
+#include "dataplane/base/time.hh"
+
+#include <cstdint>
+
+namespace wirebird::broker {
+
+/// Bounds the bytes that one connection has written and its peer has not yet passed on.
+///
+/// The window holds what the peer takes in two round trips of the empty path plus `queue_time`.
+/// That keeps a long path full, and leaves little in front of a small message on a short one.
+/// Positions are those of the connection's send queue.
+class send_window {
+ public:
+  /// Two reads of a publisher: the peer works on one while the next one is written.
+  static constexpr std::uint64_t bytes_min = std::uint64_t{128} * 1024;
+  static constexpr duration queue_time = std::chrono::milliseconds(2);
+
+  [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }
+  [[nodiscard]] std::uint64_t credited() const noexcept { return credited_; }
+  [[nodiscard]] instant credited_at() const noexcept { return credited_at_; }
+  /// The shortest recent round trip, or zero before the first ACK.
+  [[nodiscard]] duration round_trip() const noexcept { return round_trip_; }
+  [[nodiscard]] bool is_full(std::uint64_t end) const noexcept { return end - credited_ >= bytes_; }
+
+  [[nodiscard]] bool may_sync() const noexcept;
+  /// Whether enough has been written since the last SYNC to send another one.
+  [[nodiscard]] bool needs_sync(std::uint64_t end) const noexcept;
+  /// requires: may_sync().
+  void on_sync(std::uint64_t end, instant now);
+  /// returns: false unless the position is that of the oldest unanswered SYNC.
+  [[nodiscard]] bool on_ack(std::uint64_t position, instant now) noexcept;
+  /// returns: the time until the oldest unanswered SYNC is overdue, which may be negative.
+  [[nodiscard]] duration time_left(instant now) const noexcept;
+
+ private:
+  struct open_sync {
+    std::uint64_t position = 0;
+    std::uint64_t under_way = 0;  ///< the bytes without credit when the SYNC was written
+    instant sent_at{};
+  };
+
+  void resize(std::uint64_t wanted) noexcept;
+
+  ring_queue<open_sync> open_;
+  std::uint64_t bytes_ = 2 * bytes_min;
+  std::uint64_t credited_ = 0;
+  std::uint64_t synced_ = 0;
+  std::uint64_t resized_at_ = 0;  ///< only a SYNC beyond this position reflects the present size
+  instant credited_at_{};
+  duration round_trip_{};
+  instant measured_at_{};
+};
+
+}  // namespace wirebird::broker
