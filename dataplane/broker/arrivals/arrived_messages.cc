@@ -33,8 +33,8 @@ std::string_view take_text(const char*& at, std::size_t bytes) noexcept {
       plans.prefetch(head.hash);
       at +=
           sizeof head + head.subject_bytes + head.reply_bytes + head.group_bytes + head.body_bytes;
-    } else if (kind == lane_entry::route_text) {
-      at += sizeof(lane_route_text) + reinterpret_cast<const lane_route_text*>(at)->bytes;
+    } else if (kind == lane_entry::text) {
+      at += sizeof(lane_link_text) + reinterpret_cast<const lane_link_text*>(at)->bytes;
     } else {
       return;
     }
@@ -60,8 +60,8 @@ std::string_view take_text(const char*& at, std::size_t bytes) noexcept {
     const auto kind = static_cast<lane_entry>(*at);
     if (kind == lane_entry::message) [[likely]]
       at = take_message(message, at, now);
-    else if (kind == lane_entry::route_text)
-      at = take_route_text(message, at, now);
+    else if (kind == lane_entry::text)
+      at = take_link_text(message, at, now);
     else
       at = take_item(message, head, at, now);
   }
@@ -144,9 +144,9 @@ inline const char* arrived_messages::take_message(publication& message, const ch
   finish(message, nullptr, 0, 0, now);
 }
 
-inline const char* arrived_messages::take_route_text(publication& message, const char* at,
-                                                     instant now) {
-  const auto& head = *reinterpret_cast<const lane_route_text*>(at);
+inline const char* arrived_messages::take_link_text(publication& message, const char* at,
+                                                    instant now) {
+  const auto& head = *reinterpret_cast<const lane_link_text*>(at);
   const std::string_view text(at + sizeof head, head.bytes);
   messages_ += head.tally >> 32U;
   with_.output.enter(message, now);
@@ -159,11 +159,12 @@ inline const char* arrived_messages::take_route_text(publication& message, const
 }
 
 [[gnu::noinline]] void arrived_messages::deliver_singly(publication& message,
-                                                        const lane_route_text& head,
+                                                        const lane_link_text& head,
                                                         std::string_view text, instant now) {
   const std::uint64_t question = head.asks ? pending_requests::to_one : 0;
   // The parser reads every spelling of the sizes that a publisher may have used.
   protocol::route_parser reader;
+  if (head.is_leaf) reader.expect_leaf();
   while (reader.next(text) == protocol::route_event::message) {
     const protocol::route_message_op line = reader.message();
     while (reader.next(text) == protocol::route_event::payload && !reader.payload_complete())

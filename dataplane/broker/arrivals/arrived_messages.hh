@@ -41,13 +41,13 @@ class arrived_messages {
   [[nodiscard]] bool copy_pieces(publication&, const lane_batch&);
   // Each of these delivers the entry at `at`, and returns the position behind it.
   [[nodiscard]] const char* take_message(publication&, const char* at, instant now);
-  [[nodiscard]] const char* take_route_text(publication&, const char* at, instant now);
+  [[nodiscard]] const char* take_link_text(publication&, const char* at, instant now);
   [[nodiscard]] const char* take_item(publication&, const lane_batch&, const char* at, instant now);
   /// Delivers a lane_message that outlets have taken only for `done` plain subscriptions.
   void finish_message(publication&, match_result& plan, std::string_view group, std::size_t done,
                       bool asks, instant now);
-  /// Reads the messages back for a route that is closed, lags or takes no headers.
-  void deliver_singly(publication&, const lane_route_text&, std::string_view text, instant now);
+  /// Reads the messages back for a link that is closed, lags or takes no headers.
+  void deliver_singly(publication&, const lane_link_text&, std::string_view text, instant now);
   /// Delivers the item to `links_` and to the plain subscriptions of `plan`, which may be null.
   void finish(publication&, match_result* plan, std::size_t done, std::uint64_t question,
               instant now);

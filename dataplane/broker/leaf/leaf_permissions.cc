@@ -135,6 +135,17 @@ bool leaf_permissions::lets_out(std::string_view subject, std::string_view queue
          (permits_all(outgoing_, subject, queue) && permits_all(learnt_.publish, subject, {}));
 }
 
+bool leaf_permissions::lets_all_ordinary_out() const {
+  const auto is_open = [](const auth::permission& rules) {
+    return rules.allow.empty() &&
+           std::ranges::all_of(rules.deny, [](const auth::subject_rule& one) {
+             return one.subject.starts_with('$');
+           });
+  };
+  return (user_ == nullptr || is_open(user_->subscribe)) && is_open(outgoing_) &&
+         is_open(learnt_.publish);
+}
+
 bool leaf_permissions::needs_literal_interest(std::string_view subject,
                                               std::string_view queue) const {
   return subject.starts_with("$MQTT.") && !permits_all(configured_subscribe_, subject, queue);

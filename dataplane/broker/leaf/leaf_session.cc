@@ -119,8 +119,11 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
   input_.set_limits(all_links().limits());
   std::string origin = origin_named(peer.cluster.empty() ? peer.name : peer.cluster);
   if (origin.empty() || origin == no_origin) origin = "leaf" + std::to_string(id());
-  static_cast<void>(
-      register_link({.origin = origin, .account = &account, .is_isolated = peer.is_isolated}));
+  static_cast<void>(register_link(
+      {.origin = origin,
+       .account = &account,
+       .is_isolated = peer.is_isolated,
+       .takes_text = terms_.replies == nullptr && permissions_.lets_all_ordinary_out()}));
   ++account.leaf_nodes;
   leaves_.on_joined();
   loops_.start(server_.identity->server_id, account, now);

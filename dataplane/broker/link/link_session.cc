@@ -66,9 +66,12 @@ bool link_session::register_link(const link_role& role) {
   terms_.account = role.account;
   set_source(role.origin);
   if (role.takes_interest)
-    wanted_.open(
-        {.link = id(), .of = of, .origin_name = std::string(role.origin), .output = &output_form_},
-        number_);
+    wanted_.open({.link = id(),
+                  .of = of,
+                  .takes_text = role.takes_text,
+                  .origin_name = std::string(role.origin),
+                  .output = &output_form_},
+                 number_);
   if (number_)
     state_.routes.on_registered({.peer = wanted_.own()->number,
                                  .route = static_cast<std::uint8_t>(*number_),

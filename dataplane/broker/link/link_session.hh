@@ -36,6 +36,7 @@ struct link_role {
   bool is_isolated = false;          ///< the peer learns no interest of leaf nodes
   bool has_flow = false;             ///< both ends have offered FLOW
   bool is_data = false;              ///< it only carries messages for a route
+  bool takes_text = false;  ///< see link_peer; no permission may depend on an ordinary subject
 };
 
 /// One connection to another server, with all that routes, leaf nodes and gateways have in common:

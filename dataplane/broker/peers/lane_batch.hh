@@ -38,7 +38,7 @@ struct lane_batch {
   std::uint32_t body_offset = 0;  ///< in the first piece
 };
 
-enum class lane_entry : std::uint8_t { message, route_text, item };
+enum class lane_entry : std::uint8_t { message, text, item };
 
 /// A single small message for clients of the receiver. It is followed by the subject, the reply,
 /// the name of the group and the body.
@@ -54,11 +54,12 @@ struct [[gnu::packed, gnu::may_alias]] lane_message {
   std::uint32_t total_size;
 };
 
-/// Followed by the finished bytes of consecutive messages for one route of the receiver.
-struct [[gnu::packed, gnu::may_alias]] lane_route_text {
+/// Followed by the finished bytes of consecutive messages for one link of the receiver.
+struct [[gnu::packed, gnu::may_alias]] lane_link_text {
   lane_entry kind;
   bool asks;         ///< as above, for each of the messages
   bool has_headers;  ///< any of the messages has
+  bool is_leaf;      ///< the lines name no account
   std::uint32_t bytes;
   std::uint64_t peer;
   std::uint64_t tally;  ///< see outlet::tally_of()

@@ -23,8 +23,8 @@ struct alignas(64) lane_outlet {
   char* end = nullptr;
   char* begin = nullptr;  ///< null while it is closed
   std::size_t messages = 0;
-  char* route_text = nullptr;  ///< the last lane_route_text of the record
-  const char* route_text_end = nullptr;
+  char* last_text = nullptr;  ///< the last lane_link_text of the record
+  const char* last_text_end = nullptr;
 };
 
 /// This worker's ends of the lanes to and from one other worker.

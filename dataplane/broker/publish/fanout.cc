@@ -1,6 +1,7 @@
 #include "dataplane/broker/publish/fanout.hh"
 
 #include "dataplane/broker/publish/fanout_direct.hh"
+#include "dataplane/broker/publish/special_headers.hh"
 #include "dataplane/broker/subjects/queue_choice.hh"
 #include "protocol/route/arguments.hh"
 
@@ -92,6 +93,39 @@ fanout::~fanout() {
   if (is_for_plain) peers_.add_plain(to_, message, plan);
   was_taken_ = !run(at, message, to_, now) || at.is_taken;
   return was_taken_;
+}
+
+[[gnu::noinline, gnu::flatten]] bool fanout::append_to_link(const publication& message,
+                                                            const link_peer& peer,
+                                                            std::string_view group, bool asks) {
+  const protocol::batch_item& item = message.item;
+  const bool is_gateway = peer.of == link_class::gateway;
+  // The link's worker adds the prefix of a reply, guards JetStream and renames requesters.
+  const bool needs_owner =
+      is_gateway ? !item.reply.empty() && !flow_.recent->empty()
+                 : item.subject.starts_with('$') ||
+                       (item.has_headers() && may_name_special_header(item.headers()));
+  const std::string_view account = is_gateway ? message.from.account->name : std::string_view();
+  return !needs_owner && append_text(message, peer.number, {item, account, group}, asks);
+}
+
+[[gnu::noinline]] bool fanout::append_to_link_member(publication& message, match_result& plan,
+                                                     bool asks) {
+  // Members behind routes come first, and a peer with plain interest needs a single line.
+  if (plan.plain_peers() > 0 || plan.group(0).weight > 0) return false;
+  const auto members = plan.link_members(0);
+  const random before = choices_;
+  if (const std::optional<destination> chosen = peers_.member_at_link(message, members)) {
+    const auto entry = std::ranges::find(
+        members, chosen->peer, [](const subscription* one) { return peer_of(*one).number; });
+    if (append_to_link(message, peer_of(**entry), chosen->group, asks)) {
+      if (asks && chosen->worker() != lanes_.self())
+        message.from.here->note_change(lanes_.note_question());
+      return true;
+    }
+  }
+  choices_ = before;  // the budgeted fan-out draws the same member
+  return false;
 }
 
 [[gnu::noinline]] void fanout::publish_to_rest(publication& message, match_result& plan,

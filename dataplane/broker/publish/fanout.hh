@@ -4,6 +4,7 @@
 #include "dataplane/base/random.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/publish/batch_output.hh"
+#include "dataplane/broker/publish/link_text.hh"
 #include "dataplane/broker/publish/peer_choice.hh"
 #include "dataplane/broker/subjects/match_result.hh"
 
@@ -164,9 +165,14 @@ class fanout {
   template <bool FromRoute>
   [[nodiscard]] bool append_to_peers(publication&, match_result& plan, const destination* member,
                                      bool is_taken, bool asks, instant now);
-  /// returns: false if the message has to take the budgeted fan-out to this route.
-  [[nodiscard]] bool append_to_route(const publication&, std::uint64_t peer, std::string_view group,
-                                     bool asks);
+  /// Writes the final bytes for a link of any worker. returns: false if the message has to take the
+  /// budgeted fan-out to this link. So does the next function.
+  [[nodiscard]] bool append_text(const publication&, std::uint64_t peer, const link_text&,
+                                 bool asks);
+  [[nodiscard]] bool append_to_link(const publication&, const link_peer&, std::string_view group,
+                                    bool asks);
+  /// Ends append() for a queue group whose members are all behind leaf connections and gateways.
+  [[nodiscard]] bool append_to_link_member(publication&, match_result& plan, bool asks);
   /// returns: the plain subscriptions that have got the message, unless all have.
   [[nodiscard]] std::optional<std::size_t> append_to_plain(const publication&, const match_result&);
 

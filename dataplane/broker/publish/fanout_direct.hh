@@ -40,7 +40,8 @@ bool fanout::append(publication& message, match_result& plan, std::string_view q
   const auto asks = [&] { return !FromRoute && !is_taken && wants_no_responders(message); };
   if (has_group) {
     const group_members members = FromRoute ? plan.group(0).clients() : plan.group(0);
-    if (FromRoute && members.all.empty()) return continue_budgeted(plan.plain().size());
+    if (members.all.empty()) [[unlikely]]
+      return append_to_link_member(message, plan, asks()) || continue_budgeted(plan.plain().size());
     // If the budgeted fan-out continues, it draws the same member.
     const random before = choices_;
     subscription* const* const drawn = &members.all[draw_member(members, choices_)];
@@ -88,14 +89,20 @@ bool fanout::append_to_peers(publication& message, match_result& plan, const des
   }
   if (member != nullptr)
     note(!FromRoute && member->is_link()
-             ? append_to_route(message, member->peer, member->group, asks)
+             ? append_text(message, member->peer,
+                           {message.item, message.from.account->name, member->group}, asks)
              : output_.lanes.append(member->worker(), message, member->group, asks),
          member->peer, member->group);
   // The line for a queue group reaches the peer's plain subscriptions too.
   if (!FromRoute && plan.has_servers())
     peers_.for_each_route(plan, [&](std::uint64_t peer) {
       if (member == nullptr || member->peer != peer)
-        note(append_to_route(message, peer, {}, asks), peer, {});
+        note(append_text(message, peer, {message.item, message.from.account->name, {}}, asks), peer,
+             {});
+    });
+  if (plan.has_servers())
+    peer_choice::for_each_link(message, plan, [&](const link_peer& peer) {
+      note(append_to_link(message, peer, {}, asks), peer.number, {});
     });
   if (is_complete && (FromRoute || is_taken)) [[likely]]
     return true;
@@ -103,14 +110,14 @@ bool fanout::append_to_peers(publication& message, match_result& plan, const des
   return false;
 }
 
-inline bool fanout::append_to_route(const publication& message, std::uint64_t peer,
-                                    std::string_view group, bool asks) {
+inline bool fanout::append_text(const publication& message, std::uint64_t peer,
+                                const link_text& text, bool asks) {
   const protocol::batch_item& item = message.item;
-  const link_text text{item, message.from.account->name, group};
-  char* const room = worker_of_peer(peer) == lanes_.self()
-                         ? output_.links.take(peer, text.bytes(), item.has_headers(),
-                                              outlet::tally_of(1, item.total_size))
-                         : output_.lanes.take_for_route(peer, message, text.bytes(), asks);
+  char* const room =
+      worker_of_peer(peer) == lanes_.self()
+          ? output_.links.take(peer, text.bytes(), item.has_headers(),
+                               outlet::tally_of(1, item.total_size))
+          : output_.lanes.take_for_link(peer, message, text.bytes(), text.account.empty(), asks);
   if (room == nullptr) return false;
   text.write(room);
   return true;

@@ -53,25 +53,25 @@ class lane_delivery {
     std::memcpy(at, item.body, item.body_bytes);
     return true;
   }
-  /// returns: room for the finished bytes of one message for a route of another worker, or null if
+  /// returns: room for the finished bytes of one message for a link of another worker, or null if
   /// the lane is full.
-  [[nodiscard]] char* take_for_route(std::uint64_t peer, const publication& message,
-                                     std::size_t bytes, bool asks) {
+  [[nodiscard]] char* take_for_link(std::uint64_t peer, const publication& message,
+                                    std::size_t bytes, bool is_leaf, bool asks) {
     lane_outlet& out = lanes_.outlet_to(worker_of_peer(peer));
-    auto* head = reinterpret_cast<lane_route_text*>(out.route_text);
-    if (static_cast<std::size_t>(out.end - out.at) >= bytes && out.at == out.route_text_end &&
-        head->peer == peer && head->asks == asks && head->bytes < route_text_bytes) {
+    auto* head = reinterpret_cast<lane_link_text*>(out.last_text);
+    if (static_cast<std::size_t>(out.end - out.at) >= bytes && out.at == out.last_text_end &&
+        head->peer == peer && head->asks == asks && head->bytes < text_bytes_max) {
       out.at += bytes;
       ++out.messages;
     } else {
-      char* const at = take(worker_of_peer(peer), message, sizeof(lane_route_text) + bytes);
+      char* const at = take(worker_of_peer(peer), message, sizeof(lane_link_text) + bytes);
       if (at == nullptr) return nullptr;
-      out.route_text = at;
-      head = reinterpret_cast<lane_route_text*>(at);
-      *head = {lane_entry::route_text, asks, false, 0, peer, 0};
+      out.last_text = at;
+      head = reinterpret_cast<lane_link_text*>(at);
+      *head = {lane_entry::text, asks, false, is_leaf, 0, peer, 0};
     }
     char* const end = out.at;
-    out.route_text_end = end;
+    out.last_text_end = end;
     head->has_headers |= message.item.has_headers();
     head->bytes += static_cast<std::uint32_t>(bytes);
     head->tally += outlet::tally_of(1, message.item.total_size);
@@ -88,8 +88,8 @@ class lane_delivery {
                               std::uint64_t question);
 
  private:
-  /// The text is copied in one piece, so a longer one would waste the ends of the route's blocks.
-  static constexpr std::uint32_t route_text_bytes = 4096;
+  /// The text is copied in one piece, so a longer one would waste the ends of the link's blocks.
+  static constexpr std::uint32_t text_bytes_max = 4096;
 
   /// What one worker has to do with an item.
   struct assignment {

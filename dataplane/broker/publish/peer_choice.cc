@@ -13,25 +13,13 @@ std::uint64_t distance_of(const link_peer& peer) noexcept {
   return peer.of == link_class::gateway ? std::uint64_t{2} + peer.rank : 1;
 }
 
-/// Applies the rules of link_class.hh. In addition, no message returns to its origin.
-bool may_reach(const link_peer& peer, const publication& message) noexcept {
-  const publisher_ref& from = message.from;
-  return contains(message.receivers(), peer.of) && !(peer.is_import && from.is_imported) &&
-         (from.link == nullptr || peer.origin == 0 || from.link->origin != peer.origin);
-}
-
 }  // namespace
 
 [[gnu::noinline]] void peer_choice::add_servers(destinations& to, const publication& message,
                                                 const match_result& plan) const {
   if (contains(message.receivers(), link_class::route))
     for_each_route(plan, [&](std::uint64_t peer) { add(to, destination{peer}); });
-  const link_peer* last = nullptr;
-  for (const subscription* const entry : plan.links()) {
-    if (entry->retired || &peer_of(*entry) == last) continue;
-    last = &peer_of(*entry);
-    if (may_reach(*last, message)) add(to, destination{last->number});
-  }
+  for_each_link(message, plan, [&](const link_peer& peer) { add(to, destination{peer.number}); });
 }
 
 template <typename Predicate>

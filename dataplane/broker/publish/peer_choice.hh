@@ -13,6 +13,13 @@
 
 namespace wirebird::broker {
 
+/// Applies the rules of link_class.hh. In addition, no message returns to its origin.
+[[nodiscard]] inline bool may_reach(const link_peer& peer, const publication& message) noexcept {
+  const publisher_ref& from = message.from;
+  return contains(message.receivers(), peer.of) && !(peer.is_import && from.is_imported) &&
+         (from.link == nullptr || peer.origin == 0 || from.link->origin != peer.origin);
+}
+
 /// Decides which other workers, routes, leaf nodes and gateways get a message. It runs on the
 /// publisher's worker, for the links of all workers, and sends nothing itself.
 ///
@@ -31,6 +38,17 @@ class peer_choice {
       if (const std::uint64_t peer = routes_.peer_of(route)) visit(peer);
     });
   }
+  /// Calls `visit(const link_peer&)` for each other link that wants the message and may get it.
+  template <typename Visitor>
+  static void for_each_link(const publication& message, const match_result& plan,
+                            const Visitor& visit) {
+    const link_peer* last = nullptr;
+    for (const subscription* const entry : plan.links()) {
+      if (entry->retired || &peer_of(*entry) == last) continue;
+      last = &peer_of(*entry);
+      if (may_reach(*last, message)) visit(*last);
+    }
+  }
   /// Adds all peers that have plain subscriptions and may get the message.
   void add_plain(destinations& to, const publication& message, const match_result& plan) const {
     to.workers = plan.workers();
@@ -48,15 +66,15 @@ class peer_choice {
     return true;
   }
 
-  /// Whether the worker of a queue member's route has another route with plain interest. If it
+  /// Whether the worker of a queue member's route may have another link with plain interest. If it
   /// has to choose that one instead, it needs both destinations together to write a single line.
   [[nodiscard]] bool may_merge_with_plain(const destination& member,
                                           const match_result& plan) const {
-    bool is_found = false;
-    if (member.is_link() && member.worker() != worker_)
-      for_each_route(plan, [&](std::uint64_t peer) {
-        is_found = is_found || (peer != member.peer && worker_of_peer(peer) == member.worker());
-      });
+    if (!member.is_link() || member.worker() == worker_) return false;
+    bool is_found = !plan.links().empty();
+    for_each_route(plan, [&](std::uint64_t peer) {
+      is_found = is_found || (peer != member.peer && worker_of_peer(peer) == member.worker());
+    });
     return is_found;
   }
 

@@ -81,7 +81,8 @@ void gateway_session::on_info(std::string_view json, instant now) {
 
 void gateway_session::register_peer(const route_peer& peer, instant now) {
   write(std::exchange(greeting_, {}));
-  static_cast<void>(register_link({.announces = !is_outbound(), .takes_interest = is_outbound()}));
+  static_cast<void>(register_link(
+      {.announces = !is_outbound(), .takes_interest = is_outbound(), .takes_text = true}));
   if (is_outbound()) {
     output_form_.reply_prefix = state_.rules.gateway.reply_prefix;
     state_.recent->note_all();

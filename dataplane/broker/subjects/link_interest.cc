@@ -124,7 +124,9 @@ void link_interest::apply(link_peer described, const interest_change& told) {
   const std::uint64_t number = described.number;
   described.is_here = false;
   described.origin = origin_of(described);
-  link_peer& peer = peers_.try_emplace(number, std::move(described)).first->second;
+  const auto [place, is_new] = peers_.try_emplace(number, std::move(described));
+  link_peer& peer = place->second;
+  if (is_new && peer.of == link_class::gateway) interest_.note_all_recent();
   peer.rank = rank;
   if (!told.subject.empty()) set(peer, told);
   if (peer.entries.empty()) remove(peer);

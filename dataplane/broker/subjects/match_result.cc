@@ -68,10 +68,15 @@ void match_result::add_service(const service_target& service) {
 
 void match_result::set_literal(bool may_be_reserved) noexcept {
   is_literal_ = true;
-  is_direct_ = !may_be_reserved && !crosses_accounts_ && fan_out() > 0 && steps() <= narrow_steps &&
-               links_.empty() && workers_ == sure_workers_ &&
-               (groups_ == 0 || (groups_ == 1 && group_ends_.front().weight > 0 &&
-                                 first_group_name().size() <= UINT8_MAX));
+  const auto takes_text = [](const subscription* one) { return peer_of(*one).takes_text; };
+  const auto is_direct_group = [&] {
+    return first_group_name().size() <= UINT8_MAX &&
+           (group_ends_.front().weight > 0 ||
+            (!has_servers_ && std::ranges::all_of(link_members_, takes_text)));
+  };
+  is_direct_ = !may_be_reserved && !crosses_accounts_ && fan_out() > 0 &&
+               steps() + links_.size() <= narrow_steps && std::ranges::all_of(links_, takes_text) &&
+               workers_ == sure_workers_ && (groups_ == 0 || (groups_ == 1 && is_direct_group()));
   plain_peers_ = static_cast<std::uint8_t>(fan_out() - steps());
 }
 

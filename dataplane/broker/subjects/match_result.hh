@@ -98,9 +98,9 @@ class match_result {
   /// No token of the subject is empty or a wildcard, as `pedantic` requires.
   [[nodiscard]] bool is_literal() const noexcept { return is_literal_; }
   /// Outlets can serve the plan without a budget (fanout::append): it is narrow, has at most one
-  /// queue group, and needs no check of the subject, no import and no link other than routes.
+  /// queue group, and needs no check of the subject, no import and no link with permissions.
   [[nodiscard]] bool is_direct() const noexcept { return is_direct_; }
-  /// Other workers and routes with plain subscriptions. requires: is_direct().
+  /// Other workers and links with plain subscriptions. requires: is_direct().
   [[nodiscard]] unsigned plain_peers() const noexcept { return plain_peers_; }
   /// requires: as group_named(), and a group.
   [[nodiscard]] std::string_view first_group_name() const noexcept {

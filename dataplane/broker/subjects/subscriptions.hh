@@ -90,6 +90,9 @@ class subscriptions {
   void note_recent(std::string_view subject) noexcept {
     if (recent_ != nullptr) recent_->note(subject);
   }
+  void note_all_recent() noexcept {
+    if (recent_ != nullptr) recent_->note_all();
+  }
   /// `links` hears of all shares, of that of routes only `with_routes`; null: none does.
   void announce_through(share_listener* links, bool with_routes) noexcept {
     cluster_ = links;
