@@ -6,7 +6,9 @@
 #include "dataplane/crossing/mesh.hh"
 #include "perf/broker_in_memory.hh"
 
+#include <array>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -38,25 +40,37 @@ class lenient_control final : public auth_client, public route_sink {
   }
 
   bool on_route_opened(const route_identity&) noexcept override { return true; }
-  bool on_route_info(const route_identity& route, std::string_view json) noexcept override {
-    greeted_.emplace_back(route.id, json);
+  bool on_route_info(const route_identity& route, std::string_view) noexcept override {
+    greeted_ = route.id;
     return true;
   }
   bool on_route_connect(const route_identity&, std::string_view) noexcept override { return true; }
   void on_route_closed(const route_identity&, std::string_view) noexcept override {}
   void on_dial_failed(std::uint64_t, std::string_view) noexcept override {}
 
-  /// The INFO of a peer serves as its id.
-  void register_routes(worker& on) {
-    for (const auto& [route, info] : std::exchange(greeted_, {}))
-      on.core().cluster_routes().register_route(route, {.id = info, .name = info}, on.now());
+  /// Registers the connection that greeted last. returns: its id.
+  std::uint64_t register_last(worker& on, std::uint64_t data_of) const {
+    on.core().cluster_routes().register_route(
+        greeted_, {.id = "peer", .name = "peer", .data_of = data_of}, on.now());
+    return greeted_;
   }
 
  private:
   std::shared_ptr<const auth::user> user_;
   std::deque<auth::login_answer> answers_;
-  std::vector<std::pair<std::uint64_t, std::string>> greeted_;
+  std::uint64_t greeted_ = 0;
 };
+
+/// Gives the work of each worker a stack frame of its own name, by which a profile can split it.
+template <std::size_t Index>
+[[gnu::noinline]] void as_worker(const std::function<void()>& work) {
+  work();
+  asm volatile("" : : "r"(Index));  // prevents a tail call, and the merging of equal functions
+}
+
+inline constexpr auto worker_frames = []<std::size_t... Index>(std::index_sequence<Index...>) {
+  return std::array{&as_worker<Index>...};
+}(std::make_index_sequence<16>());
 
 class cluster_in_memory {
  public:
@@ -64,8 +78,11 @@ class cluster_in_memory {
   struct socket {
     worker* host = nullptr;
     std::size_t number = 0;
+    std::size_t index = 0;  ///< of the host among all workers
 
-    void send(std::string_view text) const { host->hear(number, text); }
+    void send(std::string_view text) const {
+      if (!text.empty()) worker_frames[index]([&] { host->hear(number, text); });
+    }
     void receive(std::string& into) const { host->wire_of(number).move_output_to(into); }
   };
 
@@ -97,9 +114,10 @@ class cluster_in_memory {
   /// Runs one iteration of every worker, and carries the output of routes to their peers.
   void iterate() {
     for (std::size_t i = 0; i < workers_.size(); ++i) {
-      workers_[i].offer_resumed();
-      workers_[i].iterate();
-      controls_[i].register_routes(workers_[i]);
+      worker_frames[i]([&] {
+        workers_[i].offer_resumed();
+        workers_[i].iterate();
+      });
     }
     for (const auto& [from, to] : pipes_) {
       carried_.clear();
@@ -111,14 +129,21 @@ class cluster_in_memory {
  private:
   /// Workers take connections in turn, as they do on kernel sockets.
   socket open(std::size_t node) {
-    worker& host = workers_[node * workers_per_node_ + accepted_[node]++ % workers_per_node_];
-    return {&host, host.add_recording_wire()};
+    const std::size_t index = node * workers_per_node_ + accepted_[node]++ % workers_per_node_;
+    return {&workers_[index], workers_[index].add_recording_wire(), index};
   }
   static void accept(const socket& end, stream::acceptor& listener) {
     wire& connection = end.host->wire_of(end.number);
     connection.set_handler(*listener.on_accepted(connection, end.host->now()));
   }
+  /// The ids of one connection at the dialling end and at the accepting end.
+  using connection_ids = std::pair<std::uint64_t, std::uint64_t>;
+
   void add_route(std::size_t from, std::size_t to) {
+    const connection_ids route = add_connection(from, to, {});
+    for (std::size_t i = 1; i < workers_per_node_; ++i) add_connection(from, to, route);
+  }
+  connection_ids add_connection(std::size_t from, std::size_t to, connection_ids route) {
     const socket dials = open(from);
     const socket accepts = open(to);
     const std::uint64_t dial = pipes_.size() + 1;
@@ -129,6 +154,9 @@ class cluster_in_memory {
     accept(accepts, accepts.host->core().cluster_routes());
     pipes_.emplace_back(dials, accepts);
     pipes_.emplace_back(accepts, dials);
+    for (int i = 0; i < 16; ++i) iterate();
+    return {controls_[dials.index].register_last(*dials.host, route.first),
+            controls_[accepts.index].register_last(*accepts.host, route.second)};
   }
 
   std::size_t workers_per_node_;

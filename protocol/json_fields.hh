@@ -71,6 +71,7 @@ class json_fields_reader {
   void add(std::string_view key, Value& value) {
     if constexpr (has_fields<Value, json_fields_reader>) {
       inner_.emplace_back(value);
+      narrow_.insert(narrow_.end(), inner_.back().narrow_.begin(), inner_.back().narrow_.end());
       objects_.push_back({inner_.back().members_});
       members_.push_back({key, &objects_.back()});
     } else if constexpr (requires { json_member{key, &value}; }) {

@@ -6,9 +6,12 @@ namespace wirebird::worker {
 
 namespace {
 
-constexpr mac_address server_mac{{2, 0, 0, 0, 0, 1}};
-constexpr ip_address server_ipv4 = ip_address::from_v4(0x0a000001);
-constexpr ip_address server_ipv6{{0xfd, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}};
+constexpr ip_address server_ipv4(std::uint8_t host) {
+  return ip_address::from_v4(0x0a000000U + host);
+}
+constexpr ip_address server_ipv6(std::uint8_t host) {
+  return {{0xfd, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, host}};
+}
 constexpr std::uint16_t server_port = 4222;
 
 /// A random key, which spreads the connections of each machine over the workers.
@@ -22,20 +25,22 @@ steering::toeplitz::key key_of(std::uint64_t seed) {
 }  // namespace
 
 endpoint simulated_workers::address_for(const ip_address& client) {
-  return {client.is_v4() ? server_ipv4 : server_ipv6, server_port};
+  return {client.is_v4() ? server_ipv4(1) : server_ipv6(1), server_port};
 }
 
 simulated_workers::simulated_workers(const options& how, const sim::clock& clock, sim::lan& hub)
-    : rules_(how.rules),
+    : address_(server_ipv4(how.host)),
+      rules_(how.rules),
       work_(std::chrono::microseconds(1 + 30 * (how.seed % 4))),
       between_(how.count, how.lane_bytes),
-      director_(key_of(how.seed), {server_ipv4, server_ipv6}, how.count),
+      director_(key_of(how.seed), {address_, server_ipv6(how.host)}, how.count),
       frames_between_(how.count, 1) {
+  const mac_address server_mac{{2, 0, 0, 0, 0, how.host}};
   for (unsigned number = 0; number < how.count; ++number) {
     plain_frame_pool& pool = *pools_.emplace_back(std::make_unique<plain_frame_pool>(how.frames));
     packet_queue* queue = nullptr;
     if (number == 0)
-      queue = &hub.attach(pool, server_mac);
+      queue = port_ = &hub.attach(pool, server_mac);
     else
       queue = without_queue_.emplace_back(std::make_unique<testing::memory_queue>(pool, server_mac))
                   .get();
@@ -47,8 +52,9 @@ simulated_workers::simulated_workers(const options& how, const sim::clock& clock
     views_.push_back(std::make_unique<steering::steered_queue>(
         number, *queue, made.memory, frames_between_, between_, director_));
     auto& path = made.port.emplace(
-        net::link_options{
-            .address = {server_ipv4, 24}, .gateway = {}, .more_addresses = {{server_ipv6, 24}}},
+        net::link_options{.address = {address_, 24},
+                          .gateway = {},
+                          .more_addresses = {{server_ipv6(how.host), 24}}},
         tcp::options{}, *views_.back(), made.memory, made.port_timers, made.choices, made.secret);
     EXPECT_TRUE(path.tcp.listen({{}, server_port}, made.listeners.of(listener_kind::client)));
   }

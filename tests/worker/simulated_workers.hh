@@ -29,12 +29,18 @@ class simulated_workers {
     std::size_t lane_bytes = crossing::mesh::lane_bytes;
     std::size_t frames = 4096;  ///< of each worker
     broker::options rules;
+    std::uint8_t host = 1;  ///< the last byte of their addresses
   };
   simulated_workers(const options&, const sim::clock&, sim::lan&);
 
   [[nodiscard]] std::size_t size() const { return workers_.size(); }
   [[nodiscard]] worker& operator[](std::size_t at) { return *workers_[at]; }
   [[nodiscard]] const worker& operator[](std::size_t at) const { return *workers_[at]; }
+  [[nodiscard]] ip_address address() const { return address_; }
+  [[nodiscard]] std::size_t owner_of(const endpoint& remote, const endpoint& local) const {
+    return director_.worker_of(remote, local);
+  }
+  void unplug() { port_->plug(false); }
   /// One iteration. returns: whether there is more to do at once.
   [[nodiscard]] bool iterate(std::size_t at, instant now);
   /// Frames that one worker has passed to another.
@@ -46,6 +52,8 @@ class simulated_workers {
   void end();
 
  private:
+  ip_address address_;
+  sim::lan::port* port_ = nullptr;
   broker::options rules_;
   sim::work_clock work_;
   protocol::server_info identity_;

@@ -21,12 +21,15 @@ bool send_window::may_sync() const noexcept {
 }
 
 bool send_window::needs_sync(std::uint64_t end) const noexcept {
-  return end - synced_ >= std::max(bytes_ / 4, bytes_min / 2) && may_sync();
+  const bool is_probe_due = phase_ == phase::closed || phase_ == phase::empty;
+  return (end - synced_ >= std::max(bytes_ / 4, bytes_min / 2) || is_probe_due) && may_sync();
 }
 
 void send_window::on_sync(std::uint64_t end, instant now) {
   if (credited_at_ == instant{}) credited_at_ = now;
-  open_.push_back({end, end - credited_, now});
+  open_.push_back({end, end - credited_, now, phase_});
+  if (phase_ == phase::closed) phase_ = phase::draining;
+  if (phase_ == phase::empty) phase_ = phase::open;
   synced_ = end;
 }
 
@@ -38,26 +41,23 @@ bool send_window::on_ack(std::uint64_t position, instant now) noexcept {
   credited_at_ = now;
 
   const duration taken = std::max<duration>(now - answered.sent_at, 1us);
-  const bool is_first = round_trip_ == duration::zero();
-  const bool is_outdated = !is_first && now - measured_at_ > shortest_round_trip_age_max;
-  if (is_first || is_outdated || taken <= round_trip_) {
+  if (answered.sent_in == phase::closed) phase_ = phase::empty;
+  if (answered.sent_in == phase::empty || taken <= round_trip_) {
     round_trip_ = taken;
     measured_at_ = now;
+  } else if (now - measured_at_ > shortest_round_trip_age_max) {
+    measured_at_ = now;
+    phase_ = phase::closed;
   }
-  if (is_outdated) {
-    resize(bytes_ / 4);  // the queue drains, so that the next round trips show the empty path
-  } else if (position > resized_at_ && answered.under_way >= bytes_ - bytes_ / 4) {
+  if (position > resized_at_ && answered.under_way >= bytes_ - bytes_ / 4) {
     const double factor = std::chrono::duration<double>(2 * round_trip_ + queue_time) / taken;
     const auto wanted =
         static_cast<std::uint64_t>(static_cast<double>(answered.under_way) * factor);
-    resize(std::clamp(wanted, bytes_ - bytes_ / 4, 2 * bytes_));
+    bytes_ = std::clamp(wanted, std::max(bytes_ - bytes_ / 4, bytes_min),
+                        std::min(2 * bytes_, route_window_bytes_max));
+    resized_at_ = synced_;
   }
   return true;
-}
-
-void send_window::resize(std::uint64_t wanted) noexcept {
-  bytes_ = std::clamp(wanted, bytes_min, route_window_bytes_max);
-  resized_at_ = synced_;
 }
 
 duration send_window::time_left(instant now) const noexcept {

@@ -23,7 +23,9 @@ class send_window {
   [[nodiscard]] instant credited_at() const noexcept { return credited_at_; }
   /// The shortest recent round trip, or zero before the first ACK.
   [[nodiscard]] duration round_trip() const noexcept { return round_trip_; }
-  [[nodiscard]] bool is_full(std::uint64_t end) const noexcept { return end - credited_ >= bytes_; }
+  [[nodiscard]] bool is_full(std::uint64_t end) const noexcept {
+    return end - credited_ >= bytes_ || phase_ == phase::closed || phase_ == phase::draining;
+  }
 
   [[nodiscard]] bool may_sync() const noexcept;
   /// Whether enough has been written since the last SYNC to send another one.
@@ -36,13 +38,19 @@ class send_window {
   [[nodiscard]] duration time_left(instant now) const noexcept;
 
  private:
+  /// To measure the empty path, the window closes until everything in front has credit.
+  enum class phase : std::uint8_t {
+    open,
+    closed,    ///< the next SYNC marks the end of the queue
+    draining,  ///< that SYNC is unanswered
+    empty,     ///< the next SYNC measures the round trip
+  };
   struct open_sync {
     std::uint64_t position = 0;
     std::uint64_t under_way = 0;  ///< the bytes without credit when the SYNC was written
     instant sent_at{};
+    phase sent_in = phase::open;
   };
-
-  void resize(std::uint64_t wanted) noexcept;
 
   ring_queue<open_sync> open_;
   std::uint64_t bytes_ = 2 * bytes_min;
@@ -52,6 +60,7 @@ class send_window {
   instant credited_at_{};
   duration round_trip_{};
   instant measured_at_{};
+  phase phase_ = phase::empty;
 };
 
 }  // namespace wirebird::broker
