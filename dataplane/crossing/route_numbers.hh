@@ -27,8 +27,17 @@ class route_numbers {
   /// Each worker calls this once for each number that was taken.
   void release(unsigned number) noexcept { --holders_[number]; }
 
+  /// The route's worker counts each line of interest before it acknowledges the change behind it.
+  void count_announcement(unsigned number) noexcept {
+    announcements_[number].fetch_add(1, std::memory_order_release);
+  }
+  [[nodiscard]] std::uint64_t announcements(unsigned number) const noexcept {
+    return announcements_[number].load(std::memory_order_acquire);
+  }
+
  private:
   std::array<std::atomic<std::uint8_t>, count> holders_{};
+  std::array<std::atomic<std::uint64_t>, count> announcements_{};
 };
 
 }  // namespace wirebird::crossing

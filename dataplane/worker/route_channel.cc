@@ -228,11 +228,11 @@ bool route_channel::on_route_connect(const broker::route_identity& route,
          push(plane::encode(plane::route_connect{route.id, json}));
 }
 
-// Each of these comes at most once for a link that was reported, or for a dial.
-
 void route_channel::on_route_confirmed(const broker::route_identity& route) noexcept {
-  push_always(plane::encode(plane::route_confirmed{route.id}));
+  static_cast<void>(push(plane::encode(plane::route_confirmed{route.id})));
 }
+
+// There is at most one of these two for each link that was reported and for each dial.
 
 void route_channel::on_route_closed(const broker::route_identity& route,
                                     std::string_view reason) noexcept {

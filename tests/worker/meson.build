@@ -11,10 +11,3 @@ test('whole_workers', executable('whole_workers_test',
   cpp_args: test_args, dependencies: [worker_dep, steering_dep, sim_dep, gtest_dep],
   override_options: in_test_groups),
   timeout: 300)
-
-test('whole_cluster', executable('whole_cluster_test',
-  'flood_clients.cc', 'simulated_machine.cc', 'simulated_workers.cc',
-  'cluster/simulated_node.cc', 'cluster/simulated_cluster.cc', 'cluster/random_traffic_test.cc',
-  'cluster/scenarios_test.cc',
-  cpp_args: test_args, dependencies: [server_dep, steering_dep, sim_dep, gtest_dep],
-  override_options: in_test_groups), timeout: 600)

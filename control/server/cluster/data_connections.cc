@@ -31,7 +31,8 @@ data_connections::data_connections(const protocol::flow_offer& own,
 
 std::optional<data_connections::dial> data_connections::next_dial(std::uint64_t number) {
   namespace plane = protocol::plane;
-  if (!is_incomplete() || attempts_left_ == 0) return std::nullopt;
+  is_dialling_ = is_incomplete() && attempts_left_ > 0;
+  if (!is_dialling_) return std::nullopt;
   const auto packet = plane::message_view::parse({route_command_.data(), route_command_.size()});
   if (!packet) return std::nullopt;
   auto command = std::get<plane::dial_route>(plane::decode<plane::from_control>(*packet));
@@ -45,6 +46,13 @@ std::optional<data_connections::dial> data_connections::next_dial(std::uint64_t 
   --attempts_left_;
   const auto worker = std::ranges::min_element(by_worker_) - by_worker_.begin();
   return dial{static_cast<std::size_t>(worker), plane::encode(command)};
+}
+
+bool data_connections::renew() noexcept {
+  if (is_dialling_ || !is_incomplete()) return false;
+  attempts_left_ = attempts_per_connection;
+  was_renewed_ = true;
+  return true;
 }
 
 bool data_connections::admit(std::size_t worker, const std::string& server_id) {

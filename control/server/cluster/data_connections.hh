@@ -25,6 +25,9 @@ class data_connections {
 
   /// returns: nothing if the peer dials, no connection is missing, or too many attempts failed.
   [[nodiscard]] std::optional<dial> next_dial(std::uint64_t number);
+  /// Grants a few more attempts. returns: false unless next_dial() has given up.
+  [[nodiscard]] bool renew() noexcept;
+  [[nodiscard]] bool was_renewed() const noexcept { return was_renewed_; }
   /// Counts a connection that has logged in. returns: false if it is from another server, if it is
   /// surplus, or if another worker has fewer connections.
   [[nodiscard]] bool admit(std::size_t worker, const std::string& server_id);
@@ -42,6 +45,8 @@ class data_connections {
   std::vector<unsigned> by_worker_;  ///< connections, with the route
   unsigned missing_;
   unsigned attempts_left_;
+  bool is_dialling_ = false;
+  bool was_renewed_ = false;
 };
 
 }  // namespace wirebird::agent

@@ -29,7 +29,7 @@ void route_registry::dial_data_connection(std::uint64_t route) {
   const std::uint64_t number = ++last_data_dial_;
   if (std::optional<data_connections::dial> next = plan->next_dial(number)) {
     if (give(next->worker, std::move(next->command))) dials_[number] = {.data_of = route};
-  } else if (plan->is_incomplete()) {
+  } else if (plan->is_incomplete() && !plan->was_renewed()) {
     note(route, routes_.at(route),
          "Not all data connections could be opened, so some workers share the route");
   }
@@ -70,7 +70,7 @@ void route_registry::on_confirmed(std::uint64_t id) {
   const auto found = routes_.find(id);
   if (found == routes_.end()) return;
   link& one = found->second;
-  one.is_confirmed = true;
+  if (std::exchange(one.is_confirmed, true) && !(one.data && one.data->renew())) return;
   if (one.dial != 0) dial_data_connection(one.data_of != 0 ? one.data_of : id);
 }
 

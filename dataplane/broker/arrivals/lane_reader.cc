@@ -47,7 +47,6 @@ bool lane_reader::apply(worker_link& from, byte_view record, instant now) {
     case crossing::record_kind::message: return messages_.deliver(from, record, now);
     case crossing::record_kind::interest: {
       const crossing::interest change = crossing::read_interest(record);
-      if (!change.route) ++flow_.interest_changes;
       interest_.set_interest(from.to.worker, {change.subject, change.queue, change.members,
                                               change.filtered, change.route});
       break;
@@ -82,7 +81,6 @@ bool lane_reader::apply(worker_link& from, byte_view record, instant now) {
 }
 
 void lane_reader::on_link_interest(unsigned worker, const crossing::link_interest& change) {
-  flow_.on_link_interest(static_cast<link_class>(change.of));
   linked_.apply({.number = change.peer,
                  .link = change.link,
                  .of = static_cast<link_class>(change.of),

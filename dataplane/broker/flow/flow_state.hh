@@ -17,7 +17,6 @@
 #include "dataplane/broker/flow/routed_replies.hh"
 #include "dataplane/broker/flow/stall_detector.hh"
 #include "dataplane/broker/flow/waiting_publishers.hh"
-#include "dataplane/broker/link_class.hh"
 #include "dataplane/broker/options.hh"
 #include "dataplane/broker/subjects/hash_index.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
@@ -47,9 +46,6 @@ struct flow_state {
   /// returns: bytes that may still reach a subscriber after its publishers were asked to wait.
   [[nodiscard]] std::uint64_t under_way_max() const noexcept;
 
-  void on_link_interest(link_class of) noexcept {
-    if (contains(interest_shown_to(link_class::route), of)) ++interest_changes;
-  }
   /// returns: the connection with this id, or null.
   [[nodiscard]] publisher* find_publisher(std::uint64_t id) const noexcept;
   [[nodiscard]] static std::uint64_t hash_of_id(std::uint64_t id) noexcept;
@@ -68,7 +64,7 @@ struct flow_state {
   memory_budget memory_use;
   hash_index<publisher> by_id;
   bool is_shut_down = false;  ///< no connection of this worker publishes any more
-  /// Counts the changes of this server's own interest, on any worker, that routes may announce.
+  /// Counts the changes of this worker's interest that routes may announce.
   std::uint64_t interest_changes = 0;
   std::size_t paced_routes = 0;  ///< open routes of all workers whose peers speak FLOW
   unsigned worker = 0;           ///< the number of this one

@@ -1,6 +1,7 @@
 #include "dataplane/broker/flow/wait_rule.hh"
 
 #include "dataplane/broker/flow/backlog_pace.hh"
+#include "dataplane/broker/flow/routed_ids.hh"
 #include "dataplane/broker/limits.hh"
 
 #include <algorithm>
@@ -69,6 +70,9 @@ bool wait_rule::is_refusing(instant now) const noexcept {
 
 bool wait_rule::others_lose(const laggard& behind, instant now) const noexcept {
   if (!knows_prompt_one(now) || prompt_one_ == behind.subscriber) return false;
+  if (behind.cause == wait_cause::overdue_window &&
+      is_behind_window(prompt_one_, behind.subscriber))
+    return false;
   const std::uint64_t theirs = std::min(prompt_rate_, behind.offered);
   if (behind.rate == 0) return theirs == backlog_pace::unlimited;
   return behind.rate < theirs - theirs / loss_fraction;

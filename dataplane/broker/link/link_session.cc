@@ -121,6 +121,7 @@ void link_session::announce(account_id account, const announcement& told) {
   std::string& line = links_.line();
   line.clear();
   append_interest_line(line, table.record(account).name, told);
+  if (number_) state_.routes.on_announced(*number_);
   // Output must not wait while its memory is short.
   if (!is_leaf_connection(terms_.link) || state_.memory_use.output_is_full()) return write(line);
   if (append(line)) links_.pacer().add(*this);

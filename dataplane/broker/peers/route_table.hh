@@ -38,6 +38,10 @@ class route_table {
   }
 
   // A data connection of this worker calls these.
+  /// Grows with each change of this worker's interest, and with each line of interest on the route.
+  [[nodiscard]] std::uint64_t interest_version(unsigned route) const noexcept {
+    return flow_.interest_changes + numbers_.announcements(route);
+  }
   void send_through(unsigned route, std::uint64_t peer) noexcept { peers_[route] = peer; }
   void set_data_silent(unsigned route, bool is_silent) noexcept {
     note_silence(route, data_silence, is_silent);
@@ -54,6 +58,7 @@ class route_table {
     peers_[registered.route] = 0;
   }
   void on_ready(unsigned route) noexcept { peers_[route] = states_[route].peer; }
+  void on_announced(unsigned route) noexcept { numbers_.count_announcement(route); }
   void set_silent(unsigned route, bool is_silent) {
     states_[route].is_silent = is_silent;
     change(states_[route]);

@@ -27,7 +27,7 @@ void worker_links::on_interest(const interest_change& changed) {
 }
 
 void worker_links::on_link_interest(const link_peer& peer, const interest_change& changed) {
-  state_.on_link_interest(peer.of);
+  if (contains(interest_shown_to(link_class::route), peer.of)) ++state_.interest_changes;
   barriers_.next_change();
   const crossing::link_interest record{peer.number,
                                        peer.link,

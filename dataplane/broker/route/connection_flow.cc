@@ -17,6 +17,11 @@ connection_flow::connection_flow(const collaborators& with) noexcept
       outbound_(with.session, with.worker, with.route),
       inbound_(with.session) {}
 
+bool connection_flow::has_route() const noexcept {
+  const crossing::route_state& route = with_.table.state_of(with_.route);
+  return route.link == route_id_ && route.peer != 0;
+}
+
 void connection_flow::start(instant now) {
   if (!with_.session.is_open() || closes_for_) return;
   outbound_.send_sync(now);

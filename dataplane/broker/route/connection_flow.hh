@@ -41,6 +41,10 @@ class connection_flow : public paced_link, private timer {
   virtual void on_signal(const crossing::route_signal&, instant now) = 0;
   /// Once per iteration while the connection is open.
   virtual void run(instant now) = 0;
+  /// Both ends have registered the connection and have sent their interest.
+  [[nodiscard]] bool is_confirmed() const noexcept { return has_sync_ && has_ack_; }
+  /// Whether the route is still open, as far as this worker knows.
+  [[nodiscard]] bool has_route() const noexcept;
   [[nodiscard]] protocol::plane::route_flow_record summary() const noexcept;
 
   void before_messages(const publisher_ref& from) override { outbound_.before_messages(from); }
@@ -64,10 +68,8 @@ class connection_flow : public paced_link, private timer {
   /// One of the two servers shuts down.
   virtual void on_leaving() = 0;
   /// The peer has sent nothing for the given time.
-  virtual void on_heartbeat(duration /*silence*/, instant /*now*/) {}
+  virtual void on_heartbeat(duration silence, instant now) = 0;
 
-  /// Both ends have registered the connection and have sent their interest.
-  [[nodiscard]] bool is_confirmed() const noexcept { return has_sync_ && has_ack_; }
   [[nodiscard]] duration round_trip() const noexcept { return outbound_.window().round_trip(); }
   /// Closes the connection at the deadline, unless it has ended by then.
   void close_at(instant deadline, close_reason);

@@ -27,7 +27,7 @@ bool data_flow::is_in_use() const noexcept {
 
 void data_flow::run(instant now) {
   const crossing::route_state& route = with_.table.state_of(with_.route);
-  if (route.link == route_id_ && route.peer != 0) {
+  if (has_route()) {
     // An unfinished fan-out may hold a message for the route, which the fence would not cover.
     if (with_.table.peer_of(with_.route) != route.peer || route_worker_ == with_.worker ||
         !is_confirmed() || fanouts_.has_unfinished())
@@ -46,12 +46,12 @@ void data_flow::run(instant now) {
 
 void data_flow::before_messages(const publisher_ref& from) {
   const flow_state& flow = with_.session.flow();
-  if (fenced_changes_ != flow.interest_changes) send_fence(flow.batch.now);
+  if (fenced_changes_ != with_.table.interest_version(with_.route)) send_fence(flow.batch.now);
   connection_flow::before_messages(from);
 }
 
 void data_flow::send_fence(instant now) {
-  fenced_changes_ = with_.session.flow().interest_changes;
+  fenced_changes_ = with_.table.interest_version(with_.route);
   ++sent_fence_;
   with_.host.send_signal(route_worker_,
                          {.event = crossing::route_event::mark_wanted,

@@ -36,7 +36,7 @@ class data_flow final : public connection_flow {
   std::uint64_t destination_;
   protocol::flow_offer peer_;
   unsigned route_worker_;
-  std::uint64_t fenced_changes_ = 0;  ///< flow_state::interest_changes at the last fence
+  std::uint64_t fenced_changes_ = 0;  ///< route_table::interest_version() at the last fence
   std::uint64_t sent_fence_ = 0;
   std::uint64_t awaited_fence_ = 0;  ///< of the peer's last AFTER
   std::uint64_t reached_fence_ = 0;  ///< of the peer's last MARK that all workers have passed

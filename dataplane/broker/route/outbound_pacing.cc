@@ -1,6 +1,7 @@
 #include "dataplane/broker/route/outbound_pacing.hh"
 
 #include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/flow/routed_ids.hh"
 #include "dataplane/broker/route/flow_output.hh"
 
 #include <utility>
@@ -10,8 +11,6 @@ namespace {
 
 /// The name of a publisher is its connection id, followed by the number of its worker.
 constexpr unsigned name_worker_bits = 6;
-/// Only the server's own clients have ids beyond these bits.
-constexpr unsigned connection_id_bits = 54;
 constexpr std::size_t sender_slots = 509;
 /// A publisher with no more than this under way does not wait for the window.
 constexpr std::uint64_t sparse_sender_bytes_max = 4096;
@@ -33,17 +32,6 @@ std::uint64_t outbound_pacing::name_of(const publisher_ref& from) const noexcept
 outbound_pacing::sender& outbound_pacing::slot_of(std::uint64_t name) {
   if (senders_.empty()) senders_.resize(sender_slots);
   return senders_[(name >> name_worker_bits) % sender_slots];
-}
-
-std::uint64_t outbound_pacing::local_id_of(std::uint64_t subscriber_at_peer) const noexcept {
-  constexpr std::uint64_t kept =
-      std::uint64_t{1} << 63U | ((std::uint64_t{1} << connection_id_bits) - 1);
-  return (subscriber_at_peer & kept) | std::uint64_t{route_} << connection_id_bits |
-         std::uint64_t{1} << 62U;
-}
-
-std::uint64_t outbound_pacing::window_id() const noexcept {
-  return link_.id() | std::uint64_t{1} << 61U;
 }
 
 duration outbound_pacing::stopped_after() const noexcept {
@@ -79,7 +67,8 @@ void outbound_pacing::after_messages(const publisher_ref& from, instant now) {
 }
 
 void outbound_pacing::wait_for_window(const publisher_ref& from, bool is_bulk, instant now) {
-  laggard full{window_id(), 0, backlog_pace::unlimited, window_.time_left(now), wait_cause::window};
+  laggard full{route_window_id(route_, link_.id()), 0, backlog_pace::unlimited,
+               window_.time_left(now), wait_cause::window};
   if (full.wait_max <= duration::zero()) {
     // The peer is slow or has stopped, so it gets no more consideration than a subscriber.
     full.cause = wait_cause::overdue_window;
@@ -120,19 +109,20 @@ void outbound_pacing::on_wait(const protocol::flow_op& op, instant now) {
   link_.flow().counts.route_waits_received.add();
   if (waiting_workers_.size() >= awaited_subscribers_max) release_subscribers();
   const duration length(std::min(nanoseconds, static_cast<std::uint64_t>(allowed.count())));
-  const std::uint64_t id = local_id_of(subscriber_at_peer);
+  const std::uint64_t id = routed_subscriber_id(route_, subscriber_at_peer);
   waiting_workers_[id] |= stop(name, {id, rate, offered, length}, now);
 }
 
 void outbound_pacing::on_go(std::uint64_t subscriber_at_peer) {
-  if (const auto found = waiting_workers_.extract(local_id_of(subscriber_at_peer)))
+  if (const auto found = waiting_workers_.extract(routed_subscriber_id(route_, subscriber_at_peer)))
     release(found.key(), found.mapped());
 }
 
 void outbound_pacing::on_pace(const protocol::flow_op& op, instant now) {
   if (wait_allowed(op.numbers[0], now) <= duration::zero()) return;
-  link_.flow().elsewhere->show_pace(address_named(op.numbers[0]), local_id_of(op.numbers[1]),
-                                    op.numbers[2], now);
+  link_.flow().elsewhere->show_pace(address_named(op.numbers[0]),
+                                    routed_subscriber_id(route_, op.numbers[1]), op.numbers[2],
+                                    now);
 }
 
 std::uint64_t outbound_pacing::stop(std::uint64_t name, const laggard& behind, instant now) {
@@ -147,7 +137,8 @@ void outbound_pacing::release(std::uint64_t id, std::uint64_t workers) {
 }
 
 void outbound_pacing::release_window() {
-  if (window_workers_ != 0) release(window_id(), std::exchange(window_workers_, 0));
+  if (window_workers_ != 0)
+    release(route_window_id(route_, link_.id()), std::exchange(window_workers_, 0));
 }
 
 void outbound_pacing::release_subscribers() {

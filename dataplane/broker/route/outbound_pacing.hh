@@ -52,9 +52,6 @@ class outbound_pacing {
   [[nodiscard]] sender& slot_of(std::uint64_t name);
   /// returns: how much longer a peer may make the publisher wait without a further message.
   [[nodiscard]] duration wait_allowed(std::uint64_t name, instant now);
-  /// returns: an id that no connection of this server and no subscriber of another peer has.
-  [[nodiscard]] std::uint64_t local_id_of(std::uint64_t subscriber_at_peer) const noexcept;
-  [[nodiscard]] std::uint64_t window_id() const noexcept;
   [[nodiscard]] duration stopped_after() const noexcept;
   void wait_for_window(const publisher_ref&, bool is_bulk, instant now);
   /// returns: the bit of the publisher's worker.
@@ -66,7 +63,7 @@ class outbound_pacing {
   unsigned route_;
   send_window window_;
   std::vector<sender> senders_;  ///< by a hash of the name; a collision only delays a wait
-  std::map<std::uint64_t, std::uint64_t> waiting_workers_;  ///< a bit each, by local_id_of()
+  std::map<std::uint64_t, std::uint64_t> waiting_workers_;  ///< a bit each, by subscriber
   std::uint64_t window_workers_ = 0;                        ///< the same for the window
   std::uint64_t named_ = 0;                                 ///< in the last FROM, like the flags
   std::uint64_t flags_ = 0;

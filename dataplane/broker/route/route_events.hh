@@ -35,7 +35,7 @@ class route_sink {
   /// The peer sent CONNECT, with its password if it has one.
   [[nodiscard]] virtual bool on_route_connect(const route_identity&,
                                               std::string_view json) noexcept = 0;
-  /// Both ends of a connection with FLOW have registered it. At most once for each connection.
+  /// Both ends of a connection with FLOW have registered it. A route repeats this every 30 s.
   virtual void on_route_confirmed(const route_identity&) noexcept {}
   /// Once for each route that was opened. `reason`: as monitoring pages say it.
   virtual void on_route_closed(const route_identity&, std::string_view reason) noexcept = 0;

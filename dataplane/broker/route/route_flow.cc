@@ -10,6 +10,8 @@ namespace {
 constexpr std::size_t pending_marks_max = 4096;
 /// A peer closes its data connections together with the route, whose last line may give the cause.
 constexpr duration route_close_delay = 100ms;
+/// The main thread tries again to open missing data connections at this interval.
+constexpr duration confirmation_interval = 30s;
 
 }  // namespace
 
@@ -58,6 +60,11 @@ void route_flow::on_silence(bool is_silent) {
   flow.events.on_link_news(with_.session.identity(),
                            is_silent ? "The peer is silent, so queue groups prefer other members"
                                      : "The peer answers again");
+}
+
+void route_flow::on_heartbeat(duration, instant) {
+  if (is_confirmed() && ++heartbeats_ % (confirmation_interval / heartbeat_interval) == 0)
+    with_.host.on_confirmed(with_.session);
 }
 
 void route_flow::on_leaving() {

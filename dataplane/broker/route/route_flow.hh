@@ -29,9 +29,11 @@ class route_flow final : public connection_flow {
   [[nodiscard]] bool on_fence_line(const protocol::flow_op&) override;
   void on_silence(bool is_silent) override;
   void on_leaving() override;
+  void on_heartbeat(duration silence, instant now) override;
 
   worker_links& lanes_;
   ring_queue<pending_mark> marks_;
+  unsigned heartbeats_ = 0;
 };
 
 }  // namespace wirebird::broker

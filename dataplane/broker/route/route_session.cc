@@ -79,7 +79,7 @@ route_summary route_session::summary() const noexcept {
           start_,
           last_activity(),
           keepalive_.round_trip(),
-          output().size(),
+          has_connection() ? output().size() : 0,
           traffic_,
           wanted(),
           compression_.mode(),

@@ -49,6 +49,11 @@ class route_session : public link_session {
   [[nodiscard]] connection_flow* extension() const noexcept { return extension_.get(); }
   [[nodiscard]] bool is_data_connection() const noexcept { return is_data_; }
 
+  /// The statistics of a closed data connection stay part of its route's until that closes too.
+  [[nodiscard]] bool is_reported() const noexcept {
+    return is_open() || (is_data_ && extension_->is_confirmed() && extension_->has_route());
+  }
+
   // For connection_flow.
   void stop_at_fence() noexcept { pause(pause_reason::barrier); }
   void pass_fence(instant now) {

@@ -112,7 +112,7 @@ void routes::shutdown(instant now) {
 }
 
 std::optional<route_summary> routes::summary(std::size_t place) const noexcept {
-  if (place >= sessions_.size() || !sessions_[place]->is_open()) return std::nullopt;
+  if (place >= sessions_.size() || !sessions_[place]->is_reported()) return std::nullopt;
   return sessions_[place]->summary();
 }
 
@@ -126,7 +126,8 @@ void routes::run(instant now) {
 void routes::clean_up() {
   for (std::size_t i = sessions_.size(); i > 0; --i) {
     route_session& one = *sessions_[i - 1];
-    if (!one.is_open() && one.clean_up(links_.slots_to_forget())) destroy(i - 1);
+    if (!one.is_open() && one.clean_up(links_.slots_to_forget()) && !one.is_reported())
+      destroy(i - 1);
   }
 }
 

@@ -115,6 +115,15 @@ TEST_F(flow_route, a_peer_that_grants_nothing_delays_other_subscribers_once) {
   EXPECT_EQ(around.counts().in_msgs.value(), 40U);
 }
 
+TEST_F(flow_route, a_late_ack_is_awaited_for_the_sake_of_the_peers_own_subscriber) {
+  const std::string name = publish_once();
+  peer.send("FLOW WAIT " + name + " 9 1 1 1000\r\nFLOW GO 9\r\nFLOW PACE " + name +
+            " 9 9000000\r\n");
+  writer.send(times(40, "PUB far"));
+  pass(600ms);
+  EXPECT_LT(around.counts().in_msgs.value(), 15U);
+}
+
 TEST_F(flow_route, a_peer_that_grants_and_reads_nothing_loses_its_route) {
   peer.on_wire().stalled = true;
   writer.send(times(200, "PUB far"));

@@ -1,4 +1,4 @@
-#include "tests/worker/cluster/simulated_node.hh"
+#include "tests/server/cluster/simulated_node.hh"
 
 #include "protocol/route/connect.hh"
 

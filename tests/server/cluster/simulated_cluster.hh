@@ -1,7 +1,7 @@
 #pragma once
 
-#include "tests/worker/cluster/cluster_client.hh"
-#include "tests/worker/cluster/simulated_node.hh"
+#include "tests/server/cluster/cluster_client.hh"
+#include "tests/server/cluster/simulated_node.hh"
 #include "tests/worker/simulated_machine.hh"
 
 namespace wirebird::worker {

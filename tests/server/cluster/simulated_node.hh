@@ -20,6 +20,9 @@ class simulated_node {
   bool iterate(std::size_t at, instant now);
   /// Resets one accepted route or data connection. returns: false if there is none.
   bool reset_any(random&, instant now);
+  void set_refusing(bool refuses) {
+    for (listener& each : listeners_) each.refuses = refuses;
+  }
   /// Expects that no frame, block or timer is in use.
   void end();
 
@@ -39,10 +42,12 @@ class simulated_node {
   struct listener final : stream::acceptor {
     explicit listener(stream::acceptor& next) : inside(next) {}
     stream::handler* on_accepted(stream::connection& made, instant now) override {
+      if (refuses) return nullptr;
       accepted.emplace_back(made.remote(), &made);
       return inside.on_accepted(made, now);
     }
     stream::acceptor& inside;
+    bool refuses = false;
     std::vector<std::pair<endpoint, stream::connection*>> accepted;  ///< some have ended
   };
 

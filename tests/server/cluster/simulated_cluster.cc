@@ -1,4 +1,4 @@
-#include "tests/worker/cluster/simulated_cluster.hh"
+#include "tests/server/cluster/simulated_cluster.hh"
 
 #include "dataplane/worker/poll_loop.hh"
 

@@ -1,6 +1,6 @@
 // Seeded traffic between nodes, beside delays, stalls, lost connections and restarts.
+#include "tests/server/cluster/simulated_cluster.hh"
 #include "tests/support/seeds.hh"
-#include "tests/worker/cluster/simulated_cluster.hh"
 
 #include <set>
 

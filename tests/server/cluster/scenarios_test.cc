@@ -1,5 +1,5 @@
 // Single situations between simulated nodes.
-#include "tests/worker/cluster/simulated_cluster.hh"
+#include "tests/server/cluster/simulated_cluster.hh"
 
 #include <gtest/gtest.h>
 
@@ -103,6 +103,16 @@ TEST_F(three_nodes, the_last_messages_of_a_node_that_shuts_down_arrive) {
   cluster.play(20ms);
   cluster.restart(0, false);
   time_until([&] { return fast == 90; });
+}
+
+TEST(simulated_nodes, open_their_data_connections_after_a_time_of_refusals) {
+  simulated_cluster cluster(1, {3, 3});
+  ASSERT_TRUE(cluster.play_until([&] { return cluster.has_all_routes(); }));
+  cluster.nodes[0]->set_refusing(true);
+  cluster.play(10s);
+  ASSERT_FALSE(cluster.has_all_connections());
+  cluster.nodes[0]->set_refusing(false);
+  EXPECT_TRUE(cluster.play_until([&] { return cluster.has_all_connections(); }));
 }
 
 }  // namespace
