@@ -178,6 +178,7 @@ const std::map<std::string_view, std::string> samples{
     {"cluster.tls", "{certs: [{cert_file: a, key_file: b}, {cert_file: c, key_file: d}]}"},
     {"cluster.connect_backoff", "true"},
     {"cluster.user_timeout", "\"5s\""},
+    {"cluster.connections_per_peer", "4"},
     {"cluster.ping_interval", "5"},
     {"cluster.ping_max", "5"},
     {"cluster.write_deadline", "5"},

@@ -227,6 +227,6 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   std::unique_ptr<client_dialect> dialect_;  ///< null: it speaks the NATS protocol
 };
 
-static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1448);
+static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1456);
 
 }  // namespace wirebird::broker
