@@ -13,7 +13,7 @@ constexpr protocol::limits internal_limits{control_line_bytes_max, 999'999'999};
 /// A buffer that is empty keeps no more memory than this.
 constexpr std::size_t idle_buffer_bytes = 64 * 1024;
 
-void append_operation(std::string& out, const auto& operation) {
+void append_client_operation(std::string& out, const auto& operation) {
   const std::size_t before = out.size();
   out.resize(before + protocol::size_of(operation));
   protocol::write(out.data() + before, operation);
@@ -33,26 +33,27 @@ client_session* internal_client::session() {
 
 void internal_client::send(const internal_message& message) {
   if (session() == nullptr) return;
-  append_operation(unsent_, protocol::publish_op{
-                                .subject = message.subject,
-                                .reply = message.reply,
-                                .header_size = static_cast<std::uint32_t>(message.headers.size()),
-                                .total_size = static_cast<std::uint32_t>(message.headers.size() +
-                                                                         message.payload.size()),
-                                .has_headers = !message.headers.empty()});
+  append_client_operation(
+      unsent_,
+      protocol::publish_op{
+          .subject = message.subject,
+          .reply = message.reply,
+          .header_size = static_cast<std::uint32_t>(message.headers.size()),
+          .total_size = static_cast<std::uint32_t>(message.headers.size() + message.payload.size()),
+          .has_headers = !message.headers.empty()});
   unsent_.append(message.headers).append(message.payload).append("\r\n");
   schedule();
 }
 
 void internal_client::subscribe(std::string_view subject, std::uint64_t sid) {
   if (session() == nullptr) return;
-  append_operation(unsent_, protocol::subscribe_op{subject, {}, std::to_string(sid)});
+  append_client_operation(unsent_, protocol::subscribe_op{subject, {}, std::to_string(sid)});
   schedule();
 }
 
 void internal_client::unsubscribe(std::uint64_t sid) {
   if (session_ == nullptr) return;
-  append_operation(unsent_, protocol::unsubscribe_op{std::to_string(sid)});
+  append_client_operation(unsent_, protocol::unsubscribe_op{std::to_string(sid)});
   schedule();
 }
 
