@@ -95,6 +95,7 @@ wirebird_status session::publish(const protocol::message_view& message, bool mor
   }
   const bool has_space = io.buffered_bytes() < settings_.send_buffer_bytes;
   if (has_space) io.write(message);
+  flush_ping_ = 0;
   if (!more_follows) io.send();
   if (io.write_error() == 0) [[likely]] {
     if (drain_ == drain_step::flushing) drain_ = drain_step::unsubscribing;  // needs another PING
@@ -107,6 +108,7 @@ wirebird_status session::publish(const protocol::message_view& message, bool mor
 
 void session::send_line(std::string_view line) {
   if (!is_linked()) return;
+  flush_ping_ = 0;
   link_->io().write(line);
   link_->io().send();
 }
@@ -191,7 +193,10 @@ wirebird_status session::request(protocol::message_view message, clock::time_poi
 
 wirebird_status session::flush(clock::time_point end) {
   if (const wirebird_status status = await_server(end); status != WIREBIRD_OK) return status;
-  return run(end, [this, number = link_->ping()] { return link_->is_answered(number); });
+  if (flush_ping_ == 0) flush_ping_ = link_->ping();
+  const wirebird_status status = run(end, [this] { return link_->is_answered(flush_ping_); });
+  if (status == WIREBIRD_OK) flush_ping_ = 0;
+  return status;
 }
 
 wirebird_status session::send_some(clock::time_point end) {
@@ -245,6 +250,7 @@ wirebird_status session::drop(const failure& why) {
   }
   failure_ = why;
   link_.reset();
+  flush_ping_ = 0;
   has_reconnected_ = false;
   state_ = now < reconnect_end_ && drain_ == drain_step::none ? state::reconnecting : state::closed;
   next_attempt_ = attempts_++ % servers_.size() == 0 ? now + reconnect_pause() : now;

@@ -86,6 +86,7 @@ class session {
   state state_ = state::connected;
   drain_step drain_ = drain_step::none;
   std::uint64_t awaited_ping_ = 0;  ///< ends the resubscription, or a step of the drain
+  std::uint64_t flush_ping_ = 0;    ///< of an unfinished flush, unless output has followed; else 0
   failure failure_{cause::ended, ""};
 
   std::map<std::uint64_t, std::string> subscriptions_;  ///< their SUB lines

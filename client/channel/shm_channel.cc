@@ -3,6 +3,7 @@
 #include "client/failure.hh"
 
 #include <array>
+#include <ctime>
 #include <utility>
 
 namespace wirebird::client {
@@ -98,6 +99,15 @@ ssize_t shm_channel::read(std::span<char> into) {
 
 void shm_channel::flush() {
   if (!has_ended_ && output_.publish()) wake_server();
+  // A client that only publishes has to notice the end too, without taking a wake-up.
+  timespec coarse{};
+  clock_gettime(CLOCK_MONOTONIC_COARSE, &coarse);
+  const clock::time_point now(std::chrono::seconds(coarse.tv_sec) +
+                              std::chrono::nanoseconds(coarse.tv_nsec));
+  if (ring_bytes_ == 0 || now < next_socket_check_) return;
+  next_socket_check_ = now + socket_check_interval;
+  pollfd end{socket_.descriptor(), POLLRDHUP, 0};
+  if (::poll(&end, 1, 0) > 0) has_ended_ = true;
 }
 
 void shm_channel::release() noexcept {

@@ -2,7 +2,8 @@
  *
  * One thread at a time may use a client. Only wirebird_connect() and the functions with a timeout
  * wait. A timeout is in milliseconds: 0 polls, and -1 waits without a limit. The functions with a
- * timeout also answer the server's PINGs and reconnect, so call one of them every few seconds. */
+ * timeout also answer the server's PINGs and reconnect, so call one of them every few seconds.
+ * After WIREBIRD_DISCONNECTED, wait in one of them or poll continuously, or the login times out. */
 #ifndef WIREBIRD_H
 #define WIREBIRD_H
 

@@ -113,6 +113,10 @@ bool authenticator::delegates(const login_question& asked, const login_answer& g
 
 /// The service never hears of its own users, not even of one with a wrong password.
 bool authenticator::may_call_out(const login_question& asked, const user* found) const {
+  // The service may rely on the certificate that every client of the TCP port has shown.
+  const bool is_anonymous = asked.said.empty() && asked.said.nkey.empty();
+  if (asked.is_local && rules_->local_needs_secret && local_user_ == nullptr && is_anonymous)
+    return false;
   const std::string& claimed = asked.said.nkey.empty() ? asked.said.user : asked.said.nkey;
   // Clients with a token and those without credentials have no name, so no list can name them.
   const std::string& name = found != nullptr ? found->name : claimed;

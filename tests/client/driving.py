@@ -34,7 +34,8 @@ class Library:
         line = self.child.stdout.readline()
         assert line, f'the driver has ended with {self.child.wait()}'
         status, *results = map(urllib.parse.unquote, line.split(b' ')[:-1])
-        assert STATUSES[int(status)] in gives.split(), (STATUSES[int(status)], results)
+        self.status = STATUSES[int(status)]
+        assert self.status in gives.split(), (self.status, results)
         return results
 
     def __call__(self, *words, gives='ok'):

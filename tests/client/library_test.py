@@ -301,5 +301,22 @@ def test_commands_and_the_benchmark_take_local_urls():
     assert 'absolute path' in run('pub', 'a', 'b', '-s', 'shm://relative', code=USAGE)
 
 
+def test_calls_that_never_wait_finish_a_flush_and_notice_a_killed_server():
+    def repeat_until(wanted, otherwise, *call):
+        def is_wanted():
+            nats(*call, gives=f'{wanted} {otherwise}')
+            return nats.status == wanted
+
+        wait_for(f'{call[0]} to give {wanted}', is_wanted)
+
+    site = Site()
+    libraries = site.libraries()
+    for nats in libraries:
+        repeat_until('ok', 'timeout', 'flush', 0)
+    site.server.kill()
+    for nats in libraries:
+        repeat_until('disconnected', 'ok', 'publish', 'out', '')
+
+
 if __name__ == '__main__':
     main(globals())

@@ -105,6 +105,15 @@ def test_a_required_certificate_cannot_be_avoided():
     expect(outcomes(server, 'a'), {'PONG'})
 
 
+def test_a_callout_is_not_asked_about_a_client_without_the_certificate():
+    callout = f'auth_callout {{ issuer: {minting.Key("A").public}, auth_users: [a] }}'
+    server = LocalServer('', certificates.block('verify: true') + f'''
+        authorization {{ timeout: 60, users: [{{user: a, password: a}}], {callout} }}''')
+    service = connect(unix(server.path), 'a').subscribe('$SYS.REQ.USER.AUTH')
+    expect(outcomes(server), {REFUSED})
+    expect(service.flush().messages, [])
+
+
 def test_a_reload_that_requires_certificates_ends_local_clients():
     server = LocalServer('', certificates.block('verify: false'))
     client = connect(Rings(server.path))
