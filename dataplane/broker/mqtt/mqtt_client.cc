@@ -280,7 +280,10 @@ bool mqtt_client::may_receive(std::string_view sid, std::string_view subject) co
     return false;
   // The record that names a consumer may be forged, so the allow list is checked too.
   const auth::permissions* const may = owner_.terms_.may;
-  return may == nullptr || may_subscribe(may, subject, {}) != auth::subscribe_verdict::refused;
+  if (may == nullptr) return true;
+  // A topic may have the levels `*` and `>`, which only may_deliver() takes literally.
+  return may_subscribe(may, subject, {}) != auth::subscribe_verdict::refused &&
+         auth::may_deliver(may->subscribe, subject, {});
 }
 
 void mqtt_client::withhold(std::string_view packets, instant now) {

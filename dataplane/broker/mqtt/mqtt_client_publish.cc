@@ -1,5 +1,6 @@
 // The messages of an MQTT client. Present subscribers get them from the fan-out. Those with QoS 1
 // or 2 are also stored, for the consumers of subscriptions with QoS 1 or 2.
+#include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/retained_messages.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
@@ -213,24 +214,32 @@ void mqtt_client::complete_release(std::uint16_t id) {
 
 /// The client may be gone by the time that a fan-out can begin, so its store publishes the will.
 void mqtt_client::publish_will() {
-  if (owner_.is_reserved(will_->subject)) return;
+  const auto refuse_will = [&state = service_.state, client = owner_.identity(),
+                            name = owner_.connect_->name,
+                            user = user_text(owner_.login_.get())](std::string_view subject) {
+    client_identity gone{client.id, client.remote, name, {}, {}, client.link, client.is_websocket};
+    gone.is_mqtt = true;
+    state.counts.publishes_refused.add();
+    state.events.on_refusal(gone, "Publish Violation - " + user + ", Subject " + quoted(subject));
+  };
+  if (owner_.is_reserved(will_->subject)) return refuse_will(will_->subject);
   std::optional<auth::permissions> may;
   if (owner_.terms_.may != nullptr) may = *owner_.terms_.may;
-  service_.soon(
-      [&service = service_, &store = session_->store(), may, will = std::move(*will_)]() mutable {
-        client_session* const from = store.session();
-        if (from == nullptr) return;
-        will.subject = service.mapped(store.account(), will.subject);
-        if (will.subject.empty()) return;
-        counters& counts = service.state.counts;
-        if (may && !auth::may_publish(*may, will.subject)) return counts.publishes_refused.add();
-        service.publish(*from, will);
-        const auto count_failure = [&counts](const mqtt::api_response& response) {
-          if (response.failed()) counts.mqtt_storage_errors.add();
-        };
-        if (is_to_be_retained(will)) retain(store, will, count_failure);
-        if (will.flags.qos > 0) store_for_consumers(store, will, count_failure);
-      });
+  service_.soon([&service = service_, &store = session_->store(), may, refuse_will,
+                 will = std::move(*will_)]() mutable {
+    client_session* const from = store.session();
+    if (from == nullptr) return;
+    will.subject = service.mapped(store.account(), will.subject);
+    if (will.subject.empty()) return;
+    if (may && !auth::may_publish(*may, will.subject)) return refuse_will(will.subject);
+    counters& counts = service.state.counts;
+    service.publish(*from, will);
+    const auto count_failure = [&counts](const mqtt::api_response& response) {
+      if (response.failed()) counts.mqtt_storage_errors.add();
+    };
+    if (is_to_be_retained(will)) retain(store, will, count_failure);
+    if (will.flags.qos > 0) store_for_consumers(store, will, count_failure);
+  });
 }
 
 }  // namespace wirebird::broker
