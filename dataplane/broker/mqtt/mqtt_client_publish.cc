@@ -127,7 +127,11 @@ void mqtt_client::publish_one(const mqtt::publish_packet& packet) {
   if (qos > 0)
     steps_.back().next = [this, answer, id = packet.id] { send(mqtt::ack_packet(answer, id)); };
   if (retains) retain(store, message, await(qos > 0));
-  if (is_permitted && qos == 1) store_for_consumers(store, message, await(true));
+  if (is_permitted && qos == 1) {
+    store_for_consumers(store, message, await(true));
+    if (!store.account().services.empty())
+      service_.store_for_exporters(store.account(), message, {}, await(true));
+  }
   if (is_permitted && qos == 2) {
     ++session_->unreleased;
     store.append(
@@ -191,18 +195,21 @@ void mqtt_client::store_released(std::uint16_t id, const mqtt::stream_message& s
   std::optional<mqtt::message> found = mqtt::read_unreleased(stored);
   if (!found || !may_publish(found->subject)) return remove({});
   found->user = owner_.connect_->user;
-  const auto on_copied = [remove, &service = service_, session = session_,
+  const std::string copy_id = std::to_string(stored.sequence) + "@" + stored.time;
+  const auto on_copied = [remove, copy_id, &service = service_, session = session_,
                           message = *found](const mqtt::api_response& copied) {
     if (copied.failed()) return remove(copied);
     client_session* const from =
         session->client() != nullptr ? &session->client()->owner_ : session->store().session();
     if (!copied.is_duplicate && from != nullptr) service.publish(*from, message);
-    if (!is_to_be_retained(message)) return remove(copied);
-    retain(session->store(), message, remove);
+    const auto on_exported = [remove, session, message](const mqtt::api_response& exported) {
+      if (exported.failed() || !is_to_be_retained(message)) return remove(exported);
+      retain(session->store(), message, remove);
+    };
+    service.store_for_exporters(session->store().account(), message, copy_id, on_exported);
   };
   mqtt::header_writer headers;
-  headers.add(mqtt::publish_header, "2")
-      .add("Nats-Msg-Id", std::to_string(stored.sequence) + "@" + stored.time);
+  headers.add(mqtt::publish_header, "2").add("Nats-Msg-Id", copy_id);
   session_->store().append(
       {mqtt::message_stream.subject(found->subject), found->payload, headers.finish()}, on_copied);
 }
@@ -238,7 +245,9 @@ void mqtt_client::publish_will() {
       if (response.failed()) counts.mqtt_storage_errors.add();
     };
     if (is_to_be_retained(will)) retain(store, will, count_failure);
-    if (will.flags.qos > 0) store_for_consumers(store, will, count_failure);
+    if (will.flags.qos == 0) return;
+    store_for_consumers(store, will, count_failure);
+    service.store_for_exporters(store.account(), will, {}, count_failure);
   });
 }
 

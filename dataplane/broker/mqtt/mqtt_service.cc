@@ -68,23 +68,36 @@ void mqtt_service::publish(client_session& from, const mqtt::message& message) {
   auto made = builder_.rebuild(bare, message.subject, {}, mqtt::publish_headers(message.flags.qos));
   if (!made) return state.counts.deliveries_no_memory.add();
   from.publish_checked(*made, now);
-  if (message.flags.qos > 0 && !from.account().services.empty())
-    store_for_exporters(from.account(), message);
 }
 
-/// As in nats-server, the exporter of a service stores the messages that its mappings rename.
-void mqtt_service::store_for_exporters(const account_state& account, const mqtt::message& message) {
+void mqtt_service::store_for_exporters(const account_state& account, const mqtt::message& message,
+                                       const std::string& id, response_handler done) {
+  if (account.services.empty()) return done({});
+  struct open_copies {
+    response_handler next;
+    std::size_t count = 1;  ///< with one for this function
+  };
+  const auto copies = std::make_shared<open_copies>(open_copies{std::move(done)});
+  const auto on_stored = [copies](const mqtt::api_response& response) {
+    if (copies->next && (response.failed() || --copies->count == 0))
+      std::exchange(copies->next, {})(response);
+  };
   const match_ref plan = state.interest.match(message.subject, account.id);
   for (const service_target* const each : plan->services()) {
     account_state& exporter = state.tenants[each->exporter];
     const std::string exported(
         each->rule->to_exporter.apply(message.subject, state.subject_buffer));
     if (exported.empty()) continue;
-    if (const std::string subject = mapped(exporter, exported);
-        !subject.empty() && subject != exported)
-      store_of(exporter).send({mqtt::message_stream.subject(subject), message.payload,
-                               mqtt::publish_headers(message.flags.qos)});
+    const std::string subject = mapped(exporter, exported);
+    if (subject.empty() || subject == exported) continue;
+    mqtt::header_writer headers;
+    headers.add(mqtt::publish_header, std::to_string(message.flags.qos));
+    if (!id.empty()) headers.add("Nats-Msg-Id", id + short_hash(exported));
+    ++copies->count;
+    store_of(exporter).append_if_used(
+        {mqtt::message_stream.subject(subject), message.payload, headers.finish()}, on_stored);
   }
+  on_stored({});
 }
 
 void mqtt_service::review_retained_messages() {

@@ -14,6 +14,11 @@ class mqtt_service final : public mqtt_context {
   /// Gives the message to the present subscribers. requires: its mapping and permission are dealt
   /// with.
   void publish(client_session& from, const mqtt::message&);
+  /// As in nats-server, the exporter of a service stores the messages that its mappings rename.
+  /// `done` is called once; without such an exporter, at once. JetStream discards a repetition with
+  /// the same `id`, unless that is empty.
+  void store_for_exporters(const account_state&, const mqtt::message&, const std::string& id,
+                           response_handler done);
   /// returns: the subject after the account's mappings; empty if they drop the message.
   [[nodiscard]] std::string mapped(const account_state&, std::string_view subject);
   /// After a reload.
@@ -28,8 +33,6 @@ class mqtt_service final : public mqtt_context {
   std::string body_buffer;
 
  private:
-  void store_for_exporters(const account_state&, const mqtt::message&);
-
   std::map<account_id, mqtt_store> stores_;
   message_builder builder_{state};
 };

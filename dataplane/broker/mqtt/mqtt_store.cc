@@ -39,7 +39,7 @@ void mqtt_store::on_disconnected() {
   while (!sessions.empty()) sessions.begin()->second->fail("read from JetStream", lost);
 }
 
-void mqtt_store::request(internal_message message, std::string_view kind, bool is_for_session,
+void mqtt_store::request(internal_message message, std::string_view kind, purpose serves,
                          response_handler handler) {
   message.reply =
       reply_.assign(reply_prefix_).append(kind).append(".").append(std::to_string(++last_number_));
@@ -47,7 +47,7 @@ void mqtt_store::request(internal_message message, std::string_view kind, bool i
   requests_.emplace_hint(
       requests_.end(), last_number_,
       open_request{std::move(handler), context().now + context().rules().api_timeout,
-                   message.payload.size(), is_for_session});
+                   message.payload.size(), serves});
   send(message);
   watch_deadlines();
 }
@@ -69,8 +69,7 @@ void mqtt_store::watch_deadlines() {
 
 void mqtt_store::finish(std::uint64_t number, const mqtt::api_response& response) {
   const auto found = requests_.find(number);
-  if (found == requests_.end() || (found->second.is_for_session && is_of_other_domain(response)))
-    return;
+  if (found == requests_.end() || is_from_stranger(found->second.serves, response)) return;
   const auto done = requests_.extract(found);
   request_bytes_ -= done.mapped().bytes;
   is_silent_ = response.error == mqtt::api_error::timeout;
@@ -80,9 +79,15 @@ void mqtt_store::finish(std::uint64_t number, const mqtt::api_response& response
   serve_waiting();
 }
 
-/// The session stream of a server without a domain also takes the records of all domains.
-bool mqtt_store::is_of_other_domain(const mqtt::api_response& response) const noexcept {
-  return !response.failed() && !domain_.empty() && response.domain != domain_;
+/// A service with a wide subscription may answer too, so only a sequence proves storage.
+bool mqtt_store::is_from_stranger(purpose serves, const mqtt::api_response& response) const {
+  if (response.failed()) return response.error == mqtt::api_error::other && response.json.empty();
+  if (serves == purpose::api) return false;
+  if (response.sequence == 0) return true;
+  // The session stream of a server without a domain also takes the records of all domains. A
+  // mapping of the API may have led to the stream of another domain than ours.
+  return serves == purpose::session && !domain_.empty() && response.domain != domain_ &&
+         streams.session_prefix() != mqtt::session_stream.subject(response.domain + ".");
 }
 
 void mqtt_store::on_message(std::uint64_t sid, const internal_message& message) {
@@ -129,12 +134,27 @@ void mqtt_store::serve_waiting() {
 }
 
 void mqtt_store::append(internal_message message, response_handler handler) {
-  request(message, "MS", false, std::move(handler));
+  request(message, "MS", purpose::message, std::move(handler));
+}
+
+void mqtt_store::append_if_used(internal_message message, response_handler handler) {
+  append(message, [next = std::move(handler)](const mqtt::api_response& response) {
+    next(response.error == mqtt::api_error::no_responders ? mqtt::api_response() : response);
+  });
+  // A subscriber to `>` prevents "no responders".
+  context().after(deadline_check_interval, [this, number = last_number_] {
+    if (!requests_.contains(number)) return;
+    call("STREAM.INFO", mqtt::message_stream, {}, [this, number](const mqtt::api_response& info) {
+      if (info.failed() && info.error != mqtt::api_error::timeout &&
+          info.error != mqtt::api_error::unavailable)
+        finish(number, {mqtt::api_error::no_responders});
+    });
+  });
 }
 
 void mqtt_store::append_session(internal_message message, std::string_view claimed,
                                 response_handler handler) {
-  request(message, std::string(claimed.empty() ? "MS" : "SP.").append(claimed), true,
+  request(message, std::string(claimed.empty() ? "MS" : "SP.").append(claimed), purpose::session,
           std::move(handler));
 }
 
@@ -143,7 +163,7 @@ void mqtt_store::call(std::string_view operation, const mqtt::stream_names& in,
   std::string subject = api_prefix_;
   subject.append(operation).append(".").append(in.name);
   if (!consumer.empty()) subject.append(".").append(consumer);
-  request({subject, json}, "API", false, std::move(handler));
+  request({subject, json}, "API", purpose::api, std::move(handler));
 }
 
 void mqtt_store::load_last(const mqtt::stream_names& in, std::string_view subject,

@@ -20,6 +20,9 @@ class mqtt_store final : public internal_client {
 
   /// Publishes to a stream.
   void append(internal_message, response_handler);
+  /// The same for `$MQTT_msgs` of an account that may not use MQTT. Without the stream, it
+  /// succeeds.
+  void append_if_used(internal_message, response_handler);
   /// The same for a session record. With a `claimed` hash, all servers see the response, and close
   /// their client of that session.
   void append_session(internal_message, std::string_view claimed, response_handler);
@@ -55,23 +58,24 @@ class mqtt_store final : public internal_client {
   std::multimap<std::string, mqtt_session*, std::less<>> sessions;
 
  private:
+  enum class purpose : std::uint8_t { api, message, session };
   struct open_request {
     response_handler handler;
     instant deadline;
     std::size_t bytes;
-    bool is_for_session;
+    purpose serves;
   };
 
   void on_connected() override;
   void on_message(std::uint64_t sid, const internal_message&) override;
   void on_disconnected() override;
   void on_claim(std::string_view subject, const mqtt::api_response&);
-  void request(internal_message, std::string_view kind, bool is_for_session, response_handler);
+  void request(internal_message, std::string_view kind, purpose, response_handler);
   void finish(std::uint64_t number, const mqtt::api_response&);
   void watch_deadlines();
   void serve_waiting();
   [[nodiscard]] bool is_full() const noexcept;
-  [[nodiscard]] bool is_of_other_domain(const mqtt::api_response&) const noexcept;
+  [[nodiscard]] bool is_from_stranger(purpose, const mqtt::api_response&) const;
 
   std::string origin_;
   std::string reply_prefix_;
