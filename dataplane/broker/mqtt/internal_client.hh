@@ -31,6 +31,8 @@ class internal_client : private stream::connection {
       : connection(shared.state.memory), context_(shared), account_(in) {}
   ~internal_client() = default;
 
+  [[nodiscard]] std::size_t unsent_bytes() const noexcept { return unsent_.size(); }
+
   virtual void on_connected() = 0;
   virtual void on_message(std::uint64_t sid, const internal_message&) = 0;
   /// The subscriptions are lost.

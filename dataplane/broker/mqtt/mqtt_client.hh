@@ -53,6 +53,7 @@ class mqtt_client final : public client_dialect, private timer {
   struct pending_step {
     continuation next;
     unsigned requests = 0;
+    bool has_failed = false;  ///< only its first failure is logged
   };
 
   // mqtt_client.cc
@@ -82,6 +83,7 @@ class mqtt_client final : public client_dialect, private timer {
   [[nodiscard]] std::size_t publish_repeats(std::string_view input, std::size_t packet_size,
                                             std::size_t payload_size);
   void publish_one(const mqtt::publish_packet&);
+  void retain_unacknowledged(const mqtt::message&);
   [[nodiscard]] bool may_publish(std::string_view subject);
   /// returns: the handler for a request that the last step waits for.
   [[nodiscard]] response_handler await(bool is_acknowledged);

@@ -115,18 +115,13 @@ void mqtt_client::publish_one(const mqtt::publish_packet& packet) {
   const bool is_permitted = may_publish(message.subject);
   if (is_permitted && qos < 2) service_.publish(owner_, message);
   const bool retains = is_permitted && qos < 2 && is_to_be_retained(message);
-  if (qos == 0 && (!retains || store.is_silent())) {
-    if (retains && !store.is_busy())
-      retain(store, message, [](const auto&) {});
-    else if (retains)
-      service_.state.counts.mqtt_storage_errors.add();
+  if (qos == 0) {
+    if (retains) retain_unacknowledged(message);
     return;
   }
   const auto answer = qos == 1 ? mqtt::packet_type::puback : mqtt::packet_type::pubrec;
-  steps_.push_back({});
-  if (qos > 0)
-    steps_.back().next = [this, answer, id = packet.id] { send(mqtt::ack_packet(answer, id)); };
-  if (retains) retain(store, message, await(qos > 0));
+  steps_.push_back({[this, answer, id = packet.id] { send(mqtt::ack_packet(answer, id)); }});
+  if (retains) retain(store, message, await(true));
   if (is_permitted && qos == 1) {
     store_for_consumers(store, message, await(true));
     if (!store.account().services.empty())
@@ -146,6 +141,18 @@ void mqtt_client::publish_one(const mqtt::publish_packet& packet) {
   store.when_free(session_->while_connected([this] { resume_reading(); }));
 }
 
+void mqtt_client::retain_unacknowledged(const mqtt::message& message) {
+  mqtt_store& store = session_->store();
+  if (store.is_overrun()) return service_.state.counts.mqtt_storage_errors.add();
+  if (store.is_silent()) return retain(store, message, [](const auto&) {});
+  // Such messages share a step, so their number does not stop the reading.
+  if (steps_.empty() || steps_.back().next) steps_.push_back({});
+  retain(store, message, await(false));
+  if (!store.is_busy() || store.is_stalled() || !owner_.is_open()) return;
+  owner_.pause(pause_reason::storage);
+  store.when_free_or_stalled(session_->while_connected([this] { resume_reading(); }));
+}
+
 bool mqtt_client::may_publish(std::string_view subject) {
   if (subject.empty()) return false;
   const auth::permissions* const may = owner_.terms_.may;
@@ -161,7 +168,10 @@ response_handler mqtt_client::await(bool is_acknowledged) {
       [this, is_acknowledged, step = &steps_.back()](const mqtt::api_response& response) {
         if (response.failed() && is_acknowledged)
           return session_->fail("store a message", response);
-        if (response.failed()) report("store a retained message", response);
+        if (response.failed() && !std::exchange(step->has_failed, true))
+          report("store a retained message", response);
+        else if (response.failed())
+          service_.state.counts.mqtt_storage_errors.add();
         --step->requests;
         run_steps();
       });

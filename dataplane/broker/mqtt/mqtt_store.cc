@@ -11,6 +11,9 @@ constexpr std::uint64_t responses_sid = 1;
 constexpr std::uint64_t claims_sid = 2;
 constexpr std::size_t store_requests_max = 1024;
 constexpr std::size_t store_request_bytes_max = 8 * 1024 * 1024;
+constexpr std::size_t stalled_requests_max = 8 * store_requests_max;
+constexpr std::size_t stalled_request_bytes_max = 2 * store_request_bytes_max;
+constexpr std::size_t quiet_checks_of_stall = 3;
 constexpr std::size_t store_waiters_per_turn = 16;
 constexpr duration deadline_check_interval = 100ms;
 
@@ -48,7 +51,8 @@ void mqtt_store::request(internal_message message, std::string_view kind, purpos
       requests_.end(), last_number_,
       open_request{std::move(handler), context().now + context().rules().api_timeout,
                    message.payload.size(), serves});
-  send(message);
+  // A timeout makes room for new requests, but does not remove the bytes of the old ones.
+  if (!is_silent_ || unsent_bytes() < stalled_request_bytes_max) send(message);
   watch_deadlines();
 }
 
@@ -59,6 +63,8 @@ void mqtt_store::watch_deadlines() {
     // While this worker was stalled, responses stayed unread.
     if (const duration late = context().now - due; late > deadline_check_interval)
       for (auto& [number, each] : requests_) each.deadline += late;
+    if (!requests_.empty()) ++quiet_checks_;
+    while (is_stalled() && !impatient_.empty()) serve_impatient();
     while (!requests_.empty() && requests_.begin()->second.deadline <= due)
       finish(requests_.begin()->first,
              {mqtt::api_error::timeout, "timeout: JetStream does not respond"});
@@ -73,6 +79,7 @@ void mqtt_store::finish(std::uint64_t number, const mqtt::api_response& response
   const auto done = requests_.extract(found);
   request_bytes_ -= done.mapped().bytes;
   is_silent_ = response.error == mqtt::api_error::timeout;
+  if (!is_silent_) quiet_checks_ = 0;
   if (response.is_outage() || response.error == mqtt::api_error::stream_not_found)
     streams.check_again();
   done.mapped().handler(response);
@@ -118,6 +125,28 @@ bool mqtt_store::is_full() const noexcept {
 void mqtt_store::when_free(continuation next) {
   waiting_.push_back(std::move(next));
   serve_waiting();
+}
+
+bool mqtt_store::is_stalled() const noexcept {
+  return is_silent_ || quiet_checks_ >= quiet_checks_of_stall;
+}
+
+bool mqtt_store::is_overrun() const noexcept {
+  return is_stalled() && (requests_.size() >= stalled_requests_max ||
+                          std::max(request_bytes_, unsent_bytes()) >= stalled_request_bytes_max ||
+                          (is_silent_ && is_busy()));
+}
+
+void mqtt_store::when_free_or_stalled(continuation next) {
+  impatient_.push_back(std::move(next));
+  when_free([this] { serve_impatient(); });
+}
+
+void mqtt_store::serve_impatient() {
+  if (impatient_.empty()) return;
+  const continuation next = std::move(impatient_.front());
+  impatient_.pop_front();
+  next();
 }
 
 void mqtt_store::serve_waiting() {

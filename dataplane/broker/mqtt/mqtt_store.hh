@@ -39,6 +39,12 @@ class mqtt_store final : public internal_client {
   /// So much is unanswered that clients should wait. JetStream drops what its queues cannot hold.
   [[nodiscard]] bool is_busy() const noexcept { return is_full() || !waiting_.empty(); }
   void when_free(continuation);
+  /// For a publisher with QoS 0, which keeps the pace of JetStream only while that responds.
+  void when_free_or_stalled(continuation);
+  /// JetStream has left all requests unanswered for some tenths of a second.
+  [[nodiscard]] bool is_stalled() const noexcept;
+  /// It is stalled, and the reserve for publishers that do not wait is used up.
+  [[nodiscard]] bool is_overrun() const noexcept;
   /// The last request has timed out.
   [[nodiscard]] bool is_silent() const noexcept { return is_silent_; }
 
@@ -74,6 +80,7 @@ class mqtt_store final : public internal_client {
   void finish(std::uint64_t number, const mqtt::api_response&);
   void watch_deadlines();
   void serve_waiting();
+  void serve_impatient();
   [[nodiscard]] bool is_full() const noexcept;
   [[nodiscard]] bool is_from_stranger(purpose, const mqtt::api_response&) const;
 
@@ -85,6 +92,8 @@ class mqtt_store final : public internal_client {
   std::map<std::uint64_t, open_request> requests_;
   std::unordered_map<std::uint64_t, message_handler> listeners_;
   std::deque<continuation> waiting_;
+  std::deque<continuation> impatient_;  ///< each also has a turn in `waiting_`
+  std::size_t quiet_checks_ = 0;        ///< of the deadlines, since the last response
   std::size_t request_bytes_ = 0;
   std::uint64_t last_number_;  ///< of a request or a listener
   bool is_watching_ = false;
