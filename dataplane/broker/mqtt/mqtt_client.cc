@@ -244,6 +244,15 @@ bool mqtt_client::read_topic(std::string_view topic, std::string& subject) {
 }
 
 void mqtt_client::send_message(std::string_view packet, std::size_t payload_bytes) {
+  // Without buffers, replies wait on the heap. The pause limits only those that a packet causes.
+  bytes_in_shortage_ =
+      owner_.is_paused_for(pause_reason::memory) ? bytes_in_shortage_ + packet.size() : 0;
+  if (bytes_in_shortage_ != 0 && owner_.is_open() &&
+      !service_.state.heap.may_take(2 * bytes_in_shortage_, 0)) {
+    service_.state.counts.slow_consumers_no_memory.add();
+    return close("Slow Consumer Detected: no memory for its stored messages",
+                 close_reason::slow_consumer_pending_bytes);
+  }
   owner_.on_delivered(1, payload_bytes, false, service_.now, service_.now);
   send(packet);
 }

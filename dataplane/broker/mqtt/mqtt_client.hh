@@ -101,7 +101,8 @@ class mqtt_client final : public client_dialect, private timer {
   continuation after_workers_;
   std::vector<std::string> withheld_sids_;
   std::string withheld_;
-  duration silence_max_{};  ///< zero: no limit
+  std::size_t bytes_in_shortage_ = 0;  ///< of stored messages, since it has waited for memory
+  duration silence_max_{};             ///< zero: no limit
   instant last_read_{};
   phase phase_ = phase::expecting;
   bool is_clean_ = false;
