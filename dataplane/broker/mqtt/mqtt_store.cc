@@ -190,7 +190,8 @@ void mqtt_store::append_session(internal_message message, std::string_view claim
 void mqtt_store::call(std::string_view operation, const mqtt::stream_names& in,
                       std::string_view json, response_handler handler, std::string_view consumer) {
   std::string subject = api_prefix_;
-  subject.append(operation).append(".").append(in.name);
+  subject.append(operation);
+  if (!in.name.empty()) subject.append(".").append(in.name);
   if (!consumer.empty()) subject.append(".").append(consumer);
   request({subject, json}, "API", purpose::api, std::move(handler));
 }

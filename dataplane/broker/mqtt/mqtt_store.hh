@@ -26,7 +26,7 @@ class mqtt_store final : public internal_client {
   /// The same for a session record. With a `claimed` hash, all servers see the response, and close
   /// their client of that session.
   void append_session(internal_message, std::string_view claimed, response_handler);
-  /// Calls `$JS.API.<operation>.<stream>[.<consumer>]`.
+  /// Calls `$JS.API.<operation>[.<stream>[.<consumer>]]`.
   void call(std::string_view operation, const mqtt::stream_names&, std::string_view json,
             response_handler, std::string_view consumer = {});
   void load_last(const mqtt::stream_names&, std::string_view subject, response_handler);

@@ -19,6 +19,10 @@ constexpr std::array mqtt_streams{
     stream_layout{mqtt::unreleased_stream, true, true}, stream_layout{mqtt::pubrel_stream},
     stream_layout{mqtt::retained_stream, true}};
 
+/// Old sessions are moved before this stream is created, which their servers did not have. So all
+/// workers wait for the move, and an interrupted one goes on.
+constexpr std::size_t stream_after_old_sessions = 2;
+
 }  // namespace
 
 void stream_setup::ensure(response_handler handler) {
@@ -34,8 +38,10 @@ void stream_setup::finish(const mqtt::api_response& outcome) {
 
 void stream_setup::look_up(std::size_t index) {
   store_.call("STREAM.INFO", mqtt_streams[index].names, {}, [this, index](const auto& response) {
-    if (response.error == mqtt::api_error::stream_not_found) return create(index);
-    on_stream(index, response);
+    if (response.error != mqtt::api_error::stream_not_found) return on_stream(index, response);
+    if (index != stream_after_old_sessions) return create(index);
+    old_sessions_.clear();
+    list_old_sessions(0);
   });
 }
 
@@ -77,6 +83,45 @@ void stream_setup::on_stream(std::size_t index, const mqtt::api_response& respon
   if (index + 1 < mqtt_streams.size()) return look_up(index + 1);
   if (per_subject == 1) return finish({});
   update_retained(configuration, false);
+}
+
+/// An account that may not list its streams can still use MQTT.
+void stream_setup::list_old_sessions(std::size_t offset) {
+  protocol::json_object_writer body;
+  body.add("offset", offset);
+  const auto on_page = [this, offset](const mqtt::api_response& response) {
+    std::vector<std::string> names;
+    std::uint64_t total = 0;
+    const std::array wanted{protocol::json_member{"streams", &names},
+                            protocol::json_member{"total", &total}};
+    if (response.failed() || !protocol::read_json_object(response.json, wanted))
+      return move_next_session();
+    for (const std::string& name : names)
+      if (name.starts_with("$MQTT_sess_") && name.find_first_of(" \t\r\n") == std::string::npos)
+        old_sessions_.push_back(name);
+    if (names.empty() || offset + names.size() >= total) return move_next_session();
+    list_old_sessions(offset + names.size());
+  };
+  store_.call("STREAM.NAMES", {}, std::move(body).finish(), on_page);
+}
+
+void stream_setup::move_next_session() {
+  if (old_sessions_.empty()) return create(stream_after_old_sessions);
+  const std::string name = std::move(old_sessions_.back());
+  old_sessions_.pop_back();
+  const auto delete_old = [this, name](const mqtt::api_response& copied) {
+    if (copied.failed() && copied.error != mqtt::api_error::wrong_sequence) return finish(copied);
+    store_.call("STREAM.DELETE", {name, {}}, {}, [this](const auto&) { move_next_session(); });
+  };
+  store_.load_last({name, {}}, name, [this, delete_old](const mqtt::api_response& found) {
+    if (found.is_outage()) return finish(found);
+    const auto record = found.failed() ? std::nullopt : mqtt::read_session(found.message.payload);
+    if (!record || record->client_id.empty()) return move_next_session();
+    store_.append_session(
+        {session_prefix_ + store_.context().short_hash(record->client_id), found.message.payload,
+         mqtt::header_writer().add(mqtt::expected_sequence_header, "0").finish()},
+        {}, delete_old);
+  });
 }
 
 /// The limit comes last, because the old messages share one subject.

@@ -8,8 +8,9 @@ class mqtt_store;
 
 using response_handler = std::function<void(const mqtt::api_response&)>;
 
-/// Creates the streams that an account lacks, and converts the retained messages of nats-server 2.9
-/// as later releases do. Other workers and servers may do the same at the same time.
+/// Creates the streams that an account lacks, and converts the sessions and retained messages of
+/// old nats-servers as later releases do. Other workers and servers may do the same at the same
+/// time.
 class stream_setup {
  public:
   explicit stream_setup(mqtt_store& store) noexcept : store_(store) {}
@@ -24,12 +25,15 @@ class stream_setup {
   void look_up(std::size_t index);
   void create(std::size_t index);
   void on_stream(std::size_t index, const mqtt::api_response&);
+  void list_old_sessions(std::size_t offset);
+  void move_next_session();
   void update_retained(const std::string& configuration, bool is_converted);
   void convert_next(const std::string& configuration);
   void finish(const mqtt::api_response&);
 
   mqtt_store& store_;
   std::vector<response_handler> waiting_;
+  std::vector<std::string> old_sessions_;  ///< names of streams that hold one session each
   std::string session_prefix_;
   bool is_ready_ = false;
 };
