@@ -23,18 +23,15 @@ account_directory account_directory::parse(std::string_view lines) {
     lines.remove_prefix(end + 1);
     std::int64_t limit = -1;
     std::int64_t leaves = -1;
-    std::int64_t subscriptions = -1;
-    const std::array<protocol::json_member, 7> members{{{"name", &next.name},
+    const std::array<protocol::json_member, 6> members{{{"name", &next.name},
                                                         {"is_removed", &next.is_removed},
                                                         {"max_connections", &limit},
                                                         {"max_leafnodes", &leaves},
-                                                        {"max_subscriptions", &subscriptions},
                                                         {"name_tag", &next.name_tag},
                                                         {"has_token", &next.has_token}}};
     if (!protocol::read_json_object(next.json, members)) next.is_removed = true;
     if (limit >= 0) next.max_connections = static_cast<std::uint64_t>(limit);
     if (leaves >= 0) next.max_leafnodes = static_cast<std::uint64_t>(leaves);
-    if (subscriptions >= 0) next.max_subscriptions = static_cast<std::uint64_t>(subscriptions);
   }
   return account_directory(std::move(entries));
 }

@@ -102,8 +102,6 @@ std::string line_of(const accounts::account_table& table, accounts::account_id i
     out.add("max_connections", *defined->limits.connections);
   if (defined != nullptr && defined->limits.leaf_nodes)
     out.add("max_leafnodes", *defined->limits.leaf_nodes);
-  if (defined != nullptr && defined->limits.subscriptions && defined->claims == nullptr)
-    out.add("max_subscriptions", *defined->limits.subscriptions);
   const bool has_token = defined != nullptr && defined->claims != nullptr;
   if (has_token) out.add("has_token", true);
   if (has_token && which != described_rules::none) out.add("name_tag", defined->claims->name);
