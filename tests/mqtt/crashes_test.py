@@ -10,7 +10,7 @@ import signal
 from tests.engine import engines
 from tests.harness import Failure, expect, main, mqtt, wait_for
 from tests.harness.mqtt import PUBCOMP, PUBREC, PUBREL, publish_packet
-from tests.mqtt.brokers import Broker, consumers, exchange
+from tests.mqtt.brokers import Broker, accounts, consumers, exchange
 
 OPTIONS = 'ack_wait: "500ms", js_api_timeout: "3s"'
 WINDOW = 8
@@ -193,6 +193,49 @@ def test_retained_messages_are_followed_after_a_restart_of_the_engine():
     server.device_soon().publish('r/after', 'x', 1, True).publish('live', 'x')
     expect(subscriber.take().topic, 'live')
     server.wait_for_retained('r/+', {'r/before': 'x', 'r/after': 'x'})
+
+
+def test_a_flood_of_retained_messages_goes_on_while_the_engine_stalls():
+    server = Broker(mqtt='js_api_timeout: "600s"')
+    device = server.device().subscribe('live')
+    with server.engine_stopped():
+        device.send(9000 * publish_packet('r', 'x', 0, True))
+        expect(device.publish('live', 'x').take().topic, 'live')
+    device.flush()
+    server.wait_for_retained('r', {'r': 'x'})
+
+
+def test_the_reply_of_a_service_is_no_proof_of_storage():
+    server = Broker(mqtt='js_api_timeout: "60s"')
+    device, service = server.device(), server.client().subscribe('$MQTT.msgs.>')
+    engines.call(server.client(), 'STREAM.DELETE.$MQTT_msgs')
+    device.send(publish_packet('t', 'x', 1, id=1))
+    reply = service.take().reply
+    for body in '{}', '{"error": {"code": 500}}':
+        service.publish(reply, body)
+    assert not device.wait(lambda: device.replies), device.replies
+
+
+def test_an_acknowledgement_waits_for_the_copy_of_an_exporter():
+    server = Broker(more=accounts(a='imports: [{service: {account: B, subject: in}}]',
+                                  b='exports: [{service: in}], mappings { in: out }'))
+    client = server.client('b')
+    for subject in 'out', '$MQTT.>':  # the exporter has no streams yet
+        server.client('b').subscribe(subject)
+        server.device(user='a').publish('in', 'unused', 1).publish('in', 'unused', 2)
+    subscriber = server.device(user='b').subscribe('out', qos=2)
+    config = engines.call(client, 'STREAM.INFO.$MQTT_msgs')['config']
+    engines.call(client, 'STREAM.UPDATE.$MQTT_msgs', **config | {'max_msg_size': 1})
+    for qos in 1, 2:
+        device = server.device(f'd{qos}', 'a', clean=False)
+        device.send(publish_packet('in', 'x', qos, id=1))
+        if qos == 2:
+            device.reply(PUBREC)
+            device.answer(PUBREL, 1)
+        assert not device.wait(lambda: device.replies), device.replies
+    engines.call(client, 'STREAM.UPDATE.$MQTT_msgs', **config)
+    server.device('d2', 'a', clean=False).answer(PUBREL, 1).reply(PUBCOMP)
+    expect(subscriber.take()[:3], ('out', 'x', 2))
 
 
 if __name__ == '__main__':

@@ -1,5 +1,7 @@
 """Every kind of login, permissions, and what a reload does to them."""
 
+import re
+
 from tests.auth.token_lab import Service, Trust
 from tests.harness import (Client, certificates, expect, folder, main, minting, mqtt, on_both,
                            wait_for)
@@ -231,6 +233,20 @@ def test_mqtt_passwords_appear_nowhere():
     for text in (server.text_of('/connz?auth=1&state=any'), server.text_of('/varz'),
                  str(system.messages), server.read_log()):
         assert 'hush' not in text, text
+
+
+@on_both
+def test_a_denied_will_is_logged(binary):
+    server = Broker(binary, accounts('permissions { publish: open }'))
+    server.device('d', 'u', will=('secret', 'x')).close()
+    wait_for('its line', lambda: re.search('"d".*Publish Violation.*"secret"', server.read_log()))
+
+
+def test_deny_rules_hold_for_stored_topics_that_look_like_wildcards():
+    server = Broker(more=accounts('permissions { subscribe: { deny: "t.secret.*" } }'))
+    device = server.device(user='u').subscribe('t/#', qos=1)
+    server.device(user='a').publish('t/secret/>', 'x', 1).publish('t/open', 'x', 1)
+    expect(device.take().topic, 't/open')
 
 
 if __name__ == '__main__':

@@ -79,5 +79,14 @@ def test_each_domain_has_its_own_sessions():
         expect([(each.has_session, each.take().body) for each in devices], 2 * [(False, 'x')])
 
 
+def test_mappings_lead_an_account_to_the_domain_of_its_hub():
+    hub, remote = hub_and_remote(newest())
+    hub.device(user='a').publish('t', 'x', 1, True)
+    rules = 'mappings { "$JS.API.>": "$JS.hub.API.>", "$MQTT.sess.leaf.>": "$MQTT.sess.hub.>" }, '
+    leaf = Broker(more=remote.replace('A { ', 'A { ' + rules), jetstream='domain: leaf')
+    settle([leaf.client('a')], [hub.client('a')])
+    expect(leaf.device_soon(user='a').subscribe('t').take().body, 'x')
+
+
 if __name__ == '__main__':
     main(globals())

@@ -5,7 +5,7 @@ import re
 import tarfile
 
 from tests.engine import engines
-from tests.harness import WIREBIRD, expect, folder, main, newest
+from tests.harness import WIREBIRD, expect, folder, main, newest, on_both
 from tests.harness.programs import ROOT
 from tests.mqtt.brokers import Broker, hash_of, stored
 from tests.released.mqtt_stores import SETUPS, check, fill
@@ -51,6 +51,20 @@ def test_a_store_moves_between_nats_server_and_wirebird():
         layouts.append(layout_of(after.client('a')))
         check(after, *login)
     expect_all_of(*layouts)
+
+
+@on_both
+def test_sessions_move_out_of_their_own_streams(binary):
+    server = Broker(binary)
+    client = server.client()
+    for name, body in (hash_of('d'), '{"id": "d", "subs": {"t": 0}}'), ('other', 'no session'):
+        engines.add_stream(client, '$MQTT_sess_' + name)
+        engines.store_message(client, '$MQTT_sess_' + name, body)
+    device = server.device('d', clean=False)
+    assert device.has_session
+    expect(device.publish('t', 'x').take().body, 'x')
+    expect([each for each in engines.call(client, 'STREAM.NAMES')['streams'] if '_sess_' in each],
+           ['$MQTT_sess_other'])
 
 
 if __name__ == '__main__':
