@@ -24,7 +24,6 @@ class account_directory {
     std::string name_tag{};  ///< the `name` of its token
     std::optional<std::uint64_t> max_leafnodes{};
     bool has_token = false;  ///< its rules are in snapshot::account_details, not in `json`
-    std::optional<std::uint64_t> max_subscriptions{};  ///< absent for an account with a token
   };
 
   /// Has only `$G`.
