@@ -9,9 +9,9 @@ namespace wirebird::broker {
 /// What one broker has done and refused. Raised by its worker, read by any thread.
 struct counters {
   counter in_msgs;           ///< messages that clients published, refused ones too
-  counter in_bytes;          ///< headers and payload of those messages
+  counter in_bytes;          ///< headers and payload that clients published
   counter out_msgs;          ///< messages written for subscribers
-  counter out_bytes;         ///< headers and payload of those messages, without stripped headers
+  counter out_bytes;         ///< headers and payload written for subscribers
   counter system_in_msgs;    ///< published messages that belong to the system account
   counter system_in_bytes;   ///< headers and payload of messages published in the system account
   counter system_out_msgs;   ///< written messages that belong to the system account
@@ -36,7 +36,7 @@ struct counters {
   counter logins_expired;  ///< connections closed: the token of the user or of its account expired
   counter logins_revoked;  ///< connections closed: an update of the account ended their login
   counter logins_requested;  ///< logins that a thread beside the workers checks
-  counter logins_queued;     ///< logins that waited for room in the queue of that thread
+  counter logins_queued;     ///< logins that waited for space in the login helpers' queue
   counter logins_retried;    ///< logins sent again later: too many waited for a password hash
   counter logins_skipped;    ///< logins not checked: the result would have come after auth_timeout
   counter login_results_unused;  ///< login results dropped: the client had gone or logged in again
@@ -64,8 +64,8 @@ struct counters {
   counter partial_messages_evicted;  ///< clients closed: incomplete message, and memory short
 
   counter rate_limit_pauses;       ///< times that reading from a client stopped: its rate limit
-  counter policy_dropped_msgs;     ///< messages dropped by a slow-consumer policy
-  counter policy_dropped_bytes;    ///< headers and payload of messages dropped by such a policy
+  counter policy_dropped_msgs;     ///< messages dropped by a policy or no_fast_producer_stall
+  counter policy_dropped_bytes;    ///< headers and payload dropped by a slow-consumer policy
   counter mqtt_connections;        ///< MQTT clients accepted
   counter mqtt_malformed_packets;  ///< MQTT clients closed for an invalid packet
   counter mqtt_storage_errors;     ///< operations of MQTT clients that failed in JetStream

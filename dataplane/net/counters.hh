@@ -19,7 +19,7 @@ struct counters {
   counter ethernet_too_short;      ///< frames dropped: no whole Ethernet header
   counter ethernet_not_for_us;     ///< frames dropped: for another host
   counter ethernet_source_wrong;   ///< frames dropped: sent by a group address or by ourselves
-  counter ethernet_vlan_tagged;    ///< frames dropped: VLAN tags are not supported
+  counter ethernet_vlan_tagged;    ///< frames dropped: unexpected VLAN tag
   counter ethernet_type_unknown;   ///< frames dropped: neither IP nor ARP
   counter arp_malformed;           ///< ARP packets dropped: malformed
   counter arp_conflicts;           ///< claims to an address of ours, by ARP or neighbour discovery

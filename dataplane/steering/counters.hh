@@ -7,7 +7,7 @@ namespace wirebird::steering {
 /// What one worker did for others; raised by it, read by any thread.
 struct counters {
   counter steered;           ///< frames passed on to the worker that owns their connection
-  counter steered_dropped;   ///< frames dropped: the queue to that worker was full
+  counter steered_dropped;   ///< frames dropped: the queue to their worker was full
   counter arp_copies_sent;   ///< copies of ARP packets sent to other workers
   counter received;          ///< frames received from other workers
   counter received_dropped;  ///< frames from other workers dropped: no free frame

@@ -11,7 +11,7 @@ struct counters {
   counter received_bytes;        ///< payload bytes received in order
   counter sent_bytes;            ///< payload bytes sent, retransmissions included
   counter checksum_wrong;        ///< segments dropped: wrong checksum
-  counter checksum_partial;      ///< segments among those with an unfinished checksum
+  counter checksum_partial;      ///< segments dropped: unfinished checksum
   counter malformed;             ///< segments dropped: malformed header, or equal endpoints
   counter options_cut;           ///< segments with an option that does not fit the header
   counter no_connection;         ///< segments for no connection and no listener
@@ -52,7 +52,7 @@ struct counters {
   counter timeouts;              ///< retransmission timeouts
   counter retransmitted;         ///< data segments retransmitted
   counter fast_retransmits;      ///< losses repaired without a timeout
-  counter spurious_retransmits;  ///< losses that were none, only late: window restored
+  counter spurious_retransmits;  ///< spurious retransmissions; the window was restored
   counter reorderings;           ///< ACKs that told of a segment that others had overtaken
   counter tail_probes;           ///< tail loss probes sent (RFC 8985)
   counter duplicate_acks;        ///< duplicate ACKs received

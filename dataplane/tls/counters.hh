@@ -7,7 +7,7 @@ namespace wirebird::tls {
 /// TLS on all listeners of one worker. Written by the worker, read by any thread.
 struct counters {
   counter handshakes;  ///< TLS handshakes that were completed
-  counter resumed;     ///< of those, handshakes that resumed a session by its ticket
+  counter resumed;     ///< TLS handshakes that resumed a session by its ticket
   counter delayed;     ///< TLS handshakes that had to wait for room in the queue of the helpers
   counter plain;       ///< clients that went on without TLS where that is allowed
   counter probes;      ///< connections that the peer closed before it began a TLS handshake

@@ -140,6 +140,26 @@ void add_users(reading& to, const position& where, login_block& found) {
 
 }  // namespace
 
+/// nats-server ignores what we refuse here, which leaves the listener more open than it looks.
+void read_listener_logins(reading& to, const entry& one, const std::string& block,
+                          auth::listener_logins& logins) {
+  const map* const fields = to.fields(one.content);
+  if (fields == nullptr) return;
+  const position& where = one.content.where;
+  const login_block found = read_login_block(to, *fields);
+  if (found.users || found.usual)
+    return to.error(where, block +
+                               " authorization takes no users and no permissions: name them "
+                               "in the block authorization, with allowed_connection_types");
+  if (found.token && found.name) to.error(where, "Cannot have a user/pass and token");
+  if (found.name == "") to.error(where, "the user is empty: leave it out");
+  refuse_open_door(to, where, found);
+  logins.holder.name = found.name.value_or("");
+  logins.holder.password = auth::secret(found.password.value_or(""));
+  logins.token = auth::secret(found.token.value_or(""));
+  logins.timeout = found.timeout;
+}
+
 void refuse_open_door(reading& to, const position& where, const login_block& found) {
   if (found.users && found.users->empty())
     to.error(where, "authorization names no user: leave the block out to admit every client");

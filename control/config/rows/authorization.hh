@@ -28,6 +28,8 @@ struct login_block {
 [[nodiscard]] login_block read_login_block(reading&, const map& fields, bool is_main = false);
 /// A block that names a way to log in and leaves it empty does not open the server.
 void refuse_open_door(reading&, const position&, const login_block&);
+/// Reads `authorization` within the `block` of a listener that has a login of its own.
+void read_listener_logins(reading&, const entry&, const std::string& block, auth::listener_logins&);
 
 /// A list of users; those with errors are left out.
 [[nodiscard]] std::vector<auth::user> read_users(reading&, const entry&);

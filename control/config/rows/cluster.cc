@@ -208,7 +208,7 @@ void judge_route_tls(reload_plan& plan, const options& now, const options& next)
 /// Options of routes between servers of 2.10 or later. With other peers, and so with us, those
 /// servers do without.
 void pass_over(reading& to, const entry& one) {
-  to.note("cluster " + one.key + " has no effect: routes are as in nats-server 2.9");
+  to.note("cluster " + one.key + " has no effect: routes to nats-server are not pooled");
 }
 
 void read_route_compression(reading& to, const entry& one) {
@@ -294,7 +294,7 @@ constexpr std::array cluster_table{
            {"1 to 64", flag_kind::number, read_connections_per_peer,
             current<&options::cluster, &cluster_options::connections_per_peer>},
            applied_to_cluster,
-           "Most connections of a new route to a Wirebird server, which has one for each worker"},
+           "Maximum connections to each Wirebird peer, one for each worker; applies to new routes"},
     option{"user_timeout",
            "",
            "",
@@ -314,13 +314,14 @@ constexpr std::array cluster_table{
         "write_deadline", "", "",
         or_default<as_seconds_or_duration<&options::cluster, &cluster_options::write_deadline>>(),
         applied_to_cluster, "Time for a route to take its output (0: as for clients)"},
-    option{"compression",
-           "",
-           "",
-           {"mode, or block: mode, rtt_thresholds", flag_kind::text, read_route_compression,
-            route_compression},
-           applied_to_cluster,
-           "Of routes: off, accept, s2_fast (true), s2_better, s2_best or s2_auto"},
+    option{
+        "compression",
+        "",
+        "",
+        {"mode, or block: mode, rtt_thresholds", flag_kind::text, read_route_compression,
+         route_compression},
+        applied_to_cluster,
+        "off, accept, s2_fast (true), s2_better, s2_best or s2_auto; by default none is offered"},
     option{"write_timeout", "", "",
            as_write_timeout<&options::cluster, &cluster_options::write_timeout>, applied_to_cluster,
            write_timeout_help},
@@ -329,7 +330,7 @@ constexpr std::array cluster_table{
            "",
            {"any", flag_kind::text, pass_over},
            stateless,
-           "Of nats-server from 2.10 on: no effect"},
+           "Accepted for compatibility; no effect"},
     option{"tls",
            "",
            "",

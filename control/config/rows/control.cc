@@ -73,7 +73,7 @@ constexpr std::array control_table{
            "networks",
            {"list of ADDRESS/LENGTH", flag_kind::text, read_monitor_allow, monitor_allow},
            applied,
-           "Networks that get monitoring pages, e.g. 10.0.0.0/8,127.0.0.1 (default: all)"},
+           "Networks that may use monitoring, e.g. 10.0.0.0/8,127.0.0.1 (default: all)"},
     option{"capture_dir", "capture_dir", "dir",
            as_text<&options::control, &control_plane::capture_dir>, applied,
            "Folder for files of captured frames (default: no captures)"},

@@ -173,7 +173,7 @@ std::optional<value> idle(const options& of) {
 
 constexpr std::array dataplane_table{
     option{"nic", "nic", "spec", as_text<&options::nic>, refused,
-           "Own this port through DPDK, e.g. tap:wirebird0 (default: kernel sockets)"},
+           "Device for Wirebird's own stack, e.g. tap:wirebird0 (default: kernel sockets)"},
     option{"ip",
            "ip",
            "addr/len",
@@ -194,7 +194,7 @@ constexpr std::array dataplane_table{
            "Serve these addresses of a load balancer, too, and never announce them"},
     option{"trust_rx_checksum", "trust-rx-checksum", "",
            as_boolean<&options::trust_receive_checksums>, refused,
-           "Accept received checksums unseen: for peers on this machine that leave them open"},
+           "Do not verify received checksums: for local peers that leave them unfinished"},
     option{"no_huge", "no-huge", "", as_boolean<&options::no_huge>, refused,
            "Do without huge pages (default: used when there are enough)"},
     option{"memory_limit",
@@ -224,7 +224,8 @@ constexpr std::array dataplane_table{
            "strategy",
            {"spin or adaptive", flag_kind::text, read_idle, idle},
            refused,
-           "spin: poll always; adaptive: sleep when quiet (default: adaptive; spin with pci:)"},
+           "spin: poll always; adaptive: sleep when quiet (default: adaptive; spin with pci:, "
+           "vmbus:)"},
     option{"client_dscp", "client_dscp", "number", as_dscp<&options::client_dscp>, refused,
            "DSCP of packets to NATS, WebSocket and MQTT clients"},
     option{"route_dscp", "route_dscp", "number", as_dscp<&options::route_dscp>, refused,

@@ -27,25 +27,6 @@ constexpr std::array mqtt_storage_fields{
     passed_field{"downgrade_qos2_subscribe", passed_field::type::boolean},
 };
 
-void read_mqtt_logins(reading& to, const entry& one) {
-  const map* const fields = to.fields(one.content);
-  if (fields == nullptr) return;
-  const position& where = one.content.where;
-  const login_block found = read_login_block(to, *fields);
-  if (found.users || found.usual)
-    return to.error(where,
-                    "mqtt authorization takes no users and no permissions: name them in the block "
-                    "authorization, with allowed_connection_types");
-  if (found.token && found.name) to.error(where, "Cannot have a user/pass and token");
-  if (found.name == "") to.error(where, "the user is empty: leave it out");
-  refuse_open_door(to, where, found);
-  auth::listener_logins& logins = to.into.mqtt.logins;
-  logins.holder.name = found.name.value_or("");
-  logins.holder.password = auth::secret(found.password.value_or(""));
-  logins.token = auth::secret(found.token.value_or(""));
-  logins.timeout = found.timeout;
-}
-
 /// `consumer_replicas` has no effect, as in nats-server: consumers have the replicas of their
 /// stream.
 void read_mqtt_storage_field(reading& to, const entry& given) {
@@ -103,7 +84,7 @@ void read_mqtt_block(reading& to, const entry& one) {
       if (address && address->host) into.host = *address->host;
       if (address) store_optional_port(to, field, address->port, into.port);
     } else if (is_named("authorization authentication", field.key)) {
-      read_mqtt_logins(to, field);
+      read_listener_logins(to, field, "mqtt", to.into.mqtt.logins);
     } else if (is_named("no_auth_user", field.key)) {
       read_text(to, field, into.logins.no_auth_user);
     } else if (is_named("tls", field.key)) {

@@ -17,7 +17,8 @@ constexpr std::array fields_of_tls{
                  "Several certificates; the name that a client asks for (SNI) chooses one"},
     nested_field{"ca_file", "path", "",
                  "PEM file with the authorities of peers (default: those of the system)"},
-    nested_field{"verify", "boolean", "false", "Clients need a certificate; routes always do"},
+    nested_field{"verify", "boolean", "false",
+                 "Clients need a certificate; routes and gateways always do"},
     nested_field{"verify_and_map", "boolean", "false",
                  "Clients need a certificate, and it names the user"},
     nested_field{"verify_cert_and_check_known_urls", "boolean", "false",
@@ -68,7 +69,7 @@ constexpr std::array fields_of_ocsp_peer{
 
 constexpr std::array fields_of_ocsp_cache{
     nested_field{"type", "local or none", "local", "With none, each handshake asks the responder"},
-    nested_field{"local_store", "path", "`_rc_`", "Directory of the cache file"},
+    nested_field{"local_store", "path", "_rc_", "Directory of the cache file"},
     nested_field{"preserve_revoked", "boolean", "false", "Keep revocations that have expired"},
     nested_field{"save_interval", "seconds or duration", "5m", "Time between saves; at least 1s"},
 };
@@ -136,7 +137,7 @@ constexpr std::array fields_of_user{
     nested_field{"permissions permission authorization", "block: see Permissions", "",
                  "What the user may do (default: default_permissions, or everything)"},
     nested_field{"allowed_connection_types connection_types clients",
-                 "STANDARD, WEBSOCKET or a list", "",
+                 "STANDARD, WEBSOCKET, MQTT, MQTT_WS, LEAFNODE, LEAFNODE_WS or a list", "",
                  "Kinds of connections that the user may use (default: all)"},
     rate_limit_field,
     slow_consumer_field,
@@ -256,7 +257,7 @@ constexpr std::array fields_of_websocket_login{
                  "Time to log in (default: as for other clients)"}};
 
 constexpr std::array fields_of_jetstream{
-    nested_field{"store_dir store storedir", "path", "`nats` in the temporary directory",
+    nested_field{"store_dir store storedir", "path", "nats in the temporary directory",
                  "The streams are in `jetstream` below it"},
     nested_field{"domain", "text", "", "Name under which other sites reach this JetStream"},
     nested_field{"enabled enable", "boolean", "true", "Whether the block counts"},
@@ -296,7 +297,7 @@ constexpr std::array fields_of_mqtt{
     nested_field{"host net", "text", "0.0.0.0", "Address for MQTT clients"},
     nested_field{"port", "port; 0: none; -1: any free one", "0", "Port for MQTT clients"},
     nested_field{"listen", "host:port or port", "", "Host and port in one"},
-    nested_field{"tls", "block: see TLS", "", "TLS on this port; the engine reads the files"},
+    nested_field{"tls", "block: see TLS", "", "TLS on this port"},
     nested_field{"authorization authentication", "block: user, password, token, timeout", "",
                  "The login on this port (default: as for other clients)"},
     nested_field{"no_auth_user", "text", "", "User of MQTT clients without credentials"},
@@ -307,7 +308,7 @@ constexpr std::array fields_of_mqtt{
     nested_field{"js_api_timeout api_timeout", "duration", "5s",
                  "Time for a response of JetStream"},
     nested_field{"stream_replicas", "number", "",
-                 "Replicas of new streams (default: one for each route, 3 at most)"},
+                 "Replicas of new streams (default: 1; in a JetStream cluster, up to 3)"},
     nested_field{"consumer_replicas", "number", "", "No effect, as in nats-server"},
     nested_field{"consumer_memory_storage", "boolean", "false", "Keep new consumers in memory"},
     nested_field{"consumer_inactive_threshold consumer_auto_cleanup", "duration", "",

@@ -83,24 +83,8 @@ void judge_ws_headers(reload_plan& plan, const options& now, const options& next
     plan.refusal = "config reload not supported for Websocket: its headers have changed";
 }
 
-/// nats-server ignores what we refuse here, which leaves the listener more open than it looks.
 void read_ws_authorization(reading& to, const entry& one) {
-  const map* const fields = to.fields(one.content);
-  if (fields == nullptr) return;
-  const position& where = one.content.where;
-  const login_block found = read_login_block(to, *fields);
-  if (found.users || found.usual)
-    return to.error(where,
-                    "websocket authorization takes no users and no permissions: name them "
-                    "in the block authorization, with allowed_connection_types");
-  if (found.token && found.name) to.error(where, "Cannot have a user/pass and token");
-  if (found.name == "") to.error(where, "the user is empty: leave it out");
-  refuse_open_door(to, where, found);
-  auth::listener_logins& logins = to.into.authorization.over_websocket;
-  logins.holder.name = found.name.value_or("");
-  logins.holder.password = auth::secret(found.password.value_or(""));
-  logins.token = auth::secret(found.token.value_or(""));
-  logins.timeout = found.timeout;
+  read_listener_logins(to, one, "websocket", to.into.authorization.over_websocket);
 }
 
 std::optional<value> ws_authorization(const options& of) {
@@ -139,10 +123,10 @@ constexpr std::array websocket_table{
     ws_row("listen", {"host:port or port", flag_kind::text, read_ws_listen}, "Host and port in one",
            stateless),
     ws_row("advertise", as_text<&options::websocket, &ws::advertise>,
-           "Host and port that WebSocket clients and the live page are told"),
+           "Host and port to advertise to WebSocket clients and the dashboard"),
     ws_row("tls", {"block: see --help_tls", flag_kind::text, read_ws_tls, ws_tls},
            "TLS on this port", judged_by(judge_ws_tls, "changes, but cannot come or go")),
-    ws_row("no_tls", as_boolean<&options::websocket, &ws::no_tls>, "Start without a block tls"),
+    ws_row("no_tls", as_boolean<&options::websocket, &ws::no_tls>, "Serve WebSocket without TLS"),
     ws_row("proxy_protocol", as_boolean<&options::websocket, &ws::proxy_protocol>,
            "Expect a PROXY protocol header from proxy_protocol_trusted on this port"),
     ws_row("same_origin", as_boolean<&options::websocket, &ws::same_origin>,

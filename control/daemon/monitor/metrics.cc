@@ -170,7 +170,7 @@ void add_routes(metrics_text& out, const snapshot& from) {
                          connections_of_route(from.route_connections, one.cid).size(), 1);
                    });
   add_route_metric(out, from, "route_window_bytes", metric_type::gauge,
-                   "the sum of the windows of those connections; 0 if the peer has none",
+                   "the sum of the windows of a route's connections; 0 without flow control",
                    [](const row& one) { return one.route_flow.window_bytes; });
   add_route_metric(out, from, "route_waits_total", metric_type::counter,
                    "requests of the peer that a publisher wait for its subscriber",
