@@ -44,6 +44,7 @@ constexpr std::array bundled_endpoints{
     bundled_endpoint{"workerz.json", "/workerz"},
     bundled_endpoint{"eventz.json", "/eventz"},
     bundled_endpoint{"servicez.json", "/servicez"},
+    bundled_endpoint{"streamz.json", "/streamz"},
     bundled_endpoint{"trafficz.json", "/trafficz"},
     bundled_endpoint{"tierz.json", "/tierz"},
     bundled_endpoint{"historyz.json", "/historyz?seconds=3600"},

@@ -163,6 +163,7 @@ def test_a_bundle_has_every_part_and_no_secret():
         documents = {name: json.loads(content) for name, content in members.items()
                      if name.endswith('.json')}
         assert documents['endpoints/varz.json']['server_name'] == 'bundled'
+        assert 'endpoints/streamz.json' in documents
         assert documents['endpoints/connz.json']['connections'][0]['name'].startswith('careless')
         assert 'wirebird_' in members['endpoints/metrics.txt']
         assert 'user: "ann"' in members['wirebird.conf']
