@@ -118,7 +118,7 @@ void broker::flush(instant now, stream::work_budget& budget) {
   if (budget.is_output_behind())
     state_->fanouts.postpone();
   else
-    state_->fanouts.resume(now);
+    state_->fanouts.resume(now, budget);
   if (mqtt_ != nullptr) mqtt_->run(now);
   if (state_->traces.has_traces()) state_->traces.settle(now);
   if (state_->own.has_posted()) state_->own.publish_posted(now);

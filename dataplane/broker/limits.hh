@@ -130,7 +130,7 @@ inline constexpr duration leave_interval_max = 1s;
 inline constexpr duration leave_interval_min = 10ms;
 
 // Output of all clients together (eviction.hh).
-/// Eviction frees at least this part of the limit, so that it does not run for every message.
+/// Eviction frees up to this part of the limit, so that it does not run for every message.
 inline constexpr std::size_t eviction_fraction = 8;
 /// A client whose output has waited for less than this still reads: a full window takes longer.
 inline constexpr duration eviction_wait_min = 100ms;

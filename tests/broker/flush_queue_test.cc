@@ -184,6 +184,18 @@ class timed_flushes : public flushes {
   client source = home.connect_quiet();
 };
 
+TEST_F(timed_flushes, slow_wide_fanout_yields_to_sparse_clients) {
+  subscribe(home, 640);
+  budget.begin_iteration(home.now);
+  budget.on_sparse_input();
+  clock = sim::work_clock(10 * budget.slice());
+  step("");
+  step(messages(1, 100));
+  EXPECT_EQ(home.counts().out_msgs.value(), 2 * narrow_steps) << "when read, and when resumed";
+  home.settle();
+  EXPECT_EQ(home.counts().out_msgs.value(), 640U);
+}
+
 TEST_F(timed_flushes, busy_output_gathers_until_the_input_ends) {
   add_readers(1);
   EXPECT_EQ(step(messages(10, 100)), 1U) << "it was idle";

@@ -17,6 +17,10 @@
 #include <utility>
 #include <vector>
 
+namespace wirebird::stream {
+class work_budget;
+}  // namespace wirebird::stream
+
 namespace wirebird::broker {
 
 struct unfinished_tag;
@@ -60,7 +64,10 @@ class no_responders_sink {
 /// so its messages keep their order. Fan-outs of up to narrow_steps are never cut, so a wide
 /// fan-out does not delay narrow ones. A client that subscribes meanwhile does not get the message;
 /// a subscription that is retired meanwhile is skipped. A message for a full lane waits in the same
-/// way. So does a wide message from another worker, and its lane waits with it. One worker.
+/// way. So does a wide message from another worker, and its lane waits with it.
+///
+/// A step that touches new memory can take a thousand times as long as others. While there are
+/// sparse clients, the budget therefore also ends after a few slices of time. One worker.
 class fanout {
  public:
   fanout(flow_state&, subscriptions&, worker_links&, batch_output&, peer_choice&, random&) noexcept;
@@ -94,7 +101,8 @@ class fanout {
   [[nodiscard]] bool deliver(publication&, match_result* plan, std::size_t done, destinations& to,
                              unsigned lane, std::uint64_t question, instant now);
   /// Continues unfinished fan-outs, oldest first, and sets the budget for this iteration.
-  void resume(instant now);
+  /// lifetime: a budget that has a clock lives until the next call.
+  void resume(instant now, const stream::work_budget&);
   /// Replaces resume() for one iteration. The worker stays awake for the unfinished fan-outs.
   void postpone() noexcept { waiting_for_budget_ = has_unfinished(); }
   /// The publisher is gone; its messages are still delivered.
@@ -204,6 +212,8 @@ class fanout {
   /// returns: how many of so many steps are taken now; the message is stored if some are left.
   /// `least` is the budget that the fan-out gets in any case.
   [[nodiscard]] std::size_t grant(std::size_t steps, std::size_t least, publication&);
+  /// Takes steps of a wide fan-out until the budget or the time for wide fan-outs is used up.
+  void advance_timed(cursor&, publication&, destinations&, std::size_t least);
   /// Continues as far as the budget reaches. returns: whether nothing is left.
   [[nodiscard]] bool take_turn(cursor&, publication&, destinations&, std::size_t least,
                                instant now);
@@ -220,6 +230,8 @@ class fanout {
   peer_choice& peers_;
   random& choices_;
   no_responders_sink* no_responders_ = nullptr;
+  const stream::work_budget* timing_ = nullptr;  ///< null unless there are sparse clients
+  duration timed_{};           ///< taken by advance_timed() since the budget was renewed
   std::ptrdiff_t budget_ = 0;  ///< steps left in this iteration; narrow fan-outs may overdraw it
   std::size_t narrow_ = 0;     ///< narrow_steps, unless the whole budget is less
   destinations to_;            ///< of the item that is being published

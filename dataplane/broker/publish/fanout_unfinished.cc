@@ -1,6 +1,7 @@
 // Fan-outs that wait for the budget of a later iteration, or for room on a lane.
 #include "dataplane/broker/publish/fanout.hh"
 #include "dataplane/broker/trace/message_trace.hh"
+#include "dataplane/stream/work_budget.hh"
 #include "protocol/put_text.hh"
 
 #include <algorithm>
@@ -12,6 +13,7 @@ void fanout::renew_budget() noexcept {
   const std::uint32_t whole = flow_.rules.fanout_budget;
   budget_ = flow_.flushes.is_behind() ? whole / fanout_share_when_behind : whole;
   narrow_ = std::min<std::size_t>(narrow_steps, whole);
+  timed_ = {};
 }
 
 bool fanout::admits_unattended(const publication& message) noexcept {
@@ -49,6 +51,20 @@ std::size_t fanout::grant(std::size_t steps, std::size_t least, publication& mes
   return steps;
 }
 
+[[gnu::noinline]] void fanout::advance_timed(cursor& at, publication& message, destinations& to,
+                                             std::size_t least) {
+  constexpr int slices_max = 4;
+  const instant began = timing_->read_clock() - timed_;
+  while (at.done < at.steps) {
+    const std::size_t wanted = std::min(at.steps - at.done, narrow_steps);
+    const std::size_t steps = grant(wanted, std::exchange(least, 0), message);
+    advance(at, message, to, at.done + steps);
+    if (steps < wanted) return;
+    timed_ = timing_->read_clock() - began;
+    if (timed_ >= slices_max * timing_->slice()) budget_ = std::min<std::ptrdiff_t>(budget_, 0);
+  }
+}
+
 bool fanout::take_turn(cursor& at, publication& message, destinations& to, std::size_t least,
                        instant now) {
   if (at.steps > narrow_steps)
@@ -56,7 +72,9 @@ bool fanout::take_turn(cursor& at, publication& message, destinations& to, std::
   else
     output_.enter(message, now);
   if (at.steps <= narrow_) least = at.steps * cost_of_step(message.item);
-  if (at.done < at.steps)
+  if (at.steps > narrow_steps && timing_ != nullptr)
+    advance_timed(at, message, to, least);
+  else if (at.done < at.steps)
     advance(at, message, to, at.done + grant(at.steps - at.done, least, message));
   return at.done == at.steps && (to.empty() || hand_over(at, message, to));
 }
@@ -130,7 +148,8 @@ void fanout::recycle(unfinished& done) noexcept {
   if (idle_.size() < idle_max) idle_.push_back(std::move(owned));
 }
 
-void fanout::resume(instant now) {
+void fanout::resume(instant now, const stream::work_budget& budget) {
+  timing_ = budget.has_sparse_clients() ? &budget : nullptr;
   waiting_for_budget_ = false;
   renew_budget();
   if (unfinished_.empty()) return;

@@ -10,6 +10,9 @@ namespace wirebird::broker {
 
 namespace {
 
+/// Freeing more at once could mean closing hundreds of clients in one iteration.
+constexpr std::size_t evicted_bytes_max = std::size_t{4} * 1024 * 1024;
+
 bool is_stuck(const subscriber& one, instant now) noexcept {
   return now - one.waits_since() >= eviction_wait_min;
 }
@@ -56,7 +59,7 @@ bool slow_consumer_eviction::make_room(instant now, const account_state* only) {
   const bool has_victims = only_stuck || worst >= backlog_bytes_min;
   const std::size_t least = (only_stuck ? worst_stuck : worst) / 2;
   const std::size_t before = memory_.used_bytes();
-  const std::size_t wanted = share_ / eviction_fraction;
+  const std::size_t wanted = std::min(share_ / eviction_fraction, evicted_bytes_max);
   bool any = false;
   while (!looked_at.empty()) {
     subscriber& one = looked_at.pop_front();

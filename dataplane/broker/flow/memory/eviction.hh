@@ -16,9 +16,9 @@ struct waiting_tag;
 ///
 /// Candidates are subscribers whose flushed output the peer has not acknowledged. If the output of
 /// some has not moved for eviction_wait_min, only those can be closed. Closed are the ones that pin
-/// at least half as much as the worst of them, one after another, until an eighth of the share is
-/// free. So thousands of clients that stop reading at the same time cost a client that reads only
-/// its own deliveries. One worker.
+/// at least half as much as the worst of them, one after another, until 4 MiB or an eighth of the
+/// share are free. So thousands of clients that stop reading at the same time cost a client that
+/// reads only its own deliveries. One worker.
 class slow_consumer_eviction {
  public:
   /// `share`: what output may take of the arena, in bytes.
