@@ -63,6 +63,14 @@ void connection::mark_due() noexcept {
   if (!list_hook<due_tag>::is_linked()) line().due.push_back(*this);
 }
 
+void connection::wake() noexcept {
+  if (list_hook<due_tag>::is_linked()) return;
+  waiting_line& own = line();
+  const bool is_in_crowd =
+      &own == &shared_.line_of(line_kind::established) && ++shared_.wakes > wakes_per_poll;
+  (is_in_crowd ? shared_.line_of(line_kind::opening) : own).due.push_back(*this);
+}
+
 void connection::await_connected(int error) noexcept {
   connecting_ = true;
   if (error == 0) return;
@@ -79,7 +87,10 @@ void connection::on_ready(std::uint32_t events) noexcept {
   if (connecting_) mark_due();
   const bool reads =
       ready_.is_readable() && (phase_ != phase::open || may_read() || ready_.is_hung_up());
-  if (reads || send_due_) mark_due();
+  if (reads && shared_.polled_at >= dormant_at_)
+    wake();
+  else if (reads || send_due_)
+    mark_due();
 }
 
 void connection::resume_reading() noexcept {

@@ -89,6 +89,8 @@ class connection final : public stream::connection,
 
   /// returns: the line in which the connection waits for its next turn.
   [[nodiscard]] waiting_line& line() noexcept;
+  /// Like mark_due(), for a dormant connection that has input.
+  void wake() noexcept;
   void leave_opening_line() noexcept {
     if (line_ == line_kind::opening) line_ = line_kind::established;
   }
@@ -127,6 +129,7 @@ class connection final : public stream::connection,
   deadline deadline_;
   unread_input unread_;
   stream::input_meter meter_;
+  instant dormant_at_{};  ///< unless it is read before
   std::unique_ptr<ring_channel> rings_;
   stream::local_peer process_;
   readiness ready_;

@@ -16,6 +16,7 @@ namespace wirebird::sockets {
 void connection::read_quantum(instant now, stream::work_budget& budget, std::size_t& moved_bytes) {
   const std::size_t bytes = receive(now, meter_.quantum(budget), moved_bytes);
   if (bytes == 0) return;
+  dormant_at_ = now + dormant_time;
   if (line_ != line_kind::established) return offer(now);
   meter_.measure(budget, bytes, [&] {
     offer(now);

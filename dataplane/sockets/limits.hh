@@ -50,6 +50,10 @@ inline constexpr poll_bounds transition_bounds{
     .end_cost_bytes = first_bounds.end_cost_bytes};
 /// A connection is opening until its peer has been answered, or until one read returns this much.
 inline constexpr std::size_t established_read_bytes = 4096;
+/// Connections that had no input for this long also come in crowds, as when thousands answer one
+/// message. Beyond `wakes_per_poll` of them, they wait with the opening connections.
+inline constexpr auto dormant_time = std::chrono::milliseconds(250);
+inline constexpr std::size_t wakes_per_poll = 32;
 /// A page of control that is relayed costs 17 µs per 16 KiB, a turn that moves less 7 µs, a
 /// newcomer 40 µs: a tenth of a millisecond together.
 inline constexpr poll_bounds second_bounds{.accepts = 2,

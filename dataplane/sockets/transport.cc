@@ -70,6 +70,7 @@ void transport::wait(duration longest) noexcept {
 
 void transport::poll(instant now, stream::work_budget& budget) {
   host_.polled_at = now;
+  host_.wakes = 0;
   if (host_.pace.is_due(now, !host_.rings.empty()) || !poller_.events().empty())
     dispatch_events(now);
   if (!host_.rings.empty()) host_.rings.poll(now);
@@ -168,9 +169,8 @@ stream::connection* transport::adopt_connection(int descriptor, precedence which
   return fresh;
 }
 
-stream::connection* transport::connect(const endpoint& remote, stream::handler& user,
-                                       const std::optional<ip_address>& source) {
-  const open_result opened = open_connecting(remote, limits_.buffers, source, limits_.dialled_dscp);
+stream::connection* transport::connect(const endpoint& remote, stream::handler& user) {
+  const open_result opened = open_connecting(remote, limits_.buffers, limits_.dialled_dscp);
   if (opened.descriptor < 0) {
     host_.counts.connects_refused.add();
     return nullptr;

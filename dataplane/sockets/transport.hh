@@ -85,9 +85,7 @@ class transport {
   void admit(stream::acceptor&, precedence, const accepted_socket&, instant now);
   /// Begins to connect. The first on_progress() says that the connection is established, on_ended()
   /// that it never was. returns: null when there is no descriptor or place for it.
-  /// `source`: the preferred local address.
-  [[nodiscard]] stream::connection* connect(const endpoint& remote, stream::handler& user,
-                                            const std::optional<ip_address>& source = {});
+  [[nodiscard]] stream::connection* connect(const endpoint& remote, stream::handler& user);
   /// `sink` hears when accepting stops for want of descriptors or memory; outlives the transport.
   void report_rests_to(rest_sink& sink) noexcept { host_.rests.report_to(sink); }
   /// Lets clients of a Unix socket listener ask for rings. The budget outlives the transport.

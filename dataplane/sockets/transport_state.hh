@@ -61,6 +61,7 @@ struct transport_state {
   counters counts;
   std::size_t unread_bytes = 0;  ///< memory of what all handlers have left
   instant polled_at{};
+  std::size_t wakes = 0;  ///< dormant connections that got input in this poll
   poll_pace pace;
   ring_poller rings;
   ring_budget* ring_memory = nullptr;  ///< null: clients get no shared memory

@@ -138,6 +138,24 @@ TEST(limits, established_connection_does_not_wait_for_a_crowd_that_comes_or_goes
   EXPECT_EQ(w.transport.connections(), 1U);
 }
 
+TEST(limits, active_connection_does_not_wait_for_a_crowd_that_wakes) {
+  world w;
+  std::vector<client> crowd;
+  for (int i = 0; i < 200; ++i) crowd.push_back(establish(w));
+  w.skip(dormant_time);
+  client healthy = establish(w);
+  w.run();
+  for (const auto& session : w.handlers) session->received.clear();
+  for (client& peer : crowd) EXPECT_EQ(peer.write("PING"), 4U);
+  EXPECT_EQ(healthy.write("PING"), 4U);
+  const auto served = [&] {
+    return static_cast<std::size_t>(std::ranges::count(w.handlers, "PING", &recorder::received));
+  };
+  ASSERT_TRUE(w.run_until([&] { return w.last().received == "PING"; }));
+  EXPECT_LT(served(), crowd.size());
+  EXPECT_TRUE(w.run_until([&] { return served() == crowd.size() + 1; }));
+}
+
 TEST(limits, one_poll_reads_a_bounded_amount_and_every_connection_has_its_turn) {
   world w;
   constexpr std::size_t each_bytes = 150'000;

@@ -254,14 +254,17 @@ TEST(reading, flood_on_one_connection_does_not_starve_another) {
   EXPECT_LE(flooded.received.size(), 2 * first_bounds.bytes);
 }
 
+/// With the default buffer of Linux 6.1, the window closes after little more than one read.
+constexpr options large_window{.buffers = {.received = 200 * 1024}};
+
 TEST(reading, a_connection_with_more_to_read_has_further_turns_in_a_poll) {
-  world w;
+  world w(16 * 1024 * 1024, large_window);
   client loud = w.connect();
-  const std::string text = pattern(1024 * 1024);
-  while (loud.write(text) > 0) {
-  }
-  w.run(2);
-  EXPECT_GT(w.last().offers, 2U);
+  constexpr std::size_t size = arena::block_bytes_max + 30'000;
+  ASSERT_EQ(loud.write(pattern(size)), size);
+  ASSERT_TRUE(loud.await_acknowledged());
+  ASSERT_TRUE(w.run_until([&] { return w.last().offers > 0; }));
+  EXPECT_GT(w.last().offers, 1U);
 }
 
 TEST(reading, a_poll_ends_when_handlers_have_written_much) {
@@ -370,7 +373,7 @@ TEST(reading, reset_ends_a_paused_session) {
 // A client that leaves without reading its greeting resets the connection, but what it published
 // came before that.
 TEST(reading, bytes_before_a_reset_are_delivered) {
-  world w;
+  world w(16 * 1024 * 1024, large_window);
   client peer = w.connect();
   recorder& session = w.last();
   session.say("INFO {}\r\n");
@@ -381,6 +384,7 @@ TEST(reading, bytes_before_a_reset_are_delivered) {
     ASSERT_GT(count, 0U);
     sent += count;
   }
+  ASSERT_TRUE(peer.await_acknowledged());  // The reset discards what has not left.
   peer.close();
   session.say("PING\r\n");  // the write that finds out
   EXPECT_TRUE(w.run_until([&] { return session.ended(); }));

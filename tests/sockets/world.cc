@@ -9,6 +9,8 @@
 #include <iterator>
 #include <utility>
 
+#include <sched.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -98,8 +100,17 @@ std::size_t client::write(std::string_view text) {
   return count > 0 ? static_cast<std::size_t>(count) : 0;
 }
 
+bool client::await_acknowledged() const {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  int queued = 1;
+  while (ioctl(descriptor_, TIOCOUTQ, &queued) == 0 && queued > 0 &&
+         std::chrono::steady_clock::now() < deadline)
+    sched_yield();
+  return queued == 0;
+}
+
 void client::read() {
-  std::vector<char> into(256 * 1024);
+  static thread_local std::vector<char> into(256 * 1024);
   for (;;) {
     const ssize_t count = recv(descriptor_, into.data(), into.size(), MSG_DONTWAIT);
     if (count > 0) {

@@ -69,6 +69,8 @@ class client {
   [[nodiscard]] std::uint16_t port() const;
   /// returns: bytes that the kernel took; 0 when it has no room or the connection is gone.
   std::size_t write(std::string_view text);
+  /// Waits until the peer's kernel has all that was written. returns: false after ten seconds.
+  [[nodiscard]] bool await_acknowledged() const;
   /// Reads what is there and adds it to `received`.
   void read();
   void end_output();

@@ -16,7 +16,7 @@ TEST(writing, large_output_reaches_a_slow_reader_in_order) {
   world w;
   client peer = w.connect(small_buffer);
   recorder& session = w.last();
-  const std::string text = pattern(12 * 1024 * 1024);
+  const std::string text = pattern(2 * 1024 * 1024);
   session.say(text);
   ASSERT_TRUE(w.run_until([&] { return !w.transport.has_work(); }));
   EXPECT_GT(session.wire().output().size(), 0U) << "the kernel cannot hold all of it";

@@ -70,17 +70,12 @@ open_result open_listener(const endpoint& local, const kernel_buffers& buffers) 
 }
 
 open_result open_connecting(const endpoint& remote, const kernel_buffers& buffers,
-                            const std::optional<ip_address>& source, std::uint8_t dscp) noexcept {
+                            std::uint8_t dscp) noexcept {
   const socket_address to = to_socket_address(remote);
   const int descriptor =
       socket(to.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (descriptor < 0) return {-1, 0, errno};
   set_dscp(descriptor, dscp);
-  // connect() chooses the port: bind() would search for one that no other connection has at all.
-  if (source && set_option(descriptor, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1)) {
-    const socket_address from = to_socket_address({*source, 0});
-    static_cast<void>(bind(descriptor, from.get(), from.length));
-  }
   const bool begun = set_tcp_options(descriptor, buffers) &&
                      (connect(descriptor, to.get(), to.length) == 0 || errno == EINPROGRESS);
   return {descriptor, 0, begun ? 0 : errno};

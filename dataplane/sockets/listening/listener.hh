@@ -39,10 +39,9 @@ struct kernel_buffers {
 [[nodiscard]] int start_listening(int descriptor) noexcept;
 
 /// A socket that connects to `remote`, non-blocking. `error`: errno; with a
-/// descriptor, that of the attempt, which has failed at once. The kernel chooses the local address
-/// unless `source` is one of this machine.
+/// descriptor, that of the attempt, which has failed at once.
 [[nodiscard]] open_result open_connecting(const endpoint& remote, const kernel_buffers&,
-                                          const std::optional<ip_address>& source,
+
                                           std::uint8_t dscp = 0) noexcept;
 
 /// Marks the packets of a socket, and of the connections that it accepts.
