@@ -47,8 +47,9 @@ void connection::become_ready() noexcept {
   if (!list_hook<ready_tag>::is_linked()) env_.ready.push_back(*this);
 }
 
-void connection::owe_output() noexcept {
-  if (!list_hook<output_tag>::is_linked()) env_.output.push_back(*this);
+void connection::owe_output(instant now) noexcept {
+  if (list_hook<output_tag>::is_linked()) return;
+  (is_active(now) ? env_.output : env_.crowd_output).push_back(*this);
 }
 
 // The 4-tuple is free (or TIME_WAIT's) from here on; what remains is to tell the handler.
@@ -83,7 +84,7 @@ void connection::enter_time_wait(instant now) {
 }
 
 bool connection::deliver(instant now, stream::work_budget& budget) {
-  if (!has_user() && sending_.is_open() && !receiving_.is_closed() && !ended_) {
+  if (pending_acceptor() != nullptr) {
     stream::handler* user = acceptor_->on_accepted(*this, now);
     if (user != nullptr) {
       set_handler(*user);
@@ -102,7 +103,7 @@ bool connection::deliver(instant now, stream::work_budget& budget) {
       env_.backlog.push_back(*this);
     if (read_bytes > 0 && !is_over()) {
       receiving_.grow_window(read_bytes, sending_.shortest_round_trip(), now);
-      if (receiving_.opens_window(sending_.numbers().mss)) owe_output();
+      if (receiving_.opens_window(sending_.numbers().mss)) owe_output(now);
     }
     if (receiving_.tells_end_of_stream()) user().on_end_of_stream(now);
   }
@@ -121,7 +122,7 @@ bool connection::deliver(instant now, stream::work_budget& budget) {
 
 void connection::flush(instant now) {
   if (is_over() || emit(now)) return;
-  owe_output();
+  owe_output(now);
 }
 
 void connection::resume_reading() noexcept {
@@ -148,7 +149,7 @@ void connection::close(instant now) {
   sending_.restart_probes();
   if (timers_.armed() == timers::kind::persist) timers_.bring_forward(now + sending_.probe_pause());
   receiving_.opens_window(sending_.numbers().mss);
-  owe_output();
+  owe_output(now);
 }
 
 // RFC 2525 2.17, RFC 9293 3.6.1. Told no earlier than this, because a peer may throw away with its

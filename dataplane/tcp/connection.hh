@@ -53,6 +53,24 @@ class connection final : public stream::connection,
     return receiving_.is_backlogged(now);
   }
 
+  /// False for connections that open, close or were dormant, of which thousands may come at once.
+  [[nodiscard]] bool is_active(instant now) const noexcept {
+    return now < dormant_at_ && state_ == state::established;
+  }
+
+  [[nodiscard]] bool may_join_crowd(instant now) const noexcept {
+    return !is_active(now) && receiving_.unread_bytes() <= limits::crowd_input_bytes_max;
+  }
+  /// Postpones deliver() until the connection has its turn in the crowd.
+  void join_crowd() {
+    receiving_.settle();
+    env_.crowd_ready.push_back(*this);
+  }
+  /// returns: the acceptor that the next deliver() would call, or null.
+  [[nodiscard]] const stream::acceptor* pending_acceptor() const noexcept {
+    const bool is_new = !has_user() && sending_.is_open() && !receiving_.is_closed() && !ended_;
+    return is_new ? acceptor_ : nullptr;
+  }
   [[nodiscard]] state current_state() const noexcept { return state_; }
 
   // stream::connection
@@ -78,7 +96,7 @@ class connection final : public stream::connection,
   void end(stream::end_reason reason) noexcept;
   void enter_time_wait(instant now);
   void become_ready() noexcept;
-  void owe_output() noexcept;
+  void owe_output(instant now) noexcept;
   void reset(instant now);
   /// Input was thrown away unread, and our last bytes have arrived: a RST says so, the end.
   void end_with_loss(instant now);
@@ -134,6 +152,7 @@ class connection final : public stream::connection,
   std::chrono::seconds user_timeout_{};  ///< 0: options::user_timeout
   instant silent_since_ = never;         ///< first unanswered retransmission or probe
   instant heard_at_{};                   ///< last segment that belongs here, for keepalive
+  instant dormant_at_{};                 ///< unless it sends before
   instant closed_at_{};                  ///< when close() was called
   sequence closed_una_;                  ///< SND.UNA then, or at the last close_timeout()
   unsigned keepalives_ = 0;              ///< unanswered

@@ -39,12 +39,18 @@ struct environment {
   intrusive_list<connection, output_tag> output;    ///< owe segments
   intrusive_list<connection, closed_tag> closed;    ///< after close(), the oldest first
   intrusive_list<connection, ready_tag> backlog{};  ///< have input that waits for a slice of time
+  /// Connections that are not active wait here, so that active ones never queue behind a crowd.
+  intrusive_list<connection, ready_tag> crowd_ready{};
+  intrusive_list<connection, output_tag> crowd_output{};
   slice_queue offered{};  ///< the part of a backlog that its handler is reading
 
   [[nodiscard]] bool frames_are_low() const noexcept { return frames.available() < frames_low; }
   /// Input cannot wait for its turn, because further segments would soon be dropped.
   [[nodiscard]] bool input_is_crowded() const noexcept {
-    return input.used_bytes() > input.limit_bytes() / 4 || frames_are_low();
+    return has_much_input() || frames_are_low();
+  }
+  [[nodiscard]] bool has_much_input() const noexcept {
+    return input.used_bytes() > input.limit_bytes() / 4;
   }
   [[nodiscard]] bool memory_is_low() const noexcept {
     return memory.used_bytes() > memory.limit_bytes() / limits::large_text_fraction;

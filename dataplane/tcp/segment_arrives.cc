@@ -20,7 +20,7 @@ void connection::on_segment(const segment& arrived, frame&& packet, instant now)
     check_fin(now);
   }
   if (is_over()) return;
-  if (receiving_.owes_ack() || (sending_.is_open() && sending_.has_work())) owe_output();
+  if (receiving_.owes_ack() || (sending_.is_open() && sending_.has_work())) owe_output(now);
   settle_timers(now);
 }
 
@@ -66,7 +66,7 @@ void connection::arrives_in_syn_sent(const segment& arrived, instant now) {
   } else {
     // Simultaneous open: our SYN goes out again, now with an ACK.
     set_state(state::syn_received);
-    owe_output();
+    owe_output(now);
   }
 }
 
@@ -255,7 +255,7 @@ void connection::on_path_error(const path_error& error, instant now) {
   } else if (error.what == path_error::kind::too_big && sending_.is_open()) {
     if (sending_.on_too_big(error.mtu, now)) {
       timers_.stop();
-      owe_output();
+      owe_output(now);
     }
   } else {
     // RFC 5927 5: a connection that stands is not ended by what any host can send.

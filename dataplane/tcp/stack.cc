@@ -285,17 +285,37 @@ void stack::deliver_backlog(instant now, stream::work_budget& budget, instant be
   budget.on_input_left();
 }
 
+void stack::deliver_crowd(instant now, stream::work_budget& budget) {
+  const instant deadline = budget.read_clock() + 2 * budget.slice();
+  for (unsigned turns = 1; !env_.crowd_ready.empty(); ++turns) {
+    connection& next = env_.crowd_ready.pop_front();
+    // Its listener may have been closed while it waited.
+    if (const stream::acceptor* const user = next.pending_acceptor();
+        user != nullptr && std::ranges::count(listeners_, user, &listener::user) == 0)
+      next.abort(now);
+    if (next.deliver(now, budget)) remove(next);
+    // Waiting connections must not hold the memory or the places that others need.
+    if (env_.has_much_input() || is_full()) continue;
+    if (turns >= options_.crowd_turns || budget.read_clock() >= deadline) return;
+  }
+}
+
 void stack::deliver(instant now, stream::work_budget& budget) {
   const instant began = env_.backlog.empty() ? never : budget.read_clock();
   intrusive_list<connection, ready_tag> batch;
   batch.splice_back(env_.ready);
+  unsigned arrivals = 0;
   while (!batch.empty()) {
     connection& next = batch.pop_front();
     if (next.is_backlogged(now))
       env_.backlog.push_back(next);
+    else if (next.may_join_crowd(now) && ++arrivals > limits::arrivals_in_order &&
+             budget.has_clock())
+      next.join_crowd();
     else if (next.deliver(now, budget))
       remove(next);
   }
+  if (!env_.crowd_ready.empty()) deliver_crowd(now, budget);
   if (!env_.backlog.empty()) deliver_backlog(now, budget, began);
   // Large segments only while text that stays unread can move out of the memory for output.
   env_.frames.may_attach_input = input_.used_bytes() < input_.limit_bytes() / 2 &&
@@ -305,6 +325,8 @@ void stack::deliver(instant now, stream::work_budget& budget) {
 void stack::flush(instant now) {
   intrusive_list<connection, output_tag> batch;
   batch.splice_back(env_.output);
+  for (unsigned i = 0; i < options_.crowd_turns && !env_.crowd_output.empty(); ++i)
+    batch.push_back(env_.crowd_output.pop_front());
   while (!batch.empty()) {
     if (out_.room() == 0) {
       // Those that found no room go first the next time.

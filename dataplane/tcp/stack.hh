@@ -64,7 +64,8 @@ class stack final : public path_error_sink {
   void flush(instant now);
   /// Something is left for deliver() or flush() without any new input.
   [[nodiscard]] bool has_work() const noexcept {
-    return !env_.ready.empty() || !env_.output.empty() || !env_.backlog.empty();
+    return !env_.ready.empty() || !env_.output.empty() || !env_.backlog.empty() ||
+           !env_.crowd_ready.empty() || !env_.crowd_output.empty();
   }
 
   /// One lookup. A 4-tuple that this stack does not know is closed.
@@ -87,6 +88,7 @@ class stack final : public path_error_sink {
   void to_time_wait(time_wait_entry&, const segment&, frame&& packet, instant now);
   /// `began`: when the turns of the sparse connections began, by the budget's clock.
   void deliver_backlog(instant now, stream::work_budget&, instant began);
+  void deliver_crowd(instant now, stream::work_budget&);
   void remove(connection&) noexcept;
   void add(connection&) noexcept;
   /// With connections_max in use a closed connection that lives on gives way to a new one.

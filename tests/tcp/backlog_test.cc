@@ -96,5 +96,56 @@ TEST_F(backlogged, input_is_overtaken_by_a_sparse_connection_but_does_not_starve
   }
 }
 
+/// One active connection, and a hundred whose handshakes have just ended with a byte of text.
+class beside_a_crowd : public dialogue {
+ protected:
+  static constexpr std::uint16_t members = 100;
+  static constexpr unsigned turns = 16;
+
+  beside_a_crowd() {
+    budget.set_clock(work);
+    options settings;
+    settings.crowd_turns = turns;
+    start(settings, pool_frames, true);
+    establish();
+    send({.seq = 1, .ack = 1, .text = "C"});
+    write("PONG");
+    for (std::uint16_t from = 1; from <= members; ++from) send_from(from, {.flags = "S"});
+    for (std::uint16_t from = 1; from <= members; ++from)
+      input(to_datagram({.seq = 1, .ack = 1, .text = "c"}, from));
+    said.clear();
+  }
+  ~beside_a_crowd() override { said.clear(); }
+
+  void turn() {
+    stack_->deliver(clock_.now(), budget);
+    stack_->flush(clock_.now());
+  }
+
+  sim::work_clock work;
+  stream::work_budget budget;
+};
+
+TEST_F(beside_a_crowd, an_active_connection_is_read_and_acknowledged_at_once) {
+  input(to_datagram({.seq = 2, .ack = 5, .text = "PING"}, peer_.port));
+  turn();
+  EXPECT_NE(user.received.find("PING"), std::string::npos);
+  EXPECT_EQ(accepts, 1 + limits::arrivals_in_order + turns);
+  ASSERT_EQ(said.size(), 1 + turns);
+  EXPECT_EQ(said.front().ack, 6U);
+  while (stack_->has_work()) turn();
+  EXPECT_EQ(user.received.size(), members + 5U);
+  EXPECT_EQ(said.size(), members + 1U);
+}
+
+TEST_F(beside_a_crowd, a_closed_listener_gets_none_of_the_waiting_connections) {
+  turn();
+  const std::size_t before = accepts;
+  stack_->stop_listening(port);
+  while (stack_->has_work()) turn();
+  EXPECT_EQ(accepts, before);
+  EXPECT_EQ(stack_->connections(), before);
+}
+
 }  // namespace
 }  // namespace wirebird::tcp

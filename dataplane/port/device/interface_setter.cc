@@ -41,6 +41,14 @@ bool interface_setter::set_mtu(std::uint32_t bytes) const {
   return ioctl(socket_.get(), SIOCSIFMTU, &request) == 0;
 }
 
+bool interface_setter::lengthen_queue(int packets) const {
+  ifreq request = request_for(interface_);
+  if (ioctl(socket_.get(), SIOCGIFTXQLEN, &request) != 0) return false;
+  if (request.ifr_qlen >= packets) return true;
+  request.ifr_qlen = packets;
+  return ioctl(socket_.get(), SIOCSIFTXQLEN, &request) == 0;
+}
+
 bool interface_setter::set_mac(const mac_address& mac) const {
   ifreq request = request_for(interface_);
   request.ifr_hwaddr.sa_family = ARPHRD_ETHER;

@@ -18,6 +18,8 @@ class interface_setter {
 
   [[nodiscard]] bool set_mac(const mac_address&) const;
   [[nodiscard]] bool set_mtu(std::uint32_t bytes) const;
+  /// Raises `txqueuelen`; a longer queue stays as it is.
+  [[nodiscard]] bool lengthen_queue(int packets) const;
   [[nodiscard]] bool set_address(const interface_address&) const;
   [[nodiscard]] bool bring_up() const;
   /// One that is there already stays as it is.

@@ -108,6 +108,9 @@ bool tap_device::set_up_interface(const mac_address& mac) const {
   const int header_bytes = sizeof(virtio_header);
   const unsigned long offloads = spec_.offloads ? TUN_F_CSUM | TUN_F_TSO4 | TUN_F_TSO6 : 0;
   const interface_setter interface(spec_.name);
+  // The default of 1000 drops the packets of all clients when thousands send at once. In a user
+  // namespace the kernel refuses the change, and the device works without it.
+  static_cast<void>(interface.lengthen_queue(8192));
   return ioctl(descriptors_.front().get(), TUNSETVNETHDRSZ, &header_bytes) == 0 &&
          ioctl(descriptors_.front().get(), TUNSETOFFLOAD, offloads) == 0 &&
          interface.set_mac(mac) && (!spec_.mtu || interface.set_mtu(*spec_.mtu)) &&

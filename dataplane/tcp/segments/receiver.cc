@@ -168,10 +168,14 @@ std::uint32_t receiver::offer(stream::handler& user, instant now, stream::work_b
   offering_ = false;
   left_bytes_ = paused_ ? 0 : buffer_.unread_bytes() - withheld;
   discard();
+  settle();
+  return before - std::min(before, buffer_.unread_bytes());
+}
+
+void receiver::settle() {
   const bool has_rest = buffer_.unread_bytes() > 0;
   env_.counts.copied_bytes.add(
       buffer_.settle(has_rest && env_.frames_are_low(), has_rest && env_.memory_is_low()));
-  return before - std::min(before, buffer_.unread_bytes());
 }
 
 bool receiver::tells_end_of_stream() noexcept {

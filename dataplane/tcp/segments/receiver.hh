@@ -59,6 +59,9 @@ class receiver {
   /// returns: how many bytes the handler has read.
   [[nodiscard]] std::uint32_t offer(stream::handler&, instant now, stream::work_budget&,
                                     bool is_last);
+  /// Copies input that has to wait out of its frames and large segments, if those are scarce.
+  void settle();
+  [[nodiscard]] std::uint32_t unread_bytes() const noexcept { return buffer_.unread_bytes(); }
   /// Whether the handler is ready for bytes that it has not been offered yet.
   [[nodiscard]] bool has_backlog() const noexcept { return fresh_ && !paused_ && !closed_; }
   [[nodiscard]] bool is_backlogged(instant now) const noexcept {
