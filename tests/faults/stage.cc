@@ -182,22 +182,22 @@ void stage::judge_probe() {
   // A message passes three wake-ups: publisher, broker, subscriber. On a machine that wakes the
   // probe itself late, no broker can do better than three times that.
   const double floor = 3 * ms_of(hurt.lateness, 99.9);
-  if (limits.delivery_p999_ratio) {
-    const double wanted = std::max(*limits.delivery_p999_ratio * ms_of(calm.delivery, 99.9), floor);
-    verdict_.expect(ms_of(hurt.delivery, 99.9) <= wanted,
-                    "probe p99.9 at most " + milliseconds_text(wanted));
-  }
+  const auto expect_within = [&](const std::string& name, double ms, double bound) {
+    verdict_.expect(ms <= std::max(bound, floor),
+                    name + " at most " + milliseconds_text(std::max(bound, floor)) +
+                        (floor > bound ? ", three times the probe's own lateness" : ""));
+  };
+  const double p999 = ms_of(hurt.delivery, 99.9);
+  if (limits.delivery_p999_ratio)
+    expect_within("probe p99.9", p999, *limits.delivery_p999_ratio * ms_of(calm.delivery, 99.9));
   if (limits.rate_least) {
     const double least = *limits.rate_least * 5000;
     verdict_.expect(hurt.rate() >= least,
                     "probe at " + std::to_string(static_cast<int>(least)) + " msg/s or more");
   }
-  if (limits.delivery_p999_ms)
-    verdict_.expect(ms_of(hurt.delivery, 99.9) <= std::max(*limits.delivery_p999_ms, floor),
-                    "probe p99.9 at most " + milliseconds_text(*limits.delivery_p999_ms));
+  if (limits.delivery_p999_ms) expect_within("probe p99.9", p999, *limits.delivery_p999_ms);
   if (limits.login_p99_ms)
-    verdict_.expect(ms_of(hurt.login, 99) <= std::max(*limits.login_p99_ms, floor),
-                    "fresh connections p99 at most " + milliseconds_text(*limits.login_p99_ms));
+    expect_within("fresh connections p99", ms_of(hurt.login, 99), *limits.login_p99_ms);
 }
 
 void stage::judge_end() {

@@ -37,6 +37,9 @@ class stage {
 
   // For the scenario.
   [[nodiscard]] bool is_full() const { return setting_.size == run_size::full; }
+  [[nodiscard]] bool uses_kernel_sockets() const {
+    return setting_.where == support::transport::kernel;
+  }
   [[nodiscard]] double minutes() const { return setting_.minutes; }
   [[nodiscard]] std::uint64_t seed() const { return setting_.seed; }
   [[nodiscard]] broker_process& broker() { return *broker_; }

@@ -1,3 +1,5 @@
+#include "dataplane/broker/limits.hh"
+#include "dataplane/sockets/limits.hh"
 #include "tests/faults/clients/client.hh"
 #include "tests/faults/clients/crowd.hh"
 #include "tests/faults/scenarios.hh"
@@ -22,6 +24,9 @@ std::string limits_s08(run_size size) {
 
 // What the arena of a worker may hold, and room for the rest of the process.
 constexpr std::size_t growth_s08_bytes_max = (std::size_t{1024} + 64) * 1024 * 1024;
+
+/// The write deadline begins when a write blocks, and a kernel socket takes about this much before.
+constexpr std::size_t unblocked_bytes_max = sockets::unsent_in_kernel_max + broker::bulk_bytes_max;
 
 /// A publisher at a steady rate, however the broker takes it.
 class source {
@@ -51,6 +56,7 @@ void run_s08(stage& on) {
   constexpr int smallest_buffer = 1;  // the kernel makes it about 2 KiB
   crowd army(on.broker().host(), on.broker().port());
   army.join(count, smallest_buffer);
+  army.join(1);  // This subscriber keeps reading, and shows what each of the others was sent.
   army.say_all("CONNECT {\"verbose\":false}\r\nSUB army 1\r\nPING\r\n");
   const auto is_subscribed = [](const crowd::member& one) {
     return one.received.find("PONG\r\n") != std::string::npos;
@@ -63,15 +69,20 @@ void run_s08(stage& on) {
   std::size_t most = before;
   source flood(on.broker().host(), on.broker().port(), 100);
   const load::nanoseconds begin = load::now_ns();
+  load::nanoseconds blocked_at = begin;
+  const std::size_t buffered = on.uses_kernel_sockets() ? unblocked_bytes_max : 0;
   const auto all_gone = [&] {
     flood.turn();
+    if (army.members().back().received_bytes < buffered) blocked_at = load::now_ns();
     most = std::max(most, on.broker().child().resident_bytes());
     return army.ended() == count;
   };
   const load::nanoseconds deadline = deadline_of(on.is_full() ? run_size::full : run_size::ci);
   const bool gone = army.drive(all_gone, seconds(deadline / second + 15));
-  const double took = load::seconds_of(load::now_ns() - begin);
-  on.judge().figure("the army of " + std::to_string(count) + " is gone after " +
+  const double took = load::seconds_of(load::now_ns() - blocked_at);
+  on.judge().figure("writes block after " + std::to_string(load::seconds_of(blocked_at - begin)) +
+                    " s");
+  on.judge().figure("the army of " + std::to_string(count) + " is gone after another " +
                     std::to_string(took) + " s, " + std::to_string(flood.published()) +
                     " messages; the broker grew by " + std::to_string((most - before) / 1024) +
                     " KiB");

@@ -43,7 +43,7 @@ void drip(stage& on) {
   const auto is_in = [](const crowd::member& one) { return one.received == "+OK\r\nPONG\r\n"; };
   on.judge().expect(
       slow.drive([&] { return std::ranges::all_of(slow.members(), is_in); }, support::patience),
-      "all slow senders log in; closed: " + std::to_string(slow.ended()));
+      "all slow senders log in");
 }
 
 // Half of the longest message that is taken without CONNECT, and then nothing.
@@ -64,9 +64,8 @@ void publish_unlogged(stage& on) {
   crowd large(on.broker().host(), on.broker().port());
   large.join(count);
   large.say_all("PUB x 1048576\r\n" + std::string(32 * 1024, 'p'));
-  on.judge().expect(
-      large.drive([&] { return large.ended() == count; }, support::patience),
-      "clients that publish 1 MB before login are closed: " + std::to_string(large.ended()));
+  on.judge().expect(large.drive([&] { return large.ended() == count; }, support::patience),
+                    "clients that publish 1 MB before login are closed");
   on.expect_counters({"payload_too_large"}, count, count);
 }
 
@@ -78,7 +77,7 @@ void half_hello(stage& on) {
   hello.say_all(std::string("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 11) +
                 std::string(32, '\x5a'));
   on.judge().expect(hello.drive([&] { return hello.ended() == count; }, support::patience),
-                    "half TLS hellos are closed: " + std::to_string(hello.ended()));
+                    "half TLS hellos are closed");
   on.expect_counters({"unknown_operations"}, count, count);
 }
 

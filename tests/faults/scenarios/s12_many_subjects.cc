@@ -11,8 +11,8 @@ namespace wirebird::faults {
 
 namespace {
 
-// What match caches hold is bounded whatever a client publishes; docs/limits.md says
-// 512 KiB of slots and 8 MiB of pointers. The rest is room for the heap and the send queues.
+// What match caches hold is bounded whatever a client publishes (docs/limits.md).
+// The rest is room for the heap and the send queues.
 constexpr std::size_t growth_s12_bytes_max = 48 * 1024 * 1024;
 
 struct nothing {
