@@ -122,14 +122,14 @@ void wire::advance() {
   for (const int number : rings_) at(number).channel->advance(now);
 }
 
-std::span<const epoll_event> wire::wait(nanoseconds patience) {
+std::span<const epoll_event> wire::wait(nanoseconds timeout) {
   events_.clear();
   const bool may_sleep = epoll_ && !stack_ && polled_.empty();
-  const nanoseconds end = may_sleep || patience == 0 ? 0 : now_ns() + patience;
+  const nanoseconds end = may_sleep || timeout == 0 ? 0 : now_ns() + timeout;
   do {
     advance();
     collect_polled_events();
-    if (epoll_) collect_socket_events(may_sleep && buffered_.empty() ? patience : 0);
+    if (epoll_) collect_socket_events(may_sleep && buffered_.empty() ? timeout : 0);
   } while (events_.empty() && end != 0 && now_ns() < end);
   return events_;
 }
@@ -147,11 +147,12 @@ void wire::collect_polled_events() {
   }
 }
 
-void wire::collect_socket_events(nanoseconds patience) {
+void wire::collect_socket_events(nanoseconds timeout) {
   constexpr nanoseconds per_millisecond = 1'000'000;
-  const auto timeout = static_cast<int>((patience + per_millisecond - 1) / per_millisecond);
+  const auto timeout_ms = static_cast<int>((timeout + per_millisecond - 1) / per_millisecond);
   std::array<epoll_event, 512> ready;
-  const int count = epoll_wait(epoll_.get(), ready.data(), static_cast<int>(ready.size()), timeout);
+  const int count =
+      epoll_wait(epoll_.get(), ready.data(), static_cast<int>(ready.size()), timeout_ms);
   events_.insert(events_.end(), ready.begin(), ready.begin() + std::max(count, 0));
   for (const int number : buffered_) {
     const std::uint64_t index = at(number).index;

@@ -37,9 +37,9 @@ class wire {
   [[nodiscard]] ssize_t receive(int number, std::span<char> into);
 
   // As epoll_ctl(2) and epoll_wait(2), for all connections that were added: `index` comes back with
-  // an event. `patience`: 0: does not wait. lifetime: until the next call. throws: start_error.
+  // an event. `timeout`: 0: does not wait. lifetime: until the next call. throws: start_error.
   void add(int number, std::uint32_t events, std::uint64_t index);
-  [[nodiscard]] std::span<const epoll_event> wait(nanoseconds patience);
+  [[nodiscard]] std::span<const epoll_event> wait(nanoseconds timeout);
   // Moves bytes where no kernel does. Events are left for wait().
   void advance();
 
@@ -56,7 +56,7 @@ class wire {
   [[nodiscard]] entry& at(int number) { return entries_[static_cast<std::size_t>(number)]; }
   [[nodiscard]] client::server_url url_of(const server_address&) const;
   void collect_polled_events();
-  void collect_socket_events(nanoseconds patience);
+  void collect_socket_events(nanoseconds timeout);
 
   client::connect_settings settings_;
   std::shared_ptr<client::own_stack> stack_;
