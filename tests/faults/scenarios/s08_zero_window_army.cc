@@ -1,5 +1,3 @@
-#include "dataplane/broker/limits.hh"
-#include "dataplane/sockets/limits.hh"
 #include "tests/faults/clients/client.hh"
 #include "tests/faults/clients/crowd.hh"
 #include "tests/faults/scenarios.hh"
@@ -25,8 +23,9 @@ std::string limits_s08(run_size size) {
 // What the arena of a worker may hold, and room for the rest of the process.
 constexpr std::size_t growth_s08_bytes_max = (std::size_t{1024} + 64) * 1024 * 1024;
 
-/// The write deadline begins when a write blocks, and a kernel socket takes about this much before.
-constexpr std::size_t unblocked_bytes_max = sockets::unsent_in_kernel_max + broker::bulk_bytes_max;
+/// The write deadline begins when a write blocks, and a kernel socket takes 128 KiB before. One
+/// flush has up to 32 KiB.
+constexpr std::size_t unblocked_bytes_max = (std::size_t{128} + 32) * 1024;
 
 /// A publisher at a steady rate, however the broker takes it.
 class source {
