@@ -84,6 +84,14 @@ std::string websocket_access(const config::options& options) {
   return own.no_auth_user.empty() ? text : text + ", and one without credentials is a user too";
 }
 
+std::string mqtt_access(const config::mqtt_options& listener) {
+  std::string text = "(" + (listener.tls ? tls_access(listener.tls->rules) : "no TLS") + "): ";
+  if (listener.logins.has_credentials()) return text + "their own login, without limits";
+  text += "as other clients";
+  if (!listener.logins.no_auth_user.empty()) text += ", and one without credentials is a user too";
+  return text;
+}
+
 }  // namespace
 
 std::string access_summary(const config::options& options, std::string_view clients) {
@@ -103,6 +111,7 @@ std::string access_summary(const config::options& options, std::string_view clie
                                                : "the users of clients, ") +
             (leaf.tls ? tls_access(leaf.tls->rules) : "no TLS");
   if (options.websocket.port) text += "; WebSocket clients " + websocket_access(options);
+  if (options.mqtt.port) text += "; MQTT clients " + mqtt_access(options.mqtt);
   if (!options.unix_socket.path.empty()) {
     text += "; Unix socket: no TLS";
     if (!options.unix_socket.user.empty())

@@ -37,6 +37,16 @@ TEST(access_summary, names_tls_and_its_absence_on_each_listener) {
             "HTTPS: every address may read them");
 }
 
+TEST(access_summary, names_the_mqtt_listener) {
+  config::options options;
+  options.mqtt.port = 1883;
+  EXPECT_TRUE(access_summary(options, "h:1").ends_with("MQTT clients (no TLS): as other clients"));
+  options.mqtt.tls.emplace();
+  options.mqtt.logins.token = auth::secret("canary");
+  EXPECT_TRUE(access_summary(options, "h:1")
+                  .ends_with("(TLS is required): their own login, without limits"));
+}
+
 TEST(access_summary, names_clients_and_credentials) {
   config::options options;
   EXPECT_EQ(access_summary(options, "0.0.0.0:4222"),
