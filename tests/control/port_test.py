@@ -120,7 +120,7 @@ def test_frames_lost_by_the_device_are_logged_and_counted():
     one = PortServer()
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as flood:
         one.child.send_signal(signal.SIGSTOP)
-        for _ in range(5000):
+        for _ in range(12_000):
             flood.sendto(b'x', (OURS, 9))
         one.child.send_signal(signal.SIGCONT)
     one.logs(r'\[WRN\].*' + DEVICE + r' lost \d+ frames: \d+ missed')

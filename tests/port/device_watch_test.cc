@@ -107,7 +107,7 @@ TEST_F(device_that_goes, packets_that_the_tap_queue_had_no_room_for_are_losses) 
     ASSERT_TRUE(ip("addr add 10.222.0.1/24 dev wbg0"));
     ASSERT_TRUE(ip("neigh add 10.222.0.2 dev wbg0 lladdr " + to_string(open->queue(0).mac())));
     const udp_socket sender;
-    for (int i = 0; i < 3000; ++i) static_cast<void>(sender.send_to("10.222.0.2", 4222, "x"));
+    for (int i = 0; i < 10'000; ++i) static_cast<void>(sender.send_to("10.222.0.2", 4222, "x"));
     EXPECT_GT(open->losses().missed, 0U);
   });
 }
