@@ -68,8 +68,14 @@ class connection final : public stream::connection,
   }
   /// returns: the acceptor that the next deliver() would call, or null.
   [[nodiscard]] const stream::acceptor* pending_acceptor() const noexcept {
-    const bool is_new = !has_user() && sending_.is_open() && !receiving_.is_closed() && !ended_;
-    return is_new ? acceptor_ : nullptr;
+    const bool is_new = !has_user() && sending_.is_open() && !receiving_.is_closed();
+    // Text that came before a reset may have been acknowledged while the connection waited.
+    return is_new && (!ended_ || receiving_.unread_bytes() > 0) ? acceptor_ : nullptr;
+  }
+  /// Resets a connection that has no handler yet, without calling its acceptor.
+  void refuse(instant now) {
+    acceptor_ = nullptr;
+    abort(now);
   }
   [[nodiscard]] state current_state() const noexcept { return state_; }
 

@@ -292,7 +292,7 @@ void stack::deliver_crowd(instant now, stream::work_budget& budget) {
     // Its listener may have been closed while it waited.
     if (const stream::acceptor* const user = next.pending_acceptor();
         user != nullptr && std::ranges::count(listeners_, user, &listener::user) == 0)
-      next.abort(now);
+      next.refuse(now);
     if (next.deliver(now, budget)) remove(next);
     // Waiting connections must not hold the memory or the places that others need.
     if (env_.has_much_input() || is_full()) continue;

@@ -64,8 +64,11 @@ class stack final : public path_error_sink {
   void flush(instant now);
   /// Something is left for deliver() or flush() without any new input.
   [[nodiscard]] bool has_work() const noexcept {
-    return !env_.ready.empty() || !env_.output.empty() || !env_.backlog.empty() ||
-           !env_.crowd_ready.empty() || !env_.crowd_output.empty();
+    return has_deliveries() || !env_.output.empty() || !env_.crowd_output.empty();
+  }
+  /// The same for deliver() alone, which also works while the port sends nothing.
+  [[nodiscard]] bool has_deliveries() const noexcept {
+    return !env_.ready.empty() || !env_.backlog.empty() || !env_.crowd_ready.empty();
   }
 
   /// One lookup. A 4-tuple that this stack does not know is closed.

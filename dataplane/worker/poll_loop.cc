@@ -93,6 +93,8 @@ bool iterate(worker& self, instant now) {
     // Frames that wait because the port has no link are not work.
     if (self.port->link.flush())
       busy = busy || self.port->tcp.has_work() || self.port->link.has_queued();
+    else
+      busy = busy || self.port->tcp.has_deliveries();
   }
   return busy || self.broker.has_work();
 }

@@ -166,7 +166,7 @@ bool worker_thread::is_drained() const noexcept {
   return self_.broker.sessions() == 0 && self_.broker.cluster_routes().connections() == 0 &&
          self_.broker.engine().connections() == 0 && self_.broker.gateways().connections() == 0 &&
          self_.broker.leaf_nodes().connections() == 0 && self_.listeners.are_empty() &&
-         (!self_.port || !self_.port->link.has_queued());
+         (!self_.port || (!self_.port->link.has_queued() && !self_.port->tcp.has_deliveries()));
 }
 
 void worker_thread::drain() {

@@ -138,9 +138,18 @@ TEST_F(beside_a_crowd, an_active_connection_is_read_and_acknowledged_at_once) {
   EXPECT_EQ(said.size(), members + 1U);
 }
 
+TEST_F(beside_a_crowd, text_of_a_waiting_connection_is_not_lost_to_a_reset_behind_it) {
+  turn();
+  input(to_datagram({.flags = "R", .seq = 2}, members));
+  while (stack_->has_work()) turn();
+  EXPECT_EQ(user.received.size(), members + 1U);
+  EXPECT_EQ(user.ended, stream::end_reason::peer_reset);
+}
+
 TEST_F(beside_a_crowd, a_closed_listener_gets_none_of_the_waiting_connections) {
   turn();
   const std::size_t before = accepts;
+  input(to_datagram({.flags = "R", .seq = 2}, members));
   stack_->stop_listening(port);
   while (stack_->has_work()) turn();
   EXPECT_EQ(accepts, before);
