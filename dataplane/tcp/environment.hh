@@ -42,7 +42,8 @@ struct environment {
   /// Connections that are not active wait here, so that active ones never queue behind a crowd.
   intrusive_list<connection, ready_tag> crowd_ready{};
   intrusive_list<connection, output_tag> crowd_output{};
-  slice_queue offered{};  ///< the part of a backlog that its handler is reading
+  std::uint16_t background_port = 0;  ///< see stack::serve_in_background()
+  slice_queue offered{};              ///< the part of a backlog that its handler is reading
 
   [[nodiscard]] bool frames_are_low() const noexcept { return frames.available() < frames_low; }
   /// Input cannot wait for its turn, because further segments would soon be dropped.

@@ -33,6 +33,9 @@ class stack final : public path_error_sink {
   /// Accepts connections to `local`; an unspecified address means every address. returns: false
   /// when there is a listener already.
   [[nodiscard]] bool listen(const endpoint& local, stream::acceptor&);
+  /// Connections to this port never count as active, so any number of them is served as a crowd.
+  void serve_in_background(std::uint16_t port) noexcept { env_.background_port = port; }
+  [[nodiscard]] unsigned crowd_turns() const noexcept { return options_.crowd_turns; }
   /// No new connections on this port; half-open ones are forgotten, others live on.
   void stop_listening(std::uint16_t port);
   /// The same for all ports.

@@ -6,7 +6,8 @@ bool connection::emit(instant now) {
   list_hook<output_tag>::unlink();
   if (is_over()) return true;
   const bool peer_has_spoken = receiving_.next() != agreed_.irs + 1;
-  if (peer_has_spoken) dormant_at_ = now + limits::dormant_time;
+  if (peer_has_spoken && tuple.local.port != env_.background_port)
+    dormant_at_ = now + limits::dormant_time;
   const bool all = sending_.is_open() ? emit_text(now) && emit_acks(now) : emit_syn(now);
   settle_timers(now);
   return all;

@@ -22,6 +22,8 @@ std::size_t receive(port_path& port, std::size_t bytes_max, instant now) {
   std::array<frame, burst_frames> burst;
   std::size_t frames = 0;
   std::size_t bytes = 0;
+  const counter& sent = port.tcp.counts().segments_out;
+  const std::uint64_t sent_before = sent.value();
   for (std::size_t count = burst_frames;
        count > burst_frames - burst_slack && frames < receive_frames_max && bytes < bytes_max;) {
     count = port.queue.receive(burst);
@@ -31,6 +33,8 @@ std::size_t receive(port_path& port, std::size_t bytes_max, instant now) {
       if (segment) port.tcp.on_datagram(std::move(*segment), now);
     }
     frames += count;
+    // SYN-ACKs and resets wait in no queue of TCP, so their number has to be limited here.
+    if (sent.value() - sent_before >= port.tcp.crowd_turns()) break;
   }
   port.frames_in.add(frames);
   return bytes;

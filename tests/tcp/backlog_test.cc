@@ -138,6 +138,16 @@ TEST_F(beside_a_crowd, an_active_connection_is_read_and_acknowledged_at_once) {
   EXPECT_EQ(said.size(), members + 1U);
 }
 
+TEST_F(beside_a_crowd, connections_to_the_background_port_remain_a_crowd) {
+  stack_->serve_in_background(port);
+  while (stack_->has_work()) turn();
+  user.received.clear();
+  for (std::uint16_t from = 1; from <= members; ++from)
+    input(to_datagram({.seq = 2, .ack = 1, .text = "c"}, from));
+  turn();
+  EXPECT_EQ(user.received.size(), limits::arrivals_in_order + turns);
+}
+
 TEST_F(beside_a_crowd, text_of_a_waiting_connection_is_not_lost_to_a_reset_behind_it) {
   turn();
   input(to_datagram({.flags = "R", .seq = 2}, members));

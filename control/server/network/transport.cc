@@ -158,6 +158,7 @@ sockets::listen_result transport::bind_port(worker::listener_kind kind, const en
       return {0, EADDRINUSE};
     one->listeners.port(kind) = number;
     one->port->tcp.dscps().set(number, dscp_of(kind));
+    if (kind == worker::listener_kind::monitoring) one->port->tcp.serve_in_background(number);
   }
   return {number, 0};
 }
