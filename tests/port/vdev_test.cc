@@ -4,7 +4,10 @@
 
 #include <algorithm>
 #include <string>
+#include <thread>
 #include <vector>
+
+#include <sched.h>
 
 namespace wirebird::port::testing {
 namespace {
@@ -40,6 +43,34 @@ TEST_F(port_vdev, packets_pass_through_an_af_packet_device_both_ways) {
     EXPECT_EQ(as_text(got.bytes().subspan(14 + 20 + 8)), "over AF_PACKET");
   });
   EXPECT_TRUE(ip("link del wbd0"));
+}
+
+TEST_F(port_vdev, memif_peers_may_disconnect_during_a_burst) {
+  const std::string device = "vdev:net_memif0,socket=/test-" + std::to_string(getpid());
+  const lasting_child server([&] {
+    // On one CPU, DPDK's interrupt thread preempts the polling thread at an arbitrary instruction.
+    cpu_set_t one_cpu;
+    CPU_ZERO(&one_cpu);
+    CPU_SET(static_cast<std::size_t>(sched_getcpu()), &one_cpu);
+    ASSERT_EQ(sched_setaffinity(0, sizeof one_cpu, &one_cpu), 0);
+    std::thread([port = open_port(options_for_nic(device + ",role=server"))] {
+      packet_queue& queue = port->queue(0);
+      while (true) {
+        frame one = counting_frame(queue, queue.mac(), 60);
+        static_cast<void>(queue.send({&one, 1}));
+        for (int i = 0; i < 100; ++i) static_cast<void>(queue.receive({&one, 1}));
+      }
+    }).detach();
+  });
+  ASSERT_TRUE(server.is_ready());
+  for (int i = 0; i < 30; ++i) {
+    std::unique_ptr<port> client;  // stays open until its process is killed
+    const lasting_child peer([&] {
+      client = open_port(options_for_nic(device + ",role=client"));
+      EXPECT_TRUE(receive_until(client->queue(0), [](const frame&) { return true; }));
+    });
+    ASSERT_TRUE(peer.is_ready()) << "after " << i << " disconnections";
+  }
 }
 
 TEST_F(port_vdev, a_device_without_link_or_packets_opens_and_is_quiet) {

@@ -36,6 +36,8 @@ driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
     }
   } else if (driver.starts_with("mlx5")) {
     found.reserves_descriptors_for_lro = true;  // mlx5_rxq_new
+  } else if (driver == "net_memif") {
+    found.unmaps_rings_during_bursts = true;  // memif_disconnect
   } else if (driver == "net_netvsc") {
     found.mtu_max_without_call = RTE_ETHER_MTU;  // hn_attach
     found.sends_external_buffers = false;        // hn_xmit_sg names one page for each buffer

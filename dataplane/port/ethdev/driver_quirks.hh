@@ -29,6 +29,8 @@ struct driver_quirks {
   bool reserves_descriptors_for_lro = false;
   /// It can send from a buffer outside the frame pool that crosses pages.
   bool sends_external_buffers = true;
+  /// See memif_queue.hh.
+  bool unmaps_rings_during_bursts = false;
 };
 
 [[nodiscard]] driver_quirks quirks_of(const rte_eth_dev_info&) noexcept;

@@ -193,6 +193,8 @@ result<> nic::make_queues(std::uint16_t count, eal_log& log) {
                             .limits = facts_.limits,
                             .is_read_by_core = relay_ != nullptr,
                             .copies_large_segments = spec_.peer_offloads});
+  if (quirks_of(members_.front().info).unmaps_rings_during_bursts)
+    for (ethdev_queue& each : queues_) memif_queues_.push_back(std::make_unique<memif_queue>(each));
   if (!spec_.interrupts) return {};
   log.clear();
   for (ethdev_queue& each : queues_)

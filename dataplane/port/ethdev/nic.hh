@@ -5,6 +5,7 @@
 #include "dataplane/port/ethdev/ethdev.hh"
 #include "dataplane/port/ethdev/ethdev_queue.hh"
 #include "dataplane/port/ethdev/flow_isolation.hh"
+#include "dataplane/port/ethdev/memif_queue.hh"
 #include "dataplane/port/nic_spec.hh"
 #include "dataplane/port/own_traffic.hh"
 #include "dataplane/port/vhost/relay.hh"
@@ -38,7 +39,10 @@ class nic final : public driver {
   [[nodiscard]] std::string start(pools, const rss_key&, eal_log&) override;
 
   [[nodiscard]] const device_facts& facts() const noexcept override { return facts_; }
-  [[nodiscard]] driver_queue& queue(unsigned index) noexcept override { return queues_[index]; }
+  [[nodiscard]] driver_queue& queue(unsigned index) noexcept override {
+    if (memif_queues_.empty()) return queues_[index];
+    return *memif_queues_[index];
+  }
   [[nodiscard]] device_losses losses() const override;
   [[nodiscard]] std::unique_ptr<device_watch> watch() const override;
   [[nodiscard]] std::vector<link_state> links() const override;
@@ -81,6 +85,7 @@ class nic final : public driver {
   device_facts facts_;
   std::mutex interrupt_mask_;
   std::vector<ethdev_queue> queues_;
+  std::vector<std::unique_ptr<memif_queue>> memif_queues_;  ///< in front of queues_, or none
   std::unique_ptr<vhost::relay> relay_;
   std::unique_ptr<xdp_device> xdp_;
   std::unique_ptr<flow_isolation> isolation_;

@@ -1,0 +1,80 @@
+#include "dataplane/port/ethdev/memif_queue.hh"
+
+#include <chrono>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include <dlfcn.h>
+#include <rte_interrupts.h>
+
+namespace wirebird::port {
+
+namespace {
+
+struct memif_registry {
+  std::mutex lock;
+  std::vector<memif_queue*> queues;
+};
+
+memif_registry& memif_queues() {
+  static memif_registry all;
+  return all;
+}
+
+}  // namespace
+
+memif_queue::memif_queue(driver_queue& inner) : inner_(inner) {
+  const std::lock_guard held(memif_queues().lock);
+  memif_queues().queues.push_back(this);
+}
+
+memif_queue::~memif_queue() {
+  const std::lock_guard held(memif_queues().lock);
+  std::erase(memif_queues().queues, this);
+}
+
+template <typename Burst>
+auto memif_queue::guarded(Burst burst) noexcept {
+  const std::uint64_t before = sequence_.fetch_add(1);
+  const auto outcome = burst();
+  sequence_.store(before + 2, std::memory_order_release);
+  return outcome;
+}
+
+std::size_t memif_queue::receive(std::span<frame> into, counters& counts) noexcept {
+  return guarded([&] { return inner_.receive(into, counts); });
+}
+
+driver_queue::send_result memif_queue::send(std::span<leaving_packet> packets,
+                                            counters& counts) noexcept {
+  return guarded([&] { return inner_.send(packets, counts); });
+}
+
+bool memif_queue::prepare_to_sleep() noexcept {
+  return guarded([&] { return inner_.prepare_to_sleep(); });
+}
+
+void memif_queue::wait_for_bursts() {
+  const std::lock_guard held(memif_queues().lock);
+  for (memif_queue* const queue : memif_queues().queues) {
+    // Unlike a load, this operation publishes the disconnection to the next burst.
+    const std::uint64_t seen = queue->sequence_.fetch_add(0);
+    while (seen % 2 == 1 && queue->sequence_.load() == seen)
+      std::this_thread::sleep_for(std::chrono::microseconds(50));
+  }
+}
+
+}  // namespace wirebird::port
+
+// The driver raises no event for a disconnection, but memif_disconnect() calls this function of the
+// EAL after marking the device and before unmapping the rings. The dynamic linker prefers the
+// definition in the program.
+extern "C" [[gnu::used, gnu::visibility("default")]] int rte_intr_callback_unregister_pending(
+    const rte_intr_handle* intr_handle, rte_intr_callback_fn cb_fn, void* cb_arg,
+    rte_intr_unregister_callback_fn ucb_fn) {
+  wirebird::port::memif_queue::wait_for_bursts();
+  const auto original = reinterpret_cast<decltype(&rte_intr_callback_unregister_pending)>(
+      dlsym(RTLD_NEXT, "rte_intr_callback_unregister_pending"));
+  return original(intr_handle, cb_fn, cb_arg, ucb_fn);
+}
