@@ -17,6 +17,7 @@ struct port_capabilities {
   bool fills_checksums = false;      ///< transmit side
   bool segments_tcp = false;         ///< TSO
   bool sends_attached_text = false;  ///< see frame; the port segments it, with or without TSO
+  bool sends_bursts = true;          ///< false: each frame takes a system call
   std::uint32_t mtu = 1500;          ///< largest IP packet, bytes
 };
 

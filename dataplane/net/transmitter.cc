@@ -231,6 +231,10 @@ void transmitter::enqueue(frame&& packet, header_template* flow) noexcept {
   if (overtakes) return transmit_.push_ahead(std::move(leaving));
   transmit_.push(std::move(leaving));
   if (flow != nullptr) flow->queued_until = transmit_.end();
+  // Waiting would save nothing here, and would hide the cost of sending from the caller's time
+  // slice.
+  if (!sends_bursts_ && transmit_.size() == 1) [[unlikely]]
+    static_cast<void>(flush());
 }
 
 }  // namespace wirebird::net

@@ -75,6 +75,7 @@ class transmitter final : private neighbour_output {
   counters& counts_;
   const mac_address mac_;
   const std::uint32_t mtu_;
+  const bool sends_bursts_ = queue_.capabilities().sends_bursts;
   std::uint16_t identification_;  ///< of the next packet; free to choose where DF is set (RFC 6864)
   rate_limit solicitations_{router_solicitations};
   transmit_queue transmit_;

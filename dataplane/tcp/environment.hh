@@ -42,8 +42,9 @@ struct environment {
   /// Connections that are not active wait here, so that active ones never queue behind a crowd.
   intrusive_list<connection, ready_tag> crowd_ready{};
   intrusive_list<connection, output_tag> crowd_output{};
-  std::uint16_t background_port = 0;  ///< see stack::serve_in_background()
-  slice_queue offered{};              ///< the part of a backlog that its handler is reading
+  intrusive_list<connection, output_tag> late_output{};  ///< bulk output that waits for a slice
+  std::uint16_t background_port = 0;                     ///< see stack::serve_in_background()
+  slice_queue offered{};  ///< the part of a backlog that its handler is reading
 
   [[nodiscard]] bool frames_are_low() const noexcept { return frames.available() < frames_low; }
   /// Input cannot wait for its turn, because further segments would soon be dropped.

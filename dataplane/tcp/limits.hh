@@ -125,6 +125,10 @@ inline constexpr std::size_t crowded_fraction = 4;
 /// With less than 1/4 of the frames left, what stays unread is copied out of its frames; with less
 /// than 1/8, all text is.
 inline constexpr std::size_t frames_low_fraction = 4;
+/// A handler that has read this many consecutive offers completely is expected to free its frames
+/// at once. Its text stays in frames until 1/16 are left, so it has a reserve that connections
+/// which have already stalled cannot take.
+inline constexpr std::uint8_t reads_to_keep_up = 32;
 /// The same for the text of large segments, once this part of the memory for output is in use.
 inline constexpr std::size_t large_text_fraction = 32;
 /// Segments in order that share an ACK at most, but for those of one burst (RFC 5681 4.2).
@@ -140,6 +144,8 @@ inline constexpr std::uint32_t crowd_input_bytes_max = 4096;
 /// In one iteration, this many connections that are not active reach their handlers in the order of
 /// their arrival. Further ones are a crowd.
 inline constexpr unsigned arrivals_in_order = 4;
+/// Connections with this much output share a slice of time when ACKs open their windows.
+inline constexpr std::size_t bulk_output_bytes = 16 * 1024;
 /// Duplicate ACKs sent in one flush: one for each segment of a burst.
 inline constexpr unsigned duplicate_acks_per_flush = 32;
 

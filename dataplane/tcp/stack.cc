@@ -322,10 +322,25 @@ void stack::deliver(instant now, stream::work_budget& budget) {
                                  env_.memory.used_bytes() < env_.memory.limit_bytes() / 2;
 }
 
-void stack::flush(instant now) {
+void stack::emit(connection& next, instant now) {
+  if (!next.emit(now) && !static_cast<list_hook<output_tag>&>(next).is_linked())
+    env_.output.push_back(next);
+}
+
+void stack::flush_late(instant now, const stream::work_budget& budget) {
+  const instant deadline = budget.read_clock() + 4 * budget.slice();
+  while (!env_.late_output.empty() && out_.room() > 0) {
+    emit(env_.late_output.pop_front(), now);
+    if (budget.read_clock() >= deadline) return;
+  }
+}
+
+void stack::flush(instant now, const stream::work_budget& budget) {
+  // One goes first, so that the others cannot starve bulk output by filling the port.
+  if (!env_.late_output.empty() && out_.room() > 0) emit(env_.late_output.pop_front(), now);
   intrusive_list<connection, output_tag> batch;
   batch.splice_back(env_.output);
-  for (unsigned i = 0; i < options_.crowd_turns && !env_.crowd_output.empty(); ++i)
+  for (unsigned i = 0; i < options_.crowd_sends && !env_.crowd_output.empty(); ++i)
     batch.push_back(env_.crowd_output.pop_front());
   while (!batch.empty()) {
     if (out_.room() == 0) {
@@ -336,9 +351,12 @@ void stack::flush(instant now) {
       return;
     }
     connection& next = batch.pop_front();
-    if (!next.emit(now) && !static_cast<list_hook<output_tag>&>(next).is_linked())
-      env_.output.push_back(next);
+    if (next.output().size() >= limits::bulk_output_bytes && budget.has_clock())
+      env_.late_output.push_back(next);
+    else
+      emit(next, now);
   }
+  if (!env_.late_output.empty()) flush_late(now, budget);
 }
 
 }  // namespace wirebird::tcp

@@ -35,7 +35,7 @@ class stack final : public path_error_sink {
   [[nodiscard]] bool listen(const endpoint& local, stream::acceptor&);
   /// Connections to this port never count as active, so any number of them is served as a crowd.
   void serve_in_background(std::uint16_t port) noexcept { env_.background_port = port; }
-  [[nodiscard]] unsigned crowd_turns() const noexcept { return options_.crowd_turns; }
+  [[nodiscard]] unsigned crowd_sends() const noexcept { return options_.crowd_sends; }
   /// No new connections on this port; half-open ones are forgotten, others live on.
   void stop_listening(std::uint16_t port);
   /// The same for all ports.
@@ -64,10 +64,12 @@ class stack final : public path_error_sink {
     deliver(now, untimed);
   }
   /// Sends what connections owe: ACKs, repetitions, data that found no room before.
-  void flush(instant now);
+  /// Bulk output is limited to a slice of the budget.
+  void flush(instant now, const stream::work_budget& = {});
   /// Something is left for deliver() or flush() without any new input.
   [[nodiscard]] bool has_work() const noexcept {
-    return has_deliveries() || !env_.output.empty() || !env_.crowd_output.empty();
+    return has_deliveries() || !env_.output.empty() || !env_.crowd_output.empty() ||
+           !env_.late_output.empty();
   }
   /// The same for deliver() alone, which also works while the port sends nothing.
   [[nodiscard]] bool has_deliveries() const noexcept {
@@ -95,6 +97,8 @@ class stack final : public path_error_sink {
   /// `began`: when the turns of the sparse connections began, by the budget's clock.
   void deliver_backlog(instant now, stream::work_budget&, instant began);
   void deliver_crowd(instant now, stream::work_budget&);
+  void emit(connection&, instant now);
+  void flush_late(instant now, const stream::work_budget&);
   void remove(connection&) noexcept;
   void add(connection&) noexcept;
   /// With connections_max in use a closed connection that lives on gives way to a new one.

@@ -34,7 +34,7 @@ std::size_t receive(port_path& port, std::size_t bytes_max, instant now) {
     }
     frames += count;
     // SYN-ACKs and resets wait in no queue of TCP, so their number has to be limited here.
-    if (sent.value() - sent_before >= port.tcp.crowd_turns()) break;
+    if (sent.value() - sent_before >= port.tcp.crowd_sends()) break;
   }
   port.frames_in.add(frames);
   return bytes;
@@ -75,7 +75,7 @@ bool iterate(worker& self, instant now) {
     const std::size_t received_bytes = receive(*self.port, receive_limit(self.budget), now);
     busy = received_bytes > 0 || self.port->queue.has_moved() || busy;
     self.port->tcp.deliver(now, self.budget);
-    if (received_bytes >= early_ack_bytes_min) self.port->tcp.flush(now);
+    if (received_bytes >= early_ack_bytes_min) self.port->tcp.flush(now, self.budget);
   }
   if (self.sockets && self.sockets->needs_poll(now)) {
     const std::uint64_t before = activity(*self.sockets);
@@ -93,7 +93,7 @@ bool iterate(worker& self, instant now) {
     busy = busy || self.http->has_work();
   }
   if (self.port) {
-    self.port->tcp.flush(now);
+    self.port->tcp.flush(now, self.budget);
     // Frames that wait because the port has no link are not work.
     if (self.port->link.flush())
       busy = busy || self.port->tcp.has_work() || self.port->link.has_queued();

@@ -23,6 +23,16 @@ TEST_F(link_output, datagram_leaves_as_a_sound_packet) {
   EXPECT_EQ(got, expected);
 }
 
+TEST_F(link_output, frames_wait_for_a_flush_only_if_the_port_sends_bursts) {
+  for (const bool sends_bursts : {true, false}) {
+    memory_queue port(pool_, our_mac, {.sends_bursts = sends_bursts});
+    net::link link(usual_options(), port, timers_, random_);
+    link.announce(now_);
+    EXPECT_EQ(link.has_queued(), sends_bursts);
+    EXPECT_EQ(port.take_sent().empty(), sends_bursts);
+  }
+}
+
 TEST_F(link_output, identification_counts_up) {
   introduce("10.0.0.20", peer_mac);
   const unsigned first = load_be16(output_to("10.0.0.20").at(0).data() + 18);

@@ -96,6 +96,32 @@ TEST_F(backlogged, input_is_overtaken_by_a_sparse_connection_but_does_not_starve
   }
 }
 
+TEST_F(dialogue, windows_that_open_together_are_filled_over_several_iterations) {
+  constexpr std::uint16_t peers = 20;
+  const std::string text(limits::bulk_output_bytes, 'x');
+  for (std::uint16_t from = 1; from <= peers; ++from) {
+    send_from(from, {.flags = "S"});
+    send_from(from, {.seq = 1, .ack = 1, .win = 0});
+    ASSERT_TRUE(user.below->output().append_copy(as_bytes(text)));
+    user.below->flush(clock_.now());
+  }
+  said.clear();
+  sim::work_clock slow(1ms);
+  stream::work_budget budget;
+  budget.set_clock(slow);
+  budget.begin_iteration(clock_.now());
+  budget.on_sparse_input();
+  for (std::uint16_t from = 1; from <= peers; ++from)
+    input(to_datagram({.seq = 1, .ack = 1, .win = 536}, from));
+  stack_->deliver(clock_.now(), budget);
+  stack_->flush(clock_.now(), budget);
+  EXPECT_EQ(said.size(), 1U);
+  for (int i = 0; i < peers && stack_->has_work(); ++i) stack_->flush(clock_.now(), budget);
+  EXPECT_EQ(said.size(), peers);
+  EXPECT_FALSE(stack_->has_work());
+  said.clear();
+}
+
 /// One active connection, and a hundred whose handshakes have just ended with a byte of text.
 class beside_a_crowd : public dialogue {
  protected:
@@ -105,7 +131,7 @@ class beside_a_crowd : public dialogue {
   beside_a_crowd() {
     budget.set_clock(work);
     options settings;
-    settings.crowd_turns = turns;
+    settings.crowd_turns = settings.crowd_sends = turns;
     start(settings, pool_frames, true);
     establish();
     send({.seq = 1, .ack = 1, .text = "C"});

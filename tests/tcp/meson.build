@@ -34,7 +34,7 @@ test('tcp_wan_sim_test', tcp_wan_sim_test, protocol: 'gtest', timeout: 180)
 # Prints the goodput and latency of the stack on simulated paths.
 executable('tcp_path_table', path_trials, 'simulation/path_table.cc',
   include_directories: root_include, cpp_args: test_args,
-  dependencies: [tcp_dep, sim_dep, gtest_dep], build_by_default: false,
+  dependencies: [tcp_dep, sim_dep, gtest_without_main_dep], build_by_default: false,
   override_options: in_test_groups)
 
 tcp_sim_test = executable('tcp_sim_test', 'simulation/attacker.cc', 'simulation/routers.cc',

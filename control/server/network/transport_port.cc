@@ -153,7 +153,10 @@ std::string transport::open_port(const config::options& options, const sockets::
   // Large segments bring a usual window in one burst. The peer sends the next while that is read.
   settings.receive_buffer_bytes *= 2;
   // A frame for a TAP device takes about 10 us, because the worker runs the kernel's stack for it.
-  if (spec.value->kind == port::nic_kind::tap) settings.crowd_turns = 16;
+  if (spec.value->kind == port::nic_kind::tap) {
+    settings.crowd_turns = 32;
+    settings.crowd_sends = 8;
+  }
   // More than max_connections, so that clients cannot use up the connections for monitoring.
   settings.connections_max = static_cast<std::uint32_t>(limits.connections_max + limits.reserved);
   for (unsigned number = 0; number < workers.size(); ++number) {

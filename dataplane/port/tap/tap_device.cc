@@ -96,6 +96,7 @@ std::string tap_device::start(pools frames, const rss_key&, eal_log&) {
   facts_.capabilities = {.verifies_checksums = spec_.offloads,
                          .fills_checksums = spec_.offloads,
                          .segments_tcp = spec_.offloads,
+                         .sends_bursts = false,
                          .mtu = spec_.mtu.value_or(mtu_default)};
   facts_.limits.tso_mss_min = 1;
   facts_.path = "TAP";

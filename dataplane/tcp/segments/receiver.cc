@@ -61,11 +61,19 @@ std::uint8_t receiver::sack_blocks(std::span<sack_block> out) noexcept {
 }
 
 receiver::taken receiver::keep_frame(sequence seq, slice bytes) {
-  const bool waits = paused_ || buffer_.unread_slices() >= limits::unread_slices_max;
+  const bool keeps_up = complete_reads_ == limits::reads_to_keep_up;
+  // With much input, a copy may find no memory, and the handler reads in this iteration anyway.
+  const bool waits = paused_ || (buffer_.unread_slices() >= limits::unread_slices_max &&
+                                 !(keeps_up && env_.has_much_input()));
   const bool small = bytes.size() < bytes.footprint() / limits::small_fraction;
-  const bool stays = waits || seq != next_ || buffer_.unread_bytes() > 0;
   // A session may leave a part of any text, so the last frames are for ACKs and output alone.
-  const std::size_t frames_min = stays ? env_.frames_low : env_.frames_low / 2;
+  std::size_t frames_min = env_.frames_low;
+  if (!waits && seq == next_) {
+    if (keeps_up)
+      frames_min = env_.frames_low / 4;
+    else if (buffer_.unread_bytes() == 0)
+      frames_min = env_.frames_low / 2;
+  }
   return keep(seq, std::move(bytes), (waits && small) || env_.frames.available() < frames_min);
 }
 
@@ -167,6 +175,10 @@ std::uint32_t receiver::offer(stream::handler& user, instant now, stream::work_b
   });
   offering_ = false;
   left_bytes_ = paused_ ? 0 : buffer_.unread_bytes() - withheld;
+  if (buffer_.unread_bytes() > withheld)
+    complete_reads_ = 0;
+  else if (complete_reads_ < limits::reads_to_keep_up)
+    ++complete_reads_;
   discard();
   settle();
   return before - std::min(before, buffer_.unread_bytes());

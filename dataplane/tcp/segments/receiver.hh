@@ -143,6 +143,7 @@ class receiver {
   unsigned unacked_segments_ = 0;  ///< received in order, and no ACK has left since
   unsigned quick_acks_;            ///< segments that are still acknowledged without delay
   unsigned duplicates_owed_ = 0;
+  std::uint8_t complete_reads_ = 0;  ///< consecutive offers of which the handler left nothing
   bool ack_owed_ = false;
   bool paused_ = false;
   bool offering_ = false;  ///< on_bytes() is running: its bytes must stay
