@@ -55,8 +55,8 @@ waiting_line& connection::line() noexcept {
   if (line_ == line_kind::second) return shared_.line_of(line_);
   if (phase_ != phase::open || ready_.has_end()) return shared_.line_of(line_kind::closing);
   const bool has_input = offer_due_ || ready_.is_readable();
-  const bool is_backlogged = has_input ? meter_.is_backlogged(shared_.polled_at) : send_due_;
-  return shared_.line_of(is_backlogged ? line_kind::backlogged : line_);
+  if (!has_input) return shared_.line_of(send_due_ ? line_kind::draining : line_);
+  return shared_.line_of(meter_.is_backlogged(shared_.polled_at) ? line_kind::backlogged : line_);
 }
 
 void connection::mark_due() noexcept {

@@ -14,7 +14,10 @@
 namespace wirebird::sockets {
 
 void connection::read_quantum(instant now, stream::work_budget& budget, std::size_t& moved_bytes) {
-  const std::size_t bytes = receive(now, meter_.quantum(budget), moved_bytes);
+  std::size_t quantum = meter_.quantum(budget);
+  if (line_ == line_kind::second && budget.has_sparse_clients())
+    quantum = std::min(quantum, second_read_bytes_max);
+  const std::size_t bytes = receive(now, quantum, moved_bytes);
   if (bytes == 0) return;
   dormant_at_ = now + dormant_time;
   if (line_ != line_kind::established) return offer(now);

@@ -62,6 +62,8 @@ inline constexpr poll_bounds second_bounds{.accepts = 2,
                                            .memory = 1024 * 1024,
                                            .first_words_cost_bytes = 4 * 1024,
                                            .end_cost_bytes = 8 * 1024};
+/// One read of such a connection while sparse clients are active.
+inline constexpr std::size_t second_read_bytes_max = 16 * 1024;
 static_assert(first_bounds.bytes >= arena::block_bytes_max);
 static_assert(second_bounds.bytes >= arena::block_bytes_max);
 /// Connections that are tried when those before them were gone again.

@@ -75,14 +75,19 @@ void transport::poll(instant now, stream::work_budget& budget) {
     dispatch_events(now);
   if (!host_.rings.empty()) host_.rings.poll(now);
   waiting_line& backlog = host_.line_of(line_kind::backlogged);
-  const instant began = backlog.due.empty() ? never : budget.read_clock();
+  waiting_line& draining = host_.line_of(line_kind::draining);
+  const auto has_backlog = [&] { return !backlog.due.empty() || !draining.due.empty(); };
+  const instant began = has_backlog() ? budget.read_clock() : never;
   for (const line_kind kind : {line_kind::closing, line_kind::opening, line_kind::established})
     if (waiting_line& line = host_.line_of(kind); !line.due.empty()) take_turns(line, now, budget);
-  if (!backlog.due.empty()) {
+  if (has_backlog()) {
     const instant start = budget.read_clock();
     const duration time = budget.grant_backlog(start - std::min(began, start));
-    if (time > duration::zero()) take_turns(backlog, now, budget, start + time);
-    if (!backlog.due.empty()) budget.on_input_left();
+    if (time > duration::zero()) {
+      take_turns(backlog, now, budget, start + time);
+      if (!draining.due.empty()) take_turns(draining, now, budget, budget.read_clock() + time);
+    }
+    if (has_backlog()) budget.on_input_left();
   }
   if (waiting_line& second = host_.line_of(line_kind::second); !second.due.empty())
     take_turns(second, now, budget, budget.read_clock() + budget.slice());

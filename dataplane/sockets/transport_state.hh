@@ -68,8 +68,12 @@ struct transport_state {
   accept_rests rests;
   read_block block;
   /// Indexed by line_kind.
-  std::array<waiting_line, 5> lines{
-      {{transition_bounds}, {transition_bounds}, {first_bounds}, {first_bounds}, {second_bounds}}};
+  std::array<waiting_line, 6> lines{{{transition_bounds},
+                                     {transition_bounds},
+                                     {first_bounds},
+                                     {first_bounds},
+                                     {first_bounds},
+                                     {second_bounds}}};
   starved_list starved;
 };
 

@@ -20,9 +20,10 @@ enum class precedence : std::uint8_t {
 /// The waiting lines, in the order in which a poll serves them. Connections of precedence::first
 /// change their line as they age, so that an established connection never queues behind thousands
 /// that come, go or wake at once. A peer that has left is noticed before the input of the same
-/// poll. Those with much to read or to write wait in a line of their own, which gets a slice of
-/// time.
-enum class line_kind : std::uint8_t { closing, opening, established, backlogged, second };
+/// poll. Those with much to read are backlogged, and those with more to write are draining. Each of
+/// these lines gets a slice of time, so that a publisher never queues behind thousands of
+/// subscribers.
+enum class line_kind : std::uint8_t { closing, opening, established, backlogged, draining, second };
 
 /// Connections of one kind that wait for their turn, first come first served.
 struct waiting_line {

@@ -67,6 +67,37 @@ TEST_F(backlogs, take_one_slice_in_each_poll_and_arrive_intact) {
   for (const auto& session : w.handlers) EXPECT_TRUE(text.starts_with(session->received));
 }
 
+TEST_F(backlogs, do_not_queue_behind_connections_that_have_more_to_write) {
+  for (int i = 0; i < 160; ++i) poll();
+  std::vector<int> readers;
+  std::size_t writes = 0;
+  for (int i = 0; i < 60; ++i) {
+    std::array<int, 2> ends{};
+    ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
+    const int smallest = 1;
+    ASSERT_EQ(setsockopt(ends[0], SOL_SOCKET, SO_SNDBUF, &smallest, sizeof smallest), 0);
+    w.transport.admit(w, precedence::first, {ends[0], {}}, w.now());
+    readers.push_back(ends[1]);
+    w.last().say(std::string(16'000, 'w'));
+    poll();
+  }
+  std::array<char, 16'000> scrap{};
+  for (const int each : readers) ASSERT_GT(::read(each, scrap.data(), scrap.size()), 0);
+  for (const auto& session : w.handlers) {
+    session->offers = 0;
+    session->at_progress = [&] {
+      ++writes;
+      clock.spend(budget.slice());
+    };
+  }
+  for (int i = 0; i < 24; ++i) poll();
+  EXPECT_GE(writes, 20U);
+  EXPECT_LT(writes, readers.size());
+  for (std::size_t i = 1; i < peers.size(); ++i) EXPECT_GE(w.handlers[i]->offers, 2U);
+  for (const auto& session : w.handlers) session->at_progress = nullptr;
+  for (const int each : readers) ::close(each);
+}
+
 TEST_F(backlogs, let_a_sparse_connection_pass_and_do_not_starve) {
   for (int i = 0; i < 160; ++i) poll();
   const duration long_slice = budget.slice();
