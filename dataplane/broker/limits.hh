@@ -2,9 +2,11 @@
 
 #include "dataplane/base/time.hh"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 /// Every bound of the broker that is not an option, with the reason for its value.
 namespace wirebird::broker {
@@ -32,6 +34,12 @@ inline constexpr std::size_t flush_cost_bytes = 16 * 1024;
 inline constexpr std::uint32_t fanout_share_when_behind = 4;
 /// Subscriptions of closed clients that leave the table per iteration: about 100 us of work.
 inline constexpr std::size_t retired_per_turn = 512;
+/// returns: for how many ordinary subscriptions this one counts in such limits. The table has a
+/// node for each token of a pattern, and a pattern can have thousands of tokens.
+[[nodiscard]] constexpr std::size_t table_work_of(std::string_view pattern) noexcept {
+  return pattern.size() < 64 ? 1
+                             : 1 + static_cast<std::size_t>(std::ranges::count(pattern, '.')) / 8;
+}
 
 /// Clients that get a new INFO per iteration: about 250 us.
 inline constexpr std::size_t told_per_turn = 128;

@@ -16,6 +16,9 @@ constexpr duration sparse_memory = std::chrono::milliseconds(250);
 constexpr duration sparse_time_max = std::chrono::milliseconds(1);
 /// Input waits for output for this many iterations at most, since the output may be another's.
 constexpr unsigned skipped_max = 6;
+/// Slow system calls can make these iterations so long that a modest publisher would never catch
+/// up.
+constexpr int skipped_slices_max = 16;
 
 }  // namespace
 
@@ -30,7 +33,10 @@ duration work_budget::slice() const noexcept {
 duration work_budget::grant_backlog(duration sparse_time) noexcept {
   // The output of a few sparse connections leaves first, but not twice in a row.
   const bool gives_way = has_sparse_input_ && skipped_ == 0 && sparse_time < slice();
-  if (gives_way || (is_output_behind() && skipped_ < skipped_max)) {
+  if (skipped_ == 0) skipped_since_ = now_;
+  const bool may_wait =
+      skipped_ < skipped_max && now_ - skipped_since_ < skipped_slices_max * slice();
+  if (gives_way || (is_output_behind() && may_wait)) {
     ++skipped_;
     return duration::zero();
   }

@@ -63,6 +63,7 @@ class work_budget {
   work_clock* clock_ = nullptr;
   instant now_{};
   instant sparse_at_ = instant::min();
+  instant skipped_since_{};
   bool has_sparse_input_ = false;
   bool has_bulk_input_ = false;
   bool has_input_left_ = false;

@@ -191,9 +191,20 @@ TEST_F(timed_flushes, slow_wide_fanout_yields_to_sparse_clients) {
   clock = sim::work_clock(10 * budget.slice());
   step("");
   step(messages(1, 100));
-  EXPECT_EQ(home.counts().out_msgs.value(), 2 * narrow_steps) << "when read, and when resumed";
+  EXPECT_EQ(home.counts().out_msgs.value(), narrow_steps + narrow_steps / 2)
+      << "one stride when read, and a shorter one when resumed";
   home.settle();
   EXPECT_EQ(home.counts().out_msgs.value(), 640U);
+}
+
+TEST_F(timed_flushes, input_waits_for_slow_output_for_a_bounded_time) {
+  budget.set_output_behind(true);
+  budget.begin_iteration(home.now);
+  EXPECT_EQ(budget.grant_backlog({}), duration::zero());
+  budget.begin_iteration(home.now + budget.slice());
+  EXPECT_EQ(budget.grant_backlog({}), duration::zero());
+  budget.begin_iteration(home.now + 20 * budget.slice());
+  EXPECT_GT(budget.grant_backlog({}), duration::zero());
 }
 
 TEST_F(timed_flushes, busy_output_gathers_until_the_input_ends) {

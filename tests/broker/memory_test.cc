@@ -284,6 +284,30 @@ TEST(memory, more_half_messages_than_fit_are_all_completed) {
   for (client& each : writers) EXPECT_TRUE(each.is_open());
 }
 
+TEST(memory, large_half_messages_do_not_stop_a_small_message_in_two_pieces) {
+  world around;
+  client modest = around.connect_quiet();
+  modest.send("SUB a 1\r\n");
+  while (around.counts().reads_paused_no_memory.value() < 10)
+    around.connect_quiet().send("PUB b 900000\r\n" + std::string(800'000, 'x'));
+  modest.send("PUB a 4\r\nte");
+  EXPECT_EQ(modest.ask("xt\r\n"), "MSG a 1 4\r\ntext\r\n");
+}
+
+TEST(memory, patterns_with_many_tokens_are_freed_over_many_iterations) {
+  world around;
+  client one = around.connect_quiet();
+  std::string tokens;
+  while (tokens.size() < 4000) tokens += ".a";
+  for (int i = 0; i < 40; ++i)
+    one.send("SUB " + std::to_string(i) + tokens + ".* " + std::to_string(i) + "\r\n");
+  one.on_wire().reset();
+  around.step();
+  EXPECT_LE(around.counts().subscriptions_removed.value(), 4U);
+  around.settle();
+  EXPECT_EQ(around.counts().subscriptions_removed.value(), 40U);
+}
+
 TEST(memory, a_peer_that_stops_in_mid_message_cannot_hold_the_reserve) {
   world_options given;
   given.arena_bytes = 4 * 1024 * 1024;

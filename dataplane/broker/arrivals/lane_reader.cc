@@ -1,10 +1,27 @@
 #include "dataplane/broker/arrivals/lane_reader.hh"
 
+#include "dataplane/broker/limits.hh"
+
 #include <algorithm>
 #include <string>
 #include <utility>
 
 namespace wirebird::broker {
+
+namespace {
+
+/// returns: the work that a change of interest takes beyond that of an ordinary record.
+std::size_t further_table_work(byte_view record) noexcept {
+  switch (crossing::kind_of(record)) {
+    case crossing::record_kind::interest:
+      return table_work_of(crossing::read_interest(record).subject) - 1;
+    case crossing::record_kind::link_interest:
+      return table_work_of(crossing::read_link_interest(record).subject) - 1;
+    default: return 0;
+  }
+}
+
+}  // namespace
 
 bool lane_reader::receive_from_all(instant now) {
   lanes_.unread.add(lanes_.senders->take());
@@ -31,6 +48,7 @@ bool lane_reader::receive_from(worker_link& from, instant now) {
     if (crossing::kind_of(record) == crossing::record_kind::detached)
       record = crossing::read_detached(record).record;
     taken += std::max(record.size(), record_cost_bytes);
+    taken += record_cost_bytes * further_table_work(record);
     if (apply(from, record, now)) ring.pop();
   }
   if (taken == 0) return false;

@@ -85,9 +85,11 @@ void client_subscriptions::remove(subscription& leaving) {
 
 void client_subscriptions::remove_some() {
   if (state_.peers.is_backed_up()) return;  // other workers hear of each subscription that goes
-  const std::size_t count = std::min(state_.retirable, by_sid_.size());
-  for (std::size_t i = 0; i < count; ++i) remove(by_sid_.any(remove_cursor_));
-  state_.retirable -= count;
+  while (state_.retirable > 0 && by_sid_.size() > 0) {
+    subscription& next = by_sid_.any(remove_cursor_);
+    state_.retirable -= std::min(state_.retirable, table_work_of(next.subject->text()));
+    remove(next);
+  }
 }
 
 bool client_subscriptions::list_some(std::uint64_t client, subscription_walk& walk,

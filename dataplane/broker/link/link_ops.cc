@@ -105,6 +105,7 @@ void link_session::on_interest_line(std::string_view account, std::string_view o
 void link_session::set_interest(account_state& account, std::string_view origin,
                                 interest_change told) {
   const bool is_wanted = told.members > 0;
+  links_.weigh_change(told.subject);
   if (!wanted_.is_open() || (is_wanted && !charges_.admits(account, told.subject, told.queue)))
     return;
   if (wanted_.set(account, origin, told))

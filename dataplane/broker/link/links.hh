@@ -56,6 +56,8 @@ class links final {
   [[nodiscard]] bool take_change() noexcept {
     return ++changes_ < interest_changes_per_turn / share_;
   }
+  /// Makes the next take_change() count for more if the pattern has many tokens.
+  void weigh_change(std::string_view pattern) noexcept { changes_ += table_work_of(pattern) - 1; }
   /// Slots of the table in which a closed link's interest is forgotten in this iteration.
   [[nodiscard]] std::uint32_t slots_to_forget() const noexcept {
     return interest_slots_per_turn / share_;

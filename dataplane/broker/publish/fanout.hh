@@ -231,7 +231,8 @@ class fanout {
   random& choices_;
   no_responders_sink* no_responders_ = nullptr;
   const stream::work_budget* timing_ = nullptr;  ///< null unless there are sparse clients
-  duration timed_{};           ///< taken by advance_timed() since the budget was renewed
+  duration timed_{};                   ///< taken by advance_timed() since the budget was renewed
+  std::size_t stride_ = narrow_steps;  ///< steps between two readings of the clock
   std::ptrdiff_t budget_ = 0;  ///< steps left in this iteration; narrow fan-outs may overdraw it
   std::size_t narrow_ = 0;     ///< narrow_steps, unless the whole budget is less
   destinations to_;            ///< of the item that is being published

@@ -54,13 +54,22 @@ std::size_t fanout::grant(std::size_t steps, std::size_t least, publication& mes
 [[gnu::noinline]] void fanout::advance_timed(cursor& at, publication& message, destinations& to,
                                              std::size_t least) {
   constexpr int slices_max = 4;
+  constexpr std::size_t stride_min = 8;
   const instant began = timing_->read_clock() - timed_;
   while (at.done < at.steps) {
-    const std::size_t wanted = std::min(at.steps - at.done, narrow_steps);
+    // The subscribers of a stride share one copy of the text. If strides began anywhere, each
+    // subscriber would pin the blocks of many others, and would soon need copies of its own.
+    const std::size_t wanted = std::min(at.steps - at.done, stride_ - at.done % stride_);
+    if (budget_ > 0) least = wanted * cost_of_step(message.item);
     const std::size_t steps = grant(wanted, std::exchange(least, 0), message);
     advance(at, message, to, at.done + steps);
     if (steps < wanted) return;
-    timed_ = timing_->read_clock() - began;
+    const duration before = std::exchange(timed_, timing_->read_clock() - began);
+    // Writing to memory that was never touched can make a step a hundred times slower.
+    if (timed_ - before > slices_max * timing_->slice())
+      stride_ = std::max(stride_ / 2, stride_min);
+    else if (timed_ - before < timing_->slice())
+      stride_ = std::min(2 * stride_, narrow_steps);
     if (timed_ >= slices_max * timing_->slice()) budget_ = std::min<std::ptrdiff_t>(budget_, 0);
   }
 }

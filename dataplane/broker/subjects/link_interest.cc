@@ -1,5 +1,7 @@
 #include "dataplane/broker/subjects/link_interest.hh"
 
+#include "dataplane/broker/limits.hh"
+
 #include <string>
 #include <utility>
 
@@ -110,10 +112,11 @@ std::uint32_t link_interest::set(link_peer& peer, const interest_change& told) {
 }
 
 bool link_interest::forget_some(link_peer& peer, std::uint32_t& count) {
-  for (; count > 0 && !peer.entries.empty(); --count) {
+  while (count > 0 && !peer.entries.empty()) {
     const subscription& last = *peer.entries.back();
     const std::string subject(last.subject->text());
     const std::string queue(last.group->text());
+    count -= std::min(count, static_cast<std::uint32_t>(table_work_of(subject)));
     set(peer, {subject, queue, 0});
   }
   return peer.entries.empty();

@@ -9,6 +9,10 @@ namespace wirebird::broker {
 
 namespace {
 
+/// What a message leaves free for smaller ones: a multiple of its size, up to a part of the share.
+constexpr std::size_t headroom_factor = 64;
+constexpr std::size_t headroom_fraction = 8;
+
 /// One whole message with the block in which it ends, but no more than the share of a small arena.
 std::size_t reserve_for(std::uint32_t message_bytes_max, std::size_t share) noexcept {
   const std::size_t blocks = message_bytes_max / arena::block_bytes_max + 2;
@@ -28,19 +32,23 @@ void memory_budget::set_message_bytes_max(std::uint32_t message_bytes_max) noexc
   margin_bytes_ = std::min(reserve_bytes_, shares_.output / 4);
 }
 
-bool memory_budget::has_room_for_message(const account_state* payer) const noexcept {
+bool memory_budget::has_room_for_message(const account_state* payer,
+                                         std::size_t payload_bytes) const noexcept {
+  const std::size_t for_smaller =
+      std::min(headroom_factor * payload_bytes, shares_.messages / headroom_fraction);
   const std::size_t left = memory_.limit_bytes() - memory_.used_bytes();
   const std::size_t held = is_divided_ && payer != nullptr ? payer->message_bytes : 0;
-  return message_bytes_ + held + reserve_bytes_ < shares_.messages && left > reserve_bytes_;
+  return message_bytes_ + held + reserve_bytes_ + for_smaller < shares_.messages &&
+         left > reserve_bytes_;
 }
 
 bool memory_budget::is_short_for(const publisher& holder) const noexcept {
   const account_state* const payer = holder.terms().account;
-  return !is_divided_ || !has_room_for_message(payer) || lines_are_full(payer);
+  return !is_divided_ || !has_room_for_message(payer, reserve_bytes_) || lines_are_full(payer);
 }
 
-bool memory_budget::may_gather(publisher& asking) noexcept {
-  if (has_room_for_message(asking.terms().account)) return true;
+bool memory_budget::may_gather(publisher& asking, std::size_t payload_bytes) noexcept {
+  if (has_room_for_message(asking.terms().account, payload_bytes)) return true;
   if (reserve_holder_ == nullptr) reserve_holder_ = &asking;
   return reserve_holder_ == &asking;
 }

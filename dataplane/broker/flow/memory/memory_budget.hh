@@ -26,6 +26,9 @@ struct partial_input_tag;
 /// complete. All other connections stop reading, so their peers' windows close, and try again every
 /// retry_time. Replies and control lines that need memory wait the same way; none of them is lost.
 ///
+/// A message also leaves a multiple of its own size free, up to an eighth of the share. So large
+/// messages cannot stop a client whose small message happens to arrive in two pieces.
+///
 /// While any connection waits, one that has held half a message or half a line for longer than
 /// half_time, although it could read, is closed, the oldest first.
 ///
@@ -51,7 +54,7 @@ class memory_budget final : public timer {
 
   /// returns: whether this connection may take a block for its unfinished message; it may get the
   /// reserve for that.
-  [[nodiscard]] bool may_gather(publisher&) noexcept;
+  [[nodiscard]] bool may_gather(publisher&, std::size_t payload_bytes) noexcept;
   /// There is so much memory that unfinished messages may hold more than they need.
   [[nodiscard]] bool has_plenty() const noexcept {
     return 2 * message_bytes_ < shares_.messages && !output_is_full();
@@ -120,7 +123,8 @@ class memory_budget final : public timer {
 
  private:
   void on_timer(instant now) override;
-  [[nodiscard]] bool has_room_for_message(const account_state* payer) const noexcept;
+  [[nodiscard]] bool has_room_for_message(const account_state* payer,
+                                          std::size_t payload_bytes) const noexcept;
   /// Whether memory is short for this connection, and not only for other accounts.
   [[nodiscard]] bool is_short_for(const publisher&) const noexcept;
   void close_oldest_halves(instant now);

@@ -57,7 +57,7 @@ partial_input::room partial_input::make_room(publisher& owner, const slice& piec
       is_long && size == input.size() ? static_cast<std::uint32_t>(size) : message.missing();
   if (!stays && !message.needs_block()) return room::copied;
   const bool needs_block = !stays || !message.has_block();
-  if (!shared.memory_use.may_gather(owner) ||
+  if (!shared.memory_use.may_gather(owner, message.total_size()) ||
       (needs_block && !message.grow(shared.memory, stays ? 0 : copied)))
     return room::none;
   if (needs_block) shared.memory_use.on_grown(owner, message.last_block_bytes(), now);
