@@ -1,5 +1,6 @@
 #include "tests/faults/stage.hh"
 
+#include "tests/faults/awake_cpus.hh"
 #include "tests/faults/own_cpu.hh"
 
 #include <algorithm>
@@ -108,6 +109,9 @@ void stage::start_broker() {
 
 void stage::play() {
   const milliseconds baseline = is_full() ? seconds(20) : seconds(1);
+  std::optional<awake_cpus> awake;
+  if (is_full() && !awake.emplace().is_granted())
+    verdict_.figure("idle CPUs may halt, because /dev/cpu_dma_latency is not writable");
   start_broker();
   verdict_.expect(wait_for_usage(
                       0, [](const figures& held) { return held.at("sessions") == 0; }, seconds(10)),
@@ -181,11 +185,13 @@ void stage::judge_probe() {
   const probe_limits& limits = scenario_.limits;
   // A message passes three wake-ups: publisher, broker, subscriber. On a machine that wakes the
   // probe itself late, no broker can do better than three times that.
-  const double floor = 3 * ms_of(hurt.lateness, 99.9);
+  // The cap keeps one long pause of the probe from excusing a slow server.
+  constexpr double floor_ms_max = 25;
+  const double floor = std::min(3 * ms_of(hurt.lateness, 99.9), floor_ms_max);
   const auto expect_within = [&](const std::string& name, double ms, double bound) {
     verdict_.expect(ms <= std::max(bound, floor),
                     name + " at most " + milliseconds_text(std::max(bound, floor)) +
-                        (floor > bound ? ", three times the probe's own lateness" : ""));
+                        (floor > bound ? ", because the probe itself was late" : ""));
   };
   const double p999 = ms_of(hurt.delivery, 99.9);
   if (limits.delivery_p999_ratio)

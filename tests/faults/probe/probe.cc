@@ -53,7 +53,9 @@ bool probe::is_complete() const {
 }
 
 void probe::send(load::nanoseconds now, phase_figures& figures) {
-  if (stream_.due() <= now) figures.lateness.record(now - stream_.due());
+  // One sample for each message, as for deliveries: a pause of this thread delays all of them.
+  for (load::nanoseconds due = stream_.due(); due <= now; due += probe_stream::interval)
+    figures.lateness.record(now - due);
   stream_.publish(now);
   requests_.send(now);
 }

@@ -141,7 +141,7 @@ const scenario s26_memory_abuse{
     .configuration = configuration_s26,
     .run = run_s26,
     // The probe shares two processors with publishers at full speed.
-    .limits = {.delivery_p999_ratio = std::nullopt, .rate_least = std::nullopt},
+    .limits = {.delivery_p999_ratio = std::nullopt, .delivery_p999_ms = 250},
     .memory_bytes = memory_bytes,
 };
 
