@@ -138,6 +138,16 @@ void add_users(reading& to, const position& where, login_block& found) {
   }
 }
 
+/// A block that names a way to log in and leaves it empty does not open the server.
+void refuse_open_door(reading& to, const position& where, const login_block& found) {
+  if (found.users && found.users->empty())
+    to.error(where, "authorization names no user: leave the block out to admit every client");
+  if (found.token && found.token->empty())
+    to.error(where, "the token is empty: leave it out to admit every client");
+  if (found.password && found.name.value_or("").empty())
+    to.error(where, "there is a password without a user");
+}
+
 }  // namespace
 
 /// nats-server ignores what we refuse here, which leaves the listener more open than it looks.
@@ -158,15 +168,6 @@ void read_listener_logins(reading& to, const entry& one, const std::string& bloc
   logins.holder.password = auth::secret(found.password.value_or(""));
   logins.token = auth::secret(found.token.value_or(""));
   logins.timeout = found.timeout;
-}
-
-void refuse_open_door(reading& to, const position& where, const login_block& found) {
-  if (found.users && found.users->empty())
-    to.error(where, "authorization names no user: leave the block out to admit every client");
-  if (found.token && found.token->empty())
-    to.error(where, "the token is empty: leave it out to admit every client");
-  if (found.password && found.name.value_or("").empty())
-    to.error(where, "there is a password without a user");
 }
 
 std::vector<user> read_users(reading& to, const entry& one) {

@@ -26,8 +26,6 @@ struct login_block {
 };
 /// `is_main`: only the block at the top of a file may have `auth_callout` and `proxy_required`.
 [[nodiscard]] login_block read_login_block(reading&, const map& fields, bool is_main = false);
-/// A block that names a way to log in and leaves it empty does not open the server.
-void refuse_open_door(reading&, const position&, const login_block&);
 /// Reads `authorization` within the `block` of a listener that has a login of its own.
 void read_listener_logins(reading&, const entry&, const std::string& block, auth::listener_logins&);
 
