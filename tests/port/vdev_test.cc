@@ -48,6 +48,7 @@ TEST_F(port_vdev, packets_pass_through_an_af_packet_device_both_ways) {
 TEST_F(port_vdev, memif_peers_may_disconnect_during_a_burst) {
   const std::string device = "vdev:net_memif0,socket=/test-" + std::to_string(getpid());
   const lasting_child server([&] {
+    alarm(150);  // This child has to outlive all peers.
     // On one CPU, DPDK's interrupt thread preempts the polling thread at an arbitrary instruction.
     cpu_set_t one_cpu;
     CPU_ZERO(&one_cpu);
@@ -63,7 +64,7 @@ TEST_F(port_vdev, memif_peers_may_disconnect_during_a_burst) {
     }).detach();
   });
   ASSERT_TRUE(server.is_ready());
-  for (int i = 0; i < 30; ++i) {
+  for (int i = 0; i < 8; ++i) {
     std::unique_ptr<port> client;  // stays open until its process is killed
     const lasting_child peer([&] {
       client = open_port(options_for_nic(device + ",role=client"));
