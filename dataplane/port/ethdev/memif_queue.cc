@@ -1,6 +1,7 @@
 #include "dataplane/port/ethdev/memif_queue.hh"
 
 #include <chrono>
+#include <memory>
 #include <mutex>
 #include <thread>
 #include <vector>
@@ -18,7 +19,8 @@ struct memif_registry {
 };
 
 memif_registry& memif_queues() {
-  static memif_registry all;
+  // Never destroyed, because the destructor of another static object may close a port.
+  static memif_registry& all = *std::make_unique<memif_registry>().release();
   return all;
 }
 
