@@ -44,7 +44,9 @@ def stable(client):
 
 def outcome(asking, answering):
     identity, result = converse(asking, answering)
-    assert result['total'] >= result['service'] >= 0, result
+    assert result['service'] >= 0, result
+    # nats-server does not limit the other server's measurement to its own.
+    assert asking != BINARY or result['total'] >= result['service'], result
     return [stable(identity), sorted(result), result['status'], stable(result['requestor']),
             stable(result['responder'])]
 

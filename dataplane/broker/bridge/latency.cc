@@ -138,8 +138,9 @@ void latency_tracker::report(const latency_sample& sample, latency_status status
   if (is_measured) {
     const duration waited = sample.answered - sample.asked;
     const duration outside = sample.responder->service + sample.responder->round_trip;
-    add_durations(result, sample.responder->service, std::max(waited - outside, duration::zero()),
-                  sample.round_trip + waited);
+    // Another server has measured the service time, and may have been preempted meanwhile.
+    add_durations(result, std::min(sample.responder->service, waited),
+                  std::max(waited - outside, duration::zero()), sample.round_trip + waited);
   } else {
     add_durations(result, {}, {}, {});
   }
