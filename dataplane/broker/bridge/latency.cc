@@ -1,9 +1,11 @@
 #include "dataplane/broker/bridge/latency.hh"
 
 #include "dataplane/broker/bridge/own_messages.hh"
+#include "dataplane/broker/bridge/reply_mappings.hh"
 #include "dataplane/broker/bridge/trace_sampling.hh"
 #include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/limits.hh"
+#include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/route/gateway.hh"
