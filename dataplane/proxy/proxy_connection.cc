@@ -78,6 +78,10 @@ void proxy_connection::on_progress(instant now) {
   if (phase_ == phase::through) filter::on_progress(now);
 }
 
+bool proxy_connection::on_peer_gone(instant now) {
+  return phase_ == phase::through && filter::on_peer_gone(now);
+}
+
 void proxy_connection::on_ended(stream::end_reason reason, instant now) {
   disarm();
   if (phase_ == phase::waiting) acceptor_.counts_.probes.add();

@@ -22,6 +22,7 @@ class proxy_connection final : public stream::filter, public timer, public strea
   void on_bytes(slice_queue& unread, instant now) override;
   void on_end_of_stream(instant now) override;
   void on_progress(instant now) override;
+  [[nodiscard]] bool on_peer_gone(instant now) override;
   void on_ended(stream::end_reason, instant now) override;
   [[nodiscard]] endpoint remote() const noexcept override { return remote_; }
   /// Closes the connection if its header has not arrived.

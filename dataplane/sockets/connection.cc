@@ -97,7 +97,7 @@ void connection::resume_reading() noexcept {
   paused_ = false;
   if (phase_ != phase::open) return;
   if (!unread_.empty()) offer_due_ = true;
-  if (offer_due_ || ready_.is_readable()) mark_due();
+  if (offer_due_ || ready_.is_readable() || is_peer_gone()) mark_due();
 }
 
 void connection::flush(instant now) {
@@ -199,13 +199,13 @@ void connection::turn_while_open(instant now, stream::work_budget& budget,
   }
   if (phase_ != phase::open) return;
 
-  // A reset behind bytes that are not read: they are dropped, as RFC 9293 3.10.7.4 says of a RST.
-  if ((ready_.is_hung_up() || failure_) && !may_read()) {
+  const bool stays = !is_peer_gone() || user().on_peer_gone(now);
+  if (phase_ != phase::open) return;
+  const bool can_read = ready_.is_readable() && may_read();
+  if ((can_read && !list_hook<aside_tag>::is_linked()) || (offer_due_ && !paused_))
+    mark_due();
+  else if (!can_read && !stays)
     lose(pending_error());
-    return;
-  }
-  const bool reads_on = ready_.is_readable() && may_read() && !list_hook<aside_tag>::is_linked();
-  if (reads_on || (offer_due_ && !paused_)) mark_due();
 }
 
 bool connection::report_end(instant now) {

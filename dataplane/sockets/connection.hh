@@ -43,6 +43,7 @@ class connection final : public stream::connection,
   void resume_reading() noexcept override;
   void close(instant now) override;
   void abort(instant now) override;
+  [[nodiscard]] stream::pending_input pending() const noexcept override;
   [[nodiscard]] endpoint remote() const noexcept override { return remote_; }
   [[nodiscard]] endpoint local() const noexcept override { return local_; }
   [[nodiscard]] stream::local_peer process() const noexcept override { return process_; }
@@ -98,6 +99,8 @@ class connection final : public stream::connection,
   [[nodiscard]] bool finish_connecting();
   void turn_while_open(instant now, stream::work_budget&, std::size_t& moved_bytes);
   [[nodiscard]] bool may_read() const noexcept;
+  /// Nothing can be sent any more, and no input arrives beyond what the kernel holds.
+  [[nodiscard]] bool is_peer_gone() const noexcept { return ready_.is_hung_up() || failure_; }
   /// returns: how many new bytes wait to be offered, `bytes_max` at most.
   [[nodiscard]] std::size_t receive(instant now, std::size_t bytes_max, std::size_t& moved_bytes);
   /// Like recv(), from the rings if there are any.
@@ -108,13 +111,13 @@ class connection final : public stream::connection,
   void offer(instant now);
   /// Takes from the kernel what the handler has taken, and the rest unless the handler has paused.
   void take_peeked();
-  void on_end_of_file(instant now);
   /// returns: bytes written.
   std::size_t send(instant now);
   /// returns: bytes that the kernel took; 0 stops the sending for now.
   [[nodiscard]] std::size_t send_some(instant now);
   [[nodiscard]] ssize_t write_to_socket(instant now) noexcept;
   void on_send_error(int error, instant now);
+  void drop_output() noexcept;
   void discard(std::size_t& moved_bytes);
   void finish_close(instant now);
   void on_deadline();
@@ -141,11 +144,13 @@ class connection final : public stream::connection,
   line_kind line_;             ///< where it waits while it is open
   phase phase_ = phase::open;
   stream::end_reason reason_{};
-  std::optional<stream::end_reason> failure_;  ///< writing failed; what was received still counts
+  std::optional<stream::end_reason>
+      failure_;  ///< the socket failed; what was received still counts
   bool connecting_ = false;
   bool paused_ = false;
   bool has_spoken_ = false;    ///< bytes of the peer have come
   bool offer_due_ = false;     ///< resume_reading() asked for the unread rest to be offered
+  bool is_offering_ = false;   ///< on_bytes() is running
   bool peer_ended_ = false;    ///< end of file was read
   bool send_due_ = false;      ///< output waits for a turn
   bool progress_due_ = false;  ///< the handler has not heard yet that its output shrank

@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <utility>
 
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 namespace wirebird::sockets {
@@ -71,27 +72,32 @@ std::size_t connection::receive(instant now, std::size_t bytes_max, std::size_t&
   const int error = count == 0 ? 0 : errno;
   if (error == EINTR) return 0;
   ready_.on_read_failed();
-  if (failure_)
-    lose(*failure_);
-  else if (error == 0)
-    on_end_of_file(now);
-  else if (error != EAGAIN)
-    lose(to_end_reason(error));
+  if (failure_ || error == EAGAIN) return 0;
+  if (error != 0)
+    failure_ = to_end_reason(error);
+  else if (!std::exchange(peer_ended_, true))
+    user().on_end_of_stream(now);
   return 0;
 }
 
-void connection::on_end_of_file(instant now) {
-  if (!peer_ended_) {
-    peer_ended_ = true;
-    user().on_end_of_stream(now);
-  } else if (ready_.is_hung_up()) {
-    lose(pending_error());
+stream::pending_input connection::pending() const noexcept {
+  if (phase_ != phase::open) return {};
+  std::size_t bytes = 0;
+  if (rings_) {
+    bytes = rings_->unread_bytes();
+  } else if (int queued = 0; ready_.is_readable() && ioctl(descriptor_, FIONREAD, &queued) == 0) {
+    bytes = static_cast<std::size_t>(queued);
+    bytes -= std::min(bytes, unread_.peeked_bytes());
   }
+  if (!is_offering_ && (paused_ || offer_due_)) bytes += unread_.size();
+  return {bytes, ready_.has_end() || is_peer_gone()};
 }
 
 void connection::offer(instant now) {
   offer_due_ = false;
+  is_offering_ = true;
   if (!unread_.empty()) user().on_bytes(unread_.bytes(), now);
+  is_offering_ = false;
   if (unread_.is_peeked()) take_peeked();
   if (phase_ == phase::open) unread_.settle(shared_);
 }
@@ -113,7 +119,7 @@ void connection::take_peeked() {
 
 std::size_t connection::send(instant now) {
   send_due_ = false;
-  if (failure_) output().clear();
+  if (failure_ && !output().empty()) drop_output();
   std::size_t sent = 0;
   while (ready_.is_writable() && !output().empty()) {
     if (sent >= send_bytes_per_turn) {
@@ -182,9 +188,14 @@ void connection::on_send_error(int error, instant now) {
   // Writing is over, reading is not: a client that publishes and leaves without reading its last
   // replies resets the connection, and what it published comes first. The end of file or the error
   // behind that ends the connection.
-  output().clear();
   failure_ = to_end_reason(error);
   ready_.on_send_failed();
+  drop_output();
+}
+
+void connection::drop_output() noexcept {
+  output().clear();
+  progress_due_ = true;
   mark_due();
 }
 

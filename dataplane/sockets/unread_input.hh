@@ -24,6 +24,7 @@ class unread_input {
     add(std::move(received));
   }
   [[nodiscard]] bool is_peeked() const noexcept { return peeked_bytes_ > 0; }
+  [[nodiscard]] std::size_t peeked_bytes() const noexcept { return peeked_bytes_; }
   /// The handler has seen the peeked bytes. `leaves_rest`: what it has left stays in the kernel
   /// alone. returns: how many bytes to take out of the kernel.
   [[nodiscard]] std::size_t end_peek(bool leaves_rest) noexcept;

@@ -53,6 +53,12 @@ struct path_facts {
   duration window_closed{};     ///< how long the peer's window was closed, in all
 };
 
+/// Input that has arrived, and that the handler would be offered if it went on reading.
+struct pending_input {
+  std::size_t bytes = 0;  ///< without those of a running on_bytes(); a filter gives an estimate
+  bool has_end = false;   ///< the peer or the network has ended the stream behind these bytes
+};
+
 /// What lives on a connection: the broker's session, or a filter in front of it. The connection
 /// calls it; calls never nest (nothing that a handler does to its connection calls back before the
 /// handler returns).
@@ -68,6 +74,11 @@ class handler {
   /// Output was acknowledged (tcp) or accepted by the kernel (sockets): `output().size()` has
   /// fallen.
   virtual void on_progress(instant now) = 0;
+  /// The peer or the network has ended the connection in both directions, so output is dropped as
+  /// if the peer took it at once. The transport calls this again after each later offer and after
+  /// resume_reading(). returns: whether the handler needs more time for the remaining input; it
+  /// must limit that time itself. Otherwise on_ended() follows as soon as nothing can be offered.
+  [[nodiscard]] virtual bool on_peer_gone(instant /*now*/) { return false; }
   /// Last call: for the handler the connection object is gone when it returns.
   virtual void on_ended(end_reason reason, instant now) = 0;
 
@@ -99,6 +110,9 @@ class connection {
   virtual void close(instant now) = 0;
   /// Ends at once: output is thrown away, the peer gets a RST.
   virtual void abort(instant now) = 0;
+
+  /// May cost a system call.
+  [[nodiscard]] virtual pending_input pending() const noexcept { return {}; }
 
   [[nodiscard]] virtual endpoint remote() const noexcept = 0;
   [[nodiscard]] virtual endpoint local() const noexcept = 0;

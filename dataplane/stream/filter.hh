@@ -23,6 +23,7 @@ class filter : public connection, public handler {
   void on_bytes(slice_queue& unread, instant now) override { user().on_bytes(unread, now); }
   void on_end_of_stream(instant now) override { user().on_end_of_stream(now); }
   void on_progress(instant now) override { user().on_progress(now); }
+  [[nodiscard]] bool on_peer_gone(instant now) override { return user().on_peer_gone(now); }
   void on_ended(end_reason reason, instant now) override { user().on_ended(reason, now); }
 
   // Towards the session.
@@ -32,6 +33,7 @@ class filter : public connection, public handler {
   void resume_reading() noexcept override { below_->resume_reading(); }
   void close(instant now) override { below_->close(now); }
   void abort(instant now) override { below_->abort(now); }
+  [[nodiscard]] pending_input pending() const noexcept override { return below_->pending(); }
   [[nodiscard]] const tls_facts* tls() const noexcept override { return below_->tls(); }
   [[nodiscard]] endpoint remote() const noexcept override { return below_->remote(); }
   [[nodiscard]] endpoint local() const noexcept override { return below_->local(); }

@@ -34,7 +34,7 @@ void translating_filter::take_turn(instant now) {
 }
 
 void translating_filter::wake() noexcept {
-  is_held_ = false;
+  is_held_ = is_drained_ = false;
   take_turn_at(at_once);
 }
 
@@ -46,11 +46,11 @@ void translating_filter::on_bytes(slice_queue& unread, instant now) {
 }
 
 bool translating_filter::read(slice_queue& wire, instant now) {
-  const bool is_drained = decode_and_offer(wire, now);
+  is_drained_ = decode_and_offer(wire, now);
   if (is_open() && !is_paused_ && !is_offer_due_) tell_input_end(now);
   if (!is_open()) decoded_.clear();
   if (!decoded_.empty()) static_cast<void>(pack(decoded_, memory_));
-  if (is_open() && !input_end_) return is_drained && may_decode();
+  if (is_open() && !input_end_) return is_drained_ && may_decode();
   wire.consume(wire.size());
   return !is_open() || !is_paused_;
 }
@@ -60,10 +60,29 @@ bool translating_filter::may_decode() const noexcept {
          decoded_.size() < input_block_bytes;
 }
 
+void translating_filter::offer(const slice_queue& wire, instant now) {
+  offered_wire_ = &wire;
+  user().on_bytes(decoded_, now);
+  offered_wire_ = nullptr;
+}
+
+pending_input translating_filter::pending() const noexcept {
+  if (!is_open()) return {};
+  pending_input all = input_end_ ? pending_input{.has_end = true} : filter::pending();
+  if (offered_wire_ != nullptr) {
+    all.bytes += offered_wire_->size();
+    return all;
+  }
+  if (is_paused_ || is_offer_due_) all.bytes += decoded_.size();
+  // A decoder may have taken input of which it has not returned everything yet.
+  if (all.bytes == 0 && !input_end_ && (is_held_ || !is_drained_)) all.bytes = 1;
+  return all;
+}
+
 /// returns: whether decode() needs more input.
 bool translating_filter::decode_and_offer(slice_queue& wire, instant now) {
   if (is_open() && !is_paused_ && std::exchange(is_offer_due_, false) && !decoded_.empty())
-    user().on_bytes(decoded_, now);
+    offer(wire, now);
   const bool is_short = memory_.used_bytes() > memory_.limit_bytes() / 4;
   const std::uint32_t room_min = is_short ? 1 : room_wanted();
   const std::uint32_t block_bytes =
@@ -88,7 +107,7 @@ bool translating_filter::decode_and_offer(slice_queue& wire, instant now) {
     }
     if (piece.empty()) return true;
     decoded_.push_back(std::move(piece));
-    if (is_open() && !is_paused_) user().on_bytes(decoded_, now);
+    if (is_open() && !is_paused_) offer(wire, now);
     if (room.size() >= room_min) return true;
   }
   return false;
@@ -237,6 +256,11 @@ void translating_filter::abort(instant now) {
   output().clear();
   flushed_to_ = encoded_to_;
   below().abort(now);
+}
+
+/// Without a session, the timeout of the handshake limits the time.
+bool translating_filter::on_peer_gone(instant now) {
+  return is_open() && (has_user() ? user().on_peer_gone(now) : pending().bytes > 0);
 }
 
 void translating_filter::on_ended(end_reason reason, instant now) {

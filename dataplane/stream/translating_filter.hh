@@ -43,6 +43,7 @@ class translating_filter : public filter {
   void on_bytes(slice_queue& unread, instant now) final;
   void on_end_of_stream(instant now) override;
   void on_progress(instant now) override;
+  [[nodiscard]] bool on_peer_gone(instant now) final;
   void on_ended(end_reason, instant now) final;
 
   [[nodiscard]] send_queue& output() noexcept final { return connection::output(); }
@@ -51,6 +52,7 @@ class translating_filter : public filter {
   void resume_reading() noexcept final;
   void close(instant now) final;
   void abort(instant now) final;
+  [[nodiscard]] pending_input pending() const noexcept final;
 
   /// Another filter has been put between below() and this one. Output that is encoded already
   /// counts as acknowledged.
@@ -115,6 +117,7 @@ class translating_filter : public filter {
   /// returns: whether it wants more from below.
   [[nodiscard]] bool read(slice_queue& wire, instant now);
   [[nodiscard]] bool decode_and_offer(slice_queue& wire, instant now);
+  void offer(const slice_queue& wire, instant now);
   [[nodiscard]] bool may_decode() const noexcept;
   void tell_input_end(instant now);
 
@@ -126,7 +129,8 @@ class translating_filter : public filter {
   arena& memory_;
   timer_wheel& timers_;
   turn_timer turn_{*this};
-  slice_queue decoded_;  ///< that the session has not taken
+  slice_queue decoded_;                        ///< that the session has not taken
+  const slice_queue* offered_wire_ = nullptr;  ///< the undecoded rest, while the session reads
   ring_queue<mark> marks_;
   std::uint64_t flushed_to_ = 0;  ///< positions in output()
   std::uint64_t encoded_to_ = 0;
@@ -134,6 +138,7 @@ class translating_filter : public filter {
   phase phase_ = phase::open;
   std::optional<end_reason> input_end_;
   bool is_end_told_ = false;
+  bool is_drained_ = true;     ///< decode() has nothing more without further input
   bool is_paused_ = false;     ///< by the session
   bool is_held_ = false;       ///< by the derived class
   bool is_offer_due_ = false;  ///< the session has resumed since it last saw decoded_

@@ -60,6 +60,7 @@ void connection::end(stream::end_reason reason) noexcept {
   }
   count_end(reason, env_.counts);
   ended_ = reason;
+  progress_ = false;
   timers_ = {};
   alarm_.disarm();
   list_hook<output_tag>::unlink();
@@ -93,12 +94,12 @@ bool connection::deliver(instant now, stream::work_budget& budget) {
       abort(now);
     }
   }
-  if (has_user() && progress_ && !ended_) {
+  if (has_user() && progress_) {
     progress_ = false;
     user().on_progress(now);
   }
   if (has_user()) {
-    const std::uint32_t read_bytes = receiving_.offer(user(), now, budget, is_over());
+    const std::uint32_t read_bytes = receiving_.offer(user(), now, budget);
     if (receiving_.has_backlog() && !list_hook<ready_tag>::is_linked())
       env_.backlog.push_back(*this);
     if (read_bytes > 0 && !is_over()) {
@@ -115,23 +116,49 @@ bool connection::deliver(instant now, stream::work_budget& budget) {
     clear_handler();
     user.on_ended(stream::end_reason::closed_by_us, now);
   }
-  if (!ended_) return false;
+  if (!ended_ || stays_for_input(now)) return false;
   if (has_user()) user().on_ended(*ended_, now);
   return true;
 }
 
+// RFC 9293 3.10.7.4 would flush the queues at a RST, but the peer has got an ACK for this input.
+bool connection::stays_for_input(instant now) {
+  if (!has_user() || receiving_.is_closed()) return false;
+  if (!user().on_peer_gone(now) && !receiving_.has_backlog()) return false;
+  drop_output();
+  return true;
+}
+
+void connection::drop_output() noexcept {
+  if (output().empty()) return;
+  output().clear();
+  progress_ = !receiving_.is_closed();
+  become_ready();
+}
+
+void connection::drop_input() noexcept {
+  receiving_.close();
+  become_ready();
+}
+
+stream::pending_input connection::pending() const noexcept {
+  const stream::pending_input input = receiving_.pending();
+  return {input.bytes, input.has_end || is_over()};
+}
+
 void connection::flush(instant now) {
-  if (is_over() || emit(now)) return;
-  owe_output(now);
+  if (is_over()) return drop_output();
+  if (!emit(now)) owe_output(now);
 }
 
 void connection::resume_reading() noexcept {
-  if (receiving_.resume()) become_ready();
+  if (receiving_.resume() || ended_) become_ready();
 }
 
 // RFC 9293 3.10.4. The FIN follows the last byte of output().
 void connection::close(instant now) {
-  if (receiving_.is_closed() || is_over()) return;
+  if (receiving_.is_closed()) return;
+  if (is_over()) return drop_input();
   receiving_.close();
   sending_.close();
   if (receiving_.has_lost_input() && output().empty()) return end_with_loss(now);
@@ -162,7 +189,7 @@ void connection::end_with_loss(instant now) {
 
 // RFC 9293 3.10.5.
 void connection::abort(instant now) {
-  if (is_over()) return;
+  if (is_over()) return drop_input();
   if (state_ != state::syn_sent) reset(now);
   receiving_.close();
   output().clear();

@@ -85,6 +85,7 @@ class connection final : public stream::connection,
   void resume_reading() noexcept override;
   void close(instant now) override;
   void abort(instant now) override;
+  [[nodiscard]] stream::pending_input pending() const noexcept override;
   [[nodiscard]] endpoint remote() const noexcept override { return tuple.remote; }
   [[nodiscard]] endpoint local() const noexcept override { return tuple.local; }
   void set_user_timeout(std::chrono::seconds longest) noexcept override { user_timeout_ = longest; }
@@ -100,6 +101,10 @@ class connection final : public stream::connection,
   // connection.cc
   void set_state(state next) noexcept;
   void end(stream::end_reason reason) noexcept;
+  /// Whether the handler of an ended connection still reads the input that has arrived.
+  [[nodiscard]] bool stays_for_input(instant now);
+  void drop_output() noexcept;
+  void drop_input() noexcept;
   void enter_time_wait(instant now);
   void become_ready() noexcept;
   void owe_output(instant now) noexcept;

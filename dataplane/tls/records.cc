@@ -73,7 +73,7 @@ std::size_t tls_connection::decrypt(slice_queue& input, mutable_bytes room, inst
   if (!has_input && handshake_ == nullptr && !engine_.has_text()) return 0;
   if (has_input && records_in_turn_ >= records_per_turn) {
     records_in_turn_ = 0;
-    below().resume_reading();  // offers the rest again; a pause would lose it to a reset
+    below().resume_reading();  // offers the rest again
     return 0;
   }
   queue_wire over(below().output(), &input, handshake_.get());

@@ -156,11 +156,6 @@ void tls_connection::finish_handshake(instant now) {
   counts().handshakes.add();
   if (engine_.is_resumed()) counts().resumed.add();
   if (!has_user()) enter(now);
-  // A peer that has published and closed answers our ticket with a reset, and a transport drops the
-  // input of a paused connection then. So reading goes on now, with what the handshake has left.
-  below().resume_reading();
-  slice_queue nothing;
-  on_bytes(nothing, now);
 }
 
 void tls_connection::review(instant now) {

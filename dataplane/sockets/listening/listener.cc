@@ -130,7 +130,11 @@ accepted_socket listener::take_handed_over() noexcept {
   const int descriptor = take_from(descriptor_);
   if (descriptor < 0) return {};
   socket_address from;
-  const bool named = getpeername(descriptor, from.get(), &from.length) == 0;
+  // After a reset only SO_PEERNAME gives the address, and that option needs the exact length.
+  const bool named =
+      getpeername(descriptor, from.get(), &from.length) == 0 ||
+      (getsockname(descriptor, from.get(), &from.length) == 0 &&
+       getsockopt(descriptor, SOL_SOCKET, SO_PEERNAME, from.get(), &from.length) == 0);
   return {descriptor, named ? to_endpoint(from) : endpoint{}};
 }
 

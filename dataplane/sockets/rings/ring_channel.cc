@@ -77,6 +77,11 @@ ssize_t ring_channel::read(mutable_bytes into) noexcept {
   return static_cast<ssize_t>(count);
 }
 
+// A copy of the consumer looks at the ring, so that poll() still reports these bytes as new.
+std::size_t ring_channel::unread_bytes() const noexcept {
+  return has_read_the_end_ ? 0 : protocol::shm::consumer(in_).readable().size();
+}
+
 ssize_t ring_channel::write(stream::send_queue& output, instant now) noexcept {
   const std::size_t wanted = std::min<std::size_t>(output.size(), ring_write_bytes_max);
   const mutable_bytes space = out_.writable(wanted);

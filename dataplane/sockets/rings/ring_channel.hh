@@ -29,6 +29,7 @@ class ring_channel : public list_hook<polled_tag> {
 
   /// Like recv(): returns the count, 0 at the end of the stream, or -1 with errno set.
   [[nodiscard]] ssize_t read(mutable_bytes into) noexcept;
+  [[nodiscard]] std::size_t unread_bytes() const noexcept;
   /// Like send(), for the front of `output`, which it does not remove.
   [[nodiscard]] ssize_t write(stream::send_queue& output, instant now) noexcept;
   /// Takes a wake-up or the end of the socket. returns: the events for the connection.

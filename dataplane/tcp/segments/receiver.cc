@@ -155,17 +155,21 @@ void receiver::offer_front(stream::handler& user, std::size_t bytes, instant now
   front.consume(front.size());
 }
 
-std::uint32_t receiver::offer(stream::handler& user, instant now, stream::work_budget& budget,
-                              bool is_last) {
+stream::pending_input receiver::pending() const noexcept {
+  if (offering_) return {withheld_bytes_, end_of_stream_};
+  return {fresh_ || paused_ ? buffer_.unread_bytes() : 0, end_of_stream_};
+}
+
+std::uint32_t receiver::offer(stream::handler& user, instant now, stream::work_budget& budget) {
   if (!has_backlog()) return 0;
   const std::uint32_t before = buffer_.unread_bytes();
   std::size_t bytes = before - left_bytes_;
-  if (bytes > stream::input_meter::quantum_min && !is_last)
-    bytes = std::min(bytes, meter_.quantum(budget));
+  if (bytes > stream::input_meter::quantum_min) bytes = std::min(bytes, meter_.quantum(budget));
   const auto withheld = static_cast<std::uint32_t>(before - left_bytes_ - bytes);
   fresh_ = withheld > 0;
   if (before == 0) return 0;
   offering_ = true;
+  withheld_bytes_ = withheld;
   meter_.measure(budget, bytes, [&] {
     if (withheld > 0)
       offer_front(user, before - withheld, now);
@@ -210,6 +214,7 @@ void receiver::discard() noexcept {
 
 void receiver::end() noexcept {
   discard();
+  buffer_.out_of_order().clear();
   const std::uint32_t usual = env_.settings.receive_buffer_bytes;
   env_.window_growth_left += (buffer_.capacity() - usual) * limits::footprint_per_byte;
   buffer_.set_capacity(usual);

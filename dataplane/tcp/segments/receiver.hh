@@ -55,10 +55,10 @@ class receiver {
   void pause() noexcept { paused_ = true; }
   /// returns: whether there is something to offer.
   [[nodiscard]] bool resume() noexcept;
-  /// Offers unread text: one quantum of new bytes, or all of them if the offer `is_last`.
+  /// Offers unread text: one quantum of new bytes.
   /// returns: how many bytes the handler has read.
-  [[nodiscard]] std::uint32_t offer(stream::handler&, instant now, stream::work_budget&,
-                                    bool is_last);
+  [[nodiscard]] std::uint32_t offer(stream::handler&, instant now, stream::work_budget&);
+  [[nodiscard]] stream::pending_input pending() const noexcept;
   /// Copies input that has to wait out of its frames and large segments, if those are scarce.
   void settle();
   [[nodiscard]] std::uint32_t unread_bytes() const noexcept { return buffer_.unread_bytes(); }
@@ -134,7 +134,8 @@ class receiver {
   receive_buffer buffer_;
   window_growth growth_;
   stream::input_meter meter_;
-  std::uint32_t left_bytes_ = 0;  ///< that the handler has seen, and left until more arrive
+  std::uint32_t left_bytes_ = 0;      ///< that the handler has seen, and left until more arrive
+  std::uint32_t withheld_bytes_ = 0;  ///< behind those of the running offer
   sequence next_;
   sequence edge_;  ///< one past what the peer may send: never moves back
   sequence acked_;
