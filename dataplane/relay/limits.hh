@@ -25,6 +25,9 @@ inline constexpr std::size_t flush_bytes_per_iteration = 64 * 1024;
 inline constexpr auto patience_after_end = std::chrono::seconds(30);
 inline constexpr auto quiet_after_end = std::chrono::seconds(3);
 
+/// After control has closed its side, a client that takes nothing for this long loses the rest.
+inline constexpr auto answer_stall_max = std::chrono::seconds(60);
+
 /// With the arena full, the relay tries to move bytes again after this time.
 inline constexpr auto retry_time = std::chrono::milliseconds(10);
 

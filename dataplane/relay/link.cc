@@ -63,6 +63,7 @@ void link::refuse(instant now) {
 void link::close(instant now) {
   closing_ = true;
   timer::disarm();
+  stall_.disarm();
   stop_counting();
   if (client_.end != nullptr) client_.end->close(now);
   if (control_.end != nullptr) control_.end->close(now);
@@ -72,6 +73,7 @@ void link::close(instant now) {
 void link::abort(instant now) {
   closing_ = true;
   timer::disarm();
+  stall_.disarm();
   stop_counting();
   if (client_.end != nullptr) client_.end->abort(now);
   if (control_.end != nullptr) control_.end->abort(now);
@@ -90,7 +92,7 @@ std::size_t link::flush(instant now) {
 
 void link::move(side& from, slice_queue& unread, instant now) {
   side& to = other(from);
-  if (closing_ || to.end == nullptr) {
+  if (closing_ || is_finishing_ || to.end == nullptr) {
     unread.consume(unread.size());
     return;
   }
@@ -107,10 +109,7 @@ void link::move(side& from, slice_queue& unread, instant now) {
     if (!dry) unread.consume(part.size());
   }
   from.waits = !unread.empty();
-  if (control_ended_ && &from == &control_ && !from.waits) {
-    close(now);
-    return;
-  }
+  if (control_ended_ && &from == &control_ && !from.waits) return finish(now);
   if (dry) {
     owner_.counts_.writes_delayed_no_memory.add();
     owner_.timers_.arm(*this, now + retry_time);
@@ -124,7 +123,30 @@ void link::wait_for_control(instant now) {
   owner_.timers_.arm(*this, now + (owes_answer_ ? patience_after_end : quiet_after_end));
 }
 
-void link::on_progress(side& from) noexcept {
+void link::watch_for_stall(instant now) {
+  if (!stall_.is_armed()) owner_.timers_.arm(stall_, now + answer_stall_max);
+}
+
+void link::finish(instant now) {
+  if (client_.end == nullptr || client_.end->output().empty()) return close(now);
+  is_finishing_ = true;
+  timer::disarm();
+  if (control_.end != nullptr) control_.end->close(now);
+  watch_for_stall(now);
+  touch();
+}
+
+bool link::on_peer_gone(side& gone, instant now) {
+  if (closing_ || is_finishing_ || !gone.waits) return false;
+  watch_for_stall(now);
+  return true;
+}
+
+void link::on_progress(side& from, instant now) {
+  if (closing_) return;
+  if (stall_.is_armed() && (is_finishing_ || other(from).waits))
+    owner_.timers_.arm(stall_, now + answer_stall_max);
+  if (is_finishing_) return finish(now);
   side& source = other(from);
   if (!source.waits || source.end == nullptr) return;
   source.waits = false;
@@ -141,11 +163,11 @@ void link::on_timer(instant now) {
   if (was_dry && client_ended_)
     wait_for_control(now);
   else if (client_ended_)
-    close(now);
+    finish(now);
 }
 
 void link::on_end(side& ended, instant now) {
-  if (closing_) return;
+  if (closing_ || is_finishing_) return;
   if (&ended == &client_) {
     // The client may still wait for an answer, and there is no other way to tell it that none
     // comes.
@@ -155,8 +177,9 @@ void link::on_end(side& ended, instant now) {
     refuse(now);
   } else if (control_.waits) {
     control_ended_ = true;  // the client has yet to take the rest of the answer
+    watch_for_stall(now);
   } else {
-    close(now);
+    finish(now);
   }
 }
 
@@ -166,7 +189,7 @@ void link::on_ended(side& ended, instant now) {
     if (&ended == &control_ && !answered_)
       refuse(now);
     else
-      close(now);
+      finish(now);
   }
   touch();
 }

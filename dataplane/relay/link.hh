@@ -40,7 +40,8 @@ class link final
     explicit side(link& of) noexcept : owner(of) {}
     void on_bytes(slice_queue& unread, instant now) override { owner.move(*this, unread, now); }
     void on_end_of_stream(instant now) override { owner.on_end(*this, now); }
-    void on_progress(instant) override { owner.on_progress(*this); }
+    void on_progress(instant now) override { owner.on_progress(*this, now); }
+    bool on_peer_gone(instant now) override { return owner.on_peer_gone(*this, now); }
     void on_ended(stream::end_reason, instant now) override { owner.on_ended(*this, now); }
 
     link& owner;
@@ -48,10 +49,22 @@ class link final
     bool waits = false;                 ///< has bytes for which the other side had no room
   };
 
+  /// Limits the time for which the last bytes of an ended side wait without progress.
+  struct stall_timer final : timer {
+    explicit stall_timer(link& of) noexcept : owner(of) {}
+    void on_timer(instant now) override { owner.abort(now); }
+    link& owner;
+  };
+
   void on_timer(instant now) override;
   void move(side& from, slice_queue& unread, instant now);
   void on_end(side&, instant now);
-  void on_progress(side&) noexcept;
+  void on_progress(side&, instant now);
+  [[nodiscard]] bool on_peer_gone(side&, instant now);
+  void watch_for_stall(instant now);
+  /// Closes both sides once the client has taken the whole answer. A transport would give the last
+  /// output of a closed connection only a few seconds.
+  void finish(instant now);
   void on_ended(side&, instant now);
   [[nodiscard]] side& other(const side& one) noexcept {
     return &one == &client_ ? control_ : client_;
@@ -66,10 +79,12 @@ class link final
   relay& owner_;
   side client_{*this};
   side control_{*this};
+  stall_timer stall_{*this};
   bool answered_ = false;       ///< control has sent something
   bool owes_answer_ = false;    ///< and nothing since the client's last bytes
   bool client_ended_ = false;   ///< the side has closed its half
   bool control_ended_ = false;  ///< likewise, and the client has not taken everything
+  bool is_finishing_ = false;
   bool closing_ = false;
 };
 
