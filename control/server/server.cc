@@ -93,8 +93,10 @@ int server::run() {
 void server::shut_down() {
   log_.info("Initiating Shutdown...");
   socket_file_.remove();
+  workers_.finish_input();  // while the storage engine can still take it
   engine_.stop();
   control_.tell_end();
+  workers_.finish_input();  // what has arrived since, while logins can still be checked
   accounts_.stop();
   auth_service_.stop();
   tls_service_.stop();

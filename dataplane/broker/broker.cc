@@ -24,7 +24,7 @@ broker::broker(const options& rules, const protocol::server_info& identity, aren
                event_sink& events, const crossing::peer_workers& place)
     : state_(std::make_unique<client_state>(rules, identity, memory, timers, choices, secret, ids,
                                             events, place)),
-      links_(*state_),
+      links_(*state_, place.ending),
       routes_(*state_, links_, protocol::link_kind::route),
       gateways_(*state_, links_, protocol::link_kind::gateway),
       engine_(*state_, links_),
@@ -158,7 +158,7 @@ void broker::clean_up() {
   if (!links_.empty()) clean_up_links();
   while (!state_->ending.empty() && state_->retirable > 0) {
     client_session& closed = state_->ending.front();
-    closed.release_input();
+    if (!closed.is_open()) closed.release_input();
     closed.subscribed().remove_some();
     if (closed.subscribed().size() > 0) break;
     state_->ending.pop_front();
@@ -266,11 +266,22 @@ void broker::leave(duration grace, duration length, instant now) {
 
 std::size_t broker::close_some(std::size_t count, instant now) {
   for (std::size_t i = sessions_.size(); i > 0 && count > 0; --i) {
-    if (!sessions_[i - 1]->is_open()) continue;
-    sessions_[i - 1]->close(close_reason::server_shutdown, now);
-    --count;
+    client_session& next = *sessions_[i - 1];
+    if (!next.is_open()) continue;
+    if (!next.is_about_to_close()) --count;
+    next.close_after_input(close_reason::server_shutdown, last_input_time_max, now);
   }
   return state_->open;
+}
+
+void broker::finish_input(instant now) {
+  for (const auto& each : sessions_) each->finish_input(now);
+  for (const auto& each : internals_) each->finish_input(now);
+  links_.finish_input(now);
+}
+
+bool broker::is_finishing_input() const noexcept {
+  return state_->input_drains > 0;
 }
 
 void broker::shutdown(instant now) {

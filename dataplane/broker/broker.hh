@@ -94,6 +94,9 @@ class broker final : public stream::acceptor, private client_closer {
   /// Lame duck mode: after `grace`, closes clients one after another, at least one a second, so
   /// that none is left `length` later. Once.
   void leave(duration grace, duration length, instant now);
+  /// Prepares a shutdown: every connection processes the input that has arrived by now.
+  void finish_input(instant now);
+  [[nodiscard]] bool is_finishing_input() const noexcept;
   /// Closes every client and route. Their last bytes are sent, and they leave sessions() one by
   /// one.
   void shutdown(instant now);

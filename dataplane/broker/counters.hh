@@ -61,6 +61,8 @@ struct counters {
   counter publishers_not_throttled;  ///< messages to a lagging subscriber without a pause
   counter deliveries_no_memory;      ///< messages lost for a subscriber that keeps up: no memory
   counter reads_paused_no_memory;    ///< times that reading from a client stopped: no memory
+  counter input_discarded_bytes;     ///< bytes received but not processed when a connection closed
+  counter input_timeouts;  ///< connections closed before their last input could be processed
   counter partial_messages_evicted;  ///< clients closed: incomplete message, and memory short
 
   counter rate_limit_pauses;       ///< times that reading from a client stopped: its rate limit
@@ -178,6 +180,8 @@ struct counters {
     visit("publishers_not_throttled", publishers_not_throttled);
     visit("deliveries_no_memory", deliveries_no_memory);
     visit("reads_paused_no_memory", reads_paused_no_memory);
+    visit("input_discarded_bytes", input_discarded_bytes);
+    visit("input_timeouts", input_timeouts);
     visit("partial_messages_evicted", partial_messages_evicted);
     visit("worker_messages_sent", worker_messages_sent);
     visit("worker_messages_received", worker_messages_received);

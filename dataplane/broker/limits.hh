@@ -205,6 +205,16 @@ inline constexpr std::size_t traced_hop_bytes_max = 256;
 /// How long the trace events of other servers find their way back through a service import.
 inline constexpr duration trace_reply_threshold = 10s;
 
+/// The time in which the remaining input of a client is processed after a reset or a network
+/// failure. It is long because rate limits and slow subscribers still apply.
+inline constexpr duration ended_client_time_max = 120s;
+/// The same for a link, whose successor has to wait meanwhile.
+inline constexpr duration ended_link_time_max = 30s;
+/// The same when this server wants to close the connection, as at a shutdown.
+inline constexpr duration last_input_time_max = 5s;
+/// A shutdown waits less for a peer that is still connected, which learns of the close.
+inline constexpr duration live_input_time_max = 2s;
+
 /// max_payload before CONNECT: such a client uses at most one block for a control line and one for
 /// a message, whatever size it announces.
 inline constexpr std::uint32_t payload_before_connect_max = 4096;

@@ -16,8 +16,13 @@ mesh::mesh(std::size_t workers, std::size_t bytes_per_ring, std::size_t detached
 }
 
 peer_workers mesh::peers_of(std::size_t worker) noexcept {
-  peer_workers place{static_cast<unsigned>(worker), {},        &senders_[worker],
-                     detached_bytes_max_,           hash_key_, &routes_};
+  peer_workers place{static_cast<unsigned>(worker),
+                     {},
+                     &senders_[worker],
+                     detached_bytes_max_,
+                     hash_key_,
+                     &routes_,
+                     &ending_};
   for (std::size_t other = 0; other < workers(); ++other)
     if (other != worker)
       place.others.push_back({static_cast<unsigned>(other), &lane_between(worker, other),

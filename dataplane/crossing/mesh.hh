@@ -2,6 +2,7 @@
 
 #include "dataplane/base/siphash.hh"
 #include "dataplane/crossing/doorbell.hh"
+#include "dataplane/crossing/ending_links.hh"
 #include "dataplane/crossing/lane.hh"
 #include "dataplane/crossing/route_numbers.hh"
 #include "dataplane/crossing/worker_set.hh"
@@ -35,6 +36,7 @@ struct peer_workers {
   /// All workers hash subjects with this key, so a message keeps its hash when it crosses.
   siphash_key hash_key{};
   route_numbers* routes = nullptr;
+  ending_links* ending = nullptr;
 };
 
 /// The lanes and bells between all workers of a process: one lane for every ordered pair. Made on
@@ -84,6 +86,7 @@ class mesh {
   std::size_t detached_bytes_max_;
   siphash_key hash_key_{};
   route_numbers routes_;
+  ending_links ending_;
   std::unique_ptr<workers_by_cpu> cpus_ = std::make_unique<workers_by_cpu>();
   std::vector<shared_worker_set> senders_;  ///< by receiver
   std::vector<std::unique_ptr<doorbell>> doorbells_;

@@ -20,6 +20,8 @@ namespace wirebird::worker {
 namespace {
 
 constexpr duration held_frames_rest_max = std::chrono::milliseconds(1);
+/// A worker under steady load never becomes idle, so finish_input() waits no longer for that.
+constexpr duration idle_wait_max = std::chrono::milliseconds(100);
 
 struct real_work_clock final : stream::work_clock {
   instant read() noexcept override { return read_clock(); }
@@ -54,6 +56,12 @@ bool worker_thread::tell(const order& next) {
   return true;
 }
 
+void worker_thread::ask_to_finish_input() {
+  if (!thread_.joinable()) return;
+  is_finishing_input_.store(true, std::memory_order_release);
+  waker_.wake();
+}
+
 void worker_thread::ask_to_stop() {
   if (!thread_.joinable() || stopping_.exchange(true, std::memory_order_acq_rel)) return;
   waker_.wake();
@@ -73,7 +81,10 @@ void worker_thread::run() {
   real_work_clock clock;
   self_.budget.set_clock(clock);
   frames_at_start_ = available_frames();
-  while (!stopping_.load(std::memory_order_acquire)) iterate_once();
+  while (!stopping_.load(std::memory_order_acquire)) {
+    iterate_once();
+    if (is_finishing_input()) finish_input();
+  }
   drain();
   // ask_to_stop() wakes this thread through a transport, so the transport must outlive that call.
   while (!woken_.load(std::memory_order_acquire)) iterate_once();
@@ -84,6 +95,10 @@ void worker_thread::run() {
 
 void worker_thread::iterate_once() {
   const instant now = ended_at_ ? *std::exchange(ended_at_, std::nullopt) : read_clock();
+  rest(now, work(now));
+}
+
+bool worker_thread::work(instant now) {
   orders_.obey(self_, now);
   if (self_.routes) self_.routes->obey(self_.broker, &self_.dials, self_.tls, now);
   bool busy = iterate(self_, now);
@@ -93,7 +108,7 @@ void worker_thread::iterate_once() {
     ended_at_ = read_clock();
     self_.load.on_busy(now, *ended_at_, self_.broker.flushed());
   }
-  rest(now, busy);
+  return busy;
 }
 
 /// returns: whether there is more to do.
@@ -167,6 +182,27 @@ bool worker_thread::is_drained() const noexcept {
          self_.broker.engine().connections() == 0 && self_.broker.gateways().connections() == 0 &&
          self_.broker.leaf_nodes().connections() == 0 && self_.listeners.are_empty() &&
          (!self_.port || (!self_.port->link.has_queued() && !self_.port->tcp.has_deliveries()));
+}
+
+void worker_thread::iterate_until(duration limit, const std::function<bool(bool)>& is_done) {
+  instant now = read_clock();
+  for (const instant deadline = now + limit; now < deadline; now = read_clock()) {
+    if (self_.sockets) self_.sockets->pace().request_poll();
+    const bool is_busy = work(now);
+    if (is_done(is_busy)) break;
+    if (!is_busy) sleep(timer_wheel::tick);
+  }
+  ended_at_.reset();
+}
+
+void worker_thread::finish_input() {
+  // Connections may still wait in the queue of a listener or in a crowd.
+  iterate_until(idle_wait_max, [](bool is_busy) { return !is_busy; });
+  self_.broker.finish_input(read_clock());
+  iterate_until(broker::last_input_time_max + idle_wait_max,
+                [this](bool) { return !self_.broker.is_finishing_input(); });
+  iterate_until(drain_time, [this](bool) { return self_.broker.is_settled(); });
+  is_finishing_input_.store(false, std::memory_order_release);
 }
 
 void worker_thread::drain() {

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <thread>
 
@@ -47,6 +48,12 @@ class worker_thread {
   /// Called by the main thread while the worker runs. returns: false if too many orders wait.
   [[nodiscard]] bool tell(const order&);
   [[nodiscard]] const orders& told() const noexcept { return orders_; }
+  /// Prepares a stop: the worker processes the input that has arrived, and passes its messages on.
+  /// Connections stay open meanwhile.
+  void ask_to_finish_input();
+  [[nodiscard]] bool is_finishing_input() const noexcept {
+    return is_finishing_input_.load(std::memory_order_acquire);
+  }
   /// Begins to stop. Workers with lanes between them end together, so call it for all of them
   /// before waiting for one.
   void ask_to_stop();
@@ -64,10 +71,15 @@ class worker_thread {
 
  private:
   void run();
+  void finish_input();
+  /// Iterates until `is_done`, which is told whether the iteration had work, or for `limit`.
+  void iterate_until(duration limit, const std::function<bool(bool)>& is_done);
   void drain();
   void leave_others();
   void return_frames(packet_queue&);
   void iterate_once();
+  /// An iteration without the rest that follows it. returns: whether there was work.
+  [[nodiscard]] bool work(instant now);
   [[nodiscard]] bool list_for_control(instant now);
   void write_usage();
   [[nodiscard]] std::size_t available_frames() const noexcept;
@@ -81,6 +93,7 @@ class worker_thread {
   std::uint64_t messages_taken_ = 0;  ///< count at the last check
   bool slept_at_port_ = false;        ///< before the present iteration
   waker waker_;
+  std::atomic<bool> is_finishing_input_{false};
   std::atomic<bool> stopping_{false};
   std::atomic<bool> woken_{false};  ///< set when no other thread uses the transports any more
   std::size_t frames_at_start_ = 0;

@@ -55,6 +55,8 @@ class worker_pool {
   void watch(std::vector<pollfd>& into) const;
   /// The resources that the workers reported last; requests the next report.
   [[nodiscard]] counter_sums in_use();
+  /// Returns when all workers have processed the input that has arrived, or have given up.
+  void finish_input();
   /// Ends all threads.
   void stop();
   /// requires: stop().

@@ -22,6 +22,8 @@ class client_dialect {
   virtual void on_workers_caught_up(instant now) = 0;
   /// As subscriber::withhold().
   virtual void withhold(std::string_view packets, instant now) = 0;
+  /// As publisher::is_busy().
+  [[nodiscard]] virtual bool is_busy() const noexcept = 0;
   /// May be called within a fan-out, so it must not publish.
   virtual void on_closing(close_reason, instant now) = 0;
   virtual void release_input() noexcept = 0;

@@ -38,7 +38,7 @@ void client_session::on_bytes(slice_queue& unread, instant now) {
   note_traffic();
   if (limiter_ != nullptr) [[unlikely]]
     limiter_->charge(now);
-  on_read(!unread.empty(), now);
+  on_read(unread.size(), now);
 }
 
 void client_input::parse(client_session& owner, const slice& piece, std::string_view& input,

@@ -130,6 +130,7 @@ void client_session::refuse_operation(counter& count, std::string_view text,
 
 void client_session::on_subscribe(const protocol::subscribe_op& op, instant now) {
   last_input_ = now;
+  if (is_withdrawn()) return;
   const auth::subscribe_verdict may = may_subscribe(terms_.may, op.subject, op.queue);
   if (op.queue == system_queue || may == auth::subscribe_verdict::refused) {
     refuse_subscription(op, now);
@@ -188,6 +189,7 @@ void client_session::on_interest_changed() {
 
 void client_session::on_unsubscribe(const protocol::unsubscribe_op& op, instant now) {
   last_input_ = now;
+  if (is_withdrawn()) return;
   subscription* const known = subscriptions_.find(op.sid, subscriptions_.hash_of(op.sid));
   if (known == nullptr || op.max > known->delivered) {
     if (known != nullptr) known->max = op.max;

@@ -156,7 +156,7 @@ void client_session::on_closing(close_reason reason, instant now) {
   if (terms_.is_websocket) tell_close_reason(*connection_->websocket(), reason);
   stop();
   if (login_ != nullptr) login_->cancel();
-  state_.ending.push_back(*this);
+  schedule_clean_up();
   if (state_.peers.alone()) return;
   subscriptions_.remove_some();
   state_.peers.publish();
@@ -167,6 +167,16 @@ void client_session::on_ended(stream::end_reason reason, instant now) {
   forget_connection();
   if (!terms_.is_control) --state_.connected;
   state_.fanouts.forget(*this);
+  schedule_clean_up();
+}
+
+void client_session::withdraw() {
+  if (!is_withdrawn()) return;
+  pending_unsubscribe_ = nullptr;
+  schedule_clean_up();
+}
+
+void client_session::schedule_clean_up() noexcept {
   if (!list_hook<ending_tag>::is_linked()) state_.ending.push_back(*this);
 }
 

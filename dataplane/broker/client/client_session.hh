@@ -111,6 +111,13 @@ class client_session final : public publisher, public list_hook<ending_tag> {
 
   void on_closing(close_reason, instant now) override;
   void on_barrier_passed(barrier_wait, instant now) override;
+  void withdraw() override;
+  [[nodiscard]] bool is_busy() const noexcept override {
+    return dialect_ != nullptr && dialect_->is_busy();
+  }
+  /// The subscriptions of an MQTT client stay until its close, because its session stores them.
+  [[nodiscard]] bool is_withdrawn() const noexcept { return is_peer_gone() && dialect_ == nullptr; }
+  void schedule_clean_up() noexcept;
   [[nodiscard]] bool takes_info() const noexcept {
     return is_connected_ && has_ponged_ && connect_->protocol >= 1;
   }
@@ -227,6 +234,6 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   std::unique_ptr<client_dialect> dialect_;  ///< null: it speaks the NATS protocol
 };
 
-static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1456);
+static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1464);
 
 }  // namespace wirebird::broker

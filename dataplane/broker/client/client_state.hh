@@ -51,7 +51,7 @@ struct client_state : broker_state {
   stream_shadows shadows;
   surplus_clients surplus{*this};
   message_builder mapped;  ///< the messages that a client publishes, after a subject mapping
-  intrusive_list<client_session, ending_tag> ending;  ///< closed, and still have subscriptions
+  intrusive_list<client_session, ending_tag> ending;  ///< their subscriptions have to go
   intrusive_list<subscriber, metered_tag> unranked;   ///< `metered` of the window that has ended
   std::size_t retirable = retired_per_turn;  ///< subscriptions that may still go in this iteration
   std::size_t open = 0;                      ///< clients whose end is not decided

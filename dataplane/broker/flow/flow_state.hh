@@ -63,7 +63,8 @@ struct flow_state {
   heap_rules heap;
   memory_budget memory_use;
   hash_index<publisher> by_id;
-  bool is_shut_down = false;  ///< no connection of this worker publishes any more
+  bool is_shut_down = false;     ///< no connection of this worker publishes any more
+  std::size_t input_drains = 0;  ///< connections that process their last input
   /// Counts the changes of this worker's interest that routes may announce.
   std::uint64_t interest_changes = 0;
   std::size_t paced_routes = 0;  ///< open routes of all workers whose peers speak FLOW

@@ -1,6 +1,7 @@
 #include "dataplane/broker/flow/publisher.hh"
 
 #include "dataplane/broker/flow/output_trace.hh"
+#include "dataplane/broker/limits.hh"
 #include "protocol/writer.hh"
 
 namespace wirebird::broker {
@@ -19,22 +20,27 @@ void publisher::resume(pause_reason reason, instant now) {
   paused_ &= static_cast<std::uint16_t>(~static_cast<std::uint16_t>(reason));
   if (paused_ != 0) return;
   connection_->resume_reading();
-  if (peer_ended_ && !left_unread_) close(close_reason::client_closed, now);
+  if (peer_ended_ && !left_unread_) close_at_end_of_stream(now);
 }
 
-void publisher::on_read(bool left_unread, instant now) {
-  left_unread_ = left_unread;
-  if (peer_ended_ && may_read()) close(close_reason::client_closed, now);
+void publisher::on_read(std::size_t left_bytes, instant now) {
+  left_unread_ = left_bytes > 0;
+  if (!is_open()) return flow_.counts.input_discarded_bytes.add(left_bytes);
+  // After hold(), only a pause makes the transport count these bytes as pending.
+  if (left_unread_ && paused_ != 0) connection_->pause_reading();
+  if (peer_ended_ && may_read()) close_at_end_of_stream(now);
 }
 
 void publisher::on_end_of_stream(instant now) {
   peer_ended_ = true;
   // What waits for a verdict alone, and has nothing to say after it, needs none.
   const bool is_free = paused_ == 0 || paused_ == static_cast<std::uint16_t>(pause_reason::verdict);
-  if (is_free && !left_unread_) close(close_reason::client_closed, now);
+  if (is_free && !left_unread_) close_at_end_of_stream(now);
 }
 
 void publisher::stop() {
+  flow_.counts.input_discarded_bytes.add(connection_->pending().bytes);
+  drain_.reset();
   keepalive_.disarm();
   flow_.memory_use.forget(*this);
   barrier_.unlink();
@@ -125,6 +131,7 @@ bool publisher::wait_for(const laggard& behind, std::uint64_t at_peer, instant n
   }
   const bool is_shared = kind() == subscriber_kind::route || terms_.is_control;
   if (is_shared) return false;  // others wait for its messages, too
+  if (drain_ != nullptr && !drain_->may_wait(now)) return false;
   if (paced_ == nullptr) paced_ = std::make_unique<paced_publisher>(*this);
   publisher_wait& wait =
       behind.cause == wait_cause::subscriber ? paced_->for_subscriber : paced_->for_window;
@@ -147,6 +154,13 @@ void publisher::on_wait_ended(instant now) {
     resume(pause_reason::subscriber, now);
 }
 
+void publisher::stop_waiting(instant now) {
+  if (!is_paused_for(pause_reason::subscriber)) return;
+  paced_->for_subscriber.forget();
+  paced_->for_window.forget();
+  resume(pause_reason::subscriber, now);
+}
+
 void publisher::on_delivered_to(std::uint64_t to, std::uint64_t rate, std::uint64_t at_peer,
                                 instant now) {
   if (at_peer != 0 && pacing() != nullptr) pacing()->show_pace(at_peer, to, rate, now);
@@ -166,12 +180,14 @@ bool publisher::send_ping(instant now) {
 }
 
 void publisher::close_as_stale(instant now) {
+  if (!is_open() || is_about_to_close()) return;
   flow_.counts.stale_connections.add();
   if (terms_.link == link_class::route) flow_.counts.route_stale_connections.add();
   if (terms_.link == link_class::gateway) flow_.counts.gateway_stale_connections.add();
   if (is_leaf_connection(terms_.link)) flow_.counts.leaf_stale_connections.add();
-  close_with("-ERR 'Stale Connection'\r\n", "Stale Connection", close_reason::stale_connection,
-             now);
+  flow_.events.on_client_error(identity(), "Stale Connection");
+  if (!terms_.is_mqtt) reply("-ERR 'Stale Connection'\r\n", now);
+  close_after_input(close_reason::stale_connection, last_input_time_max, now);
 }
 
 void publisher::close_with(std::string_view line, std::string_view log_text, close_reason reason,

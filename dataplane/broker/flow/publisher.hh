@@ -3,6 +3,7 @@
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/flow/barrier.hh"
+#include "dataplane/broker/flow/input_drain.hh"
 #include "dataplane/broker/flow/keepalive.hh"
 #include "dataplane/broker/flow/subscriber.hh"
 #include "dataplane/broker/flow/waiting_publishers.hh"
@@ -16,17 +17,18 @@ namespace wirebird::broker {
 
 /// Why a connection reads nothing, a bit each.
 enum class pause_reason : std::uint16_t {
-  fanout = 1,       ///< its last message is not delivered to all subscribers yet
-  memory = 2,       ///< there is no memory for its input or for a reply
-  barrier = 4,      ///< other workers have to catch up
-  lanes = 8,        ///< a lane to another worker is full
-  subscriber = 16,  ///< a subscriber of its messages lags, or the window of a route is full
-  verdict = 32,     ///< a login, or the registration of a route, is being decided
-  review = 64,      ///< its subscriptions are checked against new permissions
-  turn = 128,       ///< it has used its part of this iteration
-  rate = 256,       ///< its user or its account has used up its rate limit
-  engine = 512,     ///< the storage engine is about to become ready
-  storage = 1024,   ///< an MQTT client waits for JetStream
+  fanout = 1,          ///< its last message is not delivered to all subscribers yet
+  memory = 2,          ///< there is no memory for its input or for a reply
+  barrier = 4,         ///< other workers have to catch up
+  lanes = 8,           ///< a lane to another worker is full
+  subscriber = 16,     ///< a subscriber of its messages lags, or the window of a route is full
+  verdict = 32,        ///< a login, or the registration of a route, is being decided
+  review = 64,         ///< its subscriptions are checked against new permissions
+  turn = 128,          ///< it has used its part of this iteration
+  rate = 256,          ///< its user or its account has used up its rate limit
+  engine = 512,        ///< the storage engine is about to become ready
+  storage = 1024,      ///< an MQTT client waits for JetStream
+  predecessor = 2048,  ///< an earlier link of the same peer still has messages
 };
 
 class login_party;
@@ -93,19 +95,41 @@ class publisher : public subscriber,
   void close_with(std::string_view line, std::string_view log_text, close_reason, instant now);
   void on_end_of_stream(instant now) final;
 
+  // input_drain.cc
+  [[nodiscard]] bool on_peer_gone(instant now) final;
+  /// Output reaches nobody; the connection is open only for the input that has arrived.
+  [[nodiscard]] bool is_peer_gone() const noexcept { return is_peer_gone_; }
+  /// The end of the stream has arrived, perhaps behind unread input. May cost a system call.
+  [[nodiscard]] bool has_peer_ended() const noexcept;
+  /// May cost a system call.
+  [[nodiscard]] bool has_unprocessed_input() const noexcept;
+  /// Processes the input that has arrived, without waiting for subscribers, and then closes.
+  /// requires: not within its on_bytes().
+  void close_after_input(close_reason, duration limit, instant now);
+  /// The same for a shutdown, but the connection stays open for the last messages of others.
+  void finish_input(instant now);
+  [[nodiscard]] bool is_about_to_close() const noexcept {
+    return drain_ != nullptr && drain_->will_close();
+  }
+
  protected:
   ~publisher() = default;
 
   /// Does what had to wait for the barrier; then the connection reads on.
   virtual void on_barrier_passed(barrier_wait, instant now) = 0;
 
+  /// The peer is gone, so fan-outs must stop choosing this connection.
+  virtual void withdraw() = 0;
+  /// Whether operations that have been read still need this connection.
+  [[nodiscard]] virtual bool is_busy() const noexcept { return false; }
+
   [[nodiscard]] bool may_read() const noexcept { return is_open() && paused_ == 0; }
   void pause(pause_reason) noexcept;
   /// As pause(), but the connection goes on, so that the peer's end is noticed.
   void hold(pause_reason) noexcept;
   void resume(pause_reason, instant now);
-  /// After reading. `left_unread`: the transport still holds bytes that were offered.
-  void on_read(bool left_unread, instant now);
+  /// After reading. `left_bytes`: what the transport still holds of the bytes that were offered.
+  void on_read(std::size_t left_bytes, instant now);
   /// Its end is decided: it waits for nothing any more, and nothing waits for it.
   void stop();
   void release_replies() noexcept { pending_replies_.reset(); }
@@ -119,11 +143,24 @@ class publisher : public subscriber,
   bool no_responders_ = false;  ///< wants a 503 when a request finds no responder
 
  private:
+  friend class input_drain;
+
+  void drain(const input_drain::request&, instant now);
+  void close_at_end_of_stream(instant now);
+  void stop_waiting(instant now);
+  /// A lower bound of the input that its messages have taken.
+  [[nodiscard]] std::uint64_t published_bytes() const noexcept {
+    constexpr std::uint64_t framing_bytes_min = 5;
+    return traffic_.in_bytes + framing_bytes_min * traffic_.in_msgs;
+  }
+
+  bool is_peer_gone_ = false;
   std::uint16_t paused_ = 0;                      ///< pause_reason bits
   bool peer_ended_ = false;                       ///< closes when everything before is read
   bool left_unread_ = false;                      ///< see on_read()
   std::unique_ptr<std::string> pending_replies_;  ///< replies that wait for memory
   std::unique_ptr<paced_publisher> paced_;        ///< null: no subscriber ever lagged
+  std::unique_ptr<input_drain> drain_;
 };
 
 }  // namespace wirebird::broker

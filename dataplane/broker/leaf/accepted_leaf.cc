@@ -179,10 +179,12 @@ void accepted_leaf::admit(account_state& account, instant now) {
   const std::string names = said->name + '\0' + said->cluster + '\0' + said->remote_account;
   duplicate_key_ = std::to_string(account.id) + " " + std::to_string(siphash({}, as_bytes(names)));
   leaves_.on_accepted_joined(*this, now);
+  identify_peer(duplicate_key_, now);
 }
 
 void accepted_leaf::close_as_duplicate(instant now) {
-  close_for("Duplicate Remote LeafNode Connection", "Duplicate Remote LeafNode Connection", now);
+  close_as_replaced("Duplicate Remote LeafNode Connection", "Duplicate Remote LeafNode Connection",
+                    now);
 }
 
 void accepted_leaf::close_if_surplus(instant now) {

@@ -189,7 +189,7 @@ void leaf_session::on_loop(instant now) {
 void leaf_session::on_loop_subject_released(std::string_view subject, instant now) {
   protocol::route_subscribe_op op;
   op.subject = subject;
-  if (is_open()) on_subscribe(op, now);
+  if (is_open() && !is_withdrawn()) on_subscribe(op, now);
 }
 
 void leaf_session::on_unsubscribe(const protocol::route_unsubscribe_op& op, instant now) {

@@ -64,7 +64,7 @@ void leaves::on_accepted_joined(accepted_leaf& joined, instant now) {
   const std::string_view key = joined.duplicate_key();
   if (const auto other = by_duplicate_key_.find(key); other != by_duplicate_key_.end()) {
     if (other->second->id() > joined.id()) return joined.close_as_duplicate(now);
-    other->second->close_as_duplicate(now);
+    by_duplicate_key_.extract(other).mapped()->close_as_duplicate(now);
   }
   by_duplicate_key_.emplace(key, &joined);
   state_.peers.tell_leaf_joined(joined.id(), key);
@@ -75,7 +75,7 @@ void leaves::on_leaf_joined(std::uint64_t link, std::string_view key, instant no
   const auto own = by_duplicate_key_.find(key);
   if (own == by_duplicate_key_.end()) return;
   if (own->second->id() < link)
-    own->second->close_as_duplicate(now);
+    by_duplicate_key_.extract(own).mapped()->close_as_duplicate(now);
   else
     state_.peers.tell_leaf_joined(own->second->id(), key);
 }

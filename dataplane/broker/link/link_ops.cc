@@ -34,6 +34,7 @@ bool is_mapped_for_engine(const publication& message) {
 
 void link_session::on_bytes(slice_queue& unread, instant now) {
   has_input_ = true;
+  succession_.wait_for_predecessors(now);
   while (!unread.empty() && may_read()) {
     const slice& piece = unread.front();
     std::string_view input = as_text(piece.bytes());
@@ -41,7 +42,7 @@ void link_session::on_bytes(slice_queue& unread, instant now) {
     input_.parse(*this, piece, input, now);
     unread.consume(offered - input.size());
   }
-  on_read(!unread.empty(), now);
+  on_read(unread.size(), now);
 }
 
 bool link_session::expects_registered(instant now) {
@@ -52,7 +53,7 @@ bool link_session::expects_registered(instant now) {
 }
 
 void link_session::take_subscribe(const protocol::route_subscribe_op& op, instant now) {
-  if (!expects_registered(now) ||
+  if (!expects_registered(now) || is_withdrawn_ ||
       refuse_long(counted_origin_bytes(op.origin) + op.subject.size() + op.queue.size(), now))
     return;
   if (protocol::is_valid_subscription(op.subject))
@@ -77,7 +78,8 @@ void link_session::on_subscribe(const protocol::route_subscribe_op& op, instant 
 }
 
 void link_session::on_unsubscribe(const protocol::route_unsubscribe_op& op, instant now) {
-  if (!expects_registered(now) || !protocol::is_valid_subscription(op.subject)) return;
+  if (!expects_registered(now) || is_withdrawn_ || !protocol::is_valid_subscription(op.subject))
+    return;
   std::string origin(op.origin);
   if (number_ && !keeps_origins_apart() && op.queue.empty() &&
       op.subject.starts_with(loop_detection_prefix))

@@ -77,6 +77,7 @@ bool link_session::register_link(const link_role& role) {
                                  .route = static_cast<std::uint8_t>(*number_),
                                  .has_flow = role.has_flow,
                                  .link = id()});
+  if (is_withdrawn_) return true;
   if (!role.announces) {
     output_form_.connection = this;
     return true;
@@ -92,12 +93,18 @@ bool link_session::register_link(const link_role& role) {
   return true;
 }
 
+void link_session::identify_peer(std::string_view key, instant now) {
+  succession_.set_peer(state_.interest.hash()(key));
+  if (is_withdrawn_ && is_open()) succession_.hold_successors();
+  succession_.wait_for_predecessors(now);
+}
+
 void link_session::lead_to_cluster(std::string_view name) {
   wanted_.add_hidden(other_clusters_subject, name);
 }
 
 bool link_session::append(std::string_view lines) noexcept {
-  if (!is_open() || has_lost_line_ || lines.empty()) return false;
+  if (!is_open() || is_peer_gone() || has_lost_line_ || lines.empty()) return false;
   // A peer that never reads gets no more of the memory than a client.
   if (state_.memory_use.output_is_full()) state_.replies_lack_room = true;
   if (output().append_copy(as_bytes(lines))) return true;
@@ -128,7 +135,7 @@ void link_session::announce(account_id account, const announcement& told) {
 }
 
 void link_session::follow_accounts() {
-  if (!is_open()) return;
+  if (!is_open() || is_withdrawn_) return;
   if (std::exchange(has_skipped_interest_, false)) walk_alone({});
   wanted_.follow_imports();
   std::erase_if(unknown_accounts_, [this](const auto& waiting) {
@@ -181,6 +188,28 @@ void link_session::close_for(std::string_view error_text, std::string_view reaso
   close(close_reason::client_closed, now);
 }
 
+void link_session::close_after_messages(close_reason reason, instant now) {
+  close_after_input(reason, ended_link_time_max, now);
+  if (is_open()) withdraw();
+}
+
+void link_session::close_as_replaced(std::string_view error_text, std::string_view reason,
+                                     instant now) {
+  if (!is_open() || !is_registered()) return close_for(error_text, reason, now);
+  reason_ = reason;
+  if (!error_text.empty()) reply(protocol::err_line(error_text), now);
+  close_after_messages(close_reason::client_closed, now);
+}
+
+void link_session::withdraw() {
+  if (std::exchange(is_withdrawn_, true)) return;
+  succession_.hold_successors();
+  output_form_.connection = nullptr;
+  links_.announcements().remove(*this);
+  to_send_.reset();
+  if (number_) state_.routes.set_silent(*number_, true);
+}
+
 void link_session::close_for_error(protocol::protocol_error error, instant now) {
   if (const std::string_view line = protocol::error_line(error); !line.empty()) reply(line, now);
   reason_ = "Protocol Violation";
@@ -215,6 +244,7 @@ void link_session::on_closing(close_reason reason, instant now) {
   why_closed_ = reason;
   closed_at_ = now;
   stop();
+  succession_.on_closed();
   if (number_) state_.routes.on_closed(*number_);
   output_form_.connection = nullptr;
   links_.announcements().remove(*this);

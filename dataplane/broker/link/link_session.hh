@@ -6,6 +6,7 @@
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/link/link_compression.hh"
 #include "dataplane/broker/link/link_input.hh"
+#include "dataplane/broker/link/link_succession.hh"
 #include "dataplane/broker/link/links.hh"
 #include "dataplane/broker/link/peer_interest.hh"
 #include "dataplane/broker/publish/link_output.hh"
@@ -61,6 +62,12 @@ class link_session : public publisher,
   void write(std::string_view lines) noexcept;
   /// Sends `-ERR 'error_text'` unless that is empty, then closes. `reason`: for on_closed().
   void close_for(std::string_view error_text, std::string_view reason, instant now);
+  /// Closes a link that has failed. Its remaining messages are delivered first, but it gets no more
+  /// messages and changes no interest.
+  void close_after_messages(close_reason, instant now);
+  /// The same for a link that another one replaces, with the arguments of close_for().
+  void close_as_replaced(std::string_view error_text, std::string_view reason, instant now);
+  [[nodiscard]] bool is_withdrawn() const noexcept { return is_withdrawn_; }
   /// Begins another turn, continues to send this server's interest, and closes if a line was lost.
   void run(instant now);
   /// Its first list of interest is not complete, and waits for the peer to read.
@@ -118,6 +125,8 @@ class link_session : public publisher,
   void speak_as_leaf() noexcept;
   /// Begins to exchange interest. returns: false if it is a route and the server has too many.
   [[nodiscard]] bool register_link(const link_role& = {});
+  /// `key` is equal for links that replace each other (link_succession.hh).
+  void identify_peer(std::string_view key, instant now);
   /// Of gateways, the one with the lowest rank serves a queue group. requires: it takes interest.
   void set_rank(std::uint32_t rank) { wanted_.set_rank(rank); }
   /// `_GR_` responses for this target go to this link (reply_targets.hh). requires: likewise.
@@ -193,6 +202,7 @@ class link_session : public publisher,
 
  private:
   friend class link_input;
+  friend class link_succession;
 
   /// Members by subject, queue and origin.
   using waiting_interest =
@@ -201,6 +211,7 @@ class link_session : public publisher,
   /// As write(), but asks for no flush. returns: whether the output has grown.
   [[nodiscard]] bool append(std::string_view lines) noexcept;
   void on_closing(close_reason, instant now) final;
+  void withdraw() final;
   void on_barrier_passed(barrier_wait, instant) final {}
   [[nodiscard]] bool may_send_interest() const noexcept {
     return to_send_.has_value() && has_room_for_interest();
@@ -245,6 +256,7 @@ class link_session : public publisher,
   void on_ping(instant now);
 
   links& links_;
+  link_succession succession_{*this, links_.ending()};
   std::optional<unsigned> number_;       ///< of a registered route
   std::string reason_;                   ///< why it was closed, if close_for() said so
   std::optional<subject_walk> to_send_;  ///< this server's interest; nothing when all is sent
@@ -259,6 +271,7 @@ class link_session : public publisher,
   instant closed_at_{};
   close_reason why_closed_{};
   bool is_registered_ = false;
+  bool is_withdrawn_ = false;  ///< see close_after_messages()
   bool has_input_ = false;
   bool has_lost_line_ = false;
   bool has_skipped_interest_ = false;  ///< of an account that only other workers knew yet

@@ -24,8 +24,10 @@ protocol::limits limits_for(const arena& memory) noexcept {
 
 }  // namespace
 
-links::links(broker_state& shared)
+links::links(broker_state& shared, crossing::ending_links* ending)
     : state_(shared),
+      own_ending_(ending == nullptr ? std::make_unique<crossing::ending_links>() : nullptr),
+      ending_(ending == nullptr ? *own_ending_ : *ending),
       limits_(limits_for(shared.memory)),
       announcer_(shared),
       pacer_(shared.flushes),
@@ -65,6 +67,10 @@ void links::run(instant now) {
   share_ = is_light ? interest_share_when_light : 1;
   changes_ = 0;
   if (announcer_.has_work()) announcer_.run(now);
+}
+
+void links::finish_input(instant now) {
+  all_.for_each([now](link_session& each) { each.finish_input(now); });
 }
 
 void links::follow_accounts() {

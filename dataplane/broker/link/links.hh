@@ -4,6 +4,7 @@
 #include "dataplane/broker/link/announcer.hh"
 #include "dataplane/broker/link/interest_pacer.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
+#include "dataplane/crossing/ending_links.hh"
 #include "protocol/limits.hh"
 
 #include <array>
@@ -31,7 +32,8 @@ struct any_link_tag;
 /// announcement of this server's interest. It owns no link and outlives all of them.
 class links final {
  public:
-  explicit links(broker_state&);
+  /// `ending` is null for a single worker.
+  links(broker_state&, crossing::ending_links* ending);
   ~links();
   links(const links&) = delete;
   links& operator=(const links&) = delete;
@@ -62,6 +64,8 @@ class links final {
   [[nodiscard]] std::uint32_t slots_to_forget() const noexcept {
     return interest_slots_per_turn / share_;
   }
+  /// See publisher::finish_input().
+  void finish_input(instant now);
   /// The snapshot has other accounts.
   void follow_accounts();
   /// Tells `sink` of what peers want in the next `slots` of the subject table, with account,
@@ -72,6 +76,7 @@ class links final {
   [[nodiscard]] announcer& announcements() noexcept { return announcer_; }
   [[nodiscard]] interest_pacer& pacer() noexcept { return pacer_; }
   [[nodiscard]] fixed_interest& fixed() noexcept { return *fixed_; }
+  [[nodiscard]] crossing::ending_links& ending() noexcept { return ending_; }
   /// Made for the first compressed link.
   [[nodiscard]] s2::stage& compression();
   /// For the copy of a message with its mapped subject.
@@ -85,6 +90,8 @@ class links final {
             subscription_sink& sink) const;
 
   broker_state& state_;
+  std::unique_ptr<crossing::ending_links> own_ending_;
+  crossing::ending_links& ending_;
   protocol::limits limits_;
   announcer announcer_;
   interest_pacer pacer_;

@@ -20,6 +20,10 @@ class mqtt_client final : public client_dialect, private timer {
   void on_login(instant now) override;
   void on_workers_caught_up(instant now) override;
   void withhold(std::string_view packets, instant now) override;
+  [[nodiscard]] bool is_busy() const noexcept override {
+    return !steps_.empty() ||
+           (phase_ >= phase::connected && owner_.is_paused_for(pause_reason::storage));
+  }
   void on_closing(close_reason, instant now) override;
   void release_input() noexcept override { reader_.release(owner_); }
 

@@ -10,6 +10,8 @@ namespace {
 constexpr duration fence_timeout = 30s;
 /// The time in which the last messages of a server that shuts down are still read.
 constexpr duration drain_timeout = 5s;
+/// The time in which the last messages of a closed route reach all workers.
+constexpr duration route_settle_time = 250ms;
 
 }  // namespace
 
@@ -33,15 +35,18 @@ void data_flow::run(instant now) {
         !is_confirmed() || fanouts_.has_unfinished())
       return;
     with_.table.send_through(with_.route, destination_);
-    send_fence(now);
-  } else if (is_leaving_ || (route.link == route_id_ && route.is_leaving)) {
-    is_leaving_ = true;
-    close_at(now + drain_timeout, close_reason::client_closed);
-    // The peer's interest no longer matters, but the first fence keeps its messages in order.
-    if (reached_fence_ > 0) reach(UINT64_MAX, now);
-  } else {
-    with_.session.close(close_reason::client_closed, now);
+    return send_fence(now);
   }
+  if (route_ended_at_ == never) {
+    route_ended_at_ = now;
+    is_leaving_ = is_leaving_ || (route.link == route_id_ && route.is_leaving);
+    if (is_leaving_)
+      close_at(now + drain_timeout, close_reason::client_closed);
+    else
+      with_.session.close_after_messages(close_reason::client_closed, now);
+  }
+  // The peer's interest no longer matters, but the first fence keeps its messages in order.
+  if (reached_fence_ > 0 || now - route_ended_at_ >= route_settle_time) reach(UINT64_MAX, now);
 }
 
 void data_flow::before_messages(const publisher_ref& from) {

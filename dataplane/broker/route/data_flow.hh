@@ -41,6 +41,7 @@ class data_flow final : public connection_flow {
   std::uint64_t awaited_fence_ = 0;  ///< of the peer's last AFTER
   std::uint64_t reached_fence_ = 0;  ///< of the peer's last MARK that all workers have passed
   duration fence_wait_{};
+  instant route_ended_at_ = never;
   bool is_leaving_ = false;
 };
 

@@ -124,6 +124,8 @@ void route_session::admit(const route_peer& peer, instant now) {
   peer_name_ = peer.name;
   terms_.headers = peer.has_headers && state_.rules.headers;
   terms_.echo = peer.takes_back_messages;
+  // An outbound gateway connection brings no messages.
+  if (terms_.link == link_class::route || dial_ == 0) identify_peer("server " + peer_id_, now);
   resume(pause_reason::verdict, now);
 }
 

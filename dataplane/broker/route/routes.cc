@@ -97,7 +97,10 @@ void routes::send(std::uint64_t route, std::string_view lines, instant) {
 
 void routes::close(std::uint64_t route, std::string_view error_text, std::string_view reason,
                    instant now) {
-  if (route_session* const found = find(route)) found->close_for(error_text, reason, now);
+  route_session* const found = find(route);
+  if (found == nullptr) return;
+  if (reason == "Duplicate Route") return found->close_as_replaced(error_text, reason, now);
+  found->close_for(error_text, reason, now);
 }
 
 void routes::follow_compression(instant now) {
