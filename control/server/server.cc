@@ -93,7 +93,9 @@ int server::run() {
 void server::shut_down() {
   log_.info("Initiating Shutdown...");
   socket_file_.remove();
-  workers_.finish_input();  // while the storage engine can still take it
+  // The second round covers what the workers have passed to each other in the first one.
+  workers_.finish_input();
+  workers_.finish_input();
   engine_.stop();
   control_.tell_end();
   workers_.finish_input();  // what has arrived since, while logins can still be checked

@@ -27,6 +27,14 @@ struct real_work_clock final : stream::work_clock {
   instant read() noexcept override { return read_clock(); }
 };
 
+/// Grows with each connection that the worker accepts, for itself or for another worker.
+std::uint64_t accepted_by(const worker& self) noexcept {
+  const std::uint64_t clients = self.broker.counts().connections.value();
+  if (!self.sockets) return clients;
+  const sockets::counters& counts = self.sockets->counts();
+  return clients + counts.accepted.value() + counts.accepted_for_workers.value();
+}
+
 }  // namespace
 
 worker_thread::worker_thread(worker& self, bool may_sleep) noexcept
@@ -197,11 +205,17 @@ void worker_thread::iterate_until(duration limit, const std::function<bool(bool)
 
 void worker_thread::finish_input() {
   // Connections may still wait in the queue of a listener or in a crowd.
-  iterate_until(idle_wait_max, [](bool is_busy) { return !is_busy; });
+  iterate_until(broker::live_input_time_max,
+                [this, seen = accepted_by(self_), start = read_clock()](bool is_busy) mutable {
+                  if (std::exchange(seen, accepted_by(self_)) != accepted_by(self_)) return false;
+                  return !is_busy || read_clock() >= start + idle_wait_max;
+                });
   self_.broker.finish_input(read_clock());
   iterate_until(broker::last_input_time_max + idle_wait_max,
                 [this](bool) { return !self_.broker.is_finishing_input(); });
   iterate_until(drain_time, [this](bool) { return self_.broker.is_settled(); });
+  self_.broker.engine().request_confirmation(read_clock());
+  iterate_until(drain_time, [this](bool) { return !self_.broker.engine().awaits_confirmation(); });
   is_finishing_input_.store(false, std::memory_order_release);
 }
 

@@ -65,6 +65,14 @@ void engine_links::clean_up() {
       std::ranges::any_of(sessions_, [](const auto& each) { return each->is_walking(); });
 }
 
+void engine_links::request_confirmation(instant now) {
+  for (const auto& each : sessions_) each->request_confirmation(now);
+}
+
+bool engine_links::awaits_confirmation() const noexcept {
+  return std::ranges::any_of(sessions_, &engine_session::awaits_confirmation);
+}
+
 void engine_links::shutdown(instant now) {
   for (const auto& each : sessions_) each->close(close_reason::server_shutdown, now);
 }

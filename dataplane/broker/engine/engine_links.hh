@@ -40,6 +40,9 @@ class engine_links final : public stream::acceptor {
   void clean_up();
   [[nodiscard]] bool has_work() const noexcept { return may_have_work_; }
   void shutdown(instant now);
+  /// Before the engine is stopped: asks it to confirm that it has read all messages so far.
+  void request_confirmation(instant now);
+  [[nodiscard]] bool awaits_confirmation() const noexcept;
 
   /// See engine_gate::is_starting.
   void hold_if_starting(publisher& client);

@@ -179,6 +179,7 @@ void engine_session::on_interest_sent(instant now) {
 /// The engine sends its own interest before it reads on.
 void engine_session::on_pong(instant now) {
   link_session::on_pong(now);
+  awaits_pong_ = false;
   if (!is_registered()) return;
   if (is_route()) return on_interest_known();
   owner_.api().on_pong(*this, now);

@@ -37,6 +37,9 @@ class engine_session final : public link_session, private link_filter {
   /// Counts this link as up once the engine's first interest has arrived. requires: other workers
   /// can see all that has been sent to them, so that none answers `no responders` afterwards.
   void count_if_up() noexcept;
+  /// Sends a PING, whose answer shows that the engine has read all earlier messages.
+  void request_confirmation(instant now) { awaits_pong_ = is_up_ && send_ping(now); }
+  [[nodiscard]] bool awaits_confirmation() const noexcept { return is_open() && awaits_pong_; }
 
   // For engine_api.
   [[nodiscard]] bool is_of_later_account() const noexcept { return is_later_; }
@@ -92,6 +95,7 @@ class engine_session final : public link_session, private link_filter {
   bool is_later_ = false;                   ///< the engine did not know the account at its start
   bool has_answered_ = false;               ///< the engine's first interest is known
   bool is_up_ = false;
+  bool awaits_pong_ = false;
   bool hides_system_ = false;  ///< a leaf connection of another account than the system account
 };
 
