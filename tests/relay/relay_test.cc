@@ -212,8 +212,21 @@ TEST_F(relay_test, slow_client_gets_the_whole_answer_of_a_control_that_has_ended
   EXPECT_EQ(client.heard(now_).size(), waiting_bytes_max);
   EXPECT_TRUE(controls_[0]->resumed);
   controls_[0]->offer_again(now_);
-  EXPECT_TRUE(client.closed);
+  pass(answer_stall_max - std::chrono::seconds(1));
+  EXPECT_FALSE(client.closed || client.aborted);
   EXPECT_EQ(client.heard(now_).size(), waiting_bytes_max);
+  EXPECT_TRUE(client.closed);
+  end_all();
+}
+
+TEST_F(relay_test, a_finished_answer_waits_a_limited_time_for_a_client_that_stopped_reading) {
+  for (const std::size_t size : {std::size_t{1}, 2 * waiting_bytes_max}) {
+    wire& client = accept();
+    controls_.back()->say(std::string(size, 'x'), now_);
+    controls_.back()->end_of_stream(now_);
+    pass(answer_stall_max + std::chrono::seconds(1));
+    EXPECT_TRUE(client.aborted);
+  }
   end_all();
 }
 
@@ -226,8 +239,8 @@ TEST_F(relay_test, a_client_that_has_ended_gets_its_answer_and_then_goes) {
   pass(std::chrono::milliseconds(2900));
   EXPECT_FALSE(client.closed) << "the answer is still coming, however long control stood still";
   pass(std::chrono::milliseconds(200));
-  EXPECT_TRUE(client.closed);
   EXPECT_EQ(client.heard(now_), "HTTP/1.0 200 OK\r\n");
+  EXPECT_TRUE(client.closed);
   end_all();
 }
 
@@ -238,6 +251,7 @@ TEST_F(relay_test, a_client_that_has_ended_waits_for_a_slow_control) {
   pass(std::chrono::seconds(29));
   EXPECT_FALSE(client.closed) << "control owes it an answer";
   controls_[0]->say("HTTP/1.0 200 OK\r\n", now_);
+  client.heard(now_);
   pass(quiet_after_end + std::chrono::milliseconds(100));
   EXPECT_TRUE(client.closed) << "it has one";
   end_all();
