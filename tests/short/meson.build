@@ -12,6 +12,7 @@ short_tests = {
   'leaf_nodes': ['links/leaf_links', 'messages_cross_in_both_directions_and_stay_in_their_account'],
   'compression_and_proxy': ['links/leaf_proxy', 'each_scheme_with_compression'],
   'flow_control': ['control/flow', 'on_kernel_sockets'],
+  'ends': ['ends/clients', 'kernel_sockets_and_shared_memory', 'the_own_stack'],
   'shared_memory': ['local/listener', 'messages_cross_all_transports_and_connz_names_them'],
   'ocsp': ['tls/ocsp_peers', 'status_and_options_decide'],
   'json_log': ['control/json_log', 'each_line_is_an_object_whatever_a_client_says'],
