@@ -267,8 +267,8 @@ void broker::leave(duration grace, duration length, instant now) {
 std::size_t broker::close_some(std::size_t count, instant now) {
   for (std::size_t i = sessions_.size(); i > 0 && count > 0; --i) {
     client_session& next = *sessions_[i - 1];
-    if (!next.is_open()) continue;
-    if (!next.is_about_to_close()) --count;
+    if (!next.is_open() || (next.is_about_to_close() && !next.is_peer_gone())) continue;
+    if (!next.is_peer_gone()) --count;
     next.close_after_input(close_reason::server_shutdown, last_input_time_max, now);
   }
   return state_->open;

@@ -180,8 +180,6 @@ struct counters {
     visit("publishers_not_throttled", publishers_not_throttled);
     visit("deliveries_no_memory", deliveries_no_memory);
     visit("reads_paused_no_memory", reads_paused_no_memory);
-    visit("input_discarded_bytes", input_discarded_bytes);
-    visit("input_timeouts", input_timeouts);
     visit("partial_messages_evicted", partial_messages_evicted);
     visit("worker_messages_sent", worker_messages_sent);
     visit("worker_messages_received", worker_messages_received);
@@ -210,6 +208,8 @@ struct counters {
     visit("reply_mappings_expired", reply_mappings_expired);
     visit("account_connections_exceeded", account_connections_exceeded);
     visit("rate_limit_pauses", rate_limit_pauses);
+    visit("input_discarded_bytes", input_discarded_bytes);
+    visit("input_timeouts", input_timeouts);
     visit("policy_dropped_msgs", policy_dropped_msgs);
     visit("policy_dropped_bytes", policy_dropped_bytes);
     visit("mqtt_connections", mqtt_connections);

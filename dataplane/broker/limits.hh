@@ -208,7 +208,10 @@ inline constexpr duration trace_reply_threshold = 10s;
 /// The time in which the remaining input of a client is processed after a reset or a network
 /// failure. It is long because rate limits and slow subscribers still apply.
 inline constexpr duration ended_client_time_max = 120s;
-/// The same for a link, whose successor has to wait meanwhile.
+/// So many such clients of one worker do not count against connection limits, so that they can
+/// reconnect at once. The limits bound all further ones.
+inline constexpr std::size_t uncounted_clients_max = 64;
+/// The time for the remaining input of a link, whose successor has to wait meanwhile.
 inline constexpr duration ended_link_time_max = 30s;
 /// The same when this server wants to close the connection, as at a shutdown.
 inline constexpr duration last_input_time_max = 5s;

@@ -67,6 +67,7 @@ struct route_state {
   bool has_flow = false;      ///< the peer speaks FLOW, so the route may have data connections
   bool is_silent = false;     ///< queue groups avoid the peer
   bool is_leaving = false;    ///< one of the two servers shuts down
+  bool is_rejected = false;   ///< closed for a cause, so its data connections discard their input
   std::uint64_t link = 0;     ///< connection id
 };
 

@@ -85,7 +85,7 @@ stream::pending_input connection::pending() const noexcept {
   std::size_t bytes = 0;
   if (rings_) {
     bytes = rings_->unread_bytes();
-  } else if (int queued = 0; ready_.is_readable() && ioctl(descriptor_, FIONREAD, &queued) == 0) {
+  } else if (int queued = 0; !peer_ended_ && ioctl(descriptor_, FIONREAD, &queued) == 0) {
     bytes = static_cast<std::size_t>(queued);
     bytes -= std::min(bytes, unread_.peeked_bytes());
   }

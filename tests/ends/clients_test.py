@@ -10,8 +10,8 @@ import socket
 
 from tests.ends.ways import (close, expect_numbers, frozen, numbered, reset,
                              wait_for_acknowledgement)
-from tests.harness import (WIREBIRD, Connection, Server, Skipped, certificates, cleanup, connect,
-                           expect, folder, free_port, local, main, wait_for)
+from tests.harness import (WIREBIRD, Client, Connection, Server, Skipped, certificates, cleanup,
+                           connect, expect, folder, free_port, local, main, wait_for)
 from tests.tls import lab
 from tests.websocket import peer
 
@@ -128,11 +128,11 @@ def test_a_reset_during_the_last_step_of_a_handshake_that_comes_first():
             expect_numbers(collector, f'result.{number}', 3)
 
 
-def crawling_job(server, collector, subject='result'):
+def crawling_job(server, collector):
     job = connect(server, 'rate').subscribe('>')
     job.publish('first', 'x' * 10000)
     collector.take('first')
-    job.send(numbered('PUB ' + subject, range(COUNT)))
+    job.send(numbered('PUB result', range(COUNT)))
     reset(job.socket)
     wait_for('the reset', lambda: server.row(job)['subscriptions'] == 0)
 
@@ -153,6 +153,15 @@ def test_a_reload_that_changes_permissions_applies_to_the_rest():
         assert server.reload_with(CRAWLING, 'permissions { publish: other }')
         server.counts('broker_publishes_refused', COUNT)
         expect(collector.flush().messages, [])
+
+
+def test_a_reset_client_can_reconnect_at_the_connection_limits():
+    config = 'max_connections: 2\n' + USERS.replace('A {', 'A { limits { max_connections: 2 },')
+    with lab.Server(WIREBIRD, config) as server:
+        crawling_job(server, connect(server, 'free').subscribe('>'))
+        connect(server, 'free')
+        expect(Client(server, 'free').outcome, 'maximum connections exceeded')
+        assert server.reload_with(CRAWLING, '')
 
 
 def throttled_job(server):

@@ -74,25 +74,19 @@ def test_a_link_that_ends_before_its_registration_delivers_its_messages():
 
 
 def test_a_replaced_leaf_connection_keeps_the_order_and_changes_no_interest():
-    for workers, end in (1, reset), (1, wait_for_acknowledgement), (2, reset):
+    for workers, end in itertools.product((1, 2), (reset, wait_for_acknowledgement)):
         server, collector = serving(workers)
         old, new = linked(server, 'leaf', 'edge'), Connection(server.ports['leaf']).greeted()
         with frozen(server):
             old.send(burst('leaf', 'result.x') + 'LS+ stale\r\nLS- kept\r\n')
             end(old.socket)
-            if workers == 1:
-                new.send(greeting('leaf', 'edge'))
-        if workers > 1:
-            collector.wait(lambda: len(collector.messages) > 1)
-            new.send(greeting('leaf', 'edge'))
-        new.lines_after('LS+ kept\r\n' + numbered('LMSG result.x', [COUNT]))
+            new.send(greeting('leaf', 'edge') + 'LS+ kept\r\n' + numbered('LMSG result.x', [COUNT]))
         expect_numbers(collector, 'result.x', COUNT + 1)
         wait_for('the interest of the successor', lambda: [['kept']] == [
             each.get('subscriptions_list') for each in server.json_of('/leafz?subs=1')['leafs']])
 
 
-def test_a_data_connection_delivers_what_waits_for_a_mark_of_its_failed_route():
-    server, collector = serving(2)
+def route_with_fenced_messages(server):
     offer = {'connection': 1, 'workers': 2, 'connections_max': 2}
     route = linked(server, 'route', 'peer', wirebird_flow=offer)
     route.lines_after('FLOW SYNC 0\r\n' + route.line('FLOW SYNC').replace('SYNC', 'ACK') + '\r\n')
@@ -101,6 +95,20 @@ def test_a_data_connection_delivers_what_waits_for_a_mark_of_its_failed_route():
                   wirebird_flow=offer | {'connection': 2, 'worker': 1})
     data.send('FLOW AFTER 1\r\n' + numbered('RMSG $G result.x', range(COUNT, 2 * COUNT)))
     wait_for_acknowledgement(data.socket)
+    return route, data
+
+
+def test_a_protocol_error_on_a_route_discards_the_input_of_its_data_connections():
+    server, collector = serving(2)
+    route, data = route_with_fenced_messages(server)
+    route.send('NONSENSE\r\n')
+    data.rest()
+    expect(collector.flush().messages, [])
+
+
+def test_a_data_connection_delivers_what_waits_for_a_mark_of_its_failed_route():
+    server, collector = serving(2)
+    route, data = route_with_fenced_messages(server)
     route.send(burst('route', 'result.x'))
     reset(route.socket)
     expect_numbers(collector, 'result.x', 2 * COUNT)

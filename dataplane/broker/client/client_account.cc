@@ -1,6 +1,8 @@
 // The membership of a client in its account, and the account's limits.
 #include "dataplane/broker/client/client_session.hh"
 
+#include <utility>
+
 namespace wirebird::broker {
 
 namespace {
@@ -32,6 +34,7 @@ bool client_session::join(account_state& next, instant now) {
   next.record->heap_bytes.fetch_add(member_bytes, std::memory_order_relaxed);
   ++next.clients;
   ++next.total_clients;
+  if (is_counted_out_) release_connection_slots();
   apply_limits();
   apply_flow_rules(now);
   // The first INFO has told the server's limit.
@@ -45,6 +48,14 @@ void client_session::leave_account() noexcept {
   account().record->heap_bytes.fetch_sub(member_bytes, std::memory_order_relaxed);
   --account().clients;
   if (is_counted_in_account_) account().release();
+}
+
+void client_session::release_connection_slots() {
+  if (!is_counted_out_) state_.ids.on_closed();
+  if (is_counted_in_account_) account().release();
+  is_counted_out_ = true;
+  is_counted_in_account_ = false;
+  if (listed_ != nullptr) state_.surplus.remove(*std::exchange(listed_, nullptr));
 }
 
 void client_session::close_if_surplus(instant now) {

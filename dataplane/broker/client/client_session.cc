@@ -145,9 +145,8 @@ void client_session::on_closing(close_reason reason, instant now) {
   if (!terms_.is_control) {
     rank_traffic();
     if (state_.closed != nullptr) state_.closed->on_closed(summary(), reason, now);
-    if (!is_counted_out_) state_.ids.on_closed();
     --state_.open;
-    state_.surplus.remove(*listed_);
+    release_connection_slots();
     leave_account();
     state_.events.on_client_closed(identity(), reason);
     if (is_connected_ || is_refused_login(reason))
@@ -171,6 +170,8 @@ void client_session::on_ended(stream::end_reason reason, instant now) {
 }
 
 void client_session::withdraw() {
+  if (!terms_.is_control && state_.input_drains <= uncounted_clients_max)
+    release_connection_slots();
   if (!is_withdrawn()) return;
   pending_unsubscribe_ = nullptr;
   schedule_clean_up();

@@ -130,6 +130,8 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   /// requires: no subscription, unless it is a member already.
   [[nodiscard]] bool join(account_state&, instant now);
   void leave_account() noexcept;
+  /// Stops counting against the connection limits of the server and the account.
+  void release_connection_slots();
   void refuse_for_account(instant now);
   /// Chooses the limits of its parser.
   void apply_limits() noexcept;
@@ -218,7 +220,7 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   std::unique_ptr<client_login> login_;                 ///< null: none was ever required
   std::unique_ptr<rate_limiter> limiter_;               ///< null: it has no rate limit
   std::unique_ptr<drop_reports> drop_reports_;          ///< null: nothing was dropped yet
-  client_roster::entry* listed_ = nullptr;              ///< null for wirebird-control
+  client_roster::entry* listed_ = nullptr;              ///< null unless it counts against limits
   subscription* pending_unsubscribe_ = nullptr;         ///< the UNSUB of it waits for other workers
   std::uint32_t caught_up_bytes_ = 0;  ///< unread input that arrived before the last UNSUB's wait
   std::uint16_t info_known_;           ///< number of the INFO that the client got last

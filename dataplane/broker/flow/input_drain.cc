@@ -12,6 +12,8 @@ namespace {
 
 /// Covers the input that decoders hold, which stream::pending_input only estimates.
 constexpr std::uint64_t drain_slack_bytes = 256 * 1024;
+/// So little input cannot overrun a subscriber, so a planned close passes it on without waiting.
+constexpr std::size_t small_drain_bytes_max = 256 * 1024;
 /// A drain is checked less often as it gets older, so that thousands of them cost little.
 constexpr duration drain_check_interval_max = 1s;
 
@@ -84,15 +86,23 @@ void publisher::close_at_end_of_stream(instant now) {
   drain({close_reason::client_closed, ended_client_time_max}, now);
 }
 
+/// A peer that is still connected learns of the close, so its backlog must not cost a subscriber.
+duration publisher::wait_limit_within(duration limit) const noexcept {
+  if (connection_->pending().bytes <= small_drain_bytes_max) return {};
+  return has_peer_ended() ? limit / 2 : limit;
+}
+
 void publisher::close_after_input(close_reason reason, duration limit, instant now) {
   if (!has_unprocessed_input()) return close(reason, now);
-  drain({reason, limit}, now);
+  drain({reason, limit, wait_limit_within(limit)}, now);
 }
 
 void publisher::finish_input(instant now) {
   if (!has_unprocessed_input()) return;
+  const duration limit = has_peer_ended() ? last_input_time_max : live_input_time_max;
   drain({.reason = close_reason::server_shutdown,
-         .limit = has_peer_ended() ? last_input_time_max : live_input_time_max,
+         .limit = limit,
+         .wait_limit = wait_limit_within(limit),
          .stays_open = true},
         now);
 }

@@ -26,8 +26,6 @@ void publisher::resume(pause_reason reason, instant now) {
 void publisher::on_read(std::size_t left_bytes, instant now) {
   left_unread_ = left_bytes > 0;
   if (!is_open()) return flow_.counts.input_discarded_bytes.add(left_bytes);
-  // After hold(), only a pause makes the transport count these bytes as pending.
-  if (left_unread_ && paused_ != 0) connection_->pause_reading();
   if (peer_ended_ && may_read()) close_at_end_of_stream(now);
 }
 
@@ -131,7 +129,7 @@ bool publisher::wait_for(const laggard& behind, std::uint64_t at_peer, instant n
   }
   const bool is_shared = kind() == subscriber_kind::route || terms_.is_control;
   if (is_shared) return false;  // others wait for its messages, too
-  if (drain_ != nullptr && !drain_->may_wait(now)) return false;
+  if (drain_ != nullptr && !drain_->may_wait(now)) return true;  // it sends little more
   if (paced_ == nullptr) paced_ = std::make_unique<paced_publisher>(*this);
   publisher_wait& wait =
       behind.cause == wait_cause::subscriber ? paced_->for_subscriber : paced_->for_window;

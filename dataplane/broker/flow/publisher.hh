@@ -97,13 +97,13 @@ class publisher : public subscriber,
 
   // input_drain.cc
   [[nodiscard]] bool on_peer_gone(instant now) final;
-  /// Output reaches nobody; the connection is open only for the input that has arrived.
+  /// Output is dropped; the connection is open only for the input that has arrived.
   [[nodiscard]] bool is_peer_gone() const noexcept { return is_peer_gone_; }
   /// The end of the stream has arrived, perhaps behind unread input. May cost a system call.
   [[nodiscard]] bool has_peer_ended() const noexcept;
   /// May cost a system call.
   [[nodiscard]] bool has_unprocessed_input() const noexcept;
-  /// Processes the input that has arrived, without waiting for subscribers, and then closes.
+  /// Processes the input that has arrived, and then closes.
   /// requires: not within its on_bytes().
   void close_after_input(close_reason, duration limit, instant now);
   /// The same for a shutdown, but the connection stays open for the last messages of others.
@@ -146,6 +146,8 @@ class publisher : public subscriber,
   friend class input_drain;
 
   void drain(const input_drain::request&, instant now);
+  /// returns: the part of `limit` for which a planned close waits for slow subscribers.
+  [[nodiscard]] duration wait_limit_within(duration limit) const noexcept;
   void close_at_end_of_stream(instant now);
   void stop_waiting(instant now);
   /// A lower bound of the input that its messages have taken.

@@ -180,6 +180,10 @@ void accepted_leaf::admit(account_state& account, instant now) {
   duplicate_key_ = std::to_string(account.id) + " " + std::to_string(siphash({}, as_bytes(names)));
   leaves_.on_accepted_joined(*this, now);
   identify_peer(duplicate_key_, now);
+  if (!is_open() || state_.peers.alone()) return;
+  // An earlier connection on another worker must learn of this one before this one publishes.
+  note_change(state_.peers.barriers().next_change());
+  if (!barrier_.passes(barrier_wait::pong, *state_.progress)) pause(pause_reason::barrier);
 }
 
 void accepted_leaf::close_as_duplicate(instant now) {

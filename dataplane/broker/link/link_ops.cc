@@ -30,6 +30,13 @@ bool is_mapped_for_engine(const publication& message) {
          !message.item.reply.empty();
 }
 
+bool has_early_message(const slice_queue& unread) noexcept {
+  constexpr std::size_t searched_bytes_max = 4096;
+  return !unread.empty() &&
+         as_text(unread.front().bytes()).substr(0, searched_bytes_max).find("MSG ") !=
+             std::string_view::npos;
+}
+
 }  // namespace
 
 void link_session::on_bytes(slice_queue& unread, instant now) {
@@ -42,6 +49,9 @@ void link_session::on_bytes(slice_queue& unread, instant now) {
     input_.parse(*this, piece, input, now);
     unread.consume(offered - input.size());
   }
+  // The pause keeps a link that is reset before its registration. Without messages that is useless,
+  // and a dead duplicate could replace a working route.
+  if (!is_registered() && is_open() && has_early_message(unread)) connection_->pause_reading();
   on_read(unread.size(), now);
 }
 

@@ -184,6 +184,7 @@ void link_session::run(instant now) {
 void link_session::close_for(std::string_view error_text, std::string_view reason, instant now) {
   if (!is_open()) return;
   reason_ = reason;
+  is_rejected_ = reason != to_string(close_reason::client_closed);
   if (!error_text.empty()) reply(protocol::err_line(error_text), now);
   close(close_reason::client_closed, now);
 }
@@ -245,7 +246,8 @@ void link_session::on_closing(close_reason reason, instant now) {
   closed_at_ = now;
   stop();
   succession_.on_closed();
-  if (number_) state_.routes.on_closed(*number_);
+  if (number_)
+    state_.routes.on_closed(*number_, is_rejected_ || reason == close_reason::protocol_violation);
   output_form_.connection = nullptr;
   links_.announcements().remove(*this);
   wanted_.uncount();

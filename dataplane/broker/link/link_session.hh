@@ -212,6 +212,8 @@ class link_session : public publisher,
   [[nodiscard]] bool append(std::string_view lines) noexcept;
   void on_closing(close_reason, instant now) final;
   void withdraw() final;
+  /// A successor must not overtake the last fan-out.
+  [[nodiscard]] bool is_busy() const noexcept final { return is_paused_for(pause_reason::fanout); }
   void on_barrier_passed(barrier_wait, instant) final {}
   [[nodiscard]] bool may_send_interest() const noexcept {
     return to_send_.has_value() && has_room_for_interest();
@@ -272,6 +274,7 @@ class link_session : public publisher,
   close_reason why_closed_{};
   bool is_registered_ = false;
   bool is_withdrawn_ = false;  ///< see close_after_messages()
+  bool is_rejected_ = false;   ///< this server has closed it for a cause
   bool has_input_ = false;
   bool has_lost_line_ = false;
   bool has_skipped_interest_ = false;  ///< of an account that only other workers knew yet

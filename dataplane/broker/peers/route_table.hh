@@ -64,9 +64,10 @@ class route_table {
     change(states_[route]);
   }
   void set_leaving(unsigned route) noexcept { states_[route].is_leaving = true; }
-  void on_closed(unsigned route) {
+  void on_closed(unsigned route, bool is_rejected) {
     crossing::route_state closed = states_[route];
     closed.peer = 0;
+    closed.is_rejected = is_rejected;
     change(closed);
   }
   /// requires: the subject table has no interest of the route any more.

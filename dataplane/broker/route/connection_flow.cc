@@ -31,6 +31,8 @@ void connection_flow::start(instant now) {
 }
 
 void connection_flow::on_timer(instant now) {
+  if (closes_for_ == close_reason::protocol_violation)
+    return with_.session.close(*closes_for_, now);
   if (closes_for_) return with_.session.close_after_messages(*closes_for_, now);
   set_silence(with_.session.take_sign_of_life() ? duration::zero() : silence_ + heartbeat_interval);
   on_heartbeat(silence_, now);

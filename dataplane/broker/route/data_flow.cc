@@ -37,6 +37,8 @@ void data_flow::run(instant now) {
     with_.table.send_through(with_.route, destination_);
     return send_fence(now);
   }
+  if (route.link == route_id_ && route.is_rejected)
+    return with_.session.close(close_reason::client_closed, now);
   if (route_ended_at_ == never) {
     route_ended_at_ = now;
     is_leaving_ = is_leaving_ || (route.link == route_id_ && route.is_leaving);

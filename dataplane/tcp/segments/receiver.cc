@@ -215,9 +215,11 @@ void receiver::discard() noexcept {
 void receiver::end() noexcept {
   discard();
   buffer_.out_of_order().clear();
+}
+
+receiver::~receiver() {
   const std::uint32_t usual = env_.settings.receive_buffer_bytes;
   env_.window_growth_left += (buffer_.capacity() - usual) * limits::footprint_per_byte;
-  buffer_.set_capacity(usual);
 }
 
 // Behind a backlog, a window that opened with every quantum would make the peer's segments small.

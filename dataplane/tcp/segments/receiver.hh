@@ -21,6 +21,8 @@ namespace wirebird::tcp {
 class receiver {
  public:
   receiver(environment&, const handshake&) noexcept;
+  /// Gives a grown window back.
+  ~receiver();
   /// Both SYNs are known.
   void start() noexcept;
 
@@ -74,7 +76,7 @@ class receiver {
   [[nodiscard]] bool is_closed() const noexcept { return closed_; }
   /// Input was thrown away unread.
   [[nodiscard]] bool has_lost_input() const noexcept { return input_lost_; }
-  /// The connection is over: gives unread text and a grown window back.
+  /// The connection is over: drops the text that no handler will read.
   void end() noexcept;
 
   // Window.
