@@ -39,7 +39,7 @@ class member_handler {
   explicit member_handler(std::span<const json_member> members)
       : outermost_(members), members_(members) {}
 
-  using error = json::error_code;
+  using error = boost::system::error_code;
   using text = json::string_view;
 
   bool on_document_begin(error&) { return true; }
@@ -188,7 +188,7 @@ bool read_json_object(std::string_view text, std::span<const json_member> member
     options.max_depth = json_depth_max;
     options.allow_invalid_utf8 = true;
     json::basic_parser<member_handler> parser(options, members);
-    json::error_code ec;
+    boost::system::error_code ec;
     const std::size_t used = parser.write_some(false, text.data(), text.size(), ec);
     return !ec && parser.done() && used == text.size();
   } catch (...) {

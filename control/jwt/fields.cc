@@ -17,7 +17,7 @@ boost::json::value parse_part(std::string_view part, const char* error) {
   require(part.size() % 4 != 1 && text.size() == part.size() * 3 / 4, error);
   boost::json::parse_options options;
   options.allow_invalid_utf8 = true;
-  boost::json::error_code failure;
+  boost::system::error_code failure;
   boost::json::value parsed = boost::json::parse(text, failure, {}, options);
   require(!failure && parsed.is_object(), error);
   return parsed;

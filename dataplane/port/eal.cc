@@ -84,7 +84,7 @@ std::vector<std::string> arguments_for(const eal_options& options, std::size_t m
   if (!options.physical_reason.empty()) arguments.emplace_back("--iova-mode=pa");
   if (!options.wants_vdev_netvsc && vdev_netvsc_adds_itself())
     arguments.emplace_back("--vdev=net_vdev_netvsc,ignore=1");
-  if (options.shares_memory) arguments.emplace_back("--single-file-segments");
+  if (huge && options.shares_memory) arguments.emplace_back("--single-file-segments");
   if (!huge) arguments.emplace_back("--no-huge");
   if (options.debug_log) {
     arguments.emplace_back("--log-level=debug");

@@ -27,7 +27,7 @@ boost::json::object take_engine_member(boost::json::value from, std::string_view
 
 /// `part`: `data` or `error`.
 boost::json::object engine_response(const engine_query& asked, std::string_view part = "data") {
-  boost::json::error_code malformed;
+  boost::system::error_code malformed;
   return take_engine_member(boost::json::parse(asked.response, malformed), part);
 }
 
