@@ -23,6 +23,9 @@ gtest_dep = declare_dependency(dependencies: gtest_without_main_dep,
 # Python tests import from the root of the repository.
 python_path = {'PYTHONPATH': meson.project_source_root()}
 
+# The oldest nats-server. It may be downloaded during the build; tests skip while it is missing.
+oracle_path = run_command('../tools/lib/oracle', check: true).stdout().strip()
+
 subdir('sim')
 subdir('support')
 subdir('protocol')

@@ -14,10 +14,7 @@ test('config', executable('config_test', 'accounts_test.cc', 'cluster_test.cc',
 # Needs nats-server, which judges; without it the test skips itself.
 config_environment = environment()
 config_environment.set('WIREBIRD_ORACLE_TABLES', meson.current_source_dir() / 'oracle')
-nats_server = find_program('nats-server', dirs: ['/usr/sbin'], required: false)
-if nats_server.found()
-  config_environment.set('WIREBIRD_ORACLE', nats_server.full_path())
-endif
+config_environment.set('WIREBIRD_ORACLE', oracle_path)
 test('config_oracle', executable('config_oracle_test', 'oracle_test.cc',
   cpp_args: test_args, dependencies: [config_dep, base_dep, gtest_dep]),
   env: config_environment, timeout: 300)

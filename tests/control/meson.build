@@ -17,10 +17,7 @@ pages_environment.set('LSAN_OPTIONS', 'print_suppressions=0:suppressions='
   + meson.project_source_root() / 'tests/system/leaks.supp')
 pages_environment.set('WIREBIRD_PEERS', meson.project_source_root() / 'build/peers')
 pages_environment.set('WIREBIRD_NODE_TESTS', meson.project_source_root() / 'tests/system/node')
-pages_oracle = find_program('nats-server', dirs: ['/usr/sbin'], required: false)
-if pages_oracle.found()
-  pages_environment.set('WIREBIRD_ORACLE', pages_oracle.full_path())
-endif
+pages_environment.set('WIREBIRD_ORACLE', oracle_path)
 if get_option('b_sanitize').contains('thread')
   pages_environment.set('TSAN_OPTIONS', 'suppressions=' +
     meson.current_source_dir() / 'tsan_suppressions.txt')

@@ -19,7 +19,7 @@ if system_oracle.found() and system_binary
 
   differential_environment = environment()
   differential_environment.set('WIREBIRD_DIFFERENTIAL', meson.current_source_dir())
-  differential_environment.set('WIREBIRD_ORACLE', system_oracle.full_path())
+  differential_environment.set('WIREBIRD_ORACLE', oracle_path)
   differential_environment.set('WIREBIRD_BINARY', wirebird_exe.full_path())
   # What DPDK's driver for AF_XDP leaks is not ours.
   differential_environment.set('LSAN_OPTIONS', 'print_suppressions=0:suppressions='

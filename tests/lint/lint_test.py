@@ -1,11 +1,13 @@
 """Shows that each linter of tools/lint fails on a new file and ignores exempt files."""
 
 import json
+import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 UNTYPED = 'def twice(value):\n    return 2 * value\n'
@@ -31,6 +33,18 @@ class LintTest(unittest.TestCase):
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
             return done.returncode, done.stdout
 
+    def assert_reported(self, code, output):
+        """CI has the reference versions. The findings of other versions count as a skip."""
+        self.assertIn(code, [1] if os.environ.get('CI') == 'true' else [1, 77], output)
+
+    def test_findings_of_another_version_are_a_skip(self):
+        program = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), 'flake8')
+        program.touch(0o755)
+        with unittest.mock.patch.dict(os.environ, PATH=f'{program.parent}:{os.environ["PATH"]}'):
+            for version, code in ('5.0.4', 1), ('7.1.1', 77):
+                program.write_text(f'#!/bin/sh\n[ "$1" = --version ] && echo {version}\n')
+                self.assertEqual(self.lint('flake8', {'a.py': ''})[0], code)
+
     def test_each_linter_reports_a_new_file(self):
         for linter, path, text, finding in (
                 ('flake8', 'tests/a.py', 'import os\n', 'F401'),
@@ -41,7 +55,7 @@ class LintTest(unittest.TestCase):
                 ('clang-tidy', 'a/new.hh', 'inline int CamelCase;\n', 'identifier-naming')):
             with self.subTest(linter=linter, path=path):
                 code, output = self.lint(linter, {path: text})
-                self.assertEqual(code, 1, output)
+                self.assert_reported(code, output)
                 self.assertIn(finding, output)
 
     def test_exempt_file_is_not_linted(self):
@@ -55,7 +69,7 @@ class LintTest(unittest.TestCase):
 
     def test_new_file_with_the_name_of_an_exempt_one_is_linted(self):
         code, output = self.lint('flake8', {'a/x.py': '', 'b/x.py': 'import os\n'}, ['a/x.py'])
-        self.assertEqual(code, 1)
+        self.assert_reported(code, output)
         self.assertIn('b/x.py:1', output)
 
     def test_exempt_header_of_a_new_file_is_not_reported(self):
@@ -65,7 +79,7 @@ class LintTest(unittest.TestCase):
 
     def test_file_that_does_not_compile_fails(self):
         code, output = self.lint('clang-tidy', {'a/main.cc': '#include "a/missing.hh"\n'})
-        self.assertEqual(code, 1)
+        self.assert_reported(code, output)
         self.assertIn('file not found', output)
 
     def test_mypy_leaves_out_tests(self):

@@ -45,7 +45,8 @@ def run_script(script, schedule, failing=()):
             (root / path).chmod(0o755)
         done = subprocess.run([root / script], check=False, text=True, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT,
-                              env={**os.environ, 'PATH': f'{root}/bin:{os.environ["PATH"]}'})
+                              env={**os.environ, 'CI': '',
+                                   'PATH': f'{root}/bin:{os.environ["PATH"]}'})
         return done.returncode, done.stdout.splitlines()
 
 
@@ -53,6 +54,11 @@ class ScriptsTest(unittest.TestCase):
     def test_tools_test_runs_its_stage(self):
         code, lines = run_script('tools/test', SCHEDULE)
         self.assertEqual((code, lines[-1]), (0, '3 passed, 0 failed'), lines)
+
+    def test_failed_download_is_named_but_fails_only_in_ci(self):
+        code, lines = run_script('tools/test', SCHEDULE, failing=('peers',))
+        self.assertEqual((code, lines[-1]), (0, '3 passed, 0 failed, 1 skipped'), lines)
+        self.assertIn('skipped step download peers', lines[-2])
 
     def test_row_that_matches_no_test_fails(self):
         code, lines = run_script('tools/test', 'renamed test\n' + SCHEDULE)

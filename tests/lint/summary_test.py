@@ -21,7 +21,8 @@ SKIPPED = '''<testcase name="c" status="run" result="skipped">
 
 
 class SummaryTest(unittest.TestCase):
-    def sum_up(self, tests, reports=None, steps=None, ci='false', stdout='why', stderr=''):
+    def sum_up(self, tests, reports=None, steps=None, ci='false', stdout='why', stderr='',
+               corrections=None):
         """(last line, exit code, whole output) for one run with the tests {name: result}."""
         with tempfile.TemporaryDirectory() as folder:
             root = pathlib.Path(folder)
@@ -37,8 +38,11 @@ class SummaryTest(unittest.TestCase):
                 (run / name).write_text(text)
             if steps:
                 (root / 'steps').write_text(steps)
+            more = [root / 'corrections'] if corrections else []
+            for path in more:
+                path.write_text(corrections)
             done = subprocess.run(
-                [sys.executable, str(ROOT / 'tools/summary'), folder], text=True,
+                [sys.executable, str(ROOT / 'tools/summary'), folder, *more], text=True,
                 capture_output=True, env={**os.environ, 'CI': ci}, check=False)
             return done.stdout.splitlines()[-1], done.returncode, done.stdout
 
@@ -46,6 +50,12 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual(self.sum_up([('t', 'OK'), ('lint', 'OK')],
                                      {'t.xml': CASES.format(extra='')})[:2],
                          ('2 passed, 0 failed', 0))
+
+    def test_a_correction_excuses_only_its_own_case(self):
+        last, code, output = self.sum_up([('t', 'FAIL')], corrections='t: test_a  # was wrong',
+                                         stdout='FAILED test_a\nFAILED test_ab\nok     test_c\n')
+        self.assertEqual((last, code), ('1 passed, 1 failed', 1))
+        self.assertIn('corrected t: test_a: was wrong\nFAILED  run: t: test_ab', output)
 
     def test_a_failed_case_fails(self):
         self.assertEqual(self.sum_up([('t', 'FAIL')], {'t.xml': CASES.format(extra=FAILED)})[:2],

@@ -79,5 +79,16 @@ def test_sigint_stops_the_build_and_a_nic_needs_dpdk():
     assert 'libdpdk-dev' in (root / 'build/setup.log').read_text()
 
 
+def test_setup_goes_on_without_an_optional_package_but_not_in_ci():
+    root = small_project()
+    (root / 'bin/sudo').write_text('#!/bin/sh\nexit 1\n')
+    for missing, ci, code in ('chromium', '', 0), ('chromium', 'true', 1), ('meson', '', 1):
+        (root / 'bin/dpkg-query').write_text(
+            f'#!/bin/sh\nshift 2; printf "%s installed\\n" "$@" | grep -v {missing}\n')
+        done = shipped.attempt(root / 'tools/setup', env=os.environ | {
+            'CI': ci, 'PATH': f'{root}/bin:{os.environ["PATH"]}'})
+        assert done.returncode == code and missing in done.stdout, done
+
+
 if __name__ == '__main__':
     sys.exit(server.run(globals(), sys.argv[1:]))

@@ -33,7 +33,7 @@ if nats_dep.found() and (system_binary or system_oracle.found())
     get_option('b_sanitize') == 'none' ? 'no' : 'yes')
 
   if system_oracle.found()
-    system_environment.set('WIREBIRD_ORACLE', system_oracle.full_path())
+    system_environment.set('WIREBIRD_ORACLE', oracle_path)
   endif
   system_environment.set('LSAN_OPTIONS', 'print_suppressions=0:suppressions='
     + meson.current_source_dir() / 'leaks.supp')

@@ -11,13 +11,19 @@ export CCACHE_BASEDIR CCACHE_NOHASHDIR=1
 [[ $PWD == *' '* ]] || export CCACHE_PREFIX=$PWD/tools/lib/precompile
 
 # The compiler and the options of all builds but the release build.
-clang='ccache clang++-16'
+# Warnings are errors with the compilers of Debian 12, which CI uses. Other versions warn of other
+# things, which must not stop a user's build.
+if grep -qsx 'VERSION_CODENAME=bookworm' /etc/os-release; then
+  clang='ccache clang++-16' werror=true
+else
+  clang='ccache clang++' werror=false
+fi
 checking=(-Dbuildtype=debug -Doptimization=1 -Db_lundef=false)
 sanitised=("${checking[@]}" -Db_sanitize=address,undefined)
 # By itself UBSan only reports, and the test passes.
 export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
 
-# record NAME ok|failed: notes for tools/summary how a step ended.
+# record NAME ok|failed|skipped: notes for tools/summary how a step ended.
 record() {
   printf '%s\t%s\n' "$1" "$2" >>"$results/steps"
 }
@@ -70,8 +76,13 @@ step() {
   fi
 }
 
+# download NAME COMMAND...: a step whose failure counts only in CI. Elsewhere, the tests that need
+# the download are skipped.
+download() {
+  timed "download $1" "${@:2}" || record "download $1" skipped
+}
+
 # configure DIR OPTION...: sets the build directory up, anew when its options have changed.
-# Warnings are errors unless an option says otherwise.
 configure() {
   local dir=$1
   shift
@@ -80,7 +91,7 @@ configure() {
     return 0
   fi
   rm -rf "$dir"
-  meson setup "$dir" . -Dwerror=true "$@" && printf '%s\n' "$wanted" >"$dir/.options"
+  meson setup "$dir" . -Dwerror=$werror "$@" && printf '%s\n' "$wanted" >"$dir/.options"
 }
 
 # build NAME DIR OPTION...: one step that configures and builds everything.
