@@ -138,6 +138,7 @@ def test_a_wildcard_at_the_spoke_gets_no_mqtt_deliveries():
 
 
 def test_an_older_hub_gets_no_subject_for_which_it_would_close():
+    newest()  # skips the test if the releases of nats-server are missing
     expect_to_cross(NEWER[0], WIREBIRD, [])
 
 

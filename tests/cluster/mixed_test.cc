@@ -21,6 +21,7 @@ class mixed_cluster : public testing::TestWithParam<std::tuple<transport, order>
   void SetUp() override {
     const auto [where, when] = GetParam();
     if (const auto why = why_not(where)) GTEST_SKIP() << "important: " << *why;
+    if (const auto why = why_not(transport::oracle)) GTEST_SKIP() << "important: " << *why;
     if (when == order::starts_first) nodes_.add(where);
     for (const std::string& binary : peer_binaries()) nodes_.add(transport::oracle, binary);
     if (when == order::starts_last) nodes_.add(where);

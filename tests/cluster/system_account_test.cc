@@ -59,6 +59,7 @@ class system_account : public testing::TestWithParam<transport> {
  protected:
   void SetUp() override {
     if (const auto why = why_not(GetParam())) GTEST_SKIP() << "important: " << *why;
+    if (const auto why = why_not(transport::oracle)) GTEST_SKIP() << "important: " << *why;
     for (const std::string& binary : peer_binaries())
       nodes_.add(transport::oracle, binary, with_operators);
     nodes_.add(GetParam(), {}, with_operators);

@@ -37,6 +37,8 @@ def unix_addresses(processes):
 
 
 def test_only_the_control_socket_has_an_address():
+    if not server.is_privileged():
+        raise server.Skipped('important: only root can list the sockets of wirebird-control')
     with tempfile.TemporaryDirectory() as folder:
         path = folder + '/operators'
         under_test = server.Server(BINARY, '--workers', '2', '--control_socket', path)

@@ -38,7 +38,7 @@ def packets_of(file):
 
 def main():
     if '--inside' not in sys.argv:
-        if os.geteuid() != 0 or not os.path.exists('/dev/net/tun'):
+        if not server.is_privileged() or not os.path.exists('/dev/net/tun'):
             print('important: a TAP device needs root')
             return 77
         return subprocess.run(['unshare', '-n', *sys.orig_argv, '--inside'],

@@ -86,7 +86,7 @@ def wrapper(folder, command):
 
 
 def require_root():
-    if os.geteuid() != 0:
+    if not server.is_privileged():
         raise server.Skipped('namespaces need root')
 
 

@@ -4,7 +4,6 @@ and with TLS, WebSocket and both. No test depends on how fast the machine is."""
 
 import contextlib
 import json
-import os
 import re
 import socket
 import sys
@@ -53,7 +52,7 @@ system_account: SYS
 @contextlib.contextmanager
 def serving(tap):
     """WebSocket has TLS on TAP, and none on kernel sockets."""
-    if tap and os.geteuid() != 0:
+    if tap and not server.is_privileged():
         raise server.Skipped('important: a TAP device needs root')
     port = server.free_port()
     with lab.Server(lab.ours(), configuration(port, tap), '--workers', '2', tap=tap) as one:

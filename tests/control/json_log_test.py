@@ -53,7 +53,7 @@ def test_wirebird_control_and_dpdk_write_json_too():
         one.logs('cannot read /missing')
     entry = entry_with('cannot read /missing', entries_in(one.log))
     assert entry['source'] == 'wirebird-control' and entry['pid'] != one.child.pid
-    if os.geteuid() != 0:
+    if not server.is_privileged():
         raise server.Skipped('important: a TAP device needs root')
     with lab.Server(BINARY, '', '--log_format', 'json', tap=True) as one:
         pass

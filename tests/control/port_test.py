@@ -133,7 +133,7 @@ def test_frames_lost_by_the_device_are_logged_and_counted():
 
 
 if __name__ == '__main__':
-    if os.geteuid() != 0 or not os.path.exists('/dev/net/tun'):
+    if not server.is_privileged() or not os.path.exists('/dev/net/tun'):
         print('important: a TAP device needs root')
         sys.exit(77)
     sys.exit(server.run(dict(globals()), sys.argv[1:]))

@@ -177,7 +177,7 @@ def test_an_unknown_user_is_refused():
 
 
 if __name__ == '__main__':
-    if os.geteuid() != 0:
+    if not server.is_privileged():
         print('important: only root can give rights away')
         sys.exit(77)
     sys.exit(server.run(globals(), sys.argv[1:]))

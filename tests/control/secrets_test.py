@@ -73,7 +73,8 @@ def seen_at(under_test, folder):
     seen = {page: under_test.get(page).body for page in PAGES}
     assert 'stays' in seen['/connz?auth=1&subs=detail'], 'the pages show something'
     control = server.wait_for('control', under_test.children)[0]
-    for what in ('cmdline', 'environ'):
+    # Only root can read the environment of that process.
+    for what in ('cmdline', 'environ') if server.is_privileged() else ('cmdline',):
         seen['control: ' + what] = pathlib.Path(f'/proc/{control}/{what}').read_text()
     for file in pathlib.Path(folder).glob('*.ports'):
         seen['ports file'] = file.read_text()

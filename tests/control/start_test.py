@@ -43,7 +43,7 @@ def ports_file_of(binary, *flags):
 
 def test_ports_file_is_the_same_as_nats_servers():
     oracle = os.environ.get('WIREBIRD_ORACLE')
-    if not oracle:
+    if not oracle or not os.access(oracle, os.X_OK):
         raise server.Skipped('important: no nats-server to compare with')
     for flags in (['-a', '127.0.0.1', '-p', '-1', '-m', '-1'], ['-p', '-1', '-m', '-1'],
                   ['-a', '127.0.0.1', '-p', '-1']):

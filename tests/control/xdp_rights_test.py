@@ -71,7 +71,7 @@ def test_each_missing_capability_is_named_with_its_remedy():
 
 
 if __name__ == '__main__':
-    if os.geteuid() != 0:
+    if not server.is_privileged():
         print('important: only root can grant capabilities')
         sys.exit(77)
     sys.exit(server.run(globals(), sys.argv[1:]))

@@ -54,7 +54,7 @@ def operator_of(node):
 
 def main(tests):
     """Runs the tests of a script that needs all releases of nats-server."""
-    if not os.access(OLDEST, os.X_OK) or not NEWER:
+    if not os.access(OLDEST, os.X_OK) or len(NEWER) < 2:
         print('important: the releases of nats-server to compare with are missing')
         sys.exit(77)
     sys.exit(run(tests, sys.argv[1:]))

@@ -23,12 +23,20 @@ class Skipped(Exception):
     """The test cannot run here. In CI it fails if the reason begins with `important:`."""
 
 
+def is_privileged():
+    """Whether namespaces and network devices can be created. Root in a container often cannot."""
+    net_admin_and_sys_admin = 1 << 12 | 1 << 21
+    status = pathlib.Path('/proc/self/status').read_text()
+    effective = int(re.search(r'CapEff:\s*(\w+)', status)[1], 16)
+    return os.geteuid() == 0 and effective & net_admin_and_sys_admin == net_admin_and_sys_admin
+
+
 def enter_own_network():
     """Starts this program again in a network namespace of its own, if it has the rights."""
     mark = 'WIREBIRD_TEST_NETWORK'
     if os.environ.get(mark) == 'own':
         subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)
-    elif os.geteuid() == 0:
+    elif is_privileged():
         sys.stdout.flush()
         os.environ[mark] = 'own'
         os.execvp('unshare', ['unshare', '-n', sys.executable, *sys.orig_argv[1:]])

@@ -9,7 +9,7 @@ import subprocess
 
 from .client import connect
 from .processes import children_of, status_of
-from .programs import WIREBIRD
+from .programs import OLDEST, WIREBIRD, oldest
 from .runner import cleanup, folder, free_port, started
 from .waits import PATIENCE, Failure, wait_for
 from .web import Answer
@@ -26,6 +26,8 @@ class Server:
 
     def __init__(self, binary=WIREBIRD, *flags, config=None, workers=None, wait='healthy',
                  host='127.0.0.1', port=None, http_port=None, listen=True, **how):
+        if binary == OLDEST:
+            oldest()  # skips the test if that release is missing
         self.binary, self.is_ours = binary, 'nats-server' not in pathlib.Path(binary).name
         self.host, self.port, self.http_port = host, port or free_port(), http_port or free_port()
         directory = folder()

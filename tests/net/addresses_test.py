@@ -174,7 +174,7 @@ def test_af_xdp_takes_the_address_and_the_gateway_of_its_interface():
 
 
 if __name__ == '__main__':
-    if os.geteuid() != 0:
+    if not server.is_privileged():
         print('important: needs root for network namespaces')
         sys.exit(77)
     sys.exit(server.run(globals(), sys.argv[1:]))

@@ -23,7 +23,7 @@ LOST_DEVICE = 69
 @contextlib.contextmanager
 def waiting_server(*flags):
     """Yields a server that asks for its address, in a network whose end is this machine's."""
-    if os.geteuid() != 0:
+    if not server.is_privileged():
         raise server.Skipped('important: a TAP device needs root')
     with Network():
         shell(f'''ip tuntap add wire mode tap multi_queue; ip address add {ROUTER}/24 dev wire

@@ -31,7 +31,7 @@ def require(*programs, root=False):
     for program in programs:
         if not shutil.which(program):
             raise server.Skipped(f'important: {program} is not installed')
-    if root and os.geteuid() != 0:
+    if root and not server.is_privileged():
         raise server.Skipped('important: this test needs root')
 
 

@@ -99,7 +99,7 @@ def test_deprecated_names_have_the_values_of_their_successors():
 
 
 if __name__ == '__main__':
-    if os.geteuid() != 0 or not os.path.exists('/dev/net/tun'):
+    if not server.is_privileged() or not os.path.exists('/dev/net/tun'):
         print('important: a TAP device needs root')
         sys.exit(77)
     sys.exit(server.run(globals(), sys.argv[1:]))

@@ -142,6 +142,8 @@ def start_nodes(cleanup):
     """Starts servers that between them use every transport and every feature with metrics."""
     if not shutil.which('nats-server', path=os.environ['PATH'] + ':/usr/sbin'):
         raise server.Skipped('important: the storage engine needs nats-server')
+    if not server.is_privileged():
+        raise server.Skipped('important: a TAP device needs root')
     route = f'127.0.0.1:{server.free_port()}'
     gateway = f'127.0.0.1:{server.free_port()}'
     secure = f'websocket {{ host: "127.0.0.1", port: -1, {certificates.block()} }}\n'

@@ -2,7 +2,6 @@
 """Certificates and PEM files as people have them: wirebird accepts what nats-server accepts."""
 
 import itertools
-import os
 import pathlib
 import ssl
 import subprocess
@@ -37,8 +36,13 @@ class Certificate:
         request = saved(lab.openssl('req', '-new', '-utf8', '-key', self.key, '-subj',
                                     subject).decode())
         signer = ['-CA', issuer.path, '-CAkey', issuer.key] if issuer else ['-key', self.key]
+        period = ['-days', str(days)]
+        # Newer OpenSSL refuses a negative number of days, and has options for dates instead.
+        if days < 0 and b'-not_after' in subprocess.check_output(['openssl', 'x509', '-help'],
+                                                                 stderr=subprocess.STDOUT):
+            period = ['-not_before', '20200101000000Z', '-not_after', '20200102000000Z']
         self.text = lab.openssl(
-            'x509', '-req', '-in', request, *signer, '-days', str(days), digest, '-set_serial',
+            'x509', '-req', '-in', request, *signer, *period, digest, '-set_serial',
             str(next(serials)), '-extfile', saved('\n'.join(extensions) + '\n')).decode()
         self.path = saved(self.text)
 
@@ -131,7 +135,9 @@ def test_chains_of_clients():
 def knowing(host, binary):
     """A program that runs the binary in a mount namespace in which the host is 127.0.0.1."""
     hosts = saved(f'127.0.0.1 localhost {host}\n')
-    flags = '-m' if os.geteuid() == 0 else '-rm'
+    flags = '-m' if server.is_privileged() else '-rm'
+    if subprocess.run(['unshare', flags, 'true'], check=False).returncode != 0:
+        raise server.Skipped('important: no right to create a mount namespace')
     script = saved(f"""#!/bin/sh
 exec unshare {flags} sh -c 'mount --bind "$0" /etc/hosts && exec "$@"' "{hosts}" "{binary}" "$@"
 """)

@@ -19,14 +19,14 @@ def ours():
 
 
 def oracle():
-    return server.OLDEST
+    return server.programs.oldest()
 
 
 def newer_oracle():
     """The oldest of the newer nats-servers: Debian 13's, which does not change."""
     found = sorted(server.programs.PEERS.glob('nats-server-*'))
     if not found:
-        raise server.Failure('no newer nats-server: run tools/setup peers')
+        raise server.Skipped('important: no newer nats-server: run tools/setup peers')
     return str(found[0])
 
 
@@ -47,6 +47,8 @@ class Server(server.Server):
     """wirebird or nats-server with a configuration, for `with`. It must end cleanly."""
 
     def __init__(self, binary, text, *flags, tap=False, pages='-m'):
+        if tap and not server.is_privileged():
+            raise server.Skipped('important: a TAP device needs root')
         port, http_port = server.free_port(), server.free_port()
         host, self.pages = TAP_ADDRESS if tap else '127.0.0.1', pages
         where = ['--nic', 'tap:wbtls', '--ip', host + '/24', '--no-huge'] if tap else ['-a', host]

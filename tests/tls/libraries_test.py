@@ -34,7 +34,7 @@ def main(program, *transports):
     unwanted = ':'.join(f'*.{name}*' for name in IN_CLEAR)
     authority = lab.pair('ca')[0]
     os.environ.update(WIREBIRD_BINARY=with_tls(lab.ours(), 'wirebird'),
-                      WIREBIRD_ORACLE=with_tls(lab.oracle(), 'nats-server'),
+                      WIREBIRD_ORACLE=with_tls(lab.server.OLDEST, 'nats-server'),
                       SSL_CERT_FILE=authority, NODE_EXTRA_CA_CERTS=authority)
     return subprocess.run([program, f'--gtest_filter={wanted}-{unwanted}'], check=False).returncode
 

@@ -25,6 +25,7 @@ class Judge:
     """websocket.mjs, which plays scenarios in Node or in a browser."""
 
     def __init__(self, where):
+        server.programs.require_node(browser=where == 'chromium')
         self.child = subprocess.Popen(
             ['node', NODE / 'websocket.mjs', where], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             text=True, env=os.environ | {'NODE_EXTRA_CA_CERTS': lab.pair('ca')[0]})

@@ -34,6 +34,8 @@ def same_as(oracle):
             ours = list(observe(peer.WIREBIRD))
             if oracle is None:
                 raise server.Skipped('not compared: there is no nats-server 2.12 or newer')
+            if not os.access(oracle, os.X_OK):
+                raise server.Skipped(f'important: {oracle} is missing; run tools/setup peers')
             # nats-server sometimes closes before it has sent its last frames, so it is enough that
             # it does the same in one of several runs.
             unseen, theirs = range(len(ours)), None

@@ -132,7 +132,7 @@ def logged_in(to, headers=None, **options):
 
 def run_as_root(tests):
     """As server.run(), for tests that make a TAP device."""
-    if os.geteuid() != 0 or not os.path.exists('/dev/net/tun'):
+    if not server.is_privileged() or not os.path.exists('/dev/net/tun'):
         print('important: a TAP device needs root')
         return 77
     return server.run(tests, sys.argv[1:])

@@ -173,7 +173,7 @@ def test_undo_unloads_a_driver_only_if_no_other_device_has_it():
 def in_namespaces(tree, script):
     """Runs a shell script that has its own network and processes, and the tree as /sys, /proc and
     /run. `plug NAME NUMBER` creates an interface, as a driver does. Returns the output."""
-    if os.geteuid() != 0:
+    if not server.is_privileged():
         raise server.Skipped('important: namespaces need root')
     for name in ('run', 'processes', 'kernel', 'proc/sys/net'):
         (tree.root / name).mkdir(parents=True)

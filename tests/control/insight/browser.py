@@ -22,6 +22,7 @@ RECORD_ERRORS = '''
 
 class Browser:
     def __init__(self):
+        server.programs.require_node(browser=True)
         script = pathlib.Path(os.environ['WIREBIRD_NODE_TESTS'], 'remote.mjs')
         self.child = subprocess.Popen(['node', script], stdin=subprocess.PIPE,
                                       stdout=subprocess.PIPE, text=True)
