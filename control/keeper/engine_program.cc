@@ -93,8 +93,8 @@ engine_program choose_engine(const std::vector<std::string>& candidates,
           .error = "JetStream needs nats-server " + oldest_engine.text() +
                    " or later as its storage engine, but " +
                    (configured.empty() ? "none is installed" : configured + " is none") + rejected +
-                   ". Install it with `apt install nats-server && systemctl disable --now "
-                   "nats-server`, or name it with jetstream_engine"};
+                   ". Install the package wirebird-engine, name a program with jetstream_engine, "
+                   "or run `apt install nats-server && systemctl disable --now nats-server`"};
 }
 
 result<> check_store(const engine_program& program, const std::string& store_dir,

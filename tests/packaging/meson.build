@@ -9,3 +9,5 @@ endif
 
 test('run_script', find_program('python3'), suite: 'lint',
   args: files('run_test.py'), env: python_path)
+test('run_script_server', find_program('python3'), args: files('run_server_test.py'),
+  env: pages_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 120)

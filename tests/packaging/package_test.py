@@ -148,6 +148,41 @@ def test_nats_server_is_only_suggested():
     assert 'nats-server' not in output('dpkg-deb', '--field', package(), 'Depends', 'Recommends')
 
 
+def engine_package():
+    server.newest()  # skips without the download
+    found, = package().parent.glob('optional/wirebird-engine_*.deb')
+    return found
+
+
+def test_the_server_finds_the_engine_of_the_optional_package():
+    root = server.folder()
+    for each in package(), engine_package():
+        output('dpkg-deb', '--extract', each, root)
+    assert 'Apache-2' in (root / 'usr/share/doc/wirebird-engine/copyright').read_text()
+    with server.Server(str(root / 'usr/bin/wirebird'), '-js', '-sd', str(root), workers=1) as one:
+        assert f'{root}/usr/libexec/wirebird/nats-server' in one.read_log()
+
+
+def test_the_engine_package_takes_over_a_store_only_with_consent():
+    root = server.folder()
+    output('dpkg-deb', '--control', engine_package(), root)
+
+    def may(action, **variables):
+        return shipped.attempt(root / 'preinst', action, env=os.environ | variables | {
+            'DPKG_ROOT': str(root)}).returncode == 0
+    shutil.copytree(files() / 'etc', root / 'etc')
+    (root / 'usr/sbin').mkdir(parents=True)
+    (root / 'usr/sbin/nats-server').symlink_to(server.OLDEST)
+    assert may('install')
+    (root / 'etc/wirebird/wirebird.conf').write_text('jetstream { store_dir: /srv }')
+    assert not may('install')
+    (root / 'usr/sbin/nats-server').unlink()
+    assert may('install')
+    (root / 'var/lib/wirebird/jetstream').mkdir(parents=True)
+    assert not may('install')
+    assert may('install', WIREBIRD_SWITCH_ENGINE='yes') and may('upgrade')
+
+
 def test_no_file_is_one_of_nats_server():
     require('/usr/sbin/nats-server')
     ours = {f'/{path.relative_to(files())}' for path in files().rglob('*') if not path.is_dir()}

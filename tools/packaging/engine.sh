@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# For tools/image and tools/appliance: the variant with a storage engine.
+# The storage engine, for tools/image, tools/appliance and tools/package.
 
 # install_engine PROGRAM|newest PREFIX [EMULATOR...]: puts nats-server where wirebird looks for it
 # first. With an emulator, the program is one for arm64.
@@ -16,4 +16,40 @@ install_engine() {
   printf '%s\n' "$version" 'Copyright The NATS Authors, https://github.com/nats-io/nats-server' \
     'License: Apache-2.0, see /usr/share/common-licenses/Apache-2.0' \
     >"$2/share/doc/nats-server/copyright"
+}
+
+# newest_engine_package ARCHITECTURE [--refresh]: prints the path of Debian's newest package.
+newest_engine_package() {
+  local program options=("${@:2}")
+  case $1 in
+    "$(dpkg --print-architecture)") ;;
+    arm64) options+=(--arm64) ;;
+    *) fail "the architecture must be this machine's or arm64, not $1" ;;
+  esac
+  program=$("${BASH_SOURCE[0]%/*}/../lib/peers" "${options[@]}" | tail -n 1) &&
+    realpath -e "${program%/*}/packages/${program##*/}.deb"
+}
+
+# pack_engine DEBIAN_PACKAGE WORK OUTPUT: repacks the program and its licence as wirebird-engine,
+# without Debian's service, and prints the path of the new package.
+pack_engine() {
+  local templates=${BASH_SOURCE[0]%/*}/engine_package root=$2/root version made
+  local documents=$root/usr/share/doc/wirebird-engine
+  version=$(dpkg-deb --field "$1" Version)
+  made=$3/wirebird-engine_${version}_$(dpkg-deb --field "$1" Architecture).deb
+  mkdir -p "$root/DEBIAN" "$documents" "$3"
+  dpkg-deb --extract "$1" "$2/debian"
+  install -D "$2"/debian/usr/*bin/nats-server "$root/usr/libexec/wirebird/nats-server"
+  cp "$2"/debian/usr/share/doc/nats-server/{copyright,changelog.Debian*} "$documents"
+  {
+    cat "$templates/control"
+    dpkg-deb --field "$1" Version Architecture Built-Using Static-Built-Using
+    dpkg-deb --field "$1" Depends | sed -n 's/.*\(libc6[^,]*\).*/Depends: \1/p'
+    echo "Installed-Size: $(du -sk --apparent-size "$root/usr" | cut -f 1)"
+  } >"$root/DEBIAN/control"
+  sed "s/@release@/${version%%-*}/" "$templates/preinst" >"$root/DEBIAN/preinst"
+  chmod 755 "$root/DEBIAN/preinst"
+  (cd "$root" && find usr -type f | sort | xargs md5sum >DEBIAN/md5sums)
+  dpkg-deb --root-owner-group -Zgzip -z3 --build "$root" "$made" >/dev/null
+  printf '%s\n' "$made"
 }
