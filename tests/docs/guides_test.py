@@ -2,15 +2,14 @@
 
 import contextlib
 import os
-import pathlib
 import re
 import shutil
 import signal
 import subprocess
 
 from tests.docs import manual
-from tests.harness import (PATIENCE, WIREBIRD, Server, Skipped, cleanup, folder, main, newest,
-                           retry, wait_for)
+from tests.harness import (PATIENCE, WIREBIRD, Skipped, cleanup, folder, is_privileged, main,
+                           newest, programs, retry, wait_for)
 
 
 class Shell:
@@ -80,28 +79,25 @@ def guide(name, without=None):
     return '\n## '.join(kept)
 
 
-def test_the_tutorial_and_the_restore_print_what_the_manual_shows():
-    if os.geteuid() != 0 or not shutil.which('jq') or not os.path.exists('/usr/sbin/haproxy'):
-        raise Skipped('important: needs jq, HAProxy, and root for a network namespace')
-    shell = Shell()
+def run_client_examples(shell):
+    text = guide('clients.md')
+    (shell.home / 'node_modules').symlink_to(manual.ROOT / 'tests/system/node/node_modules')
+    shell.expect(manual.blocks(text, 'sh')[0])
+    for language, file in ('c', 'order.c'), ('js', 'order.mjs'), ('go', 'order.go'):
+        (shell.home / file).write_text(manual.blocks(text, language)[0])
+        shell.expect(re.search(rf'run `([\w ]+ {file}.*?)`', text)[1], 'stored in ORDERS\n')
+
+
+def test_the_tutorial_the_restore_and_the_clients_print_what_the_manual_shows():
+    if not is_privileged() or not all(map(shutil.which, ('jq', 'go', '/usr/sbin/haproxy'))):
+        raise Skipped('important: needs jq, Go, HAProxy, and root for a network namespace')
+    programs.require_node()
+    shell = Shell(GO111MODULE='off', GOPATH='/usr/share/gocode')
     # tests/packaging installs the package, and Debian has no nats CLI.
     shell.follow(guide('tutorial.md', without='Install'))
     shell.follow(guide('backup.md', without='Back up one stream without downtime'))
     assert (shell.home / 'backup.tar.gz').exists()
-
-
-def test_the_client_examples_get_their_reply():
-    modules = pathlib.Path(os.environ['WIREBIRD_NODE_TESTS'], 'node_modules')
-    if not modules.exists() or not shutil.which('go'):
-        raise Skipped('important: Go or the JavaScript client is missing; run tools/test')
-    text = guide('clients.md')
-    shell = Shell(NATS_URL=f'nats://127.0.0.1:{Server().port}', GO111MODULE='off',
-                  GOPATH='/usr/share/gocode')
-    (shell.home / 'node_modules').symlink_to(modules)
-    shell.expect(re.search(r'`(wirebird reply .*?)`', text)[1] + ' &')
-    for language, file in ('c', 'greet.c'), ('js', 'greet.mjs'), ('go', 'greet.go'):
-        (shell.home / file).write_text(manual.blocks(text, language)[0])
-        shell.expect(re.search(rf'run `([\w ]+ {file}.*?)`', text)[1], 'hello\n')
+    run_client_examples(shell)
 
 
 if __name__ == '__main__':
