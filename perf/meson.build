@@ -16,6 +16,9 @@ executable('segment_path', 'segment_path.cc', include_directories: root_include,
   build_by_default: false)
 subdir('nic')
 
+executable('core_round_trip', 'core_round_trip.cc', implicit_include_directories: false,
+  cpp_args: off_path_args, dependencies: threads_dep)
+
 mqtt_load = executable('mqtt_load', 'mqtt_load.cc', implicit_include_directories: false,
   include_directories: root_include, cpp_args: off_path_args)
 

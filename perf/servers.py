@@ -197,7 +197,10 @@ def known(arguments):
             wildcards=False))
     wanted = arguments.servers.split(',')
     for server in candidates:
-        if not any(part in server.name for part in wanted):
+        # Both builds run, whichever of them was named.
+        names = [server.name.replace('before', 'wirebird'),
+                 server.name.replace('wirebird', 'before')]
+        if not any(part in name for part in wanted for name in names):
             continue
         if server.program is None or not pathlib.Path(server.program).exists():
             print(f'compare: {server.name} is not there ({server.program}), left out',

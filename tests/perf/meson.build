@@ -3,3 +3,6 @@ test('load', executable('load_test',
   'mixed_ledger_test.cc', 'boundary_sizes_test.cc',
   cpp_args: test_args, dependencies: [load_dep, gtest_dep],
   override_options: in_test_groups))
+
+test('perf_regressions', find_program('python3'), args: files('regressions_test.py'),
+  env: {'PYTHONPATH': meson.project_source_root() / 'perf'}, suite: 'lint')

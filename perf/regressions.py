@@ -1,0 +1,77 @@
+"""Judges a comparison with --before: which figures are worse than their own spread explains."""
+
+import dataclasses
+import statistics
+from collections.abc import Iterator
+from typing import Any
+
+import workloads
+
+Report = dict[str, Any]
+Results = dict[tuple[str, str, workloads.Workload], list[Report]]
+
+# Two rounds say too little about the spread.
+ROUNDS_MIN = 3
+# The smallest change that counts, as a share of the figure. Histograms round latencies, so all
+# rounds of a build can have the same value.
+RESOLUTION = 0.02
+# The kernel counts CPU time in ticks, of which an idle server uses none or one.
+CPU_PERCENT_RESOLUTION = 2.0
+
+
+@dataclasses.dataclass(frozen=True)
+class Figure:
+    name: str
+    key: str
+    before: list[float]
+    after: list[float]
+
+    def spread(self) -> float:
+        """Returns the sum of both builds' distances from the lowest to the highest round."""
+        return sum(max(values) - min(values) for values in (self.before, self.after))
+
+    def verdict(self) -> str:
+        if not self.before or not self.after:
+            return 'NOT MEASURED'
+        if min(len(self.before), len(self.after)) < ROUNDS_MIN:
+            return 'too few rounds'
+        before, after = statistics.median(self.before), statistics.median(self.after)
+        least = CPU_PERCENT_RESOLUTION if self.key.endswith('_percent') else RESOLUTION * before
+        if abs(after - before) <= max(self.spread(), least):
+            return 'same'
+        return 'better' if (after > before) == self.key.endswith('_per_second') else 'WORSE'
+
+    def row(self) -> str:
+        cells = [f'{statistics.median(values):,.1f}' if values else '–'
+                 for values in (self.before, self.after)]
+        spread = f'{self.spread():,.1f}' if self.before and self.after else '–'
+        return f'| {" | ".join([self.name, self.key, *cells, spread, self.verdict()])} |'
+
+
+def values_of(reports: list[Report], key: str) -> list[float]:
+    return [report[key] for report in reports if key in report and not report['faults']]
+
+
+def figures(results: Results) -> Iterator[Figure]:
+    for (path, server, workload), earlier in results.items():
+        if not server.startswith('before'):
+            continue
+        ours = server.replace('before', 'wirebird', 1)
+        for key in workload.keys:
+            yield Figure(f'{workload.name}; {ours}; {path}', key, values_of(earlier, key),
+                         values_of(results.get((path, ours, workload), []), key))
+
+
+def has_passed(results: Results) -> bool:
+    verdicts = {figure.verdict() for figure in figures(results)}
+    return bool(verdicts) and not verdicts & {'WORSE', 'NOT MEASURED'}
+
+
+def table(results: Results) -> Iterator[str]:
+    rows = [figure.row() for figure in figures(results)]
+    if not rows:
+        yield '\nNothing was measured with the build that --before names.'
+        return
+    yield '\nChanges of the medians\n\n| workload | figure | before | now | spread | result |'
+    yield '|---' * 6 + '|'
+    yield from rows

@@ -1,0 +1,37 @@
+"""The verdicts of perf/compare --before, on given figures."""
+
+import unittest
+
+import regressions
+import workloads
+
+
+def passes(key, before, after):
+    workload = workloads.Workload('row', (), (key,))
+    results = {('TAP', f'{name}, own stack', workload): [{key: each, 'faults': []} for each in runs]
+               for name, runs in (('before', before), ('wirebird', after)) if runs}
+    assert list(regressions.table(results))
+    return regressions.has_passed(results)
+
+
+class RegressionsTest(unittest.TestCase):
+    def test_a_rate_must_not_fall_and_a_latency_must_not_rise(self):
+        low, high = [89, 90, 91], [99, 100, 101]
+        self.assertFalse(passes('delivered_per_second', high, low))
+        self.assertTrue(passes('delivered_per_second', low, high))
+        self.assertFalse(passes('latency_p50_us', low, high))
+        self.assertTrue(passes('latency_p50_us', high, low))
+
+    def test_noise_is_no_regression(self):
+        self.assertTrue(passes('delivered_per_second', [95, 100, 105], [89, 90, 91]))
+        self.assertTrue(passes('latency_p50_us', [100] * 3, [101] * 3))
+        self.assertTrue(passes('server_cpu_percent', [0] * 3, [0.5] * 3))
+        self.assertTrue(passes('delivered_per_second', [100], [90]))
+
+    def test_a_build_that_did_not_run_fails(self):
+        self.assertFalse(passes('latency_p50_us', [1] * 3, []))
+        self.assertFalse(passes('latency_p50_us', [], [1] * 3))
+
+
+if __name__ == '__main__':
+    unittest.main()
