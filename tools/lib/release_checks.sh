@@ -1,0 +1,53 @@
+# shellcheck shell=bash disable=SC2154  # variables are shared with the sourcing script
+# The parts of tools/soak that must pass before a release: fresh and released.
+
+# fresh_root SUITE ROOT LOGIN: a minimal system with a clone of the last commit in /src.
+fresh_root() {
+  local more=()
+  [[ $3 == root ]] || more=(--include=sudo)
+  rm -rf --one-file-system "$2" && mkdir -p "${2%/*}" &&
+    tools/lib/debian_root "$1" "$2" "${more[@]}" &&
+    git clone --quiet --depth 1 "file://$PWD" "$2/src" || return
+  # The root lacks this machine's settings for npm, such as a registry and its certificate.
+  npm ci --prefix "$2/src/tests/system/node" --no-audit --no-fund || return
+  printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$HOSTNAME" >>"$2/etc/hosts"
+  [[ $3 == root ]] || tools/lib/in_root "$2" sh -ec "useradd -m $3; chown -R $3: /src
+    echo '$3 ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/$3"
+}
+
+# tools/test comes last, because its packages would hide what the other commands fail to install.
+# A root is kept only if a step has failed in it.
+fresh() {
+  local name root login parts part network failed_before
+  [[ ${#names[@]} -gt 0 ]] || names=({bookworm,trixie}-{root,user} sid-root)
+  for name in "${names[@]}"; do
+    [[ $name =~ ^[a-z]+-(root|user)$ ]] || usage
+    root=build/fresh/$name login=${name#*-} parts=(build serve package test) failed_before=$failed
+    [[ $name != sid-root ]] || parts=(drivers)
+    step "$name bootstrap" fresh_root "${name%-*}" "$root" "$login" || exit 1
+    for part in "${parts[@]}"; do
+      network=()
+      [[ $part != serve ]] || network=(--offline)
+      count "$name $part" timed "$name $part" tools/lib/in_root "${network[@]}" "$root" \
+        runuser --login "$login" --command "/src/tools/lib/fresh $part"
+    done
+    [[ $failed -gt $failed_before ]] || rm -rf --one-file-system "$root"
+  done
+}
+
+# The clone of the release and its build are kept, so a second run only compiles today's changes.
+released() {
+  local last_release=09e2da61 commit clone
+  commit=$(git rev-parse --verify "${names[0]:-$last_release}^{commit}") || exit 2
+  clone=build/released/${commit:0:8}
+  [[ -d $clone ]] || git clone --quiet --shared --no-checkout . "$clone" || exit 1
+  git -C "$clone" checkout --quiet --detach "$commit" && mkdir -p "$clone/build" &&
+    step 'download peers' tools/setup peers && ln -sfn "$PWD/build/peers" "$clone/build/peers" &&
+    step 'download node packages' npm ci --prefix "$clone/tests/system/node" --no-audit --no-fund &&
+    step 'build of the release' build_clone "$clone" && release installed || exit 1
+  unset WIREBIRD_BINARY WIREBIRD_SANITISED
+  exec tools/lib/released "$clone" "$clone/build/release" build/release "$results" "$from" \
+    "$seeds" "${names[@]:1}"
+}
+
+build_clone() (cd "$1" && build_all build/release -Dbuildtype=release)
