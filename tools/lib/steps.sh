@@ -101,8 +101,9 @@ build() {
   step "$name build" build_all "$dir" "$@"
 }
 
+# Since Meson 1.7, `all` leaves out the targets that only tests depend on.
 build_all() {
-  configure "$@" && ninja -C "$1" -j "$jobs" -k 0
+  configure "$@" && ninja -C "$1" -j "$jobs" -k 0 all meson-test-prereq
 }
 
 # build_suite DIR SUITE OPTION...: configures, and builds only what the tests of one suite need.

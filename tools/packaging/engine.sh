@@ -20,13 +20,13 @@ install_engine() {
 
 # newest_engine_package ARCHITECTURE [--refresh]: prints the path of Debian's newest package.
 newest_engine_package() {
-  local program options=("${@:2}")
+  local program peers_flags=("${@:2}")
   case $1 in
     "$(dpkg --print-architecture)") ;;
-    arm64) options+=(--arm64) ;;
+    arm64) peers_flags+=(--arm64) ;;
     *) fail "the architecture must be this machine's or arm64, not $1" ;;
   esac
-  program=$("${BASH_SOURCE[0]%/*}/../lib/peers" "${options[@]}" | tail -n 1) &&
+  program=$("${BASH_SOURCE[0]%/*}/../lib/peers" "${peers_flags[@]}" | tail -n 1) &&
     realpath -e "${program%/*}/packages/${program##*/}.deb"
 }
 
