@@ -42,6 +42,12 @@ else
   add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'cpp')
 endif
 
+# Newer Meson turns the assertions of libstdc++ on, which cost 5 to 6 % more instructions for each
+# message of mixed traffic (perf/instructions, GCC 14). Optimised builds do without them.
+if meson.version().version_compare('>=1.4') and get_option('optimization') in ['2', '3', 's']
+  add_project_arguments('-U_GLIBCXX_ASSERTIONS', language: 'cpp')
+endif
+
 # A debug build stays on its machine. Any other may be copied, and picks faster code at run time.
 march = get_option('march')
 if march == 'auto'
