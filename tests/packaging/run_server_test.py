@@ -10,7 +10,7 @@ from tests.harness import (OLDEST, WIREBIRD, Server, Skipped, folder, free_port,
 from tests.packaging.shipped import ROOT
 
 # Hides each installed engine, and takes away the right to create a TAP device.
-ISOLATE = '''for file in $(type -ap nats-server) /usr/{sbin,libexec/wirebird}/nats-server; do
+ISOLATE = '''for file in $(type -ap nats-server) /usr/sbin/nats-server; do
   [[ ! -f $file ]] || mount --bind /dev/null "$file"
 done
 PATH=$PWD/bin:$PATH exec setpriv --bounding-set=-net_admin tools/run "$@"'''
