@@ -87,6 +87,19 @@ void warn_of_weaker_listeners(const options& run, std::vector<std::string>& warn
   }
 }
 
+/// The WebSocket port also serves MQTT clients and leaf nodes, which have their own logins.
+void warn_of_websocket_paths(const options& run, std::vector<std::string>& warnings) {
+  const auth::rules& rules = run.authorization;
+  if (access_of_clients(rules, rules.over_websocket) != anonymous_access::none) return;
+  if (run.mqtt.port && !run.mqtt.logins.no_auth_user.empty())
+    warnings.emplace_back(
+        "The no_auth_user of mqtt does not apply on the websocket port, which requires a login");
+  if (run.leaf.port && access_of_leaves(run) != anonymous_access::none)
+    warnings.emplace_back(
+        "Leaf nodes can connect through the websocket port without its login: add authorization "
+        "to leafnodes");
+}
+
 bool lacks_password(const auth::user& one) noexcept {
   return !one.name.empty() && !one.key && one.password.empty();
 }
@@ -142,6 +155,7 @@ void warn_of_leaf_options(const options& run, std::vector<std::string>& warnings
 std::vector<std::string> access_warnings(const options& run) {
   std::vector<std::string> warnings;
   warn_of_weaker_listeners(run, warnings);
+  if (run.websocket.port) warn_of_websocket_paths(run, warnings);
   warn_of_missing_passwords(run, warnings);
   if (run.leaf.port) warn_of_leaf_options(run, warnings);
   return warnings;

@@ -251,6 +251,14 @@ authenticator::finding authenticator::by_credentials(const login_question& asked
 }
 
 authenticator::finding authenticator::without_credentials(const login_question& asked) const {
+  // A default user of MQTT does not replace the login that the WebSocket port requires.
+  if (asked.kind == mqtt_websocket && mqtt_anonymous_ != nullptr) {
+    if ((rules_->kinds_by_certificate & websocket) != 0) return certified(asked);
+    if (websocket_anonymous_ == nullptr || rules_->over_websocket.has_credentials())
+      return {.reason = "The WebSocket port requires a login; see websocket { no_auth_user }"};
+    if (rules_->over_mqtt.no_auth_user.empty())
+      return {.user = websocket_anonymous_, .is_guest = true};
+  }
   const bool is_websocket = asked.kind == websocket ||
                             (asked.kind == leafnode_websocket && rules_->allows_leaf_no_auth_user);
   const user* const guest = is_mqtt(asked.kind) ? mqtt_anonymous_

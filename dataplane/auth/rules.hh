@@ -144,6 +144,9 @@ struct rules {
 
   /// returns: null if the listener of this kind cannot have logins of its own.
   [[nodiscard]] const listener_logins* logins_of(connection_kind kind) const noexcept {
+    // Where MQTT has no login, it must not open a way around the login of the WebSocket port.
+    if (kind == mqtt_websocket && !required() && !over_mqtt.has_credentials())
+      return &over_websocket;
     return is_mqtt(kind) ? &over_mqtt : kind == websocket ? &over_websocket : nullptr;
   }
   [[nodiscard]] bool needs_proxy(const user& one) const noexcept {

@@ -3,8 +3,8 @@
 import re
 
 from tests.auth.token_lab import Service, Trust
-from tests.harness import (Client, certificates, expect, folder, main, minting, mqtt, on_both,
-                           wait_for)
+from tests.harness import (Client, certificates, cleanup, expect, folder, main, minting, mqtt,
+                           on_both, wait_for)
 from tests.harness.mqtt import NOT_AUTHORIZED, REFUSED
 from tests.mqtt.brokers import Broker, accounts, exchange, wait_until_offline
 
@@ -63,6 +63,35 @@ def test_logins_of_the_block_replace_the_general_ones(binary):
         server.device('d')
         expect(server.connections('auth=1&mqtt_client=d')[0]['account'], account)
         expect_refusal(server, 'b', 'wrong')
+
+
+def test_the_login_of_the_websocket_port_applies_where_mqtt_has_none():
+    for own in f'user: w, password: "{SECRET_HASH}"', 'token: secret':
+        server = Broker(websocket=f'no_tls: true, authorization {{ {own} }}')
+        for user in None, 'w':
+            expect_refusal(server, user, web=True)
+        browser = server.device('', 'w', 'secret', web=True)
+        assert server.reload_with('server_name', 'ping_max: 9, server_name')
+        exchange(server.device(), browser)
+        assert server.reload_with('timeout: 60', 'timeout: 60, user: a, password: a')
+        server.device(user='a', web=True)
+
+
+def test_a_default_user_does_not_bypass_the_login_of_the_websocket_port():
+    users = accounts().replace('{user: b,', '{user: "ann@example.org"}, {user: b,')
+    plain, guest = 'no_tls: true', 'no_tls: true, no_auth_user: b'
+    for top, own, web, account in (
+            ('', 'no_auth_user: a', plain, None), ('', '', guest, None),
+            ('no_auth_user: a', '', plain, 'A'), ('no_auth_user: a', '', guest, 'B'),
+            ('', 'no_auth_user: a', guest, 'A'),
+            ('no_auth_user: a', '', certificates.block('verify_and_map: true'), 'B')):
+        with cleanup:
+            server = Broker(more=users + top, mqtt=own, websocket=web)
+            server.tls[True] = server.tls[True] and certificates.context('ann')
+            expect(server.dial(web=True).login('d'), 0 if account else NOT_AUTHORIZED)
+            if account:
+                expect(server.connections('auth=1&mqtt_client=d')[0]['account'], account)
+            server.device(user='a', web=True)
 
 
 @on_both

@@ -37,7 +37,9 @@ void client_state::apply(const options& next, const protocol::server_info& next_
 
 const login_rules& client_state::login_of(const client_session& client) const noexcept {
   if (client.terms().is_local) return rules.local_login;
-  if (client.terms().is_mqtt) return rules.mqtt_login;
+  const bool has_websocket_login = client.terms().is_websocket && rules.websocket_login.required;
+  if (client.terms().is_mqtt && (rules.mqtt_login.required || !has_websocket_login))
+    return rules.mqtt_login;
   return client.terms().is_websocket ? rules.websocket_login : rules.login;
 }
 
