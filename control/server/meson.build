@@ -46,7 +46,7 @@ server_lib = static_library('server',
 server_ocsp_lib = static_library('server_ocsp',
   'ocsp/events.cc', 'ocsp/messages.cc', 'ocsp/ocsp_service.cc', 'ocsp/ocsp_thread.cc',
   'ocsp/peer_checker.cc', 'ocsp/responder_client.cc', 'ocsp/response_cache.cc', 'ocsp/setup.cc',
-  'ocsp/staples.cc', 'ocsp/stored_file.cc',
+  'ocsp/staples.cc', 'ocsp/stored_file.cc', 'ocsp/nats_cache.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: server_deps, override_options: control_groups)
 server_dep = declare_dependency(link_with: [server_lib, server_ocsp_lib, server_base_lib],

@@ -59,7 +59,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         authority.is_running.wait()
         with contextlib.suppress(OSError):
             if self.command not in authority.methods:
-                return self.send_error(503)
+                return authority.refuse(self)
             body = authority.forged or authority.respond(request)
             self.send_response(200)
             self.end_headers()
@@ -71,12 +71,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 class Authority(Certificate):
     """Serves HTTP itself, because `openssl ocsp -port` listens on all addresses. A test may clear
-    `is_running` to delay responses, limit `methods`, or set `forged`, `signer` and `validity`."""
+    `is_running` to delay responses, limit `methods`, or set `forged`, `signer` and `validity`.
+    `refuse` gets the Handler of a request with another method."""
 
     def __init__(self, issuer=None):
         super().__init__(issuer, [*IS_AUTHORITY, *([issuer.access] if issuer else [])])
         self.issued, self.requests, self.methods = [], 0, ['GET', 'POST']
         self.forged, self.last, self.signer = None, None, self
+        self.refuse = lambda handler: handler.send_error(503)
         self.validity = ['-ndays', '1']
         self.is_running = threading.Event()
         self.is_running.set()

@@ -1,5 +1,6 @@
 """`ocsp_peer` and `ocsp_cache`, beside nats-server."""
 
+import json
 import ssl
 
 from tests.harness import (WIREBIRD, Client, Connection, Failure, Server, expect, folder, free_port,
@@ -110,6 +111,54 @@ def test_the_cache_outlasts_a_restart_and_preserves_revocations(binary):
     expect([admits(server, each) for each in (own, revoked, revoked)], [True, False, False])
     assert server.reload_with('preserve_revoked: true', 'preserve_revoked: false')
     expect([admits(server, revoked) for _ in range(2)], [False, True])
+
+
+def test_either_http_method_reveals_a_revocation():
+    def sends(data):
+        return lambda handler: handler.wfile.write(data)
+
+    ca = Authority()
+    own, revoked = ca.issue(), ca.issue(status='revoked')
+    server = start(WIREBIRD, UNCACHED + checking(own, LENIENT))
+    for ca.methods in ['GET'], ['POST']:
+        for ca.refuse in (sends(b''), sends(b'\0\0'), sends(b'HTTP/1.0 405 No\r\n\r\n'),
+                          sends(b'HTTP/1.0 200 OK\r\nContent-Length: 99\r\n\r\ncut'),
+                          sends(b'HTTP/1.0 200 OK\r\n\r\n' + bytes(100_000))):
+            expect([admits(server, each) for each in (own, revoked)], [True, False])
+        start(WIREBIRD, own.block() + 'ocsp { mode: always }')  # it needs a staple to start
+    assert server.reload_with('ca_timeout: 60', 'ca_timeout: 16')
+    ca.refuse = lambda handler: handler.rfile.read()  # never answers
+    for ca.methods in ['GET'], ['POST']:
+        assert not admits(server, revoked)
+    assert not server.has_logged('allowed by')
+
+
+def test_revocations_in_the_cache_of_nats_server_count_until_a_responder_answers():
+    ca, path = Authority(), folder() / 'cache.json'
+    own, known, new = peers = [ca.issue() for _ in range(3)]
+    config = checking(own, LENIENT) + f'ocsp_cache {{ type: local, local_store: "{path.parent}" }}'
+
+    def verdicts(binary, *asked):
+        with start(binary, config) as server:
+            return [admits(server, each) for each in asked]
+
+    expect(verdicts(WIREBIRD, known), [True])
+    known.status = new.status = 'revoked'
+    expect(verdicts(newest(), *peers), [True, False, False])
+    ca.methods, written = [], path.read_text()
+    expect(verdicts(WIREBIRD, *peers, *peers), 2 * [True, False, False])
+    expect(path.read_text(), written)
+    for damaged, warning in ((written[:-9], 'is not a JSON object'), ('[' * 999, 'too deep'),
+                             ('{"a": 1, "b": {"resp_status": "revoked"}}', '2 damaged entries')):
+        path.write_text(damaged)
+        with start(WIREBIRD, config) as server:
+            server.wait_for_line(warning)
+            assert not admits(server, new)
+    path.write_text(json.dumps({key: each | {'cached_at': '2020-01-01T00:00:00Z'}
+                                for key, each in json.loads(written).items()}))
+    new.status = 'good'
+    for ca.methods in ['GET'], []:
+        expect(verdicts(WIREBIRD, *peers), [True, False, True])
 
 
 def test_an_edited_cache_file_admits_no_revoked_peer():

@@ -17,6 +17,8 @@ namespace {
 constexpr long connections_per_responder_max = 32;
 constexpr long responder_connections_max = 128;
 constexpr long responder_redirects_max = 5;
+/// A response without nextUpdate that is older than this may come from a stale HTTP cache.
+constexpr duration assumed_lifetime = std::chrono::hours(1);
 
 /// RFC 6960 A.1.
 std::string url_for_get(std::string url, const std::string& request) {
@@ -32,18 +34,30 @@ std::size_t append_body(char* data, std::size_t, std::size_t size, void* to) {
   return body.size() > response_bytes_max ? 0 : size;
 }
 
+/// A verified response replaces only an older one, and a network error replaces no response.
+bool replaces(const responder_client::outcome& got, const responder_client::outcome& best) {
+  if (!best.verified) return got.was_reached || !best.was_reached;
+  return got.verified && got.verified->this_update >= best.verified->this_update;
+}
+
 }  // namespace
 
 responder_client::responder_client() : multi_(curl_.multi_init()) {
   if (multi_ == nullptr) throw std::runtime_error("libcurl cannot start");
   curl_.multi_setopt(multi_, CURLMOPT_MAX_HOST_CONNECTIONS, connections_per_responder_max);
   curl_.multi_setopt(multi_, CURLMOPT_MAX_TOTAL_CONNECTIONS, responder_connections_max);
+  // An HTTP cache could hide a revocation.
+  get_headers_ = curl_.slist_append(nullptr, "Cache-Control: no-cache");
   post_headers_ = curl_.slist_append(nullptr, "Content-Type: application/ocsp-request");
 }
 
 responder_client::~responder_client() {
-  for (auto& [key, each] : queries_) release(each);
+  for (auto& [key, each] : queries_) {
+    release(each.get);
+    release(each.post);
+  }
   curl_.multi_cleanup(multi_);
+  curl_.slist_free_all(get_headers_);
   curl_.slist_free_all(post_headers_);
 }
 
@@ -60,63 +74,78 @@ void responder_client::ask(const question& asked, std::vector<std::string> urls,
 }
 
 void responder_client::try_next_url(query& one) {
-  one.deadline = worker::read_clock() + one.timeout;
-  one.uses_get = false;
-  while (!one.urls.empty() && !send(one)) one.urls.erase(one.urls.begin());
+  if (one.urls.empty()) return;
+  const instant now = worker::read_clock();
+  one.deadline = now + one.timeout;
+  one.post_at = now + one.timeout / 4;
+  send(one, one.get);
 }
 
-bool responder_client::send(query& one) {
-  one.body.clear();
-  one.handle = curl_.easy_init();
-  if (one.handle == nullptr) return false;
+void responder_client::advance(query& one, instant now) {
+  if (one.urls.empty()) return;
+  const result<response>& known = one.best.verified;
+  if (known && known->is_current(assumed_lifetime, duration::zero())) {
+    release(one.get);
+    release(one.post);
+  } else if (now >= one.deadline) {
+    // libcurl's own timeout does not run while a request waits for a connection.
+    for (transfer* const each : {&one.get, &one.post})
+      if (each->handle != nullptr) on_transfer_end(one, *each, CURLE_OPERATION_TIMEDOUT);
+  } else if (one.post_at != never && (one.get.handle == nullptr || now >= one.post_at)) {
+    one.post_at = never;
+    send(one, one.post);
+  }
+  if (one.get.handle != nullptr || one.post.handle != nullptr) return;
+  one.urls.erase(one.urls.begin(), known ? one.urls.end() : one.urls.begin() + 1);
+  try_next_url(one);
+}
+
+void responder_client::send(query& one, transfer& started) {
+  const bool is_get = &started == &one.get;
+  started = {curl_.easy_init()};
+  if (started.handle == nullptr) return;
   const auto set = [&](CURLoption option, auto value) {
-    return curl_.easy_setopt(one.handle, option, value) == CURLE_OK;
+    return curl_.easy_setopt(started.handle, option, value) == CURLE_OK;
   };
 #if LIBCURL_VERSION_NUM >= 0x075700
   set(CURLOPT_QUICK_EXIT, 1L);  // ending a request must not wait for a name server
 #endif
   const std::string request = one.asked.request();
-  const std::string url = one.uses_get ? url_for_get(one.urls.front(), request) : one.urls.front();
+  const std::string url = is_get ? url_for_get(one.urls.front(), request) : one.urls.front();
   const bool is_sent =
       set(CURLOPT_URL, url.c_str()) && set(CURLOPT_PROXY, "") && set(CURLOPT_NOSIGNAL, 1L) &&
       set(CURLOPT_PROTOCOLS_STR, "http,https") && set(CURLOPT_FOLLOWLOCATION, 1L) &&
       set(CURLOPT_MAXREDIRS, responder_redirects_max) &&
       set(CURLOPT_POSTREDIR, long{CURL_REDIR_POST_ALL}) && set(CURLOPT_PRIVATE, &one) &&
-      set(CURLOPT_WRITEFUNCTION, &append_body) && set(CURLOPT_WRITEDATA, &one.body) &&
-      (one.uses_get || (set(CURLOPT_HTTPHEADER, post_headers_) &&
-                        set(CURLOPT_POSTFIELDSIZE, static_cast<long>(request.size())) &&
-                        set(CURLOPT_COPYPOSTFIELDS, request.data()))) &&
-      curl_.multi_add_handle(multi_, one.handle) == CURLM_OK;
-  if (!is_sent) release(one);
-  return is_sent;
+      set(CURLOPT_WRITEFUNCTION, &append_body) && set(CURLOPT_WRITEDATA, &started.body) &&
+      set(CURLOPT_HTTPHEADER, is_get ? get_headers_ : post_headers_) &&
+      (is_get || (set(CURLOPT_POSTFIELDSIZE, static_cast<long>(request.size())) &&
+                  set(CURLOPT_COPYPOSTFIELDS, request.data()))) &&
+      curl_.multi_add_handle(multi_, started.handle) == CURLM_OK;
+  if (!is_sent) release(started);
 }
 
-void responder_client::on_transfer_end(query& one, CURLcode code) {
+void responder_client::on_transfer_end(query& one, transfer& ended, CURLcode code) {
   long http_status = 0;
-  curl_.easy_getinfo(one.handle, CURLINFO_RESPONSE_CODE, &http_status);
-  release(one);
-  const bool is_too_large = one.body.size() > response_bytes_max;
+  curl_.easy_getinfo(ended.handle, CURLINFO_RESPONSE_CODE, &http_status);
+  release(ended);
+  const bool is_too_large = ended.body.size() > response_bytes_max;
   outcome got;
-  got.was_reached = (code == CURLE_OK || is_too_large) && http_status == 200 && !one.body.empty();
+  got.was_reached = (code == CURLE_OK || is_too_large) && http_status == 200 && !ended.body.empty();
   if (is_too_large)
     got.verified.error = "the response is larger than 32 KiB";
   else if (got.was_reached)
-    got.verified = one.asked.verify(one.body);
+    got.verified = one.asked.verify(ended.body);
   else if (code != CURLE_OK)
     got.verified.error = curl_.easy_strerror(code);
   else
     got.verified.error = "no response, HTTP status " + std::to_string(http_status);
   if (!got.verified)
     got.verified.error = config::without_credentials(one.urls.front()) + ": " + got.verified.error;
-  if (got.was_reached || !one.best.was_reached) one.best = std::move(got);
-  if (one.best.verified) return;
-  // Some responders serve only one of the two methods.
-  if (code == CURLE_OK && !std::exchange(one.uses_get, true) && send(one)) return;
-  one.urls.erase(one.urls.begin());
-  try_next_url(one);
+  if (replaces(got, one.best)) one.best = std::move(got);
 }
 
-void responder_client::release(query& one) {
+void responder_client::release(transfer& one) {
   if (one.handle == nullptr) return;
   curl_.multi_remove_handle(multi_, one.handle);
   curl_.easy_cleanup(std::exchange(one.handle, nullptr));
@@ -125,7 +154,7 @@ void responder_client::release(query& one) {
 void responder_client::run(instant until) {
   const instant now = worker::read_clock();
   for (const auto& [key, each] : queries_)
-    until = std::min(until, each.handle == nullptr ? now : each.deadline);
+    until = std::min(until, each.urls.empty() ? now : std::min(each.post_at, each.deadline));
   const duration left = std::clamp<instant>(until, now, now + std::chrono::minutes(1)) - now;
   const auto left_ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
   curl_.multi_poll(multi_, nullptr, 0, static_cast<int>(left_ms), nullptr);
@@ -134,15 +163,14 @@ void responder_client::run(instant until) {
   while (const CURLMsg* const done = curl_.multi_info_read(multi_, &count)) {
     void* owner = nullptr;
     curl_.easy_getinfo(done->easy_handle, CURLINFO_PRIVATE, &owner);
-    on_transfer_end(*static_cast<query*>(owner), done->data.result);
+    query& one = *static_cast<query*>(owner);
+    on_transfer_end(one, done->easy_handle == one.get.handle ? one.get : one.post,
+                    done->data.result);
   }
   for (auto next = queries_.begin(); next != queries_.end();) {
     const auto place = next++;
-    query& one = place->second;
-    // libcurl's own timeout does not run while a request waits for a connection.
-    if (one.handle != nullptr && now >= one.deadline)
-      on_transfer_end(one, CURLE_OPERATION_TIMEDOUT);
-    if (one.handle != nullptr) continue;
+    advance(place->second, now);
+    if (!place->second.urls.empty()) continue;
     const auto ended = queries_.extract(place);
     for (const receiver& each : ended.mapped().receivers) each(ended.mapped().best);
   }

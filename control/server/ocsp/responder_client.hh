@@ -12,6 +12,10 @@ namespace wirebird::agent::ocsp {
 
 /// Asks responders over HTTP, many at a time. Equal queries share one request. It uses no proxy.
 /// One thread, except for wake().
+///
+/// Responders and firewalls may serve only one HTTP method, and refuse, reset or ignore the other.
+/// A query begins with GET (RFC 5019, section 5). A POST follows when the GET has failed or has
+/// used a quarter of the timeout, and the first valid response of the two counts.
 class responder_client {
  public:
   struct outcome {
@@ -33,25 +37,31 @@ class responder_client {
   void wake() const { curl_.multi_wakeup(multi_); }
 
  private:
+  struct transfer {
+    CURL* handle = nullptr;  ///< null: the transfer is not running
+    std::string body{};
+  };
   struct query {
     question asked;
-    std::vector<std::string> urls;  ///< that are left, with the present one in front
+    std::vector<std::string> urls;  ///< the present one is in front; empty: the query has ended
     duration timeout;
     std::vector<receiver> receivers{};
     outcome best{};
     instant deadline{};
-    bool uses_get = false;
-    CURL* handle = nullptr;  ///< null: the query has ended
-    std::string body{};
+    instant post_at{};  ///< `never` once the POST was sent
+    transfer get{};
+    transfer post{};
   };
 
   void try_next_url(query&);
-  [[nodiscard]] bool send(query&);
-  void on_transfer_end(query&, CURLcode);
-  void release(query&);
+  void advance(query&, instant now);
+  void send(query&, transfer&);
+  void on_transfer_end(query&, transfer&, CURLcode);
+  void release(transfer&);
 
   const control::curl_library& curl_ = control::curl_library::get();
   CURLM* multi_;
+  curl_slist* get_headers_ = nullptr;
   curl_slist* post_headers_ = nullptr;
   std::map<std::string, query> queries_;
 };

@@ -1,5 +1,6 @@
 #include "control/server/ocsp/response_cache.hh"
 
+#include "control/server/ocsp/nats_cache.hh"
 #include "control/server/ocsp/stored_file.hh"
 #include "protocol/base64.hh"
 #include "protocol/json_writer.hh"
@@ -17,6 +18,10 @@ constexpr std::size_t cache_bytes_max = std::size_t{32} << 20;
 constexpr std::size_t item_overhead_bytes = 200;
 constexpr std::array all_statuses{status::good, status::revoked, status::unknown};
 
+response unproven_revocation() {
+  return {"", status::revoked, 0, std::nullopt};
+}
+
 }  // namespace
 
 void response_cache::use(const config::ocsp_cache_options& next, instant now) {
@@ -28,6 +33,7 @@ void response_cache::use(const config::ocsp_cache_options& next, instant now) {
   while (!items_.empty()) erase(items_.begin());
   if (options_.is_on) load();
   is_saved_ = true;
+  if (options_.is_on) import_revocations();
 }
 
 /// Each line is `FINGERPRINT STATUS RESPONSE`, with the first and the last in base64.
@@ -53,6 +59,37 @@ void response_cache::load() {
         {log_level::warning, "Ignored " + std::to_string(damaged) + " damaged lines of " + path()});
 }
 
+void response_cache::import_revocations() {
+  const std::string file = options_.directory + "/cache.json";
+  const result<nats_revocations> found = read_nats_revocations(file);
+  if (!found)
+    return out_.lines.push_back(
+        {log_level::warning, "Unable to load the OCSP peer cache of nats-server: " + found.error});
+  for (const auto& [fingerprint, time] : found->cached_at) {
+    if (const auto own = items_.find(fingerprint); own != items_.end())
+      own->second.revoked_at = time;
+    else
+      insert(fingerprint, {unproven_revocation(), false});
+  }
+  if (found->damaged_entries > 0)
+    out_.lines.push_back({log_level::warning, "Ignored " + std::to_string(found->damaged_entries) +
+                                                  " damaged entries of " + file});
+}
+
+/// A revocation that cannot be verified, for example because its signer has expired, stays until a
+/// responder answers. Otherwise `allow_when_ca_unreachable` would admit the peer.
+void response_cache::verify(const question& asked, item_map::iterator place) {
+  const item& stored = place->second;
+  const result<response> verified = asked.verify(stored.content.der);
+  if (verified && (verified->says == status::revoked || verified->this_update > stored.revoked_at))
+    return store(asked, *verified);
+  if (stored.content.says == status::revoked) return;
+  if (stored.revoked_at != 0)
+    insert(asked.subject.fingerprint(), {unproven_revocation(), false});
+  else
+    erase(place);
+}
+
 void response_cache::save() {
   if (is_saved_) return;
   std::string text;
@@ -72,15 +109,13 @@ response_cache::finding response_cache::find(const question& asked,
   const std::string fingerprint = asked.subject.fingerprint();
   auto place = items_.find(fingerprint);
   if (place != items_.end() && !place->second.is_verified) {
-    const result<response> verified = asked.verify(place->second.content.der);
-    erase(place);
-    if (verified) store(asked, *verified);
+    verify(asked, place);
     place = items_.find(fingerprint);
   }
   finding found;
-  if (place != items_.end()) {
+  found.was_revoked = place != items_.end() && place->second.content.says == status::revoked;
+  if (place != items_.end() && place->second.is_verified) {
     const response& known = place->second.content;
-    found.was_revoked = known.says == status::revoked;
     if (known.is_current(rules.default_lifetime, rules.clock_skew))
       found.current = known.says;
     else if (!found.was_revoked || !options_.preserves_revoked)

@@ -16,7 +16,7 @@ class response_cache {
  public:
   struct finding {
     std::optional<status> current;
-    bool was_revoked = false;  ///< also by a response that has expired
+    bool was_revoked = false;  ///< also by a response that has expired or cannot be verified
   };
 
   explicit response_cache(reports& out) : out_(out) { options_.is_on = false; }
@@ -31,12 +31,15 @@ class response_cache {
  private:
   struct item {
     response content;
-    bool is_verified;  ///< a response from the file is verified when a peer brings its issuer
+    bool is_verified;       ///< a response from the file is verified when a peer brings its issuer
+    double revoked_at = 0;  ///< when nats-server cached a revocation; 0: it has cached none
   };
   using item_map = std::map<std::string, item>;  ///< by fingerprint
 
   [[nodiscard]] std::string path() const { return options_.directory + "/responses.txt"; }
   void load();
+  void import_revocations();
+  void verify(const question&, item_map::iterator);
   void insert(const std::string& fingerprint, item);
   item_map::iterator erase(item_map::iterator);
   [[nodiscard]] std::string statistics() const;

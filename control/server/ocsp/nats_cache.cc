@@ -1,0 +1,56 @@
+#include "control/server/ocsp/nats_cache.hh"
+
+#include "control/server/ocsp/messages.hh"
+#include "control/server/ocsp/stored_file.hh"
+#include "protocol/base64.hh"
+
+#include <ctime>
+#include <string_view>
+#include <utility>
+
+#include <boost/json/parse.hpp>
+
+namespace wirebird::agent::ocsp {
+
+namespace {
+
+constexpr std::size_t nats_cache_bytes_max = std::size_t{256} << 20;
+
+/// returns: an empty string if the entry has no such string.
+const char* string_member(const boost::json::value& entry, const char* key) {
+  const auto* const found = entry.is_object() ? entry.get_object().if_contains(key) : nullptr;
+  return found != nullptr && found->is_string() ? found->get_string().c_str() : "";
+}
+
+/// nats-server writes UTC. An unreadable time counts as the present, so the revocation prevails.
+double parse_cache_time(const char* text) {
+  std::tm parts{};
+  if (strptime(text, "%Y-%m-%dT%H:%M:%SZ", &parts) == nullptr) return wall_seconds();
+  return static_cast<double>(timegm(&parts));
+}
+
+}  // namespace
+
+result<nats_revocations> read_nats_revocations(const std::string& path) {
+  const result<std::string> file = read_stored_file(path, nats_cache_bytes_max);
+  if (!file) return error_result(file.error);
+  nats_revocations found;
+  std::string_view text = *file;
+  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // an editor's byte order mark
+  if (text.empty()) return {std::move(found)};
+  boost::system::error_code error;
+  const boost::json::value entries = boost::json::parse(text, error);
+  if (!entries.is_object())
+    return error_result(path + " is not a JSON object" + (error ? ": " + error.message() : ""));
+  for (const auto& each : entries.get_object()) {
+    const std::string fingerprint = protocol::from_base64(each.key());
+    const std::string_view name = string_member(each.value(), "resp_status");
+    if (fingerprint.size() == 32 && name == "revoked")
+      found.cached_at[fingerprint] = parse_cache_time(string_member(each.value(), "cached_at"));
+    else if (name != "good" && name != "unknown")
+      ++found.damaged_entries;
+  }
+  return {std::move(found)};
+}
+
+}  // namespace wirebird::agent::ocsp
