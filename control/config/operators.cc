@@ -111,4 +111,11 @@ std::string load_operators(options& run, const sources& from) {
   return error.empty() ? settle_system_account(run, all) : error;
 }
 
+std::vector<std::string> admitted_accounts(const options& run) {
+  std::vector<std::string> keys = run.operators.pinned_accounts;
+  if (!keys.empty())
+    keys.insert(std::ranges::lower_bound(keys, run.system_account), run.system_account);
+  return keys;
+}
+
 }  // namespace wirebird::config

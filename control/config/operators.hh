@@ -4,6 +4,7 @@
 #include "control/config/options.hh"
 
 #include <string>
+#include <vector>
 
 namespace wirebird::config {
 
@@ -11,5 +12,8 @@ namespace wirebird::config {
 /// names none, and checks that the other options suit operator mode.
 /// returns: the first error, or an empty text.
 [[nodiscard]] std::string load_operators(options&, const sources&);
+
+/// returns: the pinned accounts and the system account, sorted; empty if all accounts may log in.
+[[nodiscard]] std::vector<std::string> admitted_accounts(const options&);
 
 }  // namespace wirebird::config

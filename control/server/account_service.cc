@@ -1,6 +1,7 @@
 #include "control/server/account_service.hh"
 
 #include "control/config/engine/domains.hh"
+#include "control/config/operators.hh"
 #include "control/server/control_link/control_link.hh"
 #include "control/server/engine/storage_engine.hh"
 #include "control/server/resolver/resolver_thread.hh"
@@ -79,10 +80,7 @@ void account_service::describe_server() {
 
 void account_service::pin(const config::options& options) {
   const std::lock_guard guard(mutex_);
-  pinned_ = options.operators.pinned_accounts;
-  if (!pinned_.empty())
-    pinned_.insert(std::ranges::lower_bound(pinned_, options.system_account),
-                   options.system_account);
+  pinned_ = config::admitted_accounts(options);
 }
 
 pollfd account_service::watched() const noexcept {

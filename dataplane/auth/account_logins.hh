@@ -106,6 +106,7 @@ struct token_login {
   bool is_bearer = false;
   bool has_default_permissions = false;  ///< the account's, which an update may change
   bool is_from_callout = false;
+  std::string callout_account{};  ///< in operator mode, the account whose service issued the token
 
   /// returns: `time` on the clock of the workers; `never` for 0.
   [[nodiscard]] instant instant_of(unix_seconds time) const noexcept;

@@ -1,9 +1,11 @@
 #pragma once
 
+#include "dataplane/auth/account_logins.hh"
 #include "dataplane/auth/rules.hh"
 
 #include <algorithm>
 #include <memory>
+#include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -48,7 +50,18 @@ class user_mapping {
         proxies_, [&proxy](const proxy_pointer& one) { return one->key == proxy->key; });
   }
 
+  /// `accounts`: the sorted keys of the accounts whose users may stay connected; empty: all.
+  void pin(std::vector<std::string> accounts) { pinned_ = std::move(accounts); }
+  /// Whether the login of this user depends on an account that is not pinned. `one` may be null.
+  [[nodiscard]] bool is_unpinned(const user* one) const noexcept {
+    if (pinned_.empty() || one == nullptr || one->token == nullptr) return false;
+    const std::string& issuer = one->token->callout_account;
+    return !std::ranges::binary_search(pinned_, one->account) ||
+           (!issuer.empty() && !std::ranges::binary_search(pinned_, issuer));
+  }
+
  private:
+  std::vector<std::string> pinned_;
   std::vector<proxy_pointer> proxies_;
   bool requires_proxy_ = false;
   std::unordered_map<const user*, successor> successors_;

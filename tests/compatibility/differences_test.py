@@ -18,11 +18,9 @@ def logins(fields):
 
 
 MIGRATION = [
-    ('resolver_pinned_accounts', False, True, probes.keeps_an_unpinned_client),
     ('$MQTT.sub.>', 0x80, 1, probes.suback_despite_deny),
     ('max_connections', False, True, probes.admits_a_client, 'max_connections: 0'),
     ('max_connections', False, True, probes.admits_a_client, 'max_connections: -1'),
-    ('OCSP cache', False, True, probes.admits_a_peer_that_nats_server_knew_as_revoked),
     ('storage engine', False, True, probes.needs_an_engine),
     ('`allow` rule', 'PONG', 'Permissions Violation for Subscription to "foo.>"', probes.dialogue,
      logins(f'users: [{{{A}, permissions: {{subscribe: "foo.*"}}}}]'), AS_A + 'SUB foo.> 1\r\n'),

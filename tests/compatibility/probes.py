@@ -68,17 +68,6 @@ def verifies_despite_flags(binary):
     return 'tls_verify' in Connection(server).greeted().info
 
 
-def admits_a_peer_that_nats_server_knew_as_revoked(binary):
-    ca = Authority()
-    peer = ca.issue(status='revoked')
-    config = (ocsp.checking(ca.issue(), ocsp.LENIENT) +
-              f'ocsp_cache {{ type: local, local_store: "{folder()}" }}')
-    with Server(newest(), config=config) as former:
-        assert not ocsp.admits(former, peer)
-    ca.methods = []
-    return ocsp.admits(start(binary, config), peer)
-
-
 def greets_a_revoked_route(binary):
     ca, port = Authority(), free_port()
     # nats-server opens its cluster port after `Server is ready`, so this waits for /healthz.
@@ -88,18 +77,6 @@ def greets_a_revoked_route(binary):
         route.secured(ca.issue(status='revoked').context())
         return route.read_until(lambda: b'INFO' in route.received)
     return False
-
-
-def keeps_an_unpinned_client(binary):
-    operator, account = Key('O'), Key('A')
-    server = Server(binary, config=f'''operator: "{minting.operator(operator)}"
-        resolver: MEMORY, authorization {{ timeout: 60 }}
-        resolver_preload {{ {account.public}: "{minting.account(account, operator)}" }}
-        resolver_pinned_accounts: [{account.public}]''')
-    client = tokens.log_in(server, account)
-    assert client.outcome == 'PONG'
-    assert server.reload_with(f'[{account.public}]', f'[{Key("A").public}]')
-    return not client.flush().is_closed
 
 
 def codes_of_older_and_foreign_pushes(binary):

@@ -1,5 +1,6 @@
 #include "control/server/login/auth_service.hh"
 
+#include "control/config/operators.hh"
 #include "dataplane/auth/callout_subject.hh"
 
 #include <algorithm>
@@ -47,7 +48,9 @@ std::shared_ptr<const auth::user_mapping> auth_service::judge_by(
   if (rules.by_tokens || rules.callout) start_token_logins(identity);
   helper_->judge_by(judge_);
   if (!std::exchange(runs_, true)) helper_->start();
-  return std::make_shared<const auth::user_mapping>(judge_->map_users(before));
+  auth::user_mapping successors = judge_->map_users(before);
+  successors.pin(config::admitted_accounts(options));
+  return std::make_shared<const auth::user_mapping>(std::move(successors));
 }
 
 /// A reload cannot turn operator mode or the callout on, so the helper's threads do not run yet.

@@ -190,6 +190,11 @@ void token_logins::conclude(job& done, jwt::result<auth::user> user) {
   const auth::login_question& asked = *done.login.question;
   auth::login_answer answer = answer_to(asked, *done.by, auth::verdict::accepted);
   answer.proxy = asked.proxy;
+  if (done.sentinel != nullptr) {
+    auto token = std::make_shared<auth::token_login>(*user->token);
+    token->callout_account = done.callout_account;
+    user->token = std::move(token);
+  }
   answer.user = std::make_shared<const auth::user>(std::move(*user));
   {
     const std::lock_guard guard(mutex_);

@@ -56,6 +56,10 @@ bool client_login::follow(const auth::user_mapping& successors, instant now) {
         now, proxy_ == nullptr ? auth::missing_proxy_refusal : auth::untrusted_proxy_refusal);
     return true;
   }
+  if (successors.is_unpinned(user_.get())) {
+    owner_.refuse_login(now, "The account is not listed in resolver_pinned_accounts");
+    return true;
+  }
   if (token_ != nullptr) return true;  // the configuration has not decided this login
   const auto* const successor = user_ == nullptr ? nullptr : successors.find_successor(*user_);
   if (successor == nullptr) return false;

@@ -79,7 +79,8 @@ void accepted_leaf::follow_token(instant now) {
 
 void accepted_leaf::review(const auth::user_mapping* successors, instant now) {
   follow_compression(rules().compression, now);
-  if (is_open() && successors != nullptr && successors->distrusts(proxy_, token_ != nullptr))
+  if (is_open() && successors != nullptr &&
+      (successors->distrusts(proxy_, token_ != nullptr) || successors->is_unpinned(user_.get())))
     return refuse_login(now);
   if (!is_open() || !is_registered()) return;
   if (token_ != nullptr) return follow_token(now);
