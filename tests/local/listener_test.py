@@ -63,6 +63,14 @@ def test_mode_group_and_owner():
     expect((stat.S_IMODE(found.st_mode), found.st_gid, found.st_uid), (0o620, 4711, 4712))
 
 
+def test_a_mode_that_yaml_has_converted_to_decimal_is_refused():
+    for mode in 0o600, 0o620, 0o640, 0o660, 0o666, 0o700, 0o770, 0o777:
+        assert f'write mode: "0{mode:o}"' in error_at_start(f'mode: {mode}'), mode
+    for digits in '0', '0060', '260', '566':
+        assert 'octal digits in quotes' in error_at_start('mode: ' + digits), digits
+    expect(stat.S_IMODE(LocalServer('mode: "460"', wait='ready').path.stat().st_mode), 0o460)
+
+
 def test_errors_name_their_cause():
     for block, cause in (('mode: 0690', 'not an octal mode'), ('ring_size: 100000', 'power of two'),
                          ('group: "no such"', 'no group no such'), ('user: x', 'is not a user')):

@@ -23,23 +23,37 @@ void read_unix_path(reading& to, const entry& one) {
     to.error(one.content.where, "unix_socket path has a NUL byte");
 }
 
-/// The digits are octal with or without quotes, as for chmod.
+std::string octal_mode(std::uint32_t bits) {
+  std::string text = "0";
+  for (const unsigned shift : {6U, 3U, 0U}) text += std::to_string(bits >> shift & 7);
+  return text;
+}
+
+/// The digits are octal with or without quotes, as for chmod. YAML tools such as Helm convert 0660
+/// to the decimal 432. No such number exceeds 511, so its octal reading always restricts the owner.
 void read_unix_mode(reading& to, const entry& one) {
   const auto text = text_or_digits(to, one.content);
   if (!text) return;
   std::uint32_t& bits = to.into.unix_socket.mode;
   const char* const end = text->data() + text->size();
   const auto [stop, error] = std::from_chars(text->data(), end, bits, 8);
-  if (error != std::errc{} || stop != end || bits > 0777)
-    to.error(one.content.where,
-             "unix_socket mode " + quoted(*text) + " is not an octal mode up to 0777");
+  const bool is_octal = error == std::errc{} && stop == end && bits <= 0777;
+  const auto* const number = one.content.as<std::int64_t>();
+  if (is_octal && (number == nullptr || (bits & 0600) == 0600)) return;
+  std::string reason = "unix_socket mode " + quoted(*text) + " is not an octal mode up to 0777";
+  if (is_octal)
+    reason =
+        "unix_socket mode " + *text + " is read as octal, and denies the owner reading or writing";
+  if (number != nullptr && *number >= 0600 && *number <= 0777)
+    reason += ": if a YAML tool has converted the mode to decimal, write mode: " +
+              quoted(octal_mode(static_cast<std::uint32_t>(*number))) + " with the quotes";
+  else if (is_octal)
+    reason += ": write the octal digits in quotes, such as mode: \"0660\"";
+  to.error(one.content.where, reason);
 }
 
 std::optional<value> unix_mode(const options& of) {
-  std::string text = "0";
-  for (const unsigned shift : {6U, 3U, 0U})
-    text += std::to_string(of.unix_socket.mode >> shift & 7);
-  return as_value(text);
+  return as_value(octal_mode(of.unix_socket.mode));
 }
 
 void read_unix_group(reading& to, const entry& one) {
