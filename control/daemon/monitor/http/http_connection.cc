@@ -42,10 +42,15 @@ std::int64_t now_ns() {
 }
 
 template <typename Response>
-void set_fields(Response& response, const page& from) {
+void set_fields(Response& response, const page& from, bool is_restricted) {
   if (!from.content_type.empty()) response.set(http::field::content_type, from.content_type);
   if (from.no_sniff) response.set("X-Content-Type-Options", "nosniff");
-  if (from.allows_any_origin) response.set(http::field::access_control_allow_origin, "*");
+  // A browser at an admitted address must not pass the response on to another site, neither
+  // through CORS nor as a script (JSONP).
+  if (is_restricted)
+    response.set("Cross-Origin-Resource-Policy", "same-origin");
+  else if (from.allows_any_origin)
+    response.set(http::field::access_control_allow_origin, "*");
   if (from.is_document) {
     response.set("Content-Security-Policy",
                  "default-src 'self'; img-src 'self' data:; frame-ancestors 'none'" +
@@ -224,8 +229,7 @@ void http_connection::answer() {
 }
 
 void http_connection::write(page made) {
-  // A browser at an admitted address would pass the response on to any site that it visits.
-  if (!server_.allowed_.has_everyone()) made.allows_any_origin = false;
+  const bool is_restricted = !server_.allowed_.has_everyone();
   const auto& request = parser_->get();
   const bool is_complete = parser_->is_done();
   const unsigned version = is_complete ? request.version() : 11;
@@ -233,7 +237,7 @@ void http_connection::write(page made) {
   if (is_complete && request.method() == http::verb::head) {
     auto response = std::make_shared<http::response<http::empty_body>>(
         static_cast<http::status>(made.status), version);
-    set_fields(*response, made);
+    set_fields(*response, made, is_restricted);
     response->content_length(made.body.size());
     response->keep_alive(keeps_alive);
     send(std::move(response));
@@ -241,7 +245,7 @@ void http_connection::write(page made) {
   }
   auto response = std::make_shared<http::response<http::string_body>>(
       static_cast<http::status>(made.status), version);
-  set_fields(*response, made);
+  set_fields(*response, made, is_restricted);
   const bool is_long = made.body.size() >= chunked_from_bytes;
   if (is_long && version >= 11)
     response->chunked(true);
