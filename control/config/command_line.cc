@@ -8,6 +8,7 @@
 #include "control/config/flags/usage.hh"
 #include "control/config/operators.hh"
 #include "control/config/resolve.hh"
+#include "control/config/rows/reading.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/version.hh"
 
@@ -52,11 +53,20 @@ std::string text_of(const parsed_flags& flags, std::string_view name) {
   return found == nullptr ? "" : *found->as<std::string>();
 }
 
+/// Whether the word is a command that only the `nats` program has.
+bool is_nats_command(std::string_view word) noexcept {
+  return is_named("account auth consumer context ctx events kv obj object rtt server str stream",
+                  word);
+}
+
 /// The first line is nats-server's.
 command unknown_command(const std::string& program, std::string_view word, bool has_syslog) {
   std::string text = "unrecognized command: " + quoted(word);
   if (find_client_command(word) != nullptr)
     text += "\nOnly connection options may precede a command, such as -s URL.";
+  else if (is_nats_command(word))
+    text.append("\nUse the nats program (the NATS CLI) for this command: nats ").append(word) +=
+        " --help";
   else if (const std::string_view meant = similar_command(word); !meant.empty())
     text.append("\nDid you mean ").append(quoted(meant)) += '?';
   else if (has_syslog)
@@ -150,7 +160,8 @@ command read_command_line(int argc, const char* const* argv, const sources& from
   const auto arguments = all.subspan(all.empty() ? 0 : 1);
   if (const std::size_t at = count_connection_options(arguments);
       at < arguments.size() && arguments[at][0] != '-' &&
-      find_client_command(similar_command(arguments[at])) != nullptr)
+      (is_nats_command(arguments[at]) ||
+       find_client_command(similar_command(arguments[at])) != nullptr))
     return unknown_command(program, arguments[at], false);
   const parsed_flags flags = parse_flags(arguments);
   if (!flags.error.empty()) return {{}, "", 0, usage(program), flags.error + "\n"};

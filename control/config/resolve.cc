@@ -192,7 +192,11 @@ bool ignores_unsupported(const map& file, std::span<const given_flag> flags) {
   return ignores;
 }
 
-void add_notes(options& run) {
+void add_notes(const reading& read, options& run) {
+  if (read.limits_connections && run.mqtt.port)
+    run.notes.push_back("MQTT and NATS clients share max_connections (" +
+                        std::to_string(run.limits.max_connections) +
+                        "): make sure that it covers their sum");
   if (run.cluster.port && run.cluster.name.empty())
     run.notes.emplace_back("Cluster name was dynamically generated, consider setting one");
   constexpr std::uint32_t payload_discouraged = 8 * 1024 * 1024;
@@ -206,7 +210,7 @@ void add_notes(options& run) {
 
 resolved resolve(const map& file, std::span<const given_flag> flags) {
   resolved result;
-  reading to(result.run);
+  reading to(result.run, file);
   result.run.ignore_unsupported = ignores_unsupported(file, flags);
   read_block(to, file, "");
   for (const given_flag& one : flags)
@@ -242,7 +246,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
   settle_unix_socket(to);
   drop_unwanted_system_account(to);
   suit_transport(to, run);
-  add_notes(run);
+  add_notes(to, run);
   result.errors = std::move(to.errors);
   result.warnings = std::move(to.warnings);
   return result;

@@ -32,6 +32,9 @@ test('config_setups', find_program('python3'), args: files('setups_test.py'),
   env: pages_environment, depends: [wirebird_exe, control_exe, client_exe], suite: 'system',
   timeout: 300)
 
+test('config_advice', find_program('python3'), args: files('advice_test.py'),
+  env: pages_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 300)
+
 test('config_effects', find_program('python3'), args: files('effects_test.py'),
   env: pages_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 600)
 

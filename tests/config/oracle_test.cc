@@ -55,6 +55,7 @@ std::string canonical(std::string text) {
   for (std::string line; std::getline(stream, line);) {
     if (line.starts_with("nats-server: ")) line.erase(0, 13);
     if (line.starts_with("warning: ")) continue;  // nats-server logs these only at the start
+    line.resize(std::min(line.size(), line.find("; hint: ")));  // nats-server gives none
     replace_all(line, std::string_view("\0", 1), "\\0");
     if (!line.empty()) lines.push_back(line);
   }

@@ -79,9 +79,7 @@ std::optional<accounts::latency_tracking> read_latency(reading& to, const value&
 /// An empty list restricts nothing, as in nats-server.
 void read_importers(reading& to, const value& from, accounts::export_rule& into) {
   const auto* const list = from.as<array>();
-  if (list == nullptr)
-    return to.error(from.where, "interface conversion: interface {} is " +
-                                    std::string(type_name(from)) + ", not []interface {}");
+  if (list == nullptr) return to.wrong_type(from, {array(), {}, false});
   std::vector<std::string> names;
   for (const value& element : *list)
     if (auto name = to.text(element)) names.push_back(std::move(*name));

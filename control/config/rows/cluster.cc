@@ -87,8 +87,7 @@ void read_routes(reading& to, const entry& one) {
       for (const std::string& each : split(*flag, ',')) add(one.content.where, each);
     to.routes_by_flag = !flag->empty();
   } else {
-    to.error(one.content.where, "interface conversion: interface {} is " +
-                                    std::string(type_name(one.content)) + ", not []interface {}");
+    to.wrong_type(one.content, {array(), {}, false});
   }
   to.into.cluster.routes = std::move(routes);
 }

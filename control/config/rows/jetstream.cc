@@ -325,7 +325,7 @@ void settle_jetstream(reading& to) {
   const reading::engine_entries& given = to.for_engine;
   run.jetstream.is_on =
       !given.jetstream.empty() && enables_jetstream(given.jetstream.back().content);
-  reading apart(run);
+  reading apart(run, to.file);
   read_engine_entries(apart, given);
   for (std::string& error : apart.errors) {
     if (run.ignore_unsupported)

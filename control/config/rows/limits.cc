@@ -17,7 +17,9 @@ constexpr value_type connection_count =
 
 void read_max_connections(reading& to, const entry& one) {
   connection_count.read(to, one);
-  if (const auto* const number = one.content.as<std::int64_t>(); number != nullptr && *number <= 0)
+  const auto* const number = one.content.as<std::int64_t>();
+  to.limits_connections = number != nullptr && *number > 0;
+  if (number != nullptr && *number <= 0)
     to.note("max_connections: " + std::to_string(*number) + " means " +
             (*number == 0 ? "the default limit" : "no limit") +
             " here, whereas nats-server 2.15 admits no client with it");

@@ -69,6 +69,14 @@ bool read_inner_block(reading& to, const entry& one) {
   return false;
 }
 
+/// Flags such as --workers suggest that their options belong at the top level of the file.
+void refuse_unknown(reading& to, const entry& one, std::string_view block) {
+  if (!block.empty() || one.content.is_variable || find_row("dataplane", one.key) == nullptr)
+    return to.unknown(one);
+  to.error(one.content.where,
+           "unknown field " + quoted(one.key) + "; hint: write dataplane { " + one.key + ": ... }");
+}
+
 }  // namespace
 
 void read_block(reading& to, const map& from, std::string_view block) {
@@ -80,7 +88,7 @@ void read_block(reading& to, const map& from, std::string_view block) {
     else if (block.empty() && is_named("leafnodes leaf", one.key))
       read_leaf_block(to, one);
     else if (!block.empty() || !read_inner_block(to, one))
-      to.unknown(one);
+      refuse_unknown(to, one, block);
   }
 }
 

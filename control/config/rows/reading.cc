@@ -21,12 +21,38 @@ std::string hint_about(const value& of) {
   return has_one ? ": the value contains a no-break space (U+00A0)" : "";
 }
 
+std::string_view key_at(const position&, const map&);
+
+/// `key`: of the entry that contains `within`. The elements of a list have the key of the list.
+std::string_view key_at(const position& where, const value& within, std::string_view key) {
+  const position& own = within.where;
+  if (own.file == where.file && own.line == where.line && own.column == where.column) return key;
+  if (const map* const fields = within.as<map>()) return key_at(where, *fields);
+  if (const array* const list = within.as<array>())
+    for (const value& each : *list)
+      if (const std::string_view found = key_at(where, each, key); !found.empty()) return found;
+  return {};
+}
+
+/// returns: the key of the value at this position of the file; empty if there is none.
+std::string_view key_at(const position& where, const map& fields) {
+  for (const entry& each : fields)
+    if (const std::string_view found = key_at(where, each.content, each.key); !found.empty())
+      return found;
+  return {};
+}
+
+const char* describe_type(const value& example) noexcept {
+  if (example.as<bool>() != nullptr) return "true or false, without quotes";
+  if (example.as<std::int64_t>() != nullptr) return "an integer, without quotes";
+  if (example.as<array>() != nullptr) return "a list in [ ]";
+  return example.as<map>() != nullptr ? "a block in { }" : "a string in quotes";
+}
+
 template <typename T>
-const T* expect(reading& to, const value& from, std::string_view wanted) {
+const T* expect(reading& to, const value& from) {
   const T* const found = from.as<T>();
-  if (found == nullptr)
-    to.error(from.where, "interface conversion: interface {} is " + std::string(type_name(from)) +
-                             ", not " + std::string(wanted) + hint_about(from));
+  if (found == nullptr) to.wrong_type(from, {T{}, {}, false});
   return found;
 }
 
@@ -54,6 +80,16 @@ void reading::warning(const position& where, const std::string& reason) {
 
 void reading::unknown(const entry& one) {
   if (!one.content.is_variable) error(one.content.where, "unknown field " + quoted(one.key));
+}
+
+// The text before the hint is that of nats-server.
+void reading::wrong_type(const value& given, const value& example) {
+  if (errors.size() > complaints_max) return;  // each search for a key reads the whole file
+  const std::string_view key = key_at(given.where, file);
+  error(given.where, "interface conversion: interface {} is " + std::string(type_name(given)) +
+                         ", not " + std::string(type_name(example)) + hint_about(given) +
+                         "; hint: " + (key.empty() ? "this option" : quoted(key)) + " needs " +
+                         describe_type(example));
 }
 
 void reading::unsupported(const entry& one) {
@@ -89,19 +125,19 @@ void reading::judge_unsupported() {
 }
 
 std::optional<std::string> reading::text(const value& from) {
-  return copy_of(expect<std::string>(*this, from, "string"));
+  return copy_of(expect<std::string>(*this, from));
 }
 
 std::optional<std::int64_t> reading::integer(const value& from) {
-  return copy_of(expect<std::int64_t>(*this, from, "int64"));
+  return copy_of(expect<std::int64_t>(*this, from));
 }
 
 std::optional<bool> reading::boolean(const value& from) {
-  return copy_of(expect<bool>(*this, from, "bool"));
+  return copy_of(expect<bool>(*this, from));
 }
 
 const map* reading::fields(const value& from) {
-  return expect<map>(*this, from, "map[string]interface {}");
+  return expect<map>(*this, from);
 }
 
 std::optional<duration> reading::length(const entry& one) {

@@ -26,7 +26,8 @@ struct user_list {
 /// reason`, in nats-server's words where a test or an operator may look for them.
 class reading {
  public:
-  explicit reading(options& result) noexcept : into(result) {}
+  /// lifetime: both arguments outlive this object.
+  reading(options& result, const map& source) noexcept : into(result), file(source) {}
 
   void error(const position&, const std::string& reason);
   /// Without a position.
@@ -34,6 +35,8 @@ class reading {
   /// The server starts all the same; a check of the file fails.
   void warning(const position&, const std::string& reason);
   void unknown(const entry&);
+  /// Reports that the value does not have the type of `example`, and names its option.
+  void wrong_type(const value& given, const value& example);
   /// An option of a missing feature; `ignore_unsupported` turns the error into a warning.
   void unsupported(const entry&);
   /// Likewise, but always an error: without it the server would be more open than its operator
@@ -55,10 +58,12 @@ class reading {
   [[nodiscard]] std::optional<duration> length(const entry&);
 
   options& into;
+  const map& file;
   std::vector<std::string> errors;
   std::vector<std::string> warnings;
   std::optional<unsigned> asked_workers;  ///< a count that was given
   bool asked_idle = false;                ///< a strategy was given
+  bool limits_connections = false;        ///< a positive `max_connections` was given
   bool any_core = false;                  ///< workers may run on any core
   bool has_accounts = false;              ///< there is a block `accounts`, maybe an empty one
   bool has_empty_user_list = false;       ///< in an account

@@ -222,7 +222,7 @@ constexpr std::array server_table{
     option{"", "t", "", command(flag_kind::boolean), stateless, "Test configuration and exit"},
     option{"", "effective", "", command(flag_kind::boolean), stateless,
            "Print file and flags as one configuration file, and exit"},
-    option{"", "sl signal", "signal>[=<pid", command(flag_kind::text), stateless,
+    option{"", "sl signal", "<signal>[=<pid>]", command(flag_kind::text), stateless,
            "Send signal to a running server and exit (ldm, stop, quit, term, reopen, reload); "
            "<pid>: a PID or a file with one"},
     option{"client_advertise", "client_advertise", "string", as_text<&options::client_advertise>,

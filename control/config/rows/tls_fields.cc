@@ -125,9 +125,7 @@ class tls_reader {
   array list_of(const entry& one) {
     const auto* list = one.content.as<array>();
     if (list == nullptr)
-      to_.error(one.content.where, "interface conversion: interface {} is " +
-                                       std::string(type_name(one.content)) +
-                                       ", not []interface {}");
+      to_.wrong_type(one.content, {array(), {}, false});
     else if (list->empty())
       complain(one.content, "'" + one.key + "' cannot be empty");
     return list == nullptr ? array() : *list;

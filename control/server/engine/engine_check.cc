@@ -29,6 +29,19 @@ std::string store_dir_of(const config::options& run) {
   return run.jetstream.store_dir.empty() ? default_store_dir() : run.jetstream.store_dir;
 }
 
+/// The warnings that do not depend on the engine's version.
+std::vector<std::string> storage_warnings(const config::options& run) {
+  std::vector<std::string> all;
+  if (run.jetstream.store_dir.empty())
+    all.emplace_back(
+        "Temporary storage directory used, data could be lost on system reboot: set store_dir");
+  if (!run.operators.is_on() && config::jetstream_accounts(run).empty())
+    all.push_back(
+        std::string("No account may use JetStream: add `jetstream: true` to those that should") +
+        (run.mqtt.port ? "; MQTT clients cannot log in without JetStream" : ""));
+  return all;
+}
+
 result<> check_engine_program(const config::options& run, const engine_program& program) {
   if (!program.error.empty()) return error_result(program.error);
   if (auto safe = check_advisories(run, program.version, program.path); !safe) return safe;
@@ -58,7 +71,7 @@ result<> check_advisories(const config::options& run, const config::engine_versi
 
 std::vector<std::string> engine_warnings(const config::options& run,
                                          const config::engine_version& version) {
-  std::vector<std::string> all;
+  std::vector<std::string> all = storage_warnings(run);
   const std::string name = "nats-server " + version.text();
   if (version.has_advisories())
     all.push_back("The storage engine, " + name + ", has known security advisories: install " +
@@ -83,7 +96,11 @@ result<std::vector<std::string>> check_engine(const config::options& run) {
   if (!run.jetstream.is_on) return {warnings()};
   const std::vector<std::string> candidates = engine_candidates(run.jetstream.engine);
   const engine_program program = choose_engine(candidates, run.jetstream.engine);
-  if (candidates.empty()) return {warnings{"on this machine, " + program.error}};
+  if (candidates.empty()) {
+    warnings all = storage_warnings(run);
+    all.push_back("on this machine, " + program.error);
+    return {std::move(all)};
+  }
   const result<> checked = check_engine_program(run, program);
   if (checked) {
     warnings all = engine_warnings(run, program.version);

@@ -87,10 +87,6 @@ std::string storage_engine::start(protocol::server_info& identity) {
   const std::string name = "nats-server " + plan_.terms.version.text();
   log_.info("Starting the storage engine, " + name + " (" + program_ + ")");
   for (const std::string& each : engine_warnings(options_, plan_.terms.version)) log_.warning(each);
-  if (options_.jetstream.store_dir.empty())
-    log_.warning("Temporary storage directory used, data could be lost on system reboot");
-  if (!options_.operators.is_on() && config::jetstream_accounts(options_).empty())
-    log_.warning("No account may use JetStream: add `jetstream: true` to those that should");
   plan_.update(options_);
   configure();
   wait_until([this] { return !started_.id.empty(); }, recovery_wait_max, interrupt_);
