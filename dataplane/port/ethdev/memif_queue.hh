@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/result.hh"
 #include "dataplane/port/driver.hh"
 
 #include <atomic>
@@ -29,6 +30,9 @@ class memif_queue final : public driver_queue {
   void release_lent_blocks() noexcept override { inner_.release_lent_blocks(); }
   [[nodiscard]] int descriptor() const noexcept override { return inner_.descriptor(); }
 
+  /// Makes sure that the driver will call wait_for_bursts(), through our replacement of a function
+  /// of the EAL. Call it before DPDK starts and loads its drivers.
+  static result<> activate_guard();
   /// Returns when the bursts that are running on any memif queue have ended.
   static void wait_for_bursts();
 
