@@ -50,6 +50,16 @@ def test_ring_sizes_and_pause_frames_reach_the_driver():
     assert 'has no receive interrupts' in refusal('gve', ',interrupts')
 
 
+def test_more_queues_than_interrupts_fall_back_to_polling():
+    for further in 'start', 'refused', 'shared':
+        fake = {'VECTORS': 2, 'FURTHER_VECTORS': further}
+        with running('ixgbe', ',interrupts', workers=3, fake=fake) as bench:
+            assert 'too few for 3 queues' in bench.warnings()[0] and ', interrupts' not in bench.log
+            deliver(IPV4, [10, 100_000], subscribers=6)
+    with running('ixgbe', ',interrupts', workers=2, fake=fake) as bench:
+        assert ', interrupts' in bench.log and not bench.warnings()
+
+
 def test_an_mtu_that_the_device_cannot_have_is_refused():
     assert 'takes an MTU of at most 1460, not 1500' in refusal('gve', ',mtu=1500')
     assert 'refuses an MTU of 9000' in refusal('netvsc', ',mtu=9000')

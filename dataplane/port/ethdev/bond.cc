@@ -40,6 +40,12 @@ std::optional<std::uint16_t> make_bond(bond_mode mode, std::span<const ethdev> m
   return std::nullopt;
 }
 
+bool pass_multicast(std::uint16_t bond, bond_mode mode) {
+  // Each call fails if no member supports the mode.
+  return rte_eth_allmulticast_enable(bond) == 0 || mode != bond_mode::lacp ||
+         rte_eth_promiscuous_enable(bond) == 0;
+}
+
 bool remove_from_bond(std::uint16_t bond, const ethdev& member) {
   return remove_bond_member(bond, member.id) == 0;
 }

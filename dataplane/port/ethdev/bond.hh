@@ -15,6 +15,11 @@ namespace wirebird::port {
 /// returns: the new port; nothing if the driver refuses, with the reason in DPDK's log.
 [[nodiscard]] std::optional<std::uint16_t> make_bond(bond_mode, std::span<const ethdev> members);
 
+/// Lets a started bond pass broadcast and multicast frames. The members' filters are not enough:
+/// with LACP the bonding driver drops both kinds itself, and with active-backup it overwrites the
+/// all-multicast mode of the member that takes over. returns: false if the driver drops them.
+[[nodiscard]] bool pass_multicast(std::uint16_t bond, bond_mode);
+
 /// Takes a member out of a running bond. Its port stays open, because a worker may be inside a
 /// burst on it. returns: false if the driver refuses.
 [[nodiscard]] bool remove_from_bond(std::uint16_t bond, const ethdev& member);

@@ -47,7 +47,10 @@ class ethdev_queue final : public driver_queue {
   /// Lets the queue's interrupt wake the worker. returns: a negative errno, or 0.
   [[nodiscard]] int use_interrupt(std::mutex& mask);
   /// Before the device stops.
-  void end_interrupt() noexcept { interrupt_.reset(); }
+  void end_interrupt() noexcept {
+    if (interrupt_ != nullptr) place_.descriptor = -1;
+    interrupt_.reset();
+  }
 
  private:
   [[nodiscard]] frame frame_of(rte_mbuf&) const noexcept;

@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <set>
 #include <thread>
 
 #include <rte_dev.h>
@@ -43,6 +44,10 @@ std::string failure(const nic_spec& spec, const std::string& what, int error, ea
   if (cause.empty()) cause = rte_strerror(error < 0 ? -error : error);
   if (spec.kind == nic_kind::af_xdp) cause += xdp_device::mtu_remedy(spec);
   return shown(spec) + " " + what + ": " + cause;
+}
+
+std::string too_few_interrupts(std::size_t queues) {
+  return "its driver has too few for " + std::to_string(queues) + " queues";
 }
 
 }  // namespace
@@ -152,12 +157,13 @@ std::uint32_t nic::own_mtu() const noexcept {
 std::string nic::start(pools frames, const rss_key& key, eal_log& log) {
   log.clear();
   const auto queues = static_cast<std::uint16_t>(frames.size());
+  if (spec_.interrupts && spec_.bond != bond_mode::none)
+    fall_back_to_polling("DPDK's bonding driver has none");
   std::string fault = choose_mtu(*frames.front());
   if (fault.empty()) fault = configure(queues, key, log);
   if (fault.empty()) fault = set_mtu(log);
   if (!fault.empty()) return fault;
-  int error = set_up_queues(frames);
-  if (error == 0) error = rte_eth_dev_start(device_);
+  int error = start_device(frames, log);
   rte_ether_addr address{};
   if (error == 0) error = rte_eth_macaddr_get(device_, &address);
   if (error != 0) return failure(spec_, "could not be started", error, log);
@@ -170,6 +176,24 @@ std::string nic::start(pools frames, const rss_key& key, eal_log& log) {
   if (const result<> set = set_pause(log); !set) return set.error;
   if (xdp_ == nullptr) wait_for_link();
   return make_queues(queues, log).error;
+}
+
+/// No driver reports how many queues can have interrupts. ixgbe does not start with more than 15.
+int nic::start_device(pools frames, eal_log& log) {
+  const auto attempt = [&] {
+    const int error = set_up_queues(frames);
+    return error != 0 ? error : rte_eth_dev_start(device_);
+  };
+  const auto queues = static_cast<std::uint16_t>(frames.size());
+  const std::string earlier_notice = facts_.notice;
+  int error = attempt();
+  if (error == 0 || !spec_.interrupts || !spec_.is_hardware() || queues == 1) return error;
+  log.clear();
+  facts_.notice = earlier_notice;
+  fall_back_to_polling(too_few_interrupts(queues));
+  granted_.intr_conf.rxq = 0;
+  error = rte_eth_dev_configure(device_, queues, queues, &granted_);
+  return error != 0 ? error : attempt();
 }
 
 result<> nic::set_pause(eal_log& log) const {
@@ -196,12 +220,32 @@ result<> nic::make_queues(std::uint16_t count, eal_log& log) {
   if (quirks_of(members_.front().info).unmaps_rings_during_bursts)
     for (ethdev_queue& each : queues_) memif_queues_.push_back(std::make_unique<memif_queue>(each));
   if (!spec_.interrupts) return {};
+  return open_interrupts(log);
+}
+
+result<> nic::open_interrupts(eal_log& log) {
   log.clear();
-  for (ethdev_queue& each : queues_)
-    if (const int error = each.use_interrupt(interrupt_mask_); error != 0)
+  std::set<int> vectors;
+  for (std::size_t index = 0; index < queues_.size(); ++index) {
+    const int error = queues_[index].use_interrupt(interrupt_mask_);
+    if (error != 0 && index == 0)
       return error_result(failure(spec_, "has no receive interrupts", error, log));
+    // DPDK reports success for queues that share a vector, but wakes only the first one's worker.
+    const int vector = rte_eth_dev_rx_intr_ctl_q_get_fd(device_, static_cast<std::uint16_t>(index));
+    if (error != 0 || (vector >= 0 && !vectors.insert(vector).second)) {
+      fall_back_to_polling(too_few_interrupts(queues_.size()));
+      return {};
+    }
+  }
   facts_.path += ", interrupts";
   return {};
+}
+
+void nic::fall_back_to_polling(const std::string& reason) {
+  spec_.interrupts = false;
+  for (ethdev_queue& each : queues_) each.end_interrupt();
+  facts_.add_notice(shown(spec_) + " runs without interrupts, because " + reason +
+                    ": idle workers poll instead");
 }
 
 std::string nic::choose_mtu(frame_pool_dpdk& pool) {
@@ -350,7 +394,13 @@ std::string nic::direct_traffic(std::uint16_t queues, const rss_key& key) {
       rte_eth_dev_vlan_filter(device_, spec_.vlan, 1) != 0)
     return shown(spec_) + " refuses to receive VLAN " + std::to_string(spec_.vlan) +
            "; if its host or PF tags the frames, leave out vlan=";
-  if (spec_.is_hardware() && (ours_.has_ipv6() || !spec_.host.empty()))
+  const bool needs_multicast = spec_.is_hardware() && (ours_.has_ipv6() || !spec_.host.empty());
+  if ((spec_.bond == bond_mode::lacp || (spec_.bond != bond_mode::none && needs_multicast)) &&
+      !pass_multicast(device_, spec_.bond))
+    facts_.add_notice(shown(spec_) +
+                      " receives no ARP requests, because its members refuse both all-multicast "
+                      "and promiscuous mode: use bond=active-backup");
+  if (needs_multicast)
     for (const ethdev& each : members_)
       if (!receive_multicast(each, ours_, facts_.mac))
         facts_.add_notice(each.name + " passes no multicast, so IPv6 neighbours cannot find us");

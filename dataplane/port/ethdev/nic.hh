@@ -64,6 +64,7 @@ class nic final : public driver {
   [[nodiscard]] std::string configure(std::uint16_t queues, const rss_key&, eal_log&);
   [[nodiscard]] std::string set_mtu(eal_log&);
   [[nodiscard]] int set_up_queues(pools);
+  [[nodiscard]] int start_device(pools, eal_log&);
   [[nodiscard]] std::string direct_traffic(std::uint16_t queues, const rss_key&);
   [[nodiscard]] std::string take_over_xdp();
   [[nodiscard]] std::string copy_arp_from(const std::string& interface);
@@ -71,6 +72,8 @@ class nic final : public driver {
   result<> add_virtio_user(eal_log&);
   result<> set_pause(eal_log&) const;
   result<> make_queues(std::uint16_t count, eal_log&);
+  result<> open_interrupts(eal_log&);
+  void fall_back_to_polling(const std::string& reason);
   void describe_vf();
   void wait_for_link();
 

@@ -26,6 +26,10 @@ int refuse(const char* why) {
   return -EINVAL;
 }
 
+std::uint16_t interrupt_vectors() {
+  return static_cast<std::uint16_t>(fake::number_in("FAKE_NIC_VECTORS", 0));
+}
+
 int take_key(const rte_eth_rss_conf& hash) {
   if (hash.rss_key == nullptr) return 0;
   if (hash.rss_key_len != nic().is.key_bytes) return refuse("invalid RSS key length");
@@ -206,6 +210,9 @@ int rte_eth_tx_queue_setup(uint16_t, uint16_t index, uint16_t ring, unsigned,
 }
 
 int rte_eth_dev_start(uint16_t) {
+  if (nic().conf.intr_conf.rxq != 0 && fake::setting("FAKE_NIC_FURTHER_VECTORS") == "start" &&
+      nic().receive_queues.size() > interrupt_vectors())
+    return refuse("too many queues with interrupts");  // ixgbe_dev_start
   for (fake::receive_queue& queue : nic().receive_queues)
     while (queue.ring.size() < queue.buffers_held) {
       rte_mbuf* const buffer = rte_pktmbuf_alloc(queue.pool);
@@ -289,8 +296,21 @@ int rte_eth_dev_flow_ctrl_set(uint16_t, rte_eth_fc_conf* settings) {
   return 0;
 }
 
-int rte_eth_dev_rx_intr_ctl_q(uint16_t, uint16_t, int, int, void*) {
-  return -ENOTSUP;
+int rte_eth_dev_rx_intr_ctl_q(uint16_t, uint16_t queue, int, int, void*) {
+  const bool is_shared = fake::setting("FAKE_NIC_FURTHER_VECTORS") == "shared";
+  return queue < interrupt_vectors() || is_shared ? 0 : -ENOTSUP;
+}
+
+int rte_eth_dev_rx_intr_ctl_q_get_fd(uint16_t, uint16_t queue) {
+  return std::min<int>(queue, interrupt_vectors() - 1);
+}
+
+int rte_eth_dev_rx_intr_enable(uint16_t, uint16_t) {
+  return 0;
+}
+
+int rte_eth_dev_rx_intr_disable(uint16_t, uint16_t) {
+  return 0;
 }
 
 int rte_eth_allmulticast_enable(uint16_t) {
