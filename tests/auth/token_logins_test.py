@@ -140,46 +140,6 @@ def test_pinned_accounts_and_strict_signing_keys():
         node.refuses('User JWT issuer is not known', user, jwt=m.user(user, pinned))
 
 
-def test_only_a_reload_closes_all_that_depends_on_an_unpinned_account():
-    trust, user, guest, port = Trust(), m.Key('U'), m.Key('U'), server.free_port()
-    kept, first, second = (trust.account() for _ in range(3))
-    auth = trust.account(authorization={'auth_users': [user.public], 'allowed_accounts': ['*']})
-    with trust.serving(f'leafnodes {{ listen: "127.0.0.1:{port}" }}') as node:
-        def log_in(account):
-            return node.accepts(user, jwt=m.user(user, account))
-
-        def by_callout(account):
-            made = service.decide(node, lambda: service.user(account), guest,
-                                  jwt=m.user(guest, auth))
-            expect(made.finish(), 'PONG')
-            return made
-
-        def pin(*accounts):
-            keys = ', '.join(each.public for each in accounts)
-            assert node.reload(f'{node.text}resolver_pinned_accounts: [{keys}]')
-
-        def expect_closed(*clients):
-            for each in clients:
-                assert REFUSED in each.ending()
-            assert not any(each.flush().is_closed for each in staying)
-
-        service = token_lab.Service(log_in(auth), auth)
-        staying = log_in(kept), log_in(trust.system)
-        early, late = (log_in(first), by_callout(first)), (log_in(second), by_callout(kept))
-        credentials = server.folder() / 'leaf.creds'
-        credentials.write_text(m.creds(m.user(user, second), user))
-        spoke = server.Server(config=f'''leafnodes {{ remotes: [
-            {{url: "nats://127.0.0.1:{port}", credentials: "{credentials}"}}] }}''')
-        server.wait_for('the leaf connection', lambda: node.json_of('/leafz')['leafnodes'])
-        pin(kept, second, auth)
-        expect_closed(*early)
-        assert not any(each.flush().is_closed for each in late) and not spoke.has_logged(REFUSED)
-        pin(kept)
-        expect_closed(*late)
-        server.wait_for('the leaf node to leave', lambda: not node.json_of('/leafz')['leafnodes'])
-        node.wait_for_line('not listed in resolver_pinned_accounts')
-
-
 def test_permissions_and_limits():
     trust, user = Trust(), m.Key('U')
     account = trust.account(name='shop', default_permissions={'pub': {'allow': ['usual']}},

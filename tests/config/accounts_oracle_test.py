@@ -130,7 +130,7 @@ def test_invalid_files_are_refused_with_the_line_and_the_reason_of_nats_server()
         code, reasons = check(lab.ours(), text)
         assert code == 1 and set(reasons.values()) == {2}, (text, reasons)
         # nats-server reads the fields of a block in random order, so its reasons vary.
-        first = next(iter(reasons))
+        first = next(iter(reasons)).split('; hint: ')[0]
         assert any(first in check(newest(), text)[1] for _ in range(200)), (
             text, first, check(newest(), text))
 
