@@ -80,7 +80,7 @@ def test_lacp_before_and_after_the_loss_of_a_link():
     with start_server('bond=lacp', f'{IPV4}/24,{IPV6}/64') as server:
         start_lacp_switch(server)
         expect_new_clients(server, IPV4, IPV6)
-        shell('ip link set cable0 down')
+        shell('ip link set cable0 carrier off')
         wait_for('the link to fail', lambda: server.samples('nic_link_up', MEMBERS[0]) == [0])
         expect_new_clients(server, IPV4, IPV6)
 
@@ -95,7 +95,7 @@ def test_active_backup_before_and_after_a_failover():
     with start_server('bond=active-backup', f'{IPV4}/24,{IPV6}/64') as server:
         start_switch('add-port switch cable0 -- add-port switch cable1')
         expect_new_clients(server, IPV4, IPV6)
-        shell('ip link set cable0 down')
+        shell('ip link set cable0 carrier off')
         server.wait_for_line(f"{MEMBERS[1]} carries the bond's traffic")
         expect_new_clients(server, IPV4, IPV6)
         # A TAP device filters nothing, but shows the mode that a NIC would need.
