@@ -84,7 +84,7 @@ void responder_client::try_next_url(query& one) {
 void responder_client::advance(query& one, instant now) {
   if (one.urls.empty()) return;
   const result<response>& known = one.best.verified;
-  if (known && known->is_current(assumed_lifetime, duration::zero())) {
+  if (known && known->seconds_left(assumed_lifetime) > 0) {
     release(one.get);
     release(one.post);
   } else if (now >= one.deadline) {
