@@ -4,7 +4,8 @@
 COMMIT.txt beside this file lists the names of one release: flags, commands with their flags, file
 options, metrics, label values, and the JSON keys of each endpoint. Lines are never removed. The
 keys below `drops` in /workerz appear only after a drop; the labels of wirebird_drops_total come
-from the same table and stand for them."""
+from the same table and stand for them. The keys of rows that show only recent traffic or events are
+not listed."""
 
 import contextlib
 import os

@@ -3,7 +3,8 @@
     python3 -m tests.released.stores BINARY tests/released/COMMIT-stores.tar.xz
 
 The archive has a folder for each set-up. `setup.json` in it holds the configuration, the logins,
-and all that the release itself read back."""
+and all that the release itself read back. `c6165be-tiers-stores.tar.xz` has a set-up that only
+that release accepts: `operator_setup(1, tier=3)`."""
 
 import json
 import pathlib
@@ -68,11 +69,12 @@ def fill(client, replicas):
     fetch(client)
 
 
-def operator_setup(size):
+def operator_setup(size, tier=None):
     """The accounts exist only in the resolver's directory. The keys are discarded."""
     operator, system = minting.Key('O'), minting.Key('A')
     limits = {'disk_storage': 10 ** 7, 'mem_storage': 10 ** 6, 'streams': -1, 'consumer': -1}
-    accounts = {minting.Key('A'): limits, minting.Key('A'): {'tiered_limits': {f'R{size}': limits}}}
+    accounts = {minting.Key('A'): limits,
+                minting.Key('A'): {'tiered_limits': {f'R{tier or size}': limits}}}
 
     def login(account):
         return {'jwt': minting.user(minting.Key('U'), account, bearer_token=True)}

@@ -1,4 +1,4 @@
-"""The stores and resolver directories of each release open whole, and stay usable."""
+"""The stores, resolver directories and OCSP files of each release open whole, and stay usable."""
 
 import functools
 import json
@@ -7,7 +7,7 @@ import tarfile
 
 from tests.engine.engines import store_when_heard
 from tests.harness import WIREBIRD, expect, folder, main, wait_for
-from tests.released import stores
+from tests.released import ocsp_files, stores
 
 
 def tokens_in(root):
@@ -32,8 +32,17 @@ def check(path, name):
     expect(tokens_in(root), tokens)
 
 
+def check_ocsp(path):
+    with tarfile.open(path) as archive:
+        archive.extractall(root := folder())
+    server = ocsp_files.use(WIREBIRD, root / 'ocsp')
+    wait_for('two hits', lambda: (
+        server.json_of('/varz').get('ocsp_peer_cache', {}).get('cache_hits') == 2))
+
+
 def tests_of_archives():
-    tests = {}
+    tests = {f'test_ocsp_of_{path.name[:7]}': functools.partial(check_ocsp, path)
+             for path in sorted(pathlib.Path(__file__).parent.glob('*-ocsp.tar.xz'))}
     for path in sorted(pathlib.Path(__file__).parent.glob('*-stores.tar.xz')):
         with tarfile.open(path) as archive:
             tests |= {f'test_{name}_of_{path.name[:7]}': functools.partial(check, path, name)
