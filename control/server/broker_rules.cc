@@ -115,7 +115,7 @@ broker::options rules_of(const config::options& options, const broker::options* 
     rules.account_table = previous->account_table;  // the resolver changes it
   else
     rules.account_table = std::make_shared<const accounts::account_table>(
-        config::with_domain_mappings(options), options.system_account,
+        config::with_jetstream_rules(options), options.system_account,
         previous == nullptr ? nullptr : previous->account_table.get());
   rules.wall_clock_offset = std::chrono::system_clock::now().time_since_epoch() -
                             std::chrono::steady_clock::now().time_since_epoch();

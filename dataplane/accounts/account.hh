@@ -107,6 +107,7 @@ struct account {
   /// The token that it was made from, for the main thread; null for an account of the file.
   std::shared_ptr<const jwt::account_claims> claims{};
   bool is_expired = false;  ///< the token has expired, so it exports and imports nothing
+  bool has_jetstream = false;
 
   [[nodiscard]] bool operator==(const account&) const = default;
 };

@@ -32,9 +32,8 @@ void add_domain_mappings(accounts::account& account, const jetstream_options& je
   account.mappings = protocol::subject_mappings(std::move(all));
 }
 
-accounts::account_list with_domain_mappings(const options& run) {
+accounts::account_list with_jetstream_rules(const options& run) {
   accounts::account_list all = run.accounts;
-  if (run.jetstream.domain.empty() && run.jetstream.default_domains.empty()) return all;
   if (std::ranges::none_of(all, [](const auto& one) { return one->name == accounts::global_name; }))
     all.insert(all.begin(), std::make_shared<const accounts::account>(
                                 accounts::account{.name = std::string(accounts::global_name)}));
@@ -44,8 +43,10 @@ accounts::account_list with_domain_mappings(const options& run) {
   if (!run.jetstream.is_on && !has_clustered_engine(run))
     enabled.erase(std::string(accounts::global_name));
   for (auto& one : all) {
+    if (!enabled.contains(one->name) && run.jetstream.default_domains.empty()) continue;
     accounts::account changed = *one;
-    add_domain_mappings(changed, run.jetstream, enabled.contains(one->name));
+    changed.has_jetstream = enabled.contains(one->name);
+    add_domain_mappings(changed, run.jetstream, changed.has_jetstream);
     one = std::make_shared<const accounts::account>(std::move(changed));
   }
   return all;

@@ -9,7 +9,7 @@ namespace wirebird::config {
 /// accounts, plain ones go to the `default_js_domain`.
 void add_domain_mappings(accounts::account&, const jetstream_options&, bool enables_jetstream);
 
-/// The accounts of the options with those mappings.
-[[nodiscard]] accounts::account_list with_domain_mappings(const options&);
+/// The accounts of the options with those mappings and with `has_jetstream`.
+[[nodiscard]] accounts::account_list with_jetstream_rules(const options&);
 
 }  // namespace wirebird::config

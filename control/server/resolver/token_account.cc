@@ -191,6 +191,7 @@ std::shared_ptr<const accounts::account> account_of_token(
                   .payload = limit_of_token(claims->limits.payload),
                   .leaf_nodes = limit_of_token(claims->limits.leaf_nodes)};
   if (is_expired) return made;
+  made->has_jetstream = made->claims->limits.enables_jetstream();
   if (is_literal_subject(claims->trace_destination))
     made->trace = {claims->trace_destination, claims->trace_sampling};
 

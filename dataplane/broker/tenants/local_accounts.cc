@@ -31,6 +31,19 @@ bool imports_from_first_token(const account_state& account, std::string_view sub
          (next != account.services.end() && next->prefix.starts_with(token));
 }
 
+/// Whether an account without JetStream has imported this API call. The system account must not get
+/// such a call, because it would answer with an error beside the exporter's response. As in
+/// nats-server, an import of INFO replaces the whole API.
+bool imports_jetstream_call(const account_state& account, std::string_view subject) noexcept {
+  if (!subject.starts_with("$JS.API.") || account.defined == nullptr ||
+      account.defined->has_jetstream)
+    return false;
+  return std::ranges::any_of(account.services, [subject](const service_target& each) {
+    return protocol::matches(each.rule->local(), subject) ||
+           protocol::matches(each.rule->local(), "$JS.API.INFO");
+  });
+}
+
 struct authorization {
   account_id exporter = accounts::global_id;
   const accounts::export_rule* offer = nullptr;  ///< null: the import is not authorized
@@ -205,7 +218,8 @@ bool local_accounts::find_services(std::string_view subject, match_result& resul
     if (size == subject.size()) break;
     size = std::min(subject.find('.', size), subject.size() - 1) + 1;
   }
-  if (may_be_of_system) add_matching(system_services_);
+  if (may_be_of_system && !(has_imports && imports_jetstream_call(account, subject)))
+    add_matching(system_services_);
   return is_near_import;
 }
 
