@@ -63,6 +63,12 @@ std::string account_service::open(const config::options& options) {
 void account_service::start() {
   if (resolver_ == nullptr) return;
   follow_engine();
+  // /healthz ignores the stored streams of a removed account, but not those of an unknown one.
+  std::vector<accounts::account_change> removed;
+  for (const std::string& key : engine_.stored_accounts())
+    if (!snapshots_.now().rules.account_table->id_of(key) && resolver_->has_lost_jetstream(key))
+      removed.push_back({key, nullptr});
+  if (!removed.empty()) publish(removed);
   resolver_->start(*workers_.all().front(), snapshots_.now().identity,
                    std::bind_front(&account_service::apply, this));
 }

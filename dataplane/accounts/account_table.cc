@@ -53,6 +53,9 @@ account_table::account_table(const account_table& previous, std::span<const acco
       entries_[*id].exports = nullptr;
       entries_[*id].defined = nullptr;
       changed_.push_back(*id);
+    } else {
+      changed_.push_back(static_cast<account_id>(entries_.size()));
+      entries_.push_back({std::make_shared<account_record>(each.name), nullptr});
     }
     names.insert(each.name);
   }

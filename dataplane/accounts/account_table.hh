@@ -51,7 +51,7 @@ class account_demand {
   ~account_demand() = default;
 };
 
-/// A new definition of one account.
+/// A new definition of one account. A removed account has an id, even if it was never defined.
 struct account_change {
   std::string name;
   std::shared_ptr<const account> defined;  ///< null: the account is removed

@@ -1,8 +1,11 @@
 #include "control/daemon/monitor/engine.hh"
 
+#include "control/daemon/monitor/peer_json.hh"
+
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -79,6 +82,32 @@ const char* engine_silence(const snapshot& from) {
 std::shared_ptr<engine_query> make_engine_query(std::string name, std::string options,
                                                 std::chrono::seconds timeout) {
   return std::make_shared<engine_query>(engine_query{std::move(name), std::move(options), timeout});
+}
+
+/// An account that is removed or loses JetStream keeps its files, and the engine reports each of
+/// its streams as an error. A restart would not change that.
+void drop_errors_of_closed_accounts(boost::json::array& errors, const account_directory& accounts) {
+  const auto account_of = [](const boost::json::value& error) {
+    const boost::json::string* const name = peer_json::member(error, "account").if_string();
+    return name == nullptr ? std::string_view() : std::string_view(*name);
+  };
+  std::set<std::string_view> named;
+  for (const boost::json::value& each : errors) named.insert(account_of(each));
+  std::set<std::string_view> closed;
+  for (const account_directory::entry& each : accounts.all())
+    if (!each.name.empty() && named.contains(each.name) &&
+        (each.is_removed ||
+         peer_json::is_true(peer_json::member(peer_json::parsed(each.json), "no_jetstream"))))
+      closed.insert(each.name);
+  const auto is_closed = [&](const auto& error) { return closed.contains(account_of(error)); };
+  errors.erase(std::remove_if(errors.begin(), errors.end(), is_closed), errors.end());
+}
+
+/// returns: the engine's response to a probe without `details` that fails with this error.
+boost::json::object brief_health(const boost::json::value& error, unsigned status) {
+  return {{"status", status == 503 ? "unavailable" : "error"},
+          {"status_code", status},
+          {"error", peer_json::member(error, "error")}};
 }
 
 }  // namespace
@@ -203,15 +232,16 @@ std::shared_ptr<engine_query> engine_healthz_query(const query& asked) {
   for (const char* const name : {"js-enabled", "js-enabled-only"})
     if (is_enough_to_run) options.add(name, true);
   if (asked.boolean("js-server-only") || is_enough_to_run) options.add("js-server-only", true);
-  for (const char* const name : {"js-meta-only", "details"})
-    if (asked.boolean(name)) options.add(name, true);
+  if (asked.boolean("js-meta-only")) options.add("js-meta-only", true);
+  // Without details the engine stops at its first error, which engine_failure() may ignore.
+  if (asked.boolean("details") || asked.text("account").empty()) options.add("details", true);
   for (const char* const name : {"account", "stream", "consumer"})
     options.add_if_set(name, asked.text(name));
   return make_engine_query("HEALTHZ", std::move(options).finish(), 5s);
 }
 
 std::optional<page> engine_failure(const snapshot& from, const engine_query& asked,
-                                   bool with_code) {
+                                   health_format format) {
   if (!from.server.engine.is_on) return std::nullopt;
   boost::json::object health = engine_response(asked);
   if (health.empty()) health = {{"status", "unavailable"}, {"error", engine_silence(from)}};
@@ -220,7 +250,13 @@ std::optional<page> engine_failure(const snapshot& from, const engine_query& ask
   const unsigned status =
       said != nullptr && *said >= 400 && *said < 600 ? static_cast<unsigned>(*said) : 503;
   health["status_code"] = status;
-  if (!with_code) health.erase("status_code");
+  if (boost::json::value* const errors = health.if_contains("errors");
+      errors != nullptr && errors->is_array() && !format.is_for_one_account) {
+    drop_errors_of_closed_accounts(errors->get_array(), *from.accounts);
+    if (errors->get_array().empty()) return std::nullopt;
+    if (!format.with_details) health = brief_health(errors->get_array().front(), status);
+  }
+  if (!format.with_code) health.erase("status_code");
   return page{.status = status,
               .content_type = "text/plain; charset=utf-8",
               .body = engine_json(health, 0)};

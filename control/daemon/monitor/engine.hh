@@ -34,10 +34,15 @@ void add_engine_metrics(metrics_text&, const snapshot&, const engine_query& varz
 /// returns: false also if there is no engine, or if it has not answered.
 [[nodiscard]] bool is_jetstream_enabled(const engine_query& account);
 
+struct health_format {
+  bool with_code = false;  ///< the body has the status, because it does not travel over HTTP
+  bool with_details = false;
+  bool is_for_one_account = false;
+};
+
 [[nodiscard]] std::shared_ptr<engine_query> engine_healthz_query(const query&);
-/// returns: nothing if there is no engine, or if it is healthy. `with_code`: the body has the
-/// status as well.
+/// returns: nothing if there is no engine, or if it is healthy.
 [[nodiscard]] std::optional<page> engine_failure(const snapshot&, const engine_query&,
-                                                 bool with_code);
+                                                 health_format);
 
 }  // namespace wirebird::control

@@ -28,22 +28,21 @@ page_plan plan_of(Fill fill) {
           }};
 }
 
-/// `with_code`: the status is part of the text, because the answer does not travel over HTTP.
 /// `engine`: null if only the service of core clients counts.
-page render_healthz(const snapshot& from, const engine_query* engine, bool with_code) {
+page render_healthz(const snapshot& from, const engine_query* engine, health_format format) {
   const bool is_alive = std::ranges::all_of(from.workers, [&](const auto& worker) {
     return from.monotonic_now_ns - static_cast<std::int64_t>(worker.heartbeat_ns) <
            heartbeat_age_max_ns;
   });
   const bool is_healthy = is_alive && !from.server.lame_duck;
-  if (auto failure = is_healthy && engine ? engine_failure(from, *engine, with_code) : std::nullopt)
+  if (auto failure = is_healthy && engine ? engine_failure(from, *engine, format) : std::nullopt)
     return *std::move(failure);
   page made =
       is_healthy ? page{} : page{.status = 503, .content_type = "text/plain; charset=utf-8"};
   json_text out(0);
   out.begin_object();
   out.add("status", is_healthy ? "ok" : "error");
-  if (with_code) out.add("status_code", made.status);
+  if (format.with_code) out.add("status_code", made.status);
   if (!is_healthy) out.add("error", "failed to be ready for connections after 1ms: server");
   // Warnings leave the status alone: it drives restarts, which would not help.
   if (!from.cluster.warnings.empty()) {
@@ -86,8 +85,10 @@ page_plan plan_health(const query& asked, bool with_code) {
     return {{}, [made = std::move(refusal)](const snapshot&) { return made; }, true};
   }
   const auto engine = asked.boolean("core-only") ? nullptr : engine_healthz_query(asked);
-  const auto render = [engine, with_code](const snapshot& from) {
-    return render_healthz(from, engine.get(), with_code);
+  const health_format format{with_code, engine && asked.boolean("details"),
+                             !asked.text("account").empty()};
+  const auto render = [engine, format](const snapshot& from) {
+    return render_healthz(from, engine.get(), format);
   };
   return {{}, render, true, engine};
 }

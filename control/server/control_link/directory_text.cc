@@ -105,6 +105,8 @@ std::string line_of(const accounts::account_table& table, accounts::account_id i
   const bool has_token = defined != nullptr && defined->claims != nullptr;
   if (has_token) out.add("has_token", true);
   if (has_token && which != described_rules::none) out.add("name_tag", defined->claims->name);
+  if (defined != nullptr && !defined->has_jetstream && which != described_rules::none)
+    out.add("no_jetstream", true);
   if (defined != nullptr &&
       which >= (has_token ? described_rules::all : described_rules::file_accounts)) {
     add_mappings(out, defined->mappings);

@@ -44,6 +44,12 @@ void resolver_thread::start_fetcher() {
   });
 }
 
+bool resolver_thread::has_lost_jetstream(const std::string& key) const {
+  if (resolver_.store().knows(key)) return !jetstream().contains(key);
+  const token_directory* const files = resolver_.store().directory();
+  return files != nullptr && files->lacks(key) && files->read_deleted(key).has_value();
+}
+
 void resolver_thread::prefetch(const std::set<std::string>& keys) {
   constexpr std::size_t parallel_max = 64;
   if (!fetcher_ || keys.empty()) return;

@@ -45,6 +45,9 @@ class resolver_thread final : public accounts::account_demand {
   [[nodiscard]] const jetstream_accounts& jetstream() const noexcept {
     return resolver_.jetstream();
   }
+  /// Between open() and start(): whether the account was deleted, or has a token that is expired or
+  /// has no JetStream.
+  [[nodiscard]] bool has_lost_jetstream(const std::string& key) const;
   /// Applies the first round at once and starts the thread. The worker outlives stop().
   void start(worker::worker& first, const protocol::server_info&, const applier&);
   void describe_server(protocol::server_description);
