@@ -32,6 +32,15 @@ bool shows_tier(const boost::json::value& info, const std::string& name,
          shows("max_consumers", expected.consumers);
 }
 
+result<std::string> request_account_info(const engine_access& engine, const std::string& account) {
+  protocol::json_object_writer requester;
+  requester.add("acc", account);
+  requester.add("name", config::engine_supervisor_user);
+  return request_from_engine(
+      engine.port, engine.secret, "$JS.API.INFO", "",
+      "NATS/1.0\r\nNats-Request-Info: " + std::move(requester).finish() + "\r\n\r\n");
+}
+
 }  // namespace
 
 result<> push_token(const engine_access& engine, const std::string& account,
@@ -49,12 +58,7 @@ result<> push_token(const engine_access& engine, const std::string& account,
 
 result<account_status> check_account(const engine_access& engine, const std::string& account,
                                      const account_setup& expected) {
-  protocol::json_object_writer requester;
-  requester.add("acc", account);
-  requester.add("name", config::engine_supervisor_user);
-  const auto reply = request_from_engine(
-      engine.port, engine.secret, "$JS.API.INFO", "",
-      "NATS/1.0\r\nNats-Request-Info: " + std::move(requester).finish() + "\r\n\r\n");
+  const auto reply = request_account_info(engine, account);
   if (!reply) return error_result(reply.error);
   try {
     const boost::json::value info = boost::json::parse(*reply);
@@ -69,6 +73,28 @@ result<account_status> check_account(const engine_access& engine, const std::str
         true, !expected.tiers.empty() && std::ranges::all_of(expected.tiers, is_shown)}};
   } catch (const std::exception&) {
     return error_result("the reply has no limits");
+  }
+}
+
+result<tier_usage> read_tier_usage(const engine_access& engine, const std::string& account) {
+  const auto reply = request_account_info(engine, account);
+  if (!reply) return error_result(reply.error);
+  try {
+    const boost::json::value info = boost::json::parse(*reply);
+    const boost::json::value* const error = info.as_object().if_contains("error");
+    if (error != nullptr && error->at("err_code").as_int64() != not_enabled_for_account)
+      return error_result(error->at("description").as_string().c_str());
+    const boost::json::value* const tiers = info.as_object().if_contains("tiers");
+    tier_usage used{error == nullptr, tiers != nullptr};
+    for (unsigned replicas = 1; tiers != nullptr && replicas <= replicas_max; ++replicas) {
+      const boost::json::value* const tier = tiers->as_object().if_contains(tier_name(replicas));
+      if (tier == nullptr) continue;
+      if (tier->at("streams").as_int64() > 0) used.streams |= tier_of(replicas);
+      if (tier->at("consumers").as_int64() > 0) used.consumers |= tier_of(replicas);
+    }
+    return {used};
+  } catch (const std::exception&) {
+    return error_result("the reply is malformed");
   }
 }
 

@@ -21,6 +21,14 @@ struct account_status {
   bool is_as_expected = false;
 };
 
+/// The tiers in which an account has streams and consumers, in the whole cluster.
+struct tier_usage {
+  bool is_enabled = false;
+  bool has_tiers = false;
+  tier_set streams = 0;
+  tier_set consumers = 0;
+};
+
 /// Of one kind of storage, in bytes.
 struct storage_capacity {
   std::int64_t total = 0;
@@ -37,6 +45,8 @@ result<> push_token(const engine_access&, const std::string& account, const std:
 /// Calls `$JS.API.INFO` in the name of the account, which also makes the engine load it.
 result<account_status> check_account(const engine_access&, const std::string& account,
                                      const account_setup& expected);
+/// Also calls `$JS.API.INFO`, which the leader of the cluster answers.
+result<tier_usage> read_tier_usage(const engine_access&, const std::string& account);
 result<engine_capacity> read_capacity(const engine_access&);
 
 }  // namespace wirebird::agent

@@ -22,7 +22,7 @@ namespace {
 constexpr int brief_run_ms_max = 20'000;
 constexpr std::size_t engine_line_bytes_max = keeper_packet_bytes_max / 2;
 
-/// In the child. The keeper has one thread, so everything is allowed here.
+/// In the child. The keeper's other thread (disk_monitor.hh) takes no lock that is needed here.
 [[noreturn]] void become_engine(const std::string& program, std::vector<std::string>& arguments,
                                 std::initializer_list<int> inherited, int output, pid_t parent) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);

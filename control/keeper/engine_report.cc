@@ -105,4 +105,35 @@ result<account_status> check_clustered_account(const engine_access& engine,
   }
 }
 
+result<std::map<unsigned, std::string>> streams_by_replicas(const engine_access& engine,
+                                                            const std::string& account) {
+  protocol::json_object_writer options;
+  options.add("account", account);
+  for (const char* const key : {"streams", "config"}) options.add(key, true);
+  const auto reply = request_jsz(engine, std::move(options).finish());
+  if (!reply) return error_result(reply.error);
+  try {
+    std::map<unsigned, std::string> names;
+    const boost::json::value document = boost::json::parse(*reply);
+    const boost::json::value& listed = document.at("data").at("account_details").at(0);
+    for (const boost::json::value& detail : jsz_list(listed, "stream_detail"))
+      names.emplace(detail.at("config").at("num_replicas").to_number<unsigned>(),
+                    detail.at("name").as_string().c_str());
+    return {std::move(names)};
+  } catch (const std::exception&) {
+    return error_result("the reply has no list of streams");
+  }
+}
+
+bool has_current_assignments(const engine_access& engine) {
+  const auto reply =
+      request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER." + engine.id + ".HEALTHZ",
+                          R"({"js-meta-only":true})");
+  try {
+    return reply && boost::json::parse(*reply).at("data").at("status").as_string() == "ok";
+  } catch (const std::exception&) {
+    return false;
+  }
+}
+
 }  // namespace wirebird::agent

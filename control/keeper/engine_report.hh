@@ -3,6 +3,7 @@
 #include "control/keeper/account_requests.hh"
 #include "dataplane/base/result.hh"
 
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -24,5 +25,12 @@ result<std::set<std::string>> accounts_with_silent_sources(const engine_access&)
 /// tiers.
 result<account_status> check_clustered_account(const engine_access&, const std::string& account,
                                                const account_setup& expected);
+
+/// returns: the name of one of the account's streams on this server for each number of replicas. It
+/// is an error if the account has no JetStream in the engine.
+result<std::map<unsigned, std::string>> streams_by_replicas(const engine_access&,
+                                                            const std::string& account);
+/// Whether a clustered engine has applied its leader's assignments of streams and consumers.
+[[nodiscard]] bool has_current_assignments(const engine_access&);
 
 }  // namespace wirebird::agent

@@ -7,6 +7,7 @@
 
 #include <array>
 #include <chrono>
+#include <random>
 #include <utility>
 
 #include <netinet/in.h>
@@ -43,7 +44,10 @@ result<std::string> read_engine_reply(int connection) {
 result<std::string> request_from_engine(std::uint16_t port, std::string_view secret,
                                         std::string_view subject, std::string_view body,
                                         std::string_view headers) {
-  constexpr std::string_view inbox = "_INBOX.keeper";
+  // The keepers of a cluster share the system account, and a late reply must reach nobody.
+  std::random_device random;
+  const std::string inbox =
+      "_INBOX.keeper-" + std::to_string(std::uniform_int_distribution<std::uint64_t>()(random));
   protocol::json_object_writer login;
   login.add("verbose", false);
   login.add("headers", true);

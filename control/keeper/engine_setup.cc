@@ -17,6 +17,9 @@ void visit_fields(expected_limits& of, auto& visit) {
 void visit_fields(account_setup& of, auto& visit) {
   visit(of.tiers);
   visit(of.token);
+  visit(of.extra.present);
+  visit(of.extra.with_storage);
+  visit(of.extra.is_opening);
 }
 
 void visit_fields(engine_setup& of, auto& visit) {

@@ -19,11 +19,33 @@ struct expected_limits {
   [[nodiscard]] bool operator==(const expected_limits&) const = default;
 };
 
+inline constexpr unsigned replicas_max = 5;
+/// A bit mask of the tiers R1 to R5.
+using tier_set = unsigned;
+
+[[nodiscard]] constexpr tier_set tier_of(unsigned replicas) noexcept {
+  return replicas <= replicas_max ? 1U << replicas : 0;
+}
+[[nodiscard]] inline std::string tier_name(unsigned replicas) {
+  return {'R', static_cast<char>('0' + replicas)};
+}
+
+/// The tiers that an account's token lacks, and that the engine's copy has for existing streams and
+/// consumers. See server/engine/extra_tiers.hh.
+struct extra_tiers {
+  tier_set present = 0;
+  tier_set with_storage = 0;  ///< the other tiers serve only consumers
+  bool is_opening = false;    ///< the engine may not have opened all streams and consumers yet
+
+  [[nodiscard]] bool operator==(const extra_tiers&) const = default;
+};
+
 /// An account that has or had JetStream.
 struct account_setup {
   /// Limits without tiers have the empty name. Without any, the account has no JetStream.
   std::map<std::string, expected_limits> tiers;
   std::string token;  ///< the engine's copy; empty for a configured account
+  extra_tiers extra{};
 
   [[nodiscard]] bool operator==(const account_setup&) const = default;
 };

@@ -15,6 +15,7 @@ constexpr duration confirmation_time_max = std::chrono::minutes(1);
 constexpr duration confirmation_pause = std::chrono::milliseconds(250);
 /// Deleted streams make room without a change of any account.
 constexpr duration refused_account_pause = std::chrono::seconds(30);
+constexpr duration next_setup_wait_max = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -62,18 +63,27 @@ instant engine_updater::next_time() const noexcept {
   if (stage_ == stage::starting || is_reloading_) return never;
   if (stage_ == stage::linking) return next_ ? instant() : never;
   if (stage_ != stage::idle) return due_;
-  return next_ ? instant() : std::min(due_, needs_restart_ ? never : waker_.next_time());
+  if (next_) return {};
+  return std::min({due_, survey_.next_time(), needs_restart_ ? never : waker_.next_time()});
 }
 
 engine_updater::action engine_updater::advance(instant now) {
+  if (stage_ == stage::idle && !next_ && now < due_ && now >= survey_.next_time()) {
+    survey_.advance(access_, now);
+    return action::none;
+  }
   due_ = {};
   switch (stage_) {
     case stage::starting: break;
     case stage::idle:
     case stage::linking: return begin_round();
     case stage::accounts:
-      if (unconfirmed_.empty()) return open_links(now);
-      update_account(now);
+      if (!unconfirmed_.empty())
+        update_account(now);
+      else if (survey_.is_in_pass())
+        survey_tiers(now);
+      else
+        return open_links(now);
       break;
     case stage::opening:
       waker_.greet();
@@ -99,6 +109,7 @@ std::set<std::string> engine_updater::wanted_accounts() const {
 engine_updater::action engine_updater::begin_round() {
   if (next_) setup_ = *std::exchange(next_, std::nullopt);
   stage_ = stage::accounts;
+  survey_.begin(setup_);
   restart_cause_.clear();
   unconfirmed_.clear();
   // Refused accounts come last, since the changes of the others may make room for them.
@@ -117,6 +128,14 @@ engine_updater::action engine_updater::begin_round() {
   if (mode_ == link_mode::at_start && kept != wanted)
     restart_cause_ = "it cannot add or remove an account while it runs, as 2.14 and later can";
   return reload_with(std::move(kept));
+}
+
+void engine_updater::survey_tiers(instant now) {
+  if (!survey_.advance(access_, now) ||
+      std::exchange(surveyed_serial_, setup_.serial) == setup_.serial)
+    return;
+  stage_ = stage::idle;
+  due_ = now + next_setup_wait_max;
 }
 
 result<account_status> engine_updater::apply(const std::string& name,

@@ -3,6 +3,7 @@
 #include "control/keeper/account_requests.hh"
 #include "control/keeper/keeper_messages.hh"
 #include "control/keeper/source_waker.hh"
+#include "control/keeper/tier_survey.hh"
 #include "dataplane/base/time.hh"
 
 #include <cstdint>
@@ -19,7 +20,8 @@ namespace wirebird::agent {
 /// what this assumes of the engine. A round has these steps, and omits reloads that change nothing:
 ///
 /// 1. A reload applies the configuration, and closes the links of accounts that lose JetStream.
-/// 2. Each changed account gets its token, and `$JS.API.INFO` has to show its limits.
+/// 2. Each changed account gets its token, and `$JS.API.INFO` has to show its limits. If
+///    tier_survey then reports a change, the round starts again with the resulting setup.
 /// 3. A reload opens the links of the accounts that have JetStream now, with no `max_payload`.
 /// 4. When wirebird has them all, a reload restores `max_payload`.
 ///
@@ -63,6 +65,7 @@ class engine_updater {
 
   [[nodiscard]] action begin_round();
   void update_account(instant now);
+  void survey_tiers(instant now);
   result<account_status> apply(const std::string& name, const account_setup&);
   [[nodiscard]] action open_links(instant now);
   [[nodiscard]] action end_round(instant now);
@@ -83,6 +86,8 @@ class engine_updater {
   std::set<std::string> enabled_;
   std::set<std::string> refused_;  ///< tokens whose limits do not fit
   std::set<std::string> missed_;
+  tier_survey survey_{mode_ == link_mode::route, report_};
+  std::uint64_t surveyed_serial_ = 0;  ///< of the last setup whose round has started again
   std::deque<std::string> unconfirmed_;
   std::string restart_cause_;  ///< of this round
   stage stage_ = stage::starting;

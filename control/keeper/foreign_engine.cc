@@ -3,34 +3,55 @@
 #include "control/config/file/file_reader.hh"
 #include "control/config/resolve.hh"
 #include "control/keeper/keeper.hh"
+#include "control/keeper/process_activity.hh"
 #include "control/keeper/store_access.hh"
 
+#include <csignal>
 #include <fstream>
+#include <map>
 #include <optional>
 #include <system_error>
 #include <utility>
 #include <vector>
 
+#include <poll.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 namespace wirebird::agent {
 
 namespace {
+
+constexpr int inspection_pause_ms = 2;
+/// About three seconds. Rounds count instead of time, so a pause of the machine costs one round.
+constexpr int blocked_rounds_max = 1500;
+/// A killed inspector that has not ended after so many further rounds is abandoned.
+constexpr int killed_rounds_max = 50;
+constexpr int uses_store_status = 10;
 
 /// Another process, as /proc shows it. It may end at any moment.
 class other_process {
  public:
   explicit other_process(std::filesystem::path directory) : directory_(std::move(directory)) {}
 
-  /// Wirebird may be installed under that name, too.
-  [[nodiscard]] bool is_nats_server() const {
+  [[nodiscard]] bool is_named_nats_server() const {
     std::string name;
     std::getline(std::ifstream(directory_ / "comm"), name);
-    std::error_code gone;
-    return name.starts_with("nats-server") &&
-           !std::filesystem::equivalent(directory_ / "exe", "/proc/self/exe", gone);
+    return name.starts_with("nats-server");
   }
 
+  /// Blocks for as long as the file system of its program, configuration or store does.
+  [[nodiscard]] bool uses(const std::filesystem::path& store, uid_t owner) const {
+    std::error_code gone;
+    // Wirebird may be installed under that name, too.
+    if (std::filesystem::equivalent(directory_ / "exe", "/proc/self/exe", gone)) return false;
+    return has_file_below((store / "").string()) ||
+           (runs_as_root_or(owner) && std::filesystem::equivalent(configured_store(), store, gone));
+  }
+
+ private:
   [[nodiscard]] bool runs_as_root_or(uid_t user) const {
     struct stat found {};
     return stat(directory_.c_str(), &found) == 0 &&
@@ -65,7 +86,6 @@ class other_process {
     return seen_from_here(store_path(wanted.store_dir.empty() ? usual : wanted.store_dir));
   }
 
- private:
   [[nodiscard]] std::vector<std::string> list(const char* name) const {
     std::vector<std::string> all;
     std::ifstream stream(directory_ / name);
@@ -99,21 +119,55 @@ class other_process {
   std::filesystem::path directory_;
 };
 
+/// A child process that calls other_process::uses(). A blocked thread could not be killed, and
+/// would keep the privileges that the keeper gives up.
+struct inspector {
+  std::string inspected;  ///< the process ID
+  int blocked_rounds = 0;
+};
+
+/// returns: whether the wait for this inspector is over.
+bool collect_inspection(pid_t child, inspector& one, foreign_engines& found) {
+  if (int status = 0; waitpid(child, &status, WNOHANG) != 0) {
+    if (WIFEXITED(status) && WEXITSTATUS(status) == uses_store_status) found.user = one.inspected;
+    return true;
+  }
+  if (!is_runnable(child) && ++one.blocked_rounds == blocked_rounds_max) {
+    kill(child, SIGKILL);
+    found.unchecked.push_back(one.inspected);
+  }
+  return one.blocked_rounds >= blocked_rounds_max + killed_rounds_max;
+}
+
 }  // namespace
 
-std::string foreign_engine(const std::filesystem::path& store, uid_t owner) {
+foreign_engines find_foreign_engines(const std::filesystem::path& store, uid_t owner) {
   std::error_code gone;
-  const std::string inside = (std::filesystem::canonical(store, gone) / "").string();
+  const std::filesystem::path resolved = std::filesystem::canonical(store, gone);
+  foreign_engines found;
+  std::map<pid_t, inspector> inspectors;
   for (std::filesystem::directory_iterator each("/proc", gone), end; each != end;
        each.increment(gone)) {
     const other_process process(each->path());
-    if (!process.is_nats_server()) continue;
-    if (process.has_file_below(inside) ||
-        (process.runs_as_root_or(owner) &&
-         std::filesystem::equivalent(process.configured_store(), store, gone)))
-      return each->path().filename();
+    if (!process.is_named_nats_server()) continue;
+    const pid_t child = fork();
+    if (child == 0) {
+      prctl(PR_SET_PDEATHSIG, SIGKILL);
+      closefrom(0);  // a blocked inspector must not hold the store's lock or the log's pipe
+      _exit(process.uses(resolved, owner) ? uses_store_status : 0);
+    }
+    if (child > 0)
+      inspectors[child].inspected = each->path().filename();
+    else if (process.uses(resolved, owner))
+      found.user = each->path().filename();
   }
-  return "";
+  while (!inspectors.empty()) {
+    poll(nullptr, 0, inspection_pause_ms);
+    for (auto next = inspectors.begin(); next != inspectors.end();)
+      next = collect_inspection(next->first, next->second, found) ? inspectors.erase(next)
+                                                                  : std::next(next);
+  }
+  return found;
 }
 
 }  // namespace wirebird::agent

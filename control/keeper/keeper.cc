@@ -1,5 +1,6 @@
 #include "control/keeper/keeper.hh"
 
+#include "control/keeper/disk_monitor.hh"
 #include "control/keeper/engine_log.hh"
 #include "control/keeper/engine_process.hh"
 #include "control/keeper/engine_program.hh"
@@ -39,7 +40,6 @@ constexpr duration restart_pause_min = 100ms;
 constexpr duration restart_pause_max = 5s;
 /// How often the keeper looks whether a postponed restart has become harmless.
 constexpr duration postponement = 5s;
-constexpr duration disk_look_interval = 500ms;
 /// For the transfer of Raft leaderships, and for the whole shutdown.
 constexpr duration handover_time_max = 5s;
 constexpr duration shutdown_time_max = 20s;
@@ -104,7 +104,7 @@ class keeper {
     if (candidates.empty()) return choose_engine(candidates, arguments_.program).error;
     store_ = take_store(arguments_.store_dir, arguments_.user);
     if (!store_.error.empty()) return store_.error;
-    if (!store_.warning.empty()) send_report(keeper_report::warning, store_.warning);
+    for (const std::string& each : store_.warnings) send_report(keeper_report::warning, each);
     file_ = private_file("");
     if (!file_)
       return std::string("cannot make the engine's configuration: ") + std::strerror(errno);
@@ -124,10 +124,11 @@ class keeper {
   }
 
   [[nodiscard]] int timeout_ms() const {
-    const instant next =
-        engine_ ? std::min({engine_->interrupt_at, engine_->kill_at, engine_->restart_at, look_at_,
-                            engine_->is_ending ? never : engine_->updater.next_time()})
-                : start_at_;
+    const instant next = engine_
+                             ? std::min({engine_->interrupt_at, engine_->kill_at,
+                                         engine_->restart_at, disk_.next_time(),
+                                         engine_->is_ending ? never : engine_->updater.next_time()})
+                             : start_at_;
     if (next == never) return -1;
     const duration left = std::max(next - worker::read_clock(), duration::zero());
     return static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count());
@@ -181,7 +182,7 @@ class keeper {
       send_report(keeper_report::error, "The storage engine does not end, and is killed");
       engine.process.signal(SIGKILL);
     }
-    if (now >= look_at_) look_at_disk(now);
+    if (now >= disk_.next_time()) look_at_disk(engine, now);
     if (!engine.is_ending && engine.watchdog.is_due(now)) examine(engine);
     if (now >= engine.restart_at) restart_if_harmless(now);
     if (!engine.is_ending && now >= engine.updater.next_time()) update(engine, now);
@@ -206,22 +207,18 @@ class keeper {
         engine.is_ready && request_from_engine(engine.client_port, setup_->secret,
                                                "$SYS.REQ.SERVER." + engine.id + ".JSZ", "");
     const instant now = worker::read_clock();
-    const process_activity activity = engine.meter.measure(engine.process.pids(), now);
+    process_activity activity = engine.meter.measure(engine.process.pids(), now);
+    // A wait for FUSE looks idle. A restart would lose the memory streams, and would hang as well.
+    if (disk_.is_unresponsive()) activity = process_activity::working;
     if (engine.watchdog.finds_hang({engine.is_ready, has_answered, now - began, activity}, now))
       engine.process.signal(SIGKILL);
   }
 
-  void look_at_disk(instant now) {
-    look_at_ = now + disk_look_interval;
-    // An engine that is restarted too early cannot start, and then serves no consumers either.
-    const bool is_full = is_disk_full(store_, is_full_) ||
-                         ((is_full_ || engine_->has_lacked_space) && refuses_new_files(store_));
-    if (std::exchange(is_full_, is_full) != is_full)
-      send_report(keeper_report::disk, is_full ? "full" : "free");
-    if (!is_full_ && !engine_->is_ending && std::exchange(engine_->has_lacked_space, false)) {
-      engine_->has_room_again = true;
-      engine_->restart_at = now;
-    }
+  void look_at_disk(running_engine& engine, instant now) {
+    if (!disk_.advance(store_.lock.get(), engine.has_lacked_space, now) || engine.is_ending) return;
+    engine.has_lacked_space = false;
+    engine.has_room_again = true;
+    engine.restart_at = now;
   }
 
   void start(instant now) {
@@ -288,7 +285,8 @@ class keeper {
         return;
       case ready:
         has_started_ = engine.is_ready = true;
-        record_release(store_path(arguments_.store_dir), program_.version);
+        disk_.record(program_.version);
+        look_at_disk(engine, worker::read_clock());
         engine.updater.on_ready(engine.client_port, engine.id);
         return send_report(keeper_report::started,
                            engine.id + " " + std::to_string(engine.client_port) +
@@ -346,8 +344,7 @@ class keeper {
   std::optional<spare_keeper> spare_;
   engine_updater::link_mode links_ = engine_updater::link_mode::by_reload;
   instant start_at_ = never;
-  instant look_at_{};  ///< at the free space
-  bool is_full_ = false;
+  disk_monitor disk_{store_path(arguments_.store_dir), send_report};
   restart_backoff backoff_{restart_pause_min, restart_pause_max};
   std::string last_error_;
   bool has_started_ = false;  ///< some engine has been ready

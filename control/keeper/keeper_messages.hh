@@ -39,6 +39,7 @@ enum class keeper_report : char {
   /// Comes before `version`, and again if the engine logs it: the level of the engine's JetStream
   /// API.
   api_level = 'J',
+  tiers = 'T',  ///< the extra_tiers that an account needs: `KEY PRESENT WITH_STORAGE IS_OPENING`
   // Lines for the log.
   debug = 'D',
   info = 'I',

@@ -3,7 +3,7 @@ keeper_deps = [os_dep, config_dep, worker_dep, cap_ng_dep]
 keeper_lib = static_library('keeper',
   'engine_log.cc', 'engine_process.cc', 'engine_program.cc', 'foreign_engine.cc', 'keeper.cc',
   'engine_report.cc', 'spare_keeper.cc', 'store_access.cc', 'store_directory.cc',
-  'store_format.cc', 'engine_request.cc', 'engine_watchdog.cc',
+  'store_format.cc', 'engine_request.cc', 'engine_watchdog.cc', 'disk_monitor.cc', 'tier_survey.cc',
   'account_requests.cc', 'engine_setup.cc', 'engine_updater.cc',
   'process_activity.cc', 'server_channel.cc', 'source_waker.cc',
   include_directories: root_include, cpp_args: control_args,

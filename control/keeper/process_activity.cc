@@ -93,6 +93,10 @@ process_activity activity_meter::measure(const std::vector<pid_t>& processes, in
   return computes ? process_activity::spinning : process_activity::starved;
 }
 
+bool is_runnable(pid_t process) {
+  return read_task_status(process_directory(process)).state == 'R';
+}
+
 bool is_descendant(pid_t process, pid_t ancestor) {
   constexpr int generations_max = 16;
   for (int i = 0; i < generations_max && process > 1; ++i) {

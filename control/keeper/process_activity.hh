@@ -28,6 +28,8 @@ class activity_meter {
   std::uint64_t written_bytes_ = 0;
 };
 
+/// Whether the main thread of the process runs or waits for a CPU.
+[[nodiscard]] bool is_runnable(pid_t);
 [[nodiscard]] bool is_descendant(pid_t process, pid_t ancestor);
 
 }  // namespace wirebird::agent

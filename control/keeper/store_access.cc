@@ -4,11 +4,8 @@
 #include "control/keeper/keeper.hh"
 #include "control/keeper/store_directory.hh"
 
-#include <algorithm>
-#include <array>
 #include <cerrno>
 #include <charconv>
-#include <cstdint>
 #include <cstring>
 #include <system_error>
 
@@ -19,7 +16,6 @@
 #include <pwd.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 namespace wirebird::agent {
@@ -61,8 +57,8 @@ bool give_up_privileges(const store_owner& owner) {
 void lock_store(const fs::path& store, uid_t owner, store_access& result) {
   for (int attempt = 1; flock(result.lock.get(), LOCK_EX | LOCK_NB) != 0; ++attempt) {
     if (errno != EWOULDBLOCK) {
-      result.warning = "cannot lock " + store.string() + " (" + std::strerror(errno) +
-                       "): make sure that no other server uses this store";
+      result.warnings.push_back("cannot lock " + store.string() + " (" + std::strerror(errno) +
+                                "): make sure that no other server uses this store");
       break;
     }
     if (attempt == lock_attempts) {
@@ -71,33 +67,20 @@ void lock_store(const fs::path& store, uid_t owner, store_access& result) {
     }
     poll(nullptr, 0, lock_pause_ms);
   }
-  if (const std::string pid = foreign_engine(store, owner); !pid.empty())
-    result.error = "the store " + store.string() + " is in use by nats-server, process " + pid;
+  const foreign_engines found = find_foreign_engines(store, owner);
+  if (!found.user.empty())
+    result.error =
+        "the store " + store.string() + " is in use by nats-server, process " + found.user;
+  for (const std::string& pid : found.unchecked)
+    result.warnings.push_back("cannot check the store of nats-server, process " + pid +
+                              ", whose file system does not answer: make sure that it is not " +
+                              store.string());
 }
 
 }  // namespace
 
 std::string default_store_dir(const char* temporary) {
   return fs::path(temporary != nullptr && *temporary != '\0' ? temporary : "/tmp") / "nats";
-}
-
-bool is_disk_full(const store_access& store, bool was_full) noexcept {
-  constexpr std::uint64_t reserve_max = std::uint64_t{16} << 20;
-  struct statvfs disk {};
-  if (fstatvfs(store.lock.get(), &disk) != 0) return was_full;
-  const auto reserve = std::min<std::uint64_t>(reserve_max, disk.f_blocks * disk.f_frsize / 20);
-  return disk.f_bavail * disk.f_frsize < (was_full ? 2 * reserve : reserve);
-}
-
-bool refuses_new_files(const store_access& store) noexcept {
-  std::array<owned_descriptor, 16> files;
-  for (owned_descriptor& each : files) {
-    const int made = openat(store.lock.get(), ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
-    if (made < 0) return errno == ENOSPC;
-    each = owned_descriptor(made);
-    if (write(made, "x", 1) < 0) return errno == ENOSPC;
-  }
-  return false;
 }
 
 store_access take_store(const std::string& store_dir, const std::string& user) {

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <string>
+#include <vector>
 
 namespace wirebird::agent {
 
@@ -16,7 +17,7 @@ struct store_access {
   owned_descriptor lock;  ///< exclusive, for as long as some process has this descriptor
   /// wirebird changes to a `user` that could not start another keeper as the store's owner.
   bool needs_spare = false;
-  std::string warning;
+  std::vector<std::string> warnings;
   std::string error;  ///< not empty: the store must not be opened
 };
 
@@ -24,13 +25,5 @@ struct store_access {
 /// privileges, and locks the store. `user`: the owner of a new store if root creates it; may be
 /// empty.
 [[nodiscard]] store_access take_store(const std::string& store_dir, const std::string& user);
-
-/// Whether the store's file system has less than 16 MiB free, or a twentieth of a small one. It
-/// stays full until it has twice as much.
-[[nodiscard]] bool is_disk_full(const store_access&, bool was_full) noexcept;
-
-/// Whether a trial with a few unnamed files fails for lack of space. A file system with free blocks
-/// may still be out of inodes or of space for metadata.
-[[nodiscard]] bool refuses_new_files(const store_access&) noexcept;
 
 }  // namespace wirebird::agent

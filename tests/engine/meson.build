@@ -14,6 +14,7 @@ if nats_dep.found()
   engine_scripts += 'clients'
 endif
 engine_scripts += ['traffic', 'flood', 'comparison']
+engine_scripts += ['api_imports', 'health', 'hung_disk']
 foreach name : engine_scripts
   test('engine_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: engine_environment, depends: engine_programs, suite: ['system', 'engine'], timeout: 300)

@@ -1,10 +1,12 @@
 #include "control/server/engine/engine_plan.hh"
 
 #include "control/config/rows/jetstream.hh"
+#include "control/server/engine/extra_tiers.hh"
 #include "control/server/engine/reservations.hh"
 #include "control/server/resolver/token_account.hh"
 
 #include <algorithm>
+#include <sstream>
 #include <utility>
 
 namespace wirebird::agent {
@@ -65,13 +67,16 @@ result<> engine_plan::open(const config::options& run) {
 bool engine_plan::update(const config::options& run) {
   const std::string old_body = setup_.body;
   const auto old_accounts = setup_.accounts;
+  needs_update_ = false;
   if (operator_)
-    update_copies();
+    update_copies(config::has_clustered_engine(run));
   else
     update_configured(run);
   setup_.known.erase(run.system_account);
   config::engine_configuration made = config::derive_engine_configuration(run, terms);
   setup_.body = std::move(made.body);
+  // The name of an unnamed server is its ID. Monitoring tools compare it with a stream's leader.
+  if (run.server_name.empty()) setup_.body += "server_name: \"" + server_id + "\"\n";
   setup_.link_payload = made.payload_ceiling;
   setup_.links = {terms.version, terms.link_port, terms.secret, run.system_account,
                   operator_ ? terms.system_key : run.system_account};
@@ -112,24 +117,51 @@ void engine_plan::update_configured(const config::options& run) {
   setup_.known = terms.former;
 }
 
-void engine_plan::update_copies() {
-  for (const auto& [key, claims] : token_accounts) copied_.try_emplace(key);
-  for (auto& [key, copied] : copied_) {
-    const auto found = token_accounts.find(key);
-    const jetstream_claims claims =
-        found == token_accounts.end() ? jetstream_claims() : found->second;
-    if (std::exchange(copied, claims) == claims) continue;
-    account_setup& account = setup_.accounts[key];
-    account = {{}, operator_->copy_of(key, claims, setup_.serial + 1)};
-    for (const auto& [name, tier] : claims.tiers)
-      account.tiers[name] = {tier.memory_storage, tier.disk_storage, tier.streams, tier.consumers};
-    tokens_.add(key, account.token);
-    setup_.known.insert(key);
-  }
-  for (const std::string& key : std::exchange(stored_accounts, {})) {
-    tokens_.expect(key);
-    setup_.known.insert(key);
-  }
+void engine_plan::update_copies(bool is_clustered) {
+  for (const auto& [key, claims] : token_accounts) update_copy(key, claims, is_clustered);
+  for (const auto& [key, copied] : copied_)
+    if (!token_accounts.contains(key)) update_copy(key, {}, is_clustered);
+  for (const std::string& key : stored_accounts)
+    if (setup_.known.insert(key).second) tokens_.expect(key);
+}
+
+void engine_plan::update_copy(const std::string& key, const jetstream_claims& claims,
+                              bool is_clustered) {
+  if (!operator_) return;
+  copied_account& copied = copied_[key];
+  const account_placement place{is_clustered, stored_accounts.contains(key),
+                                copied.had_extra_tiers};
+  const extra_tiers opening = opening_tiers(claims, place);
+  account_setup& account = setup_.accounts[key];
+  if (copied.claims == claims && copied.opening == opening && copied.extra == account.extra) return;
+  // Once the account is open, a tier that a new token removes is gone, as in nats-server.
+  extra_tiers extra = copied.opening.is_opening && opening.is_opening ? copied.extra : opening;
+  extra.present &= opening.present;
+  extra.with_storage &= opening.present;
+  copied = {claims, opening, extra, copied.had_extra_tiers || extra.present != 0};
+  const std::uint64_t serial = setup_.serial + 1;
+  const jetstream_claims applied = with_extra_tiers(claims, extra, place);
+  account = {{}, operator_->copy_of(key, applied, serial), extra};
+  for (const auto& [name, tier] : applied.tiers)
+    account.tiers[name] = {tier.memory_storage, tier.disk_storage, tier.streams, tier.consumers};
+  // An engine fetches a token only to open the account. The keeper pushes all later copies.
+  tokens_.add(key, extra == opening
+                       ? account.token
+                       : operator_->copy_of(key, with_extra_tiers(claims, opening, place), serial));
+  setup_.known.insert(key);
+}
+
+void engine_plan::on_tiers(const std::string& report) {
+  std::string key;
+  extra_tiers extra;
+  std::istringstream(report) >> key >> extra.present >> extra.with_storage >> extra.is_opening;
+  if (const auto found = copied_.find(key); found != copied_.end()) found->second.extra = extra;
+  needs_update_ = true;
+}
+
+void engine_plan::on_engine_gone() {
+  for (auto& [key, copied] : copied_)
+    if (std::exchange(copied.extra, copied.opening) != copied.opening) needs_update_ = true;
 }
 
 }  // namespace wirebird::agent

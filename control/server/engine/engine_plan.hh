@@ -5,6 +5,7 @@
 #include "control/server/engine/token_server.hh"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -23,20 +24,36 @@ class engine_plan {
   /// setup() only releases storage. When it is applied, update() gives that to other accounts.
   [[nodiscard]] bool is_first_step() const noexcept { return is_first_step_; }
   [[nodiscard]] token_server& tokens() noexcept { return tokens_; }
+  /// Takes the text of keeper_report::tiers.
+  void on_tiers(const std::string& report);
+  /// The next engine opens all accounts again.
+  void on_engine_gone();
+  /// One of these two events has made setup() outdated.
+  [[nodiscard]] bool needs_update() const noexcept { return needs_update_; }
 
   config::engine_terms terms;
+  std::string server_id;
   jetstream_accounts token_accounts;
   std::set<std::string> stored_accounts;   ///< keys that have a directory in the store
   std::set<std::string> cut_off_accounts;  ///< the result of remote_outages::update()
 
  private:
+  struct copied_account {
+    jetstream_claims claims;
+    extra_tiers opening;  ///< the result of opening_tiers()
+    extra_tiers extra;
+    bool had_extra_tiers = false;
+  };
+
   void update_configured(const config::options&);
-  void update_copies();
+  void update_copies(bool is_clustered);
+  void update_copy(const std::string& key, const jetstream_claims&, bool is_clustered);
 
   engine_setup setup_;
   std::optional<private_operator> operator_;
   token_server tokens_;
-  jetstream_accounts copied_;
+  std::map<std::string, copied_account> copied_;
+  bool needs_update_ = false;
   bool is_first_step_ = false;
 };
 

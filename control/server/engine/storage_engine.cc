@@ -21,6 +21,7 @@ namespace {
 
 /// The keeper's checks read one file of each stream.
 constexpr duration store_check_time_max = std::chrono::minutes(10);
+constexpr duration store_check_warning_time = std::chrono::seconds(8);
 /// After that the server serves core traffic, but is not ready before the engine is.
 constexpr duration recovery_wait_max = std::chrono::seconds(10);
 /// Longer than the keeper waits for the engine.
@@ -67,7 +68,12 @@ result<> storage_engine::open_store() {
   arguments_ = {terms.store_dir, wanted.engine, options_.user,
                 config::has_clustered_engine(options_), arguments_.cpus};
   keeper_.emplace(arguments_);
-  wait_until([this] { return !program_.empty(); }, store_check_time_max);
+  const auto is_checked = [this] { return !program_.empty(); };
+  wait_until(is_checked, store_check_warning_time);
+  if (!is_checked() && !keeper_->has_ended())
+    log_.warning("Still opening the store " + terms.store_dir +
+                 ": its file system is slow or does not answer");
+  wait_until(is_checked, store_check_time_max);
   if (program_.empty())
     return error_result(failure_.empty() ? "the storage engine cannot be started" : failure_);
   if (arguments_.is_clustered) status_.peer_name = options_.server_name + "-wirebird";
@@ -87,6 +93,7 @@ std::string storage_engine::start(protocol::server_info& identity) {
   const std::string name = "nats-server " + plan_.terms.version.text();
   log_.info("Starting the storage engine, " + name + " (" + program_ + ")");
   for (const std::string& each : engine_warnings(options_, plan_.terms.version)) log_.warning(each);
+  plan_.server_id = identity.server_id;
   plan_.update(options_);
   configure();
   wait_until([this] { return !started_.id.empty(); }, recovery_wait_max, interrupt_);
@@ -241,6 +248,7 @@ bool storage_engine::serve() {
     next_keeper_at_ = std::max(keeper_backoff_.on_failure(now),
                                now + keeper_restart_pause * (why.empty() ? 1 : 10));
   }
+  if (plan_.needs_update()) reload();
   if (is_unsent_) configure();
   // The heartbeats of wirebird-control end the main thread's wait often enough for this.
   if (keeper_ && listeners_.gate.has_new_leaf.exchange(false)) keeper_->retry_sources();
@@ -287,6 +295,7 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     case keeper_report::stored:
       if (auth::read_nkey(auth::key_role::account, text)) plan_.stored_accounts.insert(text);
       break;
+    case keeper_report::tiers: plan_.on_tiers(text); break;
     case keeper_report::linking:
     case keeper_report::refused:
     case keeper_report::applied:
@@ -325,6 +334,7 @@ void storage_engine::on_engine_gone() {
   started_.id.clear();
   status_.id.clear();
   changes_.on_engine_gone();
+  plan_.on_engine_gone();
 }
 
 }  // namespace wirebird::agent

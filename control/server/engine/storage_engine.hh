@@ -51,7 +51,7 @@ class storage_engine {
   void set_accounts(jetstream_accounts, std::uint64_t version);
   [[nodiscard]] const engine_progress& progress() const noexcept { return progress_; }
   [[nodiscard]] token_server& tokens() noexcept { return plan_.tokens(); }
-  /// Between open() and start().
+  /// After open().
   [[nodiscard]] const std::set<std::string>& stored_accounts() const noexcept {
     return plan_.stored_accounts;
   }

@@ -1,0 +1,47 @@
+#pragma once
+
+#include "control/config/engine/version.hh"
+#include "control/keeper/keeper_messages.hh"
+#include "dataplane/base/time.hh"
+
+#include <filesystem>
+#include <future>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+namespace wirebird::agent {
+
+/// Makes all of the keeper's calls to the store's file system once an engine runs. Such a call may
+/// never return, so each probe runs on a thread of its own. At most one probe runs at a time.
+class disk_monitor {
+ public:
+  using reporter = void (*)(keeper_report, std::string_view);
+
+  disk_monitor(std::filesystem::path store, reporter report) noexcept
+      : store_(std::move(store)), report_(report) {}
+
+  /// The next probe calls record_release().
+  void record(const config::engine_version& release) noexcept { unrecorded_ = release; }
+  [[nodiscard]] instant next_time() const noexcept { return next_time_; }
+  /// Reports changes of the disk's state. `directory`: a descriptor of the store.
+  /// `has_lacked_space`: a write of the engine has failed.
+  /// returns: whether there is space again after that failure.
+  [[nodiscard]] bool advance(int directory, bool has_lacked_space, instant now);
+  [[nodiscard]] bool is_unresponsive() const noexcept { return is_unresponsive_; }
+
+ private:
+  void start_probe(int directory, bool has_lacked_space, instant now);
+
+  std::filesystem::path store_;
+  reporter report_;
+  std::optional<config::engine_version> unrecorded_;
+  std::future<bool> probe_;  ///< whether the disk is full
+  instant probe_began_{};
+  instant next_time_{};
+  bool follows_failed_write_ = false;  ///< of the running probe
+  bool is_full_ = false;
+  bool is_unresponsive_ = false;
+};
+
+}  // namespace wirebird::agent
