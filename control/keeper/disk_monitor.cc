@@ -9,7 +9,6 @@
 #include <chrono>
 #include <cstdint>
 #include <system_error>
-#include <thread>
 
 #include <fcntl.h>
 #include <sys/statvfs.h>
@@ -58,6 +57,7 @@ bool disk_monitor::advance(int directory, bool has_lacked_space, instant now) {
       report_(keeper_report::error, "The file system of " + store_.string() + " does not answer");
     return false;
   }
+  thread_.join();
   if (std::exchange(is_unresponsive_, false))
     report_(keeper_report::info, "The file system of " + store_.string() + " answers again");
   if (const bool is_full = probe_.get(); std::exchange(is_full_, is_full) != is_full)
@@ -76,7 +76,7 @@ void disk_monitor::start_probe(int directory, bool has_lacked_space, instant now
       });
   std::future<bool> outcome = probe.get_future();
   try {
-    std::thread(std::move(probe)).detach();
+    thread_ = std::thread(std::move(probe));
   } catch (const std::system_error&) {
     return;  // the limit of tasks is reached; the next interval tries again
   }

@@ -8,6 +8,7 @@
 #include <future>
 #include <optional>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 namespace wirebird::agent {
@@ -20,6 +21,11 @@ class disk_monitor {
 
   disk_monitor(std::filesystem::path store, reporter report) noexcept
       : store_(std::move(store)), report_(report) {}
+  ~disk_monitor() {
+    if (thread_.joinable()) thread_.detach();
+  }
+  disk_monitor(const disk_monitor&) = delete;
+  disk_monitor& operator=(const disk_monitor&) = delete;
 
   /// The next probe calls record_release().
   void record(const config::engine_version& release) noexcept { unrecorded_ = release; }
@@ -37,6 +43,7 @@ class disk_monitor {
   reporter report_;
   std::optional<config::engine_version> unrecorded_;
   std::future<bool> probe_;  ///< whether the disk is full
+  std::thread thread_;
   instant probe_began_{};
   instant next_time_{};
   bool follows_failed_write_ = false;  ///< of the running probe

@@ -44,7 +44,7 @@ result<std::string> read_engine_reply(int connection) {
 result<std::string> request_from_engine(std::uint16_t port, std::string_view secret,
                                         std::string_view subject, std::string_view body,
                                         std::string_view headers) {
-  // The keepers of a cluster share the system account, and a late reply must reach nobody.
+  // The keepers of a cluster share the system account, so each request has its own inbox.
   std::random_device random;
   const std::string inbox =
       "_INBOX.keeper-" + std::to_string(std::uniform_int_distribution<std::uint64_t>()(random));
