@@ -14,7 +14,7 @@ from tests.control.insight.browser import Browser
 from tests.engine import engines
 from tests.engine.engines import NEWEST, Node, add_stream, insist, script, store_message
 from tests.harness import (PATIENCE, WIREBIRD, Server, cleanup, expect, folder, free_port, nodes,
-                           repeat, wait_for)
+                           repeat, settle, wait_for)
 from tests.harness.processes import children_of
 
 ACCOUNTS = f"""accounts {{ SHOP {{ users: [{{user: shop, password: shop}}], jetstream: true }}
@@ -115,7 +115,31 @@ def check_requests(first, second):
             expect(unlisted.getresponse().status, 403)
 
 
+def check_followers_and_traces(first, second):
+    client = first.client('shop')
+    insist(client, 'CONSUMER.DURABLE.CREATE.ORDERS.picky', stream_name='ORDERS',
+           config={'durable_name': 'picky', 'filter_subject': MARKUP})
+
+    def has_right_backlogs(node):
+        page = node.json_of('/streamz?stream=ORDERS')
+        rows = {each['consumer']: each for each in page['consumers']}
+        return (len(rows) == 2 and rows['slow']['pending'] == page['streams'][0]['messages']
+                and rows['picky']['is_leader'] != ('pending_unknown' in rows['picky']['details']))
+    for node in first, second:
+        wait_for('the backlogs', lambda: has_right_backlogs(node))
+
+    settle([client], [second.client('shop').subscribe('traced')])
+    text = subprocess.check_output(
+        [WIREBIRD, 'trace', '-s', f'shop:shop@127.0.0.1:{first.port}', '-t', '60s', 'traced'],
+        text=True, timeout=PATIENCE)
+    assert 'to route n2\n' in text and 'from route n1 ' in text, text
+
+
 def check_views(page):
+    for name, step in (('orders', 'orders in SHOP'), ('$KV.flags.a.b', 'KV_flags'),
+                       ('$KV.flags', 'The message ends here')):
+        page.open(f'subject?name={name}&account=SHOP', 'Subject')
+        page.wait_for_text('.tree', step)
     page.open('streams', 'Streams')
     page.wait_for_rows('Streams', lambda rows: [row[:3] + row[-1:] for row in rows]
                        == [['ORDERS', 'SHOP', 'ok', '3 of 3']])
@@ -158,6 +182,7 @@ def test_operators_see_the_trouble_and_a_hung_engine_is_restarted():
         add_assets(first.client('shop'))
         page.visit(f'http://127.0.0.1:{first.http_port}/')
         check_requests(first, second)
+        check_followers_and_traces(first, second)
         check_views(page)
         check_lost_quorum(page, first, second, stock)
         expect(page.value('errors'), [])

@@ -63,6 +63,8 @@ def test_services_shows_no_count_for_queue_members_on_another_node():
     for each in near, far:
         each.client().subscribe('work q')
     wait_for('both members', lambda: near.text_of('/servicez').count('"id"') == 2)
+    members = near.json_of('/servicez')['services'][0]['instances']
+    assert all(each['id'].startswith('rid-') == ('counts_unknown' in each) for each in members)
     rows = output_of('services', '--monitor', f'127.0.0.1:{near.http_port}').splitlines()[1:]
     expect({row.split()[-1]: row.split()[3] for row in rows}, {'c1': '0', 'c2': '-'})
 

@@ -35,31 +35,44 @@ void require_tracing(connection& to, const std::string& inbox, connection::clock
         "this server cannot trace messages, as nats-server before 2.11; nothing was sent");
 }
 
+/// The names under which servers have reported their trace events.
+using reporter_names = std::set<std::string>;
+
+/// Links know a node with a clustered storage engine as NAME-wirebird, but it reports as NAME.
+std::string reported_name(const std::string& name, const reporter_names& reporters) {
+  constexpr std::string_view suffix = "-wirebird";
+  if (!name.ends_with(suffix) || reporters.contains(name)) return name;
+  const std::string configured = name.substr(0, name.size() - suffix.size());
+  return reporters.contains(configured) ? configured : name;
+}
+
 /// "route n2", or "client 7 "name"".
-std::string peer_of(const json::value& step) {
+std::string peer_of(const json::value& step, const reporter_names& reporters) {
   constexpr std::array kinds{"client", "route", "gateway", "system", "leaf node", "JetStream"};
   const std::uint64_t kind = count_in(step, "kind");
   const std::string name = shown_text(step, "name");
   if (kind == 0)
     return "client " + std::to_string(count_in(step, "cid")) +
            (name.empty() ? "" : " \"" + name + '"');
-  return (kind < kinds.size() ? kinds.at(kind) : "connection") + (name.empty() ? "" : ' ' + name);
+  return (kind < kinds.size() ? kinds.at(kind) : "connection") +
+         (name.empty() ? "" : ' ' + reported_name(name, reporters));
 }
 
-std::string description_of(const json::value& step) {
+std::string description_of(const json::value& step, const reporter_names& reporters) {
   const auto part = [&step](const char* before, const char* key) {
     const std::string text = shown_text(step, key);
     return text.empty() ? text : before + text;
   };
   const std::string type = shown_text(step, "type"), account = part(" in account ", "acc");
   std::string text = type;
-  if (type == "in") text = "received" + part(" ", "subj") + " from " + peer_of(step) + account;
+  if (type == "in")
+    text = "received" + part(" ", "subj") + " from " + peer_of(step, reporters) + account;
   if (type == "sm") text = "mapped" + part(" to ", "to");
   if (type == "se") text = "stream export" + part(" to ", "to") + account;
   if (type == "si") text = "service import" + part(" from ", "from") + part(" to ", "to") + account;
   if (type == "js") text = "stream" + part(" ", "stream");
   if (type == "eg")
-    text = "to " + peer_of(step) + account + part(", subscription ", "sub") +
+    text = "to " + peer_of(step, reporters) + account + part(", subscription ", "sub") +
            part(", queue group ", "queue");
   return text + part(" -- ", "error");
 }
@@ -78,6 +91,8 @@ class trace_report {
     if (steps.empty() || events_.size() == servers_max || !events_.emplace(hop, event).second)
       return false;
     awaited_.erase(hop);
+    if (const json::value* const server = field_of(event, "server"))
+      reporters_.insert(shown_text(*server, "name"));
     for (const json::value& step : steps) count(step, hop.empty());
     return true;
   }
@@ -100,7 +115,7 @@ class trace_report {
     std::printf("%s%s\n", indent.c_str(),
                 server != nullptr ? shown_text(*server, "name").c_str() : "?");
     for (const json::value& step : list_in(event.mapped(), "events")) {
-      std::printf("%s  %s\n", indent.c_str(), description_of(step).c_str());
+      std::printf("%s  %s\n", indent.c_str(), description_of(step, reporters_).c_str());
       if (const std::string next = next_hop(step); !next.empty()) print(next, depth + 1);
     }
   }
@@ -123,6 +138,7 @@ class trace_report {
 
   std::map<std::string, json::value> events_;
   std::set<std::string> awaited_{""};
+  reporter_names reporters_;
   std::string refusal_;
   bool has_receiver_ = false;
 };

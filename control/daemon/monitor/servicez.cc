@@ -23,6 +23,7 @@ constexpr std::uint64_t services_shown = 1024;  // unless `limit` says another n
 struct placed_instance {
   service_instance said;
   std::string_view node;  ///< the server's name; empty: unknown
+  bool is_counted = true;
 };
 /// By name, kind and account.
 using service_table = std::map<std::tuple<std::string, std::string_view, std::string_view>,
@@ -71,7 +72,8 @@ void add_queue_members(service_table& all, const snapshot& from, const services_
                           .endpoints = {{"", subject}},
                           .requests = each.msgs,
                           .rtt_us = static_cast<std::uint64_t>(round_trips[each.cid] / 1000)};
-    all[{subject, "queue", account}].push_back({std::move(made), node_of(from, each)});
+    all[{subject, "queue", account}].push_back(
+        {std::move(made), node_of(from, each), !each.is_of_route()});
   }
 }
 
@@ -84,6 +86,7 @@ void add_instance(json_text& out, const placed_instance& one) {
   out.add("rtt_ms", static_cast<double>(one.said.rtt_us) / 1000);
   out.add("requests", one.said.requests);
   out.add("errors", one.said.errors);
+  if (!one.is_counted) out.add("counts_unknown", true);
   out.end_object();
 }
 

@@ -3,6 +3,7 @@
 import {card, facts, h, link, note, patch} from './dom.js';
 import {coverage} from './findings.js';
 import {ago, byte_rate, rate} from './format.js';
+import {Storage, stream_link} from './storage.js';
 import {ask_each} from './tier.js';
 import {account_link, client_link, clients_table, node_link, subjects_table, unmatched_table}
   from './traffic_tables.js';
@@ -44,20 +45,41 @@ function subscribers_on({node, page}) {
   return children.length > 0 ? [{kind: 'node', name: node_link(node), children}] : [];
 }
 
-async function matching_subscriptions(tier, name, account) {
+function matches(pattern, name) {
+  const [wanted, tokens] = [pattern.split('.'), name.split('.')];
+  const fits = wanted.at(-1) === '>' ? tokens.length >= wanted.length
+    : tokens.length === wanted.length;
+  return fits && wanted.every((token, i) => ['*', '>', tokens[i]].includes(token));
+}
+
+// /streamz ends a long list of subjects with an ellipsis.
+function streams_of(storage, name) {
+  const found = storage.streams.flatMap(row => (row.subjects || [])
+    .filter(pattern => matches(pattern, name))
+    .map(pattern => ({kind: 'stream', tone: 'good', name: stream_link(row),
+      detail: `${pattern} in ${row.account}`})));
+  if (found.length > 0) return found;
+  return storage.streams.filter(row => row.subjects?.includes('…')).map(row =>
+    ({kind: 'possible stream', name: stream_link(row), detail: 'It has unlisted subjects.'}));
+}
+
+async function matching_subscriptions(tier, storage, name, account) {
   if (!is_literal(name)) return note('This name stands for several subjects.');
   const {answers, errors} =
     await ask_each(tier.readable, 'subsz', {subs: 1, test: name, acc: account, limit: 1000});
-  const children = answers.flatMap(subscribers_on);
-  return [tree({kind: 'subject', name, children: children.length ? children : [no_subscriber]}),
+  await storage.update(tier);
+  const children = [...streams_of(storage, name), ...answers.flatMap(subscribers_on)];
+  if (children.length === 0 && !storage.is_loading) children.push(no_subscriber);
+  return [tree({kind: 'subject', name, children}),
     note('Mappings, imports and permissions are not applied here; a trace applies them. ',
-      coverage(tier, tier.readable, errors))];
+      coverage(tier, tier.readable, [...errors, ...storage.gaps]))];
 }
 
 export function subject(root, {name = '', account = ''}) {
   const [summary, drawing] = [h('div', {class: 'body'}), h('div', {class: 'body'})];
   const publishers = clients_table('Publishers that mostly use it', false,
     {empty: 'None of the busiest publishers mostly uses this subject.'});
+  const storage = new Storage({acc: account, limit: 2000});
   const is_this = one => one.subject === name && (!account || one.account === account);
   root.append(card('Summary', link('All subjects', 'subjects'), summary),
     card('Matching subscriptions', link('Trace it', 'trace', {subject: name}), drawing),
@@ -72,6 +94,6 @@ export function subject(root, {name = '', account = ''}) {
       ['Last seen', seen && ago(seen.age)],
       ['Last without a subscriber', unmatched && ago(unmatched.age)]]));
     publishers.set(tier.clients('publishers').filter(is_this));
-    patch(drawing, await matching_subscriptions(tier, name, account));
+    patch(drawing, await matching_subscriptions(tier, storage, name, account));
   };
 }

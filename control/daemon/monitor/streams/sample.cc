@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <initializer_list>
 #include <map>
+#include <optional>
 #include <span>
 #include <tuple>
 #include <utility>
@@ -120,6 +121,28 @@ void add_sources(json_object_writer& out, const value& stream) {
   out.end_array();
 }
 
+/// Only a consumer's leader counts its backlog. A follower can derive it from the sequence numbers
+/// if the consumer has reached the end, or gets every message of a stream without gaps.
+std::optional<std::uint64_t> backlog_on_follower(const value& stream, const value& consumer) {
+  const value& state = member(stream, "state");
+  const std::uint64_t last = number(member(state, "last_seq"));
+  const std::uint64_t messages = number(member(state, "messages"));
+  const std::uint64_t delivered = number(member(member(consumer, "delivered"), "stream_seq"));
+  if (delivered >= last || messages == 0) return 0;
+  const value& config = member(consumer, "config");
+  const value& filter = member(config, "filter_subject");
+  const value& of_stream = member(stream, "config");
+  const boost::json::array& subjects = elements(member(of_stream, "subjects"));
+  const bool has_only_filter = subjects.size() == 1 && subjects.front() == filter &&
+                               elements(member(of_stream, "sources")).empty() &&
+                               member(of_stream, "subject_transform").is_null();
+  const bool gets_all = (filter.is_null() || text(filter) == ">" || has_only_filter) &&
+                        elements(member(config, "filter_subjects")).empty() &&
+                        text(member(config, "deliver_policy")) == "all";
+  if (!gets_all || number(member(state, "first_seq")) + messages != last + 1) return std::nullopt;
+  return std::min(messages, last - delivered);
+}
+
 class asset_reader {
  public:
   asset_reader(sample& into, const sample& previous) : into_(into) {
@@ -153,7 +176,7 @@ class asset_reader {
     made.details = std::move(out).finish();
     into_.streams.push_back(std::move(made));
     for (const value& each : elements(member(stream, "consumer_detail")))
-      if (!is_full()) read_consumer(into_.streams.back(), each);
+      if (!is_full()) read_consumer(into_.streams.back(), stream, each);
   }
 
  private:
@@ -166,7 +189,7 @@ class asset_reader {
     return into_.streams.size() + into_.consumers.size() >= assets_max;
   }
 
-  void read_consumer(const asset& stream, const value& consumer) {
+  void read_consumer(const asset& stream, const value& listed_stream, const value& consumer) {
     const value& config = member(consumer, "config");
     asset made;
     made.account = stream.account;
@@ -176,10 +199,13 @@ class asset_reader {
     made.is_durable = member(config, "durable_name").is_string();
     json_object_writer out;
     read_group(out, made, member(consumer, "cluster"));
-    continue_history(
-        made, {number(member(consumer, "num_pending")), number(member(consumer, "num_ack_pending")),
-               number(member(consumer, "num_redelivered")),
-               number(member(member(consumer, "delivered"), "consumer_seq"))});
+    const std::optional<std::uint64_t> pending = made.is_leader
+                                                     ? number(member(consumer, "num_pending"))
+                                                     : backlog_on_follower(listed_stream, consumer);
+    if (!pending) out.add("pending_unknown", true);
+    continue_history(made, {pending.value_or(0), number(member(consumer, "num_ack_pending")),
+                            number(member(consumer, "num_redelivered")),
+                            number(member(member(consumer, "delivered"), "consumer_seq"))});
     if (is_true(member(consumer, "paused")))
       made.state = std::min(made.state, condition::paused);
     else if (made.is_leader && is_behind(made.history))
@@ -221,7 +247,7 @@ class asset_reader {
 
   void continue_history(asset& of, const decltype(point::values)& values) const {
     const auto found = earlier_.find(key_of(of));
-    // A follower does not know the backlog of a consumer.
+    // A follower may not know the backlog of a consumer.
     if (found != earlier_.end() && (of.consumer.empty() || found->second->is_leader)) {
       const std::vector<point>& points = found->second->history;
       of.history.reserve(points.size() + 1);
