@@ -24,11 +24,11 @@ namespace wirebird::agent {
 
 namespace {
 
-constexpr int inspection_pause_ms = 2;
+constexpr int inspection_pause_ms = 20;
 /// About three seconds. Rounds count instead of time, so a pause of the machine costs one round.
-constexpr int blocked_rounds_max = 1500;
+constexpr int blocked_rounds_max = 150;
 /// A killed inspector that has not ended after so many further rounds is abandoned.
-constexpr int killed_rounds_max = 50;
+constexpr int killed_rounds_max = 10;
 constexpr int uses_store_status = 10;
 
 /// Another process, as /proc shows it. It may end at any moment.
