@@ -41,11 +41,12 @@ def check_ocsp(path):
 
 
 def tests_of_archives():
-    tests = {f'test_ocsp_of_{path.name[:7]}': functools.partial(check_ocsp, path)
+    tests = {f'test_ocsp_of_{path.name.split("-")[0]}': functools.partial(check_ocsp, path)
              for path in sorted(pathlib.Path(__file__).parent.glob('*-ocsp.tar.xz'))}
     for path in sorted(pathlib.Path(__file__).parent.glob('*-stores.tar.xz')):
         with tarfile.open(path) as archive:
-            tests |= {f'test_{name}_of_{path.name[:7]}': functools.partial(check, path, name)
+            tests |= {f'test_{name}_of_{path.name.split("-")[0]}':
+                      functools.partial(check, path, name)
                       for name in archive.getnames() if '/' not in name}
     return tests
 
