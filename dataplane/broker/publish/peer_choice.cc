@@ -90,7 +90,8 @@ std::optional<destination> peer_choice::member_at_own_link(const publication& me
   const bool may_return = from.here == nullptr || from.here->terms().echo;
   const auto is_candidate = [&](const subscription& one) {
     const std::uint64_t peer = routes_.peer_of(one.number);
-    if (peer == 0 || plan.routes().contains(one.number)) return false;
+    if (peer == 0) return false;
+    if (plan.routes().contains(one.number) && !routes_.state_of(one.number).has_flow) return false;
     return may_return || worker_of_peer(peer) != worker_ ||
            linked_.find(peer)->link != from.here->id();
   };

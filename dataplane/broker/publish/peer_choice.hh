@@ -101,7 +101,7 @@ class peer_choice {
                                                               const match_result&,
                                                               std::string_view group);
   /// Chooses a route after no member was left on this server. Peers with plain subscriptions are
-  /// left out, because they would deliver the message to those again.
+  /// left out unless they speak FLOW, because others would deliver the message to those again.
   [[nodiscard]] std::optional<destination> member_in_cluster(const publication&,
                                                              const match_result&,
                                                              const group_members&);
