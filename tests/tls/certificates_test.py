@@ -14,11 +14,35 @@ from tests.tls.lab import Client, Server, block, is_refused
 
 AUTHORITY = ('basicConstraints=critical,CA:TRUE', 'keyUsage=keyCertSign')
 WITHOUT_IDS = ('subjectKeyIdentifier=none', 'authorityKeyIdentifier=none')
+LOOPBACK = 'subjectAltName=IP:127.0.0.1'
+HOST = 'nats-0.nats-headless'  # the Helm chart's default name
+# tests/client/certificates_test.py also uses these tables, and chains().
+NAMES_AND_USAGES = (
+    ('*.nats-headless', 'serverAuth', True), (HOST.upper(), 'anyExtendedKeyUsage', True),
+    (HOST, 'clientAuth', False), ('*.*', 'serverAuth', False),
+    ('nats-*.nats-headless', 'serverAuth', False), ('*.' + HOST, 'serverAuth', False))
+PEM_EDITS = (  # each with whether nats-server reads the result
+    (lambda text: text.replace('\n-----END', '\n\n-----END'), True),
+    (lambda text: text.replace('\n', '\n\n'), True),
+    (lambda text: text.replace('\n', ' \r\n'), True),
+    (lambda text: 'Bag Attributes: none\n' + unwrapped(text).rstrip(), True),
+    (lambda text: '\ufeff' + text.replace('\n', '\r'), False))
 serials = itertools.count(1)
 
 
 def both():
     return lab.newer_oracle(), lab.ours()
+
+
+def unwrapped(text):
+    return ''.join(f'\n{line}\n' if '-' in line else line for line in text.splitlines())
+
+
+def edited_files(name, change):
+    """A certificate, its key, and the authority behind a damaged entry."""
+    texts = [pathlib.Path(path).read_text() for path in (*lab.pair(name), lab.pair('ca')[0])]
+    texts[2] = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n' + texts[2]
+    return [saved(change(text)) for text in texts]
 
 
 def saved(text):
@@ -49,11 +73,18 @@ class Certificate:
     def files(self):
         return f'cert_file: "{self.path}", key_file: "{self.key}"'
 
-    def terms(self, *issuers):
-        made = lab.terms()
-        made.set_ciphers('DEFAULT:@SECLEVEL=0')
-        made.load_cert_chain(saved(''.join(each.text for each in (self, *issuers))), self.key)
-        return made
+    def chain(self, *issuers):
+        """The paths of the chain and of the key."""
+        return saved(''.join(each.text for each in (self, *issuers))), self.key
+
+    def terms(self):
+        return showing(self.chain(), lab.terms())
+
+
+def showing(chain, context):
+    context.set_ciphers('DEFAULT:@SECLEVEL=0')
+    context.load_cert_chain(*chain)
+    return context
 
 
 def trusting(*authorities, mode='verify'):
@@ -61,74 +92,74 @@ def trusting(*authorities, mode='verify'):
     return f'tls {{{lab.files("server")}, ca_file: "{path}", {mode}: true, timeout: 60}}\n'
 
 
-def chains():
-    """The trusted authorities, and for each case whether it is accepted and the client's terms."""
+def chains(other_role='extendedKeyUsage=serverAuth'):
+    """The trusted authorities, and for each case whether it is accepted and the peer's chain."""
     def root(name, *more, **how):
         return Certificate('/CN=' + name, None, *AUTHORITY, *more, **how)
 
     def leaf(issuer, *more, subject='/CN=app', **how):
-        return Certificate(subject, issuer, 'basicConstraints=CA:FALSE', *more, **how)
+        return Certificate(subject, issuer, 'basicConstraints=CA:FALSE', LOOPBACK, *more, **how)
 
     def namesake(issuer, **how):
-        return leaf(issuer, *WITHOUT_IDS, subject='/CN=' + names[issuer], **how).terms()
+        return leaf(issuer, *WITHOUT_IDS, subject='/CN=' + names[issuer], **how).chain()
 
     def below(*extensions):
         middle = Certificate('/CN=middle', plain, *extensions)
-        return leaf(middle).terms(middle)
+        return leaf(middle).chain(middle)
 
     known_id = 'subjectKeyIdentifier=01:02:03:04'
     plain, old = root('plain', known_id), root('renewed')
     twin, second_twin = root('twin'), root('twin')
     expired, forged = root('expired', days=-1), root('plain')
     limited = root('limited', 'nameConstraints=permitted;DNS:example.org')
-    for_servers = root('servers', 'extendedKeyUsage=serverAuth')
-    no_authority = Certificate('/CN=peer', None, 'basicConstraints=CA:FALSE')
-    names = {plain: 'plain', forged: 'plain', expired: 'expired', for_servers: 'servers',
+    for_others = root('servers', other_role)
+    no_authority = Certificate('/CN=peer', None, 'basicConstraints=CA:FALSE', LOOPBACK)
+    names = {plain: 'plain', forged: 'plain', expired: 'expired', for_others: 'servers',
              no_authority: 'peer'}
     trusted = (root('plain', known_id, key=plain.key, days=-1), plain, twin, second_twin, expired,
-               limited, for_servers, no_authority, root('renewed', key=old.key))
+               limited, for_others, no_authority, root('renewed', key=old.key))
     return trusted, {
-        'plain': (True, leaf(plain).terms()),
-        'any extended usage': (True, leaf(plain, 'extendedKeyUsage=anyExtendedKeyUsage').terms()),
-        'only for servers': (False, leaf(plain, 'extendedKeyUsage=serverAuth').terms()),
-        'key usage': (True, leaf(plain, 'keyUsage=keyEncipherment').terms()),
-        'Netscape type': (True, leaf(plain, 'nsCertType=server').terms()),
-        'first of two with one name': (True, leaf(twin, *WITHOUT_IDS).terms()),
-        'second of two with one name': (True, leaf(second_twin, *WITHOUT_IDS).terms()),
-        'renewed authority': (True, leaf(old, 'authorityKeyIdentifier=issuer:always').terms()),
-        'forged authority': (False, leaf(forged, *WITHOUT_IDS).terms(forged)),
-        'forged key identifier': (False, leaf(root('plain', known_id)).terms()),
-        'expired': (False, leaf(plain, days=-1).terms()),
-        'expired authority': (False, leaf(expired).terms()),
-        'SHA-1': (False, leaf(plain, digest='-sha1').terms()),
-        'trusted itself': (True, no_authority.terms()),
-        'issued by no authority': (False, leaf(no_authority).terms()),
-        'self-signed': (False, leaf(None, *WITHOUT_IDS, subject='/CN=plain').terms()),
+        'plain': (True, leaf(plain).chain()),
+        'any extended usage': (True, leaf(plain, 'extendedKeyUsage=anyExtendedKeyUsage').chain()),
+        'only for the other role': (False, leaf(plain, other_role).chain()),
+        'key usage': (True, leaf(plain, 'keyUsage=keyEncipherment').chain()),
+        'Netscape type': (True, leaf(plain, 'nsCertType=server').chain()),
+        'first of two with one name': (True, leaf(twin, *WITHOUT_IDS).chain()),
+        'second of two with one name': (True, leaf(second_twin, *WITHOUT_IDS).chain()),
+        'renewed authority': (True, leaf(old, 'authorityKeyIdentifier=issuer:always').chain()),
+        'forged authority': (False, leaf(forged, *WITHOUT_IDS).chain(forged)),
+        'forged key identifier': (False, leaf(root('plain', known_id)).chain()),
+        'expired': (False, leaf(plain, days=-1).chain()),
+        'expired authority': (False, leaf(expired).chain()),
+        'SHA-1': (False, leaf(plain, digest='-sha1').chain()),
+        'trusted itself': (True, no_authority.chain()),
+        'issued by no authority': (False, leaf(no_authority).chain()),
+        'self-signed': (False, leaf(None, *WITHOUT_IDS, subject='/CN=plain').chain()),
         'namesake': (True, namesake(plain)),
         'expired namesake': (False, namesake(plain, days=-1)),
         'namesake with SHA-1': (False, namesake(plain, digest='-sha1')),
         'namesake of a forged authority': (False, namesake(forged)),
         'namesake of an expired authority': (False, namesake(expired)),
-        'namesake of an authority for servers': (False, namesake(for_servers)),
+        'namesake of an authority for the other role': (False, namesake(for_others)),
         'namesake of no authority': (False, namesake(no_authority)),
-        'common name outside constraints': (True, leaf(limited, subject='/CN=app.prod').terms()),
-        'host outside constraints': (False, leaf(limited, 'subjectAltName=DNS:app.prod').terms()),
+        'common name outside constraints': (True, leaf(limited, subject='/CN=app.prod').chain()),
+        'host outside constraints': (False, leaf(limited, LOOPBACK + ',DNS:app.prod').chain()),
         'intermediate': (True, below(*AUTHORITY)),
         'intermediate for any usage': (
             True, below(*AUTHORITY, 'extendedKeyUsage=anyExtendedKeyUsage')),
-        'intermediate for servers': (False, below(*AUTHORITY, 'extendedKeyUsage=serverAuth')),
+        'intermediate for the other role': (False, below(*AUTHORITY, other_role)),
         'intermediate that is no authority': (False, below('basicConstraints=CA:FALSE')),
         'intermediate that may not sign': (
             False, below('basicConstraints=CA:TRUE', 'keyUsage=digitalSignature')),
-        'unknown critical extension': (False, leaf(plain, '1.2.3.4=critical,ASN1:NULL').terms())}
+        'unknown critical extension': (False, leaf(plain, '1.2.3.4=critical,ASN1:NULL').chain())}
 
 
 def test_chains_of_clients():
     trusted, cases = chains()
     for binary in both():
         with Server(binary, trusting(*trusted), pages=None) as one:
-            wrong = [name for name, (is_accepted, terms) in cases.items()
-                     if is_refused(one.client, terms) == is_accepted]
+            wrong = [name for name, (is_accepted, chain) in cases.items()
+                     if is_refused(one.client, showing(chain, lab.terms())) == is_accepted]
             expect((binary, wrong), (binary, []))
 
 
@@ -153,18 +184,14 @@ def test_names_and_usage_of_a_dialled_server():
         return (f'cluster {{name: c, listen: "127.0.0.1:{port}", {more}\n'
                 f'tls {{{shown.files()}, ca_file: "{authority.path}", timeout: 60}}}}')
 
-    host = 'nats-0.nats-headless'  # the Helm chart's default name
-    for name, usage, is_accepted in (
-            ('*.nats-headless', 'serverAuth', True), (host.upper(), 'anyExtendedKeyUsage', True),
-            (host, 'clientAuth', False), ('*.*', 'serverAuth', False),
-            ('nats-*.nats-headless', 'serverAuth', False), ('*.' + host, 'serverAuth', False)):
-        shown = Certificate('/CN=' + host, authority, f'subjectAltName=DNS:{name}',
+    for name, usage, is_accepted in NAMES_AND_USAGES:
+        shown = Certificate('/CN=' + HOST, authority, f'subjectAltName=DNS:{name}',
                             f'extendedKeyUsage={usage}')
         port = server.free_port()
         for binary in both():
-            dialling = cluster(own, server.free_port(), f'routes: ["nats://{host}:{port}"]')
+            dialling = cluster(own, server.free_port(), f'routes: ["nats://{HOST}:{port}"]')
             with Server(lab.oracle(), cluster(shown, port), pages=None), \
-                    Server(knowing(host, binary), dialling) as one:
+                    Server(knowing(HOST, binary), dialling) as one:
                 if is_accepted:
                     server.wait_for(name, lambda: one.page('/routez')['num_routes'])
                 else:
@@ -222,22 +249,10 @@ def test_forms_of_a_subject():
 
 
 def test_pem_files_as_editors_leave_them():
-    texts = [pathlib.Path(path).read_text() for path in (*lab.pair('server'), lab.pair('ca')[0])]
-    damaged = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n'
-    texts[2] = damaged + texts[2]
-
-    def unwrapped(text):
-        return ''.join(f'\n{line}\n' if '-' in line else line for line in text.splitlines())
-
-    for change, binaries in (
-            (lambda text: text.replace('\n-----END', '\n\n-----END'), both()),
-            (lambda text: text.replace('\n', '\n\n'), both()),
-            (lambda text: text.replace('\n', ' \r\n'), both()),
-            (lambda text: 'Bag Attributes: none\n' + unwrapped(text).rstrip(), both()),
-            (lambda text: '\ufeff' + text.replace('\n', '\r'), [lab.ours()])):
+    for change, is_portable in PEM_EDITS:
         fields = 'cert_file: "{}", key_file: "{}", ca_file: "{}"'.format(
-            *(saved(change(text)) for text in texts))
-        for binary in binaries:
+            *edited_files('server', change))
+        for binary in both() if is_portable else [lab.ours()]:
             with Server(binary, f'tls {{{fields}, verify: true, timeout: 60}}', pages=None) as one:
                 expect(one.client(lab.terms('bob')).server_name(), 'localhost')
 

@@ -92,6 +92,15 @@ int review_chain(int is_good, X509_STORE_CTX* chain) {
   return 1;
 }
 
+int review_server_chain(int is_good, X509_STORE_CTX* chain, std::span<const std::string> names) {
+  if (review_chain(is_good, chain) == 0) return 0;
+  if (X509_STORE_CTX_get_error_depth(chain) > 0) return 1;
+  for (const std::string& name : names)
+    if (is_for_host(*X509_STORE_CTX_get0_cert(chain), name)) return 1;
+  X509_STORE_CTX_set_error(chain, X509_V_ERR_HOSTNAME_MISMATCH);
+  return 0;
+}
+
 owned<X509> find_issuer(const SSL_CTX& shared, X509& subject, const stack_st_X509* sent) {
   for (int i = 0; i < sk_X509_num(sent); ++i)
     if (X509* const one = sk_X509_value(sent, i); is_signed_by(&subject, one)) return share(*one);

@@ -2,6 +2,9 @@
 
 #include "dataplane/tls/crypto/library.hh"
 
+#include <span>
+#include <string>
+
 struct x509_store_ctx_st;
 
 /// Makes OpenSSL accept the certificate chains that Go's crypto/x509, and so nats-server, accepts.
@@ -9,12 +12,19 @@ struct x509_store_ctx_st;
 /// authority's name constraints to the directory name and the e-mail address in a subject.
 namespace wirebird::tls {
 
+/// 112 bits: RSA from 2048 bits on, no signatures with SHA-1.
+inline constexpr int security_level = 2;
+
 /// Call it before the context is shared.
 void use_chain_rules(ssl_ctx_st*);
 
 /// The callback for SSL_set_verify(): withdraws the objections that Go does not have. Any thread.
 /// returns: 1 if the verification goes on, else 0.
 [[nodiscard]] int review_chain(int is_good, x509_store_ctx_st*);
+
+/// The same for the chain of a server, which must also be certified for one of the names.
+[[nodiscard]] int review_server_chain(int is_good, x509_store_ctx_st*,
+                                      std::span<const std::string> names);
 
 /// returns: the certificate among `sent` or the context's authorities that has signed `subject`;
 /// null if there is none. `sent` may be null.

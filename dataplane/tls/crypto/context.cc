@@ -17,9 +17,6 @@ namespace wirebird::tls {
 
 namespace {
 
-/// 112 bits: RSA from 2048 bits on, no signatures with SHA-1.
-constexpr int security_level = 2;
-
 void add_name(std::string& list, std::string_view name) {
   list.append(list.empty() ? "" : ":").append(name);
 }

@@ -71,12 +71,7 @@ struct engine::callbacks {
 
   /// Adds the check of the server's name to OpenSSL's check of its chain.
   static int verify_server(int is_good, X509_STORE_CTX* chain) {
-    if (review_chain(is_good, chain) == 0) return 0;
-    if (X509_STORE_CTX_get_error_depth(chain) > 0) return 1;
-    for (const std::string& name : engine_of(chain).server_names_)
-      if (is_for_host(*X509_STORE_CTX_get0_cert(chain), name)) return 1;
-    X509_STORE_CTX_set_error(chain, X509_V_ERR_HOSTNAME_MISMATCH);
-    return 0;
+    return review_server_chain(is_good, chain, engine_of(chain).server_names_);
   }
 
   /// OpenSSL tells each secret when it begins to use it: `LABEL CLIENT_RANDOM SECRET` (RFC 9850).
