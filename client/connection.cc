@@ -1,7 +1,6 @@
 #include "client/connection.hh"
 
 #include "client/login.hh"
-#include "client/waiting.hh"
 #include "protocol/writer.hh"
 
 namespace wirebird::client {
@@ -24,6 +23,11 @@ failure refusal(std::string_view text) {
   return {cause::refused, "the server says: " + std::string(text), std::string(text)};
 }
 
+failure payload_failure(std::size_t limit) {
+  return {cause::invalid,
+          "the message exceeds the server's max_payload of " + std::to_string(limit) + " bytes"};
+}
+
 connection::connection(server_url to, const connect_settings& settings)
     : settings_(settings), server_(std::move(to)), io_(server_, settings) {
   enter(stage::opening);
@@ -34,11 +38,8 @@ void connection::enter(stage next) {
   deadline_ = clock::now() + (is_established() ? settings_.ping_interval : settings_.timeout);
 }
 
-void connection::establish(std::string_view operations) {
-  first_operations_ = operations;
-  while (!is_established())
-    if (poll() == event::idle) sleep_on(io_.prepare_wait(), deadline_);
-  io_.send();
+void connection::reject_headers() {
+  throw failure(cause::invalid, "the server does not support headers");
 }
 
 connection::event connection::poll() {
@@ -71,7 +72,8 @@ void connection::continue_handshake() {
   } else if (!has_info_) {
     enter(stage::awaiting_info);
   } else {
-    io_.write(connect_line(settings_, server_, info_.nonce, is_secure_) + first_operations_);
+    has_headers_ = info_.headers;
+    io_.write(connect_line(settings_, server_, info_, is_secure_) + settings_.first_operations);
     ping();
     enter(stage::logging_in);
   }
@@ -83,16 +85,25 @@ std::uint64_t connection::ping() {
   return ++pings_;
 }
 
+void connection::on_info() {
+  protocol::server_info latest;
+  latest.headers = false;  // servers before 2.2 lack the key
+  // Half of an INFO could lack the demand for TLS.
+  if (protocol::read_info(last_.text, latest))
+    info_ = std::move(latest);
+  else if (!has_info_)
+    throw failure(cause::protocol, "the server's INFO is invalid");
+  server_.may_be_secret = false;
+  is_lame_duck_ = is_lame_duck_ || info_.ldm;
+  max_payload_ = protocol_payload_max;
+  if (info_.max_payload > 0)
+    max_payload_ = std::min(max_payload_, static_cast<std::size_t>(info_.max_payload));
+  if (!std::exchange(has_info_, true)) continue_handshake();
+}
+
 connection::event connection::on_control_line() {
   switch (last_.kind) {
-    case protocol::event::info:
-      // Half of an INFO could lack the demand for TLS.
-      if (protocol::server_info latest; protocol::read_info(last_.text, latest))
-        info_ = std::move(latest);
-      else if (!has_info_)
-        throw failure(cause::protocol, "the server's INFO is invalid");
-      if (!std::exchange(has_info_, true)) continue_handshake();
-      break;
+    case protocol::event::info: on_info(); break;
     case protocol::event::ping:
       // A server that sends PINGs and does not read must not fill the memory.
       if (has_info_ && io_.buffered_bytes() < settings_.send_buffer_bytes + pong_reserve_bytes)

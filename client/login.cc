@@ -69,7 +69,7 @@ void add_login(protocol::json_object_writer& connect, const login_settings& logi
 }  // namespace
 
 std::string connect_line(const connect_settings& settings, const server_url& server,
-                         std::string_view nonce, bool is_secure) {
+                         const protocol::server_info& info, bool is_secure) {
   const client_profile& profile = settings.profile;
   protocol::json_object_writer options;
   options.add("verbose", false);
@@ -79,10 +79,10 @@ std::string connect_line(const connect_settings& settings, const server_url& ser
   options.add_if_set("version", profile.version);
   options.add_if_set("name", settings.name);
   options.add("protocol", profile.takes_cluster_updates ? 1 : 0);
-  options.add("headers", profile.takes_headers);
-  options.add("no_responders", profile.takes_no_responders);
+  options.add("headers", profile.takes_headers && info.headers);
+  options.add("no_responders", profile.takes_no_responders && info.headers);
   if (!profile.takes_own_messages) options.add("echo", false);
-  add_login(options, settings.login, server, nonce);
+  add_login(options, settings.login, server, info.nonce);
   return "CONNECT " + std::move(options).finish() + "\r\n";
 }
 

@@ -21,7 +21,13 @@ char* put_size(char* out, std::size_t size) noexcept {
   return std::to_chars(out, out + size_digits_max, size).ptr;
 }
 
-char* put_message(char* out, const protocol::message_view& message) noexcept {
+std::size_t encoded_bytes_max(const protocol::message_view& message) noexcept {
+  return framing_bytes_max + message.subject.size() + message.reply.size() +
+         message.headers.size() + message.body.size();
+}
+
+[[gnu::always_inline]] inline char* put_message(char* out,
+                                                const protocol::message_view& message) noexcept {
   using protocol::put;
   const bool has_headers = !message.headers.empty();
   if (has_headers) out = put(out, 'H');
@@ -32,6 +38,11 @@ char* put_message(char* out, const protocol::message_view& message) noexcept {
 }
 
 }  // namespace
+
+void append_message(byte_queue& to, const protocol::message_view& message) {
+  char* const begin = to.reserve(encoded_bytes_max(message)).data();
+  to.commit(static_cast<std::size_t>(put_message(begin, message) - begin));
+}
 
 operation_stream::operation_stream(const server_url& to, const connect_settings& settings) {
   if (to.over == transport::shared_memory) {
@@ -77,6 +88,17 @@ bool operation_stream::read(operation& into) {
   return true;
 }
 
+void operation_stream::put_back(std::string_view operations) {
+  if (operations.empty()) return;
+  consume_parsed();
+  byte_queue joined;
+  joined.append(operations);
+  joined.append(input_.view());
+  input_ = std::move(joined);
+  unparsed_ = input_.view();
+  needed_ = 1;
+}
+
 bool operation_stream::fetch() {
   if (rings_ == nullptr || !input_.empty() || !rings_->can_peek(needed_)) return fetch_copy();
   const std::size_t known = unparsed_.size();
@@ -105,8 +127,7 @@ void operation_stream::write(std::string_view operations) {
 }
 
 void operation_stream::write(const protocol::message_view& message) {
-  const std::size_t most = framing_bytes_max + message.subject.size() + message.reply.size() +
-                           message.headers.size() + message.body.size();
+  const std::size_t most = encoded_bytes_max(message);
   char* const in_ring = rings_ != nullptr && output_.empty() ? rings_->reserve(most) : nullptr;
   char* const begin = in_ring != nullptr ? in_ring : output_.reserve(most).data();
   const auto size = static_cast<std::size_t>(put_message(begin, message) - begin);
@@ -139,7 +160,7 @@ std::optional<pollfd> operation_stream::prepare_wait() {
   // The caller may be waiting for exactly the space that this send() has made.
   if (output_.size() < buffered || write_error_ != 0) return std::nullopt;
   // After an operation, only the next read() shows whether more input is there.
-  if (parsed_ > 0) return std::nullopt;
+  if (parsed_ > 0 || unparsed_.size() >= needed_) return std::nullopt;
   return channel_->prepare_wait(!output_.empty());
 }
 

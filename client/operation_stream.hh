@@ -13,6 +13,9 @@ namespace wirebird::client {
 
 class shm_channel;
 
+/// Adds the PUB or HPUB of a message.
+void append_message(byte_queue&, const protocol::message_view&);
+
 /// Reads and writes whole operations on a channel. Over shared memory, it buffers only those that
 /// do not fit into a ring. No call waits.
 class operation_stream {
@@ -27,6 +30,8 @@ class operation_stream {
   /// returns: false if no operation is complete. The views of the previous one become invalid.
   /// Throws a failure at the end of the stream, and after a failed write.
   [[nodiscard]] bool read(operation& into);
+  /// Makes read() return these operations first. The views of the previous one become invalid.
+  void put_back(std::string_view operations);
 
   /// These queue output for send(). They leave the views of the last operation valid.
   void write(std::string_view operations);

@@ -2,30 +2,32 @@
 
 #include "client/connection.hh"
 
-#include <cstddef>
-#include <utility>
+#include <random>
 #include <vector>
 
 namespace wirebird::client {
 
-/// The servers that a client may use: those given, then those that the cluster announces.
+/// The servers that a client may use: those given, and those that the cluster announces.
 class server_pool {
  public:
-  /// requires: at least one server.
-  explicit server_pool(std::vector<server_url> given)
-      : servers_(std::move(given)), given_(servers_.size()) {}
+  /// requires: the settings have at least one server.
+  explicit server_pool(const connect_settings&);
 
-  /// The server after the one that was returned last.
-  [[nodiscard]] const server_url& next() noexcept { return servers_[attempts_++ % size()]; }
-  /// Takes over the servers that a TCP connection has heard of. A client of a Unix socket has not
-  /// agreed to send its login over a network, so it learns none.
+  /// Each server once, in the order in which to try them: the given ones behind the latest server,
+  /// the announced ones in random order, the other given ones, and the latest server.
+  [[nodiscard]] std::vector<server_url> candidates();
+  /// Notes the latest server, and takes over the servers that it has announced. A client of a Unix
+  /// socket has not agreed to send its login over a network, so it learns none.
   void learn_from(const connection&);
-  [[nodiscard]] std::size_t size() const noexcept { return servers_.size(); }
+  /// Empty before the first learn_from().
+  [[nodiscard]] const server_url& latest() const noexcept { return latest_; }
+  [[nodiscard]] std::minstd_rand& random() noexcept { return random_; }
 
  private:
-  std::vector<server_url> servers_;
-  std::size_t given_;
-  std::size_t attempts_ = 0;
+  std::vector<server_url> given_, announced_;
+  server_url latest_;
+  bool shuffles_, skips_announced_;
+  std::minstd_rand random_;
 };
 
 }  // namespace wirebird::client

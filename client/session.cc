@@ -1,50 +1,24 @@
 #include "client/session.hh"
 
-#include "protocol/headers.hh"
-
 #include <algorithm>
-#include <charconv>
-#include <random>
 
 namespace wirebird::client {
 
 namespace {
 
-/// The subscription for the replies to all requests.
-constexpr std::uint64_t inbox_id = 0;
-constexpr std::size_t request_digits = 16;
 /// While input keeps coming, a wait checks its end only once for so many operations.
 constexpr unsigned operations_per_check = 256;
-
-/// Random, so that the clients of a failed server do not all return at once.
-std::chrono::milliseconds reconnect_pause() {
-  std::random_device random;
-  return std::chrono::milliseconds(std::uniform_int_distribution(200, 600)(random));
-}
-
-std::string unsubscribe_line(std::uint64_t id) {
-  return "UNSUB " + std::to_string(id) + "\r\n";
-}
+/// A program that only makes requests never takes the errors about its other operations.
+constexpr std::size_t pending_errors_max = 1024;
 
 }  // namespace
 
-bool means_no_responders(const protocol::message_view& reply) noexcept {
-  return reply.body.empty() && protocol::headers(reply.headers).status() == "503";
-}
-
 session::session(connect_settings settings)
-    : settings_(std::move(settings)), servers_(settings_.servers) {
-  std::string causes;
-  for (std::size_t left = servers_.size();;) {
-    try {
-      link_ = std::make_unique<connection>(servers_.next(), settings_);
-      link_->establish();
-      return;
-    } catch (const failure& why) {
-      causes.append(causes.empty() ? "" : "; ").append(why.what());
-      if (--left == 0) throw failure(why.kind, causes);
-    }
-  }
+    : settings_(std::move(settings)),
+      servers_(settings_),
+      link_(dialer::connect(servers_, settings_)),
+      inbox_(settings_) {
+  leave_if_lame_duck();
 }
 
 wirebird_status session::run(clock::time_point end, auto is_done, auto wants) {
@@ -55,7 +29,7 @@ wirebird_status session::run(clock::time_point end, auto is_done, auto wants) {
     if (set_aside_.size() >= settings_.receive_buffer_bytes) return WIREBIRD_FULL;
     event found = event::progress;
     try {
-      found = state_ == state::connected ? link_->poll() : continue_reconnecting();
+      found = state_ == state::connected ? link_->poll() : continue_failover();
     } catch (const failure& why) {
       if (const wirebird_status status = drop(why); status != WIREBIRD_OK) return status;
     } catch (const std::exception& why) {
@@ -72,12 +46,17 @@ wirebird_status session::run(clock::time_point end, auto is_done, auto wants) {
     } else if (found == event::error) {
       failure_ = refusal(link_->last().text);
       return WIREBIRD_SERVER_ERROR;
+    } else if (found == event::progress) {
+      leave_if_lame_duck();
     }
     if (found != event::idle && count % operations_per_check != 0) continue;
     if (link_) link_->io().send();
     if (is_done()) return WIREBIRD_OK;
     if (end == at_once || clock::now() >= end) return WIREBIRD_TIMEOUT;
-    if (found == event::idle) sleep_on(awaited_event(), std::min(end, deadline()));
+    if (found != event::idle) continue;
+    collect_awaited_events();
+    // A migration takes steps while it prepares to wait.
+    if (!migration_ || !is_done()) awaited_.sleep(end);
   }
 }
 
@@ -86,8 +65,13 @@ wirebird_status session::run(clock::time_point end, auto is_done) {
 }
 
 wirebird_status session::publish(const protocol::message_view& message, bool more_follows) {
-  if (state_ == state::closed) return WIREBIRD_CLOSED;
-  if (!is_linked()) return WIREBIRD_DISCONNECTED;
+  has_unconfirmed_publish_ = true;
+  if (state_ != state::connected) [[unlikely]] {
+    if (!is_linked()) return state_ == state::closed ? WIREBIRD_CLOSED : WIREBIRD_DISCONNECTED;
+    if (migration_) migration_->advance_without_waiting();
+    if (migration_ && migration_->is_holding()) return hold(message);
+  }
+  if (!message.headers.empty()) link_->require_headers();
   operation_stream& io = link_->io();
   if (io.buffered_bytes() >= settings_.send_buffer_bytes) {
     io.below().advance(clock::now());
@@ -106,17 +90,28 @@ wirebird_status session::publish(const protocol::message_view& message, bool mor
   return WIREBIRD_DISCONNECTED;
 }
 
+wirebird_status session::hold(const protocol::message_view& message) {
+  if (migration_->held_bytes() >= settings_.send_buffer_bytes) return WIREBIRD_FULL;
+  migration_->hold(message);
+  return WIREBIRD_OK;
+}
+
 void session::send_line(std::string_view line) {
   if (!is_linked()) return;
-  flush_ping_ = 0;
   link_->io().write(line);
   link_->io().send();
 }
 
-void session::add_subscription(std::uint64_t id, std::string_view subject, std::string_view queue) {
-  std::string line;
-  protocol::append_subscribe(line, subject, queue, id);
-  send_line(subscriptions_[id] = std::move(line));
+void session::send_subscribe(std::string_view line, subscription_kind kind) {
+  flush_ping_ = 0;
+  if (migration_) return migration_->subscribe(line, kind);
+  send_line(line);
+}
+
+void session::send_unsubscribe(std::string_view line) {
+  flush_ping_ = 0;
+  if (migration_) return migration_->unsubscribe(line);
+  send_line(line);
 }
 
 wirebird_status session::subscribe(std::string_view subject, std::string_view queue,
@@ -124,18 +119,21 @@ wirebird_status session::subscribe(std::string_view subject, std::string_view qu
   if (state_ == state::closed) return WIREBIRD_CLOSED;
   if (drain_ != drain_step::none) throw failure(cause::invalid, "the client is draining");
   id = ++last_id_;
-  add_subscription(id, subject, queue);
+  subscription& added = subscriptions_[id];
+  protocol::append_subscribe(added.line, subject, queue, id);
+  if (!queue.empty()) added.kind = subscription_kind::queue;
+  send_subscribe(added.line, added.kind);
   return WIREBIRD_OK;
 }
 
 bool session::unsubscribe(std::uint64_t id) {
-  if (id == inbox_id || subscriptions_.erase(id) == 0) return false;
-  send_line(unsubscribe_line(id));
+  if (subscriptions_.erase(id) == 0) return false;
+  send_unsubscribe(unsubscribe_line(id));
   return true;
 }
 
 bool session::is_subscribed(const operation& message) const {
-  return message.subscription != inbox_id && subscriptions_.contains(message.subscription);
+  return subscriptions_.contains(message.subscription);
 }
 
 bool session::take_set_aside() {
@@ -147,55 +145,105 @@ bool session::take_set_aside() {
   return false;
 }
 
+wirebird_status session::take_pending(std::list<pending_status>::iterator which) {
+  const pending_status taken = std::move(*which);
+  pending_.erase(which);
+  if (taken.reason) failure_ = *taken.reason;
+  return taken.status;
+}
+
+/// A migration must not wait until a slow application has worked through its backlog.
+wirebird_status session::read_ahead() {
+  if (!migration_->is_due()) return WIREBIRD_OK;
+  migration_->advance(is_idle());
+  if (!migration_->has_server() && !migration_->has_failed()) return WIREBIRD_OK;
+  const wirebird_status status = run(at_once, [this] { return !migration_; });
+  return status == WIREBIRD_TIMEOUT || status == WIREBIRD_FULL ? WIREBIRD_OK : status;
+}
+
 wirebird_status session::next(clock::time_point end) {
+  is_handling_ = false;
   if (link_) link_->io().send();
+  if (migration_) [[unlikely]]
+    if (const wirebird_status status = read_ahead(); status != WIREBIRD_OK) return status;
   for (;;) {
-    if (std::exchange(has_reconnected_, false)) return WIREBIRD_RECONNECTED;
-    if (take_set_aside()) return WIREBIRD_OK;
+    if (!pending_.empty()) [[unlikely]]
+      return take_pending(pending_.begin());
+    if (!set_aside_.empty() && take_set_aside()) {
+      is_handling_ = true;
+      return WIREBIRD_OK;
+    }
     if (has_drain_step() && continue_draining() == WIREBIRD_CLOSED) return WIREBIRD_CLOSED;
-    bool has_message = false;
     const wirebird_status status = run(
-        end, [this] { return has_reconnected_ || has_drain_step(); },
-        [&](const operation& message) {
-          return has_message = state_ == state::connected && is_subscribed(message);
+        end, [this] { return !pending_.empty() || has_drain_step(); },
+        [this](const operation& message) {
+          return is_handling_ = is_ready() && is_subscribed(message);
         });
-    if (has_message || (status != WIREBIRD_OK && status != WIREBIRD_FULL)) return status;
+    if (is_handling_ || (status != WIREBIRD_OK && status != WIREBIRD_FULL)) return status;
   }
 }
 
 wirebird_status session::await_server(clock::time_point end) {
-  return run(end, [this] { return state_ == state::connected; });
+  return run(end, [this] { return is_ready(); });
 }
 
 wirebird_status session::request(protocol::message_view message, clock::time_point end) {
-  if (!subscriptions_.contains(inbox_id)) {
-    const std::string inbox = settings_.new_inbox();
-    reply_subject_ = inbox + '.' + std::string(request_digits, '_');
-    add_subscription(inbox_id, inbox + ".*", "");
-  }
   if (set_aside_.size() >= settings_.receive_buffer_bytes) return WIREBIRD_FULL;
-  // This sets no message aside, so the arguments may still point into the last one.
-  wirebird_status status = run(end, [this] { return is_linked(); });
-  if (status != WIREBIRD_OK) return status;
-  char* const digits = &reply_subject_[reply_subject_.size() - request_digits];
-  std::to_chars(digits, digits + request_digits, ++requests_, 16);
-  message.reply = reply_subject_;
+  if (!is_linked()) {
+    // This sets no message aside, so the arguments may still point into the last one.
+    const wirebird_status status = run(end, [this] { return is_linked(); });
+    if (status != WIREBIRD_OK) return status;
+  }
+  if (inbox_.begin_request(message.subject))
+    send_subscribe(inbox_.subscribe_line(), subscription_kind::inbox);
+  message.reply = inbox_.reply_subject();
+  const bool is_only_publish = !has_unconfirmed_publish_;
   if (publish(message, false) == WIREBIRD_FULL) return WIREBIRD_FULL;
-  status = run(
-      end, [this] { return !is_linked(); },
-      [this](const operation& reply) {
-        return reply.subscription == inbox_id && reply.message.subject == reply_subject_;
-      });
+  const wirebird_status status = await_reply(end, is_only_publish);
+  if (status != WIREBIRD_OK || inbox_.may_get_more(received_->message))
+    send_unsubscribe(inbox_.close());
   if (status != WIREBIRD_OK) return status;
-  if (!is_linked()) return WIREBIRD_DISCONNECTED;
+  has_unconfirmed_publish_ = false;
+  if (received_->subscription != 0) {
+    taken_ = *std::exchange(received_, &taken_);
+    taken_.subscription = 0;
+  }
   return means_no_responders(received_->message) ? WIREBIRD_NO_RESPONDERS : WIREBIRD_OK;
 }
 
+wirebird_status session::await_reply(clock::time_point end, bool is_only_publish) {
+  for (unsigned errors = 1;; ++errors) {
+    const wirebird_status status = run(
+        end, [this] { return !is_linked(); },
+        [this](const operation& reply) { return inbox_.is_answer(reply); });
+    if (status == WIREBIRD_OK && !is_linked()) return WIREBIRD_DISCONNECTED;
+    if (status != WIREBIRD_SERVER_ERROR) return status;
+    const reply_inbox::denial denial = inbox_.classify(failure_.detail, is_only_publish);
+    if (denial == reply_inbox::denial::of_publish) has_unconfirmed_publish_ = !is_only_publish;
+    if (denial != reply_inbox::denial::none) return status;
+    if (pending_.size() < pending_errors_max) pending_.push_back({status, failure_});
+    if (errors % operations_per_check == 0 && clock::now() >= end) return WIREBIRD_TIMEOUT;
+  }
+}
+
 wirebird_status session::flush(clock::time_point end) {
-  if (const wirebird_status status = await_server(end); status != WIREBIRD_OK) return status;
-  if (flush_ping_ == 0) flush_ping_ = link_->ping();
-  const wirebird_status status = run(end, [this] { return link_->is_answered(flush_ping_); });
-  if (status == WIREBIRD_OK) flush_ping_ = 0;
+  const auto error = std::ranges::find(pending_, WIREBIRD_SERVER_ERROR, &pending_status::status);
+  if (error != pending_.end()) return take_pending(error);
+  if (migration_ && end != at_once) {
+    // Half of the time is left for the flush itself.
+    const clock::time_point now = clock::now();
+    const clock::duration extra = std::min(migration_->take_catch_up_time(), (end - now) / 2);
+    const wirebird_status status = run(now + extra, [this] { return !migration_; });
+    if (status != WIREBIRD_OK && status != WIREBIRD_TIMEOUT) return status;
+  }
+  const wirebird_status status = run(end, [this] {
+    if (!is_ready() || (migration_ && !migration_->allows_flush())) return false;
+    if (flush_ping_ == 0) flush_ping_ = link_->ping();
+    return link_->is_answered(flush_ping_);
+  });
+  if (status != WIREBIRD_OK) return status;
+  flush_ping_ = 0;
+  has_unconfirmed_publish_ = false;
   return status;
 }
 
@@ -210,16 +258,23 @@ wirebird_status session::drain() {
   if (state_ == state::closed) return WIREBIRD_CLOSED;
   if (!is_linked()) return close(failure_);
   if (drain_ != drain_step::none) return WIREBIRD_OK;
-  for (const auto& each : subscriptions_)
-    if (each.first != inbox_id) link_->io().write(unsubscribe_line(each.first));
-  awaited_ping_ = link_->ping();
-  state_ = state::connected;
-  drain_ = drain_step::unsubscribing;
+  if (migration_ && (migration_->has_server() || migration_->has_failed()))
+    drain_ = drain_step::after_migration;
+  else
+    begin_draining();
   return WIREBIRD_OK;
 }
 
+void session::begin_draining() {
+  migration_.reset();
+  for (const auto& each : subscriptions_) link_->io().write(unsubscribe_line(each.first));
+  awaited_ping_ = link_->ping();
+  state_ = state::connected;
+  drain_ = drain_step::unsubscribing;
+}
+
 bool session::has_drain_step() const noexcept {
-  return drain_ != drain_step::none && link_ && link_->is_answered(awaited_ping_);
+  return drain_ >= drain_step::unsubscribing && link_ && link_->is_answered(awaited_ping_);
 }
 
 wirebird_status session::continue_draining() {
@@ -230,63 +285,23 @@ wirebird_status session::continue_draining() {
   return WIREBIRD_OK;
 }
 
-wirebird_status session::close(const failure& why) {
-  failure_ = why;
-  link_.reset();
-  state_ = state::closed;
-  return WIREBIRD_CLOSED;
-}
-
-wirebird_status session::drop(const failure& why) {
-  if (state_ == state::closed) return WIREBIRD_CLOSED;
-  const clock::time_point now = clock::now();
-  const bool was_connected = state_ == state::connected;
-  if (was_connected) {
-    servers_.learn_from(*link_);
-    attempts_ = 0;
-    reconnect_end_ = now + settings_.reconnect_time;
-  } else if (now >= reconnect_end_) {
-    return close({why.kind, std::string("cannot reconnect: ") + why.what()});
-  }
-  failure_ = why;
-  link_.reset();
-  flush_ping_ = 0;
-  has_reconnected_ = false;
-  state_ = now < reconnect_end_ && drain_ == drain_step::none ? state::reconnecting : state::closed;
-  next_attempt_ = attempts_++ % servers_.size() == 0 ? now + reconnect_pause() : now;
-  return was_connected ? WIREBIRD_DISCONNECTED : WIREBIRD_OK;
-}
-
-connection::event session::continue_reconnecting() {
-  if (!link_) {
-    if (clock::now() < next_attempt_) return connection::event::idle;
-    link_ = std::make_unique<connection>(servers_.next(), settings_);
-  }
-  const connection::event found = link_->poll();
-  if (state_ == state::reconnecting && link_->is_established()) {
-    for (const auto& each : subscriptions_) link_->io().write(each.second);
-    awaited_ping_ = link_->ping();
-    state_ = state::resubscribing;
-  } else if (state_ == state::resubscribing && link_->is_answered(awaited_ping_)) {
-    state_ = state::connected;
-    has_reconnected_ = true;
-  }
-  return found;
-}
-
-std::optional<pollfd> session::awaited_event() {
-  if (link_) return link_->io().prepare_wait();
-  return pollfd{-1, 0, 0};
-}
-
-clock::time_point session::deadline() const noexcept {
-  return link_ ? link_->deadline() : next_attempt_;
+void session::collect_awaited_events() {
+  awaited_.clear();
+  if (migration_) migration_->prepare_wait(awaited_, is_idle());
+  if (link_)
+    link_->prepare_wait(awaited_);
+  else
+    dialer_->prepare_wait(awaited_);
 }
 
 int session::prepare_wait() {
-  const bool has_result =
-      state_ == state::closed || has_reconnected_ || !set_aside_.empty() || has_drain_step();
-  return descriptor_.arm(has_result ? std::nullopt : awaited_event(), deadline());
+  if (state_ == state::closed || !pending_.empty() || !set_aside_.empty() || has_drain_step()) {
+    awaited_.clear();
+    awaited_.add(std::nullopt);
+  } else {
+    collect_awaited_events();
+  }
+  return descriptor_.arm(awaited_);
 }
 
 }  // namespace wirebird::client

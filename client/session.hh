@@ -1,12 +1,10 @@
 #pragma once
 
-#include "client/connection.hh"
 #include "client/include/wirebird.h"
-#include "client/server_pool.hh"
-#include "client/waiting.hh"
+#include "client/migration.hh"
 
 #include <cstdint>
-#include <map>
+#include <list>
 #include <memory>
 #include <string>
 
@@ -48,63 +46,84 @@ class session {
   [[nodiscard]] const failure& last_failure() const noexcept { return failure_; }
   /// The server's limit, or that of the protocol while there is no server.
   [[nodiscard]] std::size_t max_payload() const noexcept {
-    constexpr std::int64_t most = 999'999'999;
-    const std::int64_t announced = is_linked() ? link_->info().max_payload : most;
-    return static_cast<std::size_t>(announced > 0 && announced < most ? announced : most);
+    return is_linked() ? link_->max_payload() : protocol_payload_max;
   }
   /// Null while the client has no server.
   [[nodiscard]] const connection* link() const noexcept {
     return is_linked() ? link_.get() : nullptr;
   }
   [[nodiscard]] std::size_t buffered_bytes() const noexcept {
-    return is_linked() ? link_->io().buffered_bytes() : 0;
+    return is_linked() ? link_->io().buffered_bytes() + (migration_ ? migration_->held_bytes() : 0)
+                       : 0;
   }
 
  private:
-  enum class state : std::uint8_t { connected, resubscribing, reconnecting, closed };
-  enum class drain_step : std::uint8_t { none, unsubscribing, flushing };
+  enum class state : std::uint8_t { connected, migrating, resubscribing, reconnecting, closed };
+  enum class drain_step : std::uint8_t { none, after_migration, unsubscribing, flushing };
+  /// A status that next() has yet to return.
+  struct pending_status {
+    wirebird_status status = WIREBIRD_OK;
+    std::optional<failure> reason{};
+  };
 
   [[nodiscard]] bool is_linked() const noexcept { return state_ <= state::resubscribing; }
+  [[nodiscard]] bool is_ready() const noexcept { return state_ <= state::migrating; }
   /// Runs the connection until `is_done()`, or until a message arrives that `wants()`. Other
   /// messages are set aside.
   [[nodiscard]] wirebird_status run(clock::time_point end, auto is_done, auto wants);
   [[nodiscard]] wirebird_status run(clock::time_point end, auto is_done);
-  [[nodiscard]] connection::event continue_reconnecting();
+  [[nodiscard]] wirebird_status hold(const protocol::message_view&);
+  [[nodiscard]] wirebird_status read_ahead();
+  [[nodiscard]] wirebird_status await_reply(clock::time_point end, bool is_only_publish);
+  [[nodiscard]] wirebird_status take_pending(std::list<pending_status>::iterator);
+  void begin_draining();
   [[nodiscard]] wirebird_status continue_draining();
   [[nodiscard]] bool has_drain_step() const noexcept;
   [[nodiscard]] bool take_set_aside();
   [[nodiscard]] bool is_subscribed(const operation&) const;
-  void add_subscription(std::uint64_t id, std::string_view subject, std::string_view queue);
+  void send_subscribe(std::string_view line, subscription_kind);
+  void send_unsubscribe(std::string_view line);
   void send_line(std::string_view);
+  void collect_awaited_events();
+
+  // In session_failover.cc.
+  /// As connection::poll(), in the states between `connected` and `closed`.
+  [[nodiscard]] connection::event continue_failover();
+  [[nodiscard]] connection::event continue_migrating();
+  void leave_if_lame_duck();
+  void end_migration();
+  void confirm_subscriptions();
+  /// returns: whether the application has not heard of the gap either.
+  bool forget_pending_reconnect();
+  /// Whether the application has handled all messages that have arrived.
+  [[nodiscard]] bool is_idle() const noexcept { return !is_handling_ && set_aside_.empty(); }
   [[nodiscard]] wirebird_status close(const failure&);
-  [[nodiscard]] std::optional<pollfd> awaited_event();
-  [[nodiscard]] clock::time_point deadline() const noexcept;
 
   const connect_settings settings_;
   server_pool servers_;
   std::unique_ptr<connection> link_;
   state state_ = state::connected;
   drain_step drain_ = drain_step::none;
-  std::uint64_t awaited_ping_ = 0;  ///< ends the resubscription, or a step of the drain
-  std::uint64_t flush_ping_ = 0;    ///< of an unfinished flush, unless output has followed; else 0
+  bool is_handling_ = false;              ///< the latest next() has returned a message
+  bool has_unconfirmed_publish_ = false;  ///< the server may yet answer one with an error
+  std::uint64_t awaited_ping_ = 0;        ///< ends the resubscription, or a step of the drain
+  std::uint64_t flush_ping_ = 0;  ///< of an unfinished flush, unless output has followed; else 0
   failure failure_{cause::ended, ""};
 
-  std::map<std::uint64_t, std::string> subscriptions_;  ///< their SUB lines
+  subscription_table subscriptions_;
   std::uint64_t last_id_ = 0;
-  std::string reply_subject_;  ///< of the latest request
-  std::uint64_t requests_ = 0;
+  reply_inbox inbox_;
 
   byte_queue set_aside_;  ///< whole messages, as the server sent them
-  operation taken_;       ///< the last of them that was delivered
+  operation taken_;       ///< the last of them that was delivered, or a reply
   const operation* received_ = &taken_;
+  std::list<pending_status> pending_;
 
-  bool has_reconnected_ = false;  ///< and next() has not said so yet
-  std::size_t attempts_ = 0;
-  clock::time_point next_attempt_{}, reconnect_end_{};
+  std::unique_ptr<dialer> dialer_;        ///< in the state `reconnecting`
+  std::unique_ptr<migration> migration_;  ///< in the state `migrating`
+  clock::time_point reconnect_end_{};
+  wait_set awaited_;
   wait_descriptor descriptor_;
 };
-
-/// Whether the server answers with this that the subject of a request has no subscription.
-[[nodiscard]] bool means_no_responders(const protocol::message_view&) noexcept;
 
 }  // namespace wirebird::client

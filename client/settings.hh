@@ -1,10 +1,10 @@
 #pragma once
 
 #include "client/clock.hh"
+#include "client/server_url.hh"
 #include "control/common/tls_files.hh"
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -14,27 +14,6 @@
 namespace wirebird::client {
 
 class channel;
-
-enum class transport : std::uint8_t { tcp, unix_socket, shared_memory };
-
-/// Where a server is, and how a client logs in there.
-struct server_url {
-  std::string user_info{};  ///< `USER:PASSWORD` or `TOKEN`, with %XX; empty: none
-  std::string host{};       ///< an IPv6 address without brackets; or the path of a Unix socket
-  std::string port{};
-  bool demands_tls = false;
-  std::string certified_name{};  ///< the name that its certificate must have; empty: `host`
-  transport over = transport::tcp;
-
-  /// `text`: `[nats://|tls://][USER:PASSWORD@|TOKEN@]HOST[:PORT]`, or `unix://` or `shm://`, the
-  /// same login and an absolute path. Throws a failure for another form.
-  [[nodiscard]] static server_url parse(std::string_view text);
-  /// `text`: URLs separated by commas.
-  [[nodiscard]] static std::vector<server_url> parse_list(std::string_view text);
-  /// Without the login.
-  [[nodiscard]] std::string text() const;
-  [[nodiscard]] bool is_local() const noexcept { return over != transport::tcp; }
-};
 
 /// Empty texts are not set.
 struct login_settings {
@@ -67,7 +46,16 @@ struct connect_settings {
   std::string inbox_prefix{};
   std::string name{};
 
+  bool shuffles_servers = false;
+  bool skips_announced_servers = false;
+  /// When the client leaves a lame duck, plain subscriptions get duplicates instead of a gap.
+  bool overlaps_subscriptions = false;
+  /// The client does not leave a lame duck for a server that refuses one of its queue groups.
+  bool needs_all_subscriptions = false;
+
   client_profile profile{};
+  /// Operations that follow CONNECT. An error about them fails the login.
+  std::string first_operations{};
   /// For each step of a handshake, and for the answer to a PING after silence.
   clock::duration timeout = std::chrono::seconds(10);
   clock::duration ping_interval = std::chrono::seconds(20);

@@ -26,13 +26,13 @@ int checked(int result) {
 
 }  // namespace
 
-void sleep_on(std::optional<pollfd> event, clock::time_point end) {
-  if (!event) return;
-  const timespec left = time_until(end);
-  ppoll(&*event, 1, &left, nullptr);
+void wait_set::sleep(clock::time_point end) {
+  if (deadline_ == clock::time_point{}) return;
+  const timespec left = time_until(std::min(end, deadline_));
+  ppoll(events_.data(), events_.size(), &left, nullptr);
 }
 
-int wait_descriptor::arm(std::optional<pollfd> event, clock::time_point end) {
+int wait_descriptor::arm(const wait_set& awaited) {
   if (!epoll_) {
     timer_.reset(checked(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC)));
     owned_descriptor made(checked(epoll_create1(EPOLL_CLOEXEC)));
@@ -44,13 +44,13 @@ int wait_descriptor::arm(std::optional<pollfd> event, clock::time_point end) {
   // only once, and this call takes the old events.
   std::array<epoll_event, 4> old{};
   epoll_wait(epoll_.get(), old.data(), old.size(), 0);
-  if (event && event->fd >= 0) {
+  for (const pollfd& event : awaited.events()) {
     static_assert(POLLIN == EPOLLIN && POLLOUT == EPOLLOUT);
-    epoll_event wanted{static_cast<std::uint32_t>(event->events) | EPOLLONESHOT, {}};
-    if (epoll_ctl(epoll_.get(), EPOLL_CTL_MOD, event->fd, &wanted) != 0)
-      checked(epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, event->fd, &wanted));
+    epoll_event wanted{static_cast<std::uint32_t>(event.events) | EPOLLONESHOT, {}};
+    if (epoll_ctl(epoll_.get(), EPOLL_CTL_MOD, event.fd, &wanted) != 0)
+      checked(epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, event.fd, &wanted));
   }
-  const itimerspec once{{}, time_until(event ? end : clock::time_point{})};
+  const itimerspec once{{}, time_until(awaited.deadline())};
   checked(timerfd_settime(timer_.get(), 0, &once, nullptr));
   return epoll_.get();
 }

@@ -37,8 +37,7 @@ message_view checked_message(const wirebird_message* given, const session& to) {
           "a header block must start with NATS/1.0 and end with an empty line");
   const std::size_t most = to.max_payload();
   if (message.body.size() > most || message.headers.size() > most - message.body.size())
-    throw failure(cause::invalid, "the message exceeds the server's max_payload of " +
-                                      std::to_string(most) + " bytes");
+    throw payload_failure(most);
   return message;
 }
 

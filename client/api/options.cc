@@ -21,6 +21,18 @@ std::string* text_option(connect_settings& settings, std::string_view name) {
   return nullptr;
 }
 
+bool* flag_option(connect_settings& settings, std::string_view name) {
+  const std::pair<std::string_view, bool*> options[] = {
+      {"tlsfirst", &settings.tls_first},
+      {"echo", &settings.profile.takes_own_messages},
+      {"shuffle", &settings.shuffles_servers},
+      {"skip-announced", &settings.skips_announced_servers},
+      {"overlap", &settings.overlaps_subscriptions}};
+  for (const auto& [known, field] : options)
+    if (known == name) return field;
+  return nullptr;
+}
+
 struct given_option {
   std::string_view name, value;
 
@@ -54,10 +66,8 @@ void set_option(connect_settings& settings, const given_option& option) {
   const std::string_view name = option.name;
   if (std::string* const text = text_option(settings, name))
     *text = option.value;
-  else if (name == "tlsfirst")
-    settings.tls_first = option.as_flag();
-  else if (name == "echo")
-    settings.profile.takes_own_messages = option.as_flag();
+  else if (bool* const flag = flag_option(settings, name))
+    *flag = option.as_flag();
   else if (name == "inbox-prefix")
     settings.inbox_prefix = option.as_subject();
   else if (name == "timeout-ms")

@@ -24,7 +24,7 @@ class channel {
 
   /// Continues to connect. returns: whether that is done. Throws a failure.
   [[nodiscard]] virtual bool open() = 0;
-  /// Throws a failure, unless open() has another address to try.
+  /// Throws the failure for an open() that has taken too long.
   virtual void on_open_timeout() = 0;
 
   /// As send(2) and recv(2) on a non-blocking socket. The caller offers refused bytes again.

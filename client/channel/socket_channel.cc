@@ -2,6 +2,8 @@
 
 #include "client/failure.hh"
 
+#include <algorithm>
+#include <array>
 #include <memory>
 
 #include <netdb.h>
@@ -11,62 +13,69 @@
 
 namespace wirebird::client {
 
+namespace {
+
+using address_list = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;
+
+[[noreturn]] void fail_lookup(const server_url& to, int why) {
+  throw failure(cause::unknown_host, "cannot look up " + to.text() + ": " + gai_strerror(why),
+                gai_strerror(why));
+}
+
+address_list resolve(const server_url& to, const std::string& host, int flags) {
+  addrinfo wanted{};
+  wanted.ai_socktype = SOCK_STREAM;
+  wanted.ai_flags = flags | AI_NUMERICSERV;
+  addrinfo* found = nullptr;
+  if (const int why = getaddrinfo(host.c_str(), to.port.c_str(), &wanted, &found); why != 0)
+    fail_lookup(to, why);
+  return {found, &freeaddrinfo};
+}
+
+}  // namespace
+
+std::vector<std::string> look_up(const server_url& to) {
+  std::vector<std::string> all;
+  const address_list found = resolve(to, to.host, 0);
+  for (const addrinfo* one = found.get(); one != nullptr; one = one->ai_next) {
+    std::array<char, NI_MAXHOST> text{};
+    const int why = getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0,
+                                NI_NUMERICHOST);
+    if (why != 0) fail_lookup(to, why);
+    if (std::ranges::count(all, text.data()) == 0) all.emplace_back(text.data());
+  }
+  return all;
+}
+
 socket_channel::socket_channel(const server_url& to) : server_(to.text()) {
   if (to.is_local()) {
     sockaddr_un path{.sun_family = AF_UNIX, .sun_path = {}};
-    const std::size_t copied = to.host.copy(path.sun_path, sizeof path.sun_path - 1);
-    add_address(&path, sizeof path);
-    if (copied < to.host.size()) abandon_address(ENAMETOOLONG);
-    return;
+    if (to.host.copy(path.sun_path, sizeof path.sun_path - 1) < to.host.size()) fail(ENAMETOOLONG);
+    address_size_ = sizeof path;
+    std::memcpy(&address_, &path, address_size_);
+  } else {
+    const address_list found = resolve(to, to.address, AI_NUMERICHOST);
+    address_size_ = found->ai_addrlen;
+    std::memcpy(&address_, found->ai_addr, address_size_);
   }
-  addrinfo wanted{};
-  wanted.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (const int why = getaddrinfo(to.host.c_str(), to.port.c_str(), &wanted, &found); why != 0)
-    throw failure(cause::unknown_host, "cannot look up " + server_ + ": " + gai_strerror(why),
-                  gai_strerror(why));
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> all(found, &freeaddrinfo);
-  for (const addrinfo* one = found; one != nullptr; one = one->ai_next)
-    add_address(one->ai_addr, one->ai_addrlen);
-}
-
-void socket_channel::add_address(const void* bytes, socklen_t size) {
-  addresses_.push_back({.size = size});
-  std::memcpy(&addresses_.back().bytes, bytes, size);
+  socket_.reset(socket(address_.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (!socket_) fail(errno);
+  const int on = 1;
+  if (!to.is_local()) setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 }
 
 bool socket_channel::open() {
-  while (!addresses_.empty()) {
-    const int error = continue_connecting();
-    // EAGAIN: the backlog of a Unix socket is full.
-    if (error == EINPROGRESS || error == EALREADY || error == EAGAIN) return false;
-    if (error == 0 || error == EISCONN)
-      addresses_.clear();
-    else
-      abandon_address(error);
-  }
-  return true;
+  if (is_connected_) return true;
+  const auto* const to = reinterpret_cast<const sockaddr*>(&address_);
+  is_connected_ = connect(socket_.get(), to, address_size_) == 0 || errno == EISCONN;
+  // EAGAIN: the backlog of a Unix socket is full.
+  if (!is_connected_ && errno != EINPROGRESS && errno != EALREADY && errno != EAGAIN) fail(errno);
+  return is_connected_;
 }
 
-int socket_channel::continue_connecting() {
-  const address& to = addresses_.front();
-  if (!socket_) {
-    socket_.reset(socket(to.bytes.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    if (!socket_) return errno;
-    const int on = 1;
-    if (to.bytes.ss_family != AF_UNIX)
-      setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  }
-  return connect(socket_.get(), reinterpret_cast<const sockaddr*>(&to.bytes), to.size) == 0 ? 0
-                                                                                            : errno;
-}
-
-void socket_channel::abandon_address(int error) {
-  socket_.reset();
-  addresses_.erase(addresses_.begin());
-  if (addresses_.empty())
-    throw failure(cause::unreachable, "cannot connect to " + server_ + ": " + std::strerror(error),
-                  std::strerror(error));
+void socket_channel::fail(int error) const {
+  throw failure(cause::unreachable, "cannot connect to " + server_ + ": " + std::strerror(error),
+                std::strerror(error));
 }
 
 ssize_t socket_channel::write(std::string_view bytes) {
@@ -78,8 +87,7 @@ ssize_t socket_channel::read(std::span<char> into) {
 }
 
 std::optional<pollfd> socket_channel::prepare_wait(bool has_output) {
-  if (!socket_) return std::nullopt;
-  const bool wants_space = has_output || !addresses_.empty();
+  const bool wants_space = has_output || !is_connected_;
   return pollfd{socket_.get(), static_cast<short>(wants_space ? POLLIN | POLLOUT : POLLIN), 0};
 }
 

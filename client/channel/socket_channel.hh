@@ -10,33 +10,29 @@
 
 namespace wirebird::client {
 
+/// Waits for the IP addresses of the host. Throws a failure.
+[[nodiscard]] std::vector<std::string> look_up(const server_url&);
+
 /// A TCP or Unix socket of the kernel.
 class socket_channel final : public channel {
  public:
-  /// Waits for the lookup of a host name. Throws a failure.
+  /// Throws a failure. requires: a TCP URL has its `address`.
   explicit socket_channel(const server_url&);
 
   bool open() override;
-  void on_open_timeout() override { abandon_address(ETIMEDOUT); }
+  void on_open_timeout() override { fail(ETIMEDOUT); }
   ssize_t write(std::string_view bytes) override;
   ssize_t read(std::span<char> into) override;
   int descriptor() const noexcept override { return socket_.get(); }
   std::optional<pollfd> prepare_wait(bool has_output) override;
 
  private:
-  struct address {
-    sockaddr_storage bytes{};
-    socklen_t size = 0;
-  };
-
-  void add_address(const void* bytes, socklen_t size);
-  /// returns: errno, or 0.
-  [[nodiscard]] int continue_connecting();
-  /// Throws if it was the last one.
-  void abandon_address(int error);
+  [[noreturn]] void fail(int error) const;
 
   std::string server_;
-  std::vector<address> addresses_;  ///< still to try; empty once the socket is connected
+  sockaddr_storage address_{};
+  socklen_t address_size_ = 0;
+  bool is_connected_ = false;
   owned_descriptor socket_;
 };
 

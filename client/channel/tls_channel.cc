@@ -2,13 +2,15 @@
 
 #include "client/failure.hh"
 #include "control/common/secret_file.hh"
+#include "dataplane/tls/crypto/certificates.hh"
+#include "dataplane/tls/crypto/chain_rules.hh"
 
+#include <algorithm>
 #include <cerrno>
 #include <stdexcept>
 #include <utility>
 
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -16,73 +18,83 @@ namespace wirebird::client {
 
 namespace {
 
-template <typename Object, auto Free>
-using openssl_pointer = std::unique_ptr<Object, std::integral_constant<decltype(Free), Free>>;
-using certificate_pointer = openssl_pointer<X509, X509_free>;
-
-std::string openssl_reason() {
-  const char* const reason = ERR_reason_error_string(ERR_peek_last_error());
-  ERR_clear_error();
-  return reason != nullptr ? reason : "unknown error";
-}
-
-openssl_pointer<BIO, BIO_free> pem_source(const std::string& path, std::string_view label) {
-  const std::string text = control::read_pem(path, label);
-  openssl_pointer<BIO, BIO_free> source(BIO_new(BIO_s_mem()));
-  BIO_write(source.get(), text.data(), static_cast<int>(text.size()));
-  return source;
-}
-
-std::vector<certificate_pointer> certificates_in(const std::string& path) {
-  const auto source = pem_source(path, "CERTIFICATE");
-  std::vector<certificate_pointer> all;
-  while (X509* const next = PEM_read_bio_X509(source.get(), nullptr, nullptr, nullptr))
-    all.emplace_back(next);
-  if (all.empty() || ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
-    throw std::runtime_error(path + " holds a damaged certificate: " + openssl_reason());
-  ERR_clear_error();
-  return all;
+void use_authorities(SSL_CTX* context, const std::string& path) {
+  const auto all = tls::read_certificates(control::read_pem(path, "CERTIFICATE"));
+  if (sk_X509_num(all.get()) <= 0) throw std::runtime_error(path + " holds a damaged certificate");
+  for (int i = 0; i < sk_X509_num(all.get()); ++i)
+    X509_STORE_add_cert(SSL_CTX_get_cert_store(context), sk_X509_value(all.get(), i));
 }
 
 void use_client_certificate(SSL_CTX* context, const control::tls_files& files) {
-  const std::vector<certificate_pointer> chain = certificates_in(files.cert_file);
+  const std::string chain = control::read_pem(files.cert_file, "CERTIFICATE");
   const std::string& key_file = files.key_file.empty() ? files.cert_file : files.key_file;
-  const openssl_pointer<EVP_PKEY, EVP_PKEY_free> key(PEM_read_bio_PrivateKey(
-      pem_source(key_file, "PRIVATE KEY").get(), nullptr, nullptr, nullptr));
-  if (!key || SSL_CTX_use_cert_and_key(context, chain[0].get(), key.get(), nullptr, 1) != 1)
+  tls::identity own;
+  std::string error = tls::read_identity(chain, control::read_pem(key_file, "PRIVATE KEY"), own);
+  if (error.empty() && SSL_CTX_use_cert_and_key(context, own.certificate.get(), own.key.get(),
+                                                own.issuers.get(), 1) != 1)
+    error = tls::take_library_error();
+  if (!error.empty())
     throw std::runtime_error("cannot use the key in " + key_file + " with the certificate in " +
-                             files.cert_file + ": " + openssl_reason());
-  for (std::size_t i = 1; i < chain.size(); ++i) SSL_CTX_add1_chain_cert(context, chain[i].get());
+                             files.cert_file + ": " + error);
 }
 
-SSL* new_tls_client(const control::tls_files& files, const std::string& name) {
-  const openssl_pointer<SSL_CTX, SSL_CTX_free> context(SSL_CTX_new(TLS_client_method()));
-  if (!context) throw std::runtime_error("OpenSSL cannot start: " + openssl_reason());
-  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
-  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+const std::string& expected_name(X509_STORE_CTX* chain) {
+  const auto* const ssl =
+      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  return *static_cast<const std::string*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
+}
+
+int verify_server(int is_good, X509_STORE_CTX* chain) {
+  const std::string& name = expected_name(chain);
+  const int result = tls::review_server_chain(is_good, chain, {&name, 1});
+  if (X509_STORE_CTX_get_error(chain) == X509_V_ERR_HOSTNAME_MISMATCH && is_ip_address(name))
+    X509_STORE_CTX_set_error(chain, X509_V_ERR_IP_ADDRESS_MISMATCH);
+  return result;
+}
+
+int verify_https_server(X509_STORE_CTX* chain, void*) {
+  X509* const leaf = X509_STORE_CTX_get0_cert(chain);
+  const std::string& name = expected_name(chain);
+  if (X509_get_ext_by_NID(leaf, NID_subject_alt_name, -1) < 0 &&
+      X509_check_host(leaf, name.data(), name.size(), X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS,
+                      nullptr) == 1) {
+    // The common name stands for the host, so the authority's constraints on names apply to it.
+    X509_VERIFY_PARAM_set_hostflags(X509_STORE_CTX_get0_param(chain), 0);
+    X509_STORE_CTX_set_verify_cb(chain, tls::review_chain);
+  }
+  return X509_verify_cert(chain) == 1 ? 1 : 0;
+}
+
+void prepare_context(SSL_CTX* context, const control::tls_files& files, std::string& name) {
+  name = name.substr(0, name.find('%'));  // without the zone of an IPv6 address
+  if (SSL_CTX_set_app_data(context, &name) != 1) throw std::bad_alloc();
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, verify_server);
+  SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+  SSL_CTX_set_security_level(context,
+                             std::max(SSL_CTX_get_security_level(context), tls::security_level));
+  tls::use_chain_rules(context);
+  if (files.ca_file.empty())
+    SSL_CTX_set_default_verify_paths(context);
+  else
+    use_authorities(context, files.ca_file);
+  if (!files.cert_file.empty()) use_client_certificate(context, files);
+}
+
+/// `name` must outlive the result.
+tls::owned<SSL> new_tls_client(const control::tls_files& files, std::string& name) {
+  const tls::owned<SSL_CTX> context(SSL_CTX_new(TLS_client_method()));
+  if (!context) throw std::runtime_error("OpenSSL cannot start: " + tls::take_library_error());
+  prepare_context(context.get(), files, name);
   SSL_CTX_set_options(context.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);  // NATS frames its messages
   SSL_CTX_set_mode(context.get(),
                    SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-  if (files.ca_file.empty()) {
-    SSL_CTX_set_default_verify_paths(context.get());
-  } else {
-    for (const certificate_pointer& each : certificates_in(files.ca_file))
-      X509_STORE_add_cert(SSL_CTX_get_cert_store(context.get()), each.get());
-  }
-  if (!files.cert_file.empty()) use_client_certificate(context.get(), files);
-  openssl_pointer<SSL, SSL_free> made(SSL_new(context.get()));
-  if (!made) throw std::runtime_error("OpenSSL cannot start: " + openssl_reason());
-  X509_VERIFY_PARAM* const rules = SSL_get0_param(made.get());
-  // As in Go's clients: an intermediate may be the trusted authority, and only SANs name a host.
-  X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN);
-  X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+  tls::owned<SSL> made(SSL_new(context.get()));
+  if (!made) throw std::runtime_error("OpenSSL cannot start: " + tls::take_library_error());
   std::string host = name.substr(0, name.find_last_not_of('.') + 1);
-  if (X509_VERIFY_PARAM_set1_ip_asc(rules, host.c_str()) != 1 &&
-      (host.empty() || X509_VERIFY_PARAM_set1_host(rules, host.data(), host.size()) != 1 ||
-       SSL_set_tlsext_host_name(made.get(), host.data()) != 1))
+  if (!is_ip_address(host) && SSL_set_tlsext_host_name(made.get(), host.data()) != 1)
     throw failure(cause::tls, "TLS cannot verify the name \"" + name + '"');
   ERR_clear_error();
-  return made.release();
+  return made;
 }
 
 channel& channel_of(BIO* bio) {
@@ -117,7 +129,8 @@ class openssl_channel final : public channel {
   openssl_channel(std::unique_ptr<channel> below, const server_url& to,
                   const connect_settings& settings)
       : below_(std::move(below)),
-        tls_(new_tls_client(settings.tls, to.certified_name.empty() ? to.host : to.certified_name)),
+        name_(to.tls_name()),
+        tls_(new_tls_client(settings.tls, name_)),
         error_start_("the TLS handshake with " + to.text() + " failed: "),
         option_prefix_(settings.option_prefix) {
     BIO* const bio = BIO_new(method_.get());
@@ -184,20 +197,34 @@ class openssl_channel final : public channel {
       case SSL_ERROR_WANT_READ:
       case SSL_ERROR_WANT_WRITE: error = EAGAIN; break;
       case SSL_ERROR_SYSCALL: break;
-      default: reason_ = openssl_reason(); error = EPROTO;
+      default: reason_ = tls::take_library_error(); error = EPROTO;
     }
     return fail_with(error);
   }
 
   std::unique_ptr<channel> below_;
-  openssl_pointer<BIO_METHOD, BIO_meth_free> method_{new_channel_method()};
-  openssl_pointer<SSL, SSL_free> tls_;
+  std::unique_ptr<BIO_METHOD, void (*)(BIO_METHOD*)> method_{new_channel_method(), BIO_meth_free};
+  std::string name_;
+  tls::owned<SSL> tls_;
   std::string error_start_;
   std::string_view option_prefix_;
   std::string reason_;
 };
 
 }  // namespace
+
+void prepare_https(SSL_CTX* context, const control::tls_files& files, std::string& host) {
+  // libcurl may have added the authorities of the machine.
+  if (!files.ca_file.empty()) {
+    X509_STORE* const empty = X509_STORE_new();
+    if (empty == nullptr) throw std::bad_alloc();
+    SSL_CTX_set_cert_store(context, empty);
+  }
+  // libcurl keeps the connection for longer than `host` lives.
+  SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
+  prepare_context(context, files, host);
+  SSL_CTX_set_cert_verify_callback(context, verify_https_server, nullptr);
+}
 
 std::unique_ptr<channel> start_tls(std::unique_ptr<channel> below, const server_url& to,
                                    const connect_settings& settings) {

@@ -72,7 +72,8 @@ wirebird_status wirebird_unsubscribe(wirebird_client* client, uint64_t id);
 /* Returns the next message of any subscription with WIREBIRD_OK, or reports an event. */
 wirebird_status wirebird_next(wirebird_client* client, wirebird_message* message, int timeout);
 /* Publishes with a reply subject of its own, and waits for the first reply. This function and the
- * next keep other messages in the receive buffer for wirebird_next(). */
+ * next keep other messages in the receive buffer for wirebird_next(). An error about another
+ * operation does not fail a request; the next wirebird_next() or wirebird_flush() reports it. */
 wirebird_status wirebird_request(wirebird_client* client, const wirebird_message* request,
                                  wirebird_message* reply, int timeout);
 /* Waits until the server has processed all that was sent on the present connection. */

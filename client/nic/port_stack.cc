@@ -4,7 +4,6 @@
 #include "client/nic/tcp_channel.hh"
 
 #include <array>
-#include <charconv>
 #include <random>
 
 namespace wirebird::client {
@@ -81,11 +80,10 @@ port_stack::~port_stack() {
 
 std::unique_ptr<channel> port_stack::connect(const server_url& to) {
   const auto address = parse_ip(to.host);
-  if (!address) throw failure(cause::invalid, to.host + ": an IP address is wanted with --nic");
-  std::uint16_t number = 0;
-  const char* const end = to.port.data() + to.port.size();
-  if (std::from_chars(to.port.data(), end, number).ptr != end || number == 0)
-    throw failure(cause::invalid, "the URL of a server needs a port between 1 and 65535");
+  if (!address)
+    throw failure(cause::invalid, (to.may_be_secret ? to.text() : to.host) +
+                                      ": an IP address is wanted with --nic");
+  const auto number = static_cast<std::uint16_t>(std::stoi(to.port));
   return std::make_unique<tcp_channel>(shared_from_this(), endpoint{*address, number});
 }
 

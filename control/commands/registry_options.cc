@@ -1,5 +1,6 @@
 #include "control/commands/registry_options.hh"
 
+#include "control/commands/connect/options.hh"
 #include "control/registry/registry.hh"
 
 namespace wirebird::commands {
@@ -13,7 +14,8 @@ std::vector<control::http_endpoint> registry_endpoints(const std::string& name,
   if (!files.key_file.empty() && files.cert_file.empty())
     throw failure("--" + name + "_key_file needs --" + name + "_cert_file", exit_usage);
   std::vector<control::http_endpoint> made;
-  for (const std::string& each : urls) {
+  for (const std::string& url : urls) {
+    const std::string each = without_login(url);
     made.push_back(control::http_endpoint::parse(each));
     if (made.back().port == 0)
       throw failure(each + " is not of the form [http://|https://]HOST:PORT", exit_usage);
@@ -61,7 +63,8 @@ control::discovery_settings registry_options::settings() const {
 
 std::vector<control::host_port> addresses_of(const std::vector<std::string>& texts) {
   std::vector<control::host_port> made;
-  for (const std::string& each : texts) {
+  for (const std::string& url : texts) {
+    const std::string each = without_login(url);
     made.push_back(control::host_port::parse(each));
     if (made.back().port == 0 || control::http_endpoint::parse(each).is_secure)
       throw failure(each + " is not of the form [http://]HOST:PORT", exit_usage);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <exception>
 #include <optional>
 #include <stdexcept>
 #include <system_error>
@@ -28,7 +29,10 @@ bool is_control_character(char letter) {
 class http_transfer {
  public:
   http_transfer(CURLM* connections, const http_endpoint& server, const http_client::request& asked)
-      : connections_(connections), asked_(asked), place_(server.text()) {
+      : connections_(connections),
+        asked_(asked),
+        place_(server.text()),
+        host_(server.host.empty() ? "localhost" : server.host) {
     if (!handle_) fail("libcurl cannot start a request");
     if (server.host.find_first_of("/\\?#@ ") != std::string::npos) fail("not a host name");
     const std::string url = (server.is_secure ? "https://" : "http://") +
@@ -69,6 +73,7 @@ class http_transfer {
 
   void use(const tls_files& files) {
     set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
+    if (files.prepare_https != nullptr) return delegate_tls(files);
     if (!files.ca_file.empty()) {
       set_pem(CURLOPT_CAINFO_BLOB, files.ca_file, "CERTIFICATE");
       set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
@@ -81,6 +86,7 @@ class http_transfer {
 
   [[nodiscard]] http_client::answer run() {
     const std::optional<CURLcode> result = wait();
+    if (tls_error_) std::rethrow_exception(tls_error_);
     long status = 0;
     curl_.easy_getinfo(handle_.get(), CURLINFO_RESPONSE_CODE, &status);
     answer_.status = static_cast<unsigned>(status);
@@ -112,6 +118,28 @@ class http_transfer {
     std::string text = read_pem(path, label);
     curl_blob blob{text.data(), text.size(), CURL_BLOB_COPY};
     set(option, &blob);
+  }
+
+  void delegate_tls(const tls_files& files) {
+    tls_ = &files;
+    set(CURLOPT_SSL_CTX_FUNCTION, &on_tls_context);
+    set(CURLOPT_SSL_CTX_DATA, this);
+    set(CURLOPT_SSL_VERIFYHOST, 0L);
+    if (files.ca_file.empty()) return;
+    set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));
+    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  }
+
+  static CURLcode on_tls_context(CURL*, void* context, void* self) {
+    auto& transfer = *static_cast<http_transfer*>(self);
+    try {
+      transfer.tls_->prepare_https(static_cast<ssl_ctx_st*>(context), *transfer.tls_,
+                                   transfer.host_);
+      return CURLE_OK;
+    } catch (const std::exception&) {
+      transfer.tls_error_ = std::current_exception();
+      return CURLE_SSL_CERTPROBLEM;
+    }
   }
 
   /// returns: nothing if the time limit came first.
@@ -186,7 +214,9 @@ class http_transfer {
   const curl_library& curl_ = curl_library::get();
   CURLM* connections_;
   const http_client::request& asked_;
-  std::string place_;
+  std::string place_, host_;
+  const tls_files* tls_ = nullptr;
+  std::exception_ptr tls_error_;
   std::array<char, CURL_ERROR_SIZE> error_{};
   std::array<char, 64> own_address_{};
   curl_slist* headers_ = nullptr;

@@ -6,7 +6,6 @@
 #include "perf/load/wire/wire.hh"
 
 #include <algorithm>
-#include <charconv>
 #include <memory>
 #include <utility>
 
@@ -25,16 +24,6 @@ commands::connect_settings resolve(std::vector<std::string> words) {
   given.add_to(line);
   static_cast<void>(line.parse(words, 0, 0));
   return given.settings();
-}
-
-// The error does not quote the URL, which may have a password.
-server_address checked_address(const commands::server_url& url) {
-  if (url.is_local()) return {url.text(), ""};
-  std::uint16_t number = 0;
-  const char* const end = url.port.data() + url.port.size();
-  if (url.host.empty() || std::from_chars(url.port.data(), end, number).ptr != end || number == 0)
-    throw start_error("the URL of a server needs a host, and a port between 1 and 65535");
-  return {url.host, url.port};
 }
 
 tls::credentials read_tls_files(const control::tls_files& files) {
@@ -61,7 +50,8 @@ void use_server_tls_engine(commands::connect_settings& settings, bool verifies) 
       if (!made) throw start_error("TLS: " + made.error);
       shared->terms = made.value;
     }
-    return std::make_unique<tls_client>(*shared, std::move(below), to.host);
+    return std::make_unique<tls_client>(*shared, std::move(below),
+                                        to.host.substr(0, to.host.find('%')));
   };
 }
 
@@ -71,7 +61,7 @@ void open_access(options& settings) {
   commands::connect_settings resolved = resolve(settings.connect_words);
   bool verifies = !settings.tls || !resolved.tls.ca_file.empty();
   for (commands::server_url& each : resolved.servers) {
-    settings.servers.push_back(checked_address(each));
+    settings.servers.push_back(address_of(each));
     verifies = verifies || each.demands_tls;
     each.demands_tls = each.demands_tls || settings.tls;
   }

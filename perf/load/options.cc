@@ -1,5 +1,7 @@
 #include "perf/load/options.hh"
 
+#include "client/failure.hh"
+#include "client/server_url.hh"
 #include "perf/load/mixed/traffic.hh"
 #include "perf/load/usage.hh"
 
@@ -55,18 +57,15 @@ constexpr auto connections_max = std::uint32_t{1'000'000};
 constexpr auto endless = std::numeric_limits<std::int64_t>::max();
 
 server_address read_server(std::string_view address, std::string_view option) {
-  const std::string_view given = address;
-  if (address.starts_with("nats://")) address.remove_prefix(7);
   // The error must not repeat a password.
   if (address.find('@') != address.npos) refuse(option, "", "credentials are not supported");
-  if (address.find("://") != address.npos) refuse(option, given, "the only scheme is nats://");
-  if (address.ends_with('/')) address.remove_suffix(1);
-  const std::size_t colon = address.ends_with(']') ? address.npos : address.rfind(':');
-  std::string_view host = address.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  if (host.empty()) refuse(option, given, "HOST:PORT is wanted");
-  const std::string_view port = colon == address.npos ? "4222" : address.substr(colon + 1);
-  return {std::string(host), std::to_string(parse_bounded(port, option, 1, 65'535))};
+  try {
+    const auto url = client::server_url::parse(address);
+    if (url.is_local() || url.demands_tls) refuse(option, address, "the only scheme is nats://");
+    return {url.host, url.port};
+  } catch (const client::failure& why) {
+    refuse(option, "", why.what());
+  }
 }
 
 std::string_view checked_subject(std::string_view subject, std::string_view option) {

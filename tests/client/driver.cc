@@ -87,6 +87,8 @@ class driver {
       for (std::size_t left = number(1); left > 0; --left) nats_.check(next("descriptor"));
     else if (verb == "requests")
       requests(number(1));
+    else if (verb == "work")
+      work(words[1], words[2], milliseconds(number(3)));
     else if (verb == "allocations")
       results_ << allocation_count() << ' ';
 #ifdef WIREBIRD_HAVE_PORT
@@ -171,6 +173,40 @@ class driver {
       if (nats_.request({"absent", ""}, held_, milliseconds(long_wait)) != WIREBIRD_NO_RESPONDERS)
         throw std::logic_error("the request has another result");
     results_ << allocation_count() - before << ' ';
+  }
+
+  /// Until the next line of input: answers requests, and publishes or requests rising numbers on
+  /// `subject` if `role` says so. Confirms its start. Shows each message as SUBJECT=PAYLOAD, each
+  /// unusual status as CALL:STATUS, and how many numbers it has sent.
+  void work(std::string_view role, const std::string& subject, milliseconds timeout) {
+    const auto succeeds = [this](const char* name, wirebird_status status) {
+      if (status != WIREBIRD_OK) results_ << name << ':' << status << ' ';
+      return status == WIREBIRD_OK;
+    };
+    std::cout << WIREBIRD_OK << ' ' << std::endl;
+    std::size_t sent = 0;
+    std::array<pollfd, 2> events{{{0, POLLIN, 0}, {-1, POLLIN, 0}}};
+    while (events[0].revents == 0) {
+      for (int i = 0; i < 3 && role == "publish"; ++i, ++sent)
+        for (const char* prefix : {"news.", "jobs."})
+          succeeds("publish", nats_.publish({prefix + subject, std::to_string(sent)}));
+      if (const std::string body = std::to_string(sent); role == "request") {
+        ++sent;
+        if (succeeds("request", nats_.request({subject, body}, held_, timeout)) &&
+            held_.payload() != body)
+          throw std::logic_error("request " + body + " has the reply to another");
+      }
+      for (wirebird_status status{}; (status = nats_.next(held_, {})) != WIREBIRD_TIMEOUT;) {
+        if (!succeeds("next", status)) break;
+        results_ << held_.subject() << '=' << held_.payload() << ' ';
+        if (!held_.reply().empty())
+          succeeds("respond", nats_.publish({held_.reply(), held_.payload()}));
+      }
+      events[1].fd = nats_.prepare_wait();
+      poll(events.data(), events.size(), role == "listen" ? -1 : 2);
+    }
+    std::cin.ignore(2, '\n');
+    results_ << sent << ' ';
   }
 
   wirebird::connection nats_;

@@ -1,21 +1,34 @@
 """A process that calls libwirebird for a test; see driver.cc."""
 
+import collections
 import os
 import select
 import subprocess
 import urllib.parse
 
-from tests.harness import PATIENCE, cleanup
+from tests.harness import PATIENCE, Skipped, cleanup, folder
 
 STATUSES = ('ok timeout full no_responders server_error disconnected reconnected closed invalid '
             'failed').split()
 LONG = int(PATIENCE * 1000)
 
 
+def with_hosts(text):
+    """The prefix of a command that knows these hosts, and asks 127.0.0.1 about other names."""
+    if os.environ.get('WIREBIRD_TEST_NETWORK') != 'own':
+        raise Skipped('important: needs root for a network namespace')
+    files = folder()
+    (files / 'hosts').write_text(f'127.0.0.1 localhost\n{text}\n')
+    (files / 'resolv.conf').write_text('nameserver 127.0.0.1\n')
+    mounts = (f'mount --bind "$0/{name}" /etc/{name} && ' for name in ('hosts', 'resolv.conf'))
+    return 'unshare', '-m', 'sh', '-c', ''.join(mounts) + 'exec "$@"', files
+
+
 class Library:
-    def __init__(self, url=None, /, **options):
+    def __init__(self, url=None, /, prefix=(), **options):
         self.child = cleanup.enter_context(subprocess.Popen(
-            os.environ['WIREBIRD_DRIVER'], stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+            [*prefix, os.environ['WIREBIRD_DRIVER']], stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE))
         cleanup.callback(self.child.kill)
         # A periodic PING would hide a lost wake-up.
         for name, value in ({'ping_ms': -1} | options).items():
@@ -49,6 +62,19 @@ class Library:
 
     def payload(self):
         return self('next', LONG)[1]
+
+    def stop_work(self):
+        """Ends the call `work`. Sets `sent`, `events`, and `numbers` for each subject."""
+        *words, sent = self()
+        self.sent, self.events, self.numbers = int(sent), [], collections.defaultdict(list)
+        for word in words:
+            if '=' in word:
+                subject, number = word.split('=')
+                self.numbers[subject].append(int(number))
+            else:
+                call, status = word.split(':')
+                self.events.append(f'{call} {STATUSES[int(status)]}')
+        return self
 
     def close(self):
         """A sanitizer reports leaks by the exit code."""

@@ -5,7 +5,8 @@ client_test_needs = [client_driver, wirebird_exe, control_exe, client_exe, wireb
 client_test_environment = pages_environment
 client_test_environment.set('WIREBIRD_DRIVER', client_driver.full_path())
 client_test_environment.set('WIREBIRD_NIC_LIBRARY', client_libraries[-1].full_path())
-foreach name : have_port ? ['library', 'own_stack'] : ['library']
+client_tests = ['certificates', 'failover', 'lame_duck', 'library', 'requests', 'tier', 'urls']
+foreach name : client_tests + (have_port ? ['own_stack'] : [])
   test('client_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: client_test_environment, depends: client_test_needs, suite: 'system', timeout: 300)
 endforeach

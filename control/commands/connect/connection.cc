@@ -28,6 +28,7 @@ client::session open_session(connect_settings settings, std::optional<double> re
   settings.reconnect_time =
       seconds > 0 ? end_after(seconds) - client::clock::now() : client::clock::duration{};
   settings.receive_buffer_bytes = SIZE_MAX;
+  settings.needs_all_subscriptions = true;
   try {
     return client::session(std::move(settings));
   } catch (const client::failure& why) {

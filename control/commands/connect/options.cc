@@ -1,5 +1,6 @@
 #include "control/commands/connect/options.hh"
 
+#include "client/channel/tls_channel.hh"
 #include "control/commands/connect/context.hh"
 #include "control/registry/instance.hh"
 
@@ -35,6 +36,11 @@ void connect_options::add_to(command_line& line) {
   line.add("creds", value_of(login.creds_file, "FILE"), "user JWT and seed ($NATS_CREDS)");
   line.add("nkey", value_of(login.nkey_file, "FILE"), "seed of a user's nkey ($NATS_NKEY)");
   line.add("tlsfirst", given_.tls_first, "begin with the TLS handshake, before the server's INFO");
+  line.add("shuffle", given_.shuffles_servers, "try the servers in random order");
+  line.add("skip-announced", given_.skips_announced_servers,
+           "never reconnect to servers that the cluster announces");
+  line.add("overlap", given_.overlaps_subscriptions,
+           "when leaving a server in lame duck mode, accept duplicates instead of a gap");
   add_shared(line);
   line.add("no-context", ignores_context_, "use no context");
   line.add("inbox-prefix", value_of(given_.inbox_prefix, "SUBJECT"),
@@ -70,6 +76,7 @@ connect_settings connect_options::settings() const {
   connect_settings made = given_;
   for (const std::string& each : urls_)
     std::ranges::move(server_url::parse_list(each), std::back_inserter(made.servers));
+  client::share_tls_demand(made.servers);
   if (made.servers.empty() && !urls_.empty()) throw failure("--server is empty", exit_usage);
   if (made.servers.empty()) made.servers = server_url::parse_list(environment_text("NATS_URL"));
   made.complete_from({.login = {environment_text("NATS_USER"), environment_text("NATS_PASSWORD"),
@@ -91,7 +98,8 @@ connect_settings connect_options::settings() const {
   return made;
 }
 
-control::http_endpoint connect_options::monitor_endpoint(const std::string& text) const {
+control::http_endpoint connect_options::monitor_endpoint(const std::string& url) const {
+  const std::string text = without_login(url);
   control::http_endpoint made = control::http_endpoint::parse(text);
   if (made.port == 0)
     throw failure(text + " is not of the form [http://|https://]HOST:PORT", exit_usage);
@@ -108,7 +116,16 @@ control::tls_files connect_options::monitor_tls() const {
   if (const std::string context = named_context(); !context.empty())
     made.complete_from(read_context(context));
   check_tls_files(made.tls);
+  made.tls.prepare_https = client::prepare_https;
   return made.tls;
+}
+
+std::string without_login(std::string url) {
+  const std::size_t at = url.rfind('@');
+  if (at == url.npos) return url;
+  const std::size_t colon = url.find(':');
+  const std::size_t login = colon < at && url.compare(colon, 3, "://") == 0 ? colon + 3 : 0;
+  return url.erase(login, at + 1 - login);
 }
 
 double usual_timeout(double otherwise) {

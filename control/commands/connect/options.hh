@@ -23,9 +23,9 @@ class connect_options {
   /// Throws a failure for contradictions, and for a context that cannot be read.
   [[nodiscard]] connect_settings settings() const;
 
-  /// `text`: `[http://|https://]HOST:PORT`. Without a scheme, a TLS option selects HTTPS. Throws a
+  /// `url`: `[http://|https://]HOST:PORT`. Without a scheme, a TLS option selects HTTPS. Throws a
   /// failure for another form.
-  [[nodiscard]] control::http_endpoint monitor_endpoint(const std::string& text) const;
+  [[nodiscard]] control::http_endpoint monitor_endpoint(const std::string& url) const;
   [[nodiscard]] control::tls_files monitor_tls() const;
 
  private:
@@ -37,6 +37,9 @@ class connect_options {
   std::string context_;
   bool ignores_context_ = false;
 };
+
+/// For an HTTP URL, whose login the commands ignore and must neither show nor look up.
+[[nodiscard]] std::string without_login(std::string url);
 
 /// `$NATS_TIMEOUT` in seconds, or `otherwise`.
 [[nodiscard]] double usual_timeout(double otherwise);

@@ -30,11 +30,12 @@ std::string time_now() {
 
 presence::presence(connect_settings tier, control::server_entry instance, std::string prefix)
     : settings_(std::move(tier)),
-      servers_(settings_.servers),
+      servers_(settings_),
       instance_(std::move(instance)),
       prefix_(std::move(prefix)),
       started_(time_now()) {
   settings_.timeout = server_silence_max;
+  settings_.shuffles_servers = false;  // the pool does that
 }
 
 void presence::announce() {
@@ -45,12 +46,13 @@ void presence::announce() {
     link_.reset();
     throw;
   }
-  if (link_->current().info().ldm) move_on();
+  if (link_->current().is_lame_duck()) move_on();
 }
 
 void presence::move_on() {
-  settings_.servers = {servers_.next()};
+  settings_.servers = servers_.candidates();
   auto next = std::make_unique<connection>(settings_);
+  servers_.learn_from(next->current());
   for (const std::string& verb : {prefix_ + ".PING", prefix_ + ".INFO", prefix_ + ".STATS"}) {
     const std::string by_name = verb + '.' + instance_.name;
     next->subscribe(verb, "");

@@ -97,6 +97,7 @@ int top(const std::vector<std::string>& arguments) {
   if (wanted.sort != "msgs" && wanted.sort != "bytes")
     throw wrong_value("--by takes msgs or bytes", wanted.sort);
   const control::tls_files tls = monitoring.monitor_tls();
+  server = without_login(server);
   // An address without a port has always been a failure here, not a usage error.
   if (control::host_port::parse(server).port == 0)
     throw failure(server + " is not of the form [http://|https://]HOST:PORT");

@@ -51,12 +51,14 @@ std::size_t count_connection_options(std::span<const char* const> arguments) noe
   constexpr auto with_value = std::to_array<std::string_view>(
       {"-s", "--server", "--user", "--password", "--token", "--creds", "--nkey", "--tlsca",
        "--tlscert", "--tlskey", "--context", "--inbox-prefix", "--connection-name", "--timeout"});
+  constexpr auto switches = std::to_array<std::string_view>(
+      {"--tlsfirst", "--no-context", "--shuffle", "--skip-announced", "--overlap"});
   std::size_t count = 0;
   while (count < arguments.size()) {
     const std::string_view word = arguments[count];
     const std::string_view name = word.substr(0, word.find('='));
     const bool takes_value = std::ranges::count(with_value, name) > 0;
-    if (!takes_value && word != "--tlsfirst" && word != "--no-context") break;
+    if (!takes_value && std::ranges::count(switches, word) == 0) break;
     const std::size_t end = count + (takes_value && name == word ? 2U : 1U);
     // `-s -n top` starts a server named top that logs to syslog.
     if (end > arguments.size() || (name == "-s" && arguments[end - 1][0] == '-')) break;

@@ -1,6 +1,6 @@
 #include "perf/load/wire/wire.hh"
 
-#include "client/connection.hh"
+#include "client/dialer.hh"
 #include "perf/load/messages/message_reader.hh"
 
 #include <algorithm>
@@ -31,6 +31,11 @@ std::string start_error_text(const client::failure& why, const server_address& s
 
 }  // namespace
 
+server_address address_of(client::server_url url) {
+  url.may_be_secret = false;  // only the report of a run shows it then
+  return {url.is_local() ? url.text() : url.host, url.port};
+}
+
 void wire::configure(client::connect_settings settings, std::shared_ptr<client::own_stack> stack) {
   settings_ = std::move(settings);
   settings_.name = "wirebird-bench";
@@ -48,8 +53,7 @@ void wire::configure(client::connect_settings settings, std::shared_ptr<client::
 
 client::server_url wire::url_of(const server_address& server) const {
   for (const client::server_url& each : settings_.servers)
-    if ((each.is_local() ? each.text() : each.host) == server.host && each.port == server.port)
-      return each;
+    if (address_of(each).host == server.host && each.port == server.port) return each;
   // The server of --publish-to is treated like the first one.
   const client::server_url& first = settings_.servers.front();
   return {first.user_info, server.host, server.port, first.demands_tls};
@@ -67,12 +71,15 @@ int wire::connect(const server_address& server, std::string_view subscriptions,
   }
   entry made;
   try {
-    client::connection link(url, own);
-    link.establish(subscriptions);
-    info_ = link.info();
-    made.channel = link.io().detach(made.unread);
+    own.servers = {url};
+    own.first_operations = subscriptions;
+    client::server_pool pool(own);
+    const auto link = client::dialer::connect(pool, own);
+    link->io().send();
+    info_ = link->info();
+    made.channel = link->io().detach(made.unread);
   } catch (const client::failure& why) {
-    throw start_error(start_error_text(why, server));
+    throw start_error(url.may_be_secret ? why.what() : start_error_text(why, server));
   }
   made.is_polled = made.channel->descriptor() < 0;
   const auto number = static_cast<int>(entries_.size());

@@ -19,6 +19,8 @@
 
 namespace wirebird::load {
 
+[[nodiscard]] server_address address_of(client::server_url);
+
 // Connections have numbers. One thread.
 class wire {
  public:

@@ -1,0 +1,158 @@
+#include "client/dialer.hh"
+
+#include "client/channel/socket_channel.hh"
+
+#include <algorithm>
+
+namespace wirebird::client {
+
+namespace {
+
+constexpr std::size_t parallel_attempts_max = 64;
+/// A server that keeps talking must not hold up the other attempts.
+constexpr int handshake_steps_per_poll = 64;
+/// However many announced servers are silent, together they take so many head starts.
+constexpr int announced_head_starts = 3;
+
+bool is_same_endpoint(const server_url& one, const server_url& other) {
+  return one.address == other.address && one.port == other.port && one.over == other.over;
+}
+
+/// A server that shows signs of life gets more time. That keeps the order of the given URLs, and
+/// spares a busy cluster parallel logins.
+clock::duration extra_head_start(const connection& link) {
+  using std::chrono::milliseconds;
+  if (link.server().is_announced) return milliseconds(link.has_info() ? 750 : 0);
+  return milliseconds(link.has_info() ? 1750 : link.has_opened() ? 250 : 0);
+}
+
+}  // namespace
+
+dialer::dialer(server_pool& servers, const connect_settings& settings, clock::time_point end)
+    : servers_(servers),
+      settings_(settings),
+      end_(end),
+      next_round_(clock::now() + random_time(50, 250)) {}
+
+std::unique_ptr<connection> dialer::connect(server_pool& servers,
+                                            const connect_settings& settings) {
+  dialer once(servers, settings, clock::time_point::max());
+  once.repeats_ = false;
+  once.begin_round();
+  for (wait_set events;; events.sleep(clock::time_point::max())) {
+    if (auto link = once.poll()) return link;
+    if (once.attempts_.empty() && once.untried_.empty()) break;
+    events.clear();
+    once.prepare_wait(events);
+  }
+  std::string causes;
+  for (const auto& each : once.failures_)
+    causes.append(causes.empty() ? "" : "; ").append(each.second.what());
+  const failure& last = once.failures_.rbegin()->second;
+  throw failure(last.kind, causes, last.detail);
+}
+
+clock::duration dialer::random_time(int least_ms, int most_ms) {
+  return std::chrono::milliseconds(
+      std::uniform_int_distribution(least_ms, most_ms)(servers_.random()));
+}
+
+bool dialer::succeeds(std::size_t position, auto step) {
+  try {
+    step();
+    return true;
+  } catch (const failure& why) {
+    // Of the addresses of one name, that with a server behind it has the more useful error.
+    if (repeats_ || why.kind != cause::unreachable || !failures_.contains(position) ||
+        failures_.at(position).kind == cause::unreachable)
+      failures_.insert_or_assign(position, why);
+  } catch (const std::runtime_error& why) {
+    if (!repeats_) throw;
+    failures_.insert_or_assign(position, failure(cause::invalid, why.what()));
+  }
+  if (clock::now() >= end_) throw failure(failures_.at(position));
+  return false;
+}
+
+std::unique_ptr<connection> dialer::poll(bool may_look_up) {
+  for (;;) {
+    for (auto each = attempts_.begin(); each != attempts_.end();) {
+      connection& link = *each->link;
+      const bool is_alive = succeeds(each->position, [&link] {
+        for (int i = 0; i < handshake_steps_per_poll && !link.is_established(); ++i)
+          if (link.poll() == connection::event::idle) break;
+      });
+      if (is_alive && link.is_established()) return std::move(each->link);
+      each = is_alive ? each + 1 : attempts_.erase(each);
+    }
+    if (clock::now() < next_start()) return nullptr;
+    if (untried_.empty()) begin_round();
+    server_url& url = untried_.front().url;
+    if (url.is_local() || settings_.open_tcp || is_ip_address(url.host)) url.address = url.host;
+    if (url.address.empty() && !may_look_up) return nullptr;
+    candidate next = std::move(untried_.front());
+    untried_.pop_front();
+    succeeds(next.position, [&] { start(std::move(next)); });
+    next_round_ = clock::now() + random_time(200, 600);
+  }
+}
+
+void dialer::begin_round() {
+  announced_count_ = 0;
+  for (server_url& each : servers_.candidates()) {
+    if (each.is_announced) ++announced_count_;
+    untried_.push_back({std::move(each), untried_.size()});
+  }
+}
+
+void dialer::add_addresses_of(const candidate& name) {
+  std::vector<std::string> addresses = look_up(name.url);
+  if (settings_.shuffles_servers || name.url.is_announced)
+    std::ranges::shuffle(addresses, servers_.random());
+  for (; !addresses.empty(); addresses.pop_back())
+    untried_.emplace_front(name).url.address = addresses.back();
+}
+
+void dialer::start(candidate next) {
+  if (next.url.address.empty()) return add_addresses_of(next);
+  // The server that the client has left comes last, also under another name.
+  if (is_same_endpoint(next.url, servers_.latest()) && !std::exchange(next.is_postponed, true))
+    return untried_.push_back(std::move(next));
+  if (is_being_tried(next.url)) return;
+  if (attempts_.size() == parallel_attempts_max) {
+    const attempt oldest = std::move(attempts_.front());
+    attempts_.erase(attempts_.begin());
+    succeeds(oldest.position, [&] {
+      throw failure(cause::timeout, oldest.link->server().text() + " does not answer");
+    });
+  }
+  clock::duration head_start = random_time(200, 300);
+  if (next.url.is_announced && announced_count_ > announced_head_starts)
+    head_start = head_start * announced_head_starts / announced_count_;
+  attempts_.push_back({std::make_unique<connection>(std::move(next.url), settings_), next.position,
+                       clock::now(), head_start});
+}
+
+bool dialer::is_being_tried(const server_url& url) const {
+  const bool name_matters = url.demands_tls || settings_.tls_first;
+  return std::ranges::any_of(attempts_, [&](const attempt& each) {
+    const server_url& other = each.link->server();
+    return is_same_endpoint(url, other) && url.user_info == other.user_info &&
+           (!name_matters || url.tls_name() == other.tls_name());
+  });
+}
+
+clock::time_point dialer::next_start() const {
+  clock::time_point due{};
+  if (untried_.empty()) due = repeats_ ? next_round_ : clock::time_point::max();
+  for (const attempt& each : attempts_)
+    due = std::max(due, each.start + each.head_start + extra_head_start(*each.link));
+  return due;
+}
+
+void dialer::prepare_wait(wait_set& events) {
+  events.add(next_start());
+  for (const attempt& each : attempts_) each.link->prepare_wait(events);
+}
+
+}  // namespace wirebird::client

@@ -1,0 +1,62 @@
+#pragma once
+
+#include "client/server_pool.hh"
+#include "client/waiting.hh"
+
+#include <cstddef>
+#include <deque>
+#include <map>
+#include <memory>
+#include <vector>
+
+namespace wirebird::client {
+
+/// Finds a server that accepts the login. Each address gets a head start, after which the next one
+/// is tried beside it, as in RFC 8305. The pool and the settings must outlive the dialer.
+class dialer {
+ public:
+  /// Tries each server once, and waits for the result. Throws one failure with all causes and the
+  /// kind of the last, or another std::runtime_error for an unusable file.
+  [[nodiscard]] static std::unique_ptr<connection> connect(server_pool&, const connect_settings&);
+
+  /// Begins after a random pause, and tries the servers in rounds.
+  dialer(server_pool&, const connect_settings&, clock::time_point end);
+
+  /// Only the lookup of a host name waits. returns: an established connection, after which the
+  /// dialer is used up, or null. Throws the first failure that occurs after `end`.
+  [[nodiscard]] std::unique_ptr<connection> poll(bool may_look_up = true);
+  void prepare_wait(wait_set&);
+
+ private:
+  struct candidate {
+    server_url url;
+    std::size_t position = 0;  ///< of its URL in the round
+    bool is_postponed = false;
+  };
+  struct attempt {
+    std::unique_ptr<connection> link;
+    std::size_t position = 0;
+    clock::time_point start;
+    clock::duration head_start{};
+  };
+
+  void begin_round();
+  void start(candidate);
+  void add_addresses_of(const candidate&);
+  /// Runs one step of an attempt, and records its failure. returns: whether it has succeeded.
+  bool succeeds(std::size_t position, auto step);
+  [[nodiscard]] bool is_being_tried(const server_url&) const;
+  [[nodiscard]] clock::time_point next_start() const;
+  [[nodiscard]] clock::duration random_time(int least_ms, int most_ms);
+
+  server_pool& servers_;
+  const connect_settings& settings_;
+  clock::time_point end_, next_round_;
+  bool repeats_ = true;
+  int announced_count_ = 0;                  ///< in this round
+  std::deque<candidate> untried_;            ///< in this round
+  std::vector<attempt> attempts_;            ///< the oldest first
+  std::map<std::size_t, failure> failures_;  ///< by position
+};
+
+}  // namespace wirebird::client
