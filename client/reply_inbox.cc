@@ -41,8 +41,10 @@ bool means_no_responders(const protocol::message_view& reply) noexcept {
 reply_inbox::reply_inbox(const connect_settings& settings)
     : reply_subject_(settings.new_inbox() + '.' + std::string(request_digits, '_')) {}
 
-bool reply_inbox::begin_request(std::string_view subject) {
-  request_subject_ = subject;
+bool reply_inbox::begin_request(std::string_view subject, bool is_only_publish) {
+  is_only_publish_ = is_only_publish;
+  if (!is_only_publish) request_subject_ = subject;
+  is_pull_ = subject.starts_with('$') && subject.find(".MSG.NEXT.") != subject.npos;
   char* const digits = &reply_subject_[prefix().size()];
   std::to_chars(digits, digits + request_digits, ++requests_, 16);
   is_new_ = !std::exchange(is_open_, true);
@@ -71,15 +73,12 @@ void reply_inbox::end_line_with_id() {
 }
 
 bool reply_inbox::may_get_more(const protocol::message_view& answer) const noexcept {
-  if (answer.subject != reply_subject_) return true;
   // An import can give a pull another subject, so a status such as a heartbeat counts too.
-  if (!answer.headers.empty())
-    if (const auto status = protocol::headers(answer.headers).status(); !status.empty())
-      return status != "503";
-  return request_subject_.find("MSG.NEXT.") != std::string::npos;
+  return is_pull_ || answer.subject != reply_subject_ ||
+         (!answer.headers.empty() && !protocol::headers(answer.headers).status().empty());
 }
 
-reply_inbox::denial reply_inbox::classify(std::string_view error, bool is_only_publish) const {
+reply_inbox::denial reply_inbox::classify(std::string_view error) const {
   const auto names = [error](std::string_view subject) {
     const std::size_t quote = error.find('"');
     return quote != error.npos && is_quoted_subject(error.substr(quote + 1), subject);
@@ -87,7 +86,7 @@ reply_inbox::denial reply_inbox::classify(std::string_view error, bool is_only_p
   if (error.starts_with("Permissions Violation for Publish") ||
       error.starts_with("Invalid Publish Subject")) {
     // After a mapping, the error names the new subject.
-    const bool is_own = is_only_publish || names(request_subject_) || names(reply_subject_);
+    const bool is_own = is_only_publish_ || names(request_subject_) || names(reply_subject_);
     return is_own ? denial::of_publish : denial::none;
   }
   bool is_own = !error.starts_with("Invalid Subject");

@@ -25,7 +25,8 @@ class reply_inbox {
   explicit reply_inbox(const connect_settings&);
 
   /// Begins a request. returns: whether that has opened the inbox, whose SUB must then be sent.
-  [[nodiscard]] bool begin_request(std::string_view subject);
+  /// `is_only_publish`: the server has confirmed all messages before the request.
+  [[nodiscard]] bool begin_request(std::string_view subject, bool is_only_publish);
   /// returns: the UNSUB to send. It is valid until the next request.
   [[nodiscard]] std::string_view close();
   /// Empty while the inbox is closed.
@@ -40,8 +41,8 @@ class reply_inbox {
   }
   /// Whether a stored message may follow this answer.
   [[nodiscard]] bool may_get_more(const protocol::message_view& answer) const noexcept;
-  /// Judges an -ERR. `is_only_publish`: the server has confirmed all messages before the request.
-  [[nodiscard]] denial classify(std::string_view error, bool is_only_publish) const;
+  /// Judges an -ERR.
+  [[nodiscard]] denial classify(std::string_view error) const;
 
  private:
   static constexpr std::size_t request_digits = 16;
@@ -53,7 +54,7 @@ class reply_inbox {
 
   std::string reply_subject_, request_subject_, line_;
   std::uint64_t id_ = 0, inboxes_ = 0, requests_ = 0;
-  bool is_open_ = false;
+  bool is_open_ = false, is_only_publish_ = false, is_pull_ = false;
   bool is_new_ = false;  ///< the latest request has opened it
 };
 

@@ -54,7 +54,7 @@ bool route_barrier::poll(connection& from, clock::time_point now) {
     deadline_ = now + (is_pausing_ ? pause_ * pause_factor_without_markers : forever);
   } else if (now >= deadline_) {
     // The server drops markers until it has heard of the subscription.
-    from.io().write(protocol::message_view{.subject = marker_});
+    from.io().write(protocol::message_view{marker_, {}, {}, {}});
     from.io().send();
     deadline_ = now + std::clamp(elapsed, marker_interval_min, barrier_pause_max);
   }

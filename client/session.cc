@@ -194,21 +194,23 @@ wirebird_status session::request(protocol::message_view message, clock::time_poi
     const wirebird_status status = run(end, [this] { return is_linked(); });
     if (status != WIREBIRD_OK) return status;
   }
-  if (inbox_.begin_request(message.subject))
+  const bool is_only_publish = !has_unconfirmed_publish_;
+  if (inbox_.begin_request(message.subject, is_only_publish))
     send_subscribe(inbox_.subscribe_line(), subscription_kind::inbox);
   message.reply = inbox_.reply_subject();
-  const bool is_only_publish = !has_unconfirmed_publish_;
   if (publish(message, false) == WIREBIRD_FULL) return WIREBIRD_FULL;
   const wirebird_status status = await_reply(end, is_only_publish);
+  if (status == WIREBIRD_OK) {
+    has_unconfirmed_publish_ = false;
+    if (means_no_responders(received_->message)) return WIREBIRD_NO_RESPONDERS;
+  }
   if (status != WIREBIRD_OK || inbox_.may_get_more(received_->message))
     send_unsubscribe(inbox_.close());
-  if (status != WIREBIRD_OK) return status;
-  has_unconfirmed_publish_ = false;
-  if (received_->subscription != 0) {
+  if (status == WIREBIRD_OK && received_->subscription != 0) {
     taken_ = *std::exchange(received_, &taken_);
     taken_.subscription = 0;
   }
-  return means_no_responders(received_->message) ? WIREBIRD_NO_RESPONDERS : WIREBIRD_OK;
+  return status;
 }
 
 wirebird_status session::await_reply(clock::time_point end, bool is_only_publish) {
@@ -218,7 +220,7 @@ wirebird_status session::await_reply(clock::time_point end, bool is_only_publish
         [this](const operation& reply) { return inbox_.is_answer(reply); });
     if (status == WIREBIRD_OK && !is_linked()) return WIREBIRD_DISCONNECTED;
     if (status != WIREBIRD_SERVER_ERROR) return status;
-    const reply_inbox::denial denial = inbox_.classify(failure_.detail, is_only_publish);
+    const reply_inbox::denial denial = inbox_.classify(failure_.detail);
     if (denial == reply_inbox::denial::of_publish) has_unconfirmed_publish_ = !is_only_publish;
     if (denial != reply_inbox::denial::none) return status;
     if (pending_.size() < pending_errors_max) pending_.push_back({status, failure_});

@@ -3,22 +3,22 @@
 package main
 
 import (
-	"encoding/json"
-	"fmt"
-	"os"
-	"time"
+    "encoding/json"
+    "fmt"
+    "os"
+    "time"
 
-	"github.com/nats-io/nats.go"
+    "github.com/nats-io/nats.go"
 )
 
 func main() {
-	os.Setenv("SSL_CERT_FILE", os.Args[1])
-	input := json.NewDecoder(os.Stdin)
-	for urls := ""; input.Decode(&urls) == nil; {
-		connection, err := nats.Connect(urls, nats.DontRandomize(), nats.Timeout(30*time.Second))
-		if err == nil {
-			connection.Close()
-		}
-		fmt.Println(err == nil)
-	}
+    os.Setenv("SSL_CERT_FILE", os.Args[1])
+    input := json.NewDecoder(os.Stdin)
+    for urls := ""; input.Decode(&urls) == nil; {
+        connection, err := nats.Connect(urls, nats.DontRandomize(), nats.Timeout(30*time.Second))
+        if err == nil {
+            connection.Close()
+        }
+        fmt.Println(err == nil)
+    }
 }

@@ -112,13 +112,13 @@ def test_a_pending_request_a_pure_publisher_and_a_command_move():
 
 def test_some_clients_stay():
     path = folder() / 'nats.sock'
-    server, other = Server(config=GRACE + f'unix_socket {{ path: "{path}" }}'), Mock()
+    server, port = Server(config=GRACE + f'unix_socket {{ path: "{path}" }}'), free_port()
     refusing = Server(config='authorization { token: other }')
     url, peer = f'127.0.0.1:{server.port}', server.client()
     clients = [Library(url), Library(f'{url},127.0.0.1:{refusing.port}'),
-               Library(f'{url},{other.url}', reconnect_ms=0),
-               *(Library(f'{scheme}://{path},{other.url}') for scheme in ('shm', 'unix'))]
-    other.drop_clients()
+               Library(f'{url},127.0.0.1:{port}', reconnect_ms=0),
+               *(Library(f'{scheme}://{path},127.0.0.1:{port}') for scheme in ('shm', 'unix'))]
+    other = Mock(port=port)
     for nats in clients:
         nats.subscribe('a')
         nats.start('next', LONG)

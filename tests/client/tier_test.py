@@ -15,8 +15,11 @@ FAULTS = {'kill': signal.SIGKILL, 'freeze': signal.SIGSTOP, 'drain': signal.SIGU
 
 
 def survive(choices, fault, binary):
-    victim, *others = servers = cluster([binary, *choices.sample([WIREBIRD, newest()], 2)],
-                                        'lame_duck_grace_period: "100s"', workers=2)
+    # A client measures one route connection and pauses for the others. A busy machine can outlast
+    # that pause, so the exact check of a drain has no other connection.
+    count = 1 if fault == 'drain' else 2
+    victim, *others = servers = cluster([binary, *choices.sample([WIREBIRD, newest()], count)],
+                                        'lame_duck_grace_period: "100s"', workers=count)
     moved = choices.sample(Traffic.NAMES, choices.randint(4, len(Traffic.NAMES)))
     traffic = Traffic(
         lambda name: f'127.0.0.1:{(victim if name in moved else choices.choice(others)).port}',

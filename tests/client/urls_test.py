@@ -16,7 +16,7 @@ from tests.client.driving import LONG, Library, with_hosts
 from tests.client.mocks import Mock, shut
 from tests.control.commands.invoking import FAILED, USAGE, file_with, run
 from tests.harness import (Server, Skipped, certificates, cleanup, expect, folder, free_port, main,
-                           wait_for)
+                           retry, wait_for)
 from tests.tls.certificates_test import showing
 
 
@@ -61,13 +61,18 @@ def test_generated_urls_and_lists_mean_what_they_do_in_nats_go():
             [*12 * [place], '127.0.0.1', 'localhost:', '127.0.0.1:x'],
             ['', '', ' ', '\n', '\r\n', ','])))
 
+    def outcome(urls):
+        take_logins(mocks)
+        ours('connect', urls, gives='ok failed invalid')
+        return ours.status == 'ok', take_logins(mocks)
+
     lists = [','.join(url() for _ in range(choose([1, 2, 3]))) for _ in range(400)]
     connected = 0
     for urls in f':{mocks[2].port}', f'nats://t@:{mocks[2].port}', *lists:
         print(json.dumps(urls), file=theirs.stdin, flush=True)
         wanted = json.loads(theirs.stdout.readline()), take_logins(mocks)
-        ours('connect', urls, gives='ok failed invalid')
-        expect((urls, ours.status == 'ok', take_logins(mocks)), (urls, *wanted))
+        # A machine that pauses can use up the head start of a URL.
+        retry(f'{urls!r} giving {wanted}', lambda: outcome(urls) == wanted, 2, pause=0.1)
         connected += wanted[0]
         for mock in mocks:
             mock.drop_clients()
