@@ -19,13 +19,12 @@ constexpr std::array<std::pair<std::string_view, keeper_report>, 5> engine_level
     {"] [FTL] ", keeper_report::error},
 }};
 
-constexpr std::array<std::pair<std::string_view, meaning>, 7> state_lines{{
+constexpr std::array<std::pair<std::string_view, meaning>, 6> state_lines{{
     {"ID: ", meaning::id},
     {"Listening for client connections on ", meaning::client_port},
     {"Server is ready", meaning::ready},
     {"Reloaded server configuration", meaning::reloaded},
     {"Failed to reload server configuration", meaning::reload_failed},
-    {"JetStream Shutdown", meaning::storage_closed},
     {"API Level: ", meaning::api_level},
 }};
 
@@ -33,8 +32,8 @@ constexpr std::array noise_beginnings{
     "Starting nats-server",
     "Version: ", "Git: ", "Go build: ", "Name: ", "Cluster: ", "Cluster name is ",
     "Using configuration file", "Plaintext passwords", "Listening for ", "Trapped ",
-    "Reloaded: ", "Entering lame duck", "Initiating Shutdown", "Server Exiting",
-    "Not extending remote", "The option `default_js_domain`", "Remote for System Account",
+    "Reloaded: ", "Initiating Shutdown", "Server Exiting", "Not extending remote",
+    "The option `default_js_domain`", "Remote for System Account",
     "Standalone server started in clustered", "Manually disable standalone",
     // The banner.
     "_ ", "| ", "\\_", "---", "https://"};
@@ -45,6 +44,7 @@ bool is_noise(std::string_view text, keeper_report level) noexcept {
   return text.empty() || (is_about_link && level == keeper_report::info) ||
          (is_about_link && has("Unknown account ") && has(" for remote subject ")) ||
          has("dial tcp 127.0.0.1:0: ") || text.ends_with(" route on 127.0.0.1:0") ||
+         has(": the origin was not reachable") ||
          std::ranges::any_of(noise_beginnings,
                              [text](const char* begin) { return text.starts_with(begin); });
 }

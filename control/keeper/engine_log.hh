@@ -17,7 +17,6 @@ struct engine_line {
     ready,
     reloaded,
     reload_failed,
-    storage_closed,
     api_level,
     missed_account,  ///< it has discarded an assignment; `text` has the account in brackets
   };

@@ -40,8 +40,6 @@ constexpr duration restart_pause_min = 100ms;
 constexpr duration restart_pause_max = 5s;
 /// How often the keeper looks whether a postponed restart has become harmless.
 constexpr duration postponement = 5s;
-/// For the transfer of Raft leaderships, and for the whole shutdown.
-constexpr duration handover_time_max = 5s;
 constexpr duration shutdown_time_max = 20s;
 constexpr std::string_view reload_failure = "Failed to reload server configuration";
 
@@ -60,7 +58,6 @@ struct running_engine {
   std::uint16_t client_port = 0;
   bool is_ready = false;
   bool is_ending = false;  ///< because the keeper has told it to
-  instant interrupt_at = never;
   instant kill_at = never;
   instant restart_at = never;  ///< after a change that it cannot reload, or a full disk
   bool has_told_postponement = false;
@@ -125,8 +122,7 @@ class keeper {
 
   [[nodiscard]] int timeout_ms() const {
     const instant next = engine_
-                             ? std::min({engine_->interrupt_at, engine_->kill_at,
-                                         engine_->restart_at, disk_.next_time(),
+                             ? std::min({engine_->kill_at, engine_->restart_at, disk_.next_time(),
                                          engine_->is_ending ? never : engine_->updater.next_time()})
                              : start_at_;
     if (next == never) return -1;
@@ -173,10 +169,6 @@ class keeper {
     }
     running_engine& engine = *engine_;
     if (is_stopping_ && !engine.is_ending) end(now);
-    if (now >= engine.interrupt_at) {
-      engine.interrupt_at = never;
-      engine.process.signal(SIGINT);
-    }
     if (now >= engine.kill_at) {
       engine.kill_at = never;
       send_report(keeper_report::error, "The storage engine does not end, and is killed");
@@ -235,13 +227,12 @@ class keeper {
       send_report(keeper_report::error, "Cannot start the storage engine: " + why_not);
   }
 
-  /// In lame duck mode a clustered engine passes its leaderships on before it closes its streams.
+  /// On SIGINT the engine answers waiting pulls and hands its leaderships over. In lame duck mode
+  /// it would close its consumers without an answer.
   void end(instant now) {
-    const bool hands_over = arguments_.is_clustered && engine_->is_ready;
-    if (hands_over) engine_->process.signal(SIGUSR2);
+    engine_->process.signal(SIGINT);
     engine_->is_ending = true;
     engine_->restart_at = never;
-    engine_->interrupt_at = hands_over ? now + handover_time_max : now;
     engine_->kill_at = now + shutdown_time_max;
   }
 
@@ -301,9 +292,6 @@ class keeper {
             "engine: Reload refused" +
                 std::string(
                     line.text.substr(0, line.text.find(": old=")).substr(reload_failure.size())));
-      case storage_closed:
-        if (engine.interrupt_at != never) engine.interrupt_at = worker::read_clock();
-        break;
       case missed_account:
         engine.updater.on_missed(
             line.text.substr(0, line.text.find(']')).substr(line.text.find('[') + 1));
