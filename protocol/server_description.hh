@@ -11,6 +11,11 @@
 
 namespace wirebird::protocol {
 
+/// A clustered storage engine takes the server's name. The broker then has this suffix.
+inline constexpr std::string_view broker_name_suffix = "-wirebird";
+/// This member of STATSZ is true if the server's configured name happens to have that suffix.
+inline constexpr std::string_view no_engine_key = "wirebird_no_engine";
+
 /// What a system message says about the server that sends it.
 struct server_description {
   std::string name;

@@ -13,6 +13,7 @@ if nats_dep.found()
   engine_programs += libnats_calls
   engine_scripts += 'clients'
 endif
+engine_scripts += ['quorum', 'outages']
 engine_scripts += ['traffic', 'flood', 'comparison']
 engine_scripts += ['api_imports', 'health', 'hung_disk']
 foreach name : engine_scripts

@@ -86,6 +86,8 @@ std::string statsz_message(const snapshot& from, std::uint64_t number, std::size
   json_text out(0);
   out.begin_object();
   add_server(out, from, number, to);
+  if (!from.server.engine.is_on && from.server.server_name.ends_with(protocol::broker_name_suffix))
+    out.add(protocol::no_engine_key, true);
   out.begin_object("statsz");
   out.add("start", go_time(from.start_ns()));
   out.add("mem", memory_with_engine(from, varz));

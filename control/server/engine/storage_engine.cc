@@ -9,6 +9,7 @@
 #include "control/server/network/identity.hh"
 #include "control/server/process/files.hh"
 #include "dataplane/worker/clock.hh"
+#include "protocol/server_description.hh"
 
 #include <algorithm>
 #include <array>
@@ -76,7 +77,8 @@ result<> storage_engine::open_store() {
   wait_until(is_checked, store_check_time_max);
   if (program_.empty())
     return error_result(failure_.empty() ? "the storage engine cannot be started" : failure_);
-  if (arguments_.is_clustered) status_.peer_name = options_.server_name + "-wirebird";
+  if (arguments_.is_clustered)
+    status_.peer_name = options_.server_name + std::string(protocol::broker_name_suffix);
   if (terms.link_port != 0) return {};
   const sockets::listen_result link = listeners_.open_link();
   if (link.error != 0)
@@ -110,6 +112,7 @@ std::string storage_engine::start(protocol::server_info& identity) {
   gate.server_id = identity.server_id;
   gate.server_name = arguments_.is_clustered ? status_.peer_name : identity.server_name;
   gate.version = identity.version;
+  gate.domain = options_.jetstream.domain;
   gate.cluster = arguments_.is_clustered ? options_.cluster.name : "";
   return "";
 }

@@ -20,6 +20,7 @@ struct engine_gate {
   /// Empty: the engine is standalone, and opens one leaf connection for each account, with the
   /// account's name as the user. Otherwise it opens one route for all accounts.
   std::string cluster;
+  std::string domain;  ///< of the engine's JetStream
   /// The store's disk is full. nats-server would leave publishes unanswered, so workers then ignore
   /// the interest of its streams, and publishers get `no responders`. The main thread writes it.
   std::atomic<bool> is_full{false};

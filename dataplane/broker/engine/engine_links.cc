@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/engine/engine_api.hh"
 #include "dataplane/broker/engine/engine_session.hh"
+#include "dataplane/broker/engine/server_table.hh"
 
 #include <algorithm>
 #include <utility>
@@ -16,6 +17,7 @@ engine_links::~engine_links() = default;
 stream::handler* engine_links::on_accepted(stream::connection& connection, instant now) {
   if (state_.is_shut_down) return nullptr;
   if (api_ == nullptr) api_ = std::make_unique<engine_api>(state_, *gate_);
+  if (servers_ == nullptr) servers_ = std::make_unique<server_table>(*gate_);
   const std::uint64_t id = state_.ids.next_client_id();
   auto made = std::make_unique<engine_session>(*this, *gate_, state_, links_, connection, id, now);
   if (!made->greet(connection.local(), now)) return nullptr;

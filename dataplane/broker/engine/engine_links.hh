@@ -14,6 +14,7 @@ class engine_api;
 class engine_session;
 class links;
 class publisher;
+class server_table;
 struct broker_state;
 struct engine_gate;
 
@@ -51,6 +52,7 @@ class engine_links final : public stream::acceptor {
 
   // For the sessions.
   [[nodiscard]] engine_api& api() noexcept { return *api_; }
+  [[nodiscard]] server_table& servers() noexcept { return *servers_; }
   void on_work() noexcept { may_have_work_ = true; }
   void on_ended() noexcept {
     --connected_;
@@ -62,6 +64,7 @@ class engine_links final : public stream::acceptor {
   links& links_;
   engine_gate* gate_ = nullptr;
   std::unique_ptr<engine_api> api_;
+  std::unique_ptr<server_table> servers_;
   std::vector<std::uint64_t> held_clients_;
   std::uint32_t reloads_ = 0;  ///< that the sessions have followed
   std::vector<std::unique_ptr<engine_session>> sessions_;

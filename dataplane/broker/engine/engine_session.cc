@@ -3,11 +3,13 @@
 #include "dataplane/auth/password.hh"
 #include "dataplane/broker/engine/engine_api.hh"
 #include "dataplane/broker/engine/engine_links.hh"
+#include "dataplane/broker/engine/server_table.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/route/connect.hh"
 #include "protocol/route/info.hh"
 #include "protocol/route/leaf.hh"
+#include "protocol/subject_sets.hh"
 #include "protocol/writer.hh"
 
 #include <array>
@@ -41,6 +43,11 @@ bool is_claims_update(std::string_view subject) noexcept {
   return subject.starts_with("$SYS.") && subject.ends_with(".CLAIMS.UPDATE");
 }
 
+/// Whether this is the interest of a JetStream domain in the creation of consumers.
+bool is_domain_api(std::string_view interest) noexcept {
+  return interest.starts_with("$JS.") && protocol::overlap(interest, "$JS.*.API.CONSUMER.CREATE.>");
+}
+
 /// The members that each INFO to the engine has.
 protocol::json_object_writer info_for_engine(const engine_gate& gate) {
   protocol::json_object_writer info;
@@ -70,6 +77,7 @@ bool engine_session::greet(const endpoint& local, instant now) {
   if (is_route()) {
     info.add("proto", 2);
     info.add("cluster", gate_.cluster);
+    info.add("jetstream", true);  // see server_table
   } else {
     info.add("proto", 1);
     // Without these two, nats-server takes this for a client port.
@@ -95,8 +103,10 @@ bool engine_session::may_begin(char first, instant now) {
 }
 
 void engine_session::on_info(std::string_view json, instant) {
-  if (protocol::route_info info; is_route() && protocol::read_info(json, info))
-    terms_.traces = terms_.traces || info.proto >= protocol::tracing_route_proto;
+  protocol::route_info info;
+  if (!is_route() || !protocol::read_info(json, info)) return;
+  terms_.traces = terms_.traces || info.proto >= protocol::tracing_route_proto;
+  if (!info.server_id.empty()) owner_.servers().on_route(info.server_id);
 }
 
 void engine_session::on_connect(std::string_view json, instant now) {
@@ -112,10 +122,10 @@ void engine_session::on_connect(std::string_view json, instant now) {
   protocol::leaf_connect leaf;
   if (!is_route() && protocol::read_connect(json, leaf))
     terms_.traces = leaf.protocol >= protocol::tracing_route_proto;
-  if (is_route())
-    static_cast<void>(register_link());
-  else
-    admit_leaf(said.user, leaf.server_id, now);
+  if (!is_route()) return admit_leaf(said.user, leaf.server_id, now);
+  output_form_.statsz = &owner_.servers();
+  output_form_.system_account = state_.tenants.system().name;
+  static_cast<void>(register_link());
 }
 
 void engine_session::admit_leaf(const std::string& account_name, const std::string& engine_id,
@@ -154,12 +164,22 @@ void engine_session::assume_interest(std::string_view subject, std::string_view 
 }
 
 void engine_session::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
+  if (is_route() && op.account == output_form_.system_account &&
+      server_table::is_for_connection_counts(op.subject))
+    return;
+  if (is_source_reply(op.account, op.subject)) {
+    source_requests& requests = sources_of(op.account);
+    requests.on_opened(op.subject);
+    if (!has_answered_) requests.on_reachable();  // the request may be older than this link
+  }
   if (is_later_) owner_.api().on_interest(*this, op.subject, op.queue, true);
   link_session::on_subscribe(op, now);
 }
 
 void engine_session::on_unsubscribe(const protocol::route_unsubscribe_op& op, instant now) {
   if (only_account() != nullptr && op.subject == whole_api) return;
+  if (is_registered() && is_source_reply(op.account, op.subject))
+    sources_of(op.account).on_closed(op.subject, now);
   if (is_later_ && owner_.api().on_interest(*this, op.subject, op.queue, false)) return;
   link_session::on_unsubscribe(op, now);
 }
@@ -168,7 +188,43 @@ void engine_session::publish(publication& message, std::string_view queues, inst
   if (message.from.account == &state_.tenants.system() &&
       (is_claims_update(message.item.subject) || (!is_route() && owner_.api().take(message, now))))
     return;
+  if (const std::string_view account = message.from.account->name;
+      is_source_reply(account, message.item.reply))
+    sources_of(account).on_sent(message.item.reply, message.item.subject);
   link_session::publish(message, queues, now);
+}
+
+bool engine_session::is_source_reply(std::string_view account, std::string_view subject) const {
+  return subject.starts_with(source_requests::reply_prefix) &&
+         (is_route() ? account != output_form_.system_account : hides_system_);
+}
+
+source_requests& engine_session::sources_of(std::string_view account) {
+  if (!is_route()) account = only_account()->name;
+  return sources_.try_emplace(std::string(account), *this, state_.timers, account).first->second;
+}
+
+void engine_session::send_message(std::string_view account, std::string_view subject,
+                                  std::string_view payload, instant now) {
+  std::string text = is_route() ? "RMSG " + std::string(account) : "LMSG";
+  text.append(" ").append(subject).append(" ").append(std::to_string(payload.size()));
+  if (is_open()) reply(text.append("\r\n").append(payload).append("\r\n"), now);
+}
+
+void engine_session::retry_sources(std::string_view account, instant now) {
+  if (!is_open()) return;
+  if (const std::string line = begin_source_retry(account); !line.empty()) reply(line, now);
+}
+
+/// nats-server retries on each INFO of a leaf connection. In a cluster, the keeper provides one.
+std::string engine_session::begin_source_retry(std::string_view account) const {
+  if (is_route()) {
+    gate_.has_new_leaf = true;
+    return {};
+  }
+  protocol::json_object_writer info = info_for_engine(gate_);
+  info.add("remote_account", account);
+  return "INFO " + std::move(info).finish() + "\r\n";
 }
 
 void engine_session::on_interest_sent(instant now) {
@@ -249,16 +305,12 @@ bool engine_session::accepts_interest(std::string_view subject) const {
 
 void engine_session::append_interest_line(std::string& lines, std::string_view account,
                                           const announcement& told) const {
-  // A leaf connection has come up, on any worker. On each INFO of a leaf connection, nats-server
-  // retries the account's mirrors and sources, which may otherwise wait for two minutes.
+  // A leaf connection has come up, on any worker.
   const bool is_new_leaf = told.subject.starts_with(loop_detection_prefix) && told.members > 0;
-  if (is_new_leaf && is_route()) {
-    gate_.has_new_leaf = true;
-  } else if (is_new_leaf) {
-    protocol::json_object_writer info = info_for_engine(gate_);
-    info.add("remote_account", account);
-    lines.append("INFO ").append(std::move(info).finish()).append("\r\n");
-  }
+  if (is_new_leaf) lines.append(begin_source_retry(account));
+  if (is_new_leaf || (told.members > 0 && is_domain_api(told.subject)))
+    if (const auto found = sources_.find(account); found != sources_.end())
+      found->second.on_reachable(told.subject);
   if (told.subject.starts_with(loop_detection_prefix) || is_hidden(told.subject)) return;
   announcement plain = told;
   plain.origin = {};

@@ -2,9 +2,12 @@
 
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/engine/engine_gate.hh"
+#include "dataplane/broker/engine/source_requests.hh"
 #include "dataplane/broker/link/link_session.hh"
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -48,6 +51,11 @@ class engine_session final : public link_session, private link_filter {
   /// Sets interest that the engine does not announce.
   void assume_interest(std::string_view subject, std::string_view queue, bool wanted);
 
+  // For source_requests. They do nothing on a closed link.
+  void send_message(std::string_view account, std::string_view subject, std::string_view payload,
+                    instant now);
+  void retry_sources(std::string_view account, instant now);
+
   // stream::handler and subscriber.
   void on_ended(stream::end_reason, instant now) override;
   [[nodiscard]] client_identity identity() const noexcept override;
@@ -85,11 +93,19 @@ class engine_session final : public link_session, private link_filter {
   [[nodiscard]] bool is_hidden(std::string_view subject) const noexcept {
     return hides_system_ && subject.starts_with("$SYS.REQ.");
   }
+  /// Makes the engine retry the account's mirrors and sources, which may otherwise pause for two
+  /// minutes. returns: the line that the engine needs for that, if any.
+  [[nodiscard]] std::string begin_source_retry(std::string_view account) const;
+  /// `account`: as in a line of the engine, so it is empty on a leaf connection.
+  [[nodiscard]] bool is_source_reply(std::string_view account, std::string_view subject) const;
+  [[nodiscard]] source_requests& sources_of(std::string_view account);
   void refuse(std::string_view error, instant now);
 
   engine_links& owner_;
   engine_gate& gate_;
   login_timer login_timer_{*this};
+  /// By account. Announcing interest, which is otherwise constant, notifies them.
+  mutable std::map<std::string, source_requests, std::less<>> sources_;
   const bool is_for_full_disk_ = gate_.is_full.load(std::memory_order_relaxed);
   std::uint32_t payload_max_ = UINT32_MAX;  ///< that the engine takes on this link
   bool is_later_ = false;                   ///< the engine did not know the account at its start

@@ -41,6 +41,7 @@ bool link_delivery::is_verbatim(const link_output& link,
   const protocol::batch_item& item = message.item;
   return message.suits_outlets() &&
          !(link.replaces_requester && (item.has_headers() || link.api != nullptr)) &&
+         (link.statsz == nullptr || !statsz_editor::is_event(item.subject)) &&
          (link.reply_prefix.empty() || item.reply.empty() || flow_.recent->empty()) &&
          origin_on(link, message).empty();
 }
@@ -85,6 +86,9 @@ bool link_delivery::is_verbatim(const link_output& link,
   const target at{*peer.output, *peer.output->connection,
                   peer.is_import ? *peer.importer : *message.from.account, subject,
                   join_groups(list)};
+  if (at.link.statsz != nullptr && statsz_editor::is_event(subject) &&
+      at.account.name == at.link.system_account)
+    return write_edited_statsz(at, message);
   if (message.from.trace == nullptr) return write_with_requester(at, message);
   return write_traced(at, message, peer.is_import && !peer.rule->allows_trace);
 }

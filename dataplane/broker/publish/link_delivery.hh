@@ -71,6 +71,7 @@ class link_delivery {
                                                     const publication&) const noexcept;
 
   // link_delivery_headers.cc
+  [[nodiscard]] bool write_edited_statsz(const target&, const publication&);
   /// Applies link_output::replaces_requester.
   [[nodiscard]] bool write_with_requester(const target&, const publication&);
   /// `ends_trace`: the message crosses a stream import without `allow_trace`.

@@ -1,4 +1,4 @@
-// The deliveries to links that change the headers of a message.
+// The deliveries to links that change the headers or the payload of a message.
 #include "dataplane/broker/publish/link_delivery.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/broker/tenants/remote_accounts.hh"
@@ -19,6 +19,24 @@ std::string without_requester(std::string_view block) {
 }
 
 }  // namespace
+
+bool link_delivery::write_edited_statsz(const target& at, const publication& message) {
+  message_builder builder(flow_);
+  bool is_taken = false;
+  for (std::uint32_t i = 0; i < message.item.count; ++i) {
+    std::optional<publication> event = message.only(i);
+    std::string pieces;
+    if (const auto payload = at.link.statsz->edited(payload_of(*event, pieces)))
+      event = builder.make(at.subject, *payload);
+    if (!event) {
+      flow_.counts.deliveries_no_memory.add();
+      continue;
+    }
+    event->from = message.from;
+    if (write(at, *event)) is_taken = true;
+  }
+  return is_taken;
+}
 
 bool link_delivery::write_with_requester(const target& at, const publication& message) {
   if (!at.link.replaces_requester) return write(at, message);

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/time.hh"
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -33,6 +34,19 @@ class api_observer {
   ~api_observer() = default;
 };
 
+/// Sees the STATSZ events that go to a clustered storage engine in the system account.
+class statsz_editor {
+ public:
+  [[nodiscard]] static bool is_event(std::string_view subject) noexcept {
+    return subject.starts_with("$SYS.SERVER.") && subject.ends_with(".STATSZ");
+  }
+  /// returns: the payload that the engine gets instead, or nothing if the event stays as it is.
+  [[nodiscard]] virtual std::optional<std::string> edited(std::string_view event) = 0;
+
+ protected:
+  ~statsz_editor() = default;
+};
+
 /// What a fan-out needs to write messages to one link. Lives in the link's session.
 struct link_output {
   subscriber* connection = nullptr;     ///< null: it takes no messages yet, or no longer
@@ -52,6 +66,8 @@ struct link_output {
   const remote_accounts* requesters = nullptr;
   /// With `is_storage_engine`: set on the system account's link, where requests keep that header.
   api_observer* api = nullptr;
+  statsz_editor* statsz = nullptr;  ///< set on the route of a storage engine
+  std::string system_account{};     ///< with `statsz`
 };
 
 }  // namespace wirebird::broker

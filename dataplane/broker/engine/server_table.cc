@@ -1,0 +1,55 @@
+#include "dataplane/broker/engine/server_table.hh"
+
+#include "protocol/json_reader.hh"
+#include "protocol/json_writer.hh"
+#include "protocol/server_description.hh"
+
+#include <array>
+#include <cstdint>
+#include <utility>
+
+namespace wirebird::broker {
+
+void server_table::on_route(const std::string& engine_id) {
+  if (std::exchange(engine_id_, engine_id) != engine_id) first_without_storage_.reset();
+}
+
+bool server_table::is_for_connection_counts(std::string_view subject) noexcept {
+  return subject == "$SYS.SERVER.ACCOUNT.*.CONNS" || subject == "$SYS.ACCOUNT.*.SERVER.CONNS" ||
+         subject.starts_with("$SYS._INBOX_.");
+}
+
+std::optional<std::string> server_table::edited(std::string_view event) {
+  protocol::server_description sender;
+  std::string time;
+  std::uint64_t sequence = 0;
+  bool has_no_engine = false;
+  const std::array<protocol::json_member, 8> of_sender{{{"name", &sender.name},
+                                                        {"id", &sender.id},
+                                                        {"cluster", &sender.cluster},
+                                                        {"domain", &sender.domain},
+                                                        {"ver", &sender.version},
+                                                        {"jetstream", &sender.has_jetstream},
+                                                        {"seq", &sequence},
+                                                        {"time", &time}}};
+  const protocol::json_members server{of_sender};
+  const std::array<protocol::json_member, 2> members{
+      {{"server", &server}, {protocol::no_engine_key, &has_no_engine}}};
+  if (!protocol::read_json_object(event, members) || sender.name.empty() || sender.has_jetstream)
+    return std::nullopt;
+  // The engine itself ignores the servers of other domains.
+  if (!sender.domain.empty() && !gate_.domain.empty() && sender.domain != gate_.domain)
+    return std::nullopt;
+  if (has_no_engine || !sender.name.ends_with(protocol::broker_name_suffix)) {
+    if (!first_without_storage_) first_without_storage_ = sender.name;
+    if (sender.name != *first_without_storage_) return std::nullopt;
+  }
+  // The ID stays, because tools wait for as many responses as the engine reports active servers.
+  sender.name = gate_.server_name;
+  sender.has_jetstream = !first_without_storage_;
+  protocol::json_object_writer replacement;
+  replacement.add_json("server", protocol::server_object(sender, time, sequence));
+  return std::move(replacement).finish();
+}
+
+}  // namespace wirebird::broker
