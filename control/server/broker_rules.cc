@@ -1,9 +1,8 @@
 #include "control/server/broker_rules.hh"
 
-#include "control/config/engine/derivation.hh"
 #include "control/config/engine/domains.hh"
-#include "control/config/rows/jetstream.hh"
 #include "control/server/cluster/leaf_policy.hh"
+#include "control/server/engine/mqtt_replicas.hh"
 #include "control/server/login/login_delegate.hh"
 #include "control/server/network/sha256.hh"
 #include "dataplane/broker/mqtt/mqtt_rules.hh"
@@ -47,10 +46,7 @@ void add_mqtt_rules(broker::options& rules, const config::options& options,
   if (from.api_timeout != duration::zero()) made->api_timeout = from.api_timeout;
   if (from.max_ack_pending != 0) made->max_ack_pending = from.max_ack_pending;
   made->consumer_inactive_threshold = from.consumer_inactive_threshold;
-  if (from.stream_replicas > 0)
-    made->stream_replicas = static_cast<std::size_t>(from.stream_replicas);
-  else if (options.jetstream.is_on && config::has_clustered_engine(options))
-    made->stream_replicas = std::min<std::size_t>(config::expected_servers(options), 3);
+  made->stream_replicas = mqtt_stream_replicas(options, {});
   made->has_memory_consumers = from.has_memory_consumers;
   made->rejects_qos2 = from.rejects_qos2;
   made->downgrades_qos2 = from.downgrades_qos2;

@@ -4,6 +4,7 @@
 #include "control/server/account_service.hh"
 #include "control/server/cluster/cluster.hh"
 #include "control/server/control_link/control_link.hh"
+#include "control/server/engine/mqtt_replicas.hh"
 #include "control/server/engine/storage_engine.hh"
 #include "control/server/engine/waiting_reloads.hh"
 #include "control/server/log/log.hh"
@@ -66,6 +67,7 @@ class server {
   void tell_client_urls();
   void show_engine();
   void serve_accounts_and_engine();
+  void follow_route_addresses();
   /// Passes new options on to the storage engine. `was_on`: the old ones had `jetstream`.
   result<> reload_engine(bool was_on);
   /// returns: nothing if the result depends on the storage engine: finish_reloads() reports it.
@@ -97,6 +99,7 @@ class server {
   service_manager manager_;
   jwt::server_keys keys_;
   snapshots snapshots_;
+  route_address_counter route_addresses_;
   waiting_reloads reloads_;
   bool is_ready_ = false;
   instant closing_at_ = never;  // end of a lame duck's grace period

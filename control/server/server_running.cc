@@ -4,6 +4,7 @@
 #include "control/server/network/identity.hh"
 #include "control/server/nic_check.hh"
 #include "control/server/server_class.hh"
+#include "dataplane/broker/mqtt/mqtt_rules.hh"
 #include "dataplane/worker/clock.hh"
 #include "dataplane/worker/worker.hh"
 
@@ -25,6 +26,13 @@ constexpr int leaving_look_ms = 50;  ///< how often a lame duck checks whether a
 /// A worker counts a grace period from the beginning of the iteration in which the order arrives.
 constexpr duration iteration_time_max = std::chrono::milliseconds(10);
 constexpr const char* partial_reload = "; all other changes are in effect";
+
+void set_mqtt_replicas(broker::options& rules, std::size_t replicas) {
+  if (rules.mqtt == nullptr) return;
+  const auto changed = std::make_shared<broker::mqtt_rules>(*rules.mqtt);
+  changed->stream_replicas = replicas;
+  rules.mqtt = changed;
+}
 
 }  // namespace
 
@@ -64,6 +72,16 @@ void server::serve_accounts_and_engine() {
                                           : std::set<std::string_view>());
   if (engine_.serve()) show_engine();
   accounts_.serve();
+}
+
+void server::follow_route_addresses() {
+  const route_registry* const links = options_.mqtt.port ? cluster_.routes() : nullptr;
+  if (links == nullptr ||
+      !route_addresses_.serve(options_, links->registered_routes(), worker::read_clock()))
+    return;
+  auto made = snapshots_.copy();
+  set_mqtt_replicas(made->rules, mqtt_stream_replicas(options_, route_addresses_.counts()));
+  snapshots_.publish(std::move(made), workers_, {});
 }
 
 result<> server::reload_engine(bool was_on) {
@@ -123,6 +141,7 @@ std::string server::try_reload() {
   if (std::string why_not = engine_.refusal_of(next); !why_not.empty()) return why_not;
   auto made = snapshots_.copy();
   made->rules = rules_of(next, &made->rules);
+  set_mqtt_replicas(made->rules, mqtt_stream_replicas(next, route_addresses_.counts()));
   for (const std::string& note : fit(budget_, made->rules)) log_.warning(note);
   update_identity(next, made->identity);
   add_tls(next, *made);
@@ -223,6 +242,7 @@ int server::wait_for_the_end() {
   // first poll() for that answer.
   control_.tell();
   for (;;) {
+    follow_route_addresses();
     std::vector<pollfd> waited{control_.watched(),
                                {signals_.descriptor(), POLLIN, 0},
                                transport_.watched(),
@@ -234,7 +254,8 @@ int server::wait_for_the_end() {
     const bool returns = options_.log.debug || transport_.may_have_news() ||
                          workers_.has_more_to_tell() || cluster_.has_late_orders() ||
                          !reloads_.empty();
-    const int patience_ms = is_leaving() ? leaving_look_ms : returns ? quiet_time_ms : -1;
+    const bool returns_soon = is_leaving() || route_addresses_.is_resolving();
+    const int patience_ms = returns_soon ? leaving_look_ms : returns ? quiet_time_ms : -1;
     int ready =
         manager_.poll(waited, control_.patience_ms(engine_.timeout_ms(patience_ms)), workers_);
     control_.serve();

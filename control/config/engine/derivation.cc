@@ -112,6 +112,14 @@ std::string link_url(std::string_view user, const std::string& secret, std::uint
          "@127.0.0.1:" + std::to_string(port);
 }
 
+/// A new cluster elects its first leader with a majority of so many servers.
+std::size_t expected_servers(const options& run) {
+  std::size_t count = run.cluster.routes.size();
+  for (const remote_gateway& each : run.gateways.remotes)
+    if (each.name != run.gateways.name) count += each.urls.size();
+  return std::max<std::size_t>(count, run.discovery.is_on() ? 3 : 1);
+}
+
 map engine_cluster_block(const options& run, const engine_terms& terms) {
   map login;
   put(login, "user", std::string(locked_user));
@@ -166,13 +174,6 @@ value leaf_remote(const std::string& account, bool is_later, const engine_link_o
 }
 
 }  // namespace
-
-std::size_t expected_servers(const options& run) {
-  std::size_t count = run.cluster.routes.size();
-  for (const remote_gateway& each : run.gateways.remotes)
-    if (each.name != run.gateways.name) count += each.urls.size();
-  return std::max<std::size_t>(count, run.discovery.is_on() ? 3 : 1);
-}
 
 std::string derive_engine_links(const engine_link_options& terms,
                                 const std::set<std::string>& first,

@@ -75,7 +75,4 @@ struct plain_remotes {
 [[nodiscard]] std::string derive_clustered_remotes(const plain_remotes&,
                                                    const std::set<std::string>& migrating);
 
-/// The servers that a new cluster waits for before it elects its first leader.
-[[nodiscard]] std::size_t expected_servers(const options&);
-
 }  // namespace wirebird::config

@@ -84,6 +84,13 @@ std::set<std::string_view> route_registry::connected_remotes() const {
   return keys;
 }
 
+std::size_t route_registry::registered_routes() const {
+  std::size_t count = 0;
+  for (const auto& [id, one] : routes_)
+    if (one.kind == protocol::link_kind::route && one.is_registered && one.data_of == 0) ++count;
+  return count;
+}
+
 void route_registry::close_if(protocol::link_kind kind,
                               const std::function<bool(const link&)>& is_affected,
                               std::string_view error, std::string_view reason) {

@@ -60,6 +60,7 @@ class route_registry {
   [[nodiscard]] bool is_serving() const noexcept { return policies_ != decltype(policies_)(); }
   /// returns: the keys of the leaf remotes that have a connection. lifetime: until take_events().
   [[nodiscard]] std::set<std::string_view> connected_remotes() const;
+  [[nodiscard]] std::size_t registered_routes() const;
   /// For reloads. It has no effect in lame duck mode, because the links would not come back.
   void close_if(protocol::link_kind, const std::function<bool(const link&)>&,
                 std::string_view error, std::string_view reason);

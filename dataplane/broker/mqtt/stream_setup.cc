@@ -1,5 +1,6 @@
 #include "dataplane/broker/mqtt/stream_setup.hh"
 
+#include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/mqtt/mqtt_store.hh"
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
@@ -68,10 +69,13 @@ void stream_setup::on_stream(std::size_t index, const mqtt::api_response& respon
   const std::string configuration(mqtt::split_object(response.json)["config"]);
   std::vector<std::string> subjects;
   std::int64_t per_subject = 0;
+  std::uint64_t replicas = 1;
   const std::array wanted{protocol::json_member{"subjects", &subjects},
+                          protocol::json_member{"num_replicas", &replicas},
                           protocol::json_member{"max_msgs_per_subject", &per_subject}};
   if (!protocol::read_json_object(configuration, wanted) || subjects.empty())
     return finish({mqtt::api_error::other, "an MQTT stream has no subjects"});
+  check_replicas(index, replicas);
   if (index == 0) {
     // The stream keeps the domain that it was created with.
     const std::string& own = subjects.front();
@@ -83,6 +87,18 @@ void stream_setup::on_stream(std::size_t index, const mqtt::api_response& respon
   if (index + 1 < mqtt_streams.size()) return look_up(index + 1);
   if (per_subject == 1) return finish({});
   update_retained(configuration, false);
+}
+
+void stream_setup::check_replicas(std::size_t index, std::uint64_t replicas) {
+  if (index < checked_streams_) return;
+  checked_streams_ = index + 1;
+  const mqtt_rules& rules = store_.context().rules();
+  if (replicas >= rules.stream_replicas || store_.domain() != rules.own_domain) return;
+  store_.context().state.events.on_notice(
+      "The stream " + std::string(mqtt_streams[index].names.name) + " of account " +
+      quoted(store_.account().name) + " has " + std::to_string(replicas) + " of " +
+      std::to_string(rules.stream_replicas) +
+      " replicas, so losing a server can stop MQTT: raise its num_replicas");
 }
 
 /// An account that may not list its streams can still use MQTT.

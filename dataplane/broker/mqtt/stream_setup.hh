@@ -25,6 +25,7 @@ class stream_setup {
   void look_up(std::size_t index);
   void create(std::size_t index);
   void on_stream(std::size_t index, const mqtt::api_response&);
+  void check_replicas(std::size_t index, std::uint64_t replicas);
   void list_old_sessions(std::size_t offset);
   void move_next_session();
   void update_retained(const std::string& configuration, bool is_converted);
@@ -35,6 +36,7 @@ class stream_setup {
   std::vector<response_handler> waiting_;
   std::vector<std::string> old_sessions_;  ///< names of streams that hold one session each
   std::string session_prefix_;
+  std::size_t checked_streams_ = 0;  ///< by check_replicas(), which warns only once
   bool is_ready_ = false;
 };
 
