@@ -229,6 +229,7 @@ cluster_view cluster::view() const {
                     .export_rules = {settings_.export_allow, settings_.export_deny}};
   if (std::string text = gateway_warning(); !text.empty()) made.warnings.push_back(std::move(text));
   for (const host_port& each : settings_.routes) made.urls.push_back(each.text());
+  made.is_complete = plan_.reaches_all();
   const std::vector<std::string> none;
   made.client_urls = urls_.behind(is_leaving_ ? none : settings_.client_urls);
   made.websocket_urls = websocket_urls_.behind(is_leaving_ ? none : settings_.websocket_urls);

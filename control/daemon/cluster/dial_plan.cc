@@ -223,6 +223,7 @@ std::optional<dial_plan::report> dial_plan::on_resolved(const std::string& host,
     }
     const auto at = targets_.find(name);
     if (at == targets_.end()) continue;
+    at->second.is_resolved = !addresses.empty();
     if (addresses.empty()) failure = report_of(at->first, at->second);
     if (is_lasting(looked_up) && !addresses.empty()) at->second.failures = 0;
     retry(at, now);
@@ -304,6 +305,13 @@ std::uint64_t dial_plan::fewest_failures() const {
       fewest = std::min(fewest, one.failures);
   }
   return fewest;
+}
+
+bool dial_plan::reaches_all() const {
+  return !targets_.empty() && std::ranges::all_of(targets_, [this](const auto& entry) {
+    const target& one = entry.second;
+    return one.is_resolved || one.peer == own_id_ || connected_.contains(one.peer);
+  });
 }
 
 bool dial_plan::is_configured(const host_port& address) const {

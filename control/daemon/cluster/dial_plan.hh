@@ -92,6 +92,8 @@ class dial_plan {
   [[nodiscard]] std::uint64_t fewest_failures() const;
   /// returns: whether `address` belongs to a configured route.
   [[nodiscard]] bool is_configured(const host_port& address) const;
+  /// returns: whether there are addresses, and each leads to this server or to a connected one.
+  [[nodiscard]] bool reaches_all() const;
 
  private:
   enum class origin { configured, found, announced, lost };
@@ -101,6 +103,7 @@ class dial_plan {
     bool needs_login = false;
     bool is_busy = false;  ///< an attempt or a lookup is under way
     bool was_connected = false;
+    bool is_resolved = false;        ///< the last lookup of this name has found addresses
     bool is_own_listener = false;    ///< the address can lead to no other server
     std::uint64_t dial = 0;          ///< the last attempt
     std::uint64_t failures = 0;      ///< since the last success

@@ -37,6 +37,7 @@ struct cluster_view {
   protocol::subject_rules import_rules;
   protocol::subject_rules export_rules;
   std::vector<route> routes{};
+  bool is_complete = false;  ///< every configured or discovered server has a route
   gateway_view gateways{};
   leaf_settings leaf{};
   std::vector<std::string> warnings{};  ///< sentences on messages that this cluster loses

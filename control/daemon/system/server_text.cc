@@ -45,6 +45,18 @@ bool shows_jetstream(const snapshot& from, audience to) {
   return engine.is_on && (to == audience::requester || engine.peer_name.empty());
 }
 
+/// Whether all known servers are connected, and the storage engine still expects one more. Either
+/// discovery has found only two servers, or `routes` names one server twice. Two servers are not
+/// enough in the second case, because they might be half of a cluster.
+bool expects_one_too_many(const snapshot& from) {
+  const cluster_view& cluster = from.cluster;
+  if (!from.server.engine.is_on || !cluster.is_complete) return false;
+  const std::size_t servers = cluster.routes.size() + 1;
+  if (servers > 2) return cluster.urls.size() == servers + 1;
+  return servers == 2 && !from.discovery.empty() && cluster.urls.size() <= servers &&
+         cluster.routes.front().gateway_url.empty();
+}
+
 }  // namespace
 
 void add_server(json_text& out, const snapshot& from, std::uint64_t number, audience to) {
@@ -88,6 +100,8 @@ std::string statsz_message(const snapshot& from, std::uint64_t number, std::size
   add_server(out, from, number, to);
   if (!from.server.engine.is_on && from.server.server_name.ends_with(protocol::broker_name_suffix))
     out.add(protocol::no_engine_key, true);
+  if (to == audience::servers && expects_one_too_many(from))
+    out.add(protocol::one_too_many_key, true);
   out.begin_object("statsz");
   out.add("start", go_time(from.start_ns()));
   out.add("mem", memory_with_engine(from, varz));

@@ -296,6 +296,7 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     }
     case keeper_report::ended: on_engine_gone(); break;
     case keeper_report::stored:
+      if (text != options_.system_account) listeners_.gate.has_stored_streams = true;
       if (auth::read_nkey(auth::key_role::account, text)) plan_.stored_accounts.insert(text);
       break;
     case keeper_report::tiers: plan_.on_tiers(text); break;

@@ -32,6 +32,8 @@ struct engine_gate {
   /// The engine has known security advisories, so accounts without a link must not reach its API.
   /// The main thread writes it.
   std::atomic<bool> has_advisories{false};
+  /// The store had streams when it was opened. The main thread writes it.
+  std::atomic<bool> has_stored_streams{false};
   /// How often the engine has applied a change. The main thread writes it.
   std::atomic<std::uint32_t> reloads{0};
   /// Links on which the engine's first interest has arrived. The workers write it.

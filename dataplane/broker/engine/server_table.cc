@@ -24,6 +24,7 @@ std::optional<std::string> server_table::edited(std::string_view event) {
   std::string time;
   std::uint64_t sequence = 0;
   bool has_no_engine = false;
+  bool expects_one_too_many = false;
   const std::array<protocol::json_member, 8> of_sender{{{"name", &sender.name},
                                                         {"id", &sender.id},
                                                         {"cluster", &sender.cluster},
@@ -33,8 +34,10 @@ std::optional<std::string> server_table::edited(std::string_view event) {
                                                         {"seq", &sequence},
                                                         {"time", &time}}};
   const protocol::json_members server{of_sender};
-  const std::array<protocol::json_member, 2> members{
-      {{"server", &server}, {protocol::no_engine_key, &has_no_engine}}};
+  const std::array<protocol::json_member, 3> members{
+      {{"server", &server},
+       {protocol::no_engine_key, &has_no_engine},
+       {protocol::one_too_many_key, &expects_one_too_many}}};
   if (!protocol::read_json_object(event, members) || sender.name.empty() || sender.has_jetstream)
     return std::nullopt;
   // The engine itself ignores the servers of other domains.
@@ -44,9 +47,11 @@ std::optional<std::string> server_table::edited(std::string_view event) {
     if (!first_without_storage_) first_without_storage_ = sender.name;
     if (sender.name != *first_without_storage_) return std::nullopt;
   }
+  if (sender.id == gate_.server_id)
+    expects_one_too_many_ = expects_one_too_many && !gate_.has_stored_streams;
   // The ID stays, because tools wait for as many responses as the engine reports active servers.
   sender.name = gate_.server_name;
-  sender.has_jetstream = !first_without_storage_;
+  sender.has_jetstream = !first_without_storage_ && !expects_one_too_many_;
   protocol::json_object_writer replacement;
   replacement.add_json("server", protocol::server_object(sender, time, sequence));
   return std::move(replacement).finish();

@@ -19,7 +19,8 @@ namespace wirebird::broker {
 /// The entry for the engine's own route cannot be avoided. Therefore the events of all brokers get
 /// the name of that entry. The entry claims JetStream, which prevents any reduction, until the
 /// first server without storage appears. From then on the entry represents that server, and both
-/// counts are exact.
+/// counts are exact. In a new cluster, the entry also fills the place of an expected server that
+/// does not exist (protocol::one_too_many_key).
 class server_table final : public statsz_editor {
  public:
   explicit server_table(const engine_gate& gate) noexcept : gate_(gate) {}
@@ -36,6 +37,7 @@ class server_table final : public statsz_editor {
   const engine_gate& gate_;
   std::string engine_id_;
   std::optional<std::string> first_without_storage_;  ///< a server name
+  bool expects_one_too_many_ = false;
 };
 
 }  // namespace wirebird::broker
