@@ -11,13 +11,6 @@
 
 namespace wirebird::protocol {
 
-/// A clustered storage engine takes the server's name. The broker then has this suffix.
-inline constexpr std::string_view broker_name_suffix = "-wirebird";
-/// This member of STATSZ is true if the server's configured name happens to have that suffix.
-inline constexpr std::string_view no_engine_key = "wirebird_no_engine";
-/// This one is true if the complete cluster has one server fewer than the sender's engine expects.
-inline constexpr std::string_view one_too_many_key = "wirebird_expects_one_too_many";
-
 /// What a system message says about the server that sends it.
 struct server_description {
   std::string name;

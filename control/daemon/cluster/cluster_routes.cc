@@ -2,6 +2,7 @@
 #include "control/daemon/cluster/cluster.hh"
 #include "control/daemon/cluster/cluster_name.hh"
 #include "control/daemon/cluster/duplicates.hh"
+#include "protocol/statsz_role.hh"
 
 #include <algorithm>
 #include <utility>
@@ -39,6 +40,8 @@ protocol::route_info cluster::own_info() const {
     own.ip = route_url(advertised);
   }
   own.headers = true;
+  // See `audience` in system/server_text.hh. The next STATSZ event withdraws a wrong claim.
+  own.jetstream = settings_.server_name.ends_with(protocol::broker_name_suffix);
   own.auth_required = settings_.auth_required;
   own.tls_required = own.tls_verify = settings_.has_tls;
   own.max_payload = settings_.max_payload;

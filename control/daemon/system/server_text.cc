@@ -6,6 +6,7 @@
 #include "control/daemon/monitor/text/account_text.hh"
 #include "control/daemon/monitor/text/server_fields.hh"
 #include "protocol/server_description.hh"
+#include "protocol/statsz_role.hh"
 
 #include <algorithm>
 #include <string_view>
@@ -42,7 +43,8 @@ void add_route_figures(json_text& out, const snapshot& from) {
 
 bool shows_jetstream(const snapshot& from, audience to) {
   const engine_settings& engine = from.server.engine;
-  return engine.is_on && (to == audience::requester || engine.peer_name.empty());
+  return engine.is_on &&
+         (to != audience::servers_with_and_without_storage || engine.peer_name.empty());
 }
 
 /// Whether all known servers are connected, and the storage engine still expects one more. Either
@@ -98,9 +100,10 @@ std::string statsz_message(const snapshot& from, std::uint64_t number, std::size
   json_text out(0);
   out.begin_object();
   add_server(out, from, number, to);
-  if (!from.server.engine.is_on && from.server.server_name.ends_with(protocol::broker_name_suffix))
-    out.add(protocol::no_engine_key, true);
-  if (to == audience::servers && expects_one_too_many(from))
+  const bool is_broker = !from.server.engine.peer_name.empty();
+  if (to != audience::requester && from.server.peer_name().ends_with(protocol::broker_name_suffix))
+    out.add(protocol::role_key, is_broker ? protocol::broker_role : protocol::server_role);
+  if (to != audience::requester && expects_one_too_many(from))
     out.add(protocol::one_too_many_key, true);
   out.begin_object("statsz");
   out.add("start", go_time(from.start_ns()));
@@ -125,7 +128,8 @@ std::string statsz_message(const snapshot& from, std::uint64_t number, std::size
   add_route_figures(out, from);
   add_gateway_statistics(out, from);
   out.add("active_servers", servers);
-  if (shows_jetstream(from, to)) add_engine_statistics(out, varz);
+  if (from.server.engine.is_on && (to == audience::requester || !is_broker))
+    add_engine_statistics(out, varz);
   out.add("gomaxprocs", from.server.workers);
   out.end_object();
   out.end_object();

@@ -11,9 +11,11 @@
 
 namespace wirebird::control {
 
-/// Other servers must not see JetStream in the messages of a Wirebird with a clustered engine,
-/// which speaks for itself: they would count a second member of the meta group.
-enum class audience : std::uint8_t { servers, requester };
+/// A nats-server takes a broker with a clustered engine for one more server. It resizes its meta
+/// group to the servers with JetStream as soon as it knows any without. So the broker claims
+/// JetStream, unless the cluster has a server without storage, in which case the claim would add a
+/// member. Only a requester gets the engine's statistics.
+enum class audience : std::uint8_t { servers, servers_with_and_without_storage, requester };
 
 /// Adds the object `server`, which begins every answer and event of a server. `number`: greater
 /// than that of the last message.

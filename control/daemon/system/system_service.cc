@@ -2,9 +2,12 @@
 
 #include "control/daemon/system/server_text.hh"
 #include "protocol/headers.hh"
+#include "protocol/json_reader.hh"
 #include "protocol/plane/messages.hh"
+#include "protocol/statsz_role.hh"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 #include <vector>
@@ -30,6 +33,18 @@ bool accepts_encodings(std::string_view headers) {
   for (const auto& [name, value] : protocol::headers(headers))
     if (name == "Accept-Encoding") return true;
   return false;
+}
+
+/// The broker of an older release counts as such a server, as it does for nats-server.
+bool is_from_server_without_storage(std::string_view message) {
+  bool has_jetstream = false;
+  std::string role;
+  const std::array of_server{protocol::json_member{"jetstream", &has_jetstream}};
+  const protocol::json_members server{of_server};
+  const std::array<protocol::json_member, 2> members{
+      {{"server", &server}, {protocol::role_key, &role}}};
+  return protocol::read_json_object(message, members) && !has_jetstream &&
+         role != protocol::broker_role;
 }
 
 /// Numbers of messages begin above those of an earlier control of the same server.
@@ -120,6 +135,8 @@ void system_service::on_message(const broker_client::message& one) {
   if (id == server_id_) return;
   if (observer_) observer_(one);
   const auto now = active_servers::clock::now();
+  if (!context_.knows_server_without_storage && rest.ends_with(statsz_suffix))
+    context_.knows_server_without_storage = is_from_server_without_storage(one.body);
   if (!rest.ends_with(statsz_suffix)) {
     others_.on_shutdown(id);
     if (limits_) limits_->on_leaving(id);

@@ -9,7 +9,7 @@
 #include "control/server/network/identity.hh"
 #include "control/server/process/files.hh"
 #include "dataplane/worker/clock.hh"
-#include "protocol/server_description.hh"
+#include "protocol/statsz_role.hh"
 
 #include <algorithm>
 #include <array>

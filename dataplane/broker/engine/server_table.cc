@@ -3,6 +3,7 @@
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/server_description.hh"
+#include "protocol/statsz_role.hh"
 
 #include <array>
 #include <cstdint>
@@ -23,7 +24,7 @@ std::optional<std::string> server_table::edited(std::string_view event) {
   protocol::server_description sender;
   std::string time;
   std::uint64_t sequence = 0;
-  bool has_no_engine = false;
+  std::string role;
   bool expects_one_too_many = false;
   const std::array<protocol::json_member, 8> of_sender{{{"name", &sender.name},
                                                         {"id", &sender.id},
@@ -36,14 +37,14 @@ std::optional<std::string> server_table::edited(std::string_view event) {
   const protocol::json_members server{of_sender};
   const std::array<protocol::json_member, 3> members{
       {{"server", &server},
-       {protocol::no_engine_key, &has_no_engine},
+       {protocol::role_key, &role},
        {protocol::one_too_many_key, &expects_one_too_many}}};
-  if (!protocol::read_json_object(event, members) || sender.name.empty() || sender.has_jetstream)
-    return std::nullopt;
+  if (!protocol::read_json_object(event, members) || sender.name.empty()) return std::nullopt;
+  if (sender.has_jetstream && role != protocol::broker_role) return std::nullopt;
   // The engine itself ignores the servers of other domains.
   if (!sender.domain.empty() && !gate_.domain.empty() && sender.domain != gate_.domain)
     return std::nullopt;
-  if (has_no_engine || !sender.name.ends_with(protocol::broker_name_suffix)) {
+  if (role == protocol::server_role || !sender.name.ends_with(protocol::broker_name_suffix)) {
     if (!first_without_storage_) first_without_storage_ = sender.name;
     if (sender.name != *first_without_storage_) return std::nullopt;
   }

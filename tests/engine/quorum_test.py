@@ -1,0 +1,40 @@
+#!/usr/bin/env python3
+"""No minority of a cluster elects a leader. quorum_comparison.py has many more layouts."""
+
+from tests.engine import engines
+from tests.engine.quorum import Deployment
+from tests.harness import WIREBIRD, expect, folder, newest
+
+
+def test_half_of_a_cluster_has_no_quorum_when_new_restarted_or_with_a_replaced_disk():
+    cluster = Deployment([newest()] + [WIREBIRD] * 3, 'all')
+    expect(cluster.start_until(cluster.has_quorum), 3)
+    cluster.complete()
+    cluster.wait_for_size()
+    cluster.stop()
+    cluster.stores[1] = folder()
+    cluster.start(0, 1)
+    assert not cluster.has_quorum(), cluster.meta_groups()
+
+
+def test_each_node_without_storage_counts_once_whatever_its_name():
+    cluster = Deployment([WIREBIRD] * 5, 'all', without_storage=[0, 1, 4], suffix='-wirebird')
+    expect(cluster.start_until(cluster.has_quorum), 5)
+    cluster.complete()
+
+
+def test_discovery_forms_a_cluster_of_two_only_if_it_finds_no_more():
+    larger = Deployment([WIREBIRD] * 5, 'discovery')
+    larger.start(0, 1)
+    Deployment([WIREBIRD] * 2, 'discovery').complete()
+    larger.wait_until_all_are_counted()
+    expect([(each.get('leader'), each['cluster_size']) for each in larger.meta_groups()],
+           2 * [(None, 3)])
+
+
+def test_a_complete_cluster_forms_although_routes_has_one_more_name_for_it():
+    Deployment([WIREBIRD] * 3, 'both').complete()
+
+
+if __name__ == '__main__':
+    engines.main(globals())
