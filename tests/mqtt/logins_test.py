@@ -6,7 +6,7 @@ from tests.auth.token_lab import Service, Trust
 from tests.harness import (Client, certificates, cleanup, expect, folder, main, minting, mqtt,
                            on_both, wait_for)
 from tests.harness.mqtt import NOT_AUTHORIZED, REFUSED
-from tests.mqtt.brokers import Broker, accounts, exchange, wait_until_offline
+from tests.mqtt.brokers import Broker, accounts, consumers, exchange, wait_until_offline
 
 SECRET_HASH = '$2a$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW'
 STORAGE = {'disk_storage': 10 ** 8, 'mem_storage': 10 ** 7, 'streams': -1, 'consumer': -1}
@@ -276,6 +276,30 @@ def test_deny_rules_hold_for_stored_topics_that_look_like_wildcards():
     device = server.device(user='u').subscribe('t/#', qos=1)
     server.device(user='a').publish('t/secret/>', 'x', 1).publish('t/open', 'x', 1)
     expect(device.take().topic, 't/open')
+
+
+@on_both
+def test_denied_delivery_subjects_refuse_qos_1_and_2(binary):
+    server = Broker(binary, accounts('permissions { subscribe { deny: "$MQTT.sub.>" } }'))
+    device = server.device(user='u')
+    expect([device.granted(f't{qos}', qos=qos)[0] for qos in range(3)], [0, REFUSED, REFUSED])
+    expect(device.publish('t0', 'x', 1).take()[:3], ('t0', 'x', 0))
+
+
+def test_denied_delivery_subjects_suspend_existing_subscriptions():
+    server = Broker(more=accounts('permissions { subscribe { deny: "$MQTT.>" } }'),
+                    mqtt='ack_wait: "200ms"')
+    client = server.client('a')
+    device = server.device('d', 'u', clean=False).subscribe('t', qos=1).subscribe('zero')
+    assert server.reload_with('$MQTT.>', '$MQTT.sub.*')
+    expect(device.publish('t', 'kept', 1).granted('zero', qos=1), [REFUSED])
+    wait_for('a redelivery', lambda: consumers(client)[0]['num_redelivered'])
+    expect(device.publish('zero', 'x', 1).take().topic, 'zero')
+    device.disconnect()
+    device = server.device('d', 'u', clean=False)
+    expect(device.publish('t').publish('zero').take().topic, 'zero')
+    device.disconnect()
+    expect(server.device('d', 'a', clean=False).take().body, 'kept')
 
 
 if __name__ == '__main__':

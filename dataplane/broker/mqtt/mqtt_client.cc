@@ -15,6 +15,7 @@ constexpr std::size_t mqtt_filters_bytes_max = 256 * 1024;
 constexpr std::size_t mqtt_withheld_bytes_max = 256 * 1024;
 /// Packets of one client that wait for JetStream.
 constexpr std::size_t mqtt_steps_max = 256;
+constexpr std::string_view delivery_subjects = "$MQTT.sub.*";
 
 }  // namespace
 
@@ -262,6 +263,10 @@ subscription* mqtt_client::find(std::string_view sid) const noexcept {
 }
 
 bool mqtt_client::subscribe(std::string_view subject, const std::string& sid, std::uint8_t qos) {
+  if (qos > 0 && !may_use_consumers()) {
+    owner_.refuse_subscription({delivery_subjects, {}, sid}, service_.now);
+    return false;
+  }
   if (is_subscribed(sid)) return true;
   if (subject.size() > subject_limit()) return false;
   owner_.on_subscribe({subject, {}, sid}, service_.now);
@@ -281,6 +286,16 @@ void mqtt_client::set_qos(std::string_view sid, std::uint8_t qos) noexcept {
 void mqtt_client::unsubscribe(std::string_view sid) {
   if (subscription* const known = find(sid)) owner_.retire(*known);
   owner_.on_interest_changed();
+}
+
+/// A wider rule, such as `$MQTT.>`, only keeps the user away from the stored state.
+bool mqtt_client::may_use_consumers() const noexcept {
+  const auth::permissions* const may = owner_.terms_.may;
+  return may == nullptr ||
+         std::ranges::none_of(may->subscribe.deny, [](const auth::subject_rule& rule) {
+           return rule.queue.empty() &&
+                  (rule.subject == delivery_subjects || rule.subject == "$MQTT.sub.>");
+         });
 }
 
 bool mqtt_client::may_receive(std::string_view sid, std::string_view subject) const noexcept {

@@ -44,6 +44,8 @@ class mqtt_client final : public client_dialect, private timer {
   [[nodiscard]] bool is_subscribed(std::string_view sid) const noexcept {
     return find(sid) != nullptr;
   }
+  /// Whether its permissions admit subscriptions with QoS 1 and 2.
+  [[nodiscard]] bool may_use_consumers() const noexcept;
   /// For a stored message, which has not passed the checks of the fan-out.
   [[nodiscard]] bool may_receive(std::string_view sid, std::string_view subject) const noexcept;
   /// Goes on when a NATS client would get its PONG.

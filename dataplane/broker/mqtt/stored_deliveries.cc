@@ -39,9 +39,9 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
                                    std::uint8_t qos, const internal_message& message) {
   const auto info = mqtt::read_ack_subject(message.reply);
   mqtt_client& client = *session_.client();
-  // A reload may have removed the subscription. Its messages then stay in the stream.
+  // A reload may have forbidden the subscription. Its messages then stay in the stream.
   if (!info || !message.subject.starts_with(mqtt::message_stream.prefix) ||
-      !client.is_subscribed(sid))
+      !client.is_subscribed(sid) || !client.may_use_consumers())
     return;
   const std::string_view subject = message.subject.substr(mqtt::message_stream.prefix.size());
   qos = std::min(qos, mqtt::qos_in(message.headers));
