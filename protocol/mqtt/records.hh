@@ -23,6 +23,8 @@ inline constexpr stream_names unreleased_stream{"$MQTT_qos2in", "$MQTT.qos2.in."
 /// The PUBRELs that the server owes to subscribers.
 inline constexpr stream_names pubrel_stream{"$MQTT_out", "$MQTT.out."};
 inline constexpr stream_names retained_stream{"$MQTT_rmsgs", "$MQTT.rmsgs."};
+/// Each server gets the responses of JetStream below this prefix.
+inline constexpr std::string_view reply_root = "$MQTT.JSA.";
 
 /// An application message that owns its texts.
 struct message {
@@ -76,7 +78,10 @@ struct session_record {
   bool is_clean = false;
   std::map<std::string, std::uint8_t> filters{};       ///< the QoS of each subject
   std::map<std::string, consumer_record> consumers{};  ///< by sid
-  std::string ledger{};  ///< Wirebird's addition, which nats-server discards
+  std::string origin{};                                ///< the server that has written the record
+  // Wirebird's additions, which nats-server discards.
+  std::string ledger{};
+  std::string owner{};  ///< the token behind reply_root at which the writer listens
 };
 
 /// The key of the consumer of pubrel_stream in session_record::consumers. No sid is empty.

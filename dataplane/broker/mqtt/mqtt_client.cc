@@ -137,7 +137,32 @@ void mqtt_client::on_connect(const mqtt::connect_packet& packet) {
     owner_.login_.reset();  // it has only limited the time until now
     if (owner_.terms_.is_websocket) owner_.connection_->websocket()->awaits_login = false;
   }
+  if (!packet.client_id.empty()) {
+    // With the credentials in the key, a failing login delays no device.
+    const std::string key = said.name + '\0' + said.user + '\0' + said.pass;
+    connects_ = service_.rules().connects;
+    ticket_ = connects_->enter(static_cast<std::uint32_t>(std::hash<std::string>()(key)));
+  }
   owner_.log_in(now);
+}
+
+unsigned mqtt_client::connects_ahead() const noexcept {
+  return connects_ == nullptr ? 0 : connects_->count_ahead_of(ticket_);
+}
+
+void mqtt_client::leave_connect_queue() noexcept {
+  if (connects_ != nullptr) std::exchange(connects_, {})->leave(ticket_);
+}
+
+void mqtt_client::give_way(duration limit) {
+  const bool is_first = !std::exchange(is_replaced_, true);
+  const auto reason = has_ended() ? close_reason::client_closed : close_reason::duplicate_client_id;
+  if (is_first && !has_ended())
+    service_.state.events.on_client_error(
+        owner_.identity(),
+        "Closing because another connection has started with the same client ID");
+  if (limit <= duration::zero()) return close({}, reason);
+  if (is_first) owner_.close_after_input(reason, limit, service_.now);
 }
 
 void mqtt_client::on_login(instant now) {
@@ -178,7 +203,8 @@ void mqtt_client::on_disconnect() {
 
 void mqtt_client::on_timer(instant now) {
   // Its packets may have stayed unread.
-  if (!owner_.may_read() || service_.state.stalls.was_stalled_at(deadline())) last_read_ = now;
+  if (!owner_.may_read() || has_ended() || service_.state.stalls.was_stalled_at(deadline()))
+    last_read_ = now;
   if (now < last_read_ + silence_max_)
     return service_.state.timers.arm(*this, last_read_ + silence_max_);
   owner_.close_as_stale(now);
@@ -194,9 +220,12 @@ void mqtt_client::on_closing(close_reason reason, instant now) {
         mqtt::connack_packet(is_refused_login(reason) ? not_authorized : server_unavailable);
     static_cast<void>(owner_.output().append_copy(as_bytes(packet)));
   }
-  if (session_ != nullptr) session_->end();
+  leave_connect_queue();
+  // The input that a successor has cut off may end with DISCONNECT.
+  if (is_replaced_ && has_unread_input()) drop_will();
   if (will_ != nullptr && phase_ == phase::connected && reason != close_reason::duplicate_client_id)
     publish_will();
+  if (session_ != nullptr) session_->end();
 }
 
 void mqtt_client::close(std::string_view why, close_reason reason) {

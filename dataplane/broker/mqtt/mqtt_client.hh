@@ -21,8 +21,7 @@ class mqtt_client final : public client_dialect, private timer {
   void on_workers_caught_up(instant now) override;
   void withhold(std::string_view packets, instant now) override;
   [[nodiscard]] bool is_busy() const noexcept override {
-    return !steps_.empty() ||
-           (phase_ >= phase::connected && owner_.is_paused_for(pause_reason::storage));
+    return !steps_.empty() || after_workers_ || owner_.is_paused_for(pause_reason::storage);
   }
   void on_closing(close_reason, instant now) override;
   void release_input() noexcept override { reader_.release(owner_); }
@@ -52,6 +51,27 @@ class mqtt_client final : public client_dialect, private timer {
   void wait_for_workers(continuation);
   void resume_reading();
   [[nodiscard]] bool has_disconnected() const noexcept { return phase_ == phase::disconnected; }
+  /// The device sends nothing beyond what has arrived.
+  [[nodiscard]] bool has_ended() const noexcept {
+    return has_disconnected() || owner_.has_peer_ended();
+  }
+  [[nodiscard]] bool has_unread_input() const noexcept {
+    return owner_.connection_->pending().bytes > 0;
+  }
+  /// Whether closing now would lose a packet. The requests of a PUBLISH outlive the client.
+  [[nodiscard]] bool has_backlog() const noexcept {
+    return owner_.is_paused_for(pause_reason::storage) || has_unread_input();
+  }
+  [[nodiscard]] bool takes_messages() const noexcept {
+    return !owner_.is_peer_gone() && !is_replaced_ && !has_disconnected();
+  }
+  /// returns: how many earlier connections with its ID and credentials wait for the session.
+  [[nodiscard]] unsigned connects_ahead() const noexcept;
+  void leave_connect_queue() noexcept;
+  /// Closes for a successor when the received packets are processed, or at the limit.
+  void give_way(duration limit);
+  [[nodiscard]] bool is_replaced() const noexcept { return is_replaced_; }
+  void drop_will() noexcept { will_.reset(); }
 
  private:
   enum class phase : std::uint8_t { expecting, connecting, connected, disconnected };
@@ -103,6 +123,8 @@ class mqtt_client final : public client_dialect, private timer {
   packet_reader reader_;
   std::shared_ptr<mqtt_session> session_;  ///< null before the login
   std::unique_ptr<mqtt::message> will_;
+  std::shared_ptr<connect_queue> connects_;  ///< null unless it has `ticket_`
+  connect_queue::ticket ticket_ = 0;
   std::list<pending_step> steps_;
   continuation after_workers_;
   std::vector<std::string> withheld_sids_;
@@ -112,6 +134,7 @@ class mqtt_client final : public client_dialect, private timer {
   instant last_read_{};
   phase phase_ = phase::expecting;
   bool is_clean_ = false;
+  bool is_replaced_ = false;
   bool awaits_steps_ = false;  ///< it has too many to read on
 };
 

@@ -164,17 +164,21 @@ bool mqtt_client::may_publish(std::string_view subject) {
 
 response_handler mqtt_client::await(bool is_acknowledged) {
   ++steps_.back().requests;
-  return session_->while_connected(
-      [this, is_acknowledged, step = &steps_.back()](const mqtt::api_response& response) {
-        if (response.failed() && is_acknowledged)
-          return session_->fail("store a message", response);
-        if (response.failed() && !std::exchange(step->has_failed, true))
-          report("store a retained message", response);
-        else if (response.failed())
-          service_.state.counts.mqtt_storage_errors.add();
-        --step->requests;
-        run_steps();
-      });
+  return session_->before_successor([this, is_acknowledged, session = session_.get(),
+                                     step = &steps_.back()](const mqtt::api_response& response) {
+    if (session->client() == nullptr) return;
+    if (response.failed() && is_acknowledged) {
+      // Closing makes a device repeat the message. After its end, that would only lose more.
+      if (!has_ended()) return session->fail("store a message", response);
+      step->next = {};
+    }
+    if (response.failed() && !std::exchange(step->has_failed, true))
+      report(is_acknowledged ? "store a message" : "store a retained message", response);
+    else if (response.failed())
+      service_.state.counts.mqtt_storage_errors.add();
+    --step->requests;
+    run_steps();
+  });
 }
 
 void mqtt_client::release(std::uint16_t id) {
@@ -190,17 +194,16 @@ void mqtt_client::release(std::uint16_t id) {
 /// The message is copied before it is deleted, so a crash cannot lose it, and JetStream discards a
 /// second copy by its ID. These steps go on if the client leaves.
 void mqtt_client::store_released(std::uint16_t id, const mqtt::stream_message& stored) {
-  const auto remove = [id, session = session_,
+  const auto on_released =
+      session_->before_successor([id, session = session_.get()](const mqtt::api_response& outcome) {
+        if (outcome.failed()) return session->fail("release a message", outcome);
+        if (session->unreleased > 0) --session->unreleased;
+        if (session->client() != nullptr) session->client()->complete_release(id);
+      });
+  const auto remove = [on_released, &store = session_->store(),
                        sequence = stored.sequence](const mqtt::api_response& copied) {
-    if (copied.failed()) return session->fail("store a message", copied);
-    session->store().delete_message(mqtt::unreleased_stream, sequence,
-                                    [id, session](const mqtt::api_response& deleted) {
-                                      if (deleted.failed())
-                                        return session->fail("release a message", deleted);
-                                      if (session->unreleased > 0) --session->unreleased;
-                                      if (session->client() != nullptr)
-                                        session->client()->complete_release(id);
-                                    });
+    if (copied.failed()) return on_released(copied);
+    store.delete_message(mqtt::unreleased_stream, sequence, on_released);
   };
   std::optional<mqtt::message> found = mqtt::read_unreleased(stored);
   if (!found || !may_publish(found->subject)) return remove({});
@@ -242,8 +245,10 @@ void mqtt_client::publish_will() {
   if (owner_.is_reserved(will_->subject)) return refuse_will(will_->subject);
   std::optional<auth::permissions> may;
   if (owner_.terms_.may != nullptr) may = *owner_.terms_.may;
-  service_.soon([&service = service_, &store = session_->store(), may, refuse_will,
-                 will = std::move(*will_)]() mutable {
+  service_.soon(session_->before_successor([&service = service_, session = session_.get(), may,
+                                            refuse_will, unmapped = std::move(*will_)] {
+    mqtt_store& store = session->store();
+    mqtt::message will = unmapped;
     client_session* const from = store.session();
     if (from == nullptr) return;
     will.subject = service.mapped(store.account(), will.subject);
@@ -254,11 +259,12 @@ void mqtt_client::publish_will() {
     const auto count_failure = [&counts](const mqtt::api_response& response) {
       if (response.failed()) counts.mqtt_storage_errors.add();
     };
-    if (is_to_be_retained(will)) retain(store, will, count_failure);
+    if (is_to_be_retained(will)) retain(store, will, session->before_successor(count_failure));
     if (will.flags.qos == 0) return;
-    store_for_consumers(store, will, count_failure);
-    service.store_for_exporters(store.account(), will, {}, count_failure);
-  });
+    store_for_consumers(store, will, session->before_successor(count_failure));
+    service.store_for_exporters(store.account(), will, {},
+                                session->before_successor(count_failure));
+  }));
 }
 
 }  // namespace wirebird::broker

@@ -29,6 +29,8 @@ class mqtt_context : private timer {
   /// Runs it at the end of this iteration, or of the next one.
   void soon(continuation next) { soon_.push_back(std::move(next)); }
   void after(duration, continuation);
+  /// Goes on when the other workers have taken all messages that this worker has published so far.
+  void after_other_workers(continuation);
   /// returns: nats-server's hash of a client ID or a server name.
   [[nodiscard]] std::string short_hash(std::string_view) const;
   /// returns: letters and digits that no other server or worker chooses.
@@ -44,6 +46,7 @@ class mqtt_context : private timer {
 
  private:
   void on_timer(instant) override;
+  void when_known(std::uint64_t change, const continuation&);
 
   std::vector<continuation> soon_;
   std::multimap<instant, continuation> later_;

@@ -2,6 +2,7 @@
 
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/mqtt/connect_queue.hh"
 
 #include <array>
 #include <atomic>
@@ -59,6 +60,7 @@ struct mqtt_rules {
   std::map<std::string, std::optional<auth::permissions>> users;
   std::array<std::uint8_t, 32> (*sha256)(std::string_view) = nullptr;
   std::shared_ptr<recent_takeovers> takeovers = std::make_shared<recent_takeovers>();
+  std::shared_ptr<connect_queue> connects = std::make_shared<connect_queue>();
 };
 
 }  // namespace wirebird::broker

@@ -24,6 +24,18 @@ void mqtt_context::after(duration delay, continuation next) {
   state.timers.arm(*this, later_.begin()->first);
 }
 
+void mqtt_context::after_other_workers(continuation next) {
+  if (state.peers.alone()) return soon(std::move(next));
+  const std::uint64_t change = state.peers.barriers().next_change();
+  state.peers.barriers().request(change);
+  when_known(change, next);
+}
+
+void mqtt_context::when_known(std::uint64_t change, const continuation& next) {
+  if (state.peers.barriers().is_known(change)) return next();
+  after(1ms, [=, this] { when_known(change, next); });
+}
+
 void mqtt_context::on_timer(instant time) {
   for (; !later_.empty() && later_.begin()->first <= time; later_.erase(later_.begin()))
     soon(std::move(later_.begin()->second));

@@ -23,6 +23,8 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   /// The client is closed.
   void end();
 
+  /// A new connection wants this client ID.
+  [[nodiscard]] handover_answer on_successor(const handover_request&);
   /// Some connection has written, or has tried to write, the record of this client ID.
   void on_claim(const mqtt::api_response&);
   /// Closes the client. `action` completes "unable to".
@@ -39,6 +41,18 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
       if (self->client() != nullptr) call(arguments...);
     };
   }
+  /// returns: a function that calls `next`, and that must be called exactly once. A successor gets
+  /// the session only after that call.
+  [[nodiscard]] auto before_successor(auto next) {
+    ++open_work_;
+    return [self = shared_from_this(), call = std::move(next)](const auto&... arguments) {
+      call(arguments...);
+      --self->open_work_;
+      self->wind_down();
+    };
+  }
+  /// Leaves further messages in JetStream.
+  void stop_deliveries();
   /// returns: null after end().
   [[nodiscard]] mqtt_client* client() const noexcept { return client_; }
   [[nodiscard]] mqtt_store& store() const noexcept { return store_; }
@@ -70,19 +84,41 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
     bool is_acknowledged = false;
   };
 
-  // mqtt_session.cc
+  /// The state of a connection that does not own its session yet.
+  struct opening {
+    instant refuse_at{};   ///< limits the wait for all predecessors
+    instant give_up_at{};  ///< limits the retries of JetStream requests
+    std::string unreachable_owner{};
+    std::map<std::string, std::uint64_t> claims{};  ///< the latest one of each domain
+  };
+  /// What has been started after the end of the client.
+  enum class ending : std::uint8_t { nothing, clean_up, gone };
+
+  // mqtt_session_takeover.cc
+  void wait_for_turn();
   void load();
-  void claim(const mqtt::stream_message&);
+  void on_record(const mqtt::stream_message&);
+  void ask_owner(const std::string& owner, std::uint64_t sequence, instant since, duration timeout,
+                 const continuation& when_free);
+  /// returns: false if it has closed the client.
+  [[nodiscard]] bool may_wait_longer();
+  [[nodiscard]] bool is_flapping() const;
+  void refuse_as_flapping();
+  void claim(std::uint64_t replaced, const std::optional<mqtt::session_record>& old);
   void discard(const mqtt::session_record&);
   void retry(std::string_view action, const mqtt::api_response&);
   void accept(bool is_resumed);
   void close_as_replaced();
+  void count_takeover();
+  [[nodiscard]] std::uint64_t takeover_key() const;
+
+  // mqtt_session.cc
   void save(continuation);
   void write();
   void write_record(std::uint64_t replaced, bool claims, response_handler);
+  void wind_down();
   void clean_up();
   void purge_unreleased(response_handler);
-  [[nodiscard]] std::uint64_t takeover_key() const;
 
   // mqtt_session_filters.cc
   [[nodiscard]] static std::vector<filter_part> parts_of(const mqtt::topic_filter&);
@@ -104,10 +140,10 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   mqtt_client* client_;
   std::string hash_;
   mqtt::session_record record_;
-  std::uint64_t sequence_ = 0;  ///< of the record; 0 unless this connection owns the session
-  std::string domain_;          ///< that has stored the record
-  std::map<std::string, std::uint64_t> claims_;  ///< the latest one of each domain, while it opens
-  instant give_up_at_{};
+  std::uint64_t sequence_ = 0;        ///< of the record; 0 unless this connection owns the session
+  std::string domain_;                ///< that has stored the record
+  std::uint64_t claimed_ = 0;         ///< the first value of `sequence_`
+  std::unique_ptr<opening> opening_;  ///< null after accept()
   instant write_at_{};
   std::vector<continuation> after_write_;
   std::vector<continuation> after_next_write_;
@@ -115,6 +151,8 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   std::vector<std::string> obsolete_;  ///< names of consumers to delete after the next write
   std::map<std::string, std::uint64_t> listeners_;  ///< by sid
   std::unique_ptr<filter_job> job_;
+  unsigned open_work_ = 0;  ///< see before_successor()
+  ending ending_ = ending::nothing;
   bool is_writing_ = false;
   bool had_ledger_ = false;
   bool will_renew_ = false;

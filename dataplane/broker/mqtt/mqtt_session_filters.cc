@@ -167,7 +167,8 @@ void mqtt_session::drop_consumer(const std::string& sid) {
 }
 
 void mqtt_session::send_retained(std::size_t part) {
-  if (part == job_->granted.size()) return when_saved([this] { finish_filters(); });
+  if (part == job_->granted.size() || !client_->takes_messages())
+    return when_saved([this] { finish_filters(); });
   const auto send = [this, part](const mqtt::message& found, std::uint64_t) {
     if (client_ != nullptr) acknowledge_filters();
     if (client_ == nullptr) return false;
@@ -203,10 +204,13 @@ void mqtt_session::finish_filters() {
 
 void mqtt_session::listen(const filter_part& part) {
   const auto consumer = record_.consumers.find(part.sid);
-  if (consumer == record_.consumers.end() || listeners_.contains(part.sid)) return;
+  if (consumer == record_.consumers.end() || listeners_.contains(part.sid) ||
+      !client_->takes_messages())
+    return;
   if (consumer->second.is_volatile) renew_consumers_later();
   // drop_consumer() ends the listener before this entry.
   const auto on_message = [this, entry = &*consumer](const internal_message& message) {
+    if (!client_->takes_messages()) return stop_deliveries();
     const std::string& sid = entry->first;
     if (sid == mqtt::pubrel_sid) return deliveries.on_stored_pubrel(message);
     const auto filter = sid.ends_with(" fwc")

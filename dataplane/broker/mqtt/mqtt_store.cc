@@ -16,19 +16,28 @@ constexpr std::size_t stalled_request_bytes_max = 2 * store_request_bytes_max;
 constexpr std::size_t quiet_checks_of_stall = 3;
 constexpr std::size_t store_waiters_per_turn = 16;
 constexpr duration deadline_check_interval = 100ms;
+/// The IDs of all stores of a process begin with the same characters.
+constexpr std::size_t process_tag_size = 4;
 
 }  // namespace
 
 mqtt_store::mqtt_store(mqtt_context& shared, account_state& in)
     : internal_client(shared, in),
       origin_(shared.short_hash(shared.state.names.server)),
-      reply_prefix_("$MQTT.JSA." + shared.unique_name(8) + "."),
+      id_(shared.short_hash(shared.state.identity->server_id).substr(0, process_tag_size) +
+          shared.unique_name(8)),
+      reply_prefix_(std::string(mqtt::reply_root).append(id_).append(".")),
       domain_(shared.rules().domain),
       last_number_(claims_sid) {
   for (const auto& [name, usual] : shared.rules().account_domains)
     if (name == in.name && !usual.empty()) domain_ = usual;
   if (domain_.empty()) domain_ = shared.rules().own_domain;
   if (domain_ != shared.rules().own_domain) api_prefix_ = "$JS." + domain_ + ".API.";
+}
+
+bool mqtt_store::is_from_this_process(const mqtt::session_record& record) const noexcept {
+  return record.origin == origin_ &&
+         record.owner.starts_with(std::string_view(id_).substr(0, process_tag_size));
 }
 
 void mqtt_store::on_connected() {
@@ -39,7 +48,8 @@ void mqtt_store::on_connected() {
 void mqtt_store::on_disconnected() {
   const mqtt::api_response lost{mqtt::api_error::no_responders,
                                 "no memory for JetStream's messages"};
-  while (!sessions.empty()) sessions.begin()->second->fail("read from JetStream", lost);
+  // A session leaves the map only in a later continuation.
+  for (const auto& [hash, each] : sessions) each->fail("read from JetStream", lost);
 }
 
 void mqtt_store::request(internal_message message, std::string_view kind, purpose serves,
@@ -100,6 +110,7 @@ bool mqtt_store::is_from_stranger(purpose serves, const mqtt::api_response& resp
 void mqtt_store::on_message(std::uint64_t sid, const internal_message& message) {
   const std::string_view subject = message.subject;
   if (sid == responses_sid) {
+    if (handover.take(message)) return;
     finish(mqtt::number_in(subject.substr(subject.rfind('.') + 1)),
            mqtt::read_response(message.headers, message.payload));
   } else if (sid == claims_sid) {
@@ -111,11 +122,15 @@ void mqtt_store::on_message(std::uint64_t sid, const internal_message& message) 
 
 void mqtt_store::on_claim(std::string_view subject, const mqtt::api_response& response) {
   subject = subject.substr(0, subject.rfind('.'));
-  std::vector<std::shared_ptr<mqtt_session>> rivals;
-  for (auto [each, end] = sessions.equal_range(subject.substr(subject.rfind('.') + 1)); each != end;
-       ++each)
-    rivals.push_back(each->second->shared_from_this());
-  for (const auto& each : rivals) each->on_claim(response);
+  for (const auto& each : sessions_of(subject.substr(subject.rfind('.') + 1)))
+    each->on_claim(response);
+}
+
+std::vector<std::shared_ptr<mqtt_session>> mqtt_store::sessions_of(std::string_view hash) const {
+  std::vector<std::shared_ptr<mqtt_session>> found;
+  for (auto [each, end] = sessions.equal_range(hash); each != end; ++each)
+    found.push_back(each->second);
+  return found;
 }
 
 bool mqtt_store::is_full() const noexcept {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/mqtt/internal_client.hh"
+#include "dataplane/broker/mqtt/session_handover.hh"
 #include "dataplane/broker/mqtt/stream_setup.hh"
 
 #include <deque>
@@ -56,12 +57,20 @@ class mqtt_store final : public internal_client {
   [[nodiscard]] const std::string& domain() const noexcept { return domain_; }
   /// This server, as records name it.
   [[nodiscard]] const std::string& origin() const noexcept { return origin_; }
+  /// Unique among all stores of all servers.
+  [[nodiscard]] const std::string& id() const noexcept { return id_; }
+  /// Whether a worker of this process has written the record.
+  [[nodiscard]] bool is_from_this_process(const mqtt::session_record&) const noexcept;
   /// `$MQTT.JSA.<id>.`
   [[nodiscard]] const std::string& reply_prefix() const noexcept { return reply_prefix_; }
 
+  [[nodiscard]] std::vector<std::shared_ptr<mqtt_session>> sessions_of(std::string_view hash) const;
+
   stream_setup streams{*this};
-  /// The sessions that have a client, by the hash of its ID. They add and remove themselves.
-  std::multimap<std::string, mqtt_session*, std::less<>> sessions;
+  session_handover handover{*this};
+  /// The sessions that have a client or unfinished work, by the hash of the client ID. They add and
+  /// remove themselves.
+  std::multimap<std::string, std::shared_ptr<mqtt_session>, std::less<>> sessions;
 
  private:
   enum class purpose : std::uint8_t { api, message, session };
@@ -85,6 +94,7 @@ class mqtt_store final : public internal_client {
   [[nodiscard]] bool is_from_stranger(purpose, const mqtt::api_response&) const;
 
   std::string origin_;
+  std::string id_;
   std::string reply_prefix_;
   std::string domain_;
   std::string api_prefix_ = "$JS.API.";

@@ -132,8 +132,11 @@ void stored_deliveries::on_acknowledged(mqtt::packet_type type, std::uint16_t id
   if (type == pubrec) {
     on_pubrec(id, *known);
   } else {
-    const bool was_recorded = known->qos == 2;
+    // A message of an earlier connection can be acknowledged only when JetStream repeats it.
+    const bool awaits_repeat = known->ack_subject.empty() && !known->consumer.empty();
+    const bool was_recorded = known->qos == 2 || awaits_repeat;
     acknowledge(known->ack_subject);
+    if (awaits_repeat) ledger.release(id);
     ledger.erase(id);
     pubrels_.erase(id);
     if (was_recorded) session_.save_ledger([] {});
