@@ -53,6 +53,10 @@ std::uint64_t number_in(std::string_view text, int base) noexcept {
   return number;
 }
 
+std::uint64_t number_at(std::string_view json, const char* outer, const char* inner) {
+  return number_in(split_object(split_object(json)[outer])[inner]);
+}
+
 api_response read_response(std::string_view header_block, std::string_view json) {
   if (json.empty() && headers(header_block).status() == "503")
     return {api_error::no_responders, "JetStream is not available"};

@@ -16,6 +16,8 @@ using raw_members = std::map<std::string, std::string_view, std::less<>>;
 [[nodiscard]] raw_members split_object(std::string_view json);
 /// returns: 0 unless the text begins with a number.
 [[nodiscard]] std::uint64_t number_in(std::string_view text, int base = 10) noexcept;
+/// returns: the member `inner` of the object `outer`; 0 if either is missing.
+[[nodiscard]] std::uint64_t number_at(std::string_view json, const char* outer, const char* inner);
 
 /// JetStream's `err_code`; other values occur too. Those below 10000 are Wirebird's own.
 enum class api_error : std::uint64_t {

@@ -61,8 +61,8 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   void on_ended(stream::end_reason, instant now) override;
   [[nodiscard]] client_identity identity() const noexcept override;
   void retire(subscription&) override;
-  void withhold(std::string_view packets, instant now) override {
-    dialect_->withhold(packets, now);
+  [[nodiscard]] bool withhold(std::string_view packets, instant now) override {
+    return dialect_->withhold(packets, now);
   }
 
   // For the broker.

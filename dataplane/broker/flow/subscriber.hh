@@ -146,7 +146,8 @@ class subscriber : public stream::handler,
   /// The subscription has got as many messages as its UNSUB allows.
   virtual void retire(subscription&) = 0;
   /// Takes the packets for a subscription with `is_withheld`.
-  virtual void withhold(std::string_view /*packets*/, instant /*now*/) {}
+  /// returns: false if the caller has to deliver the packets after all.
+  [[nodiscard]] virtual bool withhold(std::string_view /*packets*/, instant) { return false; }
 
   // For the flush queue and the eviction of slow consumers.
   void flush(instant now);

@@ -13,6 +13,8 @@ constexpr std::size_t mqtt_connect_bytes_max = 96 * 1024;
 constexpr std::size_t mqtt_filters_bytes_max = 256 * 1024;
 /// Beyond this, new messages no longer wait for the retained ones.
 constexpr std::size_t mqtt_withheld_bytes_max = 256 * 1024;
+/// About what a hash set needs for one entry.
+constexpr std::size_t mqtt_sent_topic_bytes = 48;
 /// Packets of one client that wait for JetStream.
 constexpr std::size_t mqtt_steps_max = 256;
 constexpr std::string_view delivery_subjects = "$MQTT.sub.*";
@@ -296,15 +298,17 @@ bool mqtt_client::subscribe(std::string_view subject, const std::string& sid, st
     owner_.refuse_subscription({delivery_subjects, {}, sid}, service_.now);
     return false;
   }
-  if (is_subscribed(sid)) return true;
-  if (subject.size() > subject_limit()) return false;
-  owner_.on_subscribe({subject, {}, sid}, service_.now);
-  subscription* const added = find(sid);
-  if (added == nullptr) return false;
-  if (owner_.login_ != nullptr) owner_.login_->restart_review();
-  added->has_consumer = qos > 0;
-  added->is_withheld = true;
-  withheld_sids_.push_back(sid);
+  subscription* found = find(sid);
+  if (found == nullptr) {
+    if (subject.size() > subject_limit()) return false;
+    owner_.on_subscribe({subject, {}, sid}, service_.now);
+    found = find(sid);
+    if (found == nullptr) return false;
+    if (owner_.login_ != nullptr) owner_.login_->restart_review();
+    found->has_consumer = qos > 0;
+  }
+  if (withheld_ == nullptr) withheld_ = std::make_unique<withheld_messages>();
+  if (!std::exchange(found->is_withheld, true)) withheld_->sids.push_back(sid);
   return true;
 }
 
@@ -339,19 +343,44 @@ bool mqtt_client::may_receive(std::string_view sid, std::string_view subject) co
          auth::may_deliver(may->subscribe, subject, {});
 }
 
-void mqtt_client::withhold(std::string_view packets, instant now) {
+bool mqtt_client::withhold(std::string_view packets, instant now) {
   service_.now = now;
-  withheld_.append(packets);
-  if (withheld_.size() < mqtt_withheld_bytes_max && service_.state.heap.may_take(heap_bytes(), 0))
-    return;
+  auto& topics = withheld_->sent_topics;
+  withheld_->packets.append(packets);
+  if (topics.empty() && withheld_->packets.size() < mqtt_withheld_bytes_max &&
+      service_.state.heap.may_take(heap_bytes(), 0))
+    return true;
+  if (!service_.state.heap.may_take(topics.size() * mqtt_sent_topic_bytes, 0) && !topics.empty()) {
+    service_.state.counts.slow_consumers_no_memory.add();
+    close("Slow Consumer Detected: no memory while its retained messages are loaded",
+          close_reason::slow_consumer_pending_bytes);
+    return true;
+  }
+  for (std::string_view rest = withheld_->packets; !rest.empty();) {
+    const mqtt::fixed_header header = mqtt::read_fixed_header(rest);
+    topics.insert(std::hash<std::string_view>()(
+        mqtt::read_publish(header.flags, rest.substr(header.size)).topic));
+    rest.remove_prefix(header.packet_size());
+  }
   accept(true);  // only a resumed session has subscriptions before its CONNACK
-  send_withheld();
+  withheld_->packets.resize(withheld_->packets.size() - packets.size());
+  if (!withheld_->packets.empty()) send(std::exchange(withheld_->packets, {}));
+  return !owner_.is_open();
+}
+
+bool mqtt_client::has_newer_message(std::string_view subject) const {
+  if (withheld_ == nullptr || withheld_->sent_topics.empty()) return false;
+  std::string topic;
+  mqtt::topic_of_subject(subject, topic);
+  return withheld_->sent_topics.contains(std::hash<std::string_view>()(topic));
 }
 
 void mqtt_client::send_withheld() {
-  for (const std::string& sid : std::exchange(withheld_sids_, {}))
+  const auto withheld = std::exchange(withheld_, {});
+  if (withheld == nullptr) return;
+  for (const std::string& sid : withheld->sids)
     if (subscription* const known = find(sid)) known->is_withheld = false;
-  if (!withheld_.empty()) send(std::exchange(withheld_, {}));
+  if (!withheld->packets.empty()) send(withheld->packets);
 }
 
 void mqtt_client::resume_reading() {

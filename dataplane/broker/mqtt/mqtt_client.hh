@@ -6,6 +6,7 @@
 #include "dataplane/broker/mqtt/packet_reader.hh"
 
 #include <list>
+#include <unordered_set>
 
 namespace wirebird::broker {
 
@@ -19,7 +20,7 @@ class mqtt_client final : public client_dialect, private timer {
   void parse(const slice& piece, std::string_view& input, instant now) override;
   void on_login(instant now) override;
   void on_workers_caught_up(instant now) override;
-  void withhold(std::string_view packets, instant now) override;
+  [[nodiscard]] bool withhold(std::string_view packets, instant now) override;
   [[nodiscard]] bool is_busy() const noexcept override {
     return !steps_.empty() || after_workers_ || owner_.is_paused_for(pause_reason::storage);
   }
@@ -35,7 +36,7 @@ class mqtt_client final : public client_dialect, private timer {
   void report(std::string_view action, const mqtt::api_response&);
   void send(std::string_view packet) { owner_.reply(packet, service_.now); }
   void send_message(std::string_view packet, std::size_t payload_bytes);
-  /// The messages of a new subscription are withheld until resume_reading(). returns: false if
+  /// The messages of the subscription are withheld until resume_reading(). returns: false if
   /// permissions or limits refuse it.
   [[nodiscard]] bool subscribe(std::string_view subject, const std::string& sid, std::uint8_t qos);
   void set_qos(std::string_view sid, std::uint8_t qos) noexcept;
@@ -47,6 +48,8 @@ class mqtt_client final : public client_dialect, private timer {
   [[nodiscard]] bool may_use_consumers() const noexcept;
   /// For a stored message, which has not passed the checks of the fan-out.
   [[nodiscard]] bool may_receive(std::string_view sid, std::string_view subject) const noexcept;
+  /// Whether a live message has overtaken the retained message of this subject.
+  [[nodiscard]] bool has_newer_message(std::string_view subject) const;
   /// Goes on when a NATS client would get its PONG.
   void wait_for_workers(continuation);
   void resume_reading();
@@ -80,6 +83,13 @@ class mqtt_client final : public client_dialect, private timer {
     continuation next;
     unsigned requests = 0;
     bool has_failed = false;  ///< only its first failure is logged
+  };
+  /// The live messages of subscriptions whose retained messages are being loaded. If too many have
+  /// to wait, they go first, and replace the retained messages of their topics.
+  struct withheld_messages {
+    std::vector<std::string> sids;
+    std::string packets;
+    std::unordered_set<std::size_t> sent_topics;  ///< hashes; empty until messages have gone first
   };
 
   // mqtt_client.cc
@@ -127,8 +137,7 @@ class mqtt_client final : public client_dialect, private timer {
   connect_queue::ticket ticket_ = 0;
   std::list<pending_step> steps_;
   continuation after_workers_;
-  std::vector<std::string> withheld_sids_;
-  std::string withheld_;
+  std::unique_ptr<withheld_messages> withheld_;  ///< null unless it is subscribing
   std::size_t bytes_in_shortage_ = 0;  ///< of stored messages, since it has waited for memory
   duration silence_max_{};             ///< zero: no limit
   instant last_read_{};

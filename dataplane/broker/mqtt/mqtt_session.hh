@@ -131,6 +131,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   void grant_filter();
   void refuse_filter();
   void drop_consumer(const std::string& sid);
+  void load_retained();
   void send_retained(std::size_t part);
   void acknowledge_filters();
   void finish_filters();

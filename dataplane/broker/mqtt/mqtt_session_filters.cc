@@ -41,10 +41,7 @@ void mqtt_session::add_filters() {
         return store_.when_free(while_connected([this, part] { create_consumer(part); }));
     grant_filter();
   }
-  const auto go_on = [this] {
-    client_->wait_for_workers(
-        [this] { send_retained(job_->packet.id == 0 ? job_->granted.size() : 0); });
-  };
+  const auto go_on = [this] { client_->wait_for_workers([this] { load_retained(); }); };
   // The record of a clean session serves only to find its consumers.
   if ((job_->has_changed && !record_.is_clean) || !unsaved_.empty() || !obsolete_.empty())
     return save(go_on);
@@ -166,6 +163,18 @@ void mqtt_session::drop_consumer(const std::string& sid) {
   obsolete_.push_back(consumer.mapped().name);
 }
 
+void mqtt_session::load_retained() {
+  if (job_->packet.id == 0 || job_->granted.empty() || !client_->takes_messages())
+    return send_retained(job_->granted.size());
+  // A repeated filter has a running consumer, whose messages may be newer than those loaded now.
+  for (const filter_part& part : job_->granted)
+    if (listeners_.contains(part.sid)) deliveries.hold();
+  await_retained_writes(store_, while_connected([this](const mqtt::api_response& outcome) {
+                          if (outcome.failed()) client_->report("load retained messages", outcome);
+                          send_retained(outcome.failed() ? job_->granted.size() : 0);
+                        }));
+}
+
 void mqtt_session::send_retained(std::size_t part) {
   if (part == job_->granted.size() || !client_->takes_messages())
     return when_saved([this] { finish_filters(); });
@@ -199,7 +208,8 @@ void mqtt_session::finish_filters() {
   listen({{}, mqtt::pubrel_sid, 2});
   for (const filter_part& part : job_->granted) listen(part);
   job_.reset();
-  client_->resume_reading();
+  deliveries.release();
+  if (client_ != nullptr) client_->resume_reading();
 }
 
 void mqtt_session::listen(const filter_part& part) {

@@ -68,6 +68,7 @@ class mqtt_store final : public internal_client {
 
   stream_setup streams{*this};
   session_handover handover{*this};
+  std::uint64_t committed_retained = 0;  ///< the last sequence that `$MQTT_rmsgs` has reported
   /// The sessions that have a client or unfinished work, by the hash of the client ID. They add and
   /// remove themselves.
   std::multimap<std::string, std::shared_ptr<mqtt_session>, std::less<>> sessions;

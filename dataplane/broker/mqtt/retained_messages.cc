@@ -95,6 +95,19 @@ void write_retained(mqtt_store& store, const mqtt::message& message, std::string
       std::move(done));
 }
 
+/// A replicated stream numbers a message before it is committed. The wait ends after about a
+/// second, because a change of leader may drop the message.
+void await_commit(mqtt_store& store, std::uint64_t sequence, duration delay,
+                  const response_handler& done) {
+  if (sequence == store.committed_retained || delay > 1s) return done({});
+  store.call("STREAM.INFO", mqtt::retained_stream, {}, [=, &store](const mqtt::api_response& info) {
+    if (info.failed()) return done({});
+    store.committed_retained = mqtt::number_at(info.json, "state", "last_seq");
+    if (store.committed_retained >= sequence) return done({});
+    store.context().after(delay, [=, &store] { await_commit(store, sequence, 2 * delay, done); });
+  });
+}
+
 }  // namespace
 
 /// Sparkplug forbids the flag on a birth, and nats-server ignores both then.
@@ -110,6 +123,24 @@ void retain(mqtt_store& store, mqtt::message message, response_handler done) {
   }
   message.origin = store.origin();
   write_retained(store, message, {}, std::move(done));
+}
+
+/// Reads overtake the stream's queue of writes. A write with an impossible condition does not, and
+/// its error names the last sequence.
+void await_retained_writes(mqtt_store& store, response_handler done) {
+  const auto on_refused = [&store, next = std::move(done)](const mqtt::api_response& response) {
+    if (response.error == mqtt::api_error::timeout) return next(response);
+    if (response.error != mqtt::api_error::wrong_sequence) return next({});
+    const std::string_view text = response.description;
+    await_commit(store, mqtt::number_in(text.substr(text.rfind(' ') + 1)), 2ms, next);
+  };
+  store.when_free([&store, on_refused] {
+    store.append(
+        {mqtt::retained_stream.subject("$MQTT.barrier"),
+         {},
+         mqtt::header_writer().add("Nats-Expected-Last-Sequence", "999999999999999999").finish()},
+        on_refused);
+  });
 }
 
 void visit_retained(mqtt_store& store, std::string_view pattern, retained_visitor visit,

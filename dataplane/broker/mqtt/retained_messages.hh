@@ -10,6 +10,10 @@ namespace wirebird::broker {
 /// requires: is_to_be_retained().
 void retain(mqtt_store&, mqtt::message, response_handler);
 
+/// Subscribers get a message before JetStream has stored it, so a new subscription could miss both
+/// copies. This waits until the writes that are on their way to the stream can be read.
+void await_retained_writes(mqtt_store&, response_handler done);
+
 /// returns: whether to go on.
 using retained_visitor = std::function<bool(const mqtt::message&, std::uint64_t sequence)>;
 /// Visits the retained messages that match, in no particular order.

@@ -76,6 +76,7 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
 /// These are not held to `max_ack_pending`, because the client's acknowledgements are not read
 /// before the last one. Without a free identifier they have QoS 0, as in nats-server.
 void stored_deliveries::send_retained(const mqtt::message& message, std::uint8_t qos) {
+  if (session_.client()->has_newer_message(message.subject)) return;
   const std::size_t size = message.payload.size();
   std::uint16_t id = 0;
   if (qos > 0 && may_queue(size)) id = ledger.add({.qos = qos, .at = stage::sent});
@@ -86,10 +87,18 @@ void stored_deliveries::send_retained(const mqtt::message& message, std::uint8_t
   std::string packet = publish_packet_of(id, {qos, true}, message.subject, message.payload);
   if (qos < 2) return session_.client()->send_message(packet, size);
   queued_bytes_ += size;
-  session_.save_ledger([this, size, bytes = std::move(packet)] {
+  session_.save_ledger([this, size, id, subject = message.subject, bytes = std::move(packet)] {
     queued_bytes_ -= size;
-    session_.client()->send_message(bytes, size);
+    if (!session_.client()->has_newer_message(subject))
+      return session_.client()->send_message(bytes, size);
+    ledger.erase(id);
+    --in_flight_;
   });
+}
+
+void stored_deliveries::release() {
+  is_held_ = false;
+  send_queued();
 }
 
 void stored_deliveries::enqueue(std::uint16_t id, mqtt::publish_flags flags,
@@ -107,7 +116,7 @@ void stored_deliveries::enqueue(std::uint16_t id, mqtt::publish_flags flags,
 void stored_deliveries::send_queued() {
   constexpr std::size_t charge_step = 16 * 1024;
   const std::size_t window = session_.store().context().rules().max_ack_pending;
-  for (; !queue_.empty() && queue_.front().is_recorded && in_flight_ < window &&
+  for (; !is_held_ && !queue_.empty() && queue_.front().is_recorded && in_flight_ < window &&
          session_.client() != nullptr;
        queue_.pop_front()) {
     const queued_packet& next = queue_.front();
@@ -155,8 +164,7 @@ void stored_deliveries::on_pubrec(std::uint16_t id, const mqtt::delivery_ledger:
   });
   if (!ledger.take_wants_floor(consumer)) return;
   const auto on_info = [this, consumer](const mqtt::api_response& response) {
-    const std::string_view floor = mqtt::split_object(response.json)["ack_floor"];
-    ledger.set_floor(consumer, mqtt::number_in(mqtt::split_object(floor)["stream_seq"]));
+    ledger.set_floor(consumer, mqtt::number_at(response.json, "ack_floor", "stream_seq"));
   };
   session_.store().call("CONSUMER.INFO", mqtt::message_stream, {},
                         session_.while_connected(on_info), consumer);

@@ -19,6 +19,9 @@ class stored_deliveries {
   void on_message(const std::string& sid, const std::string& consumer, std::uint8_t qos,
                   const internal_message&);
   void send_retained(const mqtt::message&, std::uint8_t qos);
+  /// The messages of consumers wait from hold() until release().
+  void hold() noexcept { is_held_ = true; }
+  void release();
   /// A message of the session's consumer of PUBRELs.
   void on_stored_pubrel(const internal_message&);
   /// PUBACK, PUBREC or PUBCOMP.
@@ -56,6 +59,7 @@ class stored_deliveries {
   heap_charge charge_;
   std::size_t in_flight_ = 0;
   std::map<std::uint16_t, instant> pubrels_;  ///< when each open one was sent
+  bool is_held_ = false;
   bool will_repeat_ = false;
 };
 

@@ -28,9 +28,8 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
     return false;
   }
   subscriber& target = *by.owner;
-  if (by.is_withheld || write_all(target)) {
+  if ((by.is_withheld && target.withhold(packets_, flow_.batch.now)) || write_all(target)) {
     by.delivered += item.count;
-    if (by.is_withheld) target.withhold(packets_, flow_.batch.now);
     if (target.is_open())
       writer_.on_written(target, *message.from.account, item.count,
                          item.count * (item.total_size - item.header_size));
