@@ -1,6 +1,9 @@
 """What subscribers and publishers see while JetStream lags behind them."""
 
-from tests.harness import WIREBIRD, expect, main
+import time
+
+from tests.engine import engines
+from tests.harness import WIREBIRD, expect, main, mqtt, retry
 from tests.harness.mqtt import publish_packet
 from tests.mqtt.brokers import Broker, cluster
 
@@ -38,6 +41,22 @@ def test_a_subscriber_gets_the_values_that_are_still_being_stored():
             reader.take()
             state = {each.topic: each.body for each in reader.subscribe(f'{turn}/+').flush().messages}
             expect(list(state.values()).count('new'), 200)
+
+
+def test_a_publisher_stays_while_earlier_requests_are_answered():
+    server = Broker(mqtt='js_api_timeout: "2s"', workers=1)
+    devices = [server.device_soon() for _ in range(5)]
+    engines.call(server.client(), 'STREAM.DELETE.$MQTT_msgs')
+
+    def acknowledged_slowly():
+        """The test plays the stream, which takes 3 s for twelve messages and loses the next one."""
+        device, stream = devices.pop(), server.client().subscribe('$MQTT.msgs.>')
+        device.send(b''.join(publish_packet('t', 'x', 1, id=each) for each in range(1, 14)))
+        for _ in range(12):
+            time.sleep(0.25)
+            stream.publish(stream.take().reply, '{"stream": "$MQTT_msgs", "seq": 1}')
+        return device.ending() == [(mqtt.PUBACK, mqtt.word(each)) for each in range(1, 13)]
+    retry('twelve acknowledgements', acknowledged_slowly, len(devices))
 
 
 if __name__ == '__main__':

@@ -86,6 +86,13 @@ void mqtt_store::watch_deadlines() {
 void mqtt_store::finish(std::uint64_t number, const mqtt::api_response& response) {
   const auto found = requests_.find(number);
   if (found == requests_.end() || is_from_stranger(found->second.serves, response)) return;
+  // Later requests have waited behind this one, so their time starts now. Only the deadline of the
+  // oldest request is checked, and each request passes its deadline on.
+  if (const auto next = std::next(found); next != requests_.end())
+    next->second.deadline =
+        std::max(next->second.deadline, response.is_outage()
+                                            ? found->second.deadline
+                                            : context().now + context().rules().api_timeout);
   const auto done = requests_.extract(found);
   request_bytes_ -= done.mapped().bytes;
   is_silent_ = response.error == mqtt::api_error::timeout;
