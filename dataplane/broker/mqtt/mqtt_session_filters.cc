@@ -205,11 +205,23 @@ void mqtt_session::acknowledge_filters() {
 void mqtt_session::finish_filters() {
   acknowledge_filters();
   if (client_ == nullptr) return;
-  listen({{}, mqtt::pubrel_sid, 2});
-  for (const filter_part& part : job_->granted) listen(part);
-  job_.reset();
-  deliveries.release();
-  if (client_ != nullptr) client_->resume_reading();
+  const auto listen_to_all = [this] {
+    listen({{}, mqtt::pubrel_sid, 2});
+    for (const filter_part& part : job_->granted) listen(part);
+  };
+  const auto finish = [this] {
+    job_.reset();
+    deliveries.release();
+    if (client_ != nullptr) client_->resume_reading();
+  };
+  std::vector<std::string> resumed;
+  if (job_->packet.id == 0 && client_->takes_messages())
+    for (const filter_part& part : job_->granted)
+      if (const auto found = record_.consumers.find(part.sid); found != record_.consumers.end())
+        resumed.push_back(found->second.name);
+  if (!resumed.empty()) return deliveries.recover(resumed, listen_to_all, finish);
+  listen_to_all();
+  finish();
 }
 
 void mqtt_session::listen(const filter_part& part) {

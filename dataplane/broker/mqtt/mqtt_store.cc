@@ -105,6 +105,7 @@ void mqtt_store::finish(std::uint64_t number, const mqtt::api_response& response
 
 /// A service with a wide subscription may answer too, so only a sequence proves storage.
 bool mqtt_store::is_from_stranger(purpose serves, const mqtt::api_response& response) const {
+  if (serves == purpose::acknowledgement) return false;
   if (response.failed()) return response.error == mqtt::api_error::other && response.json.empty();
   if (serves == purpose::api) return false;
   if (response.sequence == 0) return true;
@@ -207,6 +208,10 @@ void mqtt_store::append_session(internal_message message, std::string_view claim
                                 response_handler handler) {
   request(message, std::string(claimed.empty() ? "MS" : "SP.").append(claimed), purpose::session,
           std::move(handler));
+}
+
+void mqtt_store::acknowledge(internal_message message, response_handler handler) {
+  request(message, "ACK", purpose::acknowledgement, std::move(handler));
 }
 
 void mqtt_store::call(std::string_view operation, const mqtt::stream_names& in,

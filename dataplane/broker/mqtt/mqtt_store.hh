@@ -27,6 +27,8 @@ class mqtt_store final : public internal_client {
   /// The same for a session record. With a `claimed` hash, all servers see the response, and close
   /// their client of that session.
   void append_session(internal_message, std::string_view claimed, response_handler);
+  /// Sends to an acknowledgement subject. The response is empty, so only is_outage() has a meaning.
+  void acknowledge(internal_message, response_handler);
   /// Calls `$JS.API.<operation>[.<stream>[.<consumer>]]`.
   void call(std::string_view operation, const mqtt::stream_names&, std::string_view json,
             response_handler, std::string_view consumer = {});
@@ -74,7 +76,7 @@ class mqtt_store final : public internal_client {
   std::multimap<std::string, std::shared_ptr<mqtt_session>, std::less<>> sessions;
 
  private:
-  enum class purpose : std::uint8_t { api, message, session };
+  enum class purpose : std::uint8_t { api, message, session, acknowledgement };
   struct open_request {
     response_handler handler;
     instant deadline;

@@ -39,6 +39,7 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
                                    std::uint8_t qos, const internal_message& message) {
   const auto info = mqtt::read_ack_subject(message.reply);
   mqtt_client& client = *session_.client();
+  if (info && recovery_ != nullptr) count_recovered(consumer, info->sequence);
   // A reload may have forbidden the subscription. Its messages then stay in the stream.
   if (!info || !message.subject.starts_with(mqtt::message_stream.prefix) ||
       !client.is_subscribed(sid) || !client.may_use_consumers())
@@ -216,6 +217,50 @@ void stored_deliveries::forget(const std::string& consumer) {
 
 void stored_deliveries::resume() {
   for (const auto& [id, each] : ledger.entries()) send_pubrel(id);
+}
+
+void stored_deliveries::recover(const std::vector<std::string>& consumers,
+                                const continuation& listen, continuation done) {
+  hold();
+  recovery_ = std::make_unique<recovery>(recovery{std::move(done), consumers.size()});
+  std::map<std::string, std::vector<std::uint64_t>> known;
+  for (const auto& [id, each] : ledger.entries())
+    known[each.consumer].push_back(each.message.sequence);
+  for (const std::string& name : consumers) {
+    const auto on_requested = [this, name, listen](unacknowledged_messages open) {
+      if (open.count > 0) recovery_->missing[name] = open;
+      if (--recovery_->open_requests > 0) return;
+      listen();
+      watch_recovery();
+    };
+    request_redelivery(session_.store(), name, std::move(known[name]),
+                       session_.while_connected(on_requested));
+  }
+}
+
+void stored_deliveries::count_recovered(const std::string& consumer, std::uint64_t sequence) {
+  const auto found = recovery_->missing.find(consumer);
+  if (found == recovery_->missing.end()) return;
+  recovery_->has_progress = true;
+  if (sequence > found->second.last_sequence || --found->second.count == 0)
+    recovery_->missing.erase(found);
+  if (recovery_->missing.empty())
+    session_.store().context().soon(session_.while_connected([this] { watch_recovery(); }));
+}
+
+/// A missing message may have been deleted or acknowledged meanwhile, so silence ends the wait.
+void stored_deliveries::watch_recovery() {
+  if (recovery_ == nullptr) return;
+  if (!recovery_->missing.empty() && std::exchange(recovery_->has_progress, false) &&
+      session_.client()->takes_messages())
+    return session_.store().context().after(1s,
+                                            session_.while_connected([this] { watch_recovery(); }));
+  const auto rank = [this](const queued_packet& packet) {
+    const mqtt::delivery_info& message = ledger.entries().at(packet.id).message;
+    return std::pair(message.deliveries == 1, message.sequence);
+  };
+  queue_.sort([rank](const auto& left, const auto& right) { return rank(left) < rank(right); });
+  session_.when_saved(std::exchange(recovery_, {})->done);
 }
 
 void stored_deliveries::hand_over() {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/flow/memory/heap_charge.hh"
-#include "dataplane/broker/mqtt/mqtt_store.hh"
+#include "dataplane/broker/mqtt/redelivery.hh"
 #include "protocol/mqtt/ledger.hh"
 
 #include <list>
@@ -30,6 +30,11 @@ class stored_deliveries {
   void forget(const std::string& consumer);
   /// Sends the PUBRELs that an earlier connection has left open.
   void resume();
+  /// Fetches the messages that earlier connections have not acknowledged, and puts them at the
+  /// front of the held queue. Calls `listen` when the consumers may start, and then `done`.
+  /// requires: a consumer.
+  void recover(const std::vector<std::string>& consumers, const continuation& listen,
+               continuation done);
   /// Leaves the open PUBRELs where a nats-server looks for them.
   void hand_over();
 
@@ -43,7 +48,15 @@ class stored_deliveries {
     std::size_t payload_bytes;
     std::string bytes;
   };
+  struct recovery {
+    continuation done;
+    std::size_t open_requests = 0;
+    std::map<std::string, unacknowledged_messages> missing{};  ///< by consumer
+    bool has_progress = true;
+  };
 
+  void count_recovered(const std::string& consumer, std::uint64_t sequence);
+  void watch_recovery();
   [[nodiscard]] bool may_queue(std::size_t bytes) const noexcept;
   void enqueue(std::uint16_t id, mqtt::publish_flags, std::string_view subject,
                std::string_view payload);
@@ -56,6 +69,7 @@ class stored_deliveries {
   mqtt_session& session_;
   std::list<queued_packet> queue_;  ///< they wait for the ledger, or for `max_ack_pending`
   std::size_t queued_bytes_ = 0;
+  std::unique_ptr<recovery> recovery_;
   heap_charge charge_;
   std::size_t in_flight_ = 0;
   std::map<std::uint16_t, instant> pubrels_;  ///< when each open one was sent
