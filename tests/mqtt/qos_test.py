@@ -3,7 +3,7 @@
 from tests.engine import engines
 from tests.harness import OLDEST, expect, main, wait_for
 from tests.harness.mqtt import PUBACK, publish_packet
-from tests.mqtt.brokers import Broker, consumers
+from tests.mqtt.brokers import Broker, accounts, consumers
 
 OPTIONS = 'js_api_timeout: "60s", ack_wait: "1h"'
 
@@ -36,6 +36,21 @@ def test_unacknowledged_messages_come_first_and_in_order():
                    [each._replace(dup=True)[:fields] for each in sent])
             expect(device.take().body, 'new')
             expect(device.publish(topics[0], 'last', 1).take().body, 'last')
+
+
+def test_subscribers_of_each_qos_get_imported_and_republished_messages():
+    for mappings in '', ', mappings { unrelated: other }':
+        server = Broker(mqtt=OPTIONS, more=accounts(
+            a='exports: [{stream: "t.stream"}], imports: [{service: {account: B, subject: t.ask}}]',
+            b='exports: [{service: t.ask}], imports: [{stream: {account: A, subject: "t.stream"}}]'
+            + mappings))
+        engines.add_stream(server.client('b'), 'S', subjects=['in'],
+                           republish={'src': 'in', 'dest': 't.out'})
+        watchers = [server.device(user='b').subscribe('t/+', qos=qos) for qos in (0, 1, 1, 2, 2)]
+        for user, topic in ('a', 't/stream'), ('a', 't/ask'), ('b', 'in'), ('b', 't/own'):
+            for qos in 1, 2:
+                server.device(user=user).publish(topic, body := f'{topic} {qos}', qos)
+                expect([each.take().body for each in watchers], 5 * [body])
 
 
 if __name__ == '__main__':

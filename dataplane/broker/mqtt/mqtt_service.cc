@@ -99,9 +99,9 @@ void mqtt_service::store_for_exporters(const account_state& account, const mqtt:
     account_state& exporter = state.tenants[each->exporter];
     const std::string exported(
         each->rule->to_exporter.apply(message.subject, state.subject_buffer));
-    if (exported.empty()) continue;
+    if (exported.empty() || !has_mappings(exporter)) continue;
     const std::string subject = mapped(exporter, exported);
-    if (subject.empty() || subject == exported) continue;
+    if (subject.empty()) continue;
     mqtt::header_writer headers;
     headers.add(mqtt::publish_header, std::to_string(message.flags.qos));
     if (!id.empty()) headers.add("Nats-Msg-Id", id + short_hash(exported));

@@ -14,7 +14,7 @@ class mqtt_service final : public mqtt_context {
   /// Gives the message to the present subscribers. requires: its mapping and permission are dealt
   /// with.
   void publish(client_session& from, const mqtt::message&);
-  /// As in nats-server, the exporter of a service stores the messages that its mappings rename.
+  /// The exporter of a service stores the messages if it has mappings, which may rename them.
   /// `done` is called once; without such an exporter, at once. JetStream discards a repetition with
   /// the same `id`, unless that is empty.
   void store_for_exporters(const account_state&, const mqtt::message&, const std::string& id,

@@ -16,6 +16,10 @@ namespace wirebird::broker {
   return account.is_inspected ? account.defined->mappings.find(subject) : nullptr;
 }
 
+[[nodiscard]] inline bool has_mappings(const account_state& account) noexcept {
+  return account.is_inspected && !account.defined->mappings.empty();
+}
+
 /// Applies the subject mappings of accounts to messages from clients, links and imports.
 class subject_mapper {
  public:

@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/flow/held_messages.hh"
 #include "dataplane/broker/flow/output_trace.hh"
+#include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/message_builder.hh"
 #include "protocol/mqtt/records.hh"
 #include "protocol/mqtt/topics.hh"
@@ -12,6 +13,21 @@ namespace wirebird::broker {
 
 namespace mqtt = protocol::mqtt;
 
+namespace {
+
+/// Whether `$MQTT_msgs` of the message's account gets the message too. The header with the QoS
+/// remains when a stream or a service import passes a message on.
+bool has_stored_copy(const publication& message, std::string_view headers) noexcept {
+  if (mqtt::qos_in(headers) == 0 || !message.item.reply.empty() ||
+      !mqtt::header_value(headers, "Nats-Stream").empty())
+    return false;
+  const bool is_imported =
+      message.from.is_imported || !mqtt::header_value(headers, "Nats-Request-Info").empty();
+  return !is_imported || has_mappings(*message.from.account);
+}
+
+}  // namespace
+
 std::string with_time_of_death(std::string_view payload, const options& rules, instant now) {
   const duration unix_time = now.time_since_epoch() + rules.wall_clock_offset;
   return mqtt::with_timestamp(payload, static_cast<std::uint64_t>(unix_time / 1ms));
@@ -21,7 +37,9 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
                                               std::string_view subject) {
   if (mqtt::is_hidden_from(by.sid(), subject)) return false;
   if (!is_encoded_ || subject != subject_) encode(message, subject);
-  if (is_stored_ && by.has_consumer) return true;
+  // A stream import delivers from the exporter's account, whose stream the consumer does not read.
+  if (is_stored_ && by.has_consumer && by.owner->terms().account == message.from.account)
+    return true;
   const protocol::batch_item& item = message.item;
   if (packets_.empty()) {
     flow_.counts.deliveries_refused.add(item.count);
@@ -49,7 +67,7 @@ void mqtt_delivery::encode(const publication& message, std::string_view subject)
   const protocol::batch_item& item = message.item;
   const std::size_t size = item.total_size - item.header_size;
   is_encoded_ = true;
-  is_stored_ = mqtt::qos_in(headers_of(message, pieces_)) > 0;
+  is_stored_ = has_stored_copy(message, headers_of(message, pieces_));
   last_ = nullptr;
   if (subject != subject_) {
     subject_ = subject;
