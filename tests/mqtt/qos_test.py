@@ -1,9 +1,10 @@
 """Guarantees of QoS 1 and 2 that the MQTT specification gives and nats-server does not."""
 
 from tests.engine import engines
-from tests.harness import OLDEST, expect, main, wait_for
+from tests.harness import OLDEST, expect, free_port, main, wait_for
 from tests.harness.mqtt import PUBACK, publish_packet
-from tests.mqtt.brokers import Broker, accounts, consumers
+from tests.harness.processes import status_of
+from tests.mqtt.brokers import Broker, accounts, consumers, count_of
 
 OPTIONS = 'js_api_timeout: "60s", ack_wait: "1h"'
 
@@ -51,6 +52,41 @@ def test_subscribers_of_each_qos_get_imported_and_republished_messages():
             for qos in 1, 2:
                 server.device(user=user).publish(topic, body := f'{topic} {qos}', qos)
                 expect([each.take().body for each in watchers], 5 * [body])
+
+
+def test_a_restart_deletes_the_clean_sessions_of_the_last_process():
+    for name, end in ('n1', Broker.kill), (None, Broker.stop):
+        server = Broker(mqtt=OPTIONS, name=name)
+        server.device('kept', clean=False).subscribe('other', qos=1)
+        server.device('clean').subscribe('t/#', qos=2)
+        expect([consumers(server.client(), each)[0]['config'].get('inactive_threshold')
+                for each in ('kept', 'clean')], [None, 24 * 3600 * 10 ** 9])
+        engine = server.engine()
+        end(server)
+        wait_for('the end of the engine', lambda: status_of(engine).get('State', 'Z')[0] == 'Z')
+        server = Broker(mqtt=OPTIONS, name=name, store=server.store)
+        client = server.client()
+        server.device().publish('t', 'x', 1).subscribe('live', qos=1)
+        wait_for('the clean-up', lambda: (len(consumers(client)), count_of(client, '$MQTT_sess'),
+                                          count_of(client, '$MQTT_msgs')) == (2, 2, 0))
+
+
+def test_a_clean_session_behind_a_partition_keeps_its_consumer():
+    port = free_port()
+    listener = f'leafnodes {{ listen: "127.0.0.1:{port}" }}'
+    hub = Broker(more=listener, jetstream='domain: hub', name='hub')
+    edge = Broker(more=f'leafnodes {{ remotes: [{{url: "nats://127.0.0.1:{port}"}}] }}',
+                  mqtt='js_domain: hub', jetstream=None)
+    device = edge.device_soon().subscribe('t', qos=1)
+    hub.device('abandoned').subscribe('t', qos=1)
+    hub.stop()
+    hub = Broker(jetstream='domain: hub', name='hub', store=hub.store)
+    hub.device().publish('t', 'meanwhile', 1)
+    client = hub.client()
+    wait_for('the clean-up', lambda: not consumers(client, 'abandoned'))
+    hub.stop()
+    Broker(more=listener, jetstream='domain: hub', name='hub', store=hub.store)
+    expect(device.take().body, 'meanwhile')
 
 
 if __name__ == '__main__':

@@ -61,6 +61,9 @@ struct mqtt_rules {
   std::array<std::uint8_t, 32> (*sha256)(std::string_view) = nullptr;
   std::shared_ptr<recent_takeovers> takeovers = std::make_shared<recent_takeovers>();
   std::shared_ptr<connect_queue> connects = std::make_shared<connect_queue>();
+  /// For delete_abandoned_sessions(). A collision or a reload only repeats a scan.
+  using account_marks = std::array<std::atomic<std::uint64_t>, 256>;
+  std::shared_ptr<account_marks> scanned_accounts = std::make_shared<account_marks>();
 };
 
 }  // namespace wirebird::broker

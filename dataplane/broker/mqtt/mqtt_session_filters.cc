@@ -7,6 +7,14 @@
 
 namespace wirebird::broker {
 
+namespace {
+
+/// Ends the consumers of a server that never returns. JetStream cannot tell that from a partition,
+/// so the time is long.
+constexpr duration clean_consumer_threshold = std::chrono::hours(24);
+
+}  // namespace
+
 std::vector<mqtt_session::filter_part> mqtt_session::parts_of(const mqtt::topic_filter& filter) {
   std::vector<filter_part> parts;
   if (filter.subject.ends_with(".>")) {
@@ -72,10 +80,16 @@ mqtt::consumer_record mqtt_session::new_consumer(const filter_part& part) const 
   out.add("replay_policy", "instant");
   out.add("ack_wait", rules.ack_wait.count());
   out.add("max_ack_pending", rules.max_ack_pending);
-  out.add_unless_zero("inactive_threshold", rules.consumer_inactive_threshold.count());
+  duration threshold = rules.consumer_inactive_threshold;
+  if (record_.is_clean && threshold == duration::zero()) threshold = clean_consumer_threshold;
+  out.add_unless_zero("inactive_threshold", threshold.count());
   out.add("num_replicas", 0);
   if (rules.has_memory_consumers) out.add("mem_storage", true);
-  return *mqtt::read_consumer(std::move(out).finish());
+  mqtt::consumer_record made = *mqtt::read_consumer(std::move(out).finish());
+  // clean_consumer_threshold needs no regular renewals; see renew_clean_consumers().
+  made.is_volatile =
+      rules.has_memory_consumers || rules.consumer_inactive_threshold > duration::zero();
+  return made;
 }
 
 void mqtt_session::create_consumer(const filter_part& part) {
@@ -114,6 +128,14 @@ void mqtt_session::request_consumer(const std::string& sid, const mqtt::consumer
   body.add_json("config", consumer.json);
   store_.call("CONSUMER.DURABLE.CREATE", in, std::move(body).finish(), std::move(done),
               consumer.name);
+}
+
+void mqtt_session::renew_clean_consumers() {
+  if (!record_.is_clean || record_.consumers.empty()) return;
+  store_.when_free(while_connected([this] {
+    for (const auto& [sid, consumer] : record_.consumers)
+      request_consumer(sid, consumer, before_successor([](const auto&) {}));
+  }));
 }
 
 /// A consumer in memory ends with its server, and nothing announces that.

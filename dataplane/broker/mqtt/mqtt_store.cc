@@ -33,11 +33,35 @@ mqtt_store::mqtt_store(mqtt_context& shared, account_state& in)
     if (name == in.name && !usual.empty()) domain_ = usual;
   if (domain_.empty()) domain_ = shared.rules().own_domain;
   if (domain_ != shared.rules().own_domain) api_prefix_ = "$JS." + domain_ + ".API.";
+  watch_for_long_outage(shared.now);
+}
+
+void mqtt_store::watch_for_long_outage(instant last_contact) {
+  context().after(60s, [this, last_contact] {
+    if (sessions.empty()) return watch_for_long_outage(context().now);
+    call("STREAM.INFO", mqtt::message_stream, {}, [this, last_contact](const auto& response) {
+      if (response.failed()) return watch_for_long_outage(last_contact);
+      if (context().now - last_contact > std::chrono::hours(1))
+        for (const auto& [hash, each] : sessions) each->renew_clean_consumers();
+      watch_for_long_outage(context().now);
+    });
+  });
 }
 
 bool mqtt_store::is_from_this_process(const mqtt::session_record& record) const noexcept {
   return record.origin == origin_ &&
          record.owner.starts_with(std::string_view(id_).substr(0, process_tag_size));
+}
+
+bool mqtt_store::is_from_this_server(const mqtt::session_record& record) const noexcept {
+  // A server without `server_name` is named after its ID, which changes with each start.
+  const auto is_unnamed = [](std::string_view origin, std::string_view owner) {
+    return !owner.empty() && origin.starts_with(owner.substr(0, process_tag_size));
+  };
+  const bool is_alone =
+      context().state.names.cluster.empty() && domain_ == context().rules().own_domain;
+  return record.origin == origin_ ||
+         (is_alone && is_unnamed(origin_, id_) && is_unnamed(record.origin, record.owner));
 }
 
 void mqtt_store::on_connected() {

@@ -63,6 +63,8 @@ class mqtt_store final : public internal_client {
   [[nodiscard]] const std::string& id() const noexcept { return id_; }
   /// Whether a worker of this process has written the record.
   [[nodiscard]] bool is_from_this_process(const mqtt::session_record&) const noexcept;
+  /// The same for any process of this server.
+  [[nodiscard]] bool is_from_this_server(const mqtt::session_record&) const noexcept;
   /// `$MQTT.JSA.<id>.`
   [[nodiscard]] const std::string& reply_prefix() const noexcept { return reply_prefix_; }
 
@@ -91,6 +93,7 @@ class mqtt_store final : public internal_client {
   void request(internal_message, std::string_view kind, purpose, response_handler);
   void finish(std::uint64_t number, const mqtt::api_response&);
   void watch_deadlines();
+  void watch_for_long_outage(instant last_contact);
   void serve_waiting();
   void serve_impatient();
   [[nodiscard]] bool is_full() const noexcept;

@@ -1,6 +1,7 @@
 #include "dataplane/broker/mqtt/stream_setup.hh"
 
 #include "dataplane/broker/client/quoted.hh"
+#include "dataplane/broker/mqtt/abandoned_sessions.hh"
 #include "dataplane/broker/mqtt/mqtt_store.hh"
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
@@ -34,6 +35,7 @@ void stream_setup::ensure(response_handler handler) {
 
 void stream_setup::finish(const mqtt::api_response& outcome) {
   is_ready_ = !outcome.failed();
+  if (is_ready_ && !std::exchange(was_ready_, true)) delete_abandoned_sessions(store_);
   for (const response_handler& each : std::exchange(waiting_, {})) each(outcome);
 }
 

@@ -38,6 +38,7 @@ class stream_setup {
   std::string session_prefix_;
   std::size_t checked_streams_ = 0;  ///< by check_replicas(), which warns only once
   bool is_ready_ = false;
+  bool was_ready_ = false;
 };
 
 }  // namespace wirebird::broker
