@@ -59,5 +59,49 @@ def test_a_publisher_stays_while_earlier_requests_are_answered():
     retry('twelve acknowledgements', acknowledged_slowly, len(devices))
 
 
+def test_subscribers_share_retained_messages_until_these_change():
+    server = Broker(mqtt=PATIENT, workers=1)
+    device, client = server.device(), server.client()
+    device.send(retained('r', 300, 'x'))
+    device.flush()
+    wanted, readers = {f'r/{each}': 'x' for each in range(300)}, [server.device() for _ in range(8)]
+
+    def check(reader):
+        expect(sorted(each[:2] for each in reader.flush().messages), sorted(wanted.items()))
+    reads = server.client().subscribe('$JS.API.STREAM.MSG.GET.$MQTT_rmsgs')
+    for each in [reader.subscribe('r/+') for reader in readers]:
+        check(each)
+    assert 300 <= len(reads.flush().messages) < 1200
+    device.publish('r/1', 'new', 1, True)
+    wanted['r/1'] = 'new'
+    check(server.device().subscribe('r/+'))
+    engines.call(client, 'STREAM.PURGE.$MQTT_rmsgs', filter='$MQTT.rmsgs.r.2')
+    del wanted['r/2']
+    check(server.device().subscribe('r/+'))
+
+
+def test_the_consumers_of_a_subscribe_are_requested_together():
+    server = Broker(mqtt=PATIENT)
+    device, requests = server.device(), server.client().subscribe('$JS.API.CONSUMER.DURABLE.>')
+    filters = [(f't{each}', 1) for each in range(10)] + [('t0', 0), ('a/#/b', 1), ('t0', 2)]
+    with server.engine_stopped():
+        device.send(mqtt.packet(mqtt.SUBSCRIBE, mqtt.word(1),
+                                *(mqtt.string(text) + bytes([qos]) for text, qos in filters)))
+        expect(len({requests.take().subject for _ in range(10)}), 10)
+    expect(list(device.reply(mqtt.SUBACK)[2:]), 10 * [1] + [0, mqtt.REFUSED, 2])
+    expect([device.publish(each, 'x', 2).take().qos for each in ('t0', 't9')], [2, 1])
+
+
+def test_a_client_is_served_while_its_retained_messages_are_loaded():
+    server = Broker(mqtt='js_api_timeout: "600s"')
+    device, watcher = server.device(keep_alive=600), server.client().subscribe('t')
+    device.send(retained('r', 2000, 'x'))
+    device.publish('r/last', 'x', 1, True).subscribe('r/+')
+    with server.engine_stopped():
+        device.publish('t', 'meanwhile').flush()
+        expect(watcher.take().body, 'meanwhile')
+    assert device.wait(lambda: len(device.messages) == 2001)
+
+
 if __name__ == '__main__':
     main(globals())

@@ -95,14 +95,7 @@ void mqtt_client::take_packet(const mqtt::fixed_header& header, std::string_view
     case type::subscribe:
     case type::unsubscribe: return on_filters(header.type, body);
     case type::disconnect: return on_disconnect();
-    case type::pingreq:
-      return wait_for_workers([this] {
-        steps_.push_back({[this] { send(mqtt::pingresp_packet); }, 1});
-        session_->when_saved([this, step = &steps_.back()] {
-          step->requests = 0;
-          run_steps();
-        });
-      });
+    case type::pingreq: return wait_for_workers([this] { answer_ping(); });
     default: break;
   }
   const std::uint16_t id = mqtt::read_packet_id(body);
@@ -195,6 +188,28 @@ void mqtt_client::on_filters(mqtt::packet_type type, std::string_view body) {
   // What other workers have sent by now is still delivered.
   run_alone(
       [this, packet] { wait_for_workers([this, packet] { session_->unsubscribe(packet); }); });
+}
+
+/// PINGRESP confirms the earlier packets, unless the client would give up before it.
+void mqtt_client::answer_ping() {
+  ++open_pings_;
+  const auto answer = [this] {
+    if (open_pings_ == 0) return;
+    --open_pings_;
+    send(mqtt::pingresp_packet);
+  };
+  steps_.push_back({answer, 1});
+  session_->when_saved([this, step = &steps_.back()] {
+    step->requests = 0;
+    run_steps();
+  });
+  if (open_pings_ == 0 || silence_max_ == duration::zero() || std::exchange(watches_pings_, true))
+    return;
+  service_.after(std::min<duration>(silence_max_ / 6, 2s),
+                 session_->while_connected([this, answer] {
+                   watches_pings_ = false;
+                   while (open_pings_ > 0) answer();
+                 }));
 }
 
 void mqtt_client::on_disconnect() {
@@ -384,9 +399,18 @@ void mqtt_client::send_withheld() {
 }
 
 void mqtt_client::resume_reading() {
-  send_withheld();
   last_read_ = service_.now;
   owner_.resume(pause_reason::storage, service_.now);
+}
+
+void mqtt_client::begin_stored_messages() {
+  steps_.push_front({[this] { send_withheld(); }, 1});
+  resume_reading();
+}
+
+void mqtt_client::end_stored_messages() {
+  steps_.front().requests = 0;
+  run_steps();
 }
 
 void mqtt_client::wait_for_workers(continuation next) {

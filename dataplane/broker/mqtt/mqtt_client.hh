@@ -10,8 +10,8 @@
 
 namespace wirebird::broker {
 
-/// The MQTT protocol of one client_session. Publishes are stored concurrently, and all packets are
-/// answered in their order. Anything that sends may close the client.
+/// The MQTT protocol of one client_session. Publishes are stored concurrently, and all packets but
+/// an overdue PINGREQ are answered in their order. Anything that sends may close the client.
 class mqtt_client final : public client_dialect, private timer {
  public:
   mqtt_client(client_session& owner, mqtt_service&) noexcept;
@@ -36,7 +36,7 @@ class mqtt_client final : public client_dialect, private timer {
   void report(std::string_view action, const mqtt::api_response&);
   void send(std::string_view packet) { owner_.reply(packet, service_.now); }
   void send_message(std::string_view packet, std::size_t payload_bytes);
-  /// The messages of the subscription are withheld until resume_reading(). returns: false if
+  /// The messages of the subscription are withheld until end_stored_messages(). returns: false if
   /// permissions or limits refuse it.
   [[nodiscard]] bool subscribe(std::string_view subject, const std::string& sid, std::uint8_t qos);
   void set_qos(std::string_view sid, std::uint8_t qos) noexcept;
@@ -53,6 +53,10 @@ class mqtt_client final : public client_dialect, private timer {
   /// Goes on when a NATS client would get its PONG.
   void wait_for_workers(continuation);
   void resume_reading();
+  /// Retained or repeated messages follow. The client reads on, and later answers wait for
+  /// end_stored_messages().
+  void begin_stored_messages();
+  void end_stored_messages();
   [[nodiscard]] bool has_disconnected() const noexcept { return phase_ == phase::disconnected; }
   /// The device sends nothing beyond what has arrived.
   [[nodiscard]] bool has_ended() const noexcept {
@@ -100,6 +104,7 @@ class mqtt_client final : public client_dialect, private timer {
   void take_packet(const mqtt::fixed_header&, std::string_view& input);
   void on_connect(const mqtt::connect_packet&);
   void on_filters(mqtt::packet_type, std::string_view body);
+  void answer_ping();
   void on_disconnect();
   void on_timer(instant now) override;
   void reject(std::string_view error);
@@ -141,8 +146,10 @@ class mqtt_client final : public client_dialect, private timer {
   std::size_t bytes_in_shortage_ = 0;  ///< of stored messages, since it has waited for memory
   duration silence_max_{};             ///< zero: no limit
   instant last_read_{};
+  unsigned open_pings_ = 0;
   phase phase_ = phase::expecting;
   bool is_clean_ = false;
+  bool watches_pings_ = false;
   bool is_replaced_ = false;
   bool awaits_steps_ = false;  ///< it has too many to read on
 };

@@ -3,6 +3,7 @@
 #include "dataplane/broker/mqtt/stored_deliveries.hh"
 
 #include <memory>
+#include <set>
 
 namespace wirebird::broker {
 
@@ -15,7 +16,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
  public:
   mqtt_session(mqtt_store&, mqtt_client&, std::string_view client_id, bool is_clean);
 
-  // The client reads nothing during these three. They end with mqtt_client::resume_reading().
+  // The client reads nothing until these three have sent their answer.
   /// Takes the session over, and sends CONNACK.
   void open();
   void subscribe(mqtt::filter_packet);
@@ -80,7 +81,10 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   struct filter_job {
     mqtt::filter_packet packet;
     std::size_t next = 0;
-    std::vector<std::string> confirmed{};  ///< the sids of that filter whose consumers exist
+    std::vector<std::size_t> batch{};   ///< the filters whose consumers are being created
+    std::set<std::string> requested{};  ///< the sids of those consumers
+    std::size_t open_requests = 0;
+    std::uint64_t new_identifiers = 0;  ///< their `max_ack_pending`
     std::vector<filter_part> granted{};
     bool has_changed = false;
     bool is_acknowledged = false;
@@ -124,17 +128,18 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
 
   // mqtt_session_filters.cc
   [[nodiscard]] static std::vector<filter_part> parts_of(const mqtt::topic_filter&);
+  [[nodiscard]] std::vector<filter_part> consumer_parts_of(const mqtt::topic_filter&) const;
   void add_filters();
   [[nodiscard]] bool needs_consumer(const filter_part&) const;
   void create_consumer(const filter_part&);
   [[nodiscard]] mqtt::consumer_record new_consumer(const filter_part&) const;
   void request_consumer(const std::string& sid, const mqtt::consumer_record&, response_handler);
   void renew_consumers_later();
-  void grant_filter();
-  void refuse_filter();
+  void finish_batch();
+  void grant_filter(const mqtt::topic_filter&);
+  void refuse_filter(mqtt::topic_filter&);
   void drop_consumer(const std::string& sid);
   void load_retained();
-  void send_retained(std::size_t part);
   void acknowledge_filters();
   void finish_filters();
   void listen(const filter_part&);

@@ -2,7 +2,6 @@
 // record, waits for the other workers and sends the retained messages. New messages follow those.
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/mqtt_session.hh"
-#include "dataplane/broker/mqtt/retained_messages.hh"
 #include "protocol/json_writer.hh"
 
 namespace wirebird::broker {
@@ -12,6 +11,7 @@ namespace {
 /// Ends the consumers of a server that never returns. JetStream cannot tell that from a partition,
 /// so the time is long.
 constexpr duration clean_consumer_threshold = std::chrono::hours(24);
+constexpr std::size_t filter_batch_max = 64;
 
 }  // namespace
 
@@ -30,25 +30,41 @@ void mqtt_session::subscribe(mqtt::filter_packet packet) {
   add_filters();
 }
 
-/// Is called again for the same filter after each consumer.
+std::vector<mqtt_session::filter_part> mqtt_session::consumer_parts_of(
+    const mqtt::topic_filter& filter) const {
+  if (filter.qos == 0) return {};
+  std::vector<filter_part> parts = parts_of(filter);
+  if (filter.qos == 2 && !record_.is_clean) parts.push_back({{}, mqtt::pubrel_sid, 2});
+  return parts;
+}
+
+/// Requests the consumers of a batch of filters at once, and is called again after each batch.
 void mqtt_session::add_filters() {
-  while (job_->next < job_->packet.filters.size()) {
-    mqtt::topic_filter& filter = job_->packet.filters[job_->next];
+  std::vector<mqtt::topic_filter>& filters = job_->packet.filters;
+  for (; job_->next < filters.size(); ++job_->next) {
+    mqtt::topic_filter& filter = filters[job_->next];
+    const auto is_same = [&](std::size_t other) {
+      return filters[other].subject == filter.subject;
+    };
+    if (job_->batch.size() >= filter_batch_max || std::ranges::any_of(job_->batch, is_same)) break;
     if (filter.qos == 2 && store_.context().rules().downgrades_qos2) filter.qos = 1;
-    std::vector<filter_part> parts = parts_of(filter);
+    const std::vector<filter_part> parts = parts_of(filter);
     const auto add = [this](const filter_part& part) {
       return client_->subscribe(part.subject, part.sid, part.qos);
     };
     if (parts.empty() || filter.subject.starts_with("$MQTT.") || !std::ranges::all_of(parts, add)) {
-      refuse_filter();
+      refuse_filter(filter);
       continue;
     }
-    if (filter.qos == 2 && !record_.is_clean) parts.push_back({{}, mqtt::pubrel_sid, 2});
-    for (const filter_part& part : parts)
-      if (needs_consumer(part))
-        return store_.when_free(while_connected([this, part] { create_consumer(part); }));
-    grant_filter();
+    job_->batch.push_back(job_->next);
+    for (const filter_part& part : consumer_parts_of(filter)) {
+      if (!needs_consumer(part) || !job_->requested.insert(part.sid).second) continue;
+      ++job_->open_requests;
+      store_.when_free(while_connected([this, part] { create_consumer(part); }));
+    }
+    if (job_->open_requests == 0) finish_batch();
   }
+  if (job_->open_requests > 0) return;
   const auto go_on = [this] { client_->wait_for_workers([this] { load_retained(); }); };
   // The record of a clean session serves only to find its consumers.
   if ((job_->has_changed && !record_.is_clean) || !unsaved_.empty() || !obsolete_.empty())
@@ -57,7 +73,6 @@ void mqtt_session::add_filters() {
 }
 
 bool mqtt_session::needs_consumer(const filter_part& part) const {
-  if (part.qos == 0 || std::ranges::count(job_->confirmed, part.sid) > 0) return false;
   // Creating a consumer again does no harm, and brings back one that has been lost.
   const auto known = record_.consumers.find(part.sid);
   return known == record_.consumers.end() || known->second.is_volatile ||
@@ -104,15 +119,17 @@ void mqtt_session::create_consumer(const filter_part& part) {
     // Clients connect again, but hardly any repeats a refused SUBSCRIBE.
     if (response.is_outage()) return fail("add a JetStream consumer", response);
     if (response.failed()) client_->report("add a JetStream consumer", response);
-    if (response.failed() && is_new) {
-      refuse_filter();
-    } else {
-      job_->confirmed.push_back(part.sid);
-      if (record_.consumers.emplace(part.sid, consumer).second) unsaved_.push_back(part.sid);
+    if (is_new) job_->new_identifiers -= consumer.max_ack_pending;
+    if (is_new && !response.failed()) {
+      record_.consumers.emplace(part.sid, consumer);
+      unsaved_.push_back(part.sid);
     }
+    if (--job_->open_requests > 0) return;
+    finish_batch();
     add_filters();
   };
-  std::uint64_t identifiers = consumer.max_ack_pending;
+  if (is_new) job_->new_identifiers += consumer.max_ack_pending;
+  std::uint64_t identifiers = job_->new_identifiers;
   for (const auto& [sid, each] : record_.consumers) identifiers += each.max_ack_pending;
   if (is_new && identifiers > UINT16_MAX)
     return on_response(
@@ -152,9 +169,21 @@ void mqtt_session::renew_consumers_later() {
   store_.context().after(pause, [this, renew] { store_.when_free(renew); });
 }
 
-void mqtt_session::grant_filter() {
-  const mqtt::topic_filter& filter = job_->packet.filters[job_->next++];
-  job_->confirmed.clear();
+void mqtt_session::finish_batch() {
+  job_->requested.clear();
+  const auto exists = [this](const filter_part& part) {
+    return record_.consumers.contains(part.sid);
+  };
+  for (const std::size_t index : std::exchange(job_->batch, {})) {
+    mqtt::topic_filter& filter = job_->packet.filters[index];
+    if (std::ranges::all_of(consumer_parts_of(filter), exists))
+      grant_filter(filter);
+    else
+      refuse_filter(filter);
+  }
+}
+
+void mqtt_session::grant_filter(const mqtt::topic_filter& filter) {
   for (filter_part& part : parts_of(filter)) {
     client_->set_qos(part.sid, part.qos);
     if (part.qos == 0) drop_consumer(part.sid);
@@ -165,9 +194,7 @@ void mqtt_session::grant_filter() {
 }
 
 /// A filter that the session had before stays as it was.
-void mqtt_session::refuse_filter() {
-  mqtt::topic_filter& filter = job_->packet.filters[job_->next++];
-  job_->confirmed.clear();
+void mqtt_session::refuse_filter(mqtt::topic_filter& filter) {
   filter.qos = mqtt::refused_qos;
   const auto known = record_.filters.find(filter.subject);
   const bool is_new = known == record_.filters.end();
@@ -187,22 +214,16 @@ void mqtt_session::drop_consumer(const std::string& sid) {
 
 void mqtt_session::load_retained() {
   if (job_->packet.id == 0 || job_->granted.empty() || !client_->takes_messages())
-    return send_retained(job_->granted.size());
+    return when_saved([this] { finish_filters(); });
   // A repeated filter has a running consumer, whose messages may be newer than those loaded now.
   for (const filter_part& part : job_->granted)
     if (listeners_.contains(part.sid)) deliveries.hold();
-  await_retained_writes(store_, while_connected([this](const mqtt::api_response& outcome) {
-                          if (outcome.failed()) client_->report("load retained messages", outcome);
-                          send_retained(outcome.failed() ? job_->granted.size() : 0);
-                        }));
-}
-
-void mqtt_session::send_retained(std::size_t part) {
-  if (part == job_->granted.size() || !client_->takes_messages())
-    return when_saved([this] { finish_filters(); });
-  const auto send = [this, part](const mqtt::message& found, std::uint64_t) {
+  std::vector<std::string> patterns;
+  patterns.reserve(job_->granted.size());
+  for (const filter_part& part : job_->granted) patterns.push_back(part.subject);
+  const auto send = [this](std::size_t part, const mqtt::message& found, std::uint64_t) {
     if (client_ != nullptr) acknowledge_filters();
-    if (client_ == nullptr) return false;
+    if (client_ == nullptr || !client_->takes_messages()) return false;
     const filter_part& to = job_->granted[part];
     const std::uint8_t qos = std::min(to.qos, found.flags.qos);
     if (client_->may_receive(to.sid, found.subject) &&
@@ -210,15 +231,16 @@ void mqtt_session::send_retained(std::size_t part) {
       deliveries.send_retained(found, qos);
     return true;
   };
-  visit_retained(store_, job_->granted[part].subject, send,
-                 while_connected([this, part](const mqtt::api_response& outcome) {
-                   if (outcome.failed()) client_->report("load retained messages", outcome);
-                   send_retained(outcome.failed() ? job_->granted.size() : part + 1);
-                 }));
+  store_.retained.visit(std::move(patterns), send,
+                        while_connected([this](const mqtt::api_response& outcome) {
+                          if (outcome.failed()) client_->report("load retained messages", outcome);
+                          when_saved([this] { finish_filters(); });
+                        }));
 }
 
 void mqtt_session::acknowledge_filters() {
   if (std::exchange(job_->is_acknowledged, true)) return;
+  client_->begin_stored_messages();
   if (job_->packet.id != 0) return client_->send(mqtt::suback_packet(job_->packet));
   client_->accept(true);
   deliveries.resume();
@@ -234,7 +256,7 @@ void mqtt_session::finish_filters() {
   const auto finish = [this] {
     job_.reset();
     deliveries.release();
-    if (client_ != nullptr) client_->resume_reading();
+    if (client_ != nullptr) client_->end_stored_messages();
   };
   std::vector<std::string> resumed;
   if (job_->packet.id == 0 && client_->takes_messages())

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/mqtt/internal_client.hh"
+#include "dataplane/broker/mqtt/retained_reader.hh"
 #include "dataplane/broker/mqtt/session_handover.hh"
 #include "dataplane/broker/mqtt/stream_setup.hh"
 
@@ -72,7 +73,7 @@ class mqtt_store final : public internal_client {
 
   stream_setup streams{*this};
   session_handover handover{*this};
-  std::uint64_t committed_retained = 0;  ///< the last sequence that `$MQTT_rmsgs` has reported
+  retained_reader retained{*this};
   /// The sessions that have a client or unfinished work, by the hash of the client ID. They add and
   /// remove themselves.
   std::multimap<std::string, std::shared_ptr<mqtt_session>, std::less<>> sessions;

@@ -74,8 +74,8 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   }
 }
 
-/// These are not held to `max_ack_pending`, because the client's acknowledgements are not read
-/// before the last one. Without a free identifier they have QoS 0, as in nats-server.
+/// These are not held to `max_ack_pending`, because the client's acknowledgements may lie behind
+/// its next SUBSCRIBE. Without a free identifier they have QoS 0, as in nats-server.
 void stored_deliveries::send_retained(const mqtt::message& message, std::uint8_t qos) {
   if (session_.client()->has_newer_message(message.subject)) return;
   const std::size_t size = message.payload.size();
@@ -92,6 +92,9 @@ void stored_deliveries::send_retained(const mqtt::message& message, std::uint8_t
     queued_bytes_ -= size;
     if (!session_.client()->has_newer_message(subject))
       return session_.client()->send_message(bytes, size);
+    // The client may have acknowledged the identifier without the message.
+    if (const auto* const known = ledger.find(id); known == nullptr || known->at != stage::sent)
+      return;
     ledger.erase(id);
     --in_flight_;
   });

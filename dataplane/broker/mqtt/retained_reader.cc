@@ -1,0 +1,239 @@
+#include "dataplane/broker/mqtt/retained_reader.hh"
+
+#include "dataplane/broker/mqtt/mqtt_store.hh"
+#include "protocol/subject.hh"
+
+namespace wirebird::broker {
+
+namespace {
+
+constexpr std::size_t retained_cache_bytes_max = 16 * 1024 * 1024;
+constexpr duration retained_cache_time = 30s;
+/// What a cached message or pattern needs beside its texts.
+constexpr std::size_t retained_entry_bytes = 256;
+/// The responses to all requests for so small a stream fit into the buffers of any link.
+constexpr std::uint64_t small_retained_stream_bytes = 4 * 1024 * 1024;
+constexpr std::size_t small_stream_window = 256;
+constexpr std::size_t large_stream_window = 16;
+/// A few messages are read in the order of the stream.
+constexpr std::uint64_t first_split_length_min = 64;
+constexpr std::uint64_t retained_split_length_min = 12;
+constexpr std::size_t replayed_per_turn = 256;
+
+}  // namespace
+
+/// One call of visit(). Its open requests keep it alive.
+class retained_reader::job : public std::enable_shared_from_this<job> {
+ public:
+  job(retained_reader& reader, std::vector<std::string> patterns, retained_visitor visitor,
+      response_handler done)
+      : reader_(reader),
+        store_(reader.store_),
+        patterns_(std::move(patterns)),
+        visit_(std::move(visitor)),
+        done_(std::move(done)) {}
+
+  /// Reads overtake the stream's queue of writes. A write with an impossible condition does not,
+  /// and its error names the last sequence.
+  void start() {
+    store_.append(
+        {mqtt::retained_stream.subject("$MQTT.barrier"),
+         {},
+         mqtt::header_writer().add("Nats-Expected-Last-Sequence", "999999999999999999").finish()},
+        counted([this](const mqtt::api_response& response) {
+          const std::string_view text = response.description;
+          if (response.error == mqtt::api_error::wrong_sequence)
+            written_ = mqtt::number_in(text.substr(text.rfind(' ') + 1));
+        }));
+    load_state();
+  }
+
+ private:
+  struct search {
+    std::size_t pattern;
+    std::string subject;
+    std::shared_ptr<matches> shared{};  ///< null: the result is not cached
+    mqtt::stream_message last{};
+    std::size_t requests = 1;
+  };
+
+  /// Counts an operation against the window until its handler has run.
+  response_handler counted(response_handler next) {
+    ++active_;
+    return [self = shared_from_this(), call = std::move(next)](const mqtt::api_response& response) {
+      call(response);
+      --self->active_;
+      self->advance();
+    };
+  }
+  continuation counted_step(continuation next) {
+    return [call = counted([step = std::move(next)](const mqtt::api_response&) { step(); })] {
+      call({});
+    };
+  }
+  [[nodiscard]] bool has_room() const noexcept { return active_ < window_ && !store_.is_busy(); }
+
+  void advance() {
+    if (next_ == 0 && active_ > 0) return;
+    // A replicated stream numbers a message before it is committed, and a new leader may drop it.
+    if (!is_stopped_ && committed_ < written_ && commit_delay_ < 1s)
+      return store_.context().after(commit_delay_ *= 2, counted_step([this] { load_state(); }));
+    while (!is_stopped_ && !is_empty_ && next_ < patterns_.size() && (active_ == 0 || has_room()))
+      look_up(next_++);
+    if (active_ == 0) done_(outcome_);
+  }
+
+  void load_state() {
+    store_.call("STREAM.INFO", mqtt::retained_stream, {},
+                counted([this](const mqtt::api_response& info) {
+                  if (info.failed()) return fail(info);
+                  mqtt::raw_members members = mqtt::split_object(info.json);
+                  mqtt::raw_members state = mqtt::split_object(members["state"]);
+                  committed_ = mqtt::number_in(state["last_seq"]);
+                  is_empty_ = state["messages"] == "0";
+                  window_ = mqtt::number_in(state["bytes"]) <= small_retained_stream_bytes
+                                ? small_stream_window
+                                : large_stream_window;
+                  version_.assign(state["last_seq"])
+                      .append(members["created"])
+                      .append(state["messages"])
+                      .append(state["last_ts"]);
+                  if (std::exchange(reader_.version_, version_) != version_) reader_.clear_cache();
+                }));
+  }
+
+  void fail(const mqtt::api_response& response) {
+    outcome_ = {response.error, response.description};
+    is_stopped_ = is_stopped_ || next_ == 0 || response.is_outage();
+  }
+
+  void look_up(std::size_t pattern) {
+    const std::string& text = patterns_[pattern];
+    if (!protocol::has_wildcard(text) || version_ != reader_.version_)
+      return load(pattern, nullptr);
+    const auto found = reader_.cache_.find(text);
+    if (found == reader_.cache_.end()) {
+      const auto added = std::make_shared<matches>();
+      if (!reader_.reserve(*added, text.size())) return load(pattern, nullptr);
+      reader_.cache_[text] = added;
+      return load(pattern, added);
+    }
+    const std::shared_ptr<matches> shared = found->second;
+    if (shared->is_finished || !shared->is_usable) return replay(pattern, shared, 0);
+    // The search keeps its result until it has called this.
+    shared->waiting.push_back(counted_step(
+        [this, pattern, weak = std::weak_ptr(shared)] { replay(pattern, weak.lock(), 0); }));
+  }
+
+  void replay(std::size_t pattern, const std::shared_ptr<matches>& shared, std::size_t from) {
+    if (!shared->is_usable) return load(pattern, nullptr);
+    if (is_stopped_ || from == shared->messages.size()) return;
+    store_.context().soon(counted_step([=, this] {
+      const std::size_t end = std::min(from + replayed_per_turn, shared->messages.size());
+      for (std::size_t i = from; i < end && !is_stopped_; ++i)
+        is_stopped_ = !visit_(pattern, shared->messages[i].first, shared->messages[i].second);
+      replay(pattern, shared, end);
+    }));
+  }
+
+  /// Messages behind the present last one reach a subscriber anyway.
+  void load(std::size_t pattern, std::shared_ptr<matches> shared) {
+    const auto own = std::make_shared<search>(
+        search{pattern, mqtt::retained_stream.subject(patterns_[pattern]), std::move(shared)});
+    store_.load_last(mqtt::retained_stream, own->subject,
+                     counted([this, own](const mqtt::api_response& found) {
+                       own->last = found.message;
+                       if (protocol::has_wildcard(own->subject))
+                         load_range(own, 1, own->last.sequence);
+                       end_request(*own, found);
+                     }));
+  }
+
+  /// Splits long ranges, so that requests overlap.
+  void load_range(const std::shared_ptr<search>& own, std::uint64_t from, std::uint64_t end) {
+    if (from >= end || is_stopped_) return;
+    ++own->requests;
+    store_.load_next(
+        mqtt::retained_stream, own->subject, from,
+        counted([=, this](const mqtt::api_response& found) {
+          if (const std::uint64_t at = found.message.sequence; at >= from && at < end) {
+            take(*own, found.message);
+            const bool splits =
+                has_room() && end - at >= (own->requests > 1 ? retained_split_length_min
+                                                             : first_split_length_min);
+            const std::uint64_t middle = splits ? at + (end - at) / 2 : end;
+            load_range(own, at + 1, middle);
+            load_range(own, middle, end);
+          }
+          end_request(*own, found);
+        }));
+  }
+
+  void take(const search& own, const mqtt::stream_message& stored) {
+    if (is_stopped_ || !protocol::matches(own.subject, stored.subject)) return;
+    auto message = mqtt::read_retained(stored);
+    if (!message) return;
+    is_stopped_ = !visit_(own.pattern, *message, stored.sequence);
+    if (own.shared == nullptr || !own.shared->is_usable) return;
+    if (reader_.reserve(*own.shared,
+                        stored.subject.size() + stored.headers.size() + stored.payload.size()))
+      own.shared->messages.emplace_back(std::move(*message), stored.sequence);
+    else
+      own.shared->is_usable = false;
+  }
+
+  void end_request(search& own, const mqtt::api_response& response) {
+    if (response.failed() && response.error != mqtt::api_error::message_not_found) fail(response);
+    if (--own.requests == 0) take(own, own.last);
+    if (own.shared == nullptr) return;
+    own.shared->is_finished = own.requests == 0;
+    if (is_stopped_ || outcome_.failed()) own.shared->is_usable = false;
+    if (own.shared->is_finished || !own.shared->is_usable)
+      for (const continuation& each : std::exchange(own.shared->waiting, {})) each();
+  }
+
+  retained_reader& reader_;
+  mqtt_store& store_;
+  std::vector<std::string> patterns_;
+  retained_visitor visit_;
+  response_handler done_;
+  mqtt::api_response outcome_;
+  std::string version_;
+  std::uint64_t written_ = 0;
+  std::uint64_t committed_ = 0;
+  duration commit_delay_ = 1ms;
+  std::size_t next_ = 0;  ///< of the patterns; 0 while the state of the stream is loaded
+  std::size_t active_ = 0;
+  std::size_t window_ = 0;
+  bool is_empty_ = false;
+  bool is_stopped_ = false;
+};
+
+void retained_reader::visit(std::vector<std::string> patterns, retained_visitor visitor,
+                            response_handler done) {
+  const auto added =
+      std::make_shared<job>(*this, std::move(patterns), std::move(visitor), std::move(done));
+  store_.when_free([added] { added->start(); });
+}
+
+void retained_reader::clear_cache() {
+  cache_.clear();
+  cached_bytes_ = 0;
+}
+
+bool retained_reader::reserve(matches& entry, std::size_t bytes) {
+  bytes += retained_entry_bytes;
+  if (std::max(cached_bytes_, entry.charge.bytes()) + bytes > retained_cache_bytes_max ||
+      !store_.context().state.heap.may_take(heap_bytes(), bytes))
+    return false;
+  cached_bytes_ += bytes;
+  entry.charge.set(store_.account().record, entry.charge.bytes() + bytes);
+  if (!std::exchange(will_clear_, true))
+    store_.context().after(retained_cache_time, [this] {
+      will_clear_ = false;
+      clear_cache();
+    });
+  return true;
+}
+
+}  // namespace wirebird::broker
