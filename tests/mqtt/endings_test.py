@@ -145,5 +145,22 @@ def test_a_shutdown_stores_the_last_packets_and_the_will():
            numbers(400))
 
 
+def test_a_storage_failure_does_not_hide_the_later_packets():
+    server = Broker(mqtt='js_api_timeout: "1s"')
+    watcher = server.client().subscribe('t')
+    firsts = [publish_packet('other', 'x', 1, id=1) + packet(mqtt.UNSUBSCRIBE, word(1), string('a')),
+              packet(mqtt.PUBREL, word(1)),
+              *(packet(mqtt.SUBSCRIBE, word(1), string('other'), bytes([qos])) for qos in (0, 1))]
+    devices = [server.device_soon(name, clean=False, will=('t', 'will')) for name in 'abcd']
+    with server.engine_stopped():
+        for device, first in zip(devices, firsts):
+            device.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)  # FIN joins the data
+            device.send(first + publish_packet('t', 'last') + GOODBYE)
+            device.socket.shutdown(socket.SHUT_WR)
+        expect([each.ending() for each in devices], 4 * [[]])
+    server.device_soon().publish('t', 'end')
+    expect(bodies_before('end', watcher), 4 * ['last'])
+
+
 if __name__ == '__main__':
     main(globals())

@@ -1,6 +1,7 @@
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 
 #include "dataplane/broker/client/quoted.hh"
+#include "dataplane/broker/limits.hh"
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/mqtt/topics.hh"
 
@@ -29,6 +30,10 @@ mqtt_client::mqtt_client(client_session& owner, mqtt_service& service) noexcept
 void mqtt_client::parse(const slice& piece, std::string_view& input, instant now) {
   service_.now = last_read_ = now;
   while (!input.empty() && owner_.may_read()) {
+    if (has_disconnected()) {
+      input.remove_prefix(input.size());
+      break;
+    }
     if (reader_.is_idle()) {
       if (!may_begin(input.front())) break;
       const mqtt::fixed_header header = mqtt::read_fixed_header(input);
@@ -149,6 +154,11 @@ void mqtt_client::leave_connect_queue() noexcept {
   if (connects_ != nullptr) std::exchange(connects_, {})->leave(ticket_);
 }
 
+void mqtt_client::mute() {
+  if (!std::exchange(is_mute_, true))
+    owner_.close_after_input(close_reason::storage_failure, ended_client_time_max, service_.now);
+}
+
 void mqtt_client::give_way(duration limit) {
   const bool is_first = !std::exchange(is_replaced_, true);
   const auto reason = has_ended() ? close_reason::client_closed : close_reason::duplicate_client_id;
@@ -215,7 +225,11 @@ void mqtt_client::answer_ping() {
 void mqtt_client::on_disconnect() {
   phase_ = phase::disconnected;
   if (!session_->deliveries.ledger.entries().empty()) session_->save_ledger([] {});
-  run_alone([this] { session_->when_saved([this] { close({}, close_reason::client_closed); }); });
+  // Reading goes on, so that the end of TLS or WebSocket does not count as discarded input.
+  const auto finish = session_->while_connected([this] { close({}, close_reason::client_closed); });
+  steps_.push_back(
+      {[this, finish] { session_->when_saved([this, finish] { service_.soon(finish); }); }});
+  run_steps();
 }
 
 void mqtt_client::on_timer(instant now) {

@@ -34,7 +34,12 @@ class mqtt_client final : public client_dialect, private timer {
   void close(std::string_view why, close_reason);
   /// Logs a failure of JetStream. `action` completes "unable to".
   void report(std::string_view action, const mqtt::api_response&);
-  void send(std::string_view packet) { owner_.reply(packet, service_.now); }
+  void send(std::string_view packet) {
+    if (!is_mute_) owner_.reply(packet, service_.now);
+  }
+  /// Sends nothing more, and closes after the remaining input.
+  void mute();
+  [[nodiscard]] bool is_mute() const noexcept { return is_mute_; }
   void send_message(std::string_view packet, std::size_t payload_bytes);
   /// The messages of the subscription are withheld until end_stored_messages(). returns: false if
   /// permissions or limits refuse it.
@@ -70,7 +75,7 @@ class mqtt_client final : public client_dialect, private timer {
     return owner_.is_paused_for(pause_reason::storage) || has_unread_input();
   }
   [[nodiscard]] bool takes_messages() const noexcept {
-    return !owner_.is_peer_gone() && !is_replaced_ && !has_disconnected();
+    return !owner_.is_peer_gone() && !is_replaced_ && !is_mute_ && !has_disconnected();
   }
   /// returns: how many earlier connections with its ID and credentials wait for the session.
   [[nodiscard]] unsigned connects_ahead() const noexcept;
@@ -150,6 +155,7 @@ class mqtt_client final : public client_dialect, private timer {
   phase phase_ = phase::expecting;
   bool is_clean_ = false;
   bool watches_pings_ = false;
+  bool is_mute_ = false;
   bool is_replaced_ = false;
   bool awaits_steps_ = false;  ///< it has too many to read on
 };

@@ -168,14 +168,12 @@ response_handler mqtt_client::await(bool is_acknowledged) {
                                      step = &steps_.back()](const mqtt::api_response& response) {
     if (session->client() == nullptr) return;
     if (response.failed() && is_acknowledged) {
-      // Closing makes a device repeat the message. After its end, that would only lose more.
-      if (!has_ended()) return session->fail("store a message", response);
-      step->next = {};
-    }
-    if (response.failed() && !std::exchange(step->has_failed, true))
-      report(is_acknowledged ? "store a message" : "store a retained message", response);
-    else if (response.failed())
+      if (!session->fail_unless_ended("store a message", response)) return;
+    } else if (response.failed() && !std::exchange(step->has_failed, true)) {
+      report("store a retained message", response);
+    } else if (response.failed()) {
       service_.state.counts.mqtt_storage_errors.add();
+    }
     --step->requests;
     run_steps();
   });
@@ -186,8 +184,8 @@ void mqtt_client::release(std::uint16_t id) {
       mqtt::unreleased_stream, session_->unreleased_subject(std::to_string(id)),
       session_->while_connected([this, id](const mqtt::api_response& found) {
         if (found.error == mqtt::api_error::message_not_found) return complete_release(id);
-        if (found.failed()) return session_->fail("load a message", found);
-        store_released(id, found.message);
+        if (!found.failed()) return store_released(id, found.message);
+        if (session_->fail_unless_ended("load a message", found)) resume_reading();
       }));
 }
 
@@ -196,8 +194,10 @@ void mqtt_client::release(std::uint16_t id) {
 void mqtt_client::store_released(std::uint16_t id, const mqtt::stream_message& stored) {
   const auto on_released =
       session_->before_successor([id, session = session_.get()](const mqtt::api_response& outcome) {
-        if (outcome.failed()) return session->fail("release a message", outcome);
-        if (session->unreleased > 0) --session->unreleased;
+        if (outcome.failed())
+          session->fail_unless_ended("release a message", outcome);
+        else if (session->unreleased > 0)
+          --session->unreleased;
         if (session->client() != nullptr) session->client()->complete_release(id);
       });
   const auto remove = [on_released, &store = session_->store(),

@@ -25,6 +25,18 @@ void mqtt_session::fail(std::string_view action, const mqtt::api_response& respo
   client_->close({}, close_reason::storage_failure);
 }
 
+bool mqtt_session::fail_unless_ended(std::string_view action, const mqtt::api_response& response) {
+  if (client_ == nullptr || !client_->has_ended()) {
+    fail(action, response);
+  } else if (client_->is_mute()) {
+    store_.context().state.counts.mqtt_storage_errors.add();
+  } else {
+    client_->report(action, response);
+    client_->mute();
+  }
+  return client_ != nullptr;
+}
+
 void mqtt_session::save_ledger(continuation next) {
   if (record_.is_clean) return next();
   save(std::move(next));
@@ -54,11 +66,12 @@ void mqtt_session::write() {
   write_record(sequence_, false,
                [this, self = shared_from_this(), added = std::exchange(unsaved_, {}),
                 deleted = std::exchange(obsolete_, {})](const auto& response) {
-                 if (response.is_conflict()) {
+                 // After a timeout, the conflict may be with this connection's own write.
+                 if (response.is_conflict() && (client_ == nullptr || !client_->is_mute())) {
                    unsaved_.insert(unsaved_.end(), added.begin(), added.end());
                    close_as_replaced();
                  } else if (response.failed()) {
-                   fail("store the session", response);
+                   fail_unless_ended("store the session", response);
                  } else {
                    if (sequence_ != 0) sequence_ = response.sequence;
                    for (const std::string& name : deleted)
@@ -67,7 +80,8 @@ void mqtt_session::write() {
                  while (!after_write_.empty())
                    for (const continuation& each : std::exchange(after_write_, {}))
                      if (client_ != nullptr) each();
-                 if (!after_next_write_.empty() && !response.failed()) return write();
+                 if (!after_next_write_.empty() && (!response.failed() || client_ != nullptr))
+                   return write();
                  is_writing_ = false;
                  wind_down();
                });

@@ -30,6 +30,10 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   void on_claim(const mqtt::api_response&);
   /// Closes the client. `action` completes "unable to".
   void fail(std::string_view action, const mqtt::api_response&);
+  /// As fail(), which makes a device repeat its packets. A device that has ended will not do so,
+  /// and its remaining packets are processed without answers. returns: whether the client is still
+  /// there.
+  bool fail_unless_ended(std::string_view action, const mqtt::api_response&);
   /// Goes on once the present ledger is stored, if the client is still there. A clean session does
   /// so at once.
   void save_ledger(continuation);

@@ -117,8 +117,9 @@ void mqtt_session::create_consumer(const filter_part& part) {
       store_.delete_consumer(mqtt::message_stream, consumer.name);
     if (client_ == nullptr) return;
     // Clients connect again, but hardly any repeats a refused SUBSCRIBE.
-    if (response.is_outage()) return fail("add a JetStream consumer", response);
-    if (response.failed()) client_->report("add a JetStream consumer", response);
+    if (response.is_outage() && !fail_unless_ended("add a JetStream consumer", response)) return;
+    if (response.failed() && !response.is_outage())
+      client_->report("add a JetStream consumer", response);
     if (is_new) job_->new_identifiers -= consumer.max_ack_pending;
     if (is_new && !response.failed()) {
       record_.consumers.emplace(part.sid, consumer);
