@@ -91,10 +91,11 @@ void append_uint16(std::string& out, std::size_t number) {
 
 }  // namespace
 
-fixed_header read_fixed_header(std::string_view input) noexcept {
+fixed_header read_fixed_header(std::string_view input, bool is_version_3_1) noexcept {
   const packet_form& form = packet_forms[static_cast<std::size_t>(type_of(input.front()))];
   if (!form.is_from_client) return {.error = "received unknown packet type"};
-  if (form.flags != any_value && form.flags != (input.front() & 0xf))
+  // MQTT 3.1 sets DUP on any repeated packet, and leaves the other flags of most packets undefined.
+  if (form.flags != any_value && form.flags != (input.front() & 0xf) && !is_version_3_1)
     return {.error = "invalid fixed header flags"};
   const fixed_header header = read_any_header(input);
   if (header.size != 0 && form.body_size != any_value &&
@@ -107,10 +108,11 @@ connect_packet read_connect(std::string_view body) noexcept {
   using enum connect_code;
   field_reader fields(body);
   const std::string_view name = fields.text();
-  if (name == "MQIsdp") return {.error = "older protocol \"MQIsdp\" not supported"};
-  if (name != "MQTT") return {.error = "expected connect packet with protocol name \"MQTT\""};
-  if (fields.byte() != 4 && !fields.is_cut())
-    return {.error = "unacceptable protocol version: only MQTT 3.1.1 is supported",
+  const bool is_version_3_1 = name == "MQIsdp";
+  if (name != "MQTT" && !is_version_3_1)
+    return {.error = "expected connect packet with protocol name \"MQTT\""};
+  if (fields.byte() != (is_version_3_1 ? 3 : 4) && !fields.is_cut())
+    return {.error = "unacceptable protocol version: only MQTT 3.1 and 3.1.1 are supported",
             .refusal = unacceptable_version};
 
   const unsigned flags = fields.byte();
@@ -118,25 +120,29 @@ connect_packet read_connect(std::string_view body) noexcept {
   const bool has_password = (flags & 0x40U) != 0;
   const bool has_user = (flags & 0x80U) != 0;
   const publish_flags of_will{static_cast<std::uint8_t>(flags >> 3U & 3U), (flags & 0x20U) != 0};
-  if ((flags & 0x01U) != 0) return {.error = "connect flags reserved bit not set to 0"};
-  if (has_will ? of_will.qos > 2 : of_will.bits() != 0) return {.error = "invalid Will flags"};
-  if (has_password && !has_user) return {.error = "password flag set but username flag is not"};
+  if ((flags & 0x01U) != 0 && !is_version_3_1)
+    return {.error = "connect flags reserved bit not set to 0"};
+  if (has_will ? of_will.qos > 2 : of_will.bits() != 0 && !is_version_3_1)
+    return {.error = "invalid Will flags"};
+  if (has_password && !has_user && !is_version_3_1)
+    return {.error = "password flag set but username flag is not"};
 
   connect_packet packet{(flags & 0x02U) != 0, fields.number(), fields.text()};
   if (has_will) packet.will = publish_packet{of_will, 0, fields.text(), fields.text()};
-  if (has_user) packet.user = fields.text();
-  if (has_password) packet.password = fields.text();
+  packet.is_version_3_1 = is_version_3_1;
+  // In MQTT 3.1, the remaining length takes precedence over these two flags.
+  if (has_user && !(is_version_3_1 && fields.rest().empty())) packet.user = fields.text();
+  if (has_password && !(is_version_3_1 && fields.rest().empty())) packet.password = fields.text();
   if (fields.is_cut() || !fields.rest().empty())
     return {.error = "the fields of CONNECT do not match its remaining length"};
   if (packet.client_id.empty() && !packet.is_clean)
     return {.error = "when client ID is empty, clean session flag must be set to 1",
             .refusal = identifier_rejected};
-  // The identifier becomes a token of subjects.
   if (!is_valid_text(packet.client_id) ||
-      packet.client_id.find_first_of(" \t\r\n\f.*>") != std::string_view::npos)
+      packet.client_id.find_first_of("\t\r\n\f") != std::string_view::npos)
     return {.error = "invalid character in client ID", .refusal = identifier_rejected};
-  if (has_user && (packet.user.empty() || !is_valid_text(packet.user)))
-    return {.error = "empty or invalid user name", .refusal = bad_credentials};
+  if (!is_valid_text(packet.user))
+    return {.error = "invalid user name", .refusal = bad_credentials};
   return packet;
 }
 

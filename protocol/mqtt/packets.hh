@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-/// The packets of MQTT 3.1.1, as a server reads and writes them. Views point into the packet. Each
-/// `error` is a constant for the log, and is empty for a valid packet.
+/// The packets of MQTT 3.1 and 3.1.1, as a server reads and writes them. Views point into the
+/// packet. Each `error` is a constant for the log, and is empty for a valid packet.
 namespace wirebird::protocol::mqtt {
 
 enum class packet_type : std::uint8_t {
@@ -83,6 +83,7 @@ struct connect_packet {
   std::string_view user{};
   std::string_view password{};
   std::optional<publish_packet> will{};
+  bool is_version_3_1 = false;
   std::string_view error{};
   std::optional<connect_code> refusal{};  ///< set if the error has a CONNACK
 };
@@ -104,7 +105,8 @@ struct filter_packet {
 }
 
 /// Reads the header of a client's packet, and checks its flags and size. requires: some input.
-[[nodiscard]] fixed_header read_fixed_header(std::string_view input) noexcept;
+[[nodiscard]] fixed_header read_fixed_header(std::string_view input,
+                                             bool is_version_3_1 = false) noexcept;
 [[nodiscard]] connect_packet read_connect(std::string_view body) noexcept;
 [[nodiscard]] publish_packet read_publish(std::uint8_t flags, std::string_view body) noexcept;
 [[nodiscard]] filter_packet read_filters(packet_type, std::string_view body);

@@ -51,6 +51,22 @@ std::uint8_t qos_in(std::string_view header_block) noexcept {
   return static_cast<std::uint8_t>(std::min<std::uint64_t>(qos, 2));
 }
 
+std::string subject_of_client_id(std::string_view id) {
+  if (id.find_first_of(" .*>") == std::string_view::npos) return std::string(id);
+  std::string subject;
+  for (const char letter : id) {
+    switch (letter) {
+      case ' ': subject.append("%20"); break;
+      case '%': subject.append("%25"); break;
+      case '*': subject.append("%2A"); break;
+      case '.': subject.append("%2E"); break;
+      case '>': subject.append("%3E"); break;
+      default: subject.push_back(letter);
+    }
+  }
+  return subject.append(".%");
+}
+
 std::string unreleased_headers(const message& of, std::string_view unmapped) {
   return header_writer()
       .add(publish_header, std::string{'2', flags_digit(of.flags)})

@@ -56,6 +56,9 @@ inline constexpr std::string_view expected_sequence_header = "Nats-Expected-Last
 /// returns: 0 also for a message that no MQTT client has published.
 [[nodiscard]] std::uint8_t qos_in(std::string_view header_block) noexcept;
 
+/// returns: the tokens that stand for a client ID in unreleased_stream. An ID that needs escaping
+/// gets a second token, so that it differs from every plain ID.
+[[nodiscard]] std::string subject_of_client_id(std::string_view);
 /// `unmapped`: the subject that the client has used.
 [[nodiscard]] std::string unreleased_headers(const message&, std::string_view unmapped);
 [[nodiscard]] std::optional<message> read_unreleased(const stream_message&);

@@ -15,7 +15,7 @@ def connect_with(flags, *fields, protocol='MQTT'):
     return packet(CONNECT, string(protocol), bytes([4, flags, 0, 0]), *map(string, fields))
 
 
-BAD_TOPICS = ['', 'a/+', 'a/#', 'a b', 'a\tb', 'a\r\nPUB b 0\r\n', 'a\fb', 'a\0', 'a\x7f', b'\xff',
+BAD_TOPICS = ['', 'a/+', 'a/#', 'a\tb', 'a\r\nPUB b 0\r\n', 'a\fb', 'a\0', 'a\x7f', b'\xff',
               b'\xc0\x80', b'\xed\xa0\x80']
 BEFORE_LOGIN = [
     b'\xc0\0', publish_packet('t'), b'GET /mqtt HTTP/1.1\r\n\r\n', b'CONNECT {}\r\n', b'\x10\0',
@@ -66,11 +66,11 @@ def test_the_log_names_the_client_and_the_reason(binary):
 @on_both
 def test_connack_names_the_fault(binary):
     server = Broker(binary)
-    names = 'a.b', 'a*', '>', 'a b', 'a\r\nb', 'a\0', b'\xff'
+    names = 'a\r\nb', 'a\0', b'\xff'
     for data, code in (
             (packet(CONNECT, string('MQTT'), b'\5\2\0\0', b'\3\x21\0\x14', string('five')), 1),
             (connect_packet(clean=False), 2), *((connect_packet(each), 2) for each in names),
-            (connect_packet('a', ''), 4), (connect_packet('a', b'\xff'), 4)):
+            (connect_packet('a', b'\xff'), 4)):
         device = server.dial()
         device.send(data)
         expect((data, device.rest()), (data, bytes([mqtt.CONNACK, 2, 0, code])))
@@ -102,7 +102,8 @@ def test_odd_topics_and_names_break_no_link():
     far, near = hub.client().subscribe('>'), server.client()
     settle([near], [far])
     bystander, links = server.device().subscribe('will'), hub.json_of('/leafz')['leafs']
-    for text in ('*', '>', 'a/>/b', '"\\', 'a/b', 'x' * 4050, 'x' * 30_000, '/' * 65535,
+    for text in ('*', '>', 'a/>/b', '"\\', 'a/b', 'x' * 4050, ' ', ' ' * 4000,
+                 'x' * 30_000, '/' * 65535,
                  '.' * 65535, 'a\r\nNats-Rollup: all'):
         sends = [publish_packet(text, 'x', qos, True, id=1) + packet(mqtt.PUBREL, word(1))
                  for qos in range(3)] + [packet(SUBSCRIBE, word(1), string(text), b'\1')]

@@ -62,9 +62,9 @@ TEST(mqtt_packets, connect_needs_exactly_its_fields) {
 TEST(mqtt_packets, some_errors_of_connect_have_a_code) {
   using enum connect_code;
   EXPECT_EQ(read_connect(connect_body(2, {}, 5)).refusal, unacceptable_version);
-  for (const char* const id : {"", "a.b", "*", "a\r\nPUB", "\xff"})
+  for (const char* const id : {"", "a\r\nPUB", "\xff"})
     EXPECT_EQ(read_connect(connect_body(0, {id})).refusal, identifier_rejected);
-  EXPECT_EQ(read_connect(connect_body('\x82', {"a", ""})).refusal, bad_credentials);
+  EXPECT_EQ(read_connect(connect_body('\x82', {"a", "\xff"})).refusal, bad_credentials);
 }
 
 TEST(mqtt_topics, are_spelt_as_by_nats_server) {
@@ -75,13 +75,14 @@ TEST(mqtt_topics, are_spelt_as_by_nats_server) {
                                        {"a/", "a./"},
                                        {"a//b", "a./.b"},
                                        {"a///", "a./././"},
+                                       {" /. ./.%20", "/%20.///%20//.//%20"},
                                        {"a.b/.", "a//b.//"}}) {
     EXPECT_TRUE(subject_of_topic(topic, text));
     EXPECT_EQ(text, subject);
     topic_of_subject(subject, text);
     EXPECT_EQ(text, topic);
   }
-  for (const auto topic : {""sv, "a b"sv, "a\n"sv, "+"sv, "a/#"sv, "\0"sv, "\x7f"sv, "\xc0\x80"sv})
+  for (const auto topic : {""sv, "a\tb"sv, "a\n"sv, "+"sv, "a/#"sv, "\0"sv, "\x7f"sv, "\xc0\x80"sv})
     EXPECT_FALSE(subject_of_topic(topic, text));
   EXPECT_EQ(subject_of_filter("+/a/#"), "*.a.>");
   EXPECT_EQ(subject_of_filter("#/a"), "");

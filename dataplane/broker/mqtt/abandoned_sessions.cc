@@ -12,12 +12,13 @@ void delete_session(mqtt_store& store, const mqtt::session_record& record, std::
   // The client may be back, and its QoS 2 state has the same names. If such state exists, the
   // record stays, so that the next login discards both.
   if (record.consumers.contains(mqtt::pubrel_sid)) return;
-  store.load_last(mqtt::unreleased_stream,
-                  mqtt::unreleased_stream.subject(record.client_id).append(".*"),
-                  [&store, sequence](const mqtt::api_response& found) {
-                    if (found.error == mqtt::api_error::message_not_found)
-                      store.delete_message(mqtt::session_stream, sequence, [](const auto&) {});
-                  });
+  store.load_last(
+      mqtt::unreleased_stream,
+      mqtt::unreleased_stream.subject(mqtt::subject_of_client_id(record.client_id)).append(".*"),
+      [&store, sequence](const mqtt::api_response& found) {
+        if (found.error == mqtt::api_error::message_not_found)
+          store.delete_message(mqtt::session_stream, sequence, [](const auto&) {});
+      });
 }
 
 void scan_sessions(mqtt_store& store, std::uint64_t from) {

@@ -36,7 +36,7 @@ void mqtt_client::parse(const slice& piece, std::string_view& input, instant now
     }
     if (reader_.is_idle()) {
       if (!may_begin(input.front())) break;
-      const mqtt::fixed_header header = mqtt::read_fixed_header(input);
+      const mqtt::fixed_header header = mqtt::read_fixed_header(input, is_version_3_1_);
       if (header.size != 0 && header.packet_size() <= input.size()) {
         if (admits(header)) take_packet(header, input);
         continue;
@@ -76,7 +76,7 @@ bool mqtt_client::admits(const mqtt::fixed_header& header) {
 }
 
 void mqtt_client::gather(const slice& piece, std::string_view& input) {
-  const mqtt::fixed_header header = reader_.read_header(input);
+  const mqtt::fixed_header header = reader_.read_header(input, is_version_3_1_);
   if (!header.error.empty()) return reject(header.error);
   if (header.size == 0 || !admits(header)) return;
   const auto progress = reader_.read_body(owner_, header, piece, input, service_.now);
@@ -113,7 +113,7 @@ void mqtt_client::on_connect(const mqtt::connect_packet& packet) {
   const instant now = service_.now;
   if (packet.refusal) return refuse(*packet.refusal, packet.error);
   if (!packet.error.empty()) return reject(packet.error);
-  if (packet.client_id.size() > subject_limit())
+  if (mqtt::subject_of_client_id(packet.client_id).size() > subject_limit())
     return refuse(mqtt::connect_code::identifier_rejected,
                   "the client ID exceeds max_control_line");
   if (const auto& will = packet.will) {
@@ -126,6 +126,7 @@ void mqtt_client::on_connect(const mqtt::connect_packet& packet) {
   }
   phase_ = phase::connecting;
   if (service_.state.heap.is_full()) return owner_.refuse_for_memory(now);
+  is_version_3_1_ = packet.is_version_3_1;
   is_clean_ = packet.is_clean;
   silence_max_ = packet.keep_alive_seconds * 1500ms;
   owner_.connect_ = std::make_unique<protocol::connect_options>();
@@ -187,7 +188,7 @@ void mqtt_client::accept(bool has_session) {
   if (std::exchange(phase_, phase::connected) == phase::connected) return;
   if (silence_max_ != duration::zero())
     service_.state.timers.arm(*this, service_.now + silence_max_);
-  send(mqtt::connack_packet(mqtt::connect_code::accepted, has_session));
+  send(mqtt::connack_packet(mqtt::connect_code::accepted, has_session && !is_version_3_1_));
 }
 
 void mqtt_client::on_filters(mqtt::packet_type type, std::string_view body) {
@@ -296,7 +297,7 @@ std::size_t mqtt_client::subject_limit() const noexcept {
 bool mqtt_client::read_topic(std::string_view topic, std::string& subject) {
   if (!mqtt::subject_of_topic(topic, subject)) {
     reject("invalid topic " + quoted(topic.substr(0, 128)) +
-           ": it must be UTF-8 without wildcards, white space or null characters, and not empty");
+           ": it must be UTF-8 without wildcards or control characters, and not empty");
   } else if (subject.size() > subject_limit()) {
     service_.state.counts.control_line_too_long.add();
     close("the topic exceeds max_control_line", close_reason::maximum_control_line_exceeded);

@@ -155,6 +155,7 @@ class mqtt_client final : public client_dialect, private timer {
   phase phase_ = phase::expecting;
   bool is_clean_ = false;
   bool watches_pings_ = false;
+  bool is_version_3_1_ = false;
   bool is_mute_ = false;
   bool is_replaced_ = false;
   bool awaits_steps_ = false;  ///< it has too many to read on

@@ -68,7 +68,9 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
     return mqtt::pubrel_stream.subject("pubrel.").append(hash_);
   }
   [[nodiscard]] std::string unreleased_subject(std::string_view id) const {
-    return mqtt::unreleased_stream.subject(record_.client_id).append(".").append(id);
+    return mqtt::unreleased_stream.subject(mqtt::subject_of_client_id(record_.client_id))
+        .append(".")
+        .append(id);
   }
 
   stored_deliveries deliveries{*this};

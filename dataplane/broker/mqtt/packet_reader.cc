@@ -5,12 +5,13 @@
 
 namespace wirebird::broker {
 
-protocol::mqtt::fixed_header packet_reader::read_header(std::string_view& input) {
+protocol::mqtt::fixed_header packet_reader::read_header(std::string_view& input,
+                                                        bool is_version_3_1) {
   protocol::mqtt::fixed_header header;
-  if (!text_.empty()) header = protocol::mqtt::read_fixed_header(text_);
+  if (!text_.empty()) header = protocol::mqtt::read_fixed_header(text_, is_version_3_1);
   for (; header.size == 0 && header.error.empty() && !input.empty(); input.remove_prefix(1)) {
     text_.push_back(input.front());
-    header = protocol::mqtt::read_fixed_header(text_);
+    header = protocol::mqtt::read_fixed_header(text_, is_version_3_1);
   }
   return header;
 }

@@ -1,0 +1,57 @@
+"""Ordinary devices that Mosquitto serves and nats-server refuses."""
+
+from tests.harness import expect, main, mqtt
+from tests.harness.mqtt import packet, publish_packet, string, word
+from tests.mqtt.brokers import Broker, accounts, exchange
+
+PATIENT = 'js_api_timeout: "60s"\n'
+
+
+def test_version_3_1():
+    server = Broker(mqtt=PATIENT)
+    for is_resumed in False, True:
+        device = server.dial()
+        device.send(packet(mqtt.CONNECT, string('MQIsdp'), b'\3\x80\0\0', string('phone')))
+        expect(device.reply(mqtt.CONNACK), b'\0\0')
+        if not is_resumed:
+            device.send(packet(mqtt.SUBSCRIBE | 8, word(9), string('t'), b'\1'))
+            device.reply(mqtt.SUBACK, 9)
+        expect(device.publish('t', 'x', 1).take().qos, 1)
+        exchange(device, device)
+        device.disconnect()
+
+
+def test_odd_client_ids_keep_their_messages_apart():
+    server = Broker(mqtt=PATIENT)
+    watcher = server.device(user='').subscribe('t')
+    names = ['a', 'a.b', 'a%2Eb', 'a%2Eb.%', 'a.1', 'a b', '.']
+    for name in *names, '*', '>':
+        device = server.device(name, clean=False)
+        device.send(publish_packet('t', name, 2, id=1))
+        device.reply(mqtt.PUBREC)
+        device.disconnect()
+    for name in '*', '>':
+        server.device(name).answer(mqtt.PUBREL, 1).reply(mqtt.PUBCOMP)
+    for name in names:
+        server.device(name, clean=False).answer(mqtt.PUBREL, 1)
+        expect(watcher.take().body, name)
+
+
+def test_topics_with_spaces():
+    server = Broker(mqtt=PATIENT, more=accounts('permissions { publish { deny: "z.No/%20Go" } }'))
+    client, device = server.client('a', echo=False).subscribe('z.*'), server.device(user='u')
+    expect(server.dial().login(user=''), mqtt.NOT_AUTHORIZED)
+    topics = {'z/Living Room': 'z.Living/%20Room', 'z/ ': 'z./%20', 'z/.%20': 'z.//%20',
+              'z/. .': 'z.///%20//'}
+    device.subscribe('z/No Go', *topics, qos=2).publish('z/No Go', 'x', 1, True)
+    for topic, subject in topics.items():
+        for qos in range(3):
+            device.publish(topic, 'x', qos, True)
+            expect((device.take()[:3], client.take().subject), ((topic, 'x', qos), subject))
+        client.publish(subject, 'down')
+        expect(device.take()[:2], (topic, 'down'))
+    server.wait_for_retained('z/+', dict.fromkeys(topics, 'x'), user='a')
+
+
+if __name__ == '__main__':
+    main(globals())
