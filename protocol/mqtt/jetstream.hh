@@ -27,6 +27,7 @@ enum class api_error : std::uint64_t {
   other,
   unavailable = 10008,
   consumer_not_found = 10014,
+  too_many_consumers = 10026,
   message_not_found = 10037,
   stream_exists = 10058,
   stream_not_found = 10059,

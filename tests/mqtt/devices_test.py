@@ -53,5 +53,16 @@ def test_topics_with_spaces():
     server.wait_for_retained('z/+', dict.fromkeys(topics, 'x'), user='a')
 
 
+def test_more_filters_than_the_default_limit_of_the_engine():
+    server = Broker(mqtt=PATIENT + 'consumer_memory_storage: true',
+                    more=accounts().replace('B { jetstream: true', 'B { jetstream {consumers: 2}'))
+    expect(sorted(server.device(user='b').granted('a', 'b', 'c', qos=1)), [1, 1, mqtt.REFUSED])
+    server.wait_for_line('maximum consumers limit reached')
+    device = server.device('d', 'a', clean=False)
+    for group in range(10):
+        device.subscribe(*(f'{group}/{each}' for each in range(101)), qos=1)
+    expect(device.publish('9/100', 'x', 1).take().qos, 1)
+
+
 if __name__ == '__main__':
     main(globals())

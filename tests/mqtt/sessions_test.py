@@ -152,7 +152,7 @@ def test_max_ack_pending_is_a_window(binary):
         expect(device.publish('u', 'x', 1).take().topic, 'u')
     expect(device.subscribe('u').subscribe('v', qos=1).publish('v', 'x', 1).take().topic, 'v')
     assert server.reload_with('max_ack_pending: 2', 'max_ack_pending: 30000')
-    expect(server.device().granted('a', 'b', 'c', qos=1), [1, 1, REFUSED])
+    expect(server.device().granted('a', 'b', 'c', qos=1), [1, 1, 1 if server.is_ours else REFUSED])
 
 
 @on_both

@@ -11,6 +11,8 @@ namespace {
 /// Ends the consumers of a server that never returns. JetStream cannot tell that from a partition,
 /// so the time is long.
 constexpr duration clean_consumer_threshold = std::chrono::hours(24);
+/// Does not apply while their `max_ack_pending` adds up to at most 65535, which nats-server allows.
+constexpr std::size_t session_consumers_max = 2000;
 constexpr std::size_t filter_batch_max = 64;
 
 }  // namespace
@@ -132,9 +134,10 @@ void mqtt_session::create_consumer(const filter_part& part) {
   if (is_new) job_->new_identifiers += consumer.max_ack_pending;
   std::uint64_t identifiers = job_->new_identifiers;
   for (const auto& [sid, each] : record_.consumers) identifiers += each.max_ack_pending;
-  if (is_new && identifiers > UINT16_MAX)
+  // Consumers share the session's packet identifiers, so only the size of the record limits them.
+  if (is_new && identifiers > UINT16_MAX && record_.consumers.size() >= session_consumers_max)
     return on_response(
-        {mqtt::api_error::other, "max_ack_pending for all consumers exceeds the limit of 65535"});
+        {mqtt::api_error::other, "the session has too many filters with QoS 1 or 2"});
   request_consumer(part.sid, consumer, on_response);
 }
 
@@ -144,8 +147,14 @@ void mqtt_session::request_consumer(const std::string& sid, const mqtt::consumer
   protocol::json_object_writer body;
   body.add("stream_name", in.name);
   body.add_json("config", consumer.json);
-  store_.call("CONSUMER.DURABLE.CREATE", in, std::move(body).finish(), std::move(done),
-              consumer.name);
+  const auto create = [&store = store_, in, json = std::move(body).finish(),
+                       name = consumer.name](response_handler next) {
+    store.call("CONSUMER.DURABLE.CREATE", in, json, std::move(next), name);
+  };
+  create([&store = store_, in, create, next = std::move(done)](const mqtt::api_response& response) {
+    if (response.error != mqtt::api_error::too_many_consumers) return next(response);
+    store.streams.lift_default_consumer_limit(in, [create, next] { create(next); });
+  });
 }
 
 void mqtt_session::renew_clean_consumers() {

@@ -103,6 +103,22 @@ void stream_setup::check_replicas(std::size_t index, std::uint64_t replicas) {
       " replicas, so losing a server can stop MQTT: raise its num_replicas");
 }
 
+void stream_setup::lift_default_consumer_limit(const mqtt::stream_names& in,
+                                               const continuation& done) {
+  constexpr std::uint64_t default_limit = 1000;
+  store_.call("STREAM.INFO", in, {}, [=, this](const mqtt::api_response& info) {
+    mqtt::raw_members members = mqtt::split_object(mqtt::split_object(info.json)["config"]);
+    // In a cluster, the count lacks the consumers that are being created.
+    if (mqtt::number_in(members["max_consumers"]) > 0 ||
+        mqtt::number_at(info.json, "state", "consumer_count") < default_limit / 2)
+      return done();
+    members["max_consumers"] = "1000000000";
+    protocol::json_object_writer body;
+    for (const auto& [key, json] : members) body.add_json(key, json);
+    store_.call("STREAM.UPDATE", in, std::move(body).finish(), [done](const auto&) { done(); });
+  });
+}
+
 /// An account that may not list its streams can still use MQTT.
 void stream_setup::list_old_sessions(std::size_t offset) {
   protocol::json_object_writer body;

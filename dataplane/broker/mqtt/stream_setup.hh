@@ -18,6 +18,9 @@ class stream_setup {
   /// Calls the handler at once if the streams are known to exist.
   void ensure(response_handler);
   void check_again() noexcept { is_ready_ = false; }
+  /// nats-server 2.15 allows 1000 consumers in a stream without a limit of its own. If the stream
+  /// has reached that number, it gets a very high limit. A limit of the account still applies.
+  void lift_default_consumer_limit(const mqtt::stream_names&, const continuation& done);
   /// Of the subjects of session records. requires: ensure() has succeeded.
   [[nodiscard]] const std::string& session_prefix() const noexcept { return session_prefix_; }
 
