@@ -54,6 +54,7 @@ struct mqtt_options {
   std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no listener
   auth::listener_logins logins;
   std::optional<tls_block> tls;
+  bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
   // Zero stands for the default.
   duration ack_wait{};
   duration api_timeout{};

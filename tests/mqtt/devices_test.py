@@ -1,6 +1,6 @@
 """Ordinary devices that Mosquitto serves and nats-server refuses."""
 
-from tests.harness import expect, main, mqtt
+from tests.harness import certificates, expect, main, mqtt
 from tests.harness.mqtt import packet, publish_packet, string, word
 from tests.mqtt.brokers import Broker, accounts, exchange
 
@@ -62,6 +62,16 @@ def test_more_filters_than_the_default_limit_of_the_engine():
     for group in range(10):
         device.subscribe(*(f'{group}/{each}' for each in range(101)), qos=1)
     expect(device.publish('9/100', 'x', 1).take().qos, 1)
+
+
+def test_a_proxy_header_names_the_device():
+    server = Broker(mqtt=PATIENT + 'proxy_protocol: true\n' + certificates.block(),
+                    more='proxy_protocol_trusted: ["127.0.0.1/32"]')
+    device = server.dial(tls=None)
+    device.send('PROXY TCP4 192.0.2.7 192.0.2.1 4000 8883\r\n')
+    expect(device.secured().login('d'), 0)
+    expect([(each['ip'], each['port']) for each in server.connections()], [('192.0.2.7', 4000)])
+    assert not server.reload_with('proxy_protocol: true', '')
 
 
 if __name__ == '__main__':

@@ -87,6 +87,8 @@ void read_mqtt_block(reading& to, const entry& one) {
       read_listener_logins(to, field, "mqtt", to.into.mqtt.logins);
     } else if (is_named("no_auth_user", field.key)) {
       read_text(to, field, into.logins.no_auth_user);
+    } else if (is_named("proxy_protocol", field.key)) {
+      read_boolean(to, field, into.proxy_protocol);
     } else if (is_named("tls", field.key)) {
       into.tls = read_tls_block(to, field, tls_use::websocket);
     } else {
@@ -129,6 +131,7 @@ std::optional<value> mqtt_value(const options& of) {
     login.push_back({"password", secret_value(logins.holder.password, "MQTT_PASSWORD")});
   }
   if (!login.empty()) put(fields, "authorization", std::move(login));
+  if (of.mqtt.proxy_protocol) put(fields, "proxy_protocol", true);
   if (of.mqtt.tls) fields.push_back({"tls", *tls_value(of.mqtt.tls)});
   fields.insert(fields.end(), of.mqtt.written.begin(), of.mqtt.written.end());
   return value{std::move(fields), {}, false};
@@ -145,6 +148,8 @@ void judge_mqtt(reload_plan& plan, const options& now, const options& next) {
   };
   plan.refuse_change("MQTT", listener(now.mqtt), listener(next.mqtt));
   plan.refuse_change("MQTT js_domain", now.mqtt.js_domain, next.mqtt.js_domain);
+  plan.refuse_change("MQTT proxy_protocol", now.mqtt.proxy_protocol ? "true" : "false",
+                     next.mqtt.proxy_protocol ? "true" : "false");
   judge_tls_block(plan, "mqtt tls", now.mqtt.tls, next.mqtt.tls);
   if (logins(now.mqtt) != logins(next.mqtt) && plan.refusal.empty())
     plan.refusal = "config reload not supported for MQTT: its authorization has changed";

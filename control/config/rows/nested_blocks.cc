@@ -301,6 +301,8 @@ constexpr std::array fields_of_mqtt{
     nested_field{"authorization authentication", "block: user, password, token, timeout", "",
                  "The login on this port (default: as for other clients)"},
     nested_field{"no_auth_user", "text", "", "User of MQTT clients without credentials"},
+    nested_field{"proxy_protocol", "boolean", "false",
+                 "Expect a PROXY protocol header from proxy_protocol_trusted on this port"},
     nested_field{"ack_wait ackwait", "duration", "30s", "Time until a message is sent again"},
     nested_field{"max_ack_pending max_pending max_inflight", "number", "1024",
                  "Unacknowledged messages of one subscription"},

@@ -31,6 +31,7 @@ std::string proxy_protocol_conflict(const options& run) {
   for (const auto& [name, is_on] :
        {std::pair{"monitor_proxy_protocol", run.monitor.proxy_protocol},
         std::pair{"websocket proxy_protocol", run.websocket.proxy_protocol},
+        std::pair{"mqtt proxy_protocol", run.mqtt.proxy_protocol},
         std::pair{"services proxy_protocol", run.services.proxy_protocol}})
     if (is_on && run.proxy_protocol_trusted.empty())
       return std::string(name) +

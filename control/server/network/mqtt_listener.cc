@@ -25,7 +25,10 @@ result<> open_mqtt(const config::options& options, transport& connections,
   if (!wanted.port) return {};
   const auto address = listen_address(wanted.host);
   if (!address) return mqtt_listen_error(wanted, "no such host");
-  for (worker::worker* const each : workers) each->tls.put_in_front(each->listeners, mqtt_kind);
+  for (worker::worker* const each : workers) {
+    each->tls.put_in_front(each->listeners, mqtt_kind);
+    each->proxies.put_in_front(each->listeners, mqtt_kind);
+  }
   const auto bound = connections.bind(mqtt_kind, {*address, *wanted.port});
   if (bound.error != 0) return mqtt_listen_error(wanted, cause_of(bound.error));
   identity.mqtt_host = connections.host_for(wanted.host);

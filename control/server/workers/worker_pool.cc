@@ -20,6 +20,7 @@ worker::proxy_options proxies_of(const config::options& options) {
   worker::proxy_options made{{}, proxy::trusted_senders(options.proxy_protocol_trusted)};
   if (options.proxy_protocol) made.listeners.push_back(worker::listener_kind::client);
   if (options.monitor.proxy_protocol) made.listeners.push_back(worker::listener_kind::monitoring);
+  if (options.mqtt.proxy_protocol) made.listeners.push_back(worker::listener_kind::mqtt);
   if (options.websocket.proxy_protocol) made.listeners.push_back(worker::listener_kind::websocket);
   return made;
 }
