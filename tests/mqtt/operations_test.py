@@ -210,5 +210,19 @@ def test_lame_duck_mode_closes_the_port_and_then_the_clients(binary):
         expect(device.publish('t', 'served').take().body, 'served')
 
 
+def test_monitoring_names_an_absent_device_and_sums_up_storage_replies():
+    server = Broker()
+    server.device('thermo-1', clean=False).subscribe('t', qos=1).disconnect()
+    publisher = server.device()
+
+    def replies():
+        publisher.publish('t', 'x', 1)
+        return {row['subject'] for row in server.json_of('/trafficz?limit=100')['subjects']
+                if row['subject'].startswith('$MQTT.JSA.')}
+    expect(wait_for('the replies', replies), {'$MQTT.JSA.>'})
+    rows = wait_for('the consumer', lambda: server.json_of('/streamz')['consumers'])
+    expect(rows[0]['description'], 'MQTT client thermo-1')
+
+
 if __name__ == '__main__':
     main(globals())

@@ -27,8 +27,11 @@ export function bucket_of({stream}) {
 
 export const stream_link = ({scope, account, stream}, text = stream) =>
   link(text, 'stream', {scope, account, stream});
-export const consumer_link = ({scope, account, stream, consumer}) =>
-  link(consumer, 'consumer', {scope, account, stream, consumer});
+// The name of an MQTT consumer is random, and its description names the device.
+export const consumer_name = ({stream, consumer, description}) =>
+  stream.startsWith('$MQTT_') && description || consumer;
+export const consumer_link = row => link(consumer_name(row), 'consumer',
+  {scope: row.scope, account: row.account, stream: row.stream, consumer: row.consumer});
 
 // Only a leader knows how its followers are.
 export function replicas_of(row) {

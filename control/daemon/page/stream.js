@@ -42,7 +42,8 @@ function stream_facts(row) {
 }
 
 const consumer_facts = row => [
-  ['Consumer', row.consumer], ['Stream', stream_link(row)], ...common_facts(row),
+  ['Consumer', row.consumer], ['Description', row.description],
+  ['Stream', stream_link(row)], ...common_facts(row),
   ['Kind', `${row.durable ? 'durable' : 'ephemeral'}, ${row.deliver_subject ? 'push' : 'pull'}`],
   ['Backlog', exact(row.pending)],
   ['Unacknowledged', of_limit(row.ack_pending, row.max_ack_pending, exact)],

@@ -3,8 +3,8 @@
 import {h, note, patch, tile, with_bar} from './dom.js';
 import {coverage, finding_item} from './findings.js';
 import {bytes, count, exact, missing, percent, plural, span, sum} from './format.js';
-import {Storage, asset_badge, bucket_of, consumer_link, engine_fault, replicas_of, state_name,
-  state_rank, stream_link, tone_of} from './storage.js';
+import {Storage, asset_badge, bucket_of, consumer_link, consumer_name, engine_fault, replicas_of,
+  state_name, state_rank, stream_link, tone_of} from './storage.js';
 import {service_findings} from './storage_findings.js';
 import {Table, minor, number_column, text_column} from './table.js';
 import {is_down} from './tier.js';
@@ -52,7 +52,7 @@ const buckets_table = () => new Table('Buckets', [
 ], {...by_state, empty: 'There are no key-value buckets or object stores.'});
 
 export const consumers_table = (...origin) => new Table('Consumers', [
-  text_column('Consumer', row => row.consumer, {show: (_, row) => consumer_link(row)}),
+  text_column('Consumer', consumer_name, {show: (_, row) => consumer_link(row)}),
   ...origin, state_column, leader_column,
   number_column('Backlog', row => row.pending, exact),
   minor(number_column('Unacknowledged', row => row.ack_pending, exact)),

@@ -8,7 +8,7 @@ export const node_link = node => link(node.label, 'node', {id: node.id});
 export const account_link = name => name && link(name, 'account', {name});
 export const subject_link = ({subject, account}) =>
   subject && link(subject, 'subject', {name: subject, account});
-export const client_name = client => client.name || `client ${client.cid}`;
+export const client_name = client => client.name || client.mqtt_client || `client ${client.cid}`;
 export const client_link = client =>
   link(client_name(client), 'connection', {node: client.node.id, cid: client.cid});
 

@@ -13,7 +13,8 @@ using protocol::plane::subject_source;
 /// A reply subject is used once, so replies count together and leave the slots to other subjects.
 std::string_view counted_subject(std::string_view subject) noexcept {
   if (!subject.starts_with('_') && !subject.starts_with('$')) return subject;
-  for (const std::string_view all : {"_INBOX.>", "_R_.>", "_GR_.>", "$JS.ACK.>", "$JS.FC.>"})
+  for (const std::string_view all :
+       {"_INBOX.>", "_R_.>", "_GR_.>", "$JS.ACK.>", "$JS.FC.>", "$MQTT.JSA.>"})
     if (subject.starts_with(all.substr(0, all.size() - 1))) return all;
   return subject;
 }

@@ -13,6 +13,8 @@ namespace {
 constexpr duration clean_consumer_threshold = std::chrono::hours(24);
 /// Does not apply while their `max_ack_pending` adds up to at most 65535, which nats-server allows.
 constexpr std::size_t session_consumers_max = 2000;
+/// The session record repeats the description of each consumer.
+constexpr std::size_t described_id_bytes_max = 128;
 constexpr std::size_t filter_batch_max = 64;
 
 }  // namespace
@@ -92,6 +94,8 @@ mqtt::consumer_record mqtt_session::new_consumer(const filter_part& part) const 
           is_pubrel ? "$MQTT.deliver.pubrel." + hash_ : "$MQTT.sub." + context.unique_name());
   out.add("filter_subject",
           is_pubrel ? pubrel_subject() : mqtt::message_stream.subject(part.subject));
+  if (record_.client_id.size() <= described_id_bytes_max)
+    out.add("description", "MQTT client " + record_.client_id);
   out.add("deliver_policy", "new");
   out.add("ack_policy", "explicit");
   out.add("replay_policy", "instant");

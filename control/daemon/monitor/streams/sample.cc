@@ -214,7 +214,7 @@ class asset_reader {
     out.add("ack_floor", number(member(member(consumer, "ack_floor"), "stream_seq")));
     copy_members(out, config,
                  {"filter_subject", "filter_subjects", "deliver_subject", "ack_policy", "ack_wait",
-                  "max_deliver", "max_ack_pending"});
+                  "max_deliver", "max_ack_pending", "description"});
     copy_members(out, consumer, {"num_waiting"});
     copy_members(out, member(consumer, "delivered"), {"last_active"});
     made.details = std::move(out).finish();
