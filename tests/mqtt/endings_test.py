@@ -64,8 +64,8 @@ def test_connections_that_do_not_wait_for_connack_keep_their_order():
     watcher = server.client('a').subscribe('t')
     with server.engine_stopped():
         for number in range(6):
-            leave(server.dial(), connect_packet('d', 'a', clean=number < 3, will=('t', f'w{number}'))
-                  + burst('t', 3, number % 3), number % 2)
+            login = connect_packet('d', 'a', clean=number < 3, will=('t', f'w{number}'))
+            leave(server.dial(), login + burst('t', 3, number % 3), number % 2)
             wait_for('the login', lambda: len(server.connections('mqtt_client=d')) > number)
     server.device('d', 'a').publish('t', 'back')
     expect(bodies_before('back', watcher),
@@ -148,7 +148,7 @@ def test_a_shutdown_stores_the_last_packets_and_the_will():
 def test_a_storage_failure_does_not_hide_the_later_packets():
     server = Broker(mqtt='js_api_timeout: "1s"')
     watcher = server.client().subscribe('t')
-    firsts = [publish_packet('other', 'x', 1, id=1) + packet(mqtt.UNSUBSCRIBE, word(1), string('a')),
+    firsts = [publish_packet('a', 'x', 1, id=1) + packet(mqtt.UNSUBSCRIBE, word(1), string('a')),
               packet(mqtt.PUBREL, word(1)),
               *(packet(mqtt.SUBSCRIBE, word(1), string('other'), bytes([qos])) for qos in (0, 1))]
     devices = [server.device_soon(name, clean=False, will=('t', 'will')) for name in 'abcd']

@@ -39,7 +39,7 @@ def test_a_subscriber_gets_the_values_that_are_still_being_stored():
             device.send(retained(turn, 200, 'old'))
             device.flush().send(retained(turn, 200, 'new') + publish_packet('online'))
             reader.take()
-            state = {each.topic: each.body for each in reader.subscribe(f'{turn}/+').flush().messages}
+            state = dict(each[:2] for each in reader.subscribe(f'{turn}/+').flush().messages)
             expect(list(state.values()).count('new'), 200)
 
 

@@ -117,11 +117,13 @@ class mqtt_client final : public client_dialect, private timer {
   /// returns: false if that has closed the client.
   [[nodiscard]] bool read_topic(std::string_view topic, std::string& subject);
   [[nodiscard]] std::size_t subject_limit() const noexcept;
-  [[nodiscard]] subscription* find(std::string_view sid) const noexcept;
-  void send_withheld();
   /// Reads nothing more, and goes on when all earlier packets are answered.
   void run_alone(continuation);
   void run_steps();
+
+  // mqtt_client_subscriptions.cc
+  [[nodiscard]] subscription* find(std::string_view sid) const noexcept;
+  void send_withheld();
 
   // mqtt_client_publish.cc
   void on_publish(const mqtt::fixed_header&, std::string_view& input);

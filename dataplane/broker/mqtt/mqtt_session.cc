@@ -115,7 +115,8 @@ void mqtt_session::end() {
   wind_down();
 }
 
-/// A successor that finds no record asks nobody, so the record of a clean session is deleted last.
+/// A successor that finds no record does not wait, so the record of a clean session is deleted
+/// last.
 void mqtt_session::wind_down() {
   if (client_ != nullptr || open_work_ > 0 || is_writing_ || ending_ == ending::gone) return;
   if (ending_ == ending::nothing) {

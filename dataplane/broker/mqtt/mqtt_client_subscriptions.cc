@@ -1,0 +1,135 @@
+// The subscriptions of an MQTT client, and the order of their stored and live messages.
+#include "dataplane/broker/mqtt/mqtt_client.hh"
+#include "protocol/mqtt/topics.hh"
+
+namespace wirebird::broker {
+
+namespace {
+
+/// Beyond this, new messages no longer wait for the retained ones.
+constexpr std::size_t mqtt_withheld_bytes_max = 256 * 1024;
+/// About what a hash set needs for one entry.
+constexpr std::size_t mqtt_sent_topic_bytes = 48;
+constexpr std::string_view delivery_subjects = "$MQTT.sub.*";
+
+}  // namespace
+
+void mqtt_client::send_message(std::string_view packet, std::size_t payload_bytes) {
+  // Without buffers, replies wait on the heap. The pause limits only those that a packet causes.
+  bytes_in_shortage_ =
+      owner_.is_paused_for(pause_reason::memory) ? bytes_in_shortage_ + packet.size() : 0;
+  if (bytes_in_shortage_ != 0 && owner_.is_open() &&
+      !service_.state.heap.may_take(2 * bytes_in_shortage_, 0)) {
+    service_.state.counts.slow_consumers_no_memory.add();
+    return close("Slow Consumer Detected: no memory for its stored messages",
+                 close_reason::slow_consumer_pending_bytes);
+  }
+  owner_.on_delivered(1, payload_bytes, false, service_.now, service_.now);
+  send(packet);
+}
+
+subscription* mqtt_client::find(std::string_view sid) const noexcept {
+  return owner_.subscriptions_.find(sid, owner_.subscriptions_.hash_of(sid));
+}
+
+bool mqtt_client::subscribe(std::string_view subject, const std::string& sid, std::uint8_t qos) {
+  if (qos > 0 && !may_use_consumers()) {
+    owner_.refuse_subscription({delivery_subjects, {}, sid}, service_.now);
+    return false;
+  }
+  subscription* found = find(sid);
+  if (found == nullptr) {
+    if (subject.size() > subject_limit()) return false;
+    owner_.on_subscribe({subject, {}, sid}, service_.now);
+    found = find(sid);
+    if (found == nullptr) return false;
+    if (owner_.login_ != nullptr) owner_.login_->restart_review();
+    found->has_consumer = qos > 0;
+  }
+  if (withheld_ == nullptr) withheld_ = std::make_unique<withheld_messages>();
+  if (!std::exchange(found->is_withheld, true)) withheld_->sids.push_back(sid);
+  return true;
+}
+
+void mqtt_client::set_qos(std::string_view sid, std::uint8_t qos) noexcept {
+  if (subscription* const known = find(sid)) known->has_consumer = qos > 0;
+}
+
+void mqtt_client::unsubscribe(std::string_view sid) {
+  if (subscription* const known = find(sid)) owner_.retire(*known);
+  owner_.on_interest_changed();
+}
+
+/// A wider rule, such as `$MQTT.>`, only keeps the user away from the stored state.
+bool mqtt_client::may_use_consumers() const noexcept {
+  const auth::permissions* const may = owner_.terms_.may;
+  return may == nullptr ||
+         std::ranges::none_of(may->subscribe.deny, [](const auth::subject_rule& rule) {
+           return rule.queue.empty() &&
+                  (rule.subject == delivery_subjects || rule.subject == "$MQTT.sub.>");
+         });
+}
+
+bool mqtt_client::may_receive(std::string_view sid, std::string_view subject) const noexcept {
+  const subscription* const by = find(sid);
+  if (by == nullptr || mqtt::is_hidden_from(sid, subject) || !mqtt::is_valid_text(subject))
+    return false;
+  // The record that names a consumer may be forged, so the allow list is checked too.
+  const auth::permissions* const may = owner_.terms_.may;
+  if (may == nullptr) return true;
+  // A topic may have the levels `*` and `>`, which only may_deliver() takes literally.
+  return may_subscribe(may, subject, {}) != auth::subscribe_verdict::refused &&
+         auth::may_deliver(may->subscribe, subject, {});
+}
+
+bool mqtt_client::withhold(std::string_view packets, instant now) {
+  service_.now = now;
+  auto& topics = withheld_->sent_topics;
+  withheld_->packets.append(packets);
+  if (topics.empty() && withheld_->packets.size() < mqtt_withheld_bytes_max &&
+      service_.state.heap.may_take(heap_bytes(), 0))
+    return true;
+  if (!service_.state.heap.may_take(topics.size() * mqtt_sent_topic_bytes, 0) && !topics.empty()) {
+    service_.state.counts.slow_consumers_no_memory.add();
+    close("Slow Consumer Detected: no memory while its retained messages are loaded",
+          close_reason::slow_consumer_pending_bytes);
+    return true;
+  }
+  for (std::string_view rest = withheld_->packets; !rest.empty();) {
+    const mqtt::fixed_header header = mqtt::read_fixed_header(rest);
+    topics.insert(std::hash<std::string_view>()(
+        mqtt::read_publish(header.flags, rest.substr(header.size)).topic));
+    rest.remove_prefix(header.packet_size());
+  }
+  accept(true);  // only a resumed session has subscriptions before its CONNACK
+  withheld_->packets.resize(withheld_->packets.size() - packets.size());
+  if (!withheld_->packets.empty()) send(std::exchange(withheld_->packets, {}));
+  return !owner_.is_open();
+}
+
+bool mqtt_client::has_newer_message(std::string_view subject) const {
+  if (withheld_ == nullptr || withheld_->sent_topics.empty()) return false;
+  std::string topic;
+  mqtt::topic_of_subject(subject, topic);
+  return withheld_->sent_topics.contains(std::hash<std::string_view>()(topic));
+}
+
+void mqtt_client::send_withheld() {
+  const auto withheld = std::exchange(withheld_, {});
+  if (withheld == nullptr) return;
+  for (const std::string& sid : withheld->sids)
+    if (subscription* const known = find(sid)) known->is_withheld = false;
+  if (!withheld->packets.empty()) send(withheld->packets);
+}
+
+void mqtt_client::begin_stored_messages() {
+  steps_.push_front({[this] { send_withheld(); }, 1});
+  resume_reading();
+}
+
+void mqtt_client::end_stored_messages() {
+  steps_.front().requests = 0;
+  run_steps();
+}
+
+}  // namespace wirebird::broker
