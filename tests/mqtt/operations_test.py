@@ -221,7 +221,7 @@ def test_monitoring_names_an_absent_device_and_sums_up_storage_replies():
                 if row['subject'].startswith('$MQTT.JSA.')}
     expect(wait_for('the replies', replies), {'$MQTT.JSA.>'})
     rows = wait_for('the consumer', lambda: server.json_of('/streamz')['consumers'])
-    expect(rows[0]['description'], 'MQTT client thermo-1')
+    expect(rows[0]['details']['description'], 'MQTT client thermo-1')
 
 
 if __name__ == '__main__':
