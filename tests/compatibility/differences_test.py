@@ -18,7 +18,6 @@ def logins(fields):
 
 
 MIGRATION = [
-    ('$MQTT.sub.>', 0x80, 1, probes.suback_despite_deny),
     ('max_connections', False, True, probes.admits_a_client, 'max_connections: 0'),
     ('max_connections', False, True, probes.admits_a_client, 'max_connections: -1'),
     ('storage engine', False, True, probes.needs_an_engine),

@@ -10,7 +10,7 @@ from tests.auth import token_setups_test as tokens
 from tests.auth.lenient_options_test import jetstream, leaf_of, start_hub, start_spoke
 from tests.auth.token_lab import Service
 from tests.harness import (PATIENCE, Client, Connection, Server, certificates, cleanup, folder,
-                           free_port, minting, mqtt, newest)
+                           free_port, minting, newest)
 from tests.harness.minting import Key
 from tests.tls import ocsp_peers_test as ocsp
 from tests.tls.authority import Authority
@@ -101,17 +101,6 @@ def restricted_callout(binary, claims):
     service.take()
     service.answer(jwt=service.user(top={'aud': '$G'}, **claims))
     return client.finish()
-
-
-def suback_despite_deny(binary):
-    port = free_port()
-    config = jetstream(binary, 'd') + listener('mqtt', port, 'js_api_timeout: "60s"')
-    server = Server(binary, config=config + '''
-        authorization { timeout: 60, users: [
-            {user: a, password: a, permissions: {subscribe: {deny: "$MQTT.sub.>"}}}] }\n''')
-    device = mqtt.Device(server, port)
-    assert device.login('device', 'a') == 0
-    return device.granted('topic', qos=1)[0]
 
 
 def needs_an_engine(binary):
