@@ -133,6 +133,16 @@ def test_either_http_method_reveals_a_revocation():
     assert not server.has_logged('allowed by')
 
 
+def test_an_http_cache_hides_no_revocation():
+    ca = Authority()
+    own, peer = ca.issue(), ca.issue()
+    server = start(WIREBIRD, UNCACHED + checking(own))
+    assert admits(server, peer)
+    peer.status, ca.methods, cached = 'revoked', ['POST'], ca.last
+    ca.refuse = lambda handler: handler.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n' + cached)
+    assert not admits(server, peer)
+
+
 def test_revocations_in_the_cache_of_nats_server_count_until_a_responder_answers():
     ca, path = Authority(), folder() / 'cache.json'
     own, known, new = peers = [ca.issue() for _ in range(3)]
@@ -205,7 +215,8 @@ def test_a_slow_responder_delays_only_its_own_peers():
         expect(subscriber.flush().messages, [])
         slow.is_running.set()
         expect({each.finish() for each in waiting}, {'PONG'})
-        expect((subscriber.take().body, slow.requests), ('early', 1))
+        expect(subscriber.take().body, 'early')
+        assert slow.requests <= 2  # one POST for all, and on a slow machine one GET
         slow.is_running.clear()
         Client(server, tls=later.context(), wait=False)  # it still waits when the server stops
         assert server.reload_with('ca_timeout: 61', 'ca_timeout: 0.05')

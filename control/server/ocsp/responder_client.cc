@@ -17,6 +17,8 @@ namespace {
 constexpr long connections_per_responder_max = 32;
 constexpr long responder_connections_max = 128;
 constexpr long responder_redirects_max = 5;
+/// libcurl waits for one pool at a time, so the pool of GET requests is polled while it has any.
+constexpr duration get_poll_interval = std::chrono::milliseconds(2);
 /// A response without nextUpdate that is older than this may come from a stale HTTP cache.
 constexpr duration assumed_lifetime = std::chrono::hours(1);
 
@@ -42,10 +44,12 @@ bool replaces(const responder_client::outcome& got, const responder_client::outc
 
 }  // namespace
 
-responder_client::responder_client() : multi_(curl_.multi_init()) {
-  if (multi_ == nullptr) throw std::runtime_error("libcurl cannot start");
-  curl_.multi_setopt(multi_, CURLMOPT_MAX_HOST_CONNECTIONS, connections_per_responder_max);
-  curl_.multi_setopt(multi_, CURLMOPT_MAX_TOTAL_CONNECTIONS, responder_connections_max);
+responder_client::responder_client() : posts_(curl_.multi_init()), gets_(curl_.multi_init()) {
+  for (CURLM* const pool : {posts_, gets_}) {
+    if (pool == nullptr) throw std::runtime_error("libcurl cannot start");
+    curl_.multi_setopt(pool, CURLMOPT_MAX_HOST_CONNECTIONS, connections_per_responder_max);
+    curl_.multi_setopt(pool, CURLMOPT_MAX_TOTAL_CONNECTIONS, responder_connections_max);
+  }
   // An HTTP cache could hide a revocation.
   get_headers_ = curl_.slist_append(nullptr, "Cache-Control: no-cache");
   post_headers_ = curl_.slist_append(nullptr, "Content-Type: application/ocsp-request");
@@ -56,7 +60,8 @@ responder_client::~responder_client() {
     release(each.get);
     release(each.post);
   }
-  curl_.multi_cleanup(multi_);
+  curl_.multi_cleanup(posts_);
+  curl_.multi_cleanup(gets_);
   curl_.slist_free_all(get_headers_);
   curl_.slist_free_all(post_headers_);
 }
@@ -77,8 +82,8 @@ void responder_client::try_next_url(query& one) {
   if (one.urls.empty()) return;
   const instant now = worker::read_clock();
   one.deadline = now + one.timeout;
-  one.post_at = now + one.timeout / 4;
-  send(one, one.get);
+  one.get_at = now + one.timeout / 4;
+  send(one, one.post);
 }
 
 void responder_client::advance(query& one, instant now) {
@@ -91,9 +96,9 @@ void responder_client::advance(query& one, instant now) {
     // libcurl's own timeout does not run while a request waits for a connection.
     for (transfer* const each : {&one.get, &one.post})
       if (each->handle != nullptr) on_transfer_end(one, *each, CURLE_OPERATION_TIMEDOUT);
-  } else if (one.post_at != never && (one.get.handle == nullptr || now >= one.post_at)) {
-    one.post_at = never;
-    send(one, one.post);
+  } else if (one.get_at != never && (one.post.handle == nullptr || now >= one.get_at)) {
+    one.get_at = never;
+    send(one, one.get);
   }
   if (one.get.handle != nullptr || one.post.handle != nullptr) return;
   one.urls.erase(one.urls.begin(), known ? one.urls.end() : one.urls.begin() + 1);
@@ -102,7 +107,7 @@ void responder_client::advance(query& one, instant now) {
 
 void responder_client::send(query& one, transfer& started) {
   const bool is_get = &started == &one.get;
-  started = {curl_.easy_init()};
+  started = {curl_.easy_init(), is_get ? gets_ : posts_};
   if (started.handle == nullptr) return;
   const auto set = [&](CURLoption option, auto value) {
     return curl_.easy_setopt(started.handle, option, value) == CURLE_OK;
@@ -121,7 +126,7 @@ void responder_client::send(query& one, transfer& started) {
       set(CURLOPT_HTTPHEADER, is_get ? get_headers_ : post_headers_) &&
       (is_get || (set(CURLOPT_POSTFIELDSIZE, static_cast<long>(request.size())) &&
                   set(CURLOPT_COPYPOSTFIELDS, request.data()))) &&
-      curl_.multi_add_handle(multi_, started.handle) == CURLM_OK;
+      curl_.multi_add_handle(started.pool, started.handle) == CURLM_OK;
   if (!is_sent) release(started);
 }
 
@@ -147,26 +152,33 @@ void responder_client::on_transfer_end(query& one, transfer& ended, CURLcode cod
 
 void responder_client::release(transfer& one) {
   if (one.handle == nullptr) return;
-  curl_.multi_remove_handle(multi_, one.handle);
+  curl_.multi_remove_handle(one.pool, one.handle);
   curl_.easy_cleanup(std::exchange(one.handle, nullptr));
 }
 
-void responder_client::run(instant until) {
-  const instant now = worker::read_clock();
-  for (const auto& [key, each] : queries_)
-    until = std::min(until, each.urls.empty() ? now : std::min(each.post_at, each.deadline));
-  const duration left = std::clamp<instant>(until, now, now + std::chrono::minutes(1)) - now;
-  const auto left_ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
-  curl_.multi_poll(multi_, nullptr, 0, static_cast<int>(left_ms), nullptr);
+void responder_client::perform(CURLM* pool) {
   int count = 0;
-  curl_.multi_perform(multi_, &count);
-  while (const CURLMsg* const done = curl_.multi_info_read(multi_, &count)) {
+  curl_.multi_perform(pool, &count);
+  while (const CURLMsg* const done = curl_.multi_info_read(pool, &count)) {
     void* owner = nullptr;
     curl_.easy_getinfo(done->easy_handle, CURLINFO_PRIVATE, &owner);
     query& one = *static_cast<query*>(owner);
     on_transfer_end(one, done->easy_handle == one.get.handle ? one.get : one.post,
                     done->data.result);
   }
+}
+
+void responder_client::run(instant until) {
+  const instant now = worker::read_clock();
+  for (const auto& [key, each] : queries_) {
+    until = std::min(until, each.urls.empty() ? now : std::min(each.get_at, each.deadline));
+    if (each.get.handle != nullptr) until = std::min(until, now + get_poll_interval);
+  }
+  const duration left = std::clamp<instant>(until, now, now + std::chrono::minutes(1)) - now;
+  const auto left_ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
+  curl_.multi_poll(posts_, nullptr, 0, static_cast<int>(left_ms), nullptr);
+  perform(posts_);
+  perform(gets_);
   for (auto next = queries_.begin(); next != queries_.end();) {
     const auto place = next++;
     advance(place->second, now);

@@ -14,8 +14,8 @@ namespace wirebird::agent::ocsp {
 /// One thread, except for wake().
 ///
 /// Responders and firewalls may serve only one HTTP method, and refuse, reset or ignore the other.
-/// A query begins with GET (RFC 5019, section 5). A POST follows when the GET has failed or has
-/// used a quarter of the timeout, and the first valid response of the two counts.
+/// A query begins with POST, which no HTTP cache answers. A GET follows when the POST has failed or
+/// has used a quarter of the timeout, and the first valid response of the two counts.
 class responder_client {
  public:
   struct outcome {
@@ -34,11 +34,12 @@ class responder_client {
   void ask(const question&, std::vector<std::string> urls, duration timeout, receiver);
   /// Waits for progress, for wake() or until the given time.
   void run(instant until);
-  void wake() const { curl_.multi_wakeup(multi_); }
+  void wake() const { curl_.multi_wakeup(posts_); }
 
  private:
   struct transfer {
     CURL* handle = nullptr;  ///< null: the transfer is not running
+    CURLM* pool = nullptr;
     std::string body{};
   };
   struct query {
@@ -48,7 +49,7 @@ class responder_client {
     std::vector<receiver> receivers{};
     outcome best{};
     instant deadline{};
-    instant post_at{};  ///< `never` once the POST was sent
+    instant get_at{};  ///< `never` once the GET was sent
     transfer get{};
     transfer post{};
   };
@@ -58,9 +59,11 @@ class responder_client {
   void send(query&, transfer&);
   void on_transfer_end(query&, transfer&, CURLcode);
   void release(transfer&);
+  void perform(CURLM* pool);
 
   const control::curl_library& curl_ = control::curl_library::get();
-  CURLM* multi_;
+  CURLM* posts_;
+  CURLM* gets_;  ///< has its own connection limits, which unanswered POSTs cannot exhaust
   curl_slist* get_headers_ = nullptr;
   curl_slist* post_headers_ = nullptr;
   std::map<std::string, query> queries_;
