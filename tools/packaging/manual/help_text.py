@@ -63,7 +63,6 @@ def read_server(program: list[str]) -> Command:
             title = line[:-1]
         elif found := SERVER_FLAG.fullmatch(line):
             value = re.sub('[<>]', '', found[2] or '').upper()
-            value += ']' * (value.count('[') - value.count(']'))
             entry = Entry(found[1].split(', '), value, found[3])
             server.sections.setdefault(title, []).append(entry)
         elif line.lstrip().startswith('-'):
