@@ -20,7 +20,7 @@ if have_port
     'ethdev/flow_isolation.cc', 'ethdev/multicast.cc', 'ethdev/nic_offloads.cc',
     'xdp/xdp_device.cc', 'ethdev/nic.cc', 'tap/tap_device.cc', tap_queue_sources,
     'memory_plan.cc', 'ethdev/overtaken_packets.cc', 'device/interface_rss.cc',
-    'ethdev/memif_queue.cc', 'ethdev/nic_traffic.cc',
+    'ethdev/memif_queue.cc', 'ethdev/nic_traffic.cc', 'ethdev/redirect_import.cc',
     'ethdev/nic_running.cc', 'ethdev/receive_interrupt.cc', 'vhost/channel.cc',
     'vhost/device_setup.cc', 'vhost/peer_socket.cc', 'vhost/relay.cc',
     include_directories: root_include,

@@ -6,7 +6,6 @@
 #include "dataplane/port/device/interface_facts.hh"
 #include "dataplane/port/device/send_watchdog.hh"
 #include "dataplane/port/eal.hh"
-#include "dataplane/port/ethdev/memif_queue.hh"
 #include "dataplane/port/ethdev/nic.hh"
 #include "dataplane/port/frame_pool_dpdk.hh"
 #include "dataplane/port/host/host_interface.hh"
@@ -86,8 +85,6 @@ std::string port::claim(const port_options& options, parts& made) {
     made.device = std::move(taken.value);
     return taken.error;
   }
-  if (spec.kind == nic_kind::vdev && spec.name.starts_with("net_memif"))
-    return memif_queue::activate_guard().error;
   if (spec.kind != nic_kind::af_xdp) return {};
   const unsigned there = receive_queues_of(spec.name);
   if (there > spec.first_queue) made.queues = std::min(made.queues, there - spec.first_queue);

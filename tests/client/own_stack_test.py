@@ -6,11 +6,10 @@ import pathlib
 import re
 import subprocess
 import sys
-from unittest import mock
 
 from tests.client.driving import LONG, Library
-from tests.harness import (PATIENCE, WIREBIRD, Server, Skipped, certificates, cleanup, expect,
-                           folder, free_port, main, newest)
+from tests.harness import (WIREBIRD, Server, Skipped, certificates, cleanup, expect,
+                           free_port, main, newest)
 
 HOST, OWN = certificates.TAP_ADDRESS, '10.222.0.9/24'
 MEMIF = f'vdev:net_memif0,socket=/wirebird-test-{os.getpid()},role='
@@ -69,26 +68,27 @@ def test_af_xdp():
     check_stack('af_xdp:client1', 'server1')
 
 
-def trace_of_bindings(directory):
-    return {'LD_BIND_NOW': '1', 'LD_DEBUG': 'bindings', 'LD_DEBUG_OUTPUT': f'{directory}/trace'}
-
-
-def expect_memif_guard(directory):
-    """A crash without the guard depends on timing, so this asks the dynamic linker."""
-    trace = ''.join(each.read_text() for each in directory.iterdir())
-    expect(set(re.findall(r'librte_net_memif.* to \S*/([\w-]+)\.so.*callback_unregister_pending',
-                          trace)), {'libwirebird-nic'})
+def expect_memif_guard(pid):
+    """A crash without the guard depends on timing, so this reads the import of the driver."""
+    files = [(int(start, 16), int(end, 16), path) for start, end, path in re.findall(
+        r'(?m)^(\w+)-(\w+) .*? (/.*)', pathlib.Path(f'/proc/{pid}/maps').read_text())]
+    base, _, driver = next(each for each in files if 'librte_net_memif' in each[2])
+    offset = re.search(r'(?m)^(\w+) .*callback_unregister_pending',
+                       subprocess.check_output(['readelf', '-rW', driver], text=True))[1]
+    with open(f'/proc/{pid}/mem', 'rb') as memory:
+        target = int.from_bytes(os.pread(memory.fileno(), 8, base + int(offset, 16)), sys.byteorder)
+    expect([os.path.basename(path).split('.')[0] for start, end, path in files
+            if start <= target < end], ['libwirebird-nic'])
 
 
 def test_a_program_survives_its_memif_peer():
     require_root()
-    with mock.patch.dict(os.environ, trace_of_bindings(directory := folder())):
-        nats = Library()
+    nats = Library()
     server = Server(WIREBIRD, '--nic', MEMIF + 'server', '--ip', HOST + '/24', '--no-huge',
                     workers=1, listen=False, wait='ready')
     nats('use_nic', MEMIF + 'client', OWN)
     nats('connect', HOST)
-    expect_memif_guard(directory)
+    expect_memif_guard(nats.child.pid)
     nats.start('next', 1000)
     server.kill()
     nats.finish('timeout')
@@ -100,18 +100,19 @@ def test_memif_in_a_library_that_is_loaded_at_run_time():
     if b'san_init' in library.read_bytes():
         raise Skipped('Python cannot load a library that was built with a sanitizer')
 
-    def use_memif(before, **variables):
-        return subprocess.check_output([sys.executable, '-c', f'''from ctypes import *
+    for before in '', 'CDLL("librte_eal.so", RTLD_GLOBAL)':
+        program = f'''from ctypes import *
 {before}
 base, nic = CDLL("{library.with_name('libwirebird.so.1')}"), CDLL("{library}")
 base.wirebird_new.restype, base.wirebird_error.restype = c_void_p, c_char_p
 client = c_void_p(base.wirebird_new())
 status = nic.wirebird_use_nic(client, b"{MEMIF}server", b"{OWN}", None)
-print(status and base.wirebird_error(client))'''], env=os.environ | variables, timeout=2 * PATIENCE)
-
-    expect(use_memif('', **trace_of_bindings(directory := folder())), b'0\n')
-    expect_memif_guard(directory)
-    assert b'before that library' in use_memif('CDLL("librte_eal.so", RTLD_GLOBAL)')
+print(status and base.wirebird_error(client), flush=True)
+open(0).read()'''
+        with subprocess.Popen([sys.executable, '-c', program], stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE) as child:
+            expect(child.stdout.readline(), b'0\n')
+            expect_memif_guard(child.pid)
 
 
 if __name__ == '__main__':

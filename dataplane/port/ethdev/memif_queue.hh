@@ -1,6 +1,5 @@
 #pragma once
 
-#include "dataplane/base/result.hh"
 #include "dataplane/port/driver.hh"
 
 #include <atomic>
@@ -30,9 +29,9 @@ class memif_queue final : public driver_queue {
   void release_lent_blocks() noexcept override { inner_.release_lent_blocks(); }
   [[nodiscard]] int descriptor() const noexcept override { return inner_.descriptor(); }
 
-  /// Makes sure that the driver will call wait_for_bursts(), through our replacement of a function
-  /// of the EAL. Call it before DPDK starts and loads its drivers.
-  static result<> activate_guard();
+  /// Makes the loaded driver call wait_for_bursts() before it unmaps rings.
+  /// returns: false if that is impossible with this build of DPDK.
+  [[nodiscard]] static bool activate_guard();
   /// Returns when the bursts that are running on any memif queue have ended.
   static void wait_for_bursts();
 

@@ -215,8 +215,11 @@ result<> nic::make_queues(std::uint16_t count, eal_log& log) {
                             .limits = facts_.limits,
                             .is_read_by_core = relay_ != nullptr,
                             .copies_large_segments = spec_.peer_offloads});
-  if (quirks_of(members_.front().info).unmaps_rings_during_bursts)
+  if (quirks_of(members_.front().info).unmaps_rings_during_bursts) {
     for (ethdev_queue& each : queues_) memif_queues_.push_back(std::make_unique<memif_queue>(each));
+    if (!memif_queue::activate_guard())
+      facts_.add_notice("This build of DPDK's memif driver can crash when its peer disconnects");
+  }
   if (!spec_.interrupts) return {};
   return open_interrupts(log);
 }
