@@ -33,8 +33,10 @@ bool tier_survey::advance(const engine_access& engine, instant now) {
   if (queue_.empty()) {
     next_pass_at_ = now + survey_retry_pause;
     has_cluster_failed_ = is_clustered_ && !has_current_assignments(engine);
-    if (!has_cluster_failed_)
-      for (const auto& [name, extra] : watched_) queue_.push_back(name);
+    // Memory streams appear after the first pass, and need their storage before there is a leader.
+    if (has_cluster_failed_ && now < next_local_pass_at_) return false;
+    next_local_pass_at_ = now + survey_retry_pause * std::ssize(watched_);
+    for (const auto& [name, extra] : watched_) queue_.push_back(name);
     return false;
   }
   const std::string name = std::move(queue_.back());

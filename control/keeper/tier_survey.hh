@@ -42,6 +42,7 @@ class tier_survey {
   std::vector<std::string> reports_;  ///< sent together, because each batch causes a new setup
   std::set<std::pair<std::string, unsigned>> warned_;
   instant next_pass_at_{};
+  instant next_local_pass_at_{};     ///< while the cluster has no leader
   bool has_cluster_failed_ = false;  ///< in this pass, which then asks only the local engine
 };
 

@@ -4,6 +4,7 @@
 Release c6165be stored them because it added the tiers up. WIREBIRD_C6165BE may name that program.
 Otherwise nats-server writes the same store, with a token that has no tiers."""
 
+import json
 import os
 import signal
 
@@ -45,6 +46,37 @@ def wait_for_tiers(client, *names):
            lambda each: each.body and set(each.json.get('tiers', [])) == set(names))
 
 
+def signal_engine(node, number):
+    keeper = node.child_named('wirebird-keeper')
+    os.kill(node.child_named(os.path.basename(newest()), keeper), number)
+
+
+def kill_engine(node):
+    signal_engine(node, signal.SIGKILL)
+    node.wait_for_line('The storage engine is ready', 2)
+
+
+def check_missed_update(sites, account):
+    """A restarted engine applies the update while it opens the account."""
+    def lists(node, text):
+        return text in node.text_of('/jsz?streams=1&config=1')
+
+    def update():
+        client.publish('$JS.API.STREAM.UPDATE.MEMORY', json.dumps(
+            {'name': 'MEMORY', 'storage': 'memory', 'num_replicas': 2, 'max_bytes': 123456}), 'r')
+        return lists(other, '"max_bytes": 123456')
+    leader = sites[0].node.json_of('/jsz')['meta_cluster'].get('leader')
+    node, other = sorted((each.node for each in sites if lists(each.node, '"MEMORY"')),
+                         key=lambda each: each.json_of('/varz')['server_name'] == leader)
+    client = account.log_in(other)
+    signal_engine(node, signal.SIGSTOP)
+    wait_for('the update', update)
+    kill_engine(node)
+    wait_for('the missed update', lambda: lists(node, '"max_bytes": 123456'))
+    for each in sites:
+        each.node.wait_for_status('/healthz')
+
+
 def test_a_single_server_opens_what_the_tiers_refuse():
     with Operator() as op:
         # The sum of 78 MB fits into the store only if R3 is not reserved a second time.
@@ -71,9 +103,7 @@ def test_a_single_server_opens_what_the_tiers_refuse():
         node = site.start()
         check(2)
         node.wait_for_line(f'{lacking.public} lacks the JetStream tier R1, which stream S uses')
-        keeper = node.child_named('wirebird-keeper')
-        os.kill(node.child_named(os.path.basename(newest()), keeper), signal.SIGKILL)
-        node.wait_for_line('The storage engine is ready', 2)
+        kill_engine(node)
         check(3)
 
         client = lacking.log_in(node)
@@ -119,6 +149,7 @@ def test_a_rolling_upgrade_keeps_streams_and_consumers_of_other_tiers():
                2 * [TOO_MANY_STREAMS])
         assert refusal_of_stream(second)
         expect(refusal_of_stream(second, num_replicas=2), NO_TIER)
+        check_missed_update(sites, streams)
         insist(first, 'STREAM.UPDATE.FILE', name='FILE', num_replicas=3)
         wait_for('the end of R1', lambda: not call(first, 'INFO')['tiers'].get(
             'R1', {}).get('limits', {}).get('max_streams'))

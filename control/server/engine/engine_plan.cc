@@ -39,6 +39,13 @@ std::string random_account_key() {
   return jwt::key_pair::generate(auth::key_role::account).public_text();
 }
 
+/// A clustered engine replays stream updates while it opens an account, and these fail in a tier
+/// without storage. So a restarted engine keeps the storage of the tiers that have streams.
+extra_tiers reopening_tiers(extra_tiers opening, const extra_tiers& current) {
+  opening.with_storage |= current.with_storage & opening.present;
+  return opening;
+}
+
 }  // namespace
 
 result<> engine_plan::open(const config::options& run) {
@@ -145,9 +152,10 @@ void engine_plan::update_copy(const std::string& key, const jetstream_claims& cl
   for (const auto& [name, tier] : applied.tiers)
     account.tiers[name] = {tier.memory_storage, tier.disk_storage, tier.streams, tier.consumers};
   // An engine fetches a token only to open the account. The keeper pushes all later copies.
-  tokens_.add(key, extra == opening
+  const extra_tiers fetched = reopening_tiers(opening, extra);
+  tokens_.add(key, extra == fetched
                        ? account.token
-                       : operator_->copy_of(key, with_extra_tiers(claims, opening, place), serial));
+                       : operator_->copy_of(key, with_extra_tiers(claims, fetched, place), serial));
   setup_.known.insert(key);
 }
 
@@ -160,8 +168,10 @@ void engine_plan::on_tiers(const std::string& report) {
 }
 
 void engine_plan::on_engine_gone() {
-  for (auto& [key, copied] : copied_)
-    if (std::exchange(copied.extra, copied.opening) != copied.opening) needs_update_ = true;
+  for (auto& [key, copied] : copied_) {
+    const extra_tiers next = reopening_tiers(copied.opening, copied.extra);
+    if (std::exchange(copied.extra, next) != next) needs_update_ = true;
+  }
 }
 
 }  // namespace wirebird::agent

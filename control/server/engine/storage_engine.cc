@@ -38,6 +38,12 @@ std::string new_link_secret() {
   return text.str();
 }
 
+bool opens_stored_tiers(const engine_plan& plan) {
+  return std::ranges::any_of(plan.setup().accounts, [&plan](const auto& each) {
+    return each.second.extra.present != 0 && plan.stored_accounts.contains(each.first);
+  });
+}
+
 }  // namespace
 
 template <typename Condition>
@@ -98,7 +104,14 @@ std::string storage_engine::start(protocol::server_info& identity) {
   plan_.server_id = identity.server_id;
   plan_.update(options_);
   configure();
-  wait_until([this] { return !started_.id.empty(); }, recovery_wait_max, interrupt_);
+  // A clustered engine replays stream updates as soon as the workers serve its route. The extra
+  // tiers of stored streams must have their storage by then; the keeper asks for links after that.
+  const bool awaits_tiers = arguments_.is_clustered && opens_stored_tiers(plan_);
+  const auto is_recovered = [this, awaits_tiers] {
+    if (plan_.needs_update() && plan_.update(options_)) configure();
+    return !started_.id.empty() && (!awaits_tiers || changes_.awaits_links());
+  };
+  wait_until(is_recovered, recovery_wait_max, interrupt_);
   if (!failure_.empty()) return give_up(failure_);
   status_.version = plan_.terms.version.text();
   describe(identity);
