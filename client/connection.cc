@@ -79,10 +79,15 @@ void connection::continue_handshake() {
   }
 }
 
-std::uint64_t connection::ping() {
+std::uint64_t connection::queue_ping() {
   io_.write(protocol::ping_line);
-  io_.send();
   return ++pings_;
+}
+
+std::uint64_t connection::ping() {
+  const std::uint64_t number = queue_ping();
+  io_.send();
+  return number;
 }
 
 void connection::on_info() {

@@ -44,6 +44,8 @@ class connection {
   [[nodiscard]] operation_stream& io() noexcept { return io_; }
   /// Sends a PING. returns: its number, from 1.
   std::uint64_t ping();
+  /// The same, but the PING leaves with the next output.
+  std::uint64_t queue_ping();
   [[nodiscard]] bool is_answered(std::uint64_t number) const noexcept { return pongs_ >= number; }
 
   [[nodiscard]] const server_url& server() const noexcept { return server_; }

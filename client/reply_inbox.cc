@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <span>
 #include <utility>
 
 namespace wirebird::client {
@@ -32,6 +33,17 @@ bool is_quoted_subject(std::string_view quoted, std::string_view subject) {
   return subject.empty() && quoted.starts_with('"');
 }
 
+/// A pull has no payload, the size of a batch, or a short JSON object with these keys.
+bool is_pull_payload(std::string_view body) noexcept {
+  if (body.size() > 256) return false;
+  const std::size_t start = body.find_first_not_of("0123456789 \t\r\n");
+  if (start == body.npos) return true;
+  if (body[start] != '{') return body.starts_with("+NXT");
+  for (const std::string_view key : {"\"batch\"", "\"expires\"", "\"no_wait\"", "\"max_bytes\""})
+    if (body.find(key) != body.npos) return true;
+  return body.find('"') == body.npos;
+}
+
 }  // namespace
 
 bool means_no_responders(const protocol::message_view& reply) noexcept {
@@ -41,14 +53,34 @@ bool means_no_responders(const protocol::message_view& reply) noexcept {
 reply_inbox::reply_inbox(const connect_settings& settings)
     : reply_subject_(settings.new_inbox() + '.' + std::string(request_digits, '_')) {}
 
+bool reply_inbox::prepare_for(const protocol::message_view& request) noexcept {
+  const std::string_view subject = request.subject;
+  const bool is_ack = subject.starts_with("$JS.ACK.");
+  is_pull_ = is_ack ? request.body.starts_with("+NXT")
+                    : subject.find("CONSUMER.MSG.NEXT.") != subject.npos;
+  takes_stored_ = is_pull_ || !is_used_;
+  is_new_ = !is_open_;
+  new_service_ = 0;
+  // An import or a mapping can give a pull any subject.
+  if (!is_pull_ && !is_ack && is_pull_payload(request.body)) {
+    const std::size_t hash = std::hash<std::string_view>()(subject);
+    if (std::ranges::count(std::span(services_).first(service_count_), hash) == 0) {
+      takes_stored_ = true;
+      if (service_count_ < services_.size()) new_service_ = hash;
+    }
+  }
+  return is_used_ && (is_pull_ || new_service_ != 0);
+}
+
 bool reply_inbox::begin_request(std::string_view subject, bool is_only_publish) {
   is_only_publish_ = is_only_publish;
-  if (!is_only_publish) request_subject_ = subject;
-  is_pull_ = subject.starts_with('$') && subject.find(".MSG.NEXT.") != subject.npos;
+  if (!is_only_publish) {
+    request_subject_ = subject;
+    is_permitted_ = false;
+  }
   char* const digits = &reply_subject_[prefix().size()];
   std::to_chars(digits, digits + request_digits, ++requests_, 16);
-  is_new_ = !std::exchange(is_open_, true);
-  if (!is_new_) return false;
+  if (std::exchange(is_open_, true)) return false;
   if (inboxes_++ > 0) {
     id_ = later_inbox_ids + inboxes_;
     char* const number = digits - 1 - inbox_digits;
@@ -61,7 +93,7 @@ bool reply_inbox::begin_request(std::string_view subject, bool is_only_publish) 
 }
 
 std::string_view reply_inbox::close() {
-  is_open_ = false;
+  is_open_ = is_used_ = is_permitted_ = false;
   line_.assign("UNSUB ");
   end_line_with_id();
   return line_;
@@ -72,13 +104,18 @@ void reply_inbox::end_line_with_id() {
   line_.append(digits.data(), std::to_chars(digits.begin(), digits.end(), id_).ptr).append("\r\n");
 }
 
-bool reply_inbox::may_get_more(const protocol::message_view& answer) const noexcept {
+bool reply_inbox::end_request(const protocol::message_view& answer) noexcept {
+  is_permitted_ = is_permitted_ || !is_only_publish_;
+  if (means_no_responders(answer)) return false;
+  is_used_ = true;
+  if (is_pull_ || answer.subject != reply_subject_) return true;
   // An import can give a pull another subject, so a status such as a heartbeat counts too.
-  return is_pull_ || answer.subject != reply_subject_ ||
-         (!answer.headers.empty() && !protocol::headers(answer.headers).status().empty());
+  if (!answer.headers.empty() && !protocol::headers(answer.headers).status().empty()) return true;
+  if (new_service_ != 0) services_[service_count_++] = new_service_;
+  return false;
 }
 
-reply_inbox::denial reply_inbox::classify(std::string_view error) const {
+reply_inbox::denial reply_inbox::classify(std::string_view error, bool follows_pong) const {
   const auto names = [error](std::string_view subject) {
     const std::size_t quote = error.find('"');
     return quote != error.npos && is_quoted_subject(error.substr(quote + 1), subject);
@@ -86,7 +123,8 @@ reply_inbox::denial reply_inbox::classify(std::string_view error) const {
   if (error.starts_with("Permissions Violation for Publish") ||
       error.starts_with("Invalid Publish Subject")) {
     // After a mapping, the error names the new subject.
-    const bool is_own = is_only_publish_ || names(request_subject_) || names(reply_subject_);
+    const bool is_own =
+        is_only_publish_ || follows_pong || names(request_subject_) || names(reply_subject_);
     return is_own ? denial::of_publish : denial::none;
   }
   bool is_own = !error.starts_with("Invalid Subject");

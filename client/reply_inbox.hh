@@ -3,6 +3,7 @@
 #include "client/operation.hh"
 #include "client/settings.hh"
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -14,6 +15,7 @@ namespace wirebird::client {
 /// A reply usually has the subject that its request has named. A pull consumer's message has its
 /// stored subject instead, so only the subscription identifies its request. The session therefore
 /// closes the inbox whenever such a message may still come, and the next request opens another.
+/// A request that may be a pull gets an unused inbox, and other requests ignore stored messages.
 class reply_inbox {
  public:
   enum class denial : std::uint8_t {
@@ -24,6 +26,12 @@ class reply_inbox {
 
   explicit reply_inbox(const connect_settings&);
 
+  /// Call it before begin_request(). returns: whether the inbox must be closed first.
+  [[nodiscard]] bool prepare_for(const protocol::message_view& request) noexcept;
+  /// Whether the latest request behind unconfirmed messages had this subject, and was answered.
+  [[nodiscard]] bool was_permitted(std::string_view subject) const noexcept {
+    return is_permitted_ && subject == request_subject_;
+  }
   /// Begins a request. returns: whether that has opened the inbox, whose SUB must then be sent.
   /// `is_only_publish`: the server has confirmed all messages before the request.
   [[nodiscard]] bool begin_request(std::string_view subject, bool is_only_publish);
@@ -36,13 +44,14 @@ class reply_inbox {
   [[nodiscard]] std::string_view reply_subject() const noexcept { return reply_subject_; }
 
   [[nodiscard]] bool is_answer(const operation& reply) const noexcept {
-    return reply.subscription == id_ && (reply.message.subject == reply_subject_ ||
-                                         !reply.message.subject.starts_with(prefix()));
+    return reply.subscription == id_ &&
+           (reply.message.subject == reply_subject_ ||
+            (takes_stored_ && !reply.message.subject.starts_with(prefix())));
   }
-  /// Whether a stored message may follow this answer.
-  [[nodiscard]] bool may_get_more(const protocol::message_view& answer) const noexcept;
-  /// Judges an -ERR.
-  [[nodiscard]] denial classify(std::string_view error) const;
+  /// returns: whether a stored message may follow this answer.
+  [[nodiscard]] bool end_request(const protocol::message_view& answer) noexcept;
+  /// Judges an -ERR. `follows_pong`: a PONG has confirmed all messages before the request.
+  [[nodiscard]] denial classify(std::string_view error, bool follows_pong) const;
 
  private:
   static constexpr std::size_t request_digits = 16;
@@ -55,7 +64,14 @@ class reply_inbox {
   std::string reply_subject_, request_subject_, line_;
   std::uint64_t id_ = 0, inboxes_ = 0, requests_ = 0;
   bool is_open_ = false, is_only_publish_ = false, is_pull_ = false;
-  bool is_new_ = false;  ///< the latest request has opened it
+  bool is_new_ = false;   ///< the latest request has opened it, and not in place of another
+  bool is_used_ = false;  ///< it has had an answer
+  bool takes_stored_ = false, is_permitted_ = false;
+  /// Hashes of the subjects that gave an ordinary reply to the payload of a pull. When this is
+  /// full, further ones share the inbox, which spares the cluster a subscription for each request.
+  std::array<std::size_t, 64> services_{};
+  std::size_t service_count_ = 0;
+  std::size_t new_service_ = 0;  ///< the hash that an ordinary reply adds, or 0
 };
 
 /// Whether the server answers with this that the subject of a request has no subscription.

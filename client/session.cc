@@ -195,18 +195,24 @@ wirebird_status session::request(protocol::message_view message, clock::time_poi
     if (status != WIREBIRD_OK) return status;
   }
   const bool is_only_publish = !has_unconfirmed_publish_;
+  // The denial of a mapped subject names the new subject. Only its place behind a PONG tells it
+  // from the denial of an earlier message.
+  const bool needs_ping = !is_only_publish && !inbox_.was_permitted(message.subject) &&
+                          !(migration_ && migration_->is_holding()) &&
+                          buffered_bytes() < settings_.send_buffer_bytes;
+  request_ping_ = needs_ping ? link_->queue_ping() : 0;
+  if (inbox_.prepare_for(message)) send_unsubscribe(inbox_.close());
   if (inbox_.begin_request(message.subject, is_only_publish))
     send_subscribe(inbox_.subscribe_line(), subscription_kind::inbox);
   message.reply = inbox_.reply_subject();
   if (publish(message, false) == WIREBIRD_FULL) return WIREBIRD_FULL;
   const wirebird_status status = await_reply(end, is_only_publish);
-  if (status == WIREBIRD_OK) {
-    has_unconfirmed_publish_ = false;
-    if (means_no_responders(received_->message)) return WIREBIRD_NO_RESPONDERS;
-  }
-  if (status != WIREBIRD_OK || inbox_.may_get_more(received_->message))
+  if (status != WIREBIRD_OK || inbox_.end_request(received_->message))
     send_unsubscribe(inbox_.close());
-  if (status == WIREBIRD_OK && received_->subscription != 0) {
+  if (status != WIREBIRD_OK) return status;
+  has_unconfirmed_publish_ = false;
+  if (means_no_responders(received_->message)) return WIREBIRD_NO_RESPONDERS;
+  if (received_->subscription != 0) {
     taken_ = *std::exchange(received_, &taken_);
     taken_.subscription = 0;
   }
@@ -220,7 +226,8 @@ wirebird_status session::await_reply(clock::time_point end, bool is_only_publish
         [this](const operation& reply) { return inbox_.is_answer(reply); });
     if (status == WIREBIRD_OK && !is_linked()) return WIREBIRD_DISCONNECTED;
     if (status != WIREBIRD_SERVER_ERROR) return status;
-    const reply_inbox::denial denial = inbox_.classify(failure_.detail);
+    const bool follows_pong = request_ping_ != 0 && link_->is_answered(request_ping_);
+    const reply_inbox::denial denial = inbox_.classify(failure_.detail, follows_pong);
     if (denial == reply_inbox::denial::of_publish) has_unconfirmed_publish_ = !is_only_publish;
     if (denial != reply_inbox::denial::none) return status;
     if (pending_.size() < pending_errors_max) pending_.push_back({status, failure_});

@@ -107,7 +107,8 @@ class session {
   bool is_handling_ = false;              ///< the latest next() has returned a message
   bool has_unconfirmed_publish_ = false;  ///< the server may yet answer one with an error
   std::uint64_t awaited_ping_ = 0;        ///< ends the resubscription, or a step of the drain
-  std::uint64_t flush_ping_ = 0;  ///< of an unfinished flush, unless output has followed; else 0
+  std::uint64_t flush_ping_ = 0;    ///< of an unfinished flush, unless output has followed; else 0
+  std::uint64_t request_ping_ = 0;  ///< directly precedes the open request on `link_`; else 0
   failure failure_{cause::ended, ""};
 
   subscription_table subscriptions_;

@@ -23,7 +23,7 @@ wirebird_status session::drop(const failure& why) {
   // After a migration, a flush must not conceal the loss of the output that was held.
   const bool is_unreported = forget_pending_reconnect() || was_ready;
   failure_ = why;
-  flush_ping_ = 0;
+  flush_ping_ = request_ping_ = 0;
   if (link_) servers_.learn_from(*link_);
   if (now >= reconnect_end_ || drain_ != drain_step::none) {
     static_cast<void>(close(why));
@@ -101,7 +101,7 @@ connection::event session::continue_migrating() {
 void session::end_migration() {
   const std::unique_ptr<migration> ended = std::move(migration_);
   state_ = state::connected;
-  flush_ping_ = 0;
+  flush_ping_ = request_ping_ = 0;
   if (ended->has_failed())
     ended->cancel();
   else

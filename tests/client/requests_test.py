@@ -13,8 +13,8 @@ PERMISSIONS = '''mappings { renamed: "secret.x" }\nmax_subscriptions: 2
         permissions: {publish: {deny: "secret.>"}, subscribe: {deny: "secret.>"}}}] }'''
 
 
-def check_request(nats, peer):
-    nats.start('request', 'secret', 'question', LONG)
+def check_request(nats, peer, payload='question'):
+    nats.start('request', 'secret', payload, LONG)
     peer.publish(peer.take().reply, 'answer')
     expect(nats.finish()[1::3], ['answer', '0'])
 
@@ -32,6 +32,10 @@ def test_errors_go_to_the_calls_that_they_concern(binary):
     assert '"secret.b"' in nats('next', 0, gives='server_error')[0]
     for _ in range(2):
         assert 'secret.x' in nats('request', 'renamed', '', LONG, gives='server_error')[0]
+    for earlier in 'permitted', 'secret.earlier':
+        nats('publish', earlier)
+        assert 'secret.x' in nats('request', 'renamed', '', LONG, gives='server_error')[0]
+    assert 'secret.earlier' in nats('next', 0, gives='server_error')[0]
     for subject in 'secret.own', 'secret.own"\\é\x7f\u00ad\u200b\U000f0000':
         nats('publish', 'secret.own2')
         assert 'own2' not in nats('request', subject, '', LONG, gives='server_error')[0]
@@ -42,7 +46,7 @@ def test_errors_go_to_the_calls_that_they_concern(binary):
     nats('flush', LONG, gives='server_error')
     nats('subscribe', 'second')
     nats('subscribe', 'third')
-    check_request(nats, peer)
+    check_request(nats, peer, payload='')  # may be a pull, so it replaces the inbox
     assert 'maximum subscriptions' in nats('flush', LONG, gives='server_error')[0]
     nats('flush', LONG)
 
@@ -72,14 +76,15 @@ def test_a_late_reply_answers_no_other_request():
     mock = Mock()
     nats = Library(mock.url)
 
-    def start_request(name, timeout):
+    def start_request(name, timeout, payload=''):
         """Returns the reply subject and the ID of its subscription."""
-        nats.start('request', name, '', timeout)
-        wait_for('the request', lambda: any(f'PUB {name} ' in each for each in mock.lines))
+        seen = len(mock.lines)
+        nats.start('request', name, payload, timeout)
+        wait_for('the request', lambda: any(f'PUB {name} ' in each for each in mock.lines[seen:]))
         latest = {each[:3]: each.split() for each in mock.lines}
         return latest['PUB'][2], latest['SUB'][2]
 
-    for index, answer in enumerate(('', 'MSG stored {1} 0\r\n\r\n',
+    for index, answer in enumerate(('', 'MSG stored {1} 0\r\n\r\n', 'MSG {0} {1} 0\r\n\r\n',
                                     'HMSG {0} {1} 16 16\r\nNATS/1.0 100\r\n\r\n\r\n')):
         first = start_request(f'first{index}', LONG if answer else 1)
         mock.send(answer.format(*first))
@@ -88,6 +93,16 @@ def test_a_late_reply_answers_no_other_request():
         mock.send('MSG stored {1} 4\r\nlate\r\nMSG {0} {1} 4\r\nlate\r\n'.format(*first))
         mock.send('MSG stored {1} 3\r\nown\r\n'.format(*second))
         expect(nats.finish()[1], 'own')
+
+    # Ordinary requests share one subscription, on which they ignore stored messages.
+    subscriptions, late = set(), ''
+    for name, payload in ('service', ''), ('service', ''), ('other', 'text'):
+        reply, number = start_request(name, LONG, payload)
+        mock.send(f'{late}MSG {reply} {number} 3\r\nown\r\n')
+        expect(nats.finish()[1], 'own')
+        late = f'MSG stored {number} 4\r\nlate\r\n'
+        subscriptions.add(number)
+    expect(len(subscriptions), 1)
 
 
 def test_a_server_without_headers():
