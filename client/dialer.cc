@@ -1,6 +1,7 @@
 #include "client/dialer.hh"
 
 #include "client/channel/socket_channel.hh"
+#include "client/name_lookup.hh"
 
 #include <algorithm>
 
@@ -13,6 +14,7 @@ constexpr std::size_t parallel_attempts_max = 64;
 constexpr int handshake_steps_per_poll = 64;
 /// However many announced servers are silent, together they take so many head starts.
 constexpr int announced_head_starts = 3;
+constexpr std::chrono::milliseconds lookup_check_interval{20};
 
 bool is_same_endpoint(const server_url& one, const server_url& other) {
   return one.address == other.address && one.port == other.port && one.over == other.over;
@@ -33,6 +35,8 @@ dialer::dialer(server_pool& servers, const connect_settings& settings, clock::ti
       settings_(settings),
       end_(end),
       next_round_(clock::now() + random_time(50, 250)) {}
+
+dialer::~dialer() = default;
 
 std::unique_ptr<connection> dialer::connect(server_pool& servers,
                                             const connect_settings& settings) {
@@ -85,6 +89,7 @@ std::unique_ptr<connection> dialer::poll(bool may_look_up) {
       if (is_alive && link.is_established()) return std::move(each->link);
       each = is_alive ? each + 1 : attempts_.erase(each);
     }
+    finish_lookups();
     if (clock::now() < next_start()) return nullptr;
     if (untried_.empty()) begin_round();
     server_url& url = untried_.front().url;
@@ -105,8 +110,32 @@ void dialer::begin_round() {
   }
 }
 
-void dialer::add_addresses_of(const candidate& name) {
-  std::vector<std::string> addresses = look_up(name.url);
+void dialer::start_lookup(const candidate& name) {
+  // The first connection starts no thread, because a program may fork or drop privileges next.
+  if (!repeats_) return add_addresses(name, look_up(name.url));
+  const auto is_same = [&name](const pending_name& each) {
+    const server_url& other = each.name.url;
+    return other.host == name.url.host && other.port == name.url.port &&
+           other.user_info == name.url.user_info;
+  };
+  if (names_.size() == parallel_attempts_max || std::ranges::any_of(names_, is_same)) return;
+  // This wait gives the thread a core even if the program polls on its only one.
+  auto lookup = std::make_unique<name_lookup>(name.url);
+  if (lookup->ends_within(head_start_of(name.url))) return add_addresses(name, lookup->take());
+  names_.push_back({name, std::move(lookup)});
+}
+
+void dialer::finish_lookups() {
+  for (auto each = names_.begin(); each != names_.end();) {
+    const auto one = each++;
+    if (!one->lookup->ends_within({})) continue;
+    const pending_name ended = std::move(*one);
+    names_.erase(one);
+    succeeds(ended.name.position, [&] { add_addresses(ended.name, ended.lookup->take()); });
+  }
+}
+
+void dialer::add_addresses(const candidate& name, std::vector<std::string> addresses) {
   if (settings_.shuffles_servers || name.url.is_announced)
     std::ranges::shuffle(addresses, servers_.random());
   for (; !addresses.empty(); addresses.pop_back())
@@ -114,7 +143,8 @@ void dialer::add_addresses_of(const candidate& name) {
 }
 
 void dialer::start(candidate next) {
-  if (next.url.address.empty()) return add_addresses_of(next);
+  if (!next.url.defect.empty()) throw failure(cause::unknown_host, next.url.defect);
+  if (next.url.address.empty()) return start_lookup(next);
   // The server that the client has left comes last, also under another name.
   if (is_same_endpoint(next.url, servers_.latest()) && !std::exchange(next.is_postponed, true))
     return untried_.push_back(std::move(next));
@@ -126,11 +156,15 @@ void dialer::start(candidate next) {
       throw failure(cause::timeout, oldest.link->server().text() + " does not answer");
     });
   }
-  clock::duration head_start = random_time(200, 300);
-  if (next.url.is_announced && announced_count_ > announced_head_starts)
-    head_start = head_start * announced_head_starts / announced_count_;
+  const clock::duration head_start = head_start_of(next.url);
   attempts_.push_back({std::make_unique<connection>(std::move(next.url), settings_), next.position,
                        clock::now(), head_start});
+}
+
+clock::duration dialer::head_start_of(const server_url& url) {
+  const clock::duration whole = random_time(200, 300);
+  if (!url.is_announced || announced_count_ <= announced_head_starts) return whole;
+  return whole * announced_head_starts / announced_count_;
 }
 
 bool dialer::is_being_tried(const server_url& url) const {
@@ -152,6 +186,7 @@ clock::time_point dialer::next_start() const {
 
 void dialer::prepare_wait(wait_set& events) {
   events.add(next_start());
+  if (!names_.empty()) events.add(clock::now() + lookup_check_interval);
   for (const attempt& each : attempts_) each.link->prepare_wait(events);
 }
 

@@ -5,11 +5,14 @@
 
 #include <cstddef>
 #include <deque>
+#include <list>
 #include <map>
 #include <memory>
 #include <vector>
 
 namespace wirebird::client {
+
+class name_lookup;
 
 /// Finds a server that accepts the login. Each address gets a head start, after which the next one
 /// is tried beside it, as in RFC 8305. The pool and the settings must outlive the dialer.
@@ -21,9 +24,10 @@ class dialer {
 
   /// Begins after a random pause, and tries the servers in rounds.
   dialer(server_pool&, const connect_settings&, clock::time_point end);
+  ~dialer();
 
-  /// Only the lookup of a host name waits. returns: an established connection, after which the
-  /// dialer is used up, or null. Throws the first failure that occurs after `end`.
+  /// Only the lookup of a host name waits, for its head start. returns: an established connection,
+  /// after which the dialer is used up, or null. Throws the first failure that occurs after `end`.
   [[nodiscard]] std::unique_ptr<connection> poll(bool may_look_up = true);
   void prepare_wait(wait_set&);
 
@@ -39,10 +43,17 @@ class dialer {
     clock::time_point start;
     clock::duration head_start{};
   };
+  struct pending_name {
+    candidate name;
+    std::unique_ptr<name_lookup> lookup;
+  };
 
   void begin_round();
   void start(candidate);
-  void add_addresses_of(const candidate&);
+  void start_lookup(const candidate&);
+  void finish_lookups();
+  void add_addresses(const candidate& name, std::vector<std::string>);
+  [[nodiscard]] clock::duration head_start_of(const server_url&);
   /// Runs one step of an attempt, and records its failure. returns: whether it has succeeded.
   bool succeeds(std::size_t position, auto step);
   [[nodiscard]] bool is_being_tried(const server_url&) const;
@@ -57,6 +68,7 @@ class dialer {
   std::deque<candidate> untried_;            ///< in this round
   std::vector<attempt> attempts_;            ///< the oldest first
   std::map<std::size_t, failure> failures_;  ///< by position
+  std::list<pending_name> names_;
 };
 
 }  // namespace wirebird::client

@@ -3,9 +3,9 @@
 client_include = [root_include, include_directories('include')]
 client_lib = static_library('client',
   'channel/shm_channel.cc', 'channel/socket_channel.cc', 'channel/tls_channel.cc', 'connection.cc',
-  'dialer.cc', 'login.cc', 'migration.cc', 'operation.cc', 'operation_stream.cc', 'reply_inbox.cc',
-  'route_barrier.cc', 'server_pool.cc', 'server_url.cc', 'session.cc', 'session_failover.cc',
-  'settings.cc', 'waiting.cc',
+  'dialer.cc', 'login.cc', 'migration.cc', 'name_lookup.cc', 'operation.cc', 'operation_stream.cc',
+  'reply_inbox.cc', 'route_barrier.cc', 'server_pool.cc', 'server_url.cc', 'session.cc',
+  'session_failover.cc', 'settings.cc', 'waiting.cc',
   include_directories: client_include, cpp_args: march_args, gnu_symbol_visibility: 'hidden',
   dependencies: [protocol_dep, openssl_dep], link_with: certificates_lib,
   # As one unit, the path of a message is inlined.

@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <charconv>
-#include <optional>
+#include <fstream>
+#include <sstream>
 #include <utility>
 
 #include <arpa/inet.h>
+#include <strings.h>
 
 namespace wirebird::client {
 
@@ -64,6 +66,13 @@ struct url_parts {
     if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   }
 
+  [[nodiscard]] bool is_tcp() const {
+    return scheme == "nats" || scheme == "tcp" || scheme == "tls";
+  }
+  /// Generated secrets have capitals, which are rare in host names.
+  [[nodiscard]] bool has_capitals() const {
+    return std::ranges::any_of(host, [](char each) { return each >= 'A' && each <= 'Z'; });
+  }
   /// Whether the host and the port cannot be mistaken for the beginning of a login.
   [[nodiscard]] bool is_clearly_a_server() const {
     return host == "localhost" || is_ip_address(std::string(host)) ||
@@ -109,13 +118,66 @@ std::string checked_host(const url_parts& parts) {
   return host;
 }
 
-/// An @ follows the host and the port, so these may be the beginning of a login. With a port, the
-/// name that is looked up is at worst that of a user. Without one, it may be part of a token.
-void protect_possible_secret(server_url& url, const url_parts& parts, bool may_be_token) {
+bool is_in_hosts_file(const std::string& name) {
+  std::ifstream file("/etc/hosts");
+  for (std::string line; std::getline(file, line);) {
+    std::istringstream words(line.substr(0, line.find('#')));
+    for (std::string word; words >> word;)
+      if (strcasecmp(word.c_str(), name.c_str()) == 0) return true;
+  }
+  return false;
+}
+
+/// An @ follows the host and the port, so these may be a part of a login, and no error shows them.
+/// The syntax cannot tell. A likely secret is refused, so that no name server sees it. With a port,
+/// the name is at worst that of a user.
+void protect_possible_secret(server_url& url, const url_parts& parts, bool is_likely) {
   if (url.is_local() || parts.is_clearly_a_server()) return;
-  if (may_be_token && parts.port.empty())
+  if (is_likely && parts.port.empty() && !is_in_hosts_file(url.host))
     reject_url("is ambiguous without a port, because an @ follows it", escape_advice);
   url.may_be_secret = true;
+}
+
+/// In `a/b@c`: whether `c` looks more like a server than `a` does.
+bool is_likely_cut_by_slash(const url_parts& parts) {
+  const url_parts rest(parts.path.substr(parts.path.rfind('@') + 1));
+  return parts.has_capitals() || !rest.port.empty() || rest.is_clearly_a_server() ||
+         (!contains(parts.host, ".") && (contains(rest.host, ".") || !parts.login.empty()));
+}
+
+using url_texts = std::span<const std::string_view>;
+
+/// If the first entry is the beginning of a login with commas, the index of its end; else 0.
+std::size_t possible_login_end(url_texts entries) {
+  for (std::size_t i = 1; i < entries.size() && !contains(entries[i], "://"); ++i)
+    if (contains(entries[i], "@")) return i;
+  return 0;
+}
+
+server_url parse_first_entry(url_texts entries) {
+  server_url url = server_url::parse(entries[0]);
+  const std::size_t end = possible_login_end(entries);
+  const url_parts parts(entries[0]), later(entries[end]);
+  if (end == 0 || (!parts.login.empty() && parts.login == later.login)) return url;
+  // The rest of a secret reads as a token. Lists seldom mix passwords with tokens, or begin every
+  // URL with a scheme except the one that has the token.
+  const bool ends_url = end + 1 == entries.size() || contains(entries[end + 1], "://");
+  const bool is_unusual = parts.login.empty()
+                              ? parts.has_capitals() || (ends_url && contains(entries[0], "://"))
+                              : contains(parts.login, ":");
+  const bool is_domain = contains(parts.host, ".") && !parts.has_capitals();
+  protect_possible_secret(url, parts, is_unusual && !is_domain && !contains(later.login, ":"));
+  return url;
+}
+
+std::vector<std::string_view> split_at_commas(std::string_view text) {
+  std::vector<std::string_view> entries;
+  while (!text.empty()) {
+    const std::string_view one = text.substr(0, text.find(','));
+    text.remove_prefix(std::min(one.size() + 1, text.size()));
+    if (!trimmed(one).empty()) entries.push_back(trimmed(one));
+  }
+  return entries;
 }
 
 /// The login of a single URL may contain commas.
@@ -138,36 +200,32 @@ server_url server_url::parse(std::string_view text) {
   const url_parts parts(trimmed(text));
   if (parts.scheme == "unix") return parse_local_url(parts.after_scheme, transport::unix_socket);
   if (parts.scheme == "shm") return parse_local_url(parts.after_scheme, transport::shared_memory);
-  if (parts.scheme != "nats" && parts.scheme != "tcp" && parts.scheme != "tls")
-    reject_url("must begin with nats:// or tls://, or with unix:// or shm://");
+  if (!parts.is_tcp()) reject_url("must begin with nats:// or tls://, or with unix:// or shm://");
   if (parts.host == "." || parts.host == "..") return parse_local_url("", transport::unix_socket);
   server_url url{std::string(parts.login), checked_host(parts), checked_port(parts.port),
                  parts.scheme == "tls"};
-  if (contains(parts.path, "@")) protect_possible_secret(url, parts, true);
+  if (contains(parts.path, "@")) protect_possible_secret(url, parts, is_likely_cut_by_slash(parts));
   return url;
 }
 
 std::vector<server_url> server_url::parse_list(std::string_view text) {
   if (is_single_url(text)) return {parse(text)};
   std::vector<server_url> all;
-  // From the back, so that each URL is read with the login that it may be a part of.
-  std::optional<std::string_view> later_login;
-  while (!text.empty()) {
-    const std::size_t comma = text.rfind(',');
-    const std::string_view one = trimmed(comma == text.npos ? text : text.substr(comma + 1));
-    text = text.substr(0, comma == text.npos ? 0 : comma);
-    if (one.empty()) continue;
-    const url_parts parts(one);
-    all.push_back(parse(one));
-    if (later_login && (parts.login.empty() || parts.login != *later_login))
-      protect_possible_secret(all.back(), parts,
-                              parts.login.empty() && !contains(*later_login, ":"));
-    if (contains(one, "://"))
-      later_login.reset();
-    else if (contains(one, "@"))
-      later_login = parts.login;
+  const std::vector<std::string_view> entries = split_at_commas(text);
+  std::size_t login_end = 0;  // the entries up to here may continue the login of an unusable one
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    const url_texts rest = url_texts(entries).subspan(i);
+    const url_parts parts(entries[i]);
+    try {
+      server_url url = parse_first_entry(rest);
+      if (i < login_end && parts.login.empty()) protect_possible_secret(url, parts, true);
+      all.push_back(std::move(url));
+    } catch (const failure& why) {
+      if (!parts.is_tcp()) throw;
+      all.push_back({.host = "?", .demands_tls = parts.scheme == "tls", .defect = why.what()});
+      login_end = i + possible_login_end(rest) + 1;
+    }
   }
-  std::ranges::reverse(all);
   share_tls_demand(all);
   return all;
 }
@@ -176,6 +234,12 @@ std::string server_url::text() const {
   if (may_be_secret) return "the server of an ambiguous URL (" + std::string(escape_advice) + ')';
   if (is_local()) return (over == transport::shared_memory ? "shm://" : "unix://") + host;
   return (contains(host, ":") ? '[' + host + ']' : host) + ':' + port;
+}
+
+const server_url& first_usable(std::span<const server_url> urls) {
+  for (const server_url& each : urls)
+    if (each.defect.empty()) return each;
+  throw failure(cause::invalid, urls.empty() ? "the list of URLs is empty" : urls.front().defect);
 }
 
 void share_tls_demand(std::span<server_url> urls) noexcept {

@@ -22,11 +22,14 @@ struct server_url {
   bool is_announced = false;
   /// The host or the port may be part of a login with an unescaped slash or comma.
   bool may_be_secret = false;
+  /// Why this entry of a list is unusable. An attempt to connect to it fails with this text.
+  std::string defect{};
 
   /// Reads one URL in a form that docs/library.md lists. Throws a failure that names the reason
   /// and quotes no part of the text.
   [[nodiscard]] static server_url parse(std::string_view text);
-  /// `text`: URLs separated by commas. Applies share_tls_demand().
+  /// `text`: URLs separated by commas. Applies share_tls_demand(). A wrong host or port gives
+  /// its entry a `defect`; other errors are thrown.
   [[nodiscard]] static std::vector<server_url> parse_list(std::string_view text);
   /// For messages. It contains no part of the login.
   [[nodiscard]] std::string text() const;
@@ -35,6 +38,9 @@ struct server_url {
     return certified_name.empty() ? host : certified_name;
   }
 };
+
+/// Throws a failure unless one of the URLs has no defect.
+const server_url& first_usable(std::span<const server_url>);
 
 /// If one URL demands TLS, all do, because they all get the same credentials (NATS ADR-40).
 void share_tls_demand(std::span<server_url>) noexcept;

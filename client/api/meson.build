@@ -32,7 +32,8 @@ foreach name, library : libraries
   endforeach
   client_libraries += shared_library(name, library['sources'], version: library_version,
     include_directories: client_include, cpp_args: march_args, override_options: in_groups,
-    link_args: ['-Wl,--version-script=' + exports, '-Wl,--gc-sections', archive_paths],
+    # A name lookup can outlive its client, so dlclose() must leave the code in place.
+    link_args: ['-Wl,--version-script=' + exports, '-Wl,--gc-sections,-z,nodelete', archive_paths],
     link_depends: [library['archives'], exports], dependencies: library['needs'], install: true)
   configure_file(input: 'library.pc.in', output: name + '.pc',
     configuration: {'name': name, 'about': library['about'], 'version': meson.project_version(),

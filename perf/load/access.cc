@@ -61,6 +61,7 @@ void open_access(options& settings) {
   commands::connect_settings resolved = resolve(settings.connect_words);
   bool verifies = !settings.tls || !resolved.tls.ca_file.empty();
   for (commands::server_url& each : resolved.servers) {
+    if (!each.defect.empty()) throw start_error(each.defect);
     settings.servers.push_back(address_of(each));
     verifies = verifies || each.demands_tls;
     each.demands_tls = each.demands_tls || settings.tls;

@@ -3,7 +3,7 @@
 address never connects."""
 
 from tests.client.driving import LONG, Library, with_hosts
-from tests.client.mocks import Mock, silent_address
+from tests.client.mocks import Mock, NameServer, silent_address
 from tests.control.commands.invoking import FAILED, finish, run, start
 from tests.harness import expect, main, retry, wait_for
 
@@ -33,6 +33,22 @@ def test_silent_given_addresses_are_passed():
     Library(f'{silent_address()},{frozen.url},tier:{good.port}', timeout_ms=-1,
             prefix=with_hosts('127.0.0.2 tier\n127.0.0.3 tier'))
     expect(len(good.logins), 1)
+
+
+def test_a_slow_lookup_is_passed_and_its_late_result_is_used():
+    prefix = *with_hosts(''), 'env', 'RES_OPTIONS=timeout:30 attempts:5'
+    names, first, named, last = NameServer('slow'), Mock(), Mock(), Mock()
+    nats = Library(f'{first.url},slow:{named.port},{last.url}', prefix=prefix)
+    first.kill()
+    reconnect(nats)
+    expect(len(last.logins), 1)
+    last.info['tls_required'] = 'invalid'
+    last.drop_clients()
+    nats('next', LONG, gives='disconnected')
+    nats.start('wait', 'descriptor')
+    wait_for('two rounds', lambda: len(last.peers) >= 2)
+    wait_for('the login', lambda: names.release() or named.logins)
+    nats.finish('reconnected')
 
 
 def test_a_frozen_server_is_tried_once_while_the_others_are_repeated():

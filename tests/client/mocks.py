@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import queue
 import socket
 import threading
 
@@ -62,6 +63,38 @@ class Mock:
     def kill(self):
         shut(self.listener)
         self.drop_clients()
+
+
+class NameServer:
+    """Serves with_hosts(). The `known` names have the address 127.0.0.1, and names with `slow` in
+    them get no answer before release(). `questions` has all queries."""
+
+    def __init__(self, *known):
+        self.known, self.questions, self.held = known, [], queue.SimpleQueue()
+        self.socket = socket.socket(type=socket.SOCK_DGRAM)
+        cleanup.callback(shut, self.socket)
+        self.socket.bind(('127.0.0.1', 53))
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self):
+        with contextlib.suppress(OSError):
+            while (received := self.socket.recvfrom(512))[0]:
+                self.questions.append(received[0])
+                if b'slow' in received[0]:
+                    self.held.put(received)
+                else:
+                    self.answer(*received)
+
+    def answer(self, question, asker):
+        is_known = question[13:13 + question[12]].decode() in self.known
+        count = int(is_known and question[-3] == 1)  # of A records
+        head = question[:2] + bytes([0x81, 0x80 if is_known else 0x83, 0, 1, 0, count])
+        record = bytes.fromhex('c00c 0001 0001 00000000 0004 7f000001')
+        self.socket.sendto(head + question[8:] + count * record, asker)
+
+    def release(self):
+        while not self.held.empty():
+            self.answer(*self.held.get())
 
 
 def shut(one):

@@ -1,19 +1,16 @@
 #!/usr/bin/env python3
 """The URLs of the library, the commands and the benchmark: their forms, TLS, and secrets."""
 
-import contextlib
 import json
 import os
 import pathlib
 import random
 import shutil
-import socket
 import ssl
 import subprocess
-import threading
 
 from tests.client.driving import LONG, Library, with_hosts
-from tests.client.mocks import Mock, shut
+from tests.client.mocks import Mock, NameServer
 from tests.control.commands.invoking import FAILED, USAGE, file_with, run
 from tests.harness import (Server, Skipped, certificates, cleanup, expect, folder, free_port, main,
                            retry, wait_for)
@@ -58,7 +55,7 @@ def test_generated_urls_and_lists_mean_what_they_do_in_nats_go():
         return ''.join(map(choose, (
             ['', '', ' ', '\t'], ['', '', 'nats://', 'nats://', 'tcp://', 'NATS://', 'Tls://'],
             ['', '', 'ann:secret@', 'token@', 'a%40b:c%2F%2Cd@', 'ann:a:b@', 'ann:a@b@', 'ann:@'],
-            [*12 * [place], '127.0.0.1', 'localhost:', '127.0.0.1:x'],
+            [*12 * [place], '127.0.0.1', 'localhost:'],
             ['', '', ' ', '\n', '\r\n', ','])))
 
     def outcome(urls):
@@ -80,17 +77,23 @@ def test_generated_urls_and_lists_mean_what_they_do_in_nats_go():
 
 
 def test_released_forms_keep_their_meaning():
-    nats = Library(prefix=with_hosts('127.0.0.1 broker'))
+    nats = Library(prefix=with_hosts('127.0.0.1 listed'))
+    NameServer('broker')
     mock, six = Mock(port=4222), Mock('::1')
     for urls, *login in (
             ('ann:a,b@broker', 'ann', 'a,b', None), ('ann:12,a:b@broker', 'ann', '12,a:b', None),
             ('nats://a,b@broker', None, None, 'a,b'), ('ann:a?#% b@broker', 'ann', 'a?#% b', None),
             ('ann:a@b,c@broker', None, None, 'c'), ('t@broker,t@other', None, None, 't'),
             ('broker,ann:a@other,third', None, None, None), ('[broker]/', None, None, None),
+            ('broker/a@b', None, None, None), ('nats://broker,t@b:1,c', None, None, None),
+            ('LISTED/a@b:1', None, None, None), ('ann:a@listed,t@b', 'ann', 'a', None),
+            ('a:x,nats://,a b,/a,broker,a:0', None, None, None),
             ('broker:4222/a@b', None, None, None), ('127.0.0.1/a@b', None, None, None)):
         nats('connect', urls)
         expect(take_logins([mock]), [(mock.url, *login, False)])
     nats('connect', f'::1:{six.port}')
+    context = file_with('unused.json', json.dumps({'url': 'nats://a:PORT'}))
+    run('pub', 'a', 'b', '--context', context, '-s', 'a:x', '-s', mock.url)
 
 
 def test_other_forms_are_refused_with_the_reason():
@@ -98,28 +101,18 @@ def test_other_forms_are_refused_with_the_reason():
     for reason, *texts in (
             ('unix://', '/run/nats.sock', 'ws://a', 'ssl://a', '://a'), ('absolute', './a.sock'),
             ('needs a host', 'nats://', 'nats://u:p@'), ('empty', ' ,\n'),
-            ('65535', 'a:0', 'a:65536', 'a:-1', 'a:1x', 'a,b:x'),
+            ('65535', 'a:0', 'a:65536', 'a:-1', 'a:1x', 'a:y,b:x'),
             ('invalid host', 'a b', 'a:1;b:1', 'a\nb', '[::1', 'nats:a:4222', '"a"')):
         for text in texts:
             assert reason in nats('connect', text, gives='invalid')[0], text
+    assert '65535' in nats('connect', f'a:x,127.0.0.1:{free_port()}', gives='failed')[0]
 
 
 def test_no_error_and_no_lookup_has_a_part_of_a_secret():
-    nats, questions = Library(prefix=with_hosts('')), []
-    dns = socket.socket(type=socket.SOCK_DGRAM)
-    cleanup.callback(shut, dns)
-    dns.bind(('127.0.0.1', 53))
-
-    def deny_all_names():
-        with contextlib.suppress(OSError):
-            while (received := dns.recvfrom(512))[0]:
-                questions.append(question := received[0])
-                dns.sendto(question[:2] + b'\x81\x83' + question[4:], received[1])
-
-    threading.Thread(target=deny_all_names, daemon=True).start()
+    nats, questions = Library(prefix=with_hosts('')), NameServer().questions
     logins = [f'{start}{sign}XYZ' for start in ('ann:XYZ', 'ann:9876', 'ann:', 'XYZ')
               for sign in (*'/,?#@: %[]\n', '://', ',XYZ/', '/XYZ,')]
-    for login in logins:
+    for login in *logins, 'ann:xyz@xyz,xyz', 'ann:xyz,xyz,xyz', 'ann:xyz@xyz/xyz', 'xyz,xyz':
         for form in ('nats://{}@absent', '{}@absent:1', 'tls://{0}@absent,tls://{0}@absent',
                      'nats://{}@absent,', 'shm://{}@/absent', 'nats:/{}@absent', 'ws://{}@absent'):
             error, = nats('connect', form.format(login), gives='failed invalid')
@@ -134,7 +127,7 @@ def test_no_error_and_no_lookup_has_a_part_of_a_secret():
 def test_one_tls_url_demands_tls_of_every_server():
     down, plain, secure = f'tls://127.0.0.1:{free_port()}', Mock(), Mock(tls=server_context())
     nats = Library(prefix=trusting(), user='ann', password='secret')
-    for urls in f'{down},{plain.url}', f'nats://{plain.url},{down}':
+    for urls in f'{down},{plain.url}', f'nats://{plain.url},{down}', f'tls://a:x,{plain.url}':
         assert 'does not offer TLS' in nats('connect', urls, gives='failed')[0]
         context = file_with('list.json', json.dumps({'url': urls}))
         for words in ('-s', urls), ('--context', context), ('-s', down, '-s', plain.url), ():

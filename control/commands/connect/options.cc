@@ -95,6 +95,7 @@ connect_settings connect_options::settings() const {
     throw failure("use either --creds or --nkey", exit_usage);
   if (!control::is_service_prefix(made.inbox_prefix))
     throw wrong_value("--inbox-prefix takes a subject without wildcards", made.inbox_prefix);
+  client::first_usable(made.servers);
   return made;
 }
 
