@@ -33,6 +33,10 @@ bool is_quoted_subject(std::string_view quoted, std::string_view subject) {
   return subject.empty() && quoted.starts_with('"');
 }
 
+std::size_t subject_hash(std::string_view subject) noexcept {
+  return std::hash<std::string_view>()(subject);
+}
+
 /// A pull has no payload, the size of a batch, or a short JSON object with these keys.
 bool is_pull_payload(std::string_view body) noexcept {
   if (body.size() > 256) return false;
@@ -63,7 +67,7 @@ bool reply_inbox::prepare_for(const protocol::message_view& request) noexcept {
   new_service_ = 0;
   // An import or a mapping can give a pull any subject.
   if (!is_pull_ && !is_ack && is_pull_payload(request.body)) {
-    const std::size_t hash = std::hash<std::string_view>()(subject);
+    const std::size_t hash = subject_hash(subject);
     if (std::ranges::count(std::span(services_).first(service_count_), hash) == 0) {
       takes_stored_ = true;
       if (service_count_ < services_.size()) new_service_ = hash;
@@ -72,11 +76,16 @@ bool reply_inbox::prepare_for(const protocol::message_view& request) noexcept {
   return is_used_ && (is_pull_ || new_service_ != 0);
 }
 
+bool reply_inbox::was_permitted(std::string_view subject) const noexcept {
+  const std::size_t hash = subject_hash(subject);
+  return permitted_[hash % permitted_.size()] == hash;
+}
+
 bool reply_inbox::begin_request(std::string_view subject, bool is_only_publish) {
   is_only_publish_ = is_only_publish;
   if (!is_only_publish) {
     request_subject_ = subject;
-    is_permitted_ = false;
+    permitted_[subject_hash(subject) % permitted_.size()] = 0;
   }
   char* const digits = &reply_subject_[prefix().size()];
   std::to_chars(digits, digits + request_digits, ++requests_, 16);
@@ -93,7 +102,7 @@ bool reply_inbox::begin_request(std::string_view subject, bool is_only_publish) 
 }
 
 std::string_view reply_inbox::close() {
-  is_open_ = is_used_ = is_permitted_ = false;
+  is_open_ = is_used_ = false;
   line_.assign("UNSUB ");
   end_line_with_id();
   return line_;
@@ -105,7 +114,10 @@ void reply_inbox::end_line_with_id() {
 }
 
 bool reply_inbox::end_request(const protocol::message_view& answer) noexcept {
-  is_permitted_ = is_permitted_ || !is_only_publish_;
+  if (!is_only_publish_) {
+    const std::size_t hash = subject_hash(request_subject_);
+    permitted_[hash % permitted_.size()] = hash;
+  }
   if (means_no_responders(answer)) return false;
   is_used_ = true;
   if (is_pull_ || answer.subject != reply_subject_) return true;

@@ -28,10 +28,8 @@ class reply_inbox {
 
   /// Call it before begin_request(). returns: whether the inbox must be closed first.
   [[nodiscard]] bool prepare_for(const protocol::message_view& request) noexcept;
-  /// Whether the latest request behind unconfirmed messages had this subject, and was answered.
-  [[nodiscard]] bool was_permitted(std::string_view subject) const noexcept {
-    return is_permitted_ && subject == request_subject_;
-  }
+  /// Whether the last request on this subject behind unconfirmed messages was answered.
+  [[nodiscard]] bool was_permitted(std::string_view subject) const noexcept;
   /// Begins a request. returns: whether that has opened the inbox, whose SUB must then be sent.
   /// `is_only_publish`: the server has confirmed all messages before the request.
   [[nodiscard]] bool begin_request(std::string_view subject, bool is_only_publish);
@@ -66,7 +64,8 @@ class reply_inbox {
   bool is_open_ = false, is_only_publish_ = false, is_pull_ = false;
   bool is_new_ = false;   ///< the latest request has opened it, and not in place of another
   bool is_used_ = false;  ///< it has had an answer
-  bool takes_stored_ = false, is_permitted_ = false;
+  bool takes_stored_ = false;
+  std::array<std::size_t, 256> permitted_{};  ///< a direct-mapped cache of subject hashes
   /// Hashes of the subjects that gave an ordinary reply to the payload of a pull. When this is
   /// full, further ones share the inbox, which spares the cluster a subscription for each request.
   std::array<std::size_t, 64> services_{};
