@@ -15,7 +15,9 @@ def quorums(cluster, restarts):
     found = [cluster.start_until(cluster.elects_leader)]
     cluster.complete()
     for replaces_disk in (False, True) if restarts else ():
-        cluster.wait_for_size()
+        # Beside nodes without storage, nats-server does not restore the size after a restart.
+        if not replaces_disk or len(cluster.stores) == len(cluster.nodes):
+            cluster.wait_for_size()
         cluster.stop()
         if replaces_disk:
             cluster.stores[min(cluster.stores)] = folder()
@@ -45,12 +47,16 @@ def layouts():
             yield f'{size}_beside_nats_server', (size, 'peers'), {
                 'stock': [0], 'restarts': size == 5}
     yield '6_gateways_without_storage', (6, 'gateways', [2, 3]), {}
-    yield '5_beside_nats_server_without_storage', (5, 'all', [3, 4]), {'stock': [0, 3]}
     for name, engine in zip(('2_9', '2_10'), (OLDEST, *NEWER)):
         yield f'5_peers_{name}', (5, 'peers'), {'engine': engine}
         yield f'5_two_with_storage_{name}', (5, 'all', [2, 3, 4]), {'engine': engine}
 
 
+def test_a_mixed_cluster_waits_for_all_stores_if_nodes_without_storage_start_last():
+    binaries = [newest(), WIREBIRD, WIREBIRD, newest(), WIREBIRD]
+    assert quorums(Deployment(binaries, 'all', [3, 4]), restarts=False)[0] >= 3
+
+
 if __name__ == '__main__':
     engines.main({'test_' + name: functools.partial(compare, *layout, **how)
-                  for name, layout, how in layouts()})
+                  for name, layout, how in layouts()} | globals())

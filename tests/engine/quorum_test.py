@@ -7,7 +7,7 @@ from tests.harness import WIREBIRD, expect, folder, newest
 
 
 def test_half_of_a_cluster_has_no_quorum_when_new_restarted_or_with_a_replaced_disk():
-    cluster = Deployment([newest()] + [WIREBIRD] * 3, 'all')
+    cluster = Deployment([WIREBIRD] * 4, 'all')
     expect(cluster.start_until(cluster.has_quorum), 3)
     cluster.complete()
     cluster.wait_for_size()
@@ -15,6 +15,18 @@ def test_half_of_a_cluster_has_no_quorum_when_new_restarted_or_with_a_replaced_d
     cluster.stores[1] = folder()
     cluster.start(0, 1)
     assert not cluster.has_quorum(), cluster.meta_groups()
+
+
+def expect_that_two_nodes_wait_for_a_third(cluster):
+    cluster.wait_until_all_are_counted()
+    expect([(each.get('leader'), each['cluster_size']) for each in cluster.meta_groups()],
+           2 * [(None, 3)])
+
+
+def test_a_nats_server_does_not_lead_with_half_of_a_mixed_cluster():
+    cluster = Deployment([newest()] + [WIREBIRD] * 3, 'peers')
+    cluster.start(0, 1)
+    expect_that_two_nodes_wait_for_a_third(cluster)
 
 
 def test_each_node_without_storage_counts_once_whatever_its_name():
@@ -27,9 +39,7 @@ def test_discovery_forms_a_cluster_of_two_only_if_it_finds_no_more():
     larger = Deployment([WIREBIRD] * 5, 'discovery')
     larger.start(0, 1)
     Deployment([WIREBIRD] * 2, 'discovery').complete()
-    larger.wait_until_all_are_counted()
-    expect([(each.get('leader'), each['cluster_size']) for each in larger.meta_groups()],
-           2 * [(None, 3)])
+    expect_that_two_nodes_wait_for_a_third(larger)
 
 
 def test_a_complete_cluster_forms_although_routes_has_one_more_name_for_it():
