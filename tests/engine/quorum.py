@@ -60,7 +60,7 @@ class Deployment:
                   'both': ['headless', *everyone], 'seed': everyone[:1],
                   'gateways': everyone[site::2],
                   # nats-server dials one address of a name, and may not complete the mesh.
-                  'name': ['headless'] if is_ours or node == 0 else everyone[:1],
+                  'name': ['headless'] if is_ours else everyone[:1],
                   # Discovery stands for up to three routes.
                   'discovery': [] if is_ours else everyone[:3]}[self.naming]
         own = f'"{address(node)}:{self.route_port}"'
