@@ -17,12 +17,16 @@ constexpr std::size_t small_drain_bytes_max = 256 * 1024;
 /// A drain is checked less often as it gets older, so that thousands of them cost little.
 constexpr duration drain_check_interval_max = 1s;
 
+/// The statistics of an MQTT message include a header that its packet does not have.
+constexpr std::uint64_t mqtt_growth_max = 6;
+
 }  // namespace
 
 input_drain::input_drain(publisher& owner, instant now) noexcept
     : owner_(owner),
       requested_at_(now),
-      goal_(owner.published_bytes() + owner.connection_->pending().bytes + drain_slack_bytes) {
+      goal_(owner.published_bytes() + drain_slack_bytes +
+            owner.connection_->pending().bytes * (owner.terms().is_mqtt ? mqtt_growth_max : 1)) {
   ++owner_.flow().input_drains;
 }
 
