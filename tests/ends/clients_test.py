@@ -4,14 +4,13 @@ tests/worker/last_input_test.cc has the other reasons to pause, and the time lim
 
 import itertools
 import json
-import os
 import signal
 import socket
 
 from tests.ends.ways import (close, expect_numbers, frozen, numbered, reset,
                              wait_for_acknowledgement)
 from tests.harness import (WIREBIRD, Client, Connection, Server, Skipped, certificates, cleanup,
-                           connect, expect, folder, free_port, local, main, wait_for)
+                           connect, expect, folder, free_port, is_privileged, local, main, wait_for)
 from tests.tls import lab
 from tests.websocket import peer
 
@@ -36,7 +35,7 @@ def login(user):
 
 def serving(tap=False):
     """WebSocket has TLS on TAP, and none on kernel sockets."""
-    if tap and os.geteuid() != 0:
+    if tap and not is_privileged():
         raise Skipped('important: a TAP device needs root')
     port, path = free_port(), folder() / 'socket'
     tls = certificates.block()
