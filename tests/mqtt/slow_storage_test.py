@@ -103,5 +103,17 @@ def test_a_client_is_served_while_its_retained_messages_are_loaded():
     assert device.wait(lambda: len(device.messages) == 2001)
 
 
+def test_cached_messages_may_exceed_max_pending():
+    server = Broker(mqtt=PATIENT, more='max_pending: 64MB', workers=1)
+    device = server.device()
+    for number in range(200):
+        device.publish(f'r/{number}', 'x' * 50_000, 2, True)
+    assert device.subscribe('r/+').wait(lambda: len(device.messages) == 200)
+    assert server.reload_with('max_pending: 64MB', 'max_pending: 2MB')
+    for qos in 0, 2:
+        reader = server.device(f'd{qos}', clean=False).subscribe('r/+', qos=qos)
+        assert reader.wait(lambda: len(reader.messages) == 200)
+
+
 if __name__ == '__main__':
     main(globals())

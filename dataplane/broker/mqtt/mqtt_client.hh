@@ -40,6 +40,9 @@ class mqtt_client final : public client_dialect, private timer {
   /// Sends nothing more, and closes after the remaining input.
   void mute();
   [[nodiscard]] bool is_mute() const noexcept { return is_mute_; }
+  [[nodiscard]] std::size_t output_bytes() const noexcept {
+    return std::as_const(owner_).output().size();
+  }
   void send_message(std::string_view packet, std::size_t payload_bytes);
   /// The messages of the subscription are withheld until end_stored_messages(). returns: false if
   /// permissions or limits refuse it.

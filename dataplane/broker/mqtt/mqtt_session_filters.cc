@@ -16,6 +16,7 @@ constexpr std::size_t session_consumers_max = 2000;
 /// The session record repeats the description of each consumer.
 constexpr std::size_t described_id_bytes_max = 128;
 constexpr std::size_t filter_batch_max = 64;
+constexpr std::uint64_t retained_backlog_bytes_max = 4 * 1024 * 1024;
 
 }  // namespace
 
@@ -245,11 +246,18 @@ void mqtt_session::load_retained() {
       deliveries.send_retained(found, qos);
     return true;
   };
+  const auto is_congested = [this] {
+    if (client_ == nullptr || !client_->takes_messages()) return false;
+    // Messages with QoS 2 join the output when the record is written.
+    return client_->output_bytes() + (is_writing_ ? deliveries.queued_bytes() : 0) >
+           std::min(store_.context().state.rules.max_pending / 4, retained_backlog_bytes_max);
+  };
   store_.retained.visit(std::move(patterns), send,
                         while_connected([this](const mqtt::api_response& outcome) {
                           if (outcome.failed()) client_->report("load retained messages", outcome);
                           when_saved([this] { finish_filters(); });
-                        }));
+                        }),
+                        is_congested);
 }
 
 void mqtt_session::acknowledge_filters() {

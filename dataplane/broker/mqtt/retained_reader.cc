@@ -19,6 +19,9 @@ constexpr std::size_t large_stream_window = 16;
 constexpr std::uint64_t first_split_length_min = 64;
 constexpr std::uint64_t retained_split_length_min = 12;
 constexpr std::size_t replayed_per_turn = 256;
+constexpr std::size_t replayed_bytes_per_turn = 256 * 1024;
+/// Live messages may keep a subscriber congested, and must not hold up its SUBSCRIBE for ever.
+constexpr duration replay_pause_max = 1s;
 
 }  // namespace
 
@@ -26,12 +29,14 @@ constexpr std::size_t replayed_per_turn = 256;
 class retained_reader::job : public std::enable_shared_from_this<job> {
  public:
   job(retained_reader& reader, std::vector<std::string> patterns, retained_visitor visitor,
-      response_handler done)
+      response_handler done, std::function<bool()> is_congested)
       : reader_(reader),
         store_(reader.store_),
         patterns_(std::move(patterns)),
         visit_(std::move(visitor)),
-        done_(std::move(done)) {}
+        done_(std::move(done)),
+        is_congested_(std::move(is_congested)),
+        replayed_at_(store_.context().now) {}
 
   /// Reads overtake the stream's queue of writes. A write with an impossible condition does not,
   /// and its error names the last sequence.
@@ -128,13 +133,27 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   void replay(std::size_t pattern, const std::shared_ptr<matches>& shared, std::size_t from) {
     if (!shared->is_usable) return load(pattern, nullptr);
     if (is_stopped_ || from == shared->messages.size()) return;
-    store_.context().soon(counted_step([=, this] {
-      const std::size_t end = std::min(from + replayed_per_turn, shared->messages.size());
-      for (std::size_t i = from; i < end && !is_stopped_; ++i)
-        is_stopped_ = !visit_(pattern, shared->messages[i].first, shared->messages[i].second);
-      replay(pattern, shared, end);
-    }));
+    const continuation turn =
+        counted_step([=, this] { replay(pattern, shared, replay_turn(pattern, *shared, from)); });
+    if (is_congested()) return store_.context().after(2ms, turn);
+    store_.context().soon(turn);
   }
+
+  /// returns: the index of the first message that is left for a later turn.
+  std::size_t replay_turn(std::size_t pattern, const matches& cached, std::size_t next) {
+    const instant now = store_.context().now;
+    const bool is_overdue = now - replayed_at_ >= replay_pause_max;
+    const std::size_t end = std::min(next + replayed_per_turn, cached.messages.size());
+    for (std::size_t bytes = 0; next < end && bytes < replayed_bytes_per_turn; ++next) {
+      if (is_stopped_ || (!is_overdue && is_congested())) break;
+      const auto& [message, sequence] = cached.messages[next];
+      bytes += message.subject.size() + message.payload.size();
+      replayed_at_ = now;
+      is_stopped_ = !visit_(pattern, message, sequence);
+    }
+    return next;
+  }
+  [[nodiscard]] bool is_congested() const { return is_congested_ && is_congested_(); }
 
   /// Messages behind the present last one reach a subscriber anyway.
   void load(std::size_t pattern, std::shared_ptr<matches> shared) {
@@ -197,6 +216,8 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   std::vector<std::string> patterns_;
   retained_visitor visit_;
   response_handler done_;
+  std::function<bool()> is_congested_;
+  instant replayed_at_;
   mqtt::api_response outcome_;
   std::string version_;
   std::uint64_t written_ = 0;
@@ -210,9 +231,9 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
 };
 
 void retained_reader::visit(std::vector<std::string> patterns, retained_visitor visitor,
-                            response_handler done) {
-  const auto added =
-      std::make_shared<job>(*this, std::move(patterns), std::move(visitor), std::move(done));
+                            response_handler done, std::function<bool()> is_congested) {
+  const auto added = std::make_shared<job>(*this, std::move(patterns), std::move(visitor),
+                                           std::move(done), std::move(is_congested));
   store_.when_free([added] { added->start(); });
 }
 

@@ -17,7 +17,9 @@ class retained_reader {
 
   /// Visits the retained messages that match, in no particular order. That includes the messages
   /// that are on their way to the stream, whose live copies a new subscription has missed.
-  void visit(std::vector<std::string> patterns, retained_visitor, response_handler done);
+  /// Cached messages are delayed while `is_congested` returns true.
+  void visit(std::vector<std::string> patterns, retained_visitor, response_handler done,
+             std::function<bool()> is_congested = {});
 
  private:
   class job;

@@ -22,6 +22,7 @@ class stored_deliveries {
   /// The messages of consumers wait from hold() until release().
   void hold() noexcept { is_held_ = true; }
   void release();
+  [[nodiscard]] std::size_t queued_bytes() const noexcept { return queued_bytes_; }
   /// A message of the session's consumer of PUBRELs.
   void on_stored_pubrel(const internal_message&);
   /// PUBACK, PUBREC or PUBCOMP.
