@@ -60,7 +60,7 @@ def test_a_restart_deletes_the_clean_sessions_of_the_last_process():
         server.device('kept', clean=False).subscribe('other', qos=1)
         server.device('clean').subscribe('t/#', qos=2)
         expect([consumers(server.client(), each)[0]['config'].get('inactive_threshold')
-                for each in ('kept', 'clean')], [None, 24 * 3600 * 10 ** 9])
+                for each in ('kept', 'clean')], [None, None])
         engine = server.engine()
         end(server)
         wait_for('the end of the engine', lambda: status_of(engine).get('State', 'Z')[0] == 'Z')

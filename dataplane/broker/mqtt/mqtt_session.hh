@@ -56,8 +56,6 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
       self->wind_down();
     };
   }
-  /// Brings back the consumers of a clean session that have expired during an outage.
-  void renew_clean_consumers();
   /// Leaves further messages in JetStream.
   void stop_deliveries();
   /// returns: null after end().

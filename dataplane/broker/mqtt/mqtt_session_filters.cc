@@ -8,9 +8,6 @@ namespace wirebird::broker {
 
 namespace {
 
-/// Ends the consumers of a server that never returns. JetStream cannot tell that from a partition,
-/// so the time is long.
-constexpr duration clean_consumer_threshold = std::chrono::hours(24);
 /// Does not apply while their `max_ack_pending` adds up to at most 65535, which nats-server allows.
 constexpr std::size_t session_consumers_max = 2000;
 /// The session record repeats the description of each consumer.
@@ -102,16 +99,10 @@ mqtt::consumer_record mqtt_session::new_consumer(const filter_part& part) const 
   out.add("replay_policy", "instant");
   out.add("ack_wait", rules.ack_wait.count());
   out.add("max_ack_pending", rules.max_ack_pending);
-  duration threshold = rules.consumer_inactive_threshold;
-  if (record_.is_clean && threshold == duration::zero()) threshold = clean_consumer_threshold;
-  out.add_unless_zero("inactive_threshold", threshold.count());
+  out.add_unless_zero("inactive_threshold", rules.consumer_inactive_threshold.count());
   out.add("num_replicas", 0);
   if (rules.has_memory_consumers) out.add("mem_storage", true);
-  mqtt::consumer_record made = *mqtt::read_consumer(std::move(out).finish());
-  // clean_consumer_threshold needs no regular renewals; see renew_clean_consumers().
-  made.is_volatile =
-      rules.has_memory_consumers || rules.consumer_inactive_threshold > duration::zero();
-  return made;
+  return *mqtt::read_consumer(std::move(out).finish());
 }
 
 void mqtt_session::create_consumer(const filter_part& part) {
@@ -160,14 +151,6 @@ void mqtt_session::request_consumer(const std::string& sid, const mqtt::consumer
     if (response.error != mqtt::api_error::too_many_consumers) return next(response);
     store.streams.lift_default_consumer_limit(in, [create, next] { create(next); });
   });
-}
-
-void mqtt_session::renew_clean_consumers() {
-  if (!record_.is_clean || record_.consumers.empty()) return;
-  store_.when_free(while_connected([this] {
-    for (const auto& [sid, consumer] : record_.consumers)
-      request_consumer(sid, consumer, before_successor([](const auto&) {}));
-  }));
 }
 
 /// A consumer in memory ends with its server, and nothing announces that.

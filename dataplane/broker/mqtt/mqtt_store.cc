@@ -33,19 +33,6 @@ mqtt_store::mqtt_store(mqtt_context& shared, account_state& in)
     if (name == in.name && !usual.empty()) domain_ = usual;
   if (domain_.empty()) domain_ = shared.rules().own_domain;
   if (domain_ != shared.rules().own_domain) api_prefix_ = "$JS." + domain_ + ".API.";
-  watch_for_long_outage(shared.now);
-}
-
-void mqtt_store::watch_for_long_outage(instant last_contact) {
-  context().after(60s, [this, last_contact] {
-    if (sessions.empty()) return watch_for_long_outage(context().now);
-    call("STREAM.INFO", mqtt::message_stream, {}, [this, last_contact](const auto& response) {
-      if (response.failed()) return watch_for_long_outage(last_contact);
-      if (context().now - last_contact > std::chrono::hours(1))
-        for (const auto& [hash, each] : sessions) each->renew_clean_consumers();
-      watch_for_long_outage(context().now);
-    });
-  });
 }
 
 bool mqtt_store::is_from_this_process(const mqtt::session_record& record) const noexcept {

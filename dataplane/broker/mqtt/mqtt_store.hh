@@ -94,7 +94,6 @@ class mqtt_store final : public internal_client {
   void request(internal_message, std::string_view kind, purpose, response_handler);
   void finish(std::uint64_t number, const mqtt::api_response&);
   void watch_deadlines();
-  void watch_for_long_outage(instant last_contact);
   void serve_waiting();
   void serve_impatient();
   [[nodiscard]] bool is_full() const noexcept;
