@@ -141,10 +141,12 @@ std::optional<consumer_record> read_consumer(std::string_view json) {
 std::optional<session_record> read_session(std::string_view json) {
   constexpr std::size_t owner_bytes_max = 64;
   session_record found;
-  const std::array wanted{
-      json_member{"id", &found.client_id}, json_member{"clean", &found.is_clean},
-      json_member{"wirebird_ledger", &found.ledger}, json_member{"origin", &found.origin},
-      json_member{"wirebird_owner", &found.owner}};
+  const std::array wanted{json_member{"id", &found.client_id},
+                          json_member{"clean", &found.is_clean},
+                          json_member{"wirebird_ledger", &found.ledger},
+                          json_member{"origin", &found.origin},
+                          json_member{"wirebird_owner", &found.owner},
+                          json_member{"wirebird_local", &found.is_local}};
   if (!read_json_object(json, wanted)) return std::nullopt;
   if (found.owner.size() > owner_bytes_max || !is_usable_subject(found.owner) ||
       found.owner.find_first_of(".*>") != std::string::npos)
@@ -184,6 +186,7 @@ std::string session_json(const session_record& record, std::string_view origin) 
     out.add_json("pubrel", pubrel->second.json);
   out.add_if_set("wirebird_ledger", record.ledger);
   out.add_if_set("wirebird_owner", record.owner);
+  if (record.is_local) out.add("wirebird_local", true);
   return std::move(out).finish();
 }
 

@@ -84,7 +84,8 @@ struct session_record {
   std::string origin{};                                ///< the server that has written the record
   // Wirebird's additions, which nats-server discards.
   std::string ledger{};
-  std::string owner{};  ///< the token behind reply_root at which the writer listens
+  std::string owner{};    ///< the token behind reply_root at which the writer listens
+  bool is_local = false;  ///< the writer is a server of the JetStream that stores the record
 };
 
 /// The key of the consumer of pubrel_stream in session_record::consumers. No sid is empty.

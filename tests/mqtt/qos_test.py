@@ -72,20 +72,25 @@ def test_a_restart_deletes_the_clean_sessions_of_the_last_process():
 
 
 def test_a_clean_session_behind_a_partition_keeps_its_consumer():
+    for name in 'same', None:
+        check_partition(name)
+
+
+def check_partition(name):
     port = free_port()
     listener = f'leafnodes {{ listen: "127.0.0.1:{port}" }}'
-    hub = Broker(more=listener, jetstream='domain: hub', name='hub')
+    hub = Broker(more=listener, jetstream='domain: hub', name=name)
     edge = Broker(more=f'leafnodes {{ remotes: [{{url: "nats://127.0.0.1:{port}"}}] }}',
-                  mqtt='js_domain: hub', jetstream=None)
+                  mqtt='js_domain: hub', jetstream=None, name=name)
     device = edge.device_soon().subscribe('t', qos=1)
     hub.device('abandoned').subscribe('t', qos=1)
     hub.stop()
-    hub = Broker(jetstream='domain: hub', name='hub', store=hub.store)
+    hub = Broker(jetstream='domain: hub', name=name, store=hub.store)
     hub.device().publish('t', 'meanwhile', 1)
     client = hub.client()
     wait_for('the clean-up', lambda: not consumers(client, 'abandoned'))
     hub.stop()
-    Broker(more=listener, jetstream='domain: hub', name='hub', store=hub.store)
+    Broker(more=listener, jetstream='domain: hub', name=name, store=hub.store)
     expect(device.take().body, 'meanwhile')
 
 

@@ -32,7 +32,7 @@ void scan_sessions(mqtt_store& store, std::uint64_t from) {
     if (record && store.is_from_this_process(*record)) return;
     scan_sessions(store, sequence + 1);
     if (!record || !record->is_clean || !store.is_from_this_server(*record)) return;
-    if (record->owner.empty()) return delete_session(store, *record, sequence);
+    if (record->owner.empty()) return;
     // A running server may have the same name. This request matches none of its sessions.
     store.handover.ask(record->owner, "none", {}, store.context().rules().api_timeout,
                        [&store, old = *record, sequence](handover_answer answer) {
@@ -48,6 +48,7 @@ void scan_sessions(mqtt_store& store, std::uint64_t from) {
 }  // namespace
 
 void delete_abandoned_sessions(mqtt_store& store) {
+  if (!store.is_local()) return;
   auto& scanned = *store.context().rules().scanned_accounts;
   const std::uint64_t mark = std::uint64_t{store.account().id} + 1;
   if (scanned[mark % scanned.size()].exchange(mark) != mark) scan_sessions(store, 1);

@@ -148,6 +148,7 @@ void mqtt_session::claim(std::uint64_t replaced, const std::optional<mqtt::sessi
   deliveries.ledger = mqtt::delivery_ledger::read(record_.ledger);
   is_writing_ = true;
   record_.owner = store_.id();
+  record_.is_local = store_.is_local();
   write_record(replaced, true, before_successor([=, this](const mqtt::api_response& response) {
                  is_writing_ = false;
                  if (response.failed()) return retry("store the session", response);

@@ -35,18 +35,23 @@ mqtt_store::mqtt_store(mqtt_context& shared, account_state& in)
   if (domain_ != shared.rules().own_domain) api_prefix_ = "$JS." + domain_ + ".API.";
 }
 
+bool mqtt_store::is_local() const noexcept {
+  return context().state.identity->jetstream && domain_ == context().rules().own_domain;
+}
+
 bool mqtt_store::is_from_this_process(const mqtt::session_record& record) const noexcept {
   return record.origin == origin_ &&
          record.owner.starts_with(std::string_view(id_).substr(0, process_tag_size));
 }
 
 bool mqtt_store::is_from_this_server(const mqtt::session_record& record) const noexcept {
+  // Names are unique only among the servers of one JetStream.
+  if (!record.is_local || !is_local()) return false;
   // A server without `server_name` is named after its ID, which changes with each start.
   const auto is_unnamed = [](std::string_view origin, std::string_view owner) {
     return !owner.empty() && origin.starts_with(owner.substr(0, process_tag_size));
   };
-  const bool is_alone =
-      context().state.names.cluster.empty() && domain_ == context().rules().own_domain;
+  const bool is_alone = context().state.names.cluster.empty();
   return record.origin == origin_ ||
          (is_alone && is_unnamed(origin_, id_) && is_unnamed(record.origin, record.owner));
 }

@@ -62,9 +62,11 @@ class mqtt_store final : public internal_client {
   [[nodiscard]] const std::string& origin() const noexcept { return origin_; }
   /// Unique among all stores of all servers.
   [[nodiscard]] const std::string& id() const noexcept { return id_; }
+  /// Whether this server is part of the JetStream that it uses.
+  [[nodiscard]] bool is_local() const noexcept;
   /// Whether a worker of this process has written the record.
   [[nodiscard]] bool is_from_this_process(const mqtt::session_record&) const noexcept;
-  /// The same for any process of this server.
+  /// The same for any process of this server. returns: false if the record cannot prove that.
   [[nodiscard]] bool is_from_this_server(const mqtt::session_record&) const noexcept;
   /// `$MQTT.JSA.<id>.`
   [[nodiscard]] const std::string& reply_prefix() const noexcept { return reply_prefix_; }
