@@ -129,6 +129,16 @@ def cluster(binaries, mqtt='', without_storage=()):
     return servers
 
 
+def hub_and_leaf(more='', mqtt=''):
+    """Both servers have the same name, and use the JetStream of the hub."""
+    port = free_port()
+    hub = Broker(more=f'{more}\nleafnodes {{ listen: "127.0.0.1:{port}" }}', mqtt=mqtt,
+                 jetstream='domain: hub')
+    return hub, Broker(
+        more=f'{more}\nleafnodes {{ remotes: [{{url: "nats://127.0.0.1:{port}"}}] }}',
+        mqtt=mqtt + 'js_domain: hub', jetstream=None)
+
+
 def hash_of(name):
     """What stands for a client ID in the subject of its session and the names of its consumers."""
     digits = string.digits + string.ascii_uppercase + string.ascii_lowercase

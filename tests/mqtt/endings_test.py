@@ -9,7 +9,7 @@ import termios
 
 from tests.harness import WIREBIRD, certificates, expect, main, mqtt, settle, wait_for
 from tests.harness.mqtt import connect_packet, packet, publish_packet, string, word
-from tests.mqtt.brokers import Broker, accounts, cluster, wait_until_acknowledged
+from tests.mqtt.brokers import Broker, accounts, cluster, hub_and_leaf, wait_until_acknowledged
 
 PATIENT = 'js_api_timeout: "60s"\n'
 GOODBYE = packet(mqtt.DISCONNECT)
@@ -160,6 +160,15 @@ def test_a_storage_failure_does_not_hide_the_later_packets():
         expect([each.ending() for each in devices], 4 * [[]])
     server.device_soon().publish('t', 'end')
     expect(bodies_before('end', watcher), 4 * ['last'])
+
+
+def test_a_successor_waits_for_a_server_of_the_same_name():
+    hub, leaf = hub_and_leaf(mqtt=PATIENT)
+    watcher, other = hub.client().subscribe('t'), leaf.client()
+    settle([other], [watcher])
+    leave(leaf.device_soon('d', will=('t', 'will')), burst('t', 200, 2))
+    hub.device('d').publish('t', 'back')
+    expect(bodies_before('back', watcher), numbers(200) + ['will'])
 
 
 if __name__ == '__main__':
