@@ -94,5 +94,18 @@ def check_partition(name):
     expect(device.take().body, 'meanwhile')
 
 
+def test_an_import_of_the_stored_copy_causes_no_duplicate():
+    for kind, exporter, importer in ('stream', 'a', 'b'), ('service', 'b', 'a'):
+        subjects = '"t.>"', '"$MQTT.msgs.t.>"'
+        exports = ', '.join(f'{{{kind}: {each}}}' for each in subjects)
+        imports = ', '.join(f'{{{kind}: {{account: {exporter.upper()}, subject: {each}}}}}'
+                            for each in subjects)
+        server = Broker(mqtt=OPTIONS, more=accounts(
+            **{exporter: f'exports: [{exports}]', importer: f'imports: [{imports}]'}))
+        watcher = server.device(user='b').subscribe('t/+', qos=1)
+        server.device(user='a').publish('t/a', '1', 1).publish('t/a', '2', 1)
+        expect([watcher.take()[1:3] for _ in range(2)], [('1', 1), ('2', 1)])
+
+
 if __name__ == '__main__':
     main(globals())

@@ -6,7 +6,9 @@
 #include "dataplane/broker/publish/message_builder.hh"
 #include "protocol/mqtt/records.hh"
 #include "protocol/mqtt/topics.hh"
+#include "protocol/subject.hh"
 
+#include <algorithm>
 #include <cstring>
 
 namespace wirebird::broker {
@@ -17,13 +19,31 @@ namespace {
 
 /// Whether `$MQTT_msgs` of the message's account gets the message too. The header with the QoS
 /// remains when a stream or a service import passes a message on.
-bool has_stored_copy(const publication& message, std::string_view headers) noexcept {
+bool has_stored_copy(const publication& message, std::string_view subject,
+                     std::string_view headers) {
   if (mqtt::qos_in(headers) == 0 || !message.item.reply.empty() ||
       !mqtt::header_value(headers, "Nats-Stream").empty())
     return false;
   const bool is_imported =
       message.from.is_imported || !mqtt::header_value(headers, "Nats-Request-Info").empty();
-  return !is_imported || has_mappings(*message.from.account);
+  const account_state& account = *message.from.account;
+  if (!is_imported || has_mappings(account)) return true;
+  // A service import may carry the stored copy too.
+  const std::string stored = mqtt::message_stream.subject(subject);
+  return account.defined != nullptr &&
+         std::ranges::any_of(account.defined->service_exports, [&](const auto& rule) {
+           return protocol::matches(rule.subject, stored);
+         });
+}
+
+/// Whether the stored copy of a message in `source` reaches the stream of `target`.
+bool gets_stored_copy(const account_state& target, const account_state& source,
+                      std::string_view subject) {
+  if (&target == &source) return true;
+  const std::string stored = mqtt::message_stream.subject(subject);
+  return std::ranges::any_of(target.streams, [&](const stream_source& each) {
+    return each.exporter == source.id && protocol::matches(each.rule->local(), stored);
+  });
 }
 
 }  // namespace
@@ -37,8 +57,8 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
                                               std::string_view subject) {
   if (mqtt::is_hidden_from(by.sid(), subject)) return false;
   if (!is_encoded_ || subject != subject_) encode(message, subject);
-  // A stream import delivers from the exporter's account, whose stream the consumer does not read.
-  if (is_stored_ && by.has_consumer && by.owner->terms().account == message.from.account)
+  if (is_stored_ && by.has_consumer &&
+      gets_stored_copy(*by.owner->terms().account, *message.from.account, subject))
     return true;
   const protocol::batch_item& item = message.item;
   if (packets_.empty()) {
@@ -67,7 +87,7 @@ void mqtt_delivery::encode(const publication& message, std::string_view subject)
   const protocol::batch_item& item = message.item;
   const std::size_t size = item.total_size - item.header_size;
   is_encoded_ = true;
-  is_stored_ = has_stored_copy(message, headers_of(message, pieces_));
+  is_stored_ = has_stored_copy(message, subject, headers_of(message, pieces_));
   last_ = nullptr;
   if (subject != subject_) {
     subject_ = subject;
