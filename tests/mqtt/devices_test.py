@@ -2,7 +2,7 @@
 
 from tests.harness import certificates, expect, main, mqtt
 from tests.harness.mqtt import packet, publish_packet, string, word
-from tests.mqtt.brokers import Broker, accounts, exchange
+from tests.mqtt.brokers import Broker, accounts, exchange, hub_and_leaf
 
 PATIENT = 'js_api_timeout: "60s"\n'
 
@@ -72,6 +72,16 @@ def test_a_proxy_header_names_the_device():
     expect(device.secured().login('d'), 0)
     expect([(each['ip'], each['port']) for each in server.connections()], [('192.0.2.7', 4000)])
     assert not server.reload_with('proxy_protocol: true', '')
+
+
+def test_filters_that_overfill_the_session_record_are_refused():
+    hub, leaf = hub_and_leaf('max_payload: 32768', PATIENT)
+    for name, server in ('near', hub), ('far', leaf):
+        device = server.device_soon(name, clean=False)
+        granted = device.granted(*(f'{name}/{each}' for each in range(120)), qos=1)
+        expect((granted[:63], granted[-1]), (63 * [1], mqtt.REFUSED))
+        device.disconnect()
+        expect(leaf.device_soon(name, clean=False).publish(f'{name}/0', 'x', 1).take().qos, 1)
 
 
 if __name__ == '__main__':

@@ -89,6 +89,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
     std::set<std::string> requested{};  ///< the sids of those consumers
     std::size_t open_requests = 0;
     std::uint64_t new_identifiers = 0;  ///< their `max_ack_pending`
+    std::size_t new_bytes = 0;          ///< what they add to the record
     std::vector<filter_part> granted{};
     bool has_changed = false;
     bool is_acknowledged = false;
@@ -135,6 +136,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   [[nodiscard]] std::vector<filter_part> consumer_parts_of(const mqtt::topic_filter&) const;
   void add_filters();
   [[nodiscard]] bool needs_consumer(const filter_part&) const;
+  [[nodiscard]] bool has_too_many_consumers() const;
   void create_consumer(const filter_part&);
   [[nodiscard]] mqtt::consumer_record new_consumer(const filter_part&) const;
   void request_consumer(const std::string& sid, const mqtt::consumer_record&, response_handler);

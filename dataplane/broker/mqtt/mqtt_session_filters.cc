@@ -15,6 +15,15 @@ constexpr std::size_t described_id_bytes_max = 128;
 constexpr std::size_t filter_batch_max = 64;
 constexpr std::uint64_t retained_backlog_bytes_max = 4 * 1024 * 1024;
 
+/// An estimate of the bytes that a consumer, its filter and its lines in the ledger add to the
+/// session record.
+std::size_t recorded_bytes(std::string_view sid, const mqtt::consumer_record& consumer) {
+  constexpr std::size_t ledger_bytes = 128;
+  std::string quoted;
+  protocol::append_json_string(quoted, sid);
+  return consumer.json.size() + 2 * quoted.size() + ledger_bytes;
+}
+
 }  // namespace
 
 std::vector<mqtt_session::filter_part> mqtt_session::parts_of(const mqtt::topic_filter& filter) {
@@ -92,7 +101,7 @@ mqtt::consumer_record mqtt_session::new_consumer(const filter_part& part) const 
           is_pubrel ? "$MQTT.deliver.pubrel." + hash_ : "$MQTT.sub." + context.unique_name());
   out.add("filter_subject",
           is_pubrel ? pubrel_subject() : mqtt::message_stream.subject(part.subject));
-  if (record_.client_id.size() <= described_id_bytes_max)
+  if (store_.is_local() && record_.client_id.size() <= described_id_bytes_max)
     out.add("description", "MQTT client " + record_.client_id);
   out.add("deliver_policy", "new");
   out.add("ack_policy", "explicit");
@@ -105,10 +114,24 @@ mqtt::consumer_record mqtt_session::new_consumer(const filter_part& part) const 
   return *mqtt::read_consumer(std::move(out).finish());
 }
 
+/// Counts the requested consumers too. Whatever nats-server allows is accepted.
+bool mqtt_session::has_too_many_consumers() const {
+  std::uint64_t identifiers = job_->new_identifiers;
+  for (const auto& [sid, each] : record_.consumers) identifiers += each.max_ack_pending;
+  if (identifiers <= UINT16_MAX) return false;
+  // A record above the `max_payload` of a remote server, which is unknown, would close the link.
+  if (!store_.is_local() || record_.consumers.size() >= session_consumers_max) return true;
+  std::size_t bytes = job_->new_bytes;
+  for (const auto& [sid, each] : record_.consumers) bytes += recorded_bytes(sid, each);
+  // The rest is for unacknowledged messages and filters with QoS 0.
+  return bytes > std::size_t{store_.context().state.limits.max_payload} / 8 * 7;
+}
+
 void mqtt_session::create_consumer(const filter_part& part) {
   const bool is_new = !record_.consumers.contains(part.sid);
   const bool is_pubrel = part.sid == mqtt::pubrel_sid;
   const mqtt::consumer_record consumer = is_new ? new_consumer(part) : record_.consumers[part.sid];
+  const std::size_t new_bytes = is_new ? recorded_bytes(part.sid, consumer) : 0;
   const auto on_response = [=, this,
                             self = shared_from_this()](const mqtt::api_response& response) {
     if (is_new && !is_pubrel && (client_ == nullptr || response.error == mqtt::api_error::timeout))
@@ -118,6 +141,7 @@ void mqtt_session::create_consumer(const filter_part& part) {
     if (response.is_outage() && !fail_unless_ended("add a JetStream consumer", response)) return;
     if (response.failed() && !response.is_outage())
       client_->report("add a JetStream consumer", response);
+    job_->new_bytes -= new_bytes;
     if (is_new) job_->new_identifiers -= consumer.max_ack_pending;
     if (is_new && !response.failed()) {
       record_.consumers.emplace(part.sid, consumer);
@@ -128,10 +152,8 @@ void mqtt_session::create_consumer(const filter_part& part) {
     add_filters();
   };
   if (is_new) job_->new_identifiers += consumer.max_ack_pending;
-  std::uint64_t identifiers = job_->new_identifiers;
-  for (const auto& [sid, each] : record_.consumers) identifiers += each.max_ack_pending;
-  // Consumers share the session's packet identifiers, so only the size of the record limits them.
-  if (is_new && identifiers > UINT16_MAX && record_.consumers.size() >= session_consumers_max)
+  job_->new_bytes += new_bytes;
+  if (is_new && has_too_many_consumers())
     return on_response(
         {mqtt::api_error::other, "the session has too many filters with QoS 1 or 2"});
   request_consumer(part.sid, consumer, on_response);
