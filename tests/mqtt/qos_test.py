@@ -2,7 +2,7 @@
 
 from tests.engine import engines
 from tests.harness import OLDEST, expect, free_port, main, wait_for
-from tests.harness.mqtt import PUBACK, publish_packet
+from tests.harness.mqtt import PUBACK, SUBSCRIBE, packet, publish_packet, string, word
 from tests.harness.processes import status_of
 from tests.mqtt.brokers import Broker, accounts, consumers, count_of
 
@@ -105,6 +105,17 @@ def test_an_import_of_the_stored_copy_causes_no_duplicate():
         watcher = server.device(user='b').subscribe('t/+', qos=1)
         server.device(user='a').publish('t/a', '1', 1).publish('t/a', '2', 1)
         expect([watcher.take()[1:3] for _ in range(2)], [('1', 1), ('2', 1)])
+
+
+def test_a_failed_write_of_the_session_leaves_no_new_consumer():
+    server = Broker(mqtt=OPTIONS)
+    device, client = server.device('d', clean=False).subscribe('kept', qos=1), server.client()
+    config = engines.call(client, 'STREAM.INFO.$MQTT_sess')['config']
+    engines.call(client, 'STREAM.UPDATE.$MQTT_sess', **config | {'max_msg_size': 1000})
+    device.send(packet(SUBSCRIBE, word(9), *(string(f't{each}') + b'\1' for each in range(9))))
+    expect(device.ending(), [])
+    wait_for('the clean-up', lambda: [each['config']['filter_subject']
+                                      for each in consumers(client)] == ['$MQTT.msgs.kept'])
 
 
 if __name__ == '__main__':

@@ -66,9 +66,9 @@ void mqtt_session::write() {
   write_record(sequence_, false,
                [this, self = shared_from_this(), added = std::exchange(unsaved_, {}),
                 deleted = std::exchange(obsolete_, {})](const auto& response) {
+                 if (response.failed()) unsaved_.insert(unsaved_.end(), added.begin(), added.end());
                  // After a timeout, the conflict may be with this connection's own write.
                  if (response.is_conflict() && (client_ == nullptr || !client_->is_mute())) {
-                   unsaved_.insert(unsaved_.end(), added.begin(), added.end());
                    close_as_replaced();
                  } else if (response.failed()) {
                    fail_unless_ended("store the session", response);
@@ -130,11 +130,39 @@ void mqtt_session::wind_down() {
   store_.sessions.erase(own);
 }
 
+/// A write without an answer may have succeeded, so the stored record decides.
+void mqtt_session::delete_unsaved_consumers(int attempts) {
+  if (unsaved_.empty() || attempts == 0) return;
+  const auto on_loaded = [this, self = shared_from_this(),
+                          attempts](const mqtt::api_response& found) {
+    if (found.failed() && found.error != mqtt::api_error::message_not_found)
+      return store_.context().after(
+          2s, [self, attempts] { self->delete_unsaved_consumers(attempts - 1); });
+    auto stored = mqtt::read_session(found.message.payload).value_or(mqtt::session_record{});
+    for (const std::string& sid : unsaved_) {
+      const auto own = record_.consumers.find(sid);
+      if (sid != mqtt::pubrel_sid && own != record_.consumers.end() &&
+          stored.consumers[sid].name != own->second.name)
+        store_.delete_consumer(mqtt::message_stream, own->second.name);
+    }
+  };
+  // Reads overtake queued writes, but a write with an impossible condition waits behind them.
+  const std::string subject = store_.streams.session_prefix() + hash_;
+  store_.append_session(
+      {store_.streams.session_prefix() + "barrier",
+       {},
+       mqtt::header_writer().add("Nats-Expected-Last-Sequence", "999999999999999999").finish()},
+      {}, [this, subject, on_loaded](const mqtt::api_response& response) {
+        if (response.is_outage()) return on_loaded(response);
+        store_.load_last(mqtt::session_stream, subject, on_loaded);
+      });
+}
+
 void mqtt_session::clean_up() {
+  if (!record_.is_clean) return delete_unsaved_consumers();
   for (const auto& [sid, consumer] : record_.consumers)
-    if (sid != mqtt::pubrel_sid && (record_.is_clean || std::ranges::count(unsaved_, sid) > 0))
-      store_.delete_consumer(mqtt::message_stream, consumer.name);
-  if (!record_.is_clean || sequence_ == 0) return;
+    if (sid != mqtt::pubrel_sid) store_.delete_consumer(mqtt::message_stream, consumer.name);
+  if (sequence_ == 0) return;
   const auto done = before_successor([](const mqtt::api_response&) {});
   const auto delete_record = [this, done](const mqtt::api_response& purged) {
     if (purged.failed()) return done(purged);

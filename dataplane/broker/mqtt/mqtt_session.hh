@@ -129,6 +129,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   void write_record(std::uint64_t replaced, bool claims, response_handler);
   void wind_down();
   void clean_up();
+  void delete_unsaved_consumers(int attempts = 60);
   void purge_unreleased(response_handler);
 
   // mqtt_session_filters.cc
