@@ -5,7 +5,7 @@ import time
 from tests.engine import engines
 from tests.harness import WIREBIRD, expect, main, mqtt, retry
 from tests.harness.mqtt import publish_packet
-from tests.mqtt.brokers import Broker, cluster
+from tests.mqtt.brokers import Broker, accounts, cluster
 
 PATIENT = 'js_api_timeout: "60s"\n'
 
@@ -104,14 +104,14 @@ def test_a_client_is_served_while_its_retained_messages_are_loaded():
 
 
 def test_cached_messages_may_exceed_max_pending():
-    server = Broker(mqtt=PATIENT, more='max_pending: 64MB', workers=1)
-    device = server.device()
+    server = Broker(mqtt=PATIENT, workers=1, more='max_pending: 2MB\n' + accounts(
+        'permissions { subscribe { deny: "r.*" } }'))
+    device = server.device(user='u')
     for number in range(200):
         device.publish(f'r/{number}', 'x' * 50_000, 2, True)
-    assert device.subscribe('r/+').wait(lambda: len(device.messages) == 200)
-    assert server.reload_with('max_pending: 64MB', 'max_pending: 2MB')
+    device.subscribe('+/+').unsubscribe('+/+')  # fills the cache, and receives nothing
     for qos in 0, 2:
-        reader = server.device(f'd{qos}', clean=False).subscribe('r/+', qos=qos)
+        reader = server.device(f'd{qos}', 'a', clean=False).subscribe('+/+', qos=qos)
         assert reader.wait(lambda: len(reader.messages) == 200)
 
 
