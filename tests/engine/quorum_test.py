@@ -44,6 +44,17 @@ def test_discovery_forms_a_cluster_of_two_only_if_it_finds_no_more():
 
 def test_a_complete_cluster_forms_although_routes_has_one_more_name_for_it():
     Deployment([WIREBIRD] * 3, 'both').complete()
+    Deployment([WIREBIRD] * 3, 'both', without_storage=[0]).complete()
+
+
+def test_a_node_that_gains_storage_counts_once():
+    cluster = Deployment([WIREBIRD] * 4, 'peers', without_storage=[1])
+    cluster.start(0, 1)
+    cluster.wait_until_all_are_counted()
+    cluster.running.pop(1).stop()
+    cluster.stores[1] = folder()
+    cluster.start(1)
+    expect_that_two_nodes_wait_for_a_third(cluster)
 
 
 if __name__ == '__main__':

@@ -40,11 +40,17 @@ std::optional<std::string> server_table::edited(std::string_view event) {
        {protocol::role_key, &role},
        {protocol::one_too_many_key, &expects_one_too_many}}};
   if (!protocol::read_json_object(event, members) || sender.name.empty()) return std::nullopt;
-  if (sender.has_jetstream && role != protocol::broker_role) return std::nullopt;
+  // That server gets an entry of its own with its next event. This one corrects the shared entry.
+  const bool has_gained_storage = sender.has_jetstream && sender.name == first_without_storage_;
+  if (sender.has_jetstream && role != protocol::broker_role && !has_gained_storage)
+    return std::nullopt;
   // The engine itself ignores the servers of other domains.
   if (!sender.domain.empty() && !gate_.domain.empty() && sender.domain != gate_.domain)
     return std::nullopt;
-  if (role == protocol::server_role || !sender.name.ends_with(protocol::broker_name_suffix)) {
+  if (has_gained_storage) {
+    first_without_storage_.reset();
+  } else if (role == protocol::server_role ||
+             !sender.name.ends_with(protocol::broker_name_suffix)) {
     if (!first_without_storage_) first_without_storage_ = sender.name;
     if (sender.name != *first_without_storage_) return std::nullopt;
   }
@@ -52,6 +58,8 @@ std::optional<std::string> server_table::edited(std::string_view event) {
     expects_one_too_many_ = expects_one_too_many && !gate_.has_stored_streams;
   // The ID stays, because tools wait for as many responses as the engine reports active servers.
   sender.name = gate_.server_name;
+  if (sender.id == gate_.server_id && expects_one_too_many_ && first_without_storage_)
+    sender.name += "-surplus";  // the shared entry cannot represent two servers
   sender.has_jetstream = !first_without_storage_ && !expects_one_too_many_;
   protocol::json_object_writer replacement;
   replacement.add_json("server", protocol::server_object(sender, time, sequence));
