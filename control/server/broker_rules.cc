@@ -47,6 +47,7 @@ void add_mqtt_rules(broker::options& rules, const config::options& options,
   if (from.max_ack_pending != 0) made->max_ack_pending = from.max_ack_pending;
   made->consumer_inactive_threshold = from.consumer_inactive_threshold;
   made->stream_replicas = mqtt_stream_replicas(options, {});
+  made->are_replicas_estimated = from.stream_replicas <= 0 && options.cluster.routes.size() < 3;
   made->has_memory_consumers = from.has_memory_consumers;
   made->rejects_qos2 = from.rejects_qos2;
   made->downgrades_qos2 = from.downgrades_qos2;

@@ -31,6 +31,13 @@ def test_the_addresses_of_a_name_count_also_if_they_appear_after_the_start():
     assert 'raise its num_replicas' not in first.read_log()
 
 
+def test_two_replicas_suffice_if_the_third_address_has_no_storage():
+    layout = Deployment([WIREBIRD] * 3, 'name')
+    first, _ = [start(layout, node) for node in range(2)]
+    expect(replicas_after_a_login(first, 2), 2)
+    first.wait_for_line('has 2 of 3 replicas')
+
+
 def test_gateways_do_not_count_and_a_stream_with_too_few_replicas_is_reported():
     layout = Deployment([WIREBIRD] * 3, 'gateways')
     first, *_ = [start(layout, node) for node in layout.nodes]

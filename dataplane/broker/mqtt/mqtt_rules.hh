@@ -50,6 +50,7 @@ struct mqtt_rules {
   duration consumer_inactive_threshold{};
   std::size_t max_ack_pending = 1024;
   std::size_t stream_replicas = 1;
+  bool are_replicas_estimated = false;  ///< from DNS or discovery, so two may have to do
   bool has_memory_consumers = false;
   bool rejects_qos2 = false;
   bool downgrades_qos2 = false;

@@ -6,6 +6,8 @@
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
 
+#include <algorithm>
+
 namespace wirebird::broker {
 
 namespace {
@@ -24,6 +26,7 @@ constexpr std::array mqtt_streams{
 /// Old sessions are moved before this stream is created, which their servers did not have. So all
 /// workers wait for the move, and an interrupted one goes on.
 constexpr std::size_t stream_after_old_sessions = 2;
+constexpr mqtt::api_error no_suitable_peers{10005};
 
 }  // namespace
 
@@ -48,14 +51,15 @@ void stream_setup::look_up(std::size_t index) {
   });
 }
 
-void stream_setup::create(std::size_t index) {
+void stream_setup::create(std::size_t index, std::size_t replicas_max) {
+  const std::size_t replicas = std::min(store_.context().rules().stream_replicas, replicas_max);
   const stream_layout& layout = mqtt_streams[index];
   const bool has_domain = index == 0 && !store_.domain().empty();
   protocol::json_object_writer body;
   body.add("name", layout.names.name);
   body.add("subjects", std::array{layout.names.subject(has_domain ? store_.domain() + ".>" : ">")});
   body.add("storage", "file");
-  body.add("num_replicas", store_.context().rules().stream_replicas);
+  body.add("num_replicas", replicas);
   body.add("retention", layout.keeps_one_per_subject ? "limits" : "interest");
   if (layout.keeps_one_per_subject) body.add("max_msgs_per_subject", 1);
   if (layout.keeps_first) {
@@ -63,7 +67,12 @@ void stream_setup::create(std::size_t index) {
     body.add("discard_new_per_subject", true);
   }
   store_.call("STREAM.CREATE", layout.names, std::move(body).finish(),
-              [this, index](const auto& response) { on_stream(index, response); });
+              [this, index, replicas](const auto& response) {
+                if (response.error == no_suitable_peers && replicas > 2 &&
+                    store_.context().rules().are_replicas_estimated)
+                  return create(index, 2);
+                on_stream(index, response);
+              });
 }
 
 void stream_setup::on_stream(std::size_t index, const mqtt::api_response& response) {

@@ -26,7 +26,7 @@ class stream_setup {
 
  private:
   void look_up(std::size_t index);
-  void create(std::size_t index);
+  void create(std::size_t index, std::size_t replicas_max = SIZE_MAX);
   void on_stream(std::size_t index, const mqtt::api_response&);
   void check_replicas(std::size_t index, std::uint64_t replicas);
   void list_old_sessions(std::size_t offset);
