@@ -6,13 +6,19 @@ import functools
 
 from tests.engine import engines
 from tests.engine.quorum import Deployment
-from tests.harness import NEWER, OLDEST, WIREBIRD, expect, folder, newest
+from tests.harness import NEWER, OLDEST, WIREBIRD, expect, folder, newest, wait_for
 
 
 def quorums(cluster, restarts):
     """The nodes that a new cluster needs. With `restarts`, also those that it needs after a
     restart, and after another one in which the first disk is replaced."""
     found = [cluster.start_until(cluster.elects_leader)]
+    # Two empty nodes that expect only two servers and start together can elect a second leader.
+    if cluster.naming in ('seed', 'name', 'discovery'):
+        for node in cluster.nodes[len(cluster.running):]:
+            cluster.start(node)
+            wait_for('the new member', lambda: all(
+                each['cluster_size'] == len(cluster.running) for each in cluster.meta_groups()))
     cluster.complete()
     for replaces_disk in (False, True) if restarts else ():
         # Beside nodes without storage, nats-server does not restore the size after a restart.
