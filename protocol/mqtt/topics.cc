@@ -9,8 +9,11 @@ namespace wirebird::protocol::mqtt {
 
 namespace {
 
+/// No other topic has a single slash beside other characters of a token.
+constexpr std::string_view escaped_space = "/%20";
+
 bool convert_levels(std::string_view topic, bool allows_wildcards, std::string& subject) {
-  subject.resize(2 * topic.size() + 1);
+  subject.resize(escaped_space.size() * topic.size() + 1);
   char* out = subject.data();
   const char* level = out;
   for (const char letter : topic) {
@@ -29,7 +32,7 @@ bool convert_levels(std::string_view topic, bool allows_wildcards, std::string& 
         if (!allows_wildcards) return false;
         *out++ = letter == '+' ? '*' : '>';
         break;
-      case ' ':
+      case ' ': out += escaped_space.copy(out, escaped_space.size()); break;
       case '\t':
       case '\r':
       case '\n':
@@ -96,13 +99,16 @@ std::string subject_of_filter(std::string_view filter) {
 void topic_of_subject(std::string_view subject, std::string& topic) {
   topic.resize(subject.size());
   char* out = topic.data();
-  bool is_escaped = false;
-  for (const char letter : subject) {
-    if (letter != '/')
-      *out++ = letter == '.' ? '/' : letter;
-    else if (is_escaped)
+  for (std::size_t i = 0; i < subject.size(); ++i) {
+    if (subject[i] != '/') {
+      *out++ = subject[i] == '.' ? '/' : subject[i];
+    } else if (subject.substr(i).starts_with("//")) {
       *out++ = '.';
-    is_escaped = letter == '/' && !is_escaped;
+      ++i;
+    } else if (subject.substr(i).starts_with(escaped_space)) {
+      *out++ = ' ';
+      i += escaped_space.size() - 1;
+    }
   }
   topic.resize(static_cast<std::size_t>(out - topic.data()));
 }

@@ -5,15 +5,14 @@
 #include <string_view>
 
 /// Topics as subjects, in nats-server's spelling: each level is a token, an empty level is the
-/// token
-/// `/`, and a dot within a level is `//`.
+/// token `/`, and a dot within a level is `//`. A space, which nats-server refuses, is `/%20`.
 namespace wirebird::protocol::mqtt {
 
 /// Whether it is UTF-8 without U+0000.
 [[nodiscard]] bool is_valid_text(std::string_view) noexcept;
 
 /// Replaces `subject`. returns: false for a topic that is empty or no valid text, or that has a
-/// wildcard, white space or DEL.
+/// wildcard, a tab, a line break or DEL.
 [[nodiscard]] bool subject_of_topic(std::string_view topic, std::string& subject);
 /// returns: an empty text unless the filter makes a valid subscription.
 [[nodiscard]] std::string subject_of_filter(std::string_view filter);

@@ -16,7 +16,7 @@ def connect_with(flags, *fields, protocol='MQTT'):
 
 
 BAD_TOPICS = ['', 'a/+', 'a/#', 'a\tb', 'a\r\nPUB b 0\r\n', 'a\fb', 'a\0', 'a\x7f', b'\xff',
-              'a b', b'\xc0\x80', b'\xed\xa0\x80']
+              b'\xc0\x80', b'\xed\xa0\x80']
 BEFORE_LOGIN = [
     b'\xc0\0', publish_packet('t'), b'GET /mqtt HTTP/1.1\r\n\r\n', b'CONNECT {}\r\n', b'\x10\0',
     b'\x11' + connect_packet()[1:], b'\x10\xff\xff\xff\xff\1', b'\x10\xff\xff\xff\x7f',

@@ -37,15 +37,20 @@ def test_odd_client_ids_keep_their_messages_apart():
         expect(watcher.take().body, name)
 
 
-def test_an_empty_user_name_is_no_login():
-    expect(Broker(more=accounts()).dial().login(user=''), mqtt.NOT_AUTHORIZED)
-
-
-def test_percent_signs_in_subjects_are_no_escapes():
-    server = Broker(mqtt=PATIENT)
-    device = server.device().subscribe('z/+')
-    server.client().publish('z.a/%20b', 'x')
-    expect(device.take().topic, 'z/a%20b')
+def test_topics_with_spaces():
+    server = Broker(mqtt=PATIENT, more=accounts('permissions { publish { deny: "z.No/%20Go" } }'))
+    client, device = server.client('a', echo=False).subscribe('z.*'), server.device(user='u')
+    expect(server.dial().login(user=''), mqtt.NOT_AUTHORIZED)
+    topics = {'z/Living Room': 'z.Living/%20Room', 'z/ ': 'z./%20', 'z/.%20': 'z.//%20',
+              'z/. .': 'z.///%20//'}
+    device.subscribe('z/No Go', *topics, qos=2).publish('z/No Go', 'x', 1, True)
+    for topic, subject in topics.items():
+        for qos in range(3):
+            device.publish(topic, 'x', qos, True)
+            expect((device.take()[:3], client.take().subject), ((topic, 'x', qos), subject))
+        client.publish(subject, 'down')
+        expect(device.take()[:2], (topic, 'down'))
+    server.wait_for_retained('z/+', dict.fromkeys(topics, 'x'), user='a')
 
 
 def test_more_filters_than_the_default_limit_of_the_engine():

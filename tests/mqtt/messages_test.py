@@ -50,7 +50,7 @@ def test_filters(binary):
             expect(device.unsubscribe(pattern).messages, [])
             if not server.is_ours:  # its UNSUBSCRIBE of a/# leaves the subscription to a
                 device = server.device()
-    expect(device.granted('a b', 'ok', 'a/#/b', 'a\tb', 'a\r\nb', 'a\x7f', '$MQTT/sub/x'),
+    expect(device.granted('a\fb', 'ok', 'a/#/b', 'a\tb', 'a\r\nb', 'a\x7f', '$MQTT/sub/x'),
            [REFUSED, 0] + 5 * [REFUSED])
     device.unsubscribe('never', 'a b').flush()
 

@@ -75,6 +75,7 @@ TEST(mqtt_topics, are_spelt_as_by_nats_server) {
                                        {"a/", "a./"},
                                        {"a//b", "a./.b"},
                                        {"a///", "a./././"},
+                                       {" /. ./.%20", "/%20.///%20//.//%20"},
                                        {"a.b/.", "a//b.//"}}) {
     EXPECT_TRUE(subject_of_topic(topic, text));
     EXPECT_EQ(text, subject);
