@@ -36,7 +36,8 @@ def complaints(binary, texts):
     for text in texts:
         path.write_text(text)
         ended = subprocess.run([binary, '-t', '-c', path], capture_output=True, check=False)
-        found.append((text, ended.returncode, ended.stderr.split(b': ', 1)[1].strip()))
+        error = ended.stderr.split(b': ', 1)[1].split(b'; hint: ')[0]  # nats-server gives no hints
+        found.append((text, ended.returncode, error.strip()))
     return found
 
 
