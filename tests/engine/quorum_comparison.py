@@ -53,14 +53,11 @@ def layouts():
             yield f'{size}_beside_nats_server', (size, 'peers'), {
                 'stock': [0], 'restarts': size == 5}
     yield '6_gateways_without_storage', (6, 'gateways', [2, 3]), {}
+    yield '5_mixed_without_storage', (5, 'all', [3, 4]), {'stock': [0, 3]}
+    yield '5_mixed_without_storage_first', (5, 'peers', [0]), {'stock': [1]}
     for name, engine in zip(('2_9', '2_10'), (OLDEST, *NEWER)):
         yield f'5_peers_{name}', (5, 'peers'), {'engine': engine}
         yield f'5_two_with_storage_{name}', (5, 'all', [2, 3, 4]), {'engine': engine}
-
-
-def test_a_mixed_cluster_waits_for_all_stores_if_nodes_without_storage_start_last():
-    binaries = [newest(), WIREBIRD, WIREBIRD, newest(), WIREBIRD]
-    assert quorums(Deployment(binaries, 'all', [3, 4]), restarts=False)[0] >= 3
 
 
 if __name__ == '__main__':

@@ -29,6 +29,15 @@ def test_a_nats_server_does_not_lead_with_half_of_a_mixed_cluster():
     expect_that_two_nodes_wait_for_a_third(cluster)
 
 
+def test_a_nats_server_does_not_lead_with_half_of_the_stores_beside_a_node_without_storage():
+    cluster = Deployment([newest()] + [WIREBIRD] * 4, 'peers', without_storage=[2])
+    cluster.start(0, 1, 2)
+    cluster.wait_until_all_are_counted()
+    groups = cluster.meta_groups()
+    assert all(each['cluster_size'] > 2 and not each.get('leader') for each in groups), groups
+    cluster.complete()
+
+
 def test_each_node_without_storage_counts_once_whatever_its_name():
     cluster = Deployment([WIREBIRD] * 5, 'all', without_storage=[0, 1, 4], suffix='-wirebird')
     expect(cluster.start_until(cluster.has_quorum), 5)

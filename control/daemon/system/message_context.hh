@@ -23,7 +23,7 @@ struct message_context {
   std::atomic<std::uint64_t> number;        ///< of the last message; any thread
   std::atomic<std::size_t> active_servers;  ///< in the cluster, this one included; any thread
   event_ids ids{};
-  bool knows_server_without_storage = false;  ///< see `audience`; on the loop
+  std::size_t nodes_if_any_lacks_storage = 0;  ///< see `audience`; on the loop
 };
 
 }  // namespace wirebird::control

@@ -120,9 +120,11 @@ page_plan plan_statsz(request_options options, message_context& context, audienc
   return {{.accounts = true},
           [options = std::move(options), &context, to, engine](const snapshot& from) -> page {
             if (!options.names(from)) return {};
-            const audience readers = to == audience::servers && context.knows_server_without_storage
-                                         ? audience::servers_with_and_without_storage
-                                         : to;
+            const audience readers =
+                to == audience::servers &&
+                        are_all_expected_nodes(from, context.nodes_if_any_lacks_storage)
+                    ? audience::servers_with_and_without_storage
+                    : to;
             return {.body = statsz_message(from, ++context.number, context.active_servers, readers,
                                            *engine)};
           },

@@ -61,6 +61,16 @@ bool expects_one_too_many(const snapshot& from) {
 
 }  // namespace
 
+bool are_all_expected_nodes(const snapshot& from, std::size_t nodes) {
+  const cluster_view& cluster = from.cluster;
+  // A complete cluster may have several names for one server.
+  std::size_t expected = cluster.urls.size();
+  if (cluster.is_complete) expected = std::min(expected, cluster.routes.size() + 1);
+  for (const auto& [name, urls] : cluster.gateways.settings.remotes)
+    if (name != cluster.name) expected += urls.size();
+  return nodes >= std::max<std::size_t>(expected, 2);
+}
+
 void add_server(json_text& out, const snapshot& from, std::uint64_t number, audience to) {
   out.add_json("server", server_message(from, number, to));
 }

@@ -14,8 +14,12 @@ namespace wirebird::control {
 /// A nats-server takes a broker with a clustered engine for one more server. It resizes its meta
 /// group to the servers with JetStream as soon as it knows any without. So the broker claims
 /// JetStream, unless the cluster has a server without storage, in which case the claim would add a
-/// member. Only a requester gets the engine's statistics.
+/// member. It withdraws the claim only when all expected nodes are up, because a nats-server would
+/// otherwise reduce its quorum too early. Only a requester gets the engine's statistics.
 enum class audience : std::uint8_t { servers, servers_with_and_without_storage, requester };
+
+/// Whether so many nodes are all that a new JetStream cluster waits for.
+[[nodiscard]] bool are_all_expected_nodes(const snapshot&, std::size_t nodes);
 
 /// Adds the object `server`, which begins every answer and event of a server. `number`: greater
 /// than that of the last message.

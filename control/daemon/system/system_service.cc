@@ -35,16 +35,20 @@ bool accepts_encodings(std::string_view headers) {
   return false;
 }
 
-/// The broker of an older release counts as such a server, as it does for nats-server.
-bool is_from_server_without_storage(std::string_view message) {
+active_servers::role role_of_sender(std::string_view message) {
+  std::string name;
   bool has_jetstream = false;
   std::string role;
-  const std::array of_server{protocol::json_member{"jetstream", &has_jetstream}};
+  const std::array of_server{protocol::json_member{"jetstream", &has_jetstream},
+                             protocol::json_member{"name", &name}};
   const protocol::json_members server{of_server};
   const std::array<protocol::json_member, 2> members{
       {{"server", &server}, {protocol::role_key, &role}}};
-  return protocol::read_json_object(message, members) && !has_jetstream &&
-         role != protocol::broker_role;
+  if (!protocol::read_json_object(message, members)) return {};
+  if (role == protocol::broker_role) return {.is_broker = true, .lacks_storage = false};
+  return {
+      .is_broker = !has_jetstream && role.empty() && name.ends_with(protocol::broker_name_suffix),
+      .lacks_storage = !has_jetstream};
 }
 
 /// Numbers of messages begin above those of an earlier control of the same server.
@@ -135,16 +139,20 @@ void system_service::on_message(const broker_client::message& one) {
   if (id == server_id_) return;
   if (observer_) observer_(one);
   const auto now = active_servers::clock::now();
-  if (!context_.knows_server_without_storage && rest.ends_with(statsz_suffix))
-    context_.knows_server_without_storage = is_from_server_without_storage(one.body);
   if (!rest.ends_with(statsz_suffix)) {
     others_.on_shutdown(id);
     if (limits_) limits_->on_leaving(id);
-  } else if (others_.on_figures(id, now)) {
+  } else if (others_.on_figures(id, now, role_of_sender(one.body))) {
+    count_servers(now);
     publish_statsz();  // so that a new server knows this one at once
     if (limits_) limits_->on_new_server();
   }
+  count_servers(now);
+}
+
+void system_service::count_servers(active_servers::clock::time_point now) {
   context_.active_servers = others_.count(now) + 1;
+  context_.nodes_if_any_lacks_storage = others_.nodes_if_any_lacks_storage();
 }
 
 bool system_service::begin_request(const std::string& account) {
@@ -224,7 +232,7 @@ void system_service::set_timer() {
   timer_.expires_after(pause_);
   timer_.async_wait([this](boost::system::error_code error) {
     if (error) return;
-    context_.active_servers = others_.count(active_servers::clock::now()) + 1;
+    count_servers(active_servers::clock::now());
     publish_statsz();
     pause_ = std::min<std::chrono::milliseconds>(2 * pause_, longest_pause);
     set_timer();

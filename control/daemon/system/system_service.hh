@@ -72,6 +72,7 @@ class system_service {
   void with_snapshot(const rows_wanted&, std::function<void(const snapshot&)>);
   void publish_about_server(std::string_view suffix, const snapshot&);
   void publish_statsz();
+  void count_servers(active_servers::clock::time_point now);
   void set_timer();
 
   std::string server_id_;
