@@ -22,11 +22,11 @@ constexpr std::uint64_t mqtt_growth_max = 6;
 
 }  // namespace
 
-input_drain::input_drain(publisher& owner, instant now) noexcept
+input_drain::input_drain(publisher& owner, std::uint64_t pending_bytes, instant now) noexcept
     : owner_(owner),
       requested_at_(now),
       goal_(owner.published_bytes() + drain_slack_bytes +
-            owner.connection_->pending().bytes * (owner.terms().is_mqtt ? mqtt_growth_max : 1)) {
+            pending_bytes * (owner.terms().is_mqtt ? mqtt_growth_max : 1)) {
   ++owner_.flow().input_drains;
 }
 
@@ -50,7 +50,7 @@ bool input_drain::is_finished() const noexcept {
 
 // Each call to the owner that ends this function may destroy this object.
 void input_drain::on_timer(instant now) {
-  if (is_finished()) return will_close_ ? owner_.close(reason_, now) : owner_.drain_.reset();
+  if (is_finished()) return will_close_ ? owner_.close(reason_, now) : owner_.end_drain();
   if (now >= expires_at_) {
     owner_.flow().counts.input_timeouts.add();
     return owner_.close_with(
@@ -63,7 +63,8 @@ void input_drain::on_timer(instant now) {
 }
 
 void publisher::drain(const input_drain::request& request, instant now) {
-  if (drain_ == nullptr) drain_ = std::make_unique<input_drain>(*this, now);
+  if (drain_ == nullptr)
+    drain_ = std::make_unique<input_drain>(*this, connection_->pending().bytes, now);
   drain_->add(request, now);
 }
 

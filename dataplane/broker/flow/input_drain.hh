@@ -22,7 +22,7 @@ class input_drain final : public timer {
     bool stays_open = false;  ///< if it finishes in time
   };
 
-  input_drain(publisher& owner, instant now) noexcept;
+  input_drain(publisher& owner, std::uint64_t pending_bytes, instant now) noexcept;
   ~input_drain() override;
 
   /// Of several requests, the earliest limits and the first reason for a close apply.

@@ -112,6 +112,15 @@ class publisher : public subscriber,
     return drain_ != nullptr && drain_->will_close();
   }
 
+  // For its input_drain.
+  void end_drain() noexcept { drain_.reset(); }
+  void stop_waiting(instant now);
+  /// A lower bound of the input that its messages have taken.
+  [[nodiscard]] std::uint64_t published_bytes() const noexcept {
+    constexpr std::uint64_t framing_bytes_min = 5;
+    return traffic_.in_bytes + framing_bytes_min * traffic_.in_msgs;
+  }
+
  protected:
   ~publisher() = default;
 
@@ -143,18 +152,10 @@ class publisher : public subscriber,
   bool no_responders_ = false;  ///< wants a 503 when a request finds no responder
 
  private:
-  friend class input_drain;
-
   void drain(const input_drain::request&, instant now);
   /// returns: the part of `limit` for which a planned close waits for slow subscribers.
   [[nodiscard]] duration wait_limit_within(duration limit) const noexcept;
   void close_at_end_of_stream(instant now);
-  void stop_waiting(instant now);
-  /// A lower bound of the input that its messages have taken.
-  [[nodiscard]] std::uint64_t published_bytes() const noexcept {
-    constexpr std::uint64_t framing_bytes_min = 5;
-    return traffic_.in_bytes + framing_bytes_min * traffic_.in_msgs;
-  }
 
   bool is_peer_gone_ = false;
   std::uint16_t paused_ = 0;                      ///< pause_reason bits
