@@ -93,12 +93,13 @@ int server::run() {
 void server::shut_down() {
   log_.info("Initiating Shutdown...");
   socket_file_.remove();
-  // The second round covers what the workers have passed to each other in the first one.
-  workers_.finish_input();
-  workers_.finish_input();
+  // Logins may wait for an account. The second round covers what the workers have passed to each
+  // other in the first one.
+  for (int round = 0; round < 2; ++round)
+    workers_.finish_input([this] { serve_accounts_and_engine(); });
   engine_.stop();
   control_.tell_end();
-  workers_.finish_input();  // what has arrived since, while logins can still be checked
+  workers_.finish_input([] {});  // what has arrived since, while logins can still be checked
   accounts_.stop();
   auth_service_.stop();
   tls_service_.stop();

@@ -3,6 +3,7 @@
 
 import http.server
 import os
+import signal
 import ssl
 import subprocess
 import threading
@@ -162,6 +163,23 @@ def test_a_reload_changes_the_url_and_tls(binary):
         new.log_in_soon(node)
         assert not client.flush().is_closed
         lab.expect(reload(None), binary != lab.ours())
+
+
+def test_a_shutdown_finishes_a_login_that_waits_for_its_account():
+    def attempt():
+        with Operator() as op:
+            slow = op.account()
+            source = AccountServer(op, slow)
+            source.held[slow.public] = threading.Event()
+            node = start(op, lab.ours(), source.url)
+            waiting = server.Client(node, key=slow.user, jwt=slow.user_token, wait=False)
+            node.signal(signal.SIGINT)
+            node.wait_for_line('Initiating Shutdown')
+            source.held[slow.public].set()
+            outcome = waiting.finish()
+            node.wait_for_end()
+            return outcome == 'PONG'
+    server.retry('a login within the 2 s of a shutdown', attempt)
 
 
 def test_slow_or_wrong_responses_affect_only_their_logins():

@@ -141,13 +141,15 @@ counter_sums worker_pool::in_use() {
   return sums;
 }
 
-void worker_pool::finish_input() {
+void worker_pool::finish_input(const std::function<void()>& serve) {
   constexpr duration time_max = std::chrono::seconds(10);
   const instant deadline = worker::read_clock() + time_max;
   for (const auto& each : workers_) each->thread.ask_to_finish_input();
   for (const auto& each : workers_)
-    while (each->thread.is_finishing_input() && worker::read_clock() < deadline)
+    while (each->thread.is_finishing_input() && worker::read_clock() < deadline) {
+      serve();
       poll(nullptr, 0, 1);
+    }
 }
 
 void worker_pool::stop() {

@@ -10,6 +10,7 @@
 #include "dataplane/worker/worker_thread.hh"
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -56,7 +57,8 @@ class worker_pool {
   /// The resources that the workers reported last; requests the next report.
   [[nodiscard]] counter_sums in_use();
   /// Returns when all workers have processed the input that has arrived, or have given up.
-  void finish_input();
+  /// Meanwhile it calls `serve` for the work of the main thread that this input may wait for.
+  void finish_input(const std::function<void()>& serve);
   /// Ends all threads.
   void stop();
   /// requires: stop().
