@@ -170,7 +170,12 @@ void client_session::on_ended(stream::end_reason reason, instant now) {
 }
 
 void client_session::withdraw() {
-  if (!terms_.is_control && state_.input_drains <= uncounted_clients_max)
+  // Short jobs hold little memory, so many more of them may stay outside the connection limits.
+  constexpr std::size_t short_job_bytes_max = 16 * 1024;
+  constexpr std::size_t uncounted_short_jobs_max = 2048;
+  const bool is_short = connection_->pending().bytes <= short_job_bytes_max;
+  if (!terms_.is_control &&
+      state_.input_drains <= (is_short ? uncounted_short_jobs_max : uncounted_clients_max))
     release_connection_slots();
   if (!is_withdrawn()) return;
   pending_unsubscribe_ = nullptr;
