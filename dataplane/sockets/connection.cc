@@ -9,6 +9,7 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -124,6 +125,12 @@ void connection::on_deadline() {
   if (phase_ == phase::closing) {
     reset_socket();
     end(stream::end_reason::timed_out);
+  } else if (int queued = 0; line_ == line_kind::second && !is_peer_gone() &&
+                             ioctl(descriptor_, TIOCOUTQ, &queued) == 0 && queued > 1) {
+    // Late input to a closed socket would reset it, and a slow HTTP client would lose the rest of
+    // its answer. The kernel ends the socket if that client stops reading.
+    set_user_timeout(std::chrono::seconds(60));
+    shared_.timers.arm(deadline_, shared_.polled_at + linger_time_max);
   } else {
     close_socket();
     mark_due();

@@ -236,6 +236,7 @@ def test_a_slow_http_client_gets_the_whole_answer():
         clock = server.client()
         clock.wait(lambda: clock.pings)
         for step, reader in enumerate(readers):
+            reader.send('\r\n')  # some clients end a request with an additional line end
             listed = json.loads(reader.rest())['connections'][0]['subscriptions_list']
             expect(len(listed), 100 * (step + 1))
 
