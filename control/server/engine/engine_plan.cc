@@ -59,8 +59,11 @@ result<> engine_plan::open(const config::options& run) {
   if (!run.operators.is_on() || (!has_key && config::has_clustered_engine(run))) return {};
   const private_operator made;
   // The engine logs the URL after an error, so its path is not the secret of the links.
-  const auto url = tokens_.open(
-      random_account_key(), [made](const std::string& key) { return made.copy_of(key, {}, 0); });
+  // nats-server takes any URL that contains MEM for the memory resolver.
+  std::string path = random_account_key();
+  std::ranges::replace(path, 'M', '0');
+  const auto url =
+      tokens_.open(path, [made](const std::string& key) { return made.copy_of(key, {}, 0); });
   if (!url) return error_result("cannot serve account JWTs to the storage engine: " + url.error);
   operator_ = made;
   terms.operator_token = made.token();
