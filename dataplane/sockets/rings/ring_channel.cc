@@ -79,7 +79,7 @@ ssize_t ring_channel::read(mutable_bytes into) noexcept {
 
 // A copy of the consumer looks at the ring, so that poll() still reports these bytes as new.
 std::size_t ring_channel::unread_bytes() const noexcept {
-  return has_read_the_end_ ? 0 : protocol::shm::consumer(in_).readable().size();
+  return has_read_the_end_ || is_corrupt() ? 0 : protocol::shm::consumer(in_).readable().size();
 }
 
 ssize_t ring_channel::write(stream::send_queue& output, instant now) noexcept {
