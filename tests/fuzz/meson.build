@@ -44,8 +44,8 @@ fuzz_path_lib = static_library('fuzz_path', base_sources, stream_sources, net_so
 fuzz_tap_lib = static_library('fuzz_tap', tap_queue_sources,
   include_directories: root_include, cpp_args: packet_path_args + fuzz_lib_args,
   override_options: in_groups)
-fuzz_tls_lib = static_library('fuzz_tls', tls_crypto_sources, tls_sources, tls_world,
-  certificates_sources,
+fuzz_tls_lib = static_library('fuzz_tls', certificates_sources, tls_crypto_sources,
+  tls_sources, tls_world,
   files('../../dataplane/base/heap.cc'),
   include_directories: root_include, cpp_args: test_args + ['-fno-rtti'] + fuzz_lib_args,
   override_options: in_groups)
