@@ -3,28 +3,40 @@ subdir('reference')
 
 # Tiny runs that show that the load tool works and that it sees the faults it is there to see.
 test('load_tool', find_program('python3'), suite: 'perf', timeout: 120,
-  args: [files('smoke_test.py'), wirebird_bench, reference_broker]
+  args: [files('load/smoke_test.py'), wirebird_bench, reference_broker]
     + (have_port ? [wirebird_exe] : []))
 
 # What perf/instructions counts.
-executable('message_path', 'message_path.cc', 'mixed_path.cc', include_directories: root_include,
-  implicit_include_directories: false, cpp_args: off_path_args,
+message_path = executable('message_path', 'counts/message_path.cc', 'counts/mixed_path.cc',
+  include_directories: root_include, implicit_include_directories: false, cpp_args: off_path_args,
   link_with: mixed_traffic_lib, override_options: in_groups,
   dependencies: [broker_dep, threads_dep], build_by_default: false)
-executable('segment_path', 'segment_path.cc', include_directories: root_include,
-  implicit_include_directories: false, cpp_args: off_path_args, dependencies: tcp_dep,
-  build_by_default: false)
+segment_path = executable('segment_path', 'counts/segment_path.cc',
+  include_directories: root_include, implicit_include_directories: false, cpp_args: off_path_args,
+  dependencies: tcp_dep, build_by_default: false)
 subdir('nic')
 
-executable('core_round_trip', 'core_round_trip.cc', implicit_include_directories: false,
-  cpp_args: off_path_args, dependencies: threads_dep)
+# Counts are exact, so a busy machine cannot fail these tests. The baselines are for this build.
+if get_option('buildtype') == 'release' and get_option('march') == 'auto'
+  test('instructions', find_program('instructions'), suite: 'counts', timeout: 300,
+    args: ['--program', message_path])
+  test('tcp_instructions', find_program('instructions'), suite: 'counts', timeout: 300,
+    args: ['--tcp', '--program', segment_path])
+  if have_port
+    test('nic_instructions', find_program('nic_instructions'), suite: 'counts', timeout: 300,
+      args: ['--program', nic_path])
+  endif
+endif
 
-mqtt_load = executable('mqtt_load', 'mqtt_load.cc', implicit_include_directories: false,
+executable('core_round_trip', 'comparison/core_round_trip.cc',
+  implicit_include_directories: false, cpp_args: off_path_args, dependencies: threads_dep)
+
+mqtt_load = executable('mqtt_load', 'features/mqtt_load.cc', implicit_include_directories: false,
   include_directories: root_include, cpp_args: off_path_args)
 
 jetstream_client_dep = dependency('libnats', required: false)
 if jetstream_client_dep.found()
-  executable('jetstream_load', 'jetstream_load.cc', implicit_include_directories: false,
+  executable('jetstream_load', 'features/jetstream_load.cc', implicit_include_directories: false,
     cpp_args: off_path_args, dependencies: [jetstream_client_dep, threads_dep])
 endif
 
@@ -36,11 +48,11 @@ subdir('client')
 benchmark_dep = dependency('benchmark', required: false)
 if benchmark_dep.found()
   micro = [
-    ['protocol_parser', 'bench_protocol_parser.cc', protocol_dep],
-    ['broker_subject_table', 'bench_broker_subject_table.cc', broker_dep],
-    ['broker_crossing', 'bench_broker_crossing.cc', broker_dep],
-    ['broker_fanout', 'bench_broker_fanout.cc', broker_dep],
-    ['tcp_stack', 'bench_tcp_stack.cc', tcp_dep],
+    ['protocol_parser', 'micro/bench_protocol_parser.cc', protocol_dep],
+    ['broker_subject_table', 'micro/bench_broker_subject_table.cc', broker_dep],
+    ['broker_crossing', 'micro/bench_broker_crossing.cc', broker_dep],
+    ['broker_fanout', 'micro/bench_broker_fanout.cc', broker_dep],
+    ['tcp_stack', 'micro/bench_tcp_stack.cc', tcp_dep],
   ]
   bench_args = off_path_args + cpp.get_supported_arguments('-fno-sanitize=vptr')
   foreach each : micro

@@ -1,7 +1,7 @@
 #include "perf/nic/client.hh"
 
 #include "dataplane/base/checksum.hh"
-#include "perf/bench_support.hh"
+#include "perf/counts/bench_support.hh"
 
 #include <algorithm>
 #include <array>

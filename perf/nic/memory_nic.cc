@@ -1,6 +1,6 @@
 #include "perf/nic/memory_nic.hh"
 
-#include "perf/bench_support.hh"
+#include "perf/counts/bench_support.hh"
 
 #include <algorithm>
 #include <array>

@@ -70,6 +70,7 @@ server::server(const settings& chosen, instant start)
                                .mesh = chosen.workers > 1 ? &mesh_ : nullptr,
                                .number = number},
         rules_, identity_, silent_, silent_);
+    self.budget.set_clock(one.clock);
     packet_queue* queue = &one.nic.emplace(number, nic, self.memory).queue();
     if (chosen.workers > 1)
       queue = &one.steered.emplace(number, *queue, self.memory, lanes_, mesh_, director_);

@@ -3,7 +3,7 @@
 #include "dataplane/port/eal.hh"
 #include "dataplane/steering/steered_queue.hh"
 #include "dataplane/worker/worker.hh"
-#include "perf/broker_in_memory.hh"
+#include "perf/counts/broker_in_memory.hh"
 #include "perf/nic/memory_nic.hh"
 #include "perf/nic/settings.hh"
 
@@ -19,6 +19,7 @@ namespace wirebird::bench {
 class server {
  public:
   struct core {
+    stepping_clock clock;
     std::optional<worker::worker> self;
     std::optional<memory_nic> nic;
     std::optional<steering::steered_queue> steered;

@@ -2,8 +2,7 @@
 
 import unittest
 
-import regressions
-import workloads
+from comparison import regressions, workloads
 
 
 def passes(key, before, after):

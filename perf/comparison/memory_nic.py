@@ -6,8 +6,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
-import servers
-import workloads
+from comparison import servers, workloads
 
 PATH = 'NIC in memory'
 WARM, COLD, NO_OFFLOADS = 'warm frames', 'cold frames', 'no offloads'

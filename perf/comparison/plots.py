@@ -2,7 +2,7 @@
 
 import subprocess
 
-import tables
+from comparison import tables
 
 STYLE = '''set terminal svg size 900,520 font "sans,13" background "white"
 set key outside right top

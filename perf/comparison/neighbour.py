@@ -1,12 +1,13 @@
 """A process that competes with the server for its CPU."""
 
 import contextlib
+import pathlib
 import subprocess
 import sys
 import time
 from collections.abc import Iterator
 
-import networks
+from comparison import networks
 
 BUSY_SECONDS = 0.002
 SLEEP_SECONDS = 0.008
@@ -15,8 +16,9 @@ SLEEP_SECONDS = 0.008
 @contextlib.contextmanager
 def running_on(cpu: int) -> Iterator[None]:
     """Runs a process that uses a fifth of this CPU, in bursts."""
-    command = [*networks.DIE_WITH_US, 'taskset', '-c', str(cpu), sys.executable, __file__]
-    with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
+    command = [*networks.DIE_WITH_US, 'taskset', '-c', str(cpu), sys.executable, '-m', __name__]
+    folder = pathlib.Path(__file__).parents[1]
+    with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE) as process:
         try:
             if process.stdout is None or not process.stdout.readline():
                 raise RuntimeError('the neighbour process did not start')

@@ -5,7 +5,7 @@ import statistics
 from collections.abc import Iterator
 from typing import Any
 
-import workloads
+from comparison import workloads
 
 Report = dict[str, Any]
 Results = dict[tuple[str, str, workloads.Workload], list[Report]]

@@ -2,10 +2,7 @@
 
 import statistics
 
-import memory_nic
-import residence
-import servers
-import workloads
+from comparison import memory_nic, residence, servers, workloads
 
 # Where only our own stack runs, it is held against the kernel's.
 BASELINE_PATH = {'TAP': 'veth, offloads on', 'dataplane only': 'loopback',

@@ -3,7 +3,7 @@
 #include "dataplane/base/random.hh"
 #include "dataplane/broker/subjects/match_cache.hh"
 #include "dataplane/broker/subjects/subject_table.hh"
-#include "perf/bench_support.hh"
+#include "perf/counts/bench_support.hh"
 
 #include <algorithm>
 #include <chrono>

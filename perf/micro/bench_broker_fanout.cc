@@ -1,8 +1,8 @@
 // The broker between two transports in memory: PUB bytes in, MSG bytes out, nothing else. A
 // publisher's 16 KiB are parsed, matched and fanned out to N subscribers, whose output is then
 // acknowledged as a fast peer does. Items are deliveries: a publish is spread over its own.
-#include "perf/bench_support.hh"
-#include "perf/broker_in_memory.hh"
+#include "perf/counts/bench_support.hh"
+#include "perf/counts/broker_in_memory.hh"
 
 #include <algorithm>
 #include <cstdint>

@@ -4,7 +4,7 @@
 // item is one segment sent and received; bytes are stream bytes.
 #include "dataplane/base/plain_frame_pool.hh"
 #include "dataplane/tcp/stack.hh"
-#include "perf/bench_support.hh"
+#include "perf/counts/bench_support.hh"
 
 #include <array>
 #include <chrono>

@@ -1,12 +1,19 @@
-#include "perf/mixed_path.hh"
+#include "perf/counts/mixed_path.hh"
 
-#include "perf/cluster_in_memory.hh"
+#include "perf/counts/cluster_in_memory.hh"
 #include "perf/load/mixed/ledger.hh"
 
 #include <array>
 #include <memory>
 #include <string>
 #include <vector>
+
+#if __has_include(<valgrind/callgrind.h>)
+#include <valgrind/callgrind.h>
+#else
+#define CALLGRIND_STOP_INSTRUMENTATION
+#define CALLGRIND_START_INSTRUMENTATION
+#endif
 
 namespace wirebird::broker {
 
@@ -143,10 +150,12 @@ std::span<const mixed_workload> mixed_workloads() {
 }
 
 void run_mixed(const mixed_workload& what, bool only_set_up) {
+  CALLGRIND_STOP_INSTRUMENTATION;  // only saves time, because the set-up is subtracted
   mixed_clients clients(what);
   // Each worker has a match cache of its own, and sees only a part of the messages.
   const std::size_t warm_up = 2 * what.workers * mixed_workload::messages;
   clients.publish_until(warm_up);
+  CALLGRIND_START_INSTRUMENTATION;
   if (!only_set_up) clients.publish_until(warm_up + mixed_workload::messages);
 }
 

@@ -7,6 +7,7 @@
 #include "dataplane/tcp/limits.hh"
 #include "dataplane/tcp/segments/segment_checksum.hh"
 #include "dataplane/tcp/stack.hh"
+#include "perf/counts/stepping_clock.hh"
 
 #include <chrono>
 #include <cstdint>
@@ -66,7 +67,8 @@ class segment_path final : datagram_sink, stream::acceptor, stream::handler {
   }
   void turn() {
     now_ += std::chrono::microseconds(20);
-    iterate();
+    budget_.set_clock(clock_);
+    measured_iteration();
     in_.clear();
     for (const datagram& each : out_) {
       const segment sent = *parse(each.payload.bytes());
@@ -77,11 +79,12 @@ class segment_path final : datagram_sink, stream::acceptor, stream::handler {
     out_.clear();
   }
   /// All that is counted.
-  [[gnu::noinline]] void iterate() {
+  [[gnu::noinline]] void measured_iteration() {
+    budget_.begin_iteration(now_);
     for (datagram& each : in_) stack_.on_datagram(std::move(each), now_);
-    stack_.deliver(now_);
+    stack_.deliver(now_, budget_);
     if (std::exchange(has_written_, false)) open_->flush(now_);
-    stack_.flush(now_);
+    stack_.flush(now_, budget_);
   }
 
   random dice{1};
@@ -104,6 +107,8 @@ class segment_path final : datagram_sink, stream::acceptor, stream::handler {
 
   endpoint here_{ip_address::from_v4(0x0a000001), 4222};
   endpoint peer_{ip_address::from_v4(0x0a000002), 50000};
+  bench::stepping_clock clock_;
+  stream::work_budget budget_;
   instant now_{std::chrono::hours(1)};
   plain_frame_pool frames_{1024};
   arena memory_{std::size_t{64} << 20};

@@ -6,7 +6,9 @@
 #include "dataplane/base/slice_queue.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/broker.hh"
-#include "perf/bench_support.hh"
+#include "dataplane/stream/input_meter.hh"
+#include "perf/counts/bench_support.hh"
+#include "perf/counts/stepping_clock.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -38,7 +40,8 @@ class silent final : public event_sink, public id_source {
 // A connection whose peer takes everything at once.
 class wire final : public stream::connection {
  public:
-  explicit wire(arena& memory, bool records = false) : connection(memory), records_(records) {}
+  wire(arena& memory, stream::work_budget& budget, bool records = false)
+      : connection(memory), budget_(budget), records_(records) {}
 
   void flush(instant) override {
     taken_ += output().size();
@@ -67,7 +70,7 @@ class wire final : public stream::connection {
     offer(now);
   }
   void offer(instant now) {
-    if (!paused_ && !unread_.empty()) user().on_bytes(unread_, now);
+    if (!paused_ && !unread_.empty()) measured_input(now);
   }
   void offer_if_resumed(instant now) {
     if (std::exchange(is_resumed_, false)) offer(now);
@@ -88,12 +91,22 @@ class wire final : public stream::connection {
   [[nodiscard]] std::uint64_t taken() const { return taken_; }
 
  private:
+  // Callgrind counts the functions whose names begin with `measured`. They must not call each
+  // other.
+  [[gnu::noinline]] void measured_input(instant now) {
+    meter_.measure(budget_, unread_.size(), [&] {
+      user().on_bytes(unread_, now);
+      return !paused_;
+    });
+  }
   // Keeps references, because a copy would count as work of the broker.
   [[gnu::noinline]] void record() {
     for (auto at = output().begin_position(); at < output().end_position();)
       at += recorded_.emplace_back(output().share(at, arena::block_bytes_max)).size();
   }
 
+  stream::work_budget& budget_;
+  stream::input_meter meter_;
   slice_queue unread_;
   std::vector<slice> recorded_;
   bool records_;
@@ -112,8 +125,10 @@ class worker {
                 place) {
     identity_.server_id = identity_.server_name = "BENCH";
     timers_.advance(now_);
+    budget_.set_clock(clock_);
+    budget_.begin_iteration(now_);
     for (std::size_t i = 0; i < clients; ++i) {
-      wires_.push_back(std::make_unique<wire>(memory_));
+      wires_.push_back(std::make_unique<wire>(memory_, budget_));
       wires_.back()->set_handler(*broker_.on_accepted(*wires_.back(), now_));
       say(i, "CONNECT {\"verbose\":false,\"pedantic\":false}\r\nPING\r\n");
     }
@@ -146,15 +161,13 @@ class worker {
     }
   }
   void iterate() {
-    now_ += std::chrono::microseconds(10);
-    broker_.receive(now_);
     timers_.advance(now_);
-    broker_.flush(now_);
+    measured_iteration();
   }
   // Until a paused publisher has been read to its end.
   void settle(std::size_t client) {
     iterate();
-    while (broker_.has_work() || !wires_[client]->is_idle()) {
+    while (is_busy_ || !wires_[client]->is_idle()) {
       wires_[client]->offer(now_);
       iterate();
     }
@@ -163,7 +176,7 @@ class worker {
 
   // returns: the number of a new connection, which has no handler yet.
   [[nodiscard]] std::size_t add_recording_wire() {
-    wires_.push_back(std::make_unique<wire>(memory_, true));
+    wires_.push_back(std::make_unique<wire>(memory_, budget_, true));
     return wires_.size() - 1;
   }
   void offer_resumed() {
@@ -176,11 +189,23 @@ class worker {
  private:
   static constexpr std::size_t piece_bytes = arena::block_bytes_max;
 
+  // Ends the iteration in which hear() has offered input, and begins the next one.
+  [[gnu::noinline]] void measured_iteration() {
+    broker_.receive(now_);
+    broker_.flush(now_, budget_);
+    is_busy_ = broker_.has_work();
+    now_ += std::chrono::microseconds(10);
+    budget_.begin_iteration(now_);
+  }
+
   const options rules_;
   protocol::server_info identity_;
   arena memory_{1024 * 1024 * 1024};
   instant now_ = instant{} + std::chrono::hours(1);
   timer_wheel timers_{instant{}};
+  bench::stepping_clock clock_;
+  stream::work_budget budget_;
+  bool is_busy_ = false;
   random dice_{1};
   silent silent_;
   broker broker_;

@@ -7,9 +7,9 @@ import subprocess
 import sys
 import time
 
-import networks
+from comparison import networks
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 SERVER_CPU, GENERATOR_CPU = 0, 1
 PORT = 4222
 READY_SECONDS_MAX = 20

@@ -4,7 +4,7 @@
 
 #include "dataplane/broker/client/logins.hh"
 #include "dataplane/crossing/mesh.hh"
-#include "perf/broker_in_memory.hh"
+#include "perf/counts/broker_in_memory.hh"
 
 #include <array>
 #include <deque>

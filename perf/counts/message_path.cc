@@ -1,9 +1,9 @@
 // Publishes so many messages of one workload through a broker in memory, for perf/instructions to
 // count: bytes in, bytes out, no transport.
 #include "dataplane/crossing/mesh.hh"
-#include "perf/bench_support.hh"
-#include "perf/broker_in_memory.hh"
-#include "perf/mixed_path.hh"
+#include "perf/counts/bench_support.hh"
+#include "perf/counts/broker_in_memory.hh"
+#include "perf/counts/mixed_path.hh"
 
 #include <cstdint>
 #include <cstdio>

@@ -8,7 +8,7 @@ Every kernel on the way uses CUBIC, whatever the machine prefers, and cuts its o
 import dataclasses
 import subprocess
 
-import networks
+from comparison import networks
 
 OFFLOADS = [word for name in networks.OFFLOADS for word in (name, 'off')]
 TAP = 'wirebird0'

@@ -1,6 +1,6 @@
 // PUB operations as a session reads them, in pieces of the size that transports deliver: runs of
 // whole ones, and the parser for what is split. Items are messages; bytes are wire bytes.
-#include "perf/bench_support.hh"
+#include "perf/counts/bench_support.hh"
 #include "protocol/batch_scanner.hh"
 #include "protocol/limits.hh"
 #include "protocol/parser.hh"

@@ -5,8 +5,8 @@
 // took on both, per message, so what crossing adds is that less the time of `same`. Items are
 // messages; a batch is what one iteration publishes.
 #include "dataplane/crossing/mesh.hh"
-#include "perf/bench_support.hh"
-#include "perf/broker_in_memory.hh"
+#include "perf/counts/bench_support.hh"
+#include "perf/counts/broker_in_memory.hh"
 
 #include <algorithm>
 #include <atomic>

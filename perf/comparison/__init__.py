@@ -1,0 +1,1 @@
+"""Modules of perf/compare, some of which other commands use too."""

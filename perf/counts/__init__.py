@@ -1,0 +1,1 @@
+"""Programs that Callgrind measures, and the check of their counts."""

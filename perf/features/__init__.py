@@ -1,0 +1,1 @@
+"""Loads for the commands that measure one feature each."""
