@@ -58,7 +58,7 @@ bool connection::needs_tls_now() const {
   if (is_secure_ || server_.is_local()) return false;
   if (!has_info_) return settings_.tls_first;
   if (info_.tls_required) return true;
-  const bool is_wanted = server_.demands_tls || settings_.tls != control::tls_files{};
+  const bool is_wanted = server_.demands_tls || settings_.tls != tls_files{};
   if (is_wanted && !info_.tls_available)
     throw failure(cause::tls, server_.text() + " does not offer TLS");
   return is_wanted;

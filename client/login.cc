@@ -1,7 +1,8 @@
 #include "client/login.hh"
 
-#include "control/common/secret_file.hh"
-#include "control/jwt/keys.hh"
+#include "protocol/credentials/key_pair.hh"
+#include "protocol/credentials/secret_file.hh"
+#include "protocol/credentials/token.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/percent_encoding.hh"
 
@@ -30,12 +31,15 @@ std::string decoded(std::string_view text) {
 void add_signature(protocol::json_object_writer& connect, const login_settings& login,
                    std::string_view nonce) {
   if (!login.creds_file.empty()) {
-    const auto read = jwt::read_credentials(control::read_text(login.creds_file));
-    if (!read) throw std::runtime_error(login.creds_file + ": " + read.error);
-    connect.add_if_set("jwt", read->token);
-    connect.add_if_set("sig", read->key.sign(nonce));
+    try {
+      const jwt::credentials read = jwt::parse_credentials(read_text(login.creds_file));
+      connect.add_if_set("jwt", read.token);
+      connect.add_if_set("sig", read.key.sign(nonce));
+    } catch (const jwt::invalid_token& error) {
+      throw std::runtime_error(login.creds_file + ": " + error.what());
+    }
   } else if (!login.nkey_file.empty()) {
-    const std::string text = control::read_text(login.nkey_file);
+    const std::string text = read_text(login.nkey_file);
     // `nk` writes the public key on a second line, and a .creds file has the seed behind the token.
     constexpr std::size_t seed_size = 58;
     std::optional<jwt::key_pair> key;

@@ -1,5 +1,4 @@
-# What the commands, wirebird-bench and the shared libraries of api/ have in common. Its users also
-# link control/jwt and secret_file_lib.
+# What the commands, wirebird-bench and the shared libraries of api/ have in common.
 client_include = [root_include, include_directories('include')]
 client_lib = static_library('client',
   'channel/shm_channel.cc', 'channel/socket_channel.cc', 'channel/tls_channel.cc', 'connection.cc',
@@ -7,7 +6,7 @@ client_lib = static_library('client',
   'reply_inbox.cc', 'route_barrier.cc', 'server_pool.cc', 'server_url.cc', 'session.cc',
   'session_failover.cc', 'settings.cc', 'waiting.cc',
   include_directories: client_include, cpp_args: march_args, gnu_symbol_visibility: 'hidden',
-  dependencies: [protocol_dep, openssl_dep], link_with: certificates_lib,
+  dependencies: [signing_dep, openssl_dep], link_with: [certificates_lib, secret_file_lib],
   # As one unit, the path of a message is inlined.
   override_options: get_option('group_size') == 1 ? [] : ['unity=on', 'unity_size=100'])
 

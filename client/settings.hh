@@ -2,7 +2,7 @@
 
 #include "client/clock.hh"
 #include "client/server_url.hh"
-#include "control/common/tls_files.hh"
+#include "protocol/credentials/tls_files.hh"
 
 #include <cstddef>
 #include <functional>
@@ -41,7 +41,7 @@ struct client_profile {
 struct connect_settings {
   std::vector<server_url> servers{};
   login_settings login{};
-  control::tls_files tls{};
+  tls_files tls{};
   bool tls_first = false;  ///< the handshake comes before INFO
   std::string inbox_prefix{};
   std::string name{};

@@ -10,9 +10,20 @@ protocol_sources = files(
   'mapping/subject_mappings.cc', 'mapping/subject_transform.cc', 'trace_headers.cc',
   'subject_sets.cc', 'client_protocol.cc', 'json_log.cc', 'pem_labels.cc',
   'server_description.cc', 'percent_encoding.cc', 'route/compression.cc',
-  'mqtt/packets.cc', 'mqtt/topics.cc', 'mqtt/jetstream.cc', 'mqtt/records.cc', 'mqtt/ledger.cc')
+  'mqtt/packets.cc', 'mqtt/topics.cc', 'mqtt/jetstream.cc', 'mqtt/records.cc', 'mqtt/ledger.cc',
+  'credentials/nkey.cc')
 protocol_lib = static_library('protocol', protocol_sources,
   include_directories: root_include, cpp_args: march_args, dependencies: boost_json_dep,
   override_options: in_groups)
 protocol_dep = declare_dependency(link_with: protocol_lib, include_directories: root_include,
   dependencies: boost_json_dep)
+
+# Only this part needs cryptography.
+sodium_dep = dependency('libsodium')
+signing_sources = files('credentials/key_pair.cc', 'credentials/signature.cc',
+  'credentials/token.cc', 'credentials/token_fields.cc')
+signing_lib = static_library('signing', signing_sources, cpp_args: off_path_args,
+  dependencies: [protocol_dep, sodium_dep], override_options: in_groups)
+signing_dep = declare_dependency(link_with: signing_lib, dependencies: [protocol_dep, sodium_dep])
+secret_file_lib = static_library('secret_file', 'credentials/secret_file.cc',
+  cpp_args: off_path_args, dependencies: protocol_dep)

@@ -5,9 +5,9 @@ libraries = {
   'wirebird': {
     'about': 'NATS client for shared memory, Unix sockets, TCP and TLS',
     'sources': files('client.cc', 'headers.cc', 'options.cc'),
-    'archives': [client_lib, certificates_lib, secret_file_lib, jwt_lib, login_lib, auth_lib,
+    'archives': [client_lib, certificates_lib, secret_file_lib, signing_lib, auth_lib,
       protocol_lib, base_lib],
-    'needs': [openssl_dep, sodium_dep, crypt_dep, cctz_dep, boost_json_dep],
+    'needs': [openssl_dep, sodium_dep, boost_json_dep],
     'requires': [],
   },
 }

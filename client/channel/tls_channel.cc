@@ -1,9 +1,9 @@
 #include "client/channel/tls_channel.hh"
 
 #include "client/failure.hh"
-#include "control/common/secret_file.hh"
 #include "dataplane/tls/crypto/certificates.hh"
 #include "dataplane/tls/crypto/chain_rules.hh"
+#include "protocol/credentials/secret_file.hh"
 
 #include <algorithm>
 #include <cerrno>
@@ -19,17 +19,17 @@ namespace wirebird::client {
 namespace {
 
 void use_authorities(SSL_CTX* context, const std::string& path) {
-  const auto all = tls::read_certificates(control::read_pem(path, "CERTIFICATE"));
+  const auto all = tls::read_certificates(read_pem(path, "CERTIFICATE"));
   if (sk_X509_num(all.get()) <= 0) throw std::runtime_error(path + " holds a damaged certificate");
   for (int i = 0; i < sk_X509_num(all.get()); ++i)
     X509_STORE_add_cert(SSL_CTX_get_cert_store(context), sk_X509_value(all.get(), i));
 }
 
-void use_client_certificate(SSL_CTX* context, const control::tls_files& files) {
-  const std::string chain = control::read_pem(files.cert_file, "CERTIFICATE");
+void use_client_certificate(SSL_CTX* context, const tls_files& files) {
+  const std::string chain = read_pem(files.cert_file, "CERTIFICATE");
   const std::string& key_file = files.key_file.empty() ? files.cert_file : files.key_file;
   tls::identity own;
-  std::string error = tls::read_identity(chain, control::read_pem(key_file, "PRIVATE KEY"), own);
+  std::string error = tls::read_identity(chain, read_pem(key_file, "PRIVATE KEY"), own);
   if (error.empty() && SSL_CTX_use_cert_and_key(context, own.certificate.get(), own.key.get(),
                                                 own.issuers.get(), 1) != 1)
     error = tls::take_library_error();
@@ -65,7 +65,7 @@ int verify_https_server(X509_STORE_CTX* chain, void*) {
   return X509_verify_cert(chain) == 1 ? 1 : 0;
 }
 
-void prepare_context(SSL_CTX* context, const control::tls_files& files, std::string& name) {
+void prepare_context(SSL_CTX* context, const tls_files& files, std::string& name) {
   name = name.substr(0, name.find('%'));  // without the zone of an IPv6 address
   if (SSL_CTX_set_app_data(context, &name) != 1) throw std::bad_alloc();
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, verify_server);
@@ -81,7 +81,7 @@ void prepare_context(SSL_CTX* context, const control::tls_files& files, std::str
 }
 
 /// `name` must outlive the result.
-tls::owned<SSL> new_tls_client(const control::tls_files& files, std::string& name) {
+tls::owned<SSL> new_tls_client(const tls_files& files, std::string& name) {
   const tls::owned<SSL_CTX> context(SSL_CTX_new(TLS_client_method()));
   if (!context) throw std::runtime_error("OpenSSL cannot start: " + tls::take_library_error());
   prepare_context(context.get(), files, name);
@@ -213,7 +213,7 @@ class openssl_channel final : public channel {
 
 }  // namespace
 
-void prepare_https(SSL_CTX* context, const control::tls_files& files, std::string& host) {
+void prepare_https(SSL_CTX* context, const tls_files& files, std::string& host) {
   // libcurl may have added the authorities of the machine.
   if (!files.ca_file.empty()) {
     X509_STORE* const empty = X509_STORE_new();

@@ -9,7 +9,7 @@ namespace wirebird::client {
 
 /// For tls_files::prepare_https: verifies a monitoring port by the same rules as a client port,
 /// except that the common name counts in a certificate without alternative names, as in libcurl.
-void prepare_https(ssl_ctx_st*, const control::tls_files&, std::string& host);
+void prepare_https(ssl_ctx_st*, const tls_files&, std::string& host);
 
 /// Puts TLS on an open channel. open() of the result verifies the server's certificate and name.
 /// Throws a std::runtime_error for a file that cannot be used.

@@ -10,7 +10,7 @@ namespace {
 /// `name`: `etcd` or `consul`, with which the options begin.
 std::vector<control::http_endpoint> registry_endpoints(const std::string& name,
                                                        const std::vector<std::string>& urls,
-                                                       const control::tls_files& files) {
+                                                       const tls_files& files) {
   if (!files.key_file.empty() && files.cert_file.empty())
     throw failure("--" + name + "_key_file needs --" + name + "_cert_file", exit_usage);
   std::vector<control::http_endpoint> made;
@@ -19,7 +19,7 @@ std::vector<control::http_endpoint> registry_endpoints(const std::string& name,
     made.push_back(control::http_endpoint::parse(each));
     if (made.back().port == 0)
       throw failure(each + " is not of the form [http://|https://]HOST:PORT", exit_usage);
-    if (!made.back().is_secure && files != control::tls_files{})
+    if (!made.back().is_secure && files != tls_files{})
       throw failure("TLS files for " + name + " need https:// URLs, not " + each, exit_usage);
   }
   return made;

@@ -1,7 +1,7 @@
 #include "control/common/http_client.hh"
 
-#include "control/common/secret_file.hh"
 #include "control/os/curl_library.hh"
+#include "protocol/credentials/secret_file.hh"
 
 #include <algorithm>
 #include <array>

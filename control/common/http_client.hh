@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/common/host_port.hh"
-#include "control/common/tls_files.hh"
+#include "protocol/credentials/tls_files.hh"
 
 #include <chrono>
 #include <cstddef>

@@ -1,7 +1,3 @@
-# The client library links only this part.
-secret_file_lib = static_library('secret_file', 'secret_file.cc',
-  include_directories: root_include, cpp_args: control_args, dependencies: protocol_dep)
-
 # The commands link only this part, which needs neither an event loop nor the sandbox.
 common_lib = static_library('common',
   'host_port.cc', 'http_client.cc',

@@ -2,7 +2,7 @@
 
 #include "control/config/version.hh"
 #include "control/jwt/claims.hh"
-#include "dataplane/auth/nkey.hh"
+#include "protocol/credentials/nkey.hh"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "control/jwt/account_claims.hh"
 
-#include "control/jwt/fields.hh"
+#include "control/jwt/decoding.hh"
 #include "control/jwt/permissions.hh"
 #include "control/jwt/sharing.hh"
 #include "protocol/subject.hh"

@@ -1,6 +1,6 @@
 #include "control/jwt/callout.hh"
 
-#include "control/jwt/fields.hh"
+#include "control/jwt/decoding.hh"
 #include "protocol/json_writer.hh"
 
 #include <algorithm>

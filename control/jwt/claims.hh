@@ -2,6 +2,7 @@
 
 #include "dataplane/auth/account_logins.hh"
 #include "dataplane/base/result.hh"
+#include "protocol/credentials/token.hh"
 
 #include <cstddef>
 #include <optional>
@@ -13,33 +14,9 @@
 /// verifies a signature, which takes about 0.1 ms.
 namespace wirebird::jwt {
 
-using auth::unix_seconds;
-
-inline constexpr std::size_t token_bytes_max = std::size_t{1024} * 1024;
-
 /// The errors of this module quote at most 64 bytes of any input, with control characters escaped,
 /// so they are safe to log.
 using wirebird::result;
-
-/// The claims that all tokens have.
-struct claims {
-  std::string issuer;  ///< `iss`: the key that signed the token
-  std::string subject;
-  std::string audience;
-  std::string name;
-  std::string id;  ///< `jti`; never verified
-  unix_seconds issued_at = 0;
-  unix_seconds expires = 0;
-  unix_seconds not_before = 0;
-  std::vector<std::string> tags;
-  int version = 0;
-
-  /// returns: "claim is expired", "claim is not yet valid", or an empty text.
-  [[nodiscard]] std::string_view time_error(unix_seconds now) const noexcept {
-    if (expires > 0 && now > expires) return "claim is expired";
-    return not_before > now ? "claim is not yet valid" : "";
-  }
-};
 
 struct operator_claims : claims {
   std::vector<std::string> signing_keys;
@@ -78,12 +55,5 @@ result<operator_claims> decode_operator(std::string_view token);
 result<user_claims> decode_user(std::string_view token);
 result<generic_claims> decode_generic(std::string_view token);
 result<response_claims> decode_response(std::string_view token);
-
-/// returns: the token in the text of a file: between the first pair of `-----BEGIN ...-----` and
-/// `------END ...------` lines, or else the whole text, without surrounding white space.
-[[nodiscard]] std::string_view token_in(std::string_view text) noexcept;
-
-/// returns: the text in quotes, shortened to 64 bytes, with unprintable bytes escaped.
-[[nodiscard]] std::string excerpt(std::string_view);
 
 }  // namespace wirebird::jwt

@@ -15,52 +15,7 @@ const unsigned char* octets_of(std::string_view text) noexcept {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-auth::key_seed random_seed() {
-  check(sodium_init() >= 0, "libsodium cannot start");
-  auth::key_seed seed{};
-  randombytes_buf(seed.data(), seed.size());
-  return seed;
-}
-
-std::string to_base64url(const unsigned char* bytes, std::size_t size) {
-  constexpr int variant = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
-  std::string text(sodium_base64_encoded_len(size, variant), '\0');
-  sodium_bin2base64(text.data(), text.size(), bytes, size, variant);
-  text.pop_back();  // the terminating zero
-  return text;
-}
-
 }  // namespace
-
-key_pair::key_pair(auth::key_role role, const auth::key_seed& seed) {
-  auth::public_key key{};
-  check(crypto_sign_seed_keypair(key.data(), secret_.data(), seed.data()) == 0);
-  public_text_ = auth::nkey_text(role, key);
-}
-
-key_pair key_pair::generate(auth::key_role role) {
-  return {role, random_seed()};
-}
-
-std::optional<key_pair> key_pair::from_seed(auth::key_role role, std::string_view text) {
-  const auto seed = auth::read_seed(role, text);
-  if (!seed) return std::nullopt;
-  return key_pair(role, *seed);
-}
-
-std::string key_pair::sign(std::string_view text) const {
-  std::array<unsigned char, crypto_sign_BYTES> signature{};
-  check(crypto_sign_detached(signature.data(), nullptr, octets_of(text), text.size(),
-                             secret_.data()) == 0);
-  return to_base64url(signature.data(), signature.size());
-}
-
-std::string key_pair::encode(std::string_view claims_json) const {
-  constexpr std::string_view header = R"({"typ":"JWT","alg":"ed25519-nkey"})";
-  const std::string text = to_base64url(octets_of(header), header.size()) + "." +
-                           to_base64url(octets_of(claims_json), claims_json.size());
-  return text + "." + sign(text);
-}
 
 curve_pair::curve_pair(const auth::key_seed& secret) : secret_(secret) {
   auth::public_key key{};
@@ -103,16 +58,14 @@ std::string random_user_key() {
 }
 
 result<credentials> read_credentials(std::string_view text) {
-  const std::string_view token = token_in(text);
-  if (token.empty()) return {std::nullopt, "the file is empty"};
-  const auto user = decode_user(token);
-  if (!user) return {std::nullopt, "the user token is not valid: " + user.error};
-  const auto end = static_cast<std::size_t>(token.data() + token.size() - text.data());
-  auto key = key_pair::from_seed(auth::key_role::user, token_in(text.substr(end)));
-  if (!key) return {std::nullopt, "no valid user seed follows the token"};
-  if (key->public_text() != user->subject)
-    return {std::nullopt, "the seed does not belong to the user of the token"};
-  return {credentials{std::string(token), std::move(*key)}};
+  try {
+    credentials found = parse_credentials(text);
+    if (const auto user = decode_user(found.token); !user)
+      return {std::nullopt, "the user token is not valid: " + user.error};
+    return {std::move(found)};
+  } catch (const invalid_token& error) {
+    return {std::nullopt, error.what()};
+  }
 }
 
 }  // namespace wirebird::jwt

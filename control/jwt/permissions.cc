@@ -1,6 +1,6 @@
 #include "control/jwt/permissions.hh"
 
-#include "control/jwt/fields.hh"
+#include "control/jwt/decoding.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>

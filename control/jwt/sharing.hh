@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/jwt/account_claims.hh"
-#include "control/jwt/fields.hh"
+#include "control/jwt/decoding.hh"
 
 #include <string_view>
 #include <vector>

@@ -1,11 +1,11 @@
 #include "control/jwt/user_login.hh"
 
-#include "control/jwt/fields.hh"
+#include "control/jwt/decoding.hh"
 #include "control/jwt/permissions.hh"
 #include "control/jwt/time_windows.hh"
 #include "dataplane/auth/callout_subject.hh"
 #include "dataplane/auth/proxy_refusals.hh"
-#include "dataplane/auth/signature.hh"
+#include "protocol/credentials/signature.hh"
 
 #include <algorithm>
 #include <memory>

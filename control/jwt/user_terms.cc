@@ -1,5 +1,5 @@
 // The permissions and limits that user tokens and the templates of scopes share.
-#include "control/jwt/fields.hh"
+#include "control/jwt/decoding.hh"
 #include "dataplane/base/address.hh"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "control/registry/consul.hh"
 
-#include "control/common/secret_file.hh"
+#include "protocol/credentials/secret_file.hh"
 #include "protocol/percent_encoding.hh"
 
 #include <algorithm>

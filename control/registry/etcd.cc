@@ -1,7 +1,7 @@
 #include "control/registry/etcd.hh"
 
-#include "control/common/secret_file.hh"
 #include "protocol/base64.hh"
+#include "protocol/credentials/secret_file.hh"
 
 #include <stdexcept>
 #include <string_view>

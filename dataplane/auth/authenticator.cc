@@ -2,7 +2,7 @@
 
 #include "dataplane/auth/password.hh"
 #include "dataplane/auth/proxy_refusals.hh"
-#include "dataplane/auth/signature.hh"
+#include "protocol/credentials/signature.hh"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-auth_sources = files('nkey.cc', 'permission.cc', 'distinguished_name.cc', 'account_logins.cc')
+auth_sources = files('permission.cc', 'distinguished_name.cc', 'account_logins.cc')
 auth_lib = static_library('auth', auth_sources,
   include_directories: root_include, cpp_args: packet_path_args,
   dependencies: [base_dep, protocol_dep],
@@ -9,11 +9,9 @@ auth_dep = declare_dependency(link_with: auth_lib, include_directories: root_inc
 # Checking passwords and signatures needs cryptography, which the other files do not.
 openssl_dep = dependency('openssl', version: '>=3')
 crypt_dep = dependency('libcrypt')
-sodium_dep = dependency('libsodium')
 login_lib = static_library('login', 'authenticator.cc', 'password.cc', 'proven_passwords.cc',
-  'signature.cc',
   include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [auth_dep, openssl_dep, crypt_dep, sodium_dep],
+  dependencies: [auth_dep, openssl_dep, crypt_dep, signing_dep],
   override_options: in_groups)
 login_dep = declare_dependency(link_with: login_lib,
-  dependencies: [auth_dep, openssl_dep, crypt_dep, sodium_dep])
+  dependencies: [auth_dep, openssl_dep, crypt_dep, signing_dep])

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "dataplane/auth/flow_rules.hh"
-#include "dataplane/auth/nkey.hh"
 #include "dataplane/auth/secret.hh"
 #include "dataplane/base/time.hh"
+#include "protocol/credentials/nkey.hh"
 
 #include <chrono>
 #include <cstdint>

@@ -1,9 +1,9 @@
 #include "perf/load/access.hh"
 
 #include "control/commands/connect/options.hh"
-#include "control/common/secret_file.hh"
 #include "perf/load/wire/tls_client.hh"
 #include "perf/load/wire/wire.hh"
+#include "protocol/credentials/secret_file.hh"
 
 #include <algorithm>
 #include <memory>
@@ -26,14 +26,14 @@ commands::connect_settings resolve(std::vector<std::string> words) {
   return given.settings();
 }
 
-tls::credentials read_tls_files(const control::tls_files& files) {
+tls::credentials read_tls_files(const tls_files& files) {
   tls::credentials texts;
-  if (!files.ca_file.empty()) texts.authorities = control::read_pem(files.ca_file, "CERTIFICATE");
+  if (!files.ca_file.empty()) texts.authorities = read_pem(files.ca_file, "CERTIFICATE");
   if (files.cert_file.empty()) return texts;
   const std::string& key_file = files.key_file.empty() ? files.cert_file : files.key_file;
   tls::credentials::pair& own = texts.own.emplace_back();
-  own.chain = control::read_pem(files.cert_file, "CERTIFICATE");
-  own.key = auth::secret(control::read_pem(key_file, "PRIVATE KEY"));
+  own.chain = read_pem(files.cert_file, "CERTIFICATE");
+  own.key = auth::secret(read_pem(key_file, "PRIVATE KEY"));
   return texts;
 }
 

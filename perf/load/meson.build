@@ -17,8 +17,8 @@ load_lib = static_library('load',
   'verify/sweep.cc', 'quantity.cc',
   include_directories: root_include, cpp_args: off_path_args, link_with: mixed_traffic_lib,
   dependencies: [program_options_dep, protocol_dep], override_options: in_groups)
-load_dep = declare_dependency(link_with: [load_lib, client_lib, secret_file_lib],
-  include_directories: root_include, dependencies: [jwt_dep, program_options_dep])
+load_dep = declare_dependency(link_with: [load_lib, client_lib],
+  include_directories: root_include, dependencies: [signing_dep, openssl_dep, program_options_dep])
 
 wirebird_bench = executable('wirebird-bench', 'main.cc', 'wire/tls_client.cc', 'access.cc',
   link_with: [commands_lib, own_stack_lib],

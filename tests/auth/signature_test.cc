@@ -1,4 +1,4 @@
-#include "dataplane/auth/signature.hh"
+#include "protocol/credentials/signature.hh"
 
 #include "tests/auth/signer.hh"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/auth/nkey.hh"
+#include "protocol/credentials/nkey.hh"
 
 #include <array>
 #include <cstddef>

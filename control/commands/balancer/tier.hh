@@ -30,7 +30,7 @@ class monitored_tier final : public tier {
   };
 
   /// `servers`: their monitoring ports; one that runs is enough.
-  explicit monitored_tier(std::vector<control::http_endpoint> servers, control::tls_files tls,
+  explicit monitored_tier(std::vector<control::http_endpoint> servers, tls_files tls,
                           wishes wanted = {})
       : known_(std::move(servers)), tls_(std::move(tls)), wanted_(wanted) {}
   [[nodiscard]] std::vector<control::server_entry> look() override;
@@ -41,7 +41,7 @@ class monitored_tier final : public tier {
   [[nodiscard]] std::vector<control::server_entry> ask(const control::http_endpoint&) const;
 
   std::vector<control::http_endpoint> known_;
-  control::tls_files tls_;
+  tls_files tls_;
   wishes wanted_;
   bool has_looked_ = false;
 };

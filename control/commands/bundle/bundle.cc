@@ -218,7 +218,7 @@ int bundle(const std::vector<std::string>& arguments) {
   bundle_builder parts(name);
   const bundled_configuration configured = parts.add_configuration(file);
   if (server.empty()) server = configured.monitor_url;
-  control::tls_files tls = monitoring.monitor_tls();
+  tls_files tls = monitoring.monitor_tls();
   if (tls.ca_file.empty()) tls.ca_file = configured.monitor_ca_file;
   parts.add_endpoints(
       control::http_client(

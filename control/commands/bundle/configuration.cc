@@ -1,10 +1,10 @@
 #include "control/commands/bundle/configuration.hh"
 
 #include "control/common/host_port.hh"
-#include "control/common/secret_file.hh"
 #include "control/config/command_line.hh"
 #include "control/config/effective.hh"
 #include "control/config/rows/reading.hh"
+#include "protocol/credentials/secret_file.hh"
 
 #include <array>
 #include <stdexcept>
@@ -36,7 +36,7 @@ void collect_secrets(std::string_view key, const config::value& value, redactor&
   if (is_secret_name(key)) secrets.add_secret(*text);
   if (!key.ends_with("password_file") && !key.ends_with("token_file")) return;
   try {
-    secrets.add_secret(control::read_secret(*text));
+    secrets.add_secret(read_secret(*text));
   } catch (const std::runtime_error&) {
     return;  // only the patterns protect this secret
   }

@@ -1,7 +1,7 @@
 #include "control/commands/connect/context.hh"
 
 #include "control/commands/command_line.hh"
-#include "control/common/secret_file.hh"
+#include "protocol/credentials/secret_file.hh"
 
 #include <algorithm>
 #include <cctype>
@@ -70,7 +70,7 @@ std::string selected_context() {
   const std::string path = nats_directory() + "/context.txt";
   std::error_code error;
   if (std::filesystem::file_size(path, error) == 0 || error) return "";
-  std::string name = control::read_secret(path);
+  std::string name = read_secret(path);
   return name.erase(name.find_last_not_of(" \t") + 1).erase(0, name.find_first_not_of(" \t"));
 }
 
@@ -81,7 +81,7 @@ connect_settings read_context(const std::string& name) {
   if (!std::filesystem::exists(path, missing))
     throw failure("unknown context: there is no file " + terminal_text(path));
   boost::system::error_code error;
-  const boost::json::value fields = boost::json::parse(control::read_text(path), error);
+  const boost::json::value fields = boost::json::parse(read_text(path), error);
   if (error) throw failure(path + " is not valid JSON: " + error.message());
   if (!fields.is_object()) throw failure(path + " does not hold a JSON object");
   return context_in(fields.get_object(), path);

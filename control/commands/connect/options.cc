@@ -11,11 +11,11 @@ namespace wirebird::commands {
 
 namespace {
 
-control::tls_files tls_of_environment() {
+tls_files tls_of_environment() {
   return {environment_text("NATS_CA"), environment_text("NATS_CERT"), environment_text("NATS_KEY")};
 }
 
-void check_tls_files(const control::tls_files& files) {
+void check_tls_files(const tls_files& files) {
   if (!files.key_file.empty() && files.cert_file.empty())
     throw failure("a TLS key needs its certificate: use --tlscert", exit_usage);
 }
@@ -104,14 +104,14 @@ control::http_endpoint connect_options::monitor_endpoint(const std::string& url)
   control::http_endpoint made = control::http_endpoint::parse(text);
   if (made.port == 0)
     throw failure(text + " is not of the form [http://|https://]HOST:PORT", exit_usage);
-  if (given_.tls == control::tls_files{} || made.is_secure) return made;
+  if (given_.tls == tls_files{} || made.is_secure) return made;
   if (text.find("://") != text.npos)
     throw failure("TLS options need https://, not " + text, exit_usage);
   made.is_secure = true;
   return made;
 }
 
-control::tls_files connect_options::monitor_tls() const {
+tls_files connect_options::monitor_tls() const {
   connect_settings made{.tls = given_.tls};
   made.complete_from({.tls = tls_of_environment()});
   if (const std::string context = named_context(); !context.empty())

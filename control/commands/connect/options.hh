@@ -26,7 +26,7 @@ class connect_options {
   /// `url`: `[http://|https://]HOST:PORT`. Without a scheme, a TLS option selects HTTPS. Throws a
   /// failure for another form.
   [[nodiscard]] control::http_endpoint monitor_endpoint(const std::string& url) const;
-  [[nodiscard]] control::tls_files monitor_tls() const;
+  [[nodiscard]] tls_files monitor_tls() const;
 
  private:
   void add_shared(command_line&);

@@ -15,7 +15,7 @@ namespace json = boost::json;
 
 namespace {
 
-json::value document_at(const control::http_endpoint& where, const control::tls_files& tls,
+json::value document_at(const control::http_endpoint& where, const tls_files& tls,
                         const std::string& target) {
   try {
     const auto answer =

@@ -27,7 +27,7 @@ struct top_selection {
 /// Reads the statistics of the servers, and derives rates from one call to the next.
 class top_sampler {
  public:
-  top_sampler(control::tls_files tls, top_selection wanted)
+  top_sampler(tls_files tls, top_selection wanted)
       : tls_(std::move(tls)), wanted_(std::move(wanted)) {}
 
   /// `servers`: the first is reached at `entry`. returns: an object for each server that answers.
@@ -58,7 +58,7 @@ class top_sampler {
   [[nodiscard]] std::uint64_t rate(const std::string& key, const reading& now,
                                    const char* counter) const;
 
-  control::tls_files tls_;
+  tls_files tls_;
   top_selection wanted_;
   std::map<std::string, reading> last_, current_;
 };

@@ -96,7 +96,7 @@ int top(const std::vector<std::string>& arguments) {
     throw wrong_value("--limit takes 0 to 256", std::to_string(wanted.limit));
   if (wanted.sort != "msgs" && wanted.sort != "bytes")
     throw wrong_value("--by takes msgs or bytes", wanted.sort);
-  const control::tls_files tls = monitoring.monitor_tls();
+  const tls_files tls = monitoring.monitor_tls();
   server = without_login(server);
   // An address without a port has always been a failure here, not a usage error.
   if (control::host_port::parse(server).port == 0)

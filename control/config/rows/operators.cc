@@ -6,7 +6,7 @@
 #include "control/config/rows/types.hh"
 #include "control/config/url.hh"
 #include "control/jwt/claims.hh"
-#include "dataplane/auth/nkey.hh"
+#include "protocol/credentials/nkey.hh"
 
 #include <algorithm>
 #include <array>

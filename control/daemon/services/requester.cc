@@ -1,7 +1,7 @@
 #include "control/daemon/services/requester.hh"
 
-#include "control/common/secret_file.hh"
 #include "control/process/own_log.hh"
+#include "protocol/credentials/secret_file.hh"
 #include "protocol/headers.hh"
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"

@@ -1,12 +1,12 @@
 #include "control/daemon/services_process/process.hh"
 
-#include "control/common/secret_file.hh"
 #include "control/daemon/gateway/server.hh"
 #include "control/daemon/services/catalogue.hh"
 #include "control/process/own_log.hh"
 #include "control/process/packet.hh"
 #include "control/process/sandbox.hh"
 #include "control/process/shortage.hh"
+#include "protocol/credentials/secret_file.hh"
 #include "protocol/plane/messages.hh"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 #include "control/keeper/engine_program.hh"
 #include "control/keeper/keeper.hh"
 #include "control/server/engine/reservations.hh"
-#include "dataplane/auth/nkey.hh"
+#include "protocol/credentials/nkey.hh"
 
 #include <set>
 #include <utility>

@@ -1,10 +1,10 @@
 #include "control/server/engine/token_server.hh"
 
 #include "control/server/process/files.hh"
-#include "dataplane/auth/nkey.hh"
 #include "dataplane/auth/password.hh"
 #include "dataplane/sockets/listening/listener.hh"
 #include "dataplane/worker/clock.hh"
+#include "protocol/credentials/nkey.hh"
 
 #include <array>
 #include <cerrno>

@@ -2,9 +2,9 @@
 
 #include "control/jwt/claims.hh"
 #include "control/server/process/files.hh"
-#include "dataplane/auth/nkey.hh"
 #include "dataplane/base/check.hh"
 #include "dataplane/base/owned_descriptor.hh"
+#include "protocol/credentials/nkey.hh"
 
 #include <cerrno>
 #include <chrono>

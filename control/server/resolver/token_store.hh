@@ -2,7 +2,7 @@
 
 #include "control/server/resolver/account_trust.hh"
 #include "control/server/resolver/token_directory.hh"
-#include "dataplane/auth/nkey.hh"
+#include "protocol/credentials/nkey.hh"
 
 #include <array>
 #include <cstdint>

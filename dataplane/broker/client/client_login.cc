@@ -1,10 +1,10 @@
 #include "dataplane/broker/client/client_login.hh"
 
-#include "dataplane/auth/nkey.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/stream/tls_facts.hh"
 #include "dataplane/stream/websocket_link.hh"
+#include "protocol/credentials/nkey.hh"
 #include "protocol/subject.hh"
 
 #include <utility>

@@ -1,9 +1,9 @@
 // One handler per operation of the client protocol, but for messages.
-#include "dataplane/auth/nkey.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/client_trace.hh"
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/client/websocket_client.hh"
+#include "protocol/credentials/nkey.hh"
 #include "protocol/server_info.hh"
 #include "protocol/subject.hh"
 #include "protocol/writer.hh"

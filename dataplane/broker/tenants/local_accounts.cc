@@ -1,7 +1,7 @@
 #include "dataplane/broker/tenants/local_accounts.hh"
 
-#include "dataplane/auth/nkey.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
+#include "protocol/credentials/nkey.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>

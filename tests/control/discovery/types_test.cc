@@ -1,8 +1,8 @@
 #include "control/registry/types.hh"
 
-#include "control/common/secret_file.hh"
 #include "control/registry/registry.hh"
 #include "protocol/base64.hh"
+#include "protocol/credentials/secret_file.hh"
 
 #include <fstream>
 

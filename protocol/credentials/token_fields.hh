@@ -1,23 +1,17 @@
 #pragma once
 
-#include "control/jwt/claims.hh"
-#include "dataplane/auth/nkey.hh"
+#include "protocol/credentials/nkey.hh"
+#include "protocol/credentials/token.hh"
 
 #include <cstdint>
-#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <boost/json/value.hpp>
 
-/// Typed access to the JSON of a token. Only for this module, whose public functions turn the
-/// exception into a result.
+/// Typed access to the JSON of a token.
 namespace wirebird::jwt {
-
-struct invalid_token : std::runtime_error {
-  using runtime_error::runtime_error;
-};
 
 /// Throws invalid_token with this text unless the condition holds.
 void require(bool condition, const char* error);
@@ -74,22 +68,5 @@ class signed_token {
   boost::json::value json_;
   bool is_old_ = false;
 };
-
-/// Reads the permissions and limits of a user. `absent_limit`: the value of a missing limit.
-[[nodiscard]] auth::user_terms read_user_terms(const field&, std::int64_t absent_limit);
-/// Throws unless each entry is a subject or, for subscriptions, a subject and a queue group.
-void check_permissions(const auth::permission_lists&);
-
-/// returns: what `read(Claims&)` fills in, or the error that it throws.
-template <typename Claims>
-result<Claims> decode_with(auto read) {
-  try {
-    Claims found;
-    read(found);
-    return {std::move(found)};
-  } catch (const invalid_token& error) {
-    return {std::nullopt, error.what()};
-  }
-}
 
 }  // namespace wirebird::jwt

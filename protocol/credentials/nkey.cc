@@ -1,4 +1,4 @@
-#include "dataplane/auth/nkey.hh"
+#include "protocol/credentials/nkey.hh"
 
 #include <algorithm>
 

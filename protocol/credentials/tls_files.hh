@@ -4,7 +4,7 @@
 
 struct ssl_ctx_st;
 
-namespace wirebird::control {
+namespace wirebird {
 
 /// PEM files of a TLS client. They are read for each use, so renewed files need no restart.
 struct tls_files {
@@ -18,4 +18,4 @@ struct tls_files {
   [[nodiscard]] bool operator==(const tls_files&) const = default;
 };
 
-}  // namespace wirebird::control
+}  // namespace wirebird

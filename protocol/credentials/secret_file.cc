@@ -1,4 +1,4 @@
-#include "control/common/secret_file.hh"
+#include "protocol/credentials/secret_file.hh"
 
 #include "protocol/pem_labels.hh"
 
@@ -16,7 +16,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-namespace wirebird::control {
+namespace wirebird {
 
 namespace {
 
@@ -95,4 +95,4 @@ file_version version_of_file(const std::string& path) noexcept {
           status.st_ctim.tv_nsec};
 }
 
-}  // namespace wirebird::control
+}  // namespace wirebird

@@ -1,7 +1,7 @@
-#include "control/jwt/fields.hh"
+#include "protocol/credentials/token_fields.hh"
 
-#include "dataplane/auth/signature.hh"
 #include "protocol/base64.hh"
+#include "protocol/credentials/signature.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace wirebird::control {
+namespace wirebird {
 
 /// returns: the lines that are not blank, each with LF at its end.
 [[nodiscard]] std::string read_text(const std::string& path);
@@ -30,4 +30,4 @@ using file_version = std::array<std::int64_t, 4>;
 /// there is no such file. It does not open the file, so it works in the sandbox, and never throws.
 [[nodiscard]] file_version version_of_file(const std::string& path) noexcept;
 
-}  // namespace wirebird::control
+}  // namespace wirebird
