@@ -27,3 +27,7 @@ signing_lib = static_library('signing', signing_sources, cpp_args: off_path_args
 signing_dep = declare_dependency(link_with: signing_lib, dependencies: [protocol_dep, sodium_dep])
 secret_file_lib = static_library('secret_file', 'credentials/secret_file.cc',
   cpp_args: off_path_args, dependencies: protocol_dep)
+
+mnl_dep = dependency('libmnl')
+netlink_lib = static_library('netlink', 'netlink.cc', include_directories: root_include,
+  cpp_args: off_path_args, dependencies: mnl_dep)

@@ -16,8 +16,8 @@ if have_port
     'wirebird-nic': {
       'about': 'TCP/IP stack on AF_XDP and DPDK for libwirebird',
       'sources': files('nic.cc'),
-      'archives': [own_stack_lib, port_lib, tcp_lib, net_lib, stream_lib, base_lib],
-      'needs': [dpdk_dep.partial_dependency(link_args: true, links: true), bond_dep],
+      'archives': [own_stack_lib, port_lib, tcp_lib, net_lib, stream_lib, base_lib, netlink_lib],
+      'needs': [dpdk_dep.partial_dependency(link_args: true, links: true), bond_dep, mnl_dep],
       'requires': ['wirebird'],
     },
   }

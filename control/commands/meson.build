@@ -19,12 +19,12 @@ commands_lib = static_library('commands', 'balancer/balance.cc', 'balancer/rende
   override_options: control_groups)
 ena_polls = have_port and dpdk_dep.version().version_compare('>=24.03')
 host_command_lib = static_library('host_command', 'host/change.cc', 'host/cpu_set.cc',
-  'host/host.cc', 'host/interface/ethtool.cc', 'host/interface/netlink.cc',
+  'host/host.cc', 'host/interface/ethtool.cc',
   'host/interface/routes.cc', 'host/interface/state.cc', 'host/interface/traffic_control.cc',
   'host/inventory.cc', 'host/journal.cc',
   'host/machine_checks.cc', 'host/nic_checks.cc', 'host/system_files.cc', 'host/users.cc',
   'host/driver_choice.cc',
-  include_directories: root_include,
+  include_directories: root_include, link_with: netlink_lib,
   cpp_args: [control_args, '-DWIREBIRD_ENA_POLLS=' + ena_polls.to_string()],
   dependencies: [protocol_dep, program_options_dep], override_options: control_groups)
 # The programs load libcurl at run time. This link makes the package and the image include it.

@@ -1,21 +1,16 @@
 #include "dataplane/port/xdp/xdp_link.hh"
 
-#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/port/device/interface_facts.hh"
 #include "dataplane/port/xdp/bpf.hh"
 #include "dataplane/port/xdp/xdp_sockets.hh"
+#include "protocol/netlink.hh"
 
-#include <array>
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
 #include <utility>
 
 #include <linux/if_link.h>
-#include <linux/netlink.h>
-#include <linux/rtnetlink.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 namespace wirebird::port {
 
@@ -30,40 +25,15 @@ int link_program(int program, unsigned interface_index, std::uint32_t flags) {
   return bpf(BPF_LINK_CREATE, arguments);
 }
 
-/// RTM_SETLINK with IFLA_XDP { IFLA_XDP_FD -1, IFLA_XDP_FLAGS }: takes the program off.
-struct detach_request {
-  nlmsghdr header;
-  ifinfomsg link;
-  rtattr xdp;
-  rtattr descriptor_head;
-  std::int32_t descriptor;
-  rtattr flags_head;
-  std::uint32_t flags;
-};
-
+/// Takes the XDP program off an interface. returns: errno, or 0.
 int detach(unsigned interface_index, std::uint32_t flags) {
-  const owned_descriptor descriptor(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE));
-  if (!descriptor) return errno;
-  detach_request request{};
-  request.header.nlmsg_len = sizeof(request);
-  request.header.nlmsg_type = RTM_SETLINK;
-  request.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK;
-  request.link.ifi_family = AF_UNSPEC;
-  request.link.ifi_index = static_cast<int>(interface_index);
-  request.xdp = {sizeof(request) - offsetof(detach_request, xdp), IFLA_XDP | NLA_F_NESTED};
-  request.descriptor_head = {RTA_LENGTH(sizeof(request.descriptor)), IFLA_XDP_FD};
-  request.descriptor = -1;
-  request.flags_head = {RTA_LENGTH(sizeof(request.flags)), IFLA_XDP_FLAGS};
-  request.flags = flags;
-  std::array<std::uint8_t, 4096> answer{};
-  ssize_t size = send(descriptor.get(), &request, sizeof(request), 0);
-  if (size > 0) size = recv(descriptor.get(), answer.data(), answer.size(), 0);
-  const int error = size < 0 ? errno : 0;
-  if (error != 0) return error;
-  nlmsgerr result{};
-  if (static_cast<std::size_t>(size) < NLMSG_LENGTH(sizeof(result.error))) return EPROTO;
-  std::memcpy(&result.error, answer.data() + NLMSG_HDRLEN, sizeof(result.error));
-  return -result.error;
+  using netlink::bytes_of, netlink::encoded;
+  ifinfomsg link{};
+  link.ifi_index = static_cast<int>(interface_index);
+  const std::string xdp =
+      encoded({IFLA_XDP_FD, bytes_of(-1)}) + encoded({IFLA_XDP_FLAGS, bytes_of(flags)});
+  return netlink::route_socket().create(
+      {RTM_SETLINK, bytes_of(link) + encoded({IFLA_XDP | NLA_F_NESTED, xdp})});
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 #include "control/commands/host/interface/ethtool.hh"
 
-#include "control/commands/host/interface/netlink.hh"
 #include "dataplane/base/owned_descriptor.hh"
+#include "protocol/netlink.hh"
 
 #include <array>
 #include <cerrno>
@@ -16,6 +16,8 @@
 #include <unistd.h>
 
 namespace wirebird::commands::host {
+
+using namespace netlink;
 
 namespace {
 

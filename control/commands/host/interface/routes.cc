@@ -11,6 +11,8 @@
 
 namespace wirebird::commands::host {
 
+using namespace netlink;
+
 namespace {
 
 /// New indexes of interfaces by their old ones. In a saved state, the saved interface has index 0.
@@ -152,11 +154,10 @@ int route_restorer::restore(const link_message& saved) {
 
 /// The kernel refuses a whole route for one next hop on an interface that is down or gone.
 void route_restorer::find_again(const link_message& link) {
-  link_messages found;
-  kernel_.ask({RTM_GETLINK, bytes_of(ifinfomsg{}) + attributes_of<ifinfomsg>(link, {IFLA_IFNAME})},
-              NLM_F_ACK, found);
-  if (!found.empty() && (header_in<ifinfomsg>(found.front().body).ifi_flags & IFF_UP) != 0)
-    indexes_[index_of(link)] = index_of(found.front());
+  const auto found = kernel_.get(
+      {RTM_GETLINK, bytes_of(ifinfomsg{}) + attributes_of<ifinfomsg>(link, {IFLA_IFNAME})});
+  if (found && (header_in<ifinfomsg>(found->body).ifi_flags & IFF_UP) != 0)
+    indexes_[index_of(link)] = index_of(*found);
 }
 
 /// The kernel refuses a nexthop object without a carrier, and a NIC negotiates for some seconds.
@@ -166,10 +167,8 @@ void route_restorer::wait_for_carrier() {
   ifinfomsg link{};
   link.ifi_index = indexes_.at(0);
   while (std::chrono::steady_clock::now() < end) {
-    link_messages found;
-    kernel_.ask({RTM_GETLINK, bytes_of(link)}, NLM_F_ACK, found);
-    if (found.empty() || (header_in<ifinfomsg>(found.front().body).ifi_flags & IFF_RUNNING) != 0)
-      return;
+    const auto found = kernel_.get({RTM_GETLINK, bytes_of(link)});
+    if (!found || (header_in<ifinfomsg>(found->body).ifi_flags & IFF_RUNNING) != 0) return;
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
 }

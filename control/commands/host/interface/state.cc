@@ -1,9 +1,9 @@
 #include "control/commands/host/interface/state.hh"
 
 #include "control/commands/host/interface/ethtool.hh"
-#include "control/commands/host/interface/netlink.hh"
 #include "control/commands/host/interface/routes.hh"
 #include "control/commands/host/interface/traffic_control.hh"
+#include "protocol/netlink.hh"
 
 #include <array>
 #include <cerrno>
@@ -17,6 +17,8 @@
 #include <sys/socket.h>
 
 namespace wirebird::commands::host {
+
+using namespace netlink;
 
 namespace {
 

@@ -9,6 +9,8 @@
 // The kernel accepts most objects as it reports them. The exceptions are corrected here.
 namespace wirebird::commands::host {
 
+using namespace netlink;
+
 namespace {
 
 tcmsg tc_header(const link_message& object) {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/commands/host/interface/netlink.hh"
+#include "protocol/netlink.hh"
 
 #include <cstdint>
 #include <set>
@@ -11,17 +11,17 @@ namespace wirebird::commands::host {
 
 /// Appends them in an order in which they can be created. The kernel's default qdiscs are left
 /// out, and so are eBPF filters, whose programs end with the interface.
-void save_traffic_control(const route_socket&, int index, link_messages& saved);
+void save_traffic_control(const netlink::route_socket&, int index, netlink::link_messages& saved);
 
 class traffic_control_restorer {
  public:
-  traffic_control_restorer(const route_socket& kernel, int index);
+  traffic_control_restorer(const netlink::route_socket& kernel, int index);
 
   /// `saved`: the next message of save_traffic_control(). returns: errno, or 0.
-  [[nodiscard]] int restore(link_message saved) const;
+  [[nodiscard]] int restore(netlink::link_message saved) const;
 
  private:
-  const route_socket& kernel_;
+  const netlink::route_socket& kernel_;
   int index_;
   /// Parent and priority of the filters that the interface already had; they are not added twice.
   std::set<std::pair<std::uint32_t, std::uint32_t>> filters_;

@@ -1,27 +1,29 @@
 #pragma once
 
-#include "dataplane/base/owned_descriptor.hh"
-
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <initializer_list>
+#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <system_error>
 #include <vector>
 
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 
-/// rtnetlink messages as strings of bytes, so that what the kernel reports can be saved and sent
-/// back to it without knowing every attribute.
-namespace wirebird::commands::host {
+struct mnl_socket;
+
+/// rtnetlink through libmnl. Messages are strings of bytes, so that `host setup` can save what the
+/// kernel reports, and send it back later, without knowing every attribute.
+namespace wirebird::netlink {
 
 template <typename Header>
 [[nodiscard]] Header header_in(std::string_view bytes) {
   Header header{};
-  if (!bytes.empty()) std::memcpy(&header, bytes.data(), std::min(sizeof header, bytes.size()));
+  if (!bytes.empty())
+    std::memcpy(static_cast<void*>(&header), bytes.data(), std::min(sizeof header, bytes.size()));
   return header;
 }
 
@@ -79,29 +81,35 @@ template <typename Header>
   return value_in(after(message.body, sizeof(Header)), type);
 }
 
+/// No call waits, because the kernel answers within send() and recv().
 class route_socket {
  public:
-  route_socket();
-  route_socket(const route_socket&) = delete;
-  route_socket& operator=(const route_socket&) = delete;
+  /// `groups`: the notifications to receive, such as RTMGRP_LINK.
+  explicit route_socket(unsigned groups = 0) noexcept;
 
+  /// returns: -1 if the socket could not be opened.
+  [[nodiscard]] int descriptor() const noexcept;
+  /// Adds messages to `received` until an answer ends. returns: 0, or errno, which is EAGAIN after
+  /// the last notification.
+  int receive(link_messages& received) const;
   /// Adds the answers to `answers`. returns: errno, or 0.
   int ask(const link_message& request, int flags, link_messages& answers) const;
-  /// Creates an object. returns: errno, or 0.
+  /// returns: the one object that the request names, if it exists.
+  [[nodiscard]] std::optional<link_message> get(const link_message& request) const;
+  /// Creates or changes an object. returns: errno, or 0.
   [[nodiscard]] int create(const link_message& request, int flags = 0) const;
 
-  /// returns: nothing if the kernel was built without such objects.
+  /// Throws std::system_error. returns: nothing if the kernel was built without such objects.
   template <typename Header>
   [[nodiscard]] link_messages dump(std::uint16_t type, const Header& header = {}) const {
-    link_messages answers;
-    const int error = ask({type, bytes_of(header)}, NLM_F_DUMP, answers);
-    if (error != 0 && error != EOPNOTSUPP)
-      throw std::system_error(error, std::generic_category(), "cannot read the network's state");
-    return answers;
+    return dump_of({type, bytes_of(header)});
   }
 
  private:
-  owned_descriptor socket_;
+  [[nodiscard]] link_messages dump_of(const link_message& request) const;
+
+  std::unique_ptr<mnl_socket, int (*)(mnl_socket*)> socket_;
+  int open_error_ = 0;
 };
 
-}  // namespace wirebird::commands::host
+}  // namespace wirebird::netlink
