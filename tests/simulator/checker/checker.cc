@@ -1,0 +1,97 @@
+#include "tests/simulator/checker/checker.hh"
+
+#include "tests/simulator/simulation.hh"
+
+#include <algorithm>
+
+#include <gtest/gtest.h>
+
+namespace wirebird::simulator {
+
+namespace {
+
+std::string running_test() {
+  const testing::TestInfo* const test = testing::UnitTest::GetInstance()->current_test_info();
+  return std::string(test->test_suite_name()) + "." + test->name();
+}
+
+}  // namespace
+
+checker::checker(simulation& world) : world_(world) {
+  add_delivery_rules(*this);
+  add_progress_rules(*this);
+}
+
+void checker::add(std::string name, std::unique_ptr<rule> added) {
+  rules_.emplace_back(std::move(name), std::move(added));
+}
+
+bool checker::is_violated(std::string_view rule_name) const {
+  return std::ranges::find(violated_, rule_name) != violated_.end();
+}
+
+void checker::fail(const std::string& rule_name, const std::string& description) {
+  if (is_violated(rule_name)) return;
+  violated_.push_back(rule_name);
+  for (const expected_failure& each : expected_failures())
+    if (each.rule_name == rule_name && (each.test.empty() || each.test == running_test())) return;
+  has_failed_ = true;
+  ADD_FAILURE() << "seed " << world_.seed << " violates \"" << rule_name << "\" at "
+                << (world_.now() - timeline::start) / 1.0s << " s: " << description;
+}
+
+void checker::on_delivery(const delivery& arrived) {
+  for (const auto& [name, each] : rules_)
+    if (const std::string wrong = each->on_delivery(world_, arrived); !wrong.empty())
+      fail(name, describe(arrived.what, arrived.to) + " " + wrong);
+  message& what = arrived.what;
+  subscription& to = arrived.to;
+  if (to.seen.size() <= what.number) to.seen.resize(what.number + 256);
+  to.seen[what.number] = true;
+  ++to.received;
+  if (!what.first_delivered) what.first_delivered = arrived.at;
+  if (!to.queue.empty()) what.members.push_back(&to);
+  if (to.request != nullptr) ++to.request->responses;
+}
+
+void checker::on_client_closed(const client& closed) {
+  if (!closed.may_be_closed && !closed.home.is_leaving())
+    fail("isolation", describe(closed) + " was closed: " + std::string(closed.close_reason()));
+}
+
+void checker::on_link_fault() {
+  world_.record.has_link_fault = true;
+}
+
+void checker::on_link_closed(const node& at, std::string_view reason) {
+  if (!world_.record.has_link_fault && !links_may_close)
+    fail("isolation", "a healthy link of " + at.name + " was closed: " + std::string(reason));
+  on_link_fault();
+}
+
+bool checker::is_satisfied() const {
+  return std::ranges::all_of(rules_, [this](const auto& each) {
+    return is_violated(each.first) || each.second->at_rest(world_).empty();
+  });
+}
+
+void checker::report_violations() {
+  for (const auto& [name, each] : rules_)
+    if (const std::string wrong = each->at_rest(world_); !wrong.empty()) fail(name, wrong);
+}
+
+void checker::begin_period() {
+  history& record = world_.record;
+  record.period_start = record.stamp();
+  record.first_message = record.messages.size();
+  record.has_link_fault = false;
+  for (const auto& [name, each] : rules_) each->on_new_period(world_);
+}
+
+void checker::finish() {
+  for (const expected_failure& each : expected_failures())
+    if (each.test == running_test() && !is_violated(each.rule_name))
+      ADD_FAILURE() << "this expected failure has not occurred: " << each.cause;
+}
+
+}  // namespace wirebird::simulator

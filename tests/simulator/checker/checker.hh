@@ -1,0 +1,70 @@
+#pragma once
+
+#include "tests/simulator/checker/history.hh"
+
+#include <memory>
+
+namespace wirebird::simulator {
+
+class node;
+class simulation;
+
+/// One guarantee. Its functions return a description of a violation, or an empty text.
+class rule {
+ public:
+  virtual ~rule() = default;
+  /// Called before the history records the delivery.
+  virtual std::string on_delivery(const simulation&, const delivery&) { return ""; }
+  /// Called when the traffic of a period has ended. After a violation it is called again for a
+  /// while, because a message may only be late.
+  [[nodiscard]] virtual std::string at_rest(const simulation&) const { return ""; }
+  virtual void on_new_period(const simulation&) {}
+};
+
+/// Applies all rules to every run, and fails the running test with the first violation of each.
+class checker {
+ public:
+  explicit checker(simulation&);
+
+  void add(std::string name, std::unique_ptr<rule>);
+  /// Fails the test, unless expected_failures.cc lists this rule for it.
+  void fail(const std::string& rule_name, const std::string& description);
+  [[nodiscard]] bool has_failed() const { return has_failed_; }
+
+  void on_delivery(const delivery&);
+  void on_client_closed(const client&);
+  /// The scenario breaks or adds a link.
+  void on_link_fault();
+  void on_link_closed(const node&, std::string_view reason);
+  /// Whether the period could end without a new violation.
+  [[nodiscard]] bool is_satisfied() const;
+  void report_violations();
+  void begin_period();
+  /// Fails the test for each expected failure that has not occurred.
+  void finish();
+
+  bool links_may_close = false;  ///< otherwise only a fault of the scenario may end a link
+
+ private:
+  [[nodiscard]] bool is_violated(std::string_view rule_name) const;
+
+  simulation& world_;
+  std::vector<std::pair<std::string, std::unique_ptr<rule>>> rules_;
+  std::vector<std::string> violated_;
+  bool has_failed_ = false;
+};
+
+/// The rules about each single delivery, in delivery_rules.cc.
+void add_delivery_rules(checker&);
+/// The rules about what must have happened by the end of a period, in progress_rules.cc.
+void add_progress_rules(checker&);
+
+/// A known fault of the product.
+struct expected_failure {
+  std::string_view test;  ///< `suite.name`; empty: the rule may fail in any test
+  std::string_view rule_name;
+  std::string_view cause;
+};
+[[nodiscard]] std::vector<expected_failure> expected_failures();
+
+}  // namespace wirebird::simulator

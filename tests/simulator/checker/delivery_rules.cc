@@ -1,0 +1,73 @@
+// The numbers are those of the guarantees in docs/architecture.md.
+#include "tests/simulator/simulation.hh"
+
+#include <tuple>
+
+namespace wirebird::simulator {
+
+namespace {
+
+/// Guarantee 1. A service import replaces the reply subject and adds a header.
+class intact_rule final : public rule {
+  std::string on_delivery(const simulation& world, const delivery& got) override {
+    const message& sent = got.what;
+    if (got.payload != payload_of(sent)) return "has another payload";
+    if (got.subject != world.record.subject_in(got.to.owner->account, sent))
+      return "has the subject " + std::string(got.subject);
+    if (got.reply.empty() != (sent.inbox == nullptr)) return "has lost or gained a reply subject";
+    if (sent.inbox != nullptr && sent.publisher->account != got.to.owner->account) return "";
+    if (sent.inbox != nullptr && got.reply != sent.inbox->subject)
+      return "has the reply subject " + std::string(got.reply);
+    return got.headers == (sent.has_headers ? message_headers : "") ? "" : "has other headers";
+  }
+};
+
+/// A message reaches only matching subscriptions, and none whose UNSUB is confirmed (guarantee 4).
+class addressed_rule final : public rule {
+  std::string on_delivery(const simulation& world, const delivery& got) override {
+    if (got.to.end_confirmed < got.what.sent) return "was sent after a confirmed UNSUB";
+    return world.record.matches(got.what, got.to) ? "" : "does not match";
+  }
+};
+
+/// Guarantee 2.
+class at_most_once_rule final : public rule {
+  std::string on_delivery(const simulation&, const delivery& got) override {
+    if (got.to.has(got.what)) return "came twice";
+    for (const subscription* const other : got.what.members)
+      if (other->queue == got.to.queue && other->owner->account == got.to.owner->account)
+        return "has also reached the member " + std::to_string(other->sid) + " of " +
+               describe(*other->owner);
+    return "";
+  }
+};
+
+/// Guarantee 3. Within a cluster, a publisher's messages keep their order across subjects too.
+class publisher_order_rule final : public rule {
+  std::string on_delivery(const simulation& world, const delivery& got) override {
+    const client& from = *got.what.publisher;
+    const bool is_near = from.home.options.cluster == got.to.owner->home.options.cluster;
+    std::size_t& newest =
+        newest_[{got.to.sid, from.number, is_near ? std::string_view() : got.what.subject}];
+    if (got.what.number >= newest) {
+      newest = got.what.number;
+      return "";
+    }
+    // A queue message takes another path if its member has gone, or if a hub has several nodes.
+    if (!got.to.queue.empty() && (!is_near || world.count("queue_members_vanished") > 0)) return "";
+    return "was overtaken by #" + std::to_string(newest);
+  }
+
+  std::map<std::tuple<std::size_t, std::size_t, std::string_view>, std::size_t> newest_;
+};
+
+}  // namespace
+
+void add_delivery_rules(checker& all) {
+  all.add("intact", std::make_unique<intact_rule>());
+  all.add("addressed", std::make_unique<addressed_rule>());
+  all.add("at most once", std::make_unique<at_most_once_rule>());
+  all.add("publisher order", std::make_unique<publisher_order_rule>());
+}
+
+}  // namespace wirebird::simulator

@@ -1,0 +1,190 @@
+#include "tests/simulator/clients/nats_client.hh"
+
+#include "tests/simulator/simulation.hh"
+
+#include <charconv>
+
+namespace wirebird::simulator {
+
+namespace {
+
+/// returns: the number at the front of the text, or SIZE_MAX.
+std::size_t leading_number(std::string_view text) {
+  std::size_t value = SIZE_MAX;
+  std::from_chars(text.data(), text.data() + text.size(), value);
+  return value;
+}
+
+}  // namespace
+
+nats_client::nats_client(simulation& world, node& server, const client_options& given)
+    : client(world, server, given, client_port) {
+  if (!options.sends_connect) return;
+  send(R"(CONNECT {"verbose":false,"protocol":1,"headers":true,"no_responders":true)");
+  if (!options.has_echo) send(R"(,"echo":false)");
+  if (!user.empty()) send(R"(,"pass":"secret","user":")" + user + "\"");
+  send("}\r\n");
+}
+
+subscription& nats_client::subscribe(const std::string& subject, const std::string& queue) {
+  subscription& made =
+      world_.record.add(subscription{.owner = this, .subject = subject, .queue = queue});
+  send("SUB " + subject + " " + queue + " " + std::to_string(made.sid) + "\r\n");
+  unconfirmed_.push_back(&made.confirmed);
+  subscriptions.push_back(&made);
+  return made;
+}
+
+subscription& nats_client::serve(const std::string& subject, const std::string& queue,
+                                 duration delay) {
+  subscription& made = subscribe(subject, queue);
+  made.response_delay = delay;
+  return made;
+}
+
+void nats_client::unsubscribe(subscription& gone) {
+  if (gone.ended) return;
+  gone.ended = world_.record.stamp();
+  send("UNSUB " + std::to_string(gone.sid) + "\r\n");
+  unconfirmed_.push_back(&gone.end_confirmed);
+}
+
+message& nats_client::send_message(message content) {
+  content.publisher = this;
+  message& made = world_.record.add(std::move(content));
+  const std::string payload = payload_of(made);
+  const std::string_view headers = made.has_headers ? message_headers : "";
+  std::string line = (made.has_headers ? "HPUB " : "PUB ") + made.subject + " ";
+  if (made.inbox != nullptr) line += made.inbox->subject + " ";
+  if (made.has_headers) line += std::to_string(headers.size()) + " ";
+  send(line.append(std::to_string(headers.size() + payload.size()))
+           .append("\r\n")
+           .append(headers)
+           .append(payload)
+           .append("\r\n"));
+  if (is_open()) made.stream_end = sent_bytes();
+  unconfirmed_.push_back(&made.confirmed);
+  return made;
+}
+
+message& nats_client::publish(const std::string& subject, std::size_t bytes, bool has_headers) {
+  return send_message({.subject = subject, .bytes = bytes, .has_headers = has_headers});
+}
+
+message& nats_client::request(const std::string& subject, std::size_t bytes) {
+  subscription& inbox = subscribe("inbox." + std::to_string(world_.record.subscriptions.size()));
+  inbox.request = &send_message({.subject = subject, .bytes = bytes, .inbox = &inbox});
+  return *inbox.request;
+}
+
+message& nats_client::respond(message& request, const std::string& reply) {
+  return send_message({.subject = reply, .response_to = &request});
+}
+
+void nats_client::flood(const std::string& subject, std::size_t bytes, std::size_t count) {
+  flood(count, [this, subject, bytes] { publish(subject, bytes); });
+}
+
+void nats_client::flood(std::size_t count, std::function<void()> send_one) {
+  flood_left_ = count;
+  flood_one_ = std::move(send_one);
+  on_writable();
+}
+
+void nats_client::on_writable() {
+  for (; flood_left_ > 0 && is_open() && backlog() < 2 * send_buffer_bytes; --flood_left_)
+    flood_one_();
+}
+
+void nats_client::ping(std::function<void()> on_pong) {
+  pings_.push_back({time_.now(), std::exchange(unconfirmed_, {}), std::move(on_pong)});
+  send("PING\r\n");
+}
+
+void nats_client::flush() {
+  if (options.sends_connect) ping();
+}
+
+void nats_client::drop_callbacks() {
+  on_message = nullptr;
+  flood_left_ = 0;
+  for (open_ping& each : pings_) each.on_pong = nullptr;
+}
+
+void nats_client::on_end() {
+  for (subscription* const each : subscriptions)
+    if (!each->ended) each->ended = world_.record.stamp();
+}
+
+void nats_client::on_pong() {
+  if (pings_.empty())
+    return world_.checks.fail("protocol", describe(*this) + " got a PONG without a PING");
+  const open_ping answered = std::move(pings_.front());
+  pings_.pop_front();
+  longest_ping = std::max(longest_ping, time_.now() - answered.sent);
+  const moment now = world_.record.stamp();
+  for (moment* const each : answered.confirms) *each = now;
+  if (answered.on_pong) answered.on_pong();
+}
+
+std::size_t nats_client::parse(std::string_view unparsed) {
+  const std::size_t end = unparsed.find("\r\n");
+  if (end == std::string_view::npos) return 0;
+  const std::string_view line = unparsed.substr(0, end);
+  if (line.starts_with("MSG ") || line.starts_with("HMSG "))
+    return parse_message(line, unparsed.substr(end + 2));
+  if (line == "PING") {
+    if (options.sends_connect) send("PONG\r\n");
+  } else if (line == "PONG") {
+    on_pong();
+  } else if (line.starts_with("INFO ")) {
+    has_seen_lame_duck = line.find(R"("ldm":true)") != std::string_view::npos;
+  } else if (line.starts_with("-ERR ") && may_be_closed) {
+    errors.emplace_back(line);
+  } else {
+    world_.checks.fail("protocol", describe(*this) + " got " + std::string(line.substr(0, 80)));
+  }
+  return end + 2;
+}
+
+std::size_t nats_client::parse_message(std::string_view line, std::string_view behind) {
+  std::array<std::string_view, 6> words;
+  std::size_t count = 0;
+  for (std::string_view rest = line; !rest.empty() && count < words.size(); ++count) {
+    words[count] = rest.substr(0, rest.find(' '));
+    rest.remove_prefix(std::min(rest.size(), words[count].size() + 1));
+  }
+  const std::size_t total = leading_number(words[--count]);
+  if (behind.size() < 2 || behind.size() - 2 < total) return 0;
+  const std::size_t length = line.size() + total + 4;
+  const std::size_t header_bytes = line[0] == 'H' ? leading_number(words[--count]) : 0;
+  const std::string_view headers = behind.substr(0, header_bytes);
+  const std::string_view payload = behind.substr(header_bytes, total - header_bytes);
+  const std::size_t sid = leading_number(words[2]);
+  if (sid == SIZE_MAX) return length;
+
+  history& record = world_.record;
+  subscription* const to = sid < record.subscriptions.size() ? &record.subscriptions[sid] : nullptr;
+  const bool is_valid = to != nullptr && to->owner == this && behind.substr(total, 2) == "\r\n";
+  if (is_valid && to->request != nullptr && headers.starts_with("NATS/1.0 503")) {
+    ++to->request->no_responders;
+    return length;
+  }
+  message* const what = record.find_message(payload);
+  if (!is_valid || what == nullptr) {
+    world_.checks.fail("intact", describe(*this) + " got an unknown " + std::string(line));
+    return length;
+  }
+  const delivery arrived{*what,   *to,     words[1],      count > 3 ? words[3] : "",
+                         headers, payload, record.stamp()};
+  world_.checks.on_delivery(arrived);
+  ++received;
+  if (to->response_delay && !arrived.reply.empty())
+    world_.responses.after(*to->response_delay, [this, what, reply = std::string(arrived.reply)] {
+      respond(*what, reply);
+    });
+  if (on_message) on_message(arrived);
+  return length;
+}
+
+}  // namespace wirebird::simulator

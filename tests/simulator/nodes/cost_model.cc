@@ -1,0 +1,53 @@
+#include "tests/simulator/nodes/cost_model.hh"
+
+#include "dataplane/worker/worker.hh"
+#include "tests/simulator/network/nic.hh"
+
+namespace wirebird::simulator {
+
+namespace {
+
+constexpr std::uint64_t iteration_ns = 300;
+constexpr std::uint64_t clock_reading_ns = 30;
+
+}  // namespace
+
+void cost_model::charge_for(const worker::worker& self, const nic_queue& queue) {
+  const auto charge = [this](const char* name, double ns, const auto&... counts) {
+    (terms_.push_back({name, static_cast<std::uint64_t>(ns * 1000), &counts}), ...);
+  };
+  const tcp::counters& tcp = self.port->tcp.counts();
+  const broker::counters& of = self.broker.counts();
+  charge("received_frame", 30, queue.received_frames);
+  charge("received_segment", 200, tcp.segments_in);
+  charge("received_byte", 0.15, tcp.received_bytes);
+  charge("sent_packet", 400, queue.sent_packets);
+  charge("read_message", 50, of.in_msgs, of.route_in_msgs, of.leaf_in_msgs, of.gateway_in_msgs,
+         of.worker_messages_received);
+  charge("written_message", 50, of.out_msgs, of.route_out_msgs, of.leaf_out_msgs,
+         of.gateway_out_msgs, of.worker_messages_sent);
+  charge("cache_miss", 200, of.match_cache_misses);
+  charge("subscription_change", 400, of.subscriptions_added, of.subscriptions_removed);
+  charge("opened_connection", 3000, of.connections);
+  charge("closed_connection", 1000, tcp.ended_server_closed, tcp.ended_server_reset,
+         tcp.ended_peer_closed, tcp.ended_peer_reset);
+}
+
+duration cost_model::work() const {
+  std::uint64_t picoseconds = 0;
+  for (const term& each : terms_) picoseconds += each.picoseconds * each.count->value();
+  return duration(picoseconds / 1000);
+}
+
+duration cost_model::overhead() const {
+  return duration(iterations.value() * iteration_ns + clock_readings.value() * clock_reading_ns);
+}
+
+std::vector<cost_model::term> cost_model::terms() const {
+  std::vector<term> all = terms_;
+  all.push_back({"iteration", iteration_ns * 1000, &iterations});
+  all.push_back({"clock_reading", clock_reading_ns * 1000, &clock_readings});
+  return all;
+}
+
+}  // namespace wirebird::simulator

@@ -1,0 +1,205 @@
+#include "tests/simulator/nodes/host.hh"
+
+#include "dataplane/worker/poll_loop.hh"
+
+namespace wirebird::simulator {
+
+namespace {
+
+/// A worker that polls without doing work repeats its iteration at growing intervals up to this
+/// one, which saves real time. Frames and doorbells still wake it at once.
+constexpr duration spin_pause_max = 20us;
+constexpr duration preemption_max = 100us;
+/// A machine of clients gathers its input and output for this long.
+constexpr duration machine_interval = 5us;
+
+tcp::options tcp_options_of(const host& owner) {
+  tcp::options made;
+  made.connections_max = owner.options.connections_max;
+  made.half_open_max = std::min(made.half_open_max, made.connections_max);
+  made.time_wait_max = std::min(made.time_wait_max, made.connections_max);
+  made.steady_timeouts = 10;
+  if (owner.is_server) made.receive_buffer_bytes *= 2;  // as in transport_port.cc
+  return made;
+}
+
+unsigned queues_of(const node_options& options) {
+  return options.queues == 0 ? options.workers : options.queues;
+}
+
+const worker::snapshot& default_snapshot() {
+  static const worker::snapshot defaults{};
+  return defaults;
+}
+
+}  // namespace
+
+core::core(timeline& time, host& owner, unsigned number)
+    : actor(time),
+      self({.arena_bytes = owner.options.arena_bytes,
+            .secret = {time.choices.next(), number},
+            .seed = time.choices.next(),
+            .start = time.now(),
+            .mesh = owner.lanes_ ? &*owner.lanes_ : nullptr,
+            .number = number},
+           owner.first_snapshot_.rules, owner.first_snapshot_.identity, owner, owner),
+      queue(owner.device, *this, self.memory),
+      host_(owner) {
+  self.budget.set_clock(*this);
+  const nic& device = owner.device;
+  packet_queue* outermost = &queue;
+  if (self.mesh != nullptr) {
+    self.mesh->doorbell_of(number).belongs_to(*this);
+    outermost = &steering.emplace(number, queue, self.memory, *owner.frame_lanes_, *self.mesh,
+                                  device.director);
+  }
+  const net::link_options addresses{.address = {address_of(device.number), 24},
+                                    .gateway = {},
+                                    .more_addresses = {{address_of(device.number, true), 64}}};
+  self.port.emplace(addresses, tcp_options_of(owner), *outermost, self.memory, self.port_timers,
+                    self.choices, self.secret);
+  dialer.emplace(
+      self.port->tcp, self.timers, self.choices,
+      [&device](const ip_address&) { return address_of(device.number); },
+      [&device, number](const endpoint& remote, const endpoint& local) {
+        return device.director.worker_of(remote, local) == number;
+      });
+  if (owner.is_server) costs_.charge_for(self, queue);
+  actor::wake();
+}
+
+void core::post(std::function<void(worker::worker&, instant)> action) {
+  posted_.push_back(std::move(action));
+  actor::wake();
+}
+
+instant core::local_time() {
+  if (host_.running_ != this) return time_.now();
+  return clock_origin_ + (costs_.work() + costs_.overhead()) * host_.options.slowdown;
+}
+
+instant core::read() noexcept {
+  costs_.clock_readings.add();
+  return local_time();
+}
+
+void core::interrupt() {
+  // The jitter varies the order in which workers run.
+  const instant now = host_.running_ != nullptr ? host_.running_->local_time() : time_.now();
+  wake_at(now + time_.any_time_below(1us));
+}
+
+void core::before_receive() {
+  const unsigned rate = host_.options.preemption;
+  if (rate == 0 || !time_.choices.chance(rate, 1000)) return;
+  const instant stopped = local_time();
+  host_.running_ = nullptr;
+  is_preempted_ = true;
+  time_.run_until(stopped + time_.any_time_below(preemption_max));
+  is_preempted_ = false;
+  host_.running_ = this;
+  clock_origin_ += time_.now() - stopped;
+  actor::wake();  // in place of the runs that were skipped meanwhile
+}
+
+bool core::iterate(instant now) {
+  iteration_observer* const observer = host_.is_server ? iteration_observer::installed : nullptr;
+  if (observer != nullptr) observer->before_iteration(costs_);
+  costs_.iterations.add();
+  if (!posted_.empty())
+    for (const auto& action : std::exchange(posted_, {})) action(self, now);
+  commands.obey(self, now);
+  if (self.routes) self.routes->obey(self.broker, &*dialer, self.tls, now);
+  const bool is_busy = worker::iterate(self, now);
+  if (is_busy || !self.broker.flushed().empty())
+    self.load.on_busy(now, local_time(), self.broker.flushed());
+  if (observer != nullptr) observer->after_iteration(costs_);
+  return is_busy;
+}
+
+bool core::falls_asleep() {
+  if (self.mesh != nullptr) {
+    self.mesh->doorbell_of(self.number).going_to_sleep();
+    if (self.broker.has_news()) return false;
+  }
+  is_asleep_ = false;
+  self.port->queue.wait(1s);
+  return is_asleep_;
+}
+
+void core::run(instant now) {
+  if (is_preempted_) return;
+  if (self.mesh != nullptr) self.mesh->doorbell_of(self.number).awake();
+  const duration work_before = costs_.work();
+  const duration overhead_before = costs_.overhead();
+  clock_origin_ = now - (work_before + overhead_before) * host_.options.slowdown;
+  host_.running_ = this;
+  const bool is_busy = iterate(now);
+  const instant end = host_.is_server ? local_time() : now + machine_interval;
+  host_.running_ = nullptr;
+  const duration work = costs_.work() - work_before;
+  longest_iteration = std::max(longest_iteration, work + costs_.overhead() - overhead_before);
+  block_until(end);
+
+  if (!is_busy && falls_asleep()) {
+    spin_pause_ = {};
+    wake_at(worker::next_deadline(self));
+    if (self.port->link.has_queued()) wake_at(end + 1ms);
+    return;
+  }
+  const bool is_spinning = host_.is_server && work == duration::zero();
+  spin_pause_ = is_spinning ? std::min(2 * spin_pause_ + 100ns, spin_pause_max) : duration::zero();
+  if (is_spinning && self.mesh != nullptr) self.mesh->doorbell_of(self.number).going_to_sleep();
+  wake_at(end + spin_pause_);
+}
+
+host::host(timeline& time, ethernet& network, const node_options& given,
+           const worker::snapshot* first)
+    : options(given),
+      is_server(first != nullptr),
+      device(time, network, given.wire, given.workers, queues_of(given)),
+      first_snapshot_(is_server ? *first : default_snapshot()) {
+  if (options.workers > 1) {
+    if (options.lane_bytes == 0)
+      lanes_.emplace(options.workers);
+    else
+      lanes_.emplace(options.workers, options.lane_bytes, options.detached_lane_bytes);
+    frame_lanes_.emplace(options.workers, queues_of(options));
+  }
+  for (unsigned number = 0; number < options.workers; ++number)
+    cores.emplace_back(time, *this, number);
+}
+
+host::~host() {
+  if (cores.front().self.port) release();
+}
+
+void host::on_client_closed(const broker::client_identity& client,
+                            broker::close_reason why) noexcept {
+  close_reasons[{client.remote.address.octets.back(), client.remote.port}] = to_string(why);
+}
+
+std::string host::release() {
+  for (core& each : cores) {
+    each.dialer.reset();
+    each.self.port.reset();
+    each.self.http.reset();
+  }
+  for (int round = 0; round < 3; ++round)
+    for (core& each : cores)
+      static_cast<void>(each.steering ? each.steering->give_back() : each.queue.give_back());
+  std::string left;
+  const auto note = [&left](std::size_t count, const char* what) {
+    if (count > 0) left += " " + std::to_string(count) + " " + what;
+  };
+  for (core& each : cores) {
+    note(each.self.broker.sessions(), "sessions");
+    note(each.self.broker.is_settled() ? 0 : 1, "unsettled worker");
+    note(each.queue.frames().in_use(), "frames");
+    note(each.self.memory.blocks_in_use(), "blocks");
+    note(each.self.timers.armed() + each.self.port_timers.armed(), "timers");
+  }
+  return left;
+}
+
+}  // namespace wirebird::simulator

@@ -1,0 +1,200 @@
+#include "tests/simulator/simulation.hh"
+
+#include "tests/simulator/nodes/host.hh"
+#include "tests/simulator/nodes/link_control.hh"
+
+namespace wirebird::simulator {
+
+namespace {
+
+/// A retransmission follows a lost frame within this time, unless it was lost many times.
+constexpr duration retransmission_time = 1100ms;
+/// The longest silence before a missing message counts as lost.
+constexpr duration delivery_stall_max = 5s;
+/// The same for a missing link or PONG, which may have to wait for a peer's timeout.
+constexpr duration recovery_stall_max = 5min;
+
+bool is_established(const node& at, const ethernet::cut_end& end) {
+  const nic& device = at.machine().device;
+  if (address_of(device.number) != end.local.address) return false;
+  const tcp::stack& stack =
+      at.worker_at(device.director.worker_of(end.remote, end.local)).port->tcp;
+  return stack.status_of({.local = end.local, .remote = end.remote}).is == tcp::state::established;
+}
+
+}  // namespace
+
+simulation::simulation(std::uint64_t seed_value, const std::vector<node_options>& first_nodes,
+                       account_options given)
+    : seed(seed_value), accounts(std::move(given)), time(seed) {
+  for (const node_options& each : first_nodes) add_node(each);
+  add_machine();
+  if (nodes.empty()) return;
+  run_until([this] { return has_all_data_connections(); });
+  settle();
+}
+
+simulation::~simulation() {
+  for (const auto& each : clients) each->drop_callbacks();
+  script.clear();
+  if (!checks.has_failed()) settle();
+  network.faults = {};
+  for (const auto& each : clients) each->reset();
+  for (const auto& each : nodes) each->stop();
+  run_until([this] { return std::ranges::all_of(nodes, &node::has_stopped); }, 10min);
+  run(5ms);
+  for (const auto& each : nodes) {
+    const std::string left = each->machine().release();
+    expect(left.empty(), "no leftovers", each->name + " ends with" + left);
+  }
+  checks.finish();
+}
+
+node& simulation::add_node(const node_options& options) {
+  if (!nodes.empty()) checks.on_link_fault();
+  for (const auto& each : nodes) each->control().wake();
+  return *nodes.emplace_back(std::make_unique<node>(*this, options, nodes.size()));
+}
+
+std::size_t simulation::add_machine(const wire_options& wire, std::uint32_t connections_max) {
+  machines_.push_back(std::make_unique<host>(
+      time, network,
+      node_options{
+          .wire = wire, .arena_bytes = std::size_t{4} << 30U, .connections_max = connections_max}));
+  return machines_.size() - 1;
+}
+
+nats_client& simulation::connect(std::size_t node_number, const client_options& options) {
+  return connect_as<nats_client>(node_number, options);
+}
+
+std::uint16_t simulation::next_port() {
+  return static_cast<std::uint16_t>(10'000 + ports_++ % 55'000);
+}
+
+void simulation::cut_link() {
+  checks.on_link_fault();
+  ++network.pending_cuts;
+}
+
+void simulation::expect(bool holds, const std::string& rule_name, const std::string& description) {
+  if (!holds) checks.fail(rule_name, description);
+}
+
+duration simulation::run_until(const std::function<bool()>& condition, duration limit) {
+  const instant begin = now();
+  while (!condition()) {
+    if (now() - begin >= limit) {
+      checks.fail("progress",
+                  "a condition is still false after " + std::to_string(limit / 1ms) + " ms");
+      break;
+    }
+    run(20us + (now() - begin) / 64);
+  }
+  return now() - begin;
+}
+
+std::uint64_t simulation::activity() const {
+  std::uint64_t sum = record.events();
+  for (const auto& each : nodes) sum += each->activity();
+  return sum;
+}
+
+bool simulation::run_while_active(const std::function<bool()>& condition, duration stall_max) {
+  const instant begin = now();
+  for (instant last_active = begin; !condition();) {
+    if (now() - last_active > stall_max || now() - begin > 1h) return false;
+    const std::uint64_t before = activity();
+    run(1ms + (now() - begin) / 4);
+    if (activity() != before) last_active = now();
+  }
+  return true;
+}
+
+void simulation::wait_for_silence() {
+  const instant limit = now() + 1h;
+  for (std::uint64_t before = UINT64_MAX; before != activity() && now() < limit;) {
+    before = activity();
+    time.run_until(network.last_drop + retransmission_time);
+    run(50ms + 20 * network.longest_delay());
+  }
+}
+
+std::string simulation::find_obstacle() const {
+  for (const auto& each : nodes) {
+    if (each->frozen_until() > now()) return each->name + " is frozen";
+    if (each->is_leaving() && !each->has_stopped() && !each->has_crashed())
+      return each->name + " does not stop";
+  }
+  for (const auto& each : clients)
+    if (each->is_open() && each->awaits_answer()) return describe(*each) + " gets no answer";
+  return has_all_links() ? "" : "a link is missing, or a broken link is still open";
+}
+
+void simulation::settle() {
+  script.clear();
+  network.faults = {};
+  network.pending_cuts = 0;
+  for (const auto& each : clients) {
+    each->resume_reading();
+    if (each->is_open()) each->flush();
+  }
+  for (bool is_clear = false; !is_clear; is_clear = find_obstacle().empty()) {
+    if (!run_while_active([this] { return find_obstacle().empty(); }, recovery_stall_max)) {
+      checks.fail("progress", find_obstacle());
+      break;
+    }
+    wait_for_silence();
+  }
+  if (!run_while_active([this] { return checks.is_satisfied(); }, delivery_stall_max))
+    checks.report_violations();
+  checks.begin_period();
+}
+
+std::vector<node*> simulation::running_nodes() const {
+  std::vector<node*> found;
+  for (const auto& each : nodes)
+    if (each->is_running()) found.push_back(each.get());
+  return found;
+}
+
+bool simulation::has_all_links() const {
+  const std::vector<node*> running = running_nodes();
+  std::size_t dialled = 0;
+  std::size_t ends = 0;
+  for (const node* const one : running) {
+    const auto members = std::ranges::count(running, one->options.cluster,
+                                            [](const node* each) { return each->options.cluster; });
+    if (!one->control().has_dialled_all() ||
+        std::cmp_not_equal(one->control().routes() + 1, members))
+      return false;
+    for (const ethernet::cut_end& each : network.cuts)
+      if (is_established(*one, each)) return false;
+    dialled += one->control().dialled_gateways_and_leaves();
+    for (const core& each : one->machine().cores)
+      ends +=
+          each.self.broker.gateways().connections() + each.self.broker.leaf_nodes().connections();
+  }
+  return ends == 2 * dialled;
+}
+
+bool simulation::has_all_data_connections() const {
+  const std::vector<node*> running = running_nodes();
+  return has_all_links() && std::ranges::all_of(running, [&running](const node* one) {
+           std::size_t wanted = 0;
+           for (const node* const other : running)
+             if (other != one && other->options.cluster == one->options.cluster)
+               wanted += std::min({std::max(one->options.workers, other->options.workers),
+                                   one->rules().route.connections_max,
+                                   other->rules().route.connections_max});
+           return one->route_connections().size() == wanted;
+         });
+}
+
+std::uint64_t simulation::count(std::string_view name) const {
+  std::uint64_t sum = 0;
+  for (const auto& each : nodes) sum += each->count(name);
+  return sum;
+}
+
+}  // namespace wirebird::simulator
