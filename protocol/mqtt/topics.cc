@@ -46,6 +46,18 @@ bool convert_levels(std::string_view topic, bool allows_wildcards, std::string& 
   return !topic.empty() && is_valid_text(topic);
 }
 
+/// Whether the subject has a slash that no topic produces. Such a slash is dropped, so decoding
+/// spaces in that subject would give a topic a second subject, which its permissions do not cover.
+bool has_stray_slash(std::string_view subject) noexcept {
+  for (const std::string_view token : tokens(subject)) {
+    if (token == "/") continue;
+    for (auto at = token.find('/'); at != std::string_view::npos; at = token.find('/', at + 2))
+      if (!token.substr(at).starts_with("//") && !token.substr(at).starts_with(escaped_space))
+        return true;
+  }
+  return false;
+}
+
 std::optional<std::uint64_t> take_varint(std::string_view& rest) noexcept {
   std::uint64_t value = 0;
   for (unsigned shift = 0; shift < 64 && !rest.empty(); shift += 7) {
@@ -99,6 +111,7 @@ std::string subject_of_filter(std::string_view filter) {
 void topic_of_subject(std::string_view subject, std::string& topic) {
   topic.resize(subject.size());
   char* out = topic.data();
+  std::optional<bool> decodes_spaces;
   for (std::size_t i = 0; i < subject.size(); ++i) {
     if (subject[i] != '/') {
       *out++ = subject[i] == '.' ? '/' : subject[i];
@@ -106,6 +119,8 @@ void topic_of_subject(std::string_view subject, std::string& topic) {
       *out++ = '.';
       ++i;
     } else if (subject.substr(i).starts_with(escaped_space)) {
+      if (!decodes_spaces) decodes_spaces = !has_stray_slash(subject);
+      if (!*decodes_spaces) continue;
       *out++ = ' ';
       i += escaped_space.size() - 1;
     }
