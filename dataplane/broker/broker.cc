@@ -278,6 +278,7 @@ void broker::finish_input(instant now) {
   for (const auto& each : sessions_) each->finish_input(now);
   for (const auto& each : internals_) each->finish_input(now);
   links_.finish_input(now);
+  if (mqtt_ != nullptr) mqtt_->prepare_shutdown(now);
 }
 
 bool broker::is_finishing_input() const noexcept {

@@ -115,10 +115,17 @@ class Device(Connection):
         self.send(packet(first, word(number)))
         return self
 
-    def flush(self):
+    def ping(self):
         self.send(packet(PINGREQ))
         self.reply(PINGRESP)
         return self
+
+    def flush(self):
+        """Waits for the answers to all earlier packets. After 0.25 s, PINGRESP may overtake them,
+        which UNSUBACK never does."""
+        began = time.monotonic()
+        self.ping()
+        return self if time.monotonic() - began < 0.1 else self.unsubscribe('flush')
 
     def finish_exchanges(self):
         self.wait(lambda: not self.unreleased)

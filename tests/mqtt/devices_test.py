@@ -2,7 +2,8 @@
 
 from tests.harness import certificates, expect, main, mqtt
 from tests.harness.mqtt import packet, publish_packet, string, word
-from tests.mqtt.brokers import Broker, accounts, exchange, hub_and_leaf
+from tests.mqtt.brokers import Broker, accounts, consumers, exchange
+from tests.mqtt.lines import Sites
 
 PATIENT = 'js_api_timeout: "60s"\n'
 
@@ -51,6 +52,11 @@ def test_topics_with_spaces():
         client.publish(subject, 'down')
         expect(device.take()[:2], (topic, 'down'))
     server.wait_for_retained('z/+', dict.fromkeys(topics, 'x'), user='a')
+    # No other subject can pass for the forbidden topic.
+    watcher = server.device(user='a').subscribe('+/+').flush()
+    watcher.messages.clear()
+    server.client('u').publish('z.No/%20G/o', 'x')
+    expect(watcher.take().topic, 'z/No%20Go')
 
 
 def test_more_filters_than_the_default_limit_of_the_engine():
@@ -75,13 +81,22 @@ def test_a_proxy_header_names_the_device():
 
 
 def test_filters_that_overfill_the_session_record_are_refused():
-    hub, leaf = hub_and_leaf('max_payload: 32768', PATIENT)
+    sites = Sites(more='max_payload: 32768')
+    hub, leaf = sites.hub, sites.edge()
     for name, server in ('near', hub), ('far', leaf):
         device = server.device_soon(name, clean=False)
         granted = device.granted(*(f'{name}/{each}' for each in range(120)), qos=1)
         expect((granted[:63], granted[-1]), (63 * [1], mqtt.REFUSED))
         device.disconnect()
         expect(leaf.device_soon(name, clean=False).publish(f'{name}/0', 'x', 1).take().qos, 1)
+
+
+def test_many_described_consumers_in_the_jetstream_of_a_hub():
+    sites = Sites()
+    device = sites.edge().device('thermo-1').subscribe(*(f't/{each}' for each in range(130)), qos=1)
+    expect(device.publish('t/129', 'x', 1).take().qos, 1)
+    expect([each['config']['description'] for each in consumers(sites.hub.client())],
+           130 * ['MQTT client thermo-1'])
 
 
 if __name__ == '__main__':

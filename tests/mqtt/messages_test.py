@@ -88,7 +88,8 @@ def test_messages_of_one_size_keep_their_own_qos(binary):
     server.client().send(''.join(f'HPUB t 25 28\r\nNATS/1.0\r\nNmqtt-Pub:{qos}\r\n\r\n{body}\r\n'
                                  for body, qos in wanted))
     for device in subscribers:
-        expect([device.take()[1:3] for _ in wanted[::2]], wanted[::2])
+        live = [(body, 0) for body, qos in wanted if server.is_ours or qos == 0]
+        expect(sorted(device.take()[1:3] for _ in live), live)
 
 
 @on_both

@@ -5,6 +5,7 @@ from tests.harness import OLDEST, expect, free_port, main, wait_for
 from tests.harness.mqtt import PUBACK, SUBSCRIBE, packet, publish_packet, string, word
 from tests.harness.processes import status_of
 from tests.mqtt.brokers import Broker, accounts, consumers, count_of
+from tests.mqtt.lines import Sites
 
 OPTIONS = 'js_api_timeout: "60s", ack_wait: "1h"'
 
@@ -54,16 +55,20 @@ def test_subscribers_of_each_qos_get_imported_and_republished_messages():
                 expect([each.take().body for each in watchers], 5 * [body])
 
 
+def crash(server):
+    engine = server.engine()
+    server.kill()
+    wait_for('the end of the engine', lambda: status_of(engine).get('State', 'Z')[0] == 'Z')
+
+
 def test_a_restart_deletes_the_clean_sessions_of_the_last_process():
-    for name, end in ('n1', Broker.kill), (None, Broker.stop):
+    for name in 'n1', None:
         server = Broker(mqtt=OPTIONS, name=name)
         server.device('kept', clean=False).subscribe('other', qos=1)
         server.device('clean').subscribe('t/#', qos=2)
         expect([consumers(server.client(), each)[0]['config'].get('inactive_threshold')
-                for each in ('kept', 'clean')], [None, None])
-        engine = server.engine()
-        end(server)
-        wait_for('the end of the engine', lambda: status_of(engine).get('State', 'Z')[0] == 'Z')
+                for each in ('kept', 'clean')], [None, 24 * 3600 * 10**9])
+        crash(server)
         server = Broker(mqtt=OPTIONS, name=name, store=server.store)
         client = server.client()
         server.device().publish('t', 'x', 1).subscribe('live', qos=1)
@@ -84,7 +89,7 @@ def check_partition(name):
                   mqtt='js_domain: hub', jetstream=None, name=name)
     device = edge.device_soon().subscribe('t', qos=1)
     hub.device('abandoned').subscribe('t', qos=1)
-    hub.stop()
+    crash(hub)
     hub = Broker(jetstream='domain: hub', name=name, store=hub.store)
     hub.device().publish('t', 'meanwhile', 1)
     client = hub.client()
@@ -116,6 +121,28 @@ def test_a_failed_write_of_the_session_leaves_no_new_consumer():
     expect(device.ending(), [])
     wait_for('the clean-up', lambda: [each['config']['filter_subject']
                                       for each in consumers(client)] == ['$MQTT.msgs.kept'])
+
+
+def test_a_leaf_node_leaves_no_consumer_of_a_clean_session():
+    sites = Sites()
+    edge, client = sites.edge(), sites.hub.client()
+    edge.device('kept', clean=False).subscribe('t', qos=1)
+    edge.device('killed').subscribe('t/#', qos=1)
+    edge.kill()
+    edge = sites.edge()
+    edge.device('stopped').subscribe('t/#', qos=1)
+    wait_for('the clean-up after the restart', lambda: not consumers(client, 'killed'))
+    edge.stop()
+    wait_for('the clean-up at the shutdown', lambda: not consumers(client, 'stopped'))
+    expect(len(consumers(client)), 1)
+
+
+def test_a_connected_clean_session_gets_an_expired_consumer_back():
+    server = Broker(mqtt=OPTIONS)
+    device, client = server.device().subscribe('t', qos=1), server.client()
+    engines.call(client, 'CONSUMER.DELETE.$MQTT_msgs.' + consumers(client)[0]['name'])
+    wait_for('the new consumer', lambda: consumers(client))
+    expect(device.publish('t', 'x', 1).take().qos, 1)
 
 
 if __name__ == '__main__':

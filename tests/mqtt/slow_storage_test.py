@@ -6,6 +6,7 @@ from tests.engine import engines
 from tests.harness import WIREBIRD, expect, main, mqtt, retry
 from tests.harness.mqtt import publish_packet
 from tests.mqtt.brokers import Broker, accounts, cluster
+from tests.mqtt.lines import Sites
 
 PATIENT = 'js_api_timeout: "60s"\n'
 
@@ -98,7 +99,7 @@ def test_a_client_is_served_while_its_retained_messages_are_loaded():
     device.send(retained('r', 2000, 'x'))
     device.publish('r/last', 'x', 1, True).subscribe('r/+')
     with server.engine_stopped():
-        device.publish('t', 'meanwhile').flush()
+        device.publish('t', 'meanwhile').ping()
         expect(watcher.take().body, 'meanwhile')
     assert device.wait(lambda: len(device.messages) == 2001)
 
@@ -113,6 +114,71 @@ def test_cached_messages_may_exceed_max_pending():
     for qos in 0, 2:
         reader = server.device(f'd{qos}', 'a', clean=False).subscribe('+/+', qos=qos)
         assert reader.wait(lambda: len(reader.messages) == 200)
+
+
+def subscribe_packet(number, text, qos):
+    return mqtt.packet(mqtt.SUBSCRIBE, mqtt.word(number), mqtt.string(text), bytes([qos]))
+
+
+def test_pings_and_acknowledgements_pass_any_packet_that_waits():
+    server = Broker(mqtt='js_api_timeout: "600s"')
+    watcher = server.client().subscribe('after')
+    acks = server.client().subscribe('$JS.ACK.>')
+    for name, (first, answers, passes) in enumerate([
+            (subscribe_packet(9, 'new', 0), [mqtt.SUBACK], True),
+            (subscribe_packet(9, 'new', 1), [mqtt.SUBACK], False),
+            (mqtt.packet(mqtt.UNSUBSCRIBE, mqtt.word(9), mqtt.string('old')),
+             [mqtt.UNSUBACK], True),
+            (publish_packet('x', 'x', 2, id=9) + mqtt.packet(mqtt.PUBREL, mqtt.word(9)),
+             [mqtt.PUBREC, mqtt.PUBCOMP], False),
+            (300 * publish_packet('x', 'x', 1, id=9), 300 * [mqtt.PUBACK], False)]):
+        device = server.device(f'd{name}', clean=False).subscribe(f't{name}', 'old', qos=1)
+        device.acknowledges = False
+        delivery = device.publish(f't{name}', 'x', 1).take()
+        with server.engine_stopped():
+            device.send(first)
+            device.publish('after', 'x').ping().answer(mqtt.PUBACK, delivery.id).ping()
+            acks.take()
+            if passes:
+                watcher.take()
+            expect((device.replies, watcher.flush().messages), ([], []))
+        expect([each[0] for each in device.flush().replies], answers)
+        if not passes:
+            watcher.take()
+    expect(sum(each['in_msgs'] for each in server.connections() if 'mqtt_client' in each), 311)
+
+
+def test_deferred_packets_precede_a_malformed_one():
+    server = Broker(mqtt=PATIENT)
+    watcher = server.client().subscribe('t')
+    for bad in b'\xf0\0', mqtt.connect_packet(), b'\x30\xff\xff\xff\x7f':
+        device = server.device()
+        device.send(subscribe_packet(1, 'other', 1) + publish_packet('t', 'before') + bad
+                    + publish_packet('t', 'behind'))
+        device.ending()
+        expect(watcher.take().body, 'before')
+
+
+def test_consecutive_subscribes_share_their_round_trips():
+    server = Broker(mqtt=PATIENT)
+    device, requests = server.device(), server.client().subscribe('$JS.API.CONSUMER.DURABLE.>')
+    with server.engine_stopped():
+        device.send(b''.join(subscribe_packet(each, f't{each}', each % 3) for each in range(1, 10)))
+        expect(len({requests.take().subject for _ in range(6)}), 6)
+    expect(device.flush().replies,
+           [(mqtt.SUBACK, mqtt.word(each) + bytes([each % 3])) for each in range(1, 10)])
+
+
+def test_a_subscription_that_reaches_the_publisher_after_the_answer_of_storage():
+    sites = Sites()
+    door = sites.edge().device().publish('door/a', 'closed', 1, True)
+    with sites.line.interruption:
+        readers = [sites.hub.device().subscribe('door/+', qos=qos) for qos in (0, 1)]
+        expect([each.take().body for each in readers], 2 * ['closed'])
+        sites.hub.device().publish('door/b', 'live', 0, True).flush()
+        door.publish('door/a', 'open', 0, True).ping()
+    for each in readers:
+        expect([each.take().body, each.take().body, each.flush().messages], ['live', 'open', []])
 
 
 if __name__ == '__main__':

@@ -8,6 +8,8 @@
 
 namespace wirebird::broker {
 
+struct live_packets;
+
 /// Replaces the NATS protocol of a client_session, which owns it. Logins, accounts, limits, flow
 /// control and monitoring remain the session's.
 class client_dialect {
@@ -21,7 +23,7 @@ class client_dialect {
   /// Called where a NATS client would get its PONG.
   virtual void on_workers_caught_up(instant now) = 0;
   /// As subscriber::withhold().
-  [[nodiscard]] virtual bool withhold(std::string_view packets, instant now) = 0;
+  [[nodiscard]] virtual bool withhold(const live_packets&, instant now) = 0;
   /// As publisher::is_busy().
   [[nodiscard]] virtual bool is_busy() const noexcept = 0;
   /// May be called within a fan-out, so it must not publish.

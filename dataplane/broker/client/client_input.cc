@@ -26,6 +26,11 @@ void client_session::on_bytes(slice_queue& unread, instant now) {
     caught_up_bytes_ = is_behind_unsubscribe ? static_cast<std::uint32_t>(input.size()) : 0;
     unread.consume(offered - input.size());
   }
+  count_input_since(before, now);
+  on_read(unread.size(), now);
+}
+
+void client_session::count_input_since(const session_traffic& before, instant now) {
   if (!terms_.is_control) {
     // A client changes its account only after a verdict, which comes between two reads.
     const std::uint64_t messages = traffic_.in_msgs - before.in_msgs;
@@ -38,7 +43,6 @@ void client_session::on_bytes(slice_queue& unread, instant now) {
   note_traffic();
   if (limiter_ != nullptr) [[unlikely]]
     limiter_->charge(now);
-  on_read(unread.size(), now);
 }
 
 void client_input::parse(client_session& owner, const slice& piece, std::string_view& input,

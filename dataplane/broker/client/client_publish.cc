@@ -41,14 +41,18 @@ bool is_reserved_reply(std::string_view reply) noexcept {
          is_gateway_reply(reply);
 }
 
-/// Replaces a message that mentions `Nats-Request-Info` by a copy without it, which lies in
-/// `builder`. returns: false if there is no memory for the copy.
-bool remove_request_info(publication& message, message_builder& builder) {
+/// Removes `Nats-Request-Info`, and puts a space before the value of `Nmqtt-Pub`, as NATS libraries
+/// do: only servers may claim that a message is stored. A changed message lies in `builder`.
+/// returns: false if there is no memory for it.
+bool remove_server_claims(publication& message, message_builder& builder, bool may_grow) {
   std::string pieces;
   const std::string_view block = headers_of(message, pieces);
-  if (!mentions_request_info(block)) return true;
+  const std::string_view subject = message.item.subject;
+  if (!mentions_request_info(block) && !forwards_mqtt_message(subject, block)) return true;
   std::string kept;
   append_without_request_info(kept, block);
+  if (may_grow && forwards_mqtt_message(subject, kept))
+    kept.insert(mqtt_headers_front.size(), 1, ' ');
   std::optional<publication> copy = builder.with_headers(message, kept);
   if (copy) message = std::move(*copy);
   return copy.has_value();
@@ -83,7 +87,7 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
                         std::string_view*) {
     if (!scanner.scan_client(line, out)) return false;
     hash = state.interest.hash()(out.subject, id);
-    return !out.has_headers() || (terms_.headers && !has_special_headers(out.headers(), account()));
+    return !out.has_headers() || (terms_.headers && !has_special_headers(out, account()));
   };
   scan_window ahead(state.interest.cache());
   while (ahead.next(at, scan, next)) {
@@ -219,7 +223,9 @@ void client_session::publish_gathered(stored_handle whole, instant now) {
   next.stored = std::move(whole);
   if (state_.rules.trace) trace_payload(*this, next, state_.rules.traced_bytes_max);
   message_builder builder(state_);
-  if (next.item.has_headers() && !remove_request_info(next, builder)) {
+  // nats-server closes a leaf connection for a message above `max_payload`.
+  const bool may_grow = state_.rules.leaf == nullptr || next.item.total_size < limits().max_payload;
+  if (next.item.has_headers() && !remove_server_claims(next, builder, may_grow)) {
     state_.counts.deliveries_no_memory.add();
     count_published(next.item, now);
     return acknowledge(now);

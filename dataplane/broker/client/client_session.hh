@@ -61,7 +61,7 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   void on_ended(stream::end_reason, instant now) override;
   [[nodiscard]] client_identity identity() const noexcept override;
   void retire(subscription&) override;
-  [[nodiscard]] bool withhold(std::string_view packets, instant now) override {
+  [[nodiscard]] bool withhold(const live_packets& packets, instant now) override {
     return dialect_->withhold(packets, now);
   }
 
@@ -176,6 +176,7 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   void publish_across(publication&, match_result& targets, instant now);
   /// Answers the first message, which asks for this client's user. In user_info.cc.
   void answer_user_info(publication&, match_result& targets, instant now);
+  void count_input_since(const session_traffic& before, instant now);
   void count_published(const protocol::batch_item&, instant now) noexcept;
   /// If the item may not be published, the client gets the error for its first message.
   [[nodiscard]] bool permits(publication&, instant now);

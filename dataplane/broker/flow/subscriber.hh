@@ -31,6 +31,7 @@ class held_messages;
 class reply_permits;
 class subject_hash;
 struct hold_limits;
+struct live_packets;
 struct offered_message;
 
 /// Which messages a subscriber gets, and in which form.
@@ -145,9 +146,9 @@ class subscriber : public stream::handler,
   void on_delivery_failed(instant now);
   /// The subscription has got as many messages as its UNSUB allows.
   virtual void retire(subscription&) = 0;
-  /// Takes the packets for a subscription with `is_withheld`.
+  /// Offers packets to the session of an MQTT client, which may delay or drop them.
   /// returns: false if the caller has to deliver the packets after all.
-  [[nodiscard]] virtual bool withhold(std::string_view /*packets*/, instant) { return false; }
+  [[nodiscard]] virtual bool withhold(const live_packets&, instant) { return false; }
 
   // For the flush queue and the eviction of slow consumers.
   void flush(instant now);

@@ -1,10 +1,13 @@
 #include "dataplane/broker/mqtt/abandoned_sessions.hh"
 
-#include "dataplane/broker/mqtt/mqtt_store.hh"
+#include "dataplane/broker/mqtt/mqtt_session.hh"
 
 namespace wirebird::broker {
 
 namespace {
+
+/// Many leaf nodes may share one JetStream, and their lines may be slow.
+constexpr std::size_t remote_scan_records_max = 5000;
 
 void delete_session(mqtt_store& store, const mqtt::session_record& record, std::uint64_t sequence) {
   for (const auto& [sid, consumer] : record.consumers)
@@ -21,16 +24,17 @@ void delete_session(mqtt_store& store, const mqtt::session_record& record, std::
       });
 }
 
-void scan_sessions(mqtt_store& store, std::uint64_t from) {
-  const auto on_record = [&store, from](const mqtt::api_response& found) {
+void scan_sessions(mqtt_store& store, std::uint64_t from, std::size_t left) {
+  if (left == 0) return;
+  const auto on_record = [&store, from, left](const mqtt::api_response& found) {
     if (found.is_outage() && store.session() != nullptr)
-      return store.context().after(2s, [&store, from] { scan_sessions(store, from); });
+      return store.context().after(2s, [&store, from, left] { scan_sessions(store, from, left); });
     const std::uint64_t sequence = found.message.sequence;
     if (found.failed() || sequence < from) return;
     const auto record = mqtt::read_session(found.message.payload);
     // The records of earlier processes precede those of this one.
     if (record && store.is_from_this_process(*record)) return;
-    scan_sessions(store, sequence + 1);
+    scan_sessions(store, sequence + 1, left - 1);
     if (!record || !record->is_clean || !store.is_from_this_server(*record)) return;
     if (record->owner.empty()) return;
     // A running server may have the same name. This request matches none of its sessions.
@@ -45,13 +49,37 @@ void scan_sessions(mqtt_store& store, std::uint64_t from) {
   });
 }
 
+/// The sessions take turns. `previous` is the hash of the session that was probed last.
+void probe_consumer_later(mqtt_store& store, const std::string& previous) {
+  store.context().after(10s, [&store, previous] {
+    const auto may_expire = [](const auto& each) {
+      return !each.second->clean_consumers().empty();
+    };
+    auto& all = store.sessions;
+    auto next = std::find_if(all.upper_bound(previous), all.end(), may_expire);
+    if (next == all.end() && !previous.empty()) next = std::ranges::find_if(all, may_expire);
+    if (next == all.end()) return probe_consumer_later(store, {});
+    const auto on_info = [&store, hash = next->first](const mqtt::api_response& info) {
+      if (info.error == mqtt::api_error::consumer_not_found)
+        for (const auto& [key, each] : store.sessions) each->restore_clean_consumers();
+      probe_consumer_later(store, hash);
+    };
+    store.call("CONSUMER.INFO", mqtt::message_stream, {}, on_info,
+               next->second->clean_consumers().front());
+  });
+}
+
 }  // namespace
 
+void watch_expired_consumers(mqtt_store& store) {
+  probe_consumer_later(store, {});
+}
+
 void delete_abandoned_sessions(mqtt_store& store) {
-  if (!store.is_local()) return;
   auto& scanned = *store.context().rules().scanned_accounts;
   const std::uint64_t mark = std::uint64_t{store.account().id} + 1;
-  if (scanned[mark % scanned.size()].exchange(mark) != mark) scan_sessions(store, 1);
+  if (scanned[mark % scanned.size()].exchange(mark) != mark)
+    scan_sessions(store, 1, store.is_local() ? SIZE_MAX : remote_scan_records_max);
 }
 
 }  // namespace wirebird::broker

@@ -9,4 +9,8 @@ class mqtt_store;
 /// exist.
 void delete_abandoned_sessions(mqtt_store&);
 
+/// The consumers of clean sessions expire when their server is away for a day. This probes one such
+/// consumer at intervals, so that a server which returns later restores them. Once for each store.
+void watch_expired_consumers(mqtt_store&);
+
 }  // namespace wirebird::broker

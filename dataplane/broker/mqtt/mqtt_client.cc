@@ -9,11 +9,7 @@ namespace wirebird::broker {
 
 namespace {
 
-/// The longest will, and a long user token.
-constexpr std::size_t mqtt_connect_bytes_max = 96 * 1024;
-constexpr std::size_t mqtt_filters_bytes_max = 256 * 1024;
-/// Packets of one client that wait for JetStream.
-constexpr std::size_t mqtt_steps_max = 256;
+constexpr duration mqtt_ping_delay_max = 250ms;
 
 }  // namespace
 
@@ -22,70 +18,8 @@ mqtt_client::mqtt_client(client_session& owner, mqtt_service& service) noexcept
   service.state.counts.mqtt_connections.add();
 }
 
-void mqtt_client::parse(const slice& piece, std::string_view& input, instant now) {
-  service_.now = last_read_ = now;
-  while (!input.empty() && owner_.may_read()) {
-    if (has_disconnected()) {
-      input.remove_prefix(input.size());
-      break;
-    }
-    if (reader_.is_idle()) {
-      if (!may_begin(input.front())) break;
-      const mqtt::fixed_header header = mqtt::read_fixed_header(input, is_version_3_1_);
-      if (header.size != 0 && header.packet_size() <= input.size()) {
-        if (admits(header)) take_packet(header, input);
-        continue;
-      }
-    }
-    gather(piece, input);
-  }
-  service_.state.output.end();
-}
-
-bool mqtt_client::may_begin(char first) {
-  const mqtt::packet_type type = mqtt::type_of(first);
-  if (phase_ == phase::expecting && first == 'G') {
-    reject("MQTT clients over websocket must connect to the Websocket port, not the MQTT port");
-  } else if ((type == mqtt::packet_type::connect) != (phase_ == phase::expecting)) {
-    reject(phase_ == phase::expecting ? "the first packet should be a CONNECT"
-                                      : "received a second CONNECT packet");
-  } else if (steps_.size() >= mqtt_steps_max) {
-    awaits_steps_ = true;
-    owner_.pause(pause_reason::storage);
-  } else {
-    return type != mqtt::packet_type::publish || owner_.limiter_ == nullptr ||
-           owner_.limiter_->admits_message(service_.now);
-  }
-  return false;
-}
-
-bool mqtt_client::admits(const mqtt::fixed_header& header) {
-  const std::size_t payload_max = owner_.limits().max_payload;
-  std::size_t limit = mqtt_filters_bytes_max;
-  if (header.type == mqtt::packet_type::publish) limit = payload_max + subject_limit();
-  if (header.type == mqtt::packet_type::connect)
-    limit = std::min(payload_max, mqtt_connect_bytes_max);
-  if (header.body_size <= limit) return true;
-  reject_size(header.body_size, header.type == mqtt::packet_type::publish ? payload_max : limit);
-  return false;
-}
-
-void mqtt_client::gather(const slice& piece, std::string_view& input) {
-  const mqtt::fixed_header header = reader_.read_header(input, is_version_3_1_);
-  if (!header.error.empty()) return reject(header.error);
-  if (header.size == 0 || !admits(header)) return;
-  const auto progress = reader_.read_body(owner_, header, piece, input, service_.now);
-  if (progress == packet_reader::progress::no_memory) owner_.pause_for_memory(service_.now);
-  if (progress != packet_reader::progress::whole) return;
-  const std::string packet = reader_.take();
-  std::string_view whole = packet;
-  take_packet(header, whole);
-}
-
-void mqtt_client::take_packet(const mqtt::fixed_header& header, std::string_view& input) {
+void mqtt_client::process_packet(const mqtt::fixed_header& header, std::string_view& input) {
   using type = mqtt::packet_type;
-  if (service_.state.rules.trace) owner_.trace("<<-", mqtt::describe(input));
-  if (header.type != type::pingreq) owner_.last_input_ = service_.now;
   if (header.type == type::publish) return on_publish(header, input);
   service_.state.output.end();
   const std::string_view body = input.substr(header.size, header.body_size);
@@ -93,7 +27,7 @@ void mqtt_client::take_packet(const mqtt::fixed_header& header, std::string_view
   switch (header.type) {
     case type::connect: return on_connect(mqtt::read_connect(body));
     case type::subscribe:
-    case type::unsubscribe: return on_filters(header.type, body);
+    case type::unsubscribe: return on_filters(header.type, body, input);
     case type::disconnect: return on_disconnect();
     case type::pingreq: return wait_for_workers([this] { answer_ping(); });
     default: break;
@@ -186,36 +120,52 @@ void mqtt_client::accept(bool has_session) {
   send(mqtt::connack_packet(mqtt::connect_code::accepted, has_session && !is_version_3_1_));
 }
 
-void mqtt_client::on_filters(mqtt::packet_type type, std::string_view body) {
-  mqtt::filter_packet packet = mqtt::read_filters(type, body);
-  if (!packet.error.empty()) return reject(packet.error);
+/// Consecutive packets of one type share their requests to JetStream.
+void mqtt_client::on_filters(mqtt::packet_type type, std::string_view body,
+                             std::string_view& rest) {
+  std::vector<mqtt::filter_packet> packets{mqtt::read_filters(type, body)};
+  if (!packets.front().error.empty()) return reject(packets.front().error);
+  for (std::size_t bytes = body.size();
+       !rest.empty() && packets.size() < steps_max && !service_.state.rules.trace;) {
+    const mqtt::fixed_header next = mqtt::read_fixed_header(rest, is_version_3_1_);
+    bytes += next.body_size;
+    if (next.size == 0 || next.type != type || next.packet_size() > rest.size() ||
+        bytes > filters_bytes_max)
+      break;
+    mqtt::filter_packet packet = mqtt::read_filters(type, rest.substr(next.size, next.body_size));
+    if (!packet.error.empty()) break;
+    packets.push_back(std::move(packet));
+    rest.remove_prefix(next.packet_size());
+  }
   if (type == mqtt::packet_type::subscribe)
-    return run_alone([this, packet] { session_->subscribe(packet); });
+    return run_alone([this, packets] { session_->subscribe(packets); });
   // What other workers have sent by now is still delivered.
   run_alone(
-      [this, packet] { wait_for_workers([this, packet] { session_->unsubscribe(packet); }); });
+      [this, packets] { wait_for_workers([this, packets] { session_->unsubscribe(packets); }); });
 }
 
-/// PINGRESP confirms the earlier packets, unless the client would give up before it.
+/// PINGRESP follows the answers to earlier packets, unless JetStream is slow.
 void mqtt_client::answer_ping() {
-  ++open_pings_;
-  const auto answer = [this] {
-    if (open_pings_ == 0) return;
-    --open_pings_;
-    send(mqtt::pingresp_packet);
-  };
-  steps_.push_back({answer, 1});
+  steps_.push_back({[this, number = ++pings_.processed] { answer_pings_up_to(number); }, 1});
   session_->when_saved([this, step = &steps_.back()] {
     step->requests = 0;
     run_steps();
   });
-  if (open_pings_ == 0 || silence_max_ == duration::zero() || std::exchange(watches_pings_, true))
-    return;
-  service_.after(std::min<duration>(silence_max_ / 6, 2s),
-                 session_->while_connected([this, answer] {
-                   watches_pings_ = false;
-                   while (open_pings_ > 0) answer();
-                 }));
+  watch_pings();
+}
+
+void mqtt_client::answer_pings_up_to(std::uint32_t number) {
+  for (; static_cast<std::int32_t>(number - pings_.answered) > 0; ++pings_.answered)
+    send(mqtt::pingresp_packet);
+}
+
+void mqtt_client::watch_pings() {
+  if (pings_.answered == pings_.read || std::exchange(watches_pings_, true)) return;
+  service_.after(mqtt_ping_delay_max, session_->while_connected([this, number = pings_.read] {
+    watches_pings_ = false;
+    answer_pings_up_to(number);
+    watch_pings();
+  }));
 }
 
 void mqtt_client::on_disconnect() {
@@ -251,6 +201,8 @@ void mqtt_client::on_closing(close_reason reason, instant now) {
   leave_connect_queue();
   // The input that a successor has cut off may end with DISCONNECT.
   if (is_replaced_ && has_unread_input()) drop_will();
+  if (deferred_ != nullptr)
+    service_.state.counts.input_discarded_bytes.add(deferred_->packets.size());
   if (will_ != nullptr && phase_ == phase::connected && reason != close_reason::duplicate_client_id)
     publish_will();
   if (session_ != nullptr) session_->end();
@@ -301,11 +253,6 @@ bool mqtt_client::read_topic(std::string_view topic, std::string& subject) {
   return owner_.is_open();
 }
 
-void mqtt_client::resume_reading() {
-  last_read_ = service_.now;
-  owner_.resume(pause_reason::storage, service_.now);
-}
-
 void mqtt_client::wait_for_workers(continuation next) {
   after_workers_ = std::move(next);
   owner_.on_ping(service_.now);
@@ -317,7 +264,7 @@ void mqtt_client::on_workers_caught_up(instant now) {
 }
 
 void mqtt_client::run_alone(continuation next) {
-  owner_.pause(pause_reason::storage);
+  gate_ = gate::closed;
   steps_.push_back({std::move(next)});
   run_steps();
 }
@@ -328,7 +275,7 @@ void mqtt_client::run_steps() {
     steps_.pop_front();
     if (next) next();
   }
-  if (steps_.size() <= mqtt_steps_max / 2 && std::exchange(awaits_steps_, false)) resume_reading();
+  if (steps_.size() <= steps_max / 2) schedule_deferred();
 }
 
 }  // namespace wirebird::broker

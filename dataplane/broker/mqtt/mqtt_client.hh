@@ -14,15 +14,19 @@ namespace wirebird::broker {
 /// an overdue PINGREQ are answered in their order. Anything that sends may close the client.
 class mqtt_client final : public client_dialect, private timer {
  public:
+  /// Which packets are processed while a SUBSCRIBE, UNSUBSCRIBE or PUBREL is unfinished. The other
+  /// packets are deferred. Acknowledgements of deliveries always pass.
+  enum class gate : std::uint8_t { open, unretained_messages, closed };
+
   mqtt_client(client_session& owner, mqtt_service&) noexcept;
   ~mqtt_client() override = default;
 
   void parse(const slice& piece, std::string_view& input, instant now) override;
   void on_login(instant now) override;
   void on_workers_caught_up(instant now) override;
-  [[nodiscard]] bool withhold(std::string_view packets, instant now) override;
+  [[nodiscard]] bool withhold(const live_packets&, instant now) override;
   [[nodiscard]] bool is_busy() const noexcept override {
-    return !steps_.empty() || after_workers_ || owner_.is_paused_for(pause_reason::storage);
+    return !steps_.empty() || after_workers_ || is_waiting();
   }
   void on_closing(close_reason, instant now) override;
   void release_input() noexcept override { reader_.release(owner_); }
@@ -44,7 +48,7 @@ class mqtt_client final : public client_dialect, private timer {
     return std::as_const(owner_).output().size();
   }
   void send_message(std::string_view packet, std::size_t payload_bytes);
-  /// The messages of the subscription are withheld until end_stored_messages(). returns: false if
+  /// The messages of the subscription are withheld until end_answer(). returns: false if
   /// permissions or limits refuse it.
   [[nodiscard]] bool subscribe(std::string_view subject, const std::string& sid, std::uint8_t qos);
   void set_qos(std::string_view sid, std::uint8_t qos) noexcept;
@@ -61,22 +65,22 @@ class mqtt_client final : public client_dialect, private timer {
   /// Goes on when a NATS client would get its PONG.
   void wait_for_workers(continuation);
   void resume_reading();
-  /// Retained or repeated messages follow. The client reads on, and later answers wait for
-  /// end_stored_messages().
-  void begin_stored_messages();
-  void end_stored_messages();
+  void set_gate(gate);
+  /// The answers to later packets wait until end_answer().
+  void begin_answer(gate);
+  void end_answer();
+  /// The live messages of the subscription bypass the session, unless they are being withheld.
+  void settle(std::string_view sid) noexcept;
   [[nodiscard]] bool has_disconnected() const noexcept { return phase_ == phase::disconnected; }
   /// The device sends nothing beyond what has arrived.
   [[nodiscard]] bool has_ended() const noexcept {
     return has_disconnected() || owner_.has_peer_ended();
   }
   [[nodiscard]] bool has_unread_input() const noexcept {
-    return owner_.connection_->pending().bytes > 0;
+    return deferred_ != nullptr || owner_.connection_->pending().bytes > 0;
   }
   /// Whether closing now would lose a packet. The requests of a PUBLISH outlive the client.
-  [[nodiscard]] bool has_backlog() const noexcept {
-    return owner_.is_paused_for(pause_reason::storage) || has_unread_input();
-  }
+  [[nodiscard]] bool has_backlog() const noexcept { return is_waiting() || has_unread_input(); }
   [[nodiscard]] bool takes_messages() const noexcept {
     return !owner_.is_peer_gone() && !is_replaced_ && !is_mute_ && !has_disconnected();
   }
@@ -99,20 +103,56 @@ class mqtt_client final : public client_dialect, private timer {
   /// The live messages of subscriptions whose retained messages are being loaded. If too many have
   /// to wait, they go first, and replace the retained messages of their topics.
   struct withheld_messages {
-    std::vector<std::string> sids;
+    std::set<std::string, std::less<>> sids;
     std::string packets;
     std::unordered_set<std::size_t> sent_topics;  ///< hashes; empty until messages have gone first
   };
+  struct deferred_input {
+    std::string packets;
+    continuation refusal;  ///< closes the client for an invalid packet behind `packets`
+    bool is_last = false;  ///< nothing more is read
+    bool is_scheduled = false;
+  };
+  /// The counts may wrap.
+  struct ping_counts {
+    std::uint32_t read = 0;
+    std::uint32_t processed = 0;
+    std::uint32_t answered = 0;
+  };
 
-  // mqtt_client.cc
+  /// Packets of one client that wait for JetStream.
+  static constexpr std::size_t steps_max = 256;
+  static constexpr std::size_t filters_bytes_max = 256 * 1024;
+
+  [[nodiscard]] bool is_waiting() const noexcept {
+    return gate_ != gate::open || deferred_ != nullptr ||
+           owner_.is_paused_for(pause_reason::storage);
+  }
+
+  // mqtt_client_input.cc
   [[nodiscard]] bool may_begin(char first);
   [[nodiscard]] bool admits(const mqtt::fixed_header&);
   void gather(const slice& piece, std::string_view& input);
   /// Takes the packet at the front of the input, and perhaps more like it.
   void take_packet(const mqtt::fixed_header&, std::string_view& input);
+  [[nodiscard]] bool is_within_rate(mqtt::packet_type);
+  [[nodiscard]] bool must_wait(const mqtt::fixed_header&) const noexcept;
+  [[nodiscard]] bool must_defer(const mqtt::fixed_header&) const noexcept;
+  [[nodiscard]] deferred_input& deferred();
+  /// Calls `refusal` when the earlier packets are processed.
+  void refuse_input(continuation refusal);
+  void schedule_deferred(duration delay = {});
+  void process_deferred();
+  /// Defers further packets. returns: the function that ends the wait.
+  [[nodiscard]] continuation wait_for_store();
+
+  // mqtt_client.cc
+  void process_packet(const mqtt::fixed_header&, std::string_view& input);
   void on_connect(const mqtt::connect_packet&);
-  void on_filters(mqtt::packet_type, std::string_view body);
+  void on_filters(mqtt::packet_type, std::string_view body, std::string_view& rest);
   void answer_ping();
+  void answer_pings_up_to(std::uint32_t number);
+  void watch_pings();
   void on_disconnect();
   void on_timer(instant now) override;
   void reject(std::string_view error);
@@ -120,7 +160,7 @@ class mqtt_client final : public client_dialect, private timer {
   /// returns: false if that has closed the client.
   [[nodiscard]] bool read_topic(std::string_view topic, std::string& subject);
   [[nodiscard]] std::size_t subject_limit() const noexcept;
-  /// Reads nothing more, and goes on when all earlier packets are answered.
+  /// Closes the gate, and goes on when all earlier packets are answered.
   void run_alone(continuation);
   void run_steps();
 
@@ -150,20 +190,22 @@ class mqtt_client final : public client_dialect, private timer {
   std::unique_ptr<mqtt::message> will_;
   std::shared_ptr<connect_queue> connects_;  ///< null unless it has `ticket_`
   connect_queue::ticket ticket_ = 0;
+  std::unique_ptr<deferred_input> deferred_;  ///< null unless a packet has to wait
   std::list<pending_step> steps_;
   continuation after_workers_;
   std::unique_ptr<withheld_messages> withheld_;  ///< null unless it is subscribing
   std::size_t bytes_in_shortage_ = 0;  ///< of stored messages, since it has waited for memory
   duration silence_max_{};             ///< zero: no limit
   instant last_read_{};
-  unsigned open_pings_ = 0;
+  ping_counts pings_;
+  gate gate_ = gate::open;
   phase phase_ = phase::expecting;
   bool is_clean_ = false;
   bool watches_pings_ = false;
   bool is_version_3_1_ = false;
   bool is_mute_ = false;
   bool is_replaced_ = false;
-  bool awaits_steps_ = false;  ///< it has too many to read on
+  bool awaits_store_ = false;
 };
 
 }  // namespace wirebird::broker

@@ -136,9 +136,7 @@ void mqtt_client::publish_one(const mqtt::publish_packet& packet) {
         });
   }
   run_steps();
-  if (!store.is_busy() || !owner_.is_open()) return;
-  owner_.pause(pause_reason::storage);
-  store.when_free(session_->while_connected([this] { resume_reading(); }));
+  if (store.is_busy()) store.when_free(wait_for_store());
 }
 
 void mqtt_client::retain_unacknowledged(const mqtt::message& message) {
@@ -148,9 +146,7 @@ void mqtt_client::retain_unacknowledged(const mqtt::message& message) {
   // Such messages share a step, so their number does not stop the reading.
   if (steps_.empty() || steps_.back().next) steps_.push_back({});
   retain(store, message, await(false));
-  if (!store.is_busy() || store.is_stalled() || !owner_.is_open()) return;
-  owner_.pause(pause_reason::storage);
-  store.when_free_or_stalled(session_->while_connected([this] { resume_reading(); }));
+  if (store.is_busy() && !store.is_stalled()) store.when_free_or_stalled(wait_for_store());
 }
 
 bool mqtt_client::may_publish(std::string_view subject) {
@@ -185,7 +181,7 @@ void mqtt_client::release(std::uint16_t id) {
       session_->while_connected([this, id](const mqtt::api_response& found) {
         if (found.error == mqtt::api_error::message_not_found) return complete_release(id);
         if (!found.failed()) return store_released(id, found.message);
-        if (session_->fail_unless_ended("load a message", found)) resume_reading();
+        if (session_->fail_unless_ended("load a message", found)) set_gate(gate::open);
       }));
 }
 
@@ -229,7 +225,7 @@ void mqtt_client::store_released(std::uint16_t id, const mqtt::stream_message& s
 
 void mqtt_client::complete_release(std::uint16_t id) {
   send(mqtt::ack_packet(mqtt::packet_type::pubcomp, id));
-  resume_reading();
+  set_gate(gate::open);
 }
 
 /// The client may be gone by the time that a fan-out can begin, so its store publishes the will.

@@ -47,7 +47,8 @@ bool mqtt_client::subscribe(std::string_view subject, const std::string& sid, st
     found->has_consumer = qos > 0;
   }
   if (withheld_ == nullptr) withheld_ = std::make_unique<withheld_messages>();
-  if (!std::exchange(found->is_withheld, true)) withheld_->sids.push_back(sid);
+  found->is_new = true;
+  withheld_->sids.insert(sid);
   return true;
 }
 
@@ -82,8 +83,12 @@ bool mqtt_client::may_receive(std::string_view sid, std::string_view subject) co
          auth::may_deliver(may->subscribe, subject, {});
 }
 
-bool mqtt_client::withhold(std::string_view packets, instant now) {
+bool mqtt_client::withhold(const live_packets& live, instant now) {
   service_.now = now;
+  if (live.copy != stored_copy::none) return session_->copies().on_live(live);
+  if (session_->catch_up != nullptr) session_->catch_up->on_delivered(live.subject);
+  if (withheld_ == nullptr || !withheld_->sids.contains(live.sid)) return false;
+  const std::string_view packets = live.bytes;
   auto& topics = withheld_->sent_topics;
   withheld_->packets.append(packets);
   if (topics.empty() && withheld_->packets.size() < mqtt_withheld_bytes_max &&
@@ -118,16 +123,21 @@ void mqtt_client::send_withheld() {
   const auto withheld = std::exchange(withheld_, {});
   if (withheld == nullptr) return;
   for (const std::string& sid : withheld->sids)
-    if (subscription* const known = find(sid)) known->is_withheld = false;
+    if (session_->catch_up == nullptr || !session_->catch_up->covers(sid)) settle(sid);
   if (!withheld->packets.empty()) send(withheld->packets);
 }
 
-void mqtt_client::begin_stored_messages() {
-  steps_.push_front({[this] { send_withheld(); }, 1});
-  resume_reading();
+void mqtt_client::settle(std::string_view sid) noexcept {
+  if (subscription* const known = find(sid))
+    known->is_new = withheld_ != nullptr && withheld_->sids.contains(sid);
 }
 
-void mqtt_client::end_stored_messages() {
+void mqtt_client::begin_answer(gate next) {
+  steps_.push_front({[this] { send_withheld(); }, 1});
+  set_gate(next);
+}
+
+void mqtt_client::end_answer() {
   steps_.front().requests = 0;
   run_steps();
 }

@@ -65,6 +65,15 @@ struct mqtt_rules {
   /// For delete_abandoned_sessions(). A collision or a reload only repeats a scan.
   using account_marks = std::array<std::atomic<std::uint64_t>, 256>;
   std::shared_ptr<account_marks> scanned_accounts = std::make_shared<account_marks>();
+  /// The lowest `max_payload` of the hubs that this process has dialled.
+  std::shared_ptr<std::atomic<std::int64_t>> hub_payload_max =
+      std::make_shared<std::atomic<std::int64_t>>(INT64_MAX);
+
+  /// Any thread.
+  void note_hub_payload_limit(std::int64_t bytes) const noexcept {
+    for (std::int64_t known = *hub_payload_max; bytes > 0 && bytes < known;)
+      if (hub_payload_max->compare_exchange_weak(known, bytes)) return;
+  }
 };
 
 }  // namespace wirebird::broker

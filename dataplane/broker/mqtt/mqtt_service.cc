@@ -1,6 +1,7 @@
 #include "dataplane/broker/mqtt/mqtt_service.hh"
 
 #include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/mqtt/mqtt_session.hh"
 #include "dataplane/broker/mqtt/retained_messages.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
 
@@ -115,6 +116,35 @@ void mqtt_service::store_for_exporters(const account_state& account, const mqtt:
 void mqtt_service::review_retained_messages() {
   soon([this] {
     for (auto& [account, store] : stores_) delete_forbidden_retained(store);
+  });
+}
+
+void mqtt_service::prepare_shutdown(instant time) {
+  now = time;
+  ++state.input_drains;
+  soon([this] { delete_clean_consumers(); });
+}
+
+void mqtt_service::delete_clean_consumers() {
+  // The last input of other clients may still be meant for these consumers.
+  if (state.input_drains > 1) return after(1ms, [this] { delete_clean_consumers(); });
+  const auto open = std::make_shared<std::size_t>(1);
+  const auto on_deleted = [this, open](const mqtt::api_response&) {
+    if (*open > 0 && --*open == 0) --state.input_drains;
+  };
+  for (auto& [account, each] : stores_) {
+    for (const auto& [hash, session] : each.sessions) {
+      for (const std::string& name : session->clean_consumers()) {
+        ++*open;
+        each.when_free([&store = each, on_deleted, name] {
+          store.call("CONSUMER.DELETE", mqtt::message_stream, {}, on_deleted, name);
+        });
+      }
+    }
+  }
+  on_deleted({});
+  after(live_input_time_max, [this, open] {
+    if (std::exchange(*open, 0) > 0) --state.input_drains;
   });
 }
 

@@ -23,6 +23,8 @@ class mqtt_service final : public mqtt_context {
   [[nodiscard]] std::string mapped(const account_state&, std::string_view subject);
   /// After a reload.
   void review_retained_messages();
+  /// Deletes the consumers of clean sessions, because this server may never return.
+  void prepare_shutdown(instant);
 
   /// Once in each iteration.
   void run(instant);
@@ -33,6 +35,8 @@ class mqtt_service final : public mqtt_context {
   std::string body_buffer;
 
  private:
+  void delete_clean_consumers();
+
   std::map<account_id, mqtt_store> stores_;
   message_builder builder_{state};
 };

@@ -13,6 +13,11 @@ mqtt_session::mqtt_session(mqtt_store& in, mqtt_client& owner, std::string_view 
       hash_(in.context().short_hash(client_id)),
       record_{std::string(client_id), is_clean} {}
 
+live_copies& mqtt_session::copies() {
+  if (copies_ == nullptr) copies_ = std::make_unique<live_copies>(*this);
+  return *copies_;
+}
+
 void mqtt_session::purge_unreleased(response_handler done) {
   protocol::json_object_writer body;
   body.add("filter", unreleased_subject("*"));
@@ -146,16 +151,12 @@ void mqtt_session::delete_unsaved_consumers(int attempts) {
         store_.delete_consumer(mqtt::message_stream, own->second.name);
     }
   };
-  // Reads overtake queued writes, but a write with an impossible condition waits behind them.
   const std::string subject = store_.streams.session_prefix() + hash_;
-  store_.append_session(
-      {store_.streams.session_prefix() + "barrier",
-       {},
-       mqtt::header_writer().add("Nats-Expected-Last-Sequence", "999999999999999999").finish()},
-      {}, [this, subject, on_loaded](const mqtt::api_response& response) {
-        if (response.is_outage()) return on_loaded(response);
-        store_.load_last(mqtt::session_stream, subject, on_loaded);
-      });
+  store_.await_writes(mqtt::session_stream,
+                      [this, subject, on_loaded](const mqtt::api_response& response) {
+                        if (response.is_outage()) return on_loaded(response);
+                        store_.load_last(mqtt::session_stream, subject, on_loaded);
+                      });
 }
 
 void mqtt_session::clean_up() {

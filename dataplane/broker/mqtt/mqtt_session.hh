@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/broker/mqtt/live_copies.hh"
+#include "dataplane/broker/mqtt/retained_catch_up.hh"
 #include "dataplane/broker/mqtt/stored_deliveries.hh"
 
 #include <memory>
@@ -16,11 +18,11 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
  public:
   mqtt_session(mqtt_store&, mqtt_client&, std::string_view client_id, bool is_clean);
 
-  // The client reads nothing until these three have sent their answer.
-  /// Takes the session over, and sends CONNACK.
+  /// Takes the session over, and sends CONNACK. The client reads nothing until then.
   void open();
-  void subscribe(mqtt::filter_packet);
-  void unsubscribe(const mqtt::filter_packet&);
+  // These two open the client's gate when later packets may follow.
+  void subscribe(const std::vector<mqtt::filter_packet>&);
+  void unsubscribe(const std::vector<mqtt::filter_packet>&);
   /// The client is closed.
   void end();
 
@@ -71,7 +73,17 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
         .append(id);
   }
 
+  [[nodiscard]] bool is_subscribing() const noexcept { return job_ != nullptr; }
+  /// returns: the name; empty if the subscription has no consumer.
+  [[nodiscard]] std::string consumer_of(const std::string& sid) const;
+  /// returns: the names of its consumers if this is a clean session with a client.
+  [[nodiscard]] std::vector<std::string> clean_consumers() const;
+  /// Creates those consumers again, which does no harm to existing ones.
+  void restore_clean_consumers();
+  [[nodiscard]] live_copies& copies();
+
   stored_deliveries deliveries{*this};
+  std::unique_ptr<retained_catch_up> catch_up;  ///< null unless it has subscribed recently
   std::size_t unreleased = 0;  ///< QoS 2 messages of this connection that may lack their PUBREL
 
  private:
@@ -84,6 +96,8 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   /// A SUBSCRIBE in progress, or the filters of a resumed session, which have no packet identifier.
   struct filter_job {
     mqtt::filter_packet packet;
+    /// The identifier and the number of filters of each SUBSCRIBE that `packet` combines.
+    std::vector<std::pair<std::uint16_t, std::size_t>> requests{};
     std::size_t next = 0;
     std::vector<std::size_t> batch{};   ///< the filters whose consumers are being created
     std::set<std::string> requested{};  ///< the sids of those consumers
@@ -136,12 +150,6 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   [[nodiscard]] static std::vector<filter_part> parts_of(const mqtt::topic_filter&);
   [[nodiscard]] std::vector<filter_part> consumer_parts_of(const mqtt::topic_filter&) const;
   void add_filters();
-  [[nodiscard]] bool needs_consumer(const filter_part&) const;
-  [[nodiscard]] bool has_too_many_consumers() const;
-  void create_consumer(const filter_part&);
-  [[nodiscard]] mqtt::consumer_record new_consumer(const filter_part&) const;
-  void request_consumer(const std::string& sid, const mqtt::consumer_record&, response_handler);
-  void renew_consumers_later();
   void finish_batch();
   void grant_filter(const mqtt::topic_filter&);
   void refuse_filter(mqtt::topic_filter&);
@@ -150,6 +158,15 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   void acknowledge_filters();
   void finish_filters();
   void listen(const filter_part&);
+
+  // mqtt_session_consumers.cc
+  [[nodiscard]] bool needs_consumer(const filter_part&) const;
+  [[nodiscard]] bool has_too_many_consumers() const;
+  void create_consumer(const filter_part&);
+  [[nodiscard]] mqtt::consumer_record new_consumer(const filter_part&) const;
+  [[nodiscard]] std::string configuration_of(const mqtt::consumer_record&) const;
+  void request_consumer(const std::string& sid, const mqtt::consumer_record&, response_handler);
+  void renew_consumers_later();
 
   mqtt_store& store_;
   mqtt_client* client_;
@@ -166,6 +183,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   std::vector<std::string> obsolete_;  ///< names of consumers to delete after the next write
   std::map<std::string, std::uint64_t> listeners_;  ///< by sid
   std::unique_ptr<filter_job> job_;
+  std::unique_ptr<live_copies> copies_;
   unsigned open_work_ = 0;  ///< see before_successor()
   ending ending_ = ending::nothing;
   bool is_writing_ = false;

@@ -2,27 +2,15 @@
 // record, waits for the other workers and sends the retained messages. New messages follow those.
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/mqtt_session.hh"
-#include "protocol/json_writer.hh"
 
 namespace wirebird::broker {
 
 namespace {
 
-/// Does not apply while their `max_ack_pending` adds up to at most 65535, which nats-server allows.
-constexpr std::size_t session_consumers_max = 2000;
-/// The session record repeats the description of each consumer.
-constexpr std::size_t described_id_bytes_max = 128;
 constexpr std::size_t filter_batch_max = 64;
+/// With more filters than this, SUBACK does not wait for their lookups.
+constexpr std::size_t prompt_suback_filters = 16;
 constexpr std::uint64_t retained_backlog_bytes_max = 4 * 1024 * 1024;
-
-/// An estimate of the bytes that a consumer, its filter and its lines in the ledger add to the
-/// session record.
-std::size_t recorded_bytes(std::string_view sid, const mqtt::consumer_record& consumer) {
-  constexpr std::size_t ledger_bytes = 128;
-  std::string quoted;
-  protocol::append_json_string(quoted, sid);
-  return consumer.json.size() + 2 * quoted.size() + ledger_bytes;
-}
 
 }  // namespace
 
@@ -36,8 +24,13 @@ std::vector<mqtt_session::filter_part> mqtt_session::parts_of(const mqtt::topic_
   return parts;
 }
 
-void mqtt_session::subscribe(mqtt::filter_packet packet) {
-  job_ = std::make_unique<filter_job>(filter_job{std::move(packet)});
+void mqtt_session::subscribe(const std::vector<mqtt::filter_packet>& packets) {
+  job_ = std::make_unique<filter_job>(filter_job{{packets.front().id}});
+  for (const mqtt::filter_packet& each : packets) {
+    job_->requests.emplace_back(each.id, each.filters.size());
+    std::ranges::copy(each.filters, std::back_inserter(job_->packet.filters));
+  }
+  if (job_->packet.id != 0) retained_catch_up::prepare(*this);
   add_filters();
 }
 
@@ -76,117 +69,14 @@ void mqtt_session::add_filters() {
     if (job_->open_requests == 0) finish_batch();
   }
   if (job_->open_requests > 0) return;
-  const auto go_on = [this] { client_->wait_for_workers([this] { load_retained(); }); };
   // The record of a clean session serves only to find its consumers.
   if ((job_->has_changed && !record_.is_clean) || !unsaved_.empty() || !obsolete_.empty())
-    return save(go_on);
-  go_on();
-}
-
-bool mqtt_session::needs_consumer(const filter_part& part) const {
-  // Creating a consumer again does no harm, and brings back one that has been lost.
-  const auto known = record_.consumers.find(part.sid);
-  return known == record_.consumers.end() || known->second.is_volatile ||
-         (job_->packet.id != 0 && part.sid != mqtt::pubrel_sid);
-}
-
-mqtt::consumer_record mqtt_session::new_consumer(const filter_part& part) const {
-  mqtt_context& context = store_.context();
-  const mqtt_rules& rules = context.rules();
-  const bool is_pubrel = part.sid == mqtt::pubrel_sid;
-  protocol::json_object_writer out;
-  out.add("durable_name",
-          is_pubrel ? "$MQTT_PUBREL_" + hash_ : hash_ + "_" + context.unique_name());
-  out.add("deliver_subject",
-          is_pubrel ? "$MQTT.deliver.pubrel." + hash_ : "$MQTT.sub." + context.unique_name());
-  out.add("filter_subject",
-          is_pubrel ? pubrel_subject() : mqtt::message_stream.subject(part.subject));
-  if (store_.is_local() && record_.client_id.size() <= described_id_bytes_max)
-    out.add("description", "MQTT client " + record_.client_id);
-  out.add("deliver_policy", "new");
-  out.add("ack_policy", "explicit");
-  out.add("replay_policy", "instant");
-  out.add("ack_wait", rules.ack_wait.count());
-  out.add("max_ack_pending", rules.max_ack_pending);
-  out.add_unless_zero("inactive_threshold", rules.consumer_inactive_threshold.count());
-  out.add("num_replicas", 0);
-  if (rules.has_memory_consumers) out.add("mem_storage", true);
-  return *mqtt::read_consumer(std::move(out).finish());
-}
-
-/// Counts the requested consumers too. Whatever nats-server allows is accepted.
-bool mqtt_session::has_too_many_consumers() const {
-  std::uint64_t identifiers = job_->new_identifiers;
-  for (const auto& [sid, each] : record_.consumers) identifiers += each.max_ack_pending;
-  if (identifiers <= UINT16_MAX) return false;
-  // A record above the `max_payload` of a remote server, which is unknown, would close the link.
-  if (!store_.is_local() || record_.consumers.size() >= session_consumers_max) return true;
-  std::size_t bytes = job_->new_bytes;
-  for (const auto& [sid, each] : record_.consumers) bytes += recorded_bytes(sid, each);
-  // The rest is for unacknowledged messages and filters with QoS 0.
-  return bytes > std::size_t{store_.context().state.limits.max_payload} / 8 * 7;
-}
-
-void mqtt_session::create_consumer(const filter_part& part) {
-  const bool is_new = !record_.consumers.contains(part.sid);
-  const bool is_pubrel = part.sid == mqtt::pubrel_sid;
-  const mqtt::consumer_record consumer = is_new ? new_consumer(part) : record_.consumers[part.sid];
-  const std::size_t new_bytes = is_new ? recorded_bytes(part.sid, consumer) : 0;
-  const auto on_response = [=, this,
-                            self = shared_from_this()](const mqtt::api_response& response) {
-    if (is_new && !is_pubrel && (client_ == nullptr || response.error == mqtt::api_error::timeout))
-      store_.delete_consumer(mqtt::message_stream, consumer.name);
-    if (client_ == nullptr) return;
-    // Clients connect again, but hardly any repeats a refused SUBSCRIBE.
-    if (response.is_outage() && !fail_unless_ended("add a JetStream consumer", response)) return;
-    if (response.failed() && !response.is_outage())
-      client_->report("add a JetStream consumer", response);
-    job_->new_bytes -= new_bytes;
-    if (is_new) job_->new_identifiers -= consumer.max_ack_pending;
-    if (is_new && !response.failed()) {
-      record_.consumers.emplace(part.sid, consumer);
-      unsaved_.push_back(part.sid);
-    }
-    if (--job_->open_requests > 0) return;
-    finish_batch();
-    add_filters();
-  };
-  if (is_new) job_->new_identifiers += consumer.max_ack_pending;
-  job_->new_bytes += new_bytes;
-  if (is_new && has_too_many_consumers())
-    return on_response(
-        {mqtt::api_error::other, "the session has too many filters with QoS 1 or 2"});
-  request_consumer(part.sid, consumer, on_response);
-}
-
-void mqtt_session::request_consumer(const std::string& sid, const mqtt::consumer_record& consumer,
-                                    response_handler done) {
-  const auto& in = sid == mqtt::pubrel_sid ? mqtt::pubrel_stream : mqtt::message_stream;
-  protocol::json_object_writer body;
-  body.add("stream_name", in.name);
-  body.add_json("config", consumer.json);
-  const auto create = [&store = store_, in, json = std::move(body).finish(),
-                       name = consumer.name](response_handler next) {
-    store.call("CONSUMER.DURABLE.CREATE", in, json, std::move(next), name);
-  };
-  create([&store = store_, in, create, next = std::move(done)](const mqtt::api_response& response) {
-    if (response.error != mqtt::api_error::too_many_consumers) return next(response);
-    store.streams.lift_default_consumer_limit(in, [create, next] { create(next); });
+    save([] {});
+  client_->wait_for_workers([this] {
+    // The subscriptions are in effect. A retained message of this client would arrive twice.
+    client_->begin_answer(mqtt_client::gate::unretained_messages);
+    when_saved([this] { load_retained(); });
   });
-}
-
-/// A consumer in memory ends with its server, and nothing announces that.
-void mqtt_session::renew_consumers_later() {
-  if (std::exchange(will_renew_, true)) return;
-  const auto renew = while_connected([this] {
-    for (const auto& [sid, consumer] : record_.consumers)
-      if (consumer.is_volatile) request_consumer(sid, consumer, [](const auto&) {});
-    will_renew_ = false;
-    renew_consumers_later();
-  });
-  // Many sessions together make about 100 requests a second.
-  const duration pause = 3s + 10ms * std::ssize(store_.sessions);
-  store_.context().after(pause, [this, renew] { store_.when_free(renew); });
 }
 
 void mqtt_session::finish_batch() {
@@ -241,14 +131,12 @@ void mqtt_session::load_retained() {
   std::vector<std::string> patterns;
   patterns.reserve(job_->granted.size());
   for (const filter_part& part : job_->granted) patterns.push_back(part.subject);
-  const auto send = [this](std::size_t part, const mqtt::message& found, std::uint64_t) {
+  const auto send = [this](std::size_t part, const mqtt::message& found, std::uint64_t sequence) {
     if (client_ != nullptr) acknowledge_filters();
     if (client_ == nullptr || !client_->takes_messages()) return false;
     const filter_part& to = job_->granted[part];
-    const std::uint8_t qos = std::min(to.qos, found.flags.qos);
-    if (client_->may_receive(to.sid, found.subject) &&
-        !(qos == 2 && store_.context().rules().rejects_qos2))
-      deliveries.send_retained(found, qos);
+    if (catch_up != nullptr) catch_up->on_loaded(sequence);
+    deliveries.send_retained(to.sid, to.qos, found);
     return true;
   };
   const auto is_congested = [this] {
@@ -257,20 +145,37 @@ void mqtt_session::load_retained() {
     return client_->output_bytes() + (is_writing_ ? deliveries.queued_bytes() : 0) >
            std::min(store_.context().state.rules.max_pending / 4, retained_backlog_bytes_max);
   };
-  store_.retained.visit(std::move(patterns), send,
-                        while_connected([this](const mqtt::api_response& outcome) {
-                          if (outcome.failed()) client_->report("load retained messages", outcome);
-                          when_saved([this] { finish_filters(); });
-                        }),
-                        is_congested);
+  const auto on_loaded = [this](const mqtt::api_response& outcome) {
+    if (outcome.failed()) client_->report("load retained messages", outcome);
+    if (catch_up != nullptr)
+      for (const filter_part& part : job_->granted)
+        catch_up->add(part.sid, {part.subject, part.qos, outcome.sequence});
+    when_saved([this] { finish_filters(); });
+  };
+  // Otherwise SUBACK waits for the first match, so that the client's next message is not found.
+  const auto on_started = [this] {
+    if (client_ != nullptr && job_->granted.size() > prompt_suback_filters) acknowledge_filters();
+  };
+  store_.retained.visit(std::move(patterns), send, while_connected(on_loaded),
+                        {is_congested, on_started});
 }
 
 void mqtt_session::acknowledge_filters() {
   if (std::exchange(job_->is_acknowledged, true)) return;
-  client_->begin_stored_messages();
-  if (job_->packet.id != 0) return client_->send(mqtt::suback_packet(job_->packet));
-  client_->accept(true);
-  deliveries.resume();
+  client_->set_gate(mqtt_client::gate::open);
+  if (job_->packet.id == 0) {
+    client_->resume_reading();
+    client_->accept(true);
+    return deliveries.resume();
+  }
+  std::string answers;
+  std::span<const mqtt::topic_filter> rest = job_->packet.filters;
+  for (const auto& [id, count] : job_->requests) {
+    const auto own = rest.first(count);
+    answers.append(mqtt::suback_packet({id, {own.begin(), own.end()}}));
+    rest = rest.subspan(count);
+  }
+  client_->send(answers);
 }
 
 void mqtt_session::finish_filters() {
@@ -283,7 +188,7 @@ void mqtt_session::finish_filters() {
   const auto finish = [this] {
     job_.reset();
     deliveries.release();
-    if (client_ != nullptr) client_->end_stored_messages();
+    if (client_ != nullptr) client_->end_answer();
   };
   std::vector<std::string> resumed;
   if (job_->packet.id == 0 && client_->takes_messages())
@@ -312,24 +217,31 @@ void mqtt_session::listen(const filter_part& part) {
     if (filter != record_.filters.end())
       deliveries.on_message(sid, entry->second.name, filter->second, message);
   };
+  copies().on_consumer_started();
   listeners_[part.sid] = store_.listen(consumer->second.deliver_subject, on_message);
 }
 
-void mqtt_session::unsubscribe(const mqtt::filter_packet& packet) {
+void mqtt_session::unsubscribe(const std::vector<mqtt::filter_packet>& packets) {
   bool has_changed = false;
-  for (const mqtt::topic_filter& filter : packet.filters) {
-    if (record_.filters.erase(filter.subject) > 0) has_changed = true;
-    for (const filter_part& part : parts_of(filter)) {
-      client_->unsubscribe(part.sid);
-      drop_consumer(part.sid);
+  std::string answers;
+  for (const mqtt::filter_packet& packet : packets) {
+    answers.append(mqtt::ack_packet(mqtt::packet_type::unsuback, packet.id));
+    for (const mqtt::topic_filter& filter : packet.filters) {
+      if (record_.filters.erase(filter.subject) > 0) has_changed = true;
+      for (const filter_part& part : parts_of(filter)) {
+        client_->unsubscribe(part.sid);
+        drop_consumer(part.sid);
+        if (catch_up != nullptr) catch_up->remove(part.sid);
+      }
     }
   }
-  const auto acknowledge = [this, id = packet.id] {
-    client_->send(mqtt::ack_packet(mqtt::packet_type::unsuback, id));
-    if (client_ != nullptr) client_->resume_reading();
+  client_->begin_answer(mqtt_client::gate::open);
+  const auto acknowledge = [this, answers] {
+    client_->send(answers);
+    if (client_ != nullptr) client_->end_answer();
   };
   if ((has_changed && !record_.is_clean) || !obsolete_.empty()) return save(acknowledge);
-  acknowledge();
+  when_saved(acknowledge);
 }
 
 }  // namespace wirebird::broker

@@ -82,7 +82,7 @@ void mqtt_session::on_record(const mqtt::stream_message& stored) {
   // nats-server and older releases close their client when they see the claim.
   if (old->owner.empty()) return is_flapping() ? refuse_as_flapping() : take();
   const bool is_local = store_.is_from_this_process(*old);
-  const bool has_restarted = store_.is_from_this_server(*old) && !is_local;
+  const bool has_restarted = store_.is_local() && store_.is_from_this_server(*old) && !is_local;
   if (has_restarted || old->owner == opening_->unreachable_owner) return take();
   const mqtt_context& context = store_.context();
   const duration timeout = context.rules().api_timeout;
@@ -183,7 +183,8 @@ void mqtt_session::accept(bool is_resumed) {
   }
   mqtt::filter_packet stored;
   for (const auto& [subject, qos] : record_.filters) stored.filters.push_back({subject, qos});
-  subscribe(std::move(stored));
+  if (!record_.ledger.empty()) copies().on_history_lost();
+  subscribe({stored});
 }
 
 void mqtt_session::on_claim(const mqtt::api_response& response) {

@@ -45,13 +45,13 @@ bool mqtt_store::is_from_this_process(const mqtt::session_record& record) const 
 }
 
 bool mqtt_store::is_from_this_server(const mqtt::session_record& record) const noexcept {
-  // Names are unique only among the servers of one JetStream.
-  if (!record.is_local || !is_local()) return false;
+  // A hub and its leaf node may have the same name.
+  if (record.is_local != is_local()) return false;
   // A server without `server_name` is named after its ID, which changes with each start.
   const auto is_unnamed = [](std::string_view origin, std::string_view owner) {
     return !owner.empty() && origin.starts_with(owner.substr(0, process_tag_size));
   };
-  const bool is_alone = context().state.names.cluster.empty();
+  const bool is_alone = is_local() && context().state.names.cluster.empty();
   return record.origin == origin_ ||
          (is_alone && is_unnamed(origin_, id_) && is_unnamed(record.origin, record.owner));
 }
@@ -224,6 +224,15 @@ void mqtt_store::append_session(internal_message message, std::string_view claim
                                 response_handler handler) {
   request(message, std::string(claimed.empty() ? "MS" : "SP.").append(claimed), purpose::session,
           std::move(handler));
+}
+
+/// A write with an impossible condition stores nothing, and its error names the last sequence.
+void mqtt_store::await_writes(const mqtt::stream_names& in, response_handler handler) {
+  const bool is_for_sessions = in.name == mqtt::session_stream.name;
+  append({is_for_sessions ? streams.session_prefix() + "barrier" : in.subject("$MQTT.barrier"),
+          {},
+          mqtt::header_writer().add("Nats-Expected-Last-Sequence", "999999999999999999").finish()},
+         std::move(handler));
 }
 
 void mqtt_store::acknowledge(internal_message message, response_handler handler) {

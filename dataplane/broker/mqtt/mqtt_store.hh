@@ -28,6 +28,8 @@ class mqtt_store final : public internal_client {
   /// The same for a session record. With a `claimed` hash, all servers see the response, and close
   /// their client of that session.
   void append_session(internal_message, std::string_view claimed, response_handler);
+  /// Responds when the stream has processed its queued writes, which reads would overtake.
+  void await_writes(const mqtt::stream_names&, response_handler);
   /// Sends to an acknowledgement subject. The response is empty, so only is_outage() has a meaning.
   void acknowledge(internal_message, response_handler);
   /// Calls `$JS.API.<operation>[.<stream>[.<consumer>]]`.
@@ -42,6 +44,7 @@ class mqtt_store final : public internal_client {
 
   /// So much is unanswered that clients should wait. JetStream drops what its queues cannot hold.
   [[nodiscard]] bool is_busy() const noexcept { return is_full() || !waiting_.empty(); }
+  [[nodiscard]] std::size_t open_requests() const noexcept { return requests_.size(); }
   void when_free(continuation);
   /// For a publisher with QoS 0, which keeps the pace of JetStream only while that responds.
   void when_free_or_stalled(continuation);

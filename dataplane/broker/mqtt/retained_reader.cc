@@ -1,6 +1,7 @@
 #include "dataplane/broker/mqtt/retained_reader.hh"
 
 #include "dataplane/broker/mqtt/mqtt_store.hh"
+#include "protocol/json_writer.hh"
 #include "protocol/subject.hh"
 
 namespace wirebird::broker {
@@ -15,6 +16,8 @@ constexpr std::size_t retained_entry_bytes = 256;
 constexpr std::uint64_t small_retained_stream_bytes = 4 * 1024 * 1024;
 constexpr std::size_t small_stream_window = 256;
 constexpr std::size_t large_stream_window = 16;
+/// The workers share this for a remote JetStream, whose API queues 10,000 requests.
+constexpr std::size_t remote_listed_window = 8192;
 /// A few messages are read in the order of the stream.
 constexpr std::uint64_t first_split_length_min = 64;
 constexpr std::uint64_t retained_split_length_min = 12;
@@ -29,27 +32,21 @@ constexpr duration replay_pause_max = 1s;
 class retained_reader::job : public std::enable_shared_from_this<job> {
  public:
   job(retained_reader& reader, std::vector<std::string> patterns, retained_visitor visitor,
-      response_handler done, std::function<bool()> is_congested)
+      response_handler done, retained_options options)
       : reader_(reader),
         store_(reader.store_),
         patterns_(std::move(patterns)),
         visit_(std::move(visitor)),
         done_(std::move(done)),
-        is_congested_(std::move(is_congested)),
+        options_(std::move(options)),
         replayed_at_(store_.context().now) {}
 
-  /// Reads overtake the stream's queue of writes. A write with an impossible condition does not,
-  /// and its error names the last sequence.
   void start() {
-    store_.append(
-        {mqtt::retained_stream.subject("$MQTT.barrier"),
-         {},
-         mqtt::header_writer().add("Nats-Expected-Last-Sequence", "999999999999999999").finish()},
-        counted([this](const mqtt::api_response& response) {
-          const std::string_view text = response.description;
-          if (response.error == mqtt::api_error::wrong_sequence)
-            written_ = mqtt::number_in(text.substr(text.rfind(' ') + 1));
-        }));
+    store_.await_writes(mqtt::retained_stream, counted([this](const mqtt::api_response& response) {
+                          const std::string_view text = response.description;
+                          if (response.error == mqtt::api_error::wrong_sequence)
+                            written_ = mqtt::number_in(text.substr(text.rfind(' ') + 1));
+                        }));
     load_state();
   }
 
@@ -60,6 +57,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
     std::shared_ptr<matches> shared{};  ///< null: the result is not cached
     mqtt::stream_message last{};
     std::size_t requests = 1;
+    std::vector<std::string> listed{};  ///< subjects that have not been requested yet
   };
 
   /// Counts an operation against the window until its handler has run.
@@ -83,22 +81,49 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
     // A replicated stream numbers a message before it is committed, and a new leader may drop it.
     if (!is_stopped_ && committed_ < written_ && commit_delay_ < 1s)
       return store_.context().after(commit_delay_ *= 2, counted_step([this] { load_state(); }));
-    while (!is_stopped_ && !is_empty_ && next_ < patterns_.size() && (active_ == 0 || has_room()))
+    while (!is_stopped_ && message_count_ > 0 && next_ < patterns_.size() &&
+           (active_ == 0 || has_room()))
       look_up(next_++);
+    if (options_.on_started) std::exchange(options_.on_started, {})();
+    if (!outcome_.failed()) outcome_.sequence = committed_;
     if (active_ == 0) done_(outcome_);
   }
 
+  /// With a list of the matching subjects, all messages can be requested in one round trip.
+  [[nodiscard]] bool may_list(const std::string& pattern) const {
+    return reader_.is_small_ && options_.after == 0 && protocol::has_wildcard(pattern);
+  }
+  [[nodiscard]] std::string list_request(std::size_t pattern) const {
+    protocol::json_object_writer body;
+    body.add("subjects_filter", mqtt::retained_stream.subject(patterns_[pattern]));
+    return std::move(body).finish();
+  }
+  [[nodiscard]] static std::vector<std::string> subjects_in(mqtt::raw_members state) {
+    const mqtt::raw_members counts = mqtt::split_object(state["subjects"]);
+    std::vector<std::string> subjects;
+    subjects.reserve(counts.size());
+    for (const auto& [subject, count] : counts) subjects.push_back(subject);
+    std::ranges::reverse(subjects);
+    return subjects;
+  }
+
   void load_state() {
-    store_.call("STREAM.INFO", mqtt::retained_stream, {},
-                counted([this](const mqtt::api_response& info) {
+    const auto first = std::ranges::find_if(patterns_, [this](const std::string& each) {
+      return may_list(each) && !reader_.cache_.contains(each);
+    });
+    const bool lists = first != patterns_.end() && !std::exchange(reader_.is_listing_, true);
+    listed_pattern_ = lists ? static_cast<std::size_t>(first - patterns_.begin()) : SIZE_MAX;
+    store_.call("STREAM.INFO", mqtt::retained_stream, lists ? list_request(listed_pattern_) : "",
+                counted([this, lists](const mqtt::api_response& info) {
+                  if (lists) reader_.is_listing_ = reader_.is_small_ = false;
                   if (info.failed()) return fail(info);
                   mqtt::raw_members members = mqtt::split_object(info.json);
                   mqtt::raw_members state = mqtt::split_object(members["state"]);
                   committed_ = mqtt::number_in(state["last_seq"]);
-                  is_empty_ = state["messages"] == "0";
-                  window_ = mqtt::number_in(state["bytes"]) <= small_retained_stream_bytes
-                                ? small_stream_window
-                                : large_stream_window;
+                  message_count_ = mqtt::number_in(state["messages"]);
+                  listed_ = subjects_in(state);
+                  reader_.note_stream_size(mqtt::number_in(state["bytes"]));
+                  window_ = reader_.is_small_ ? small_stream_window : large_stream_window;
                   version_.assign(state["last_seq"])
                       .append(members["created"])
                       .append(state["messages"])
@@ -114,7 +139,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
 
   void look_up(std::size_t pattern) {
     const std::string& text = patterns_[pattern];
-    if (!protocol::has_wildcard(text) || version_ != reader_.version_)
+    if (!protocol::has_wildcard(text) || version_ != reader_.version_ || options_.after > 0)
       return load(pattern, nullptr);
     const auto found = reader_.cache_.find(text);
     if (found == reader_.cache_.end()) {
@@ -153,17 +178,59 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
     }
     return next;
   }
-  [[nodiscard]] bool is_congested() const { return is_congested_ && is_congested_(); }
+  [[nodiscard]] bool is_congested() const {
+    return options_.is_congested && options_.is_congested();
+  }
 
-  /// Messages behind the present last one reach a subscriber anyway.
   void load(std::size_t pattern, std::shared_ptr<matches> shared) {
     const auto own = std::make_shared<search>(
         search{pattern, mqtt::retained_stream.subject(patterns_[pattern]), std::move(shared)});
+    if (message_count_ < first_split_length_min || !may_list(patterns_[pattern])) return scan(own);
+    if (pattern == listed_pattern_) return on_listed(own, std::exchange(listed_, {}));
+    store_.call("STREAM.INFO", mqtt::retained_stream, list_request(pattern),
+                counted([this, own](const mqtt::api_response& info) {
+                  if (info.failed()) return end_request(*own, info);
+                  on_listed(
+                      own, subjects_in(mqtt::split_object(mqtt::split_object(info.json)["state"])));
+                }));
+  }
+
+  void on_listed(const std::shared_ptr<search>& own, std::vector<std::string> subjects) {
+    // A subject with a literal `*` or `>` cannot be requested by its name.
+    if ((subjects.size() > 1 && subjects.size() < retained_split_length_min) ||
+        std::ranges::any_of(subjects,
+                            [](const auto& each) { return protocol::has_wildcard(each); }))
+      return scan(own);
+    own->listed = std::move(subjects);
+    load_listed(own);
+    end_request(*own, {});
+  }
+
+  void load_listed(const std::shared_ptr<search>& own) {
+    const auto has_remote_room = [this] {
+      const auto shares = std::max<std::size_t>(store_.context().state.peers.workers(), 2);
+      return !store_.is_local() && store_.open_requests() < remote_listed_window / shares;
+    };
+    for (; !is_stopped_ && !own->listed.empty() &&
+           (own->requests == 1 || has_room() || has_remote_room());
+         own->listed.pop_back()) {
+      ++own->requests;
+      store_.load_last(mqtt::retained_stream, own->listed.back(),
+                       counted([this, own](const mqtt::api_response& found) {
+                         take(*own, found.message);
+                         load_listed(own);
+                         end_request(*own, found);
+                       }));
+    }
+  }
+
+  /// Messages behind the present last one reach a subscriber anyway.
+  void scan(const std::shared_ptr<search>& own) {
     store_.load_last(mqtt::retained_stream, own->subject,
                      counted([this, own](const mqtt::api_response& found) {
                        own->last = found.message;
                        if (protocol::has_wildcard(own->subject))
-                         load_range(own, 1, own->last.sequence);
+                         load_range(own, options_.after + 1, own->last.sequence);
                        end_request(*own, found);
                      }));
   }
@@ -189,7 +256,9 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   }
 
   void take(const search& own, const mqtt::stream_message& stored) {
-    if (is_stopped_ || !protocol::matches(own.subject, stored.subject)) return;
+    if (is_stopped_ || stored.sequence <= options_.after ||
+        !protocol::matches(own.subject, stored.subject))
+      return;
     auto message = mqtt::read_retained(stored);
     if (!message) return;
     is_stopped_ = !visit_(own.pattern, *message, stored.sequence);
@@ -216,8 +285,10 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   std::vector<std::string> patterns_;
   retained_visitor visit_;
   response_handler done_;
-  std::function<bool()> is_congested_;
+  retained_options options_;
   instant replayed_at_;
+  std::size_t listed_pattern_ = SIZE_MAX;
+  std::vector<std::string> listed_;  ///< the subjects that match that pattern
   mqtt::api_response outcome_;
   std::string version_;
   std::uint64_t written_ = 0;
@@ -226,15 +297,19 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   std::size_t next_ = 0;  ///< of the patterns; 0 while the state of the stream is loaded
   std::size_t active_ = 0;
   std::size_t window_ = 0;
-  bool is_empty_ = false;
+  std::uint64_t message_count_ = 0;
   bool is_stopped_ = false;
 };
 
 void retained_reader::visit(std::vector<std::string> patterns, retained_visitor visitor,
-                            response_handler done, std::function<bool()> is_congested) {
+                            response_handler done, retained_options options) {
   const auto added = std::make_shared<job>(*this, std::move(patterns), std::move(visitor),
-                                           std::move(done), std::move(is_congested));
+                                           std::move(done), std::move(options));
   store_.when_free([added] { added->start(); });
+}
+
+void retained_reader::note_stream_size(std::uint64_t bytes) noexcept {
+  is_small_ = bytes <= small_retained_stream_bytes;
 }
 
 void retained_reader::clear_cache() {

@@ -9,6 +9,12 @@ namespace wirebird::broker {
 using retained_visitor =
     std::function<bool(std::size_t pattern, const mqtt::message&, std::uint64_t sequence)>;
 
+struct retained_options {
+  std::function<bool()> is_congested{};  ///< delays cached messages
+  continuation on_started{};  ///< called when the earlier writes are stored, and the lookups begin
+  std::uint64_t after = 0;    ///< only higher sequences are visited
+};
+
 /// Reads `$MQTT_rmsgs` for one store. The matches of a wildcard are cached. Each visit asks for the
 /// state of the stream, and any change empties the cache.
 class retained_reader {
@@ -17,9 +23,10 @@ class retained_reader {
 
   /// Visits the retained messages that match, in no particular order. That includes the messages
   /// that are on their way to the stream, whose live copies a new subscription has missed.
-  /// Cached messages are delayed while `is_congested` returns true.
+  /// The `sequence` of the outcome is the last one that the visit has covered.
   void visit(std::vector<std::string> patterns, retained_visitor, response_handler done,
-             std::function<bool()> is_congested = {});
+             retained_options = {});
+  void note_stream_size(std::uint64_t bytes) noexcept;
 
  private:
   class job;
@@ -40,6 +47,8 @@ class retained_reader {
   std::string version_;                                    ///< of the stream, for all entries
   std::map<std::string, std::shared_ptr<matches>> cache_;  ///< by pattern
   std::size_t cached_bytes_ = 0;
+  bool is_small_ = false;
+  bool is_listing_ = false;  ///< a request for the state also asks for subjects
   bool will_clear_ = false;
 };
 

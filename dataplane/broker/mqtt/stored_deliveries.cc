@@ -48,6 +48,8 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   qos = std::min(qos, mqtt::qos_in(message.headers));
   std::uint16_t id = ledger.id_of(consumer, info->sequence);
   if (qos == 0 || !client.may_receive(sid, subject)) return acknowledge(message.reply);
+  if (id == 0) session_.copies().on_stored(sid, subject, message.payload);
+  if (session_.catch_up != nullptr) session_.catch_up->on_delivered(subject);
   if (id == 0 && ledger.was_received(consumer, *info))
     return session_.when_saved([this, reply = std::string(message.reply)] { acknowledge(reply); });
   // JetStream offers the message again after `ack_wait`.
@@ -76,8 +78,13 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
 
 /// These are not held to `max_ack_pending`, because the client's acknowledgements may lie behind
 /// its next SUBSCRIBE. Without a free identifier they have QoS 0, as in nats-server.
-void stored_deliveries::send_retained(const mqtt::message& message, std::uint8_t qos) {
-  if (session_.client()->has_newer_message(message.subject)) return;
+void stored_deliveries::send_retained(std::string_view sid, std::uint8_t qos,
+                                      const mqtt::message& message) {
+  qos = std::min(qos, message.flags.qos);
+  if (qos == 2 && session_.store().context().rules().rejects_qos2) return;
+  if (!session_.client()->may_receive(sid, message.subject) ||
+      session_.client()->has_newer_message(message.subject))
+    return;
   const std::size_t size = message.payload.size();
   std::uint16_t id = 0;
   if (qos > 0 && may_queue(size)) id = ledger.add({.qos = qos, .at = stage::sent});

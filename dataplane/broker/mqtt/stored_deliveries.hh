@@ -18,7 +18,7 @@ class stored_deliveries {
   /// A message of the consumer of a subscription with this QoS.
   void on_message(const std::string& sid, const std::string& consumer, std::uint8_t qos,
                   const internal_message&);
-  void send_retained(const mqtt::message&, std::uint8_t qos);
+  void send_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
   /// The messages of consumers wait from hold() until release().
   void hold() noexcept { is_held_ = true; }
   void release();

@@ -38,7 +38,10 @@ void stream_setup::ensure(response_handler handler) {
 
 void stream_setup::finish(const mqtt::api_response& outcome) {
   is_ready_ = !outcome.failed();
-  if (is_ready_ && !std::exchange(was_ready_, true)) delete_abandoned_sessions(store_);
+  if (is_ready_ && !std::exchange(was_ready_, true)) {
+    delete_abandoned_sessions(store_);
+    watch_expired_consumers(store_);
+  }
   for (const response_handler& each : std::exchange(waiting_, {})) each(outcome);
 }
 
@@ -96,6 +99,7 @@ void stream_setup::on_stream(std::size_t index, const mqtt::api_response& respon
     session_prefix_ = own.substr(0, own.size() - 1);
   }
   if (index + 1 < mqtt_streams.size()) return look_up(index + 1);
+  store_.retained.note_stream_size(mqtt::number_at(response.json, "state", "bytes"));
   if (per_subject == 1) return finish({});
   update_retained(configuration, false);
 }

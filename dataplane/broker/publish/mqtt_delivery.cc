@@ -4,6 +4,7 @@
 #include "dataplane/broker/flow/output_trace.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/message_builder.hh"
+#include "dataplane/broker/publish/special_headers.hh"
 #include "protocol/mqtt/records.hh"
 #include "protocol/mqtt/topics.hh"
 #include "protocol/subject.hh"
@@ -17,33 +18,38 @@ namespace mqtt = protocol::mqtt;
 
 namespace {
 
-/// Whether `$MQTT_msgs` of the message's account gets the message too. The header with the QoS
-/// remains when a stream or a service import passes a message on.
-bool has_stored_copy(const publication& message, std::string_view subject,
-                     std::string_view headers) {
-  if (mqtt::qos_in(headers) == 0 || !message.item.reply.empty() ||
-      !mqtt::header_value(headers, "Nats-Stream").empty())
-    return false;
-  const bool is_imported =
-      message.from.is_imported || !mqtt::header_value(headers, "Nats-Request-Info").empty();
-  const account_state& account = *message.from.account;
-  if (!is_imported || has_mappings(account)) return true;
+/// Permissions, imports and mappings on the way may have separated a message from its stored copy.
+bool is_from_other_cluster(const publication& message) noexcept {
+  const link_source* const link = message.from.link;
+  return link != nullptr && (link->of() != link_class::route || !link->origin_name().empty());
+}
+
+/// Whether `$MQTT_msgs` of the message's account gets a message with QoS 1 or 2 too. The header
+/// with the QoS remains when a stream, a service import or a NATS client passes a message on.
+stored_copy copy_in_own_account(const publication& message, std::string_view subject,
+                                std::string_view headers) {
+  using enum stored_copy;
+  if (!message.item.reply.empty() || !mqtt::header_value(headers, "Nats-Stream").empty())
+    return none;
+  if (!message.from.is_imported && mqtt::header_value(headers, "Nats-Request-Info").empty())
+    return claims_stored_copy(headers) && !is_from_other_cluster(message) ? certain : possible;
   // A service import may carry the stored copy too.
+  const account_state& account = *message.from.account;
   const std::string stored = mqtt::message_stream.subject(subject);
-  return account.defined != nullptr &&
-         std::ranges::any_of(account.defined->service_exports, [&](const auto& rule) {
-           return protocol::matches(rule.subject, stored);
-         });
+  const auto covers = [&](const auto& rule) { return protocol::matches(rule.subject, stored); };
+  const bool is_exported =
+      account.defined != nullptr && std::ranges::any_of(account.defined->service_exports, covers);
+  return is_exported || has_mappings(account) || is_from_other_cluster(message) ? possible : none;
 }
 
 /// Whether the stored copy of a message in `source` reaches the stream of `target`.
-bool gets_stored_copy(const account_state& target, const account_state& source,
-                      std::string_view subject) {
-  if (&target == &source) return true;
+stored_copy copy_in_importer(const account_state& target, const account_state& source,
+                             std::string_view subject) {
   const std::string stored = mqtt::message_stream.subject(subject);
-  return std::ranges::any_of(target.streams, [&](const stream_source& each) {
+  const auto covers = [&](const stream_source& each) {
     return each.exporter == source.id && protocol::matches(each.rule->local(), stored);
-  });
+  };
+  return std::ranges::any_of(target.streams, covers) ? stored_copy::possible : stored_copy::none;
 }
 
 }  // namespace
@@ -57,16 +63,20 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
                                               std::string_view subject) {
   if (mqtt::is_hidden_from(by.sid(), subject)) return false;
   if (!is_encoded_ || subject != subject_) encode(message, subject);
-  if (is_stored_ && by.has_consumer &&
-      gets_stored_copy(*by.owner->terms().account, *message.from.account, subject))
-    return true;
   const protocol::batch_item& item = message.item;
   if (packets_.empty()) {
     flow_.counts.deliveries_refused.add(item.count);
     return false;
   }
   subscriber& target = *by.owner;
-  if ((by.is_withheld && target.withhold(packets_, flow_.batch.now)) || write_all(target)) {
+  stored_copy copy = by.has_consumer ? copy_ : stored_copy::none;
+  if (copy != stored_copy::none && target.terms().account != message.from.account)
+    copy = copy_in_importer(*target.terms().account, *message.from.account, subject);
+  const auto withholds = [&](stored_copy of) {
+    return target.withhold({by.sid(), subject, packets_, of, published_qos_}, flow_.batch.now);
+  };
+  if (copy != stored_copy::none && withholds(copy)) return true;
+  if ((by.is_new && withholds(stored_copy::none)) || write_all(target)) {
     by.delivered += item.count;
     if (target.is_open())
       writer_.on_written(target, *message.from.account, item.count,
@@ -87,7 +97,9 @@ void mqtt_delivery::encode(const publication& message, std::string_view subject)
   const protocol::batch_item& item = message.item;
   const std::size_t size = item.total_size - item.header_size;
   is_encoded_ = true;
-  is_stored_ = has_stored_copy(message, subject, headers_of(message, pieces_));
+  const std::string_view headers = headers_of(message, pieces_);
+  published_qos_ = mqtt::qos_in(headers);
+  copy_ = published_qos_ == 0 ? stored_copy::none : copy_in_own_account(message, subject, headers);
   last_ = nullptr;
   if (subject != subject_) {
     subject_ = subject;

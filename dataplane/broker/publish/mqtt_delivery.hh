@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/publish/live_packets.hh"
 #include "dataplane/broker/publish/message_writer.hh"
 
 #include <string>
@@ -29,7 +30,8 @@ class mqtt_delivery {
   flow_state& flow_;
   message_writer& writer_;
   bool is_encoded_ = false;
-  bool is_stored_ = false;  ///< it was published with QoS 1 or 2
+  stored_copy copy_ = stored_copy::none;  ///< in the account of the message
+  std::uint8_t published_qos_ = 0;
   std::string subject_;
   std::string topic_;
   std::string pieces_;

@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/tenants/account_state.hh"
 #include "dataplane/broker/tenants/client_info.hh"
+#include "protocol/batch_item.hh"
 #include "protocol/byte_vector.hh"
 #include "protocol/trace_headers.hh"
 
@@ -37,9 +38,27 @@ namespace wirebird::broker {
          protocol::read_trace_request(block, by_trace_parent);
 }
 
-/// Whether the server has to act on a client's headers: it names a requester, or asks for a trace.
+inline constexpr std::string_view mqtt_headers_front = "NATS/1.0\r\nNmqtt-Pub:";
+
+/// Whether the block begins exactly as that of an MQTT message which its server stores.
+[[nodiscard]] inline bool claims_stored_copy(std::string_view block) noexcept {
+  constexpr std::size_t digit = mqtt_headers_front.size();
+  return block.size() > digit && (block[digit] == '1' || block[digit] == '2') &&
+         block.starts_with(mqtt_headers_front);
+}
+
+/// Whether a NATS client passes such a message on, and not its stored copy.
+[[nodiscard]] inline bool forwards_mqtt_message(std::string_view subject,
+                                                std::string_view block) noexcept {
+  return claims_stored_copy(block) && !subject.starts_with("$MQTT.");
+}
+
+/// Whether the server has to act on a client's headers: they name a requester, ask for a trace, or
+/// belong to an MQTT message.
 [[nodiscard, gnu::noinline]] inline bool has_special_headers(
-    std::string_view block, const account_state& account) noexcept {
+    const protocol::batch_item& item, const account_state& account) noexcept {
+  const std::string_view block = item.headers();
+  if (forwards_mqtt_message(item.subject, block)) return true;
   const bool by_trace_parent = traces_by_trace_parent(account);
   return (by_trace_parent || may_name_special_header(block)) &&
          (mentions_request_info(block) || protocol::read_trace_request(block, by_trace_parent));

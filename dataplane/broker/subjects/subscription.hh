@@ -56,7 +56,7 @@ struct subscription final : with_text<subscription> {
   bool is_shadow = false;
   bool has_shadows = false;
   bool has_consumer = false;         ///< MQTT: messages with QoS 1 and 2 reach it through JetStream
-  bool is_withheld = false;          ///< MQTT: its messages wait behind the retained ones
+  bool is_new = false;               ///< MQTT: its session orders live and retained messages
   subscriber* owner = nullptr;       ///< not to be followed once retired
   subject_entry* subject = nullptr;  ///< null when not in the table
   queue_group* group = nullptr;      ///< null: plain

@@ -1,0 +1,167 @@
+// The JetStream consumers of a session: their configuration, their limits and their renewal.
+#include "dataplane/broker/mqtt/mqtt_client.hh"
+#include "dataplane/broker/mqtt/mqtt_session.hh"
+#include "protocol/json_writer.hh"
+
+namespace wirebird::broker {
+
+namespace {
+
+/// Does not apply while their `max_ack_pending` adds up to at most 65535, which nats-server allows.
+constexpr std::size_t session_consumers_max = 2000;
+/// JetStream limits the length of a description.
+constexpr std::size_t described_id_bytes_max = 4000;
+/// JetStream cannot tell a lost server from a partition, so this has to outlast partitions.
+constexpr duration clean_consumer_expiry = std::chrono::hours(24);
+
+/// An estimate of the bytes that a consumer, its filter and its lines in the ledger add to the
+/// session record.
+std::size_t recorded_bytes(std::string_view sid, const mqtt::consumer_record& consumer) {
+  constexpr std::size_t ledger_bytes = 128;
+  std::string quoted;
+  protocol::append_json_string(quoted, sid);
+  return consumer.json.size() + 2 * quoted.size() + ledger_bytes;
+}
+
+}  // namespace
+
+bool mqtt_session::needs_consumer(const filter_part& part) const {
+  // Creating a consumer again does no harm, and brings back one that has been lost.
+  const auto known = record_.consumers.find(part.sid);
+  return known == record_.consumers.end() || known->second.is_volatile ||
+         (job_->packet.id != 0 && part.sid != mqtt::pubrel_sid);
+}
+
+mqtt::consumer_record mqtt_session::new_consumer(const filter_part& part) const {
+  mqtt_context& context = store_.context();
+  const mqtt_rules& rules = context.rules();
+  const bool is_pubrel = part.sid == mqtt::pubrel_sid;
+  protocol::json_object_writer out;
+  out.add("durable_name",
+          is_pubrel ? "$MQTT_PUBREL_" + hash_ : hash_ + "_" + context.unique_name());
+  out.add("deliver_subject",
+          is_pubrel ? "$MQTT.deliver.pubrel." + hash_ : "$MQTT.sub." + context.unique_name());
+  out.add("filter_subject",
+          is_pubrel ? pubrel_subject() : mqtt::message_stream.subject(part.subject));
+  out.add("deliver_policy", "new");
+  out.add("ack_policy", "explicit");
+  out.add("replay_policy", "instant");
+  out.add("ack_wait", rules.ack_wait.count());
+  out.add("max_ack_pending", rules.max_ack_pending);
+  out.add_unless_zero("inactive_threshold", rules.consumer_inactive_threshold.count());
+  out.add("num_replicas", 0);
+  if (rules.has_memory_consumers) out.add("mem_storage", true);
+  return *mqtt::read_consumer(std::move(out).finish());
+}
+
+/// Counts the requested consumers too. Whatever nats-server allows is accepted.
+bool mqtt_session::has_too_many_consumers() const {
+  std::uint64_t identifiers = job_->new_identifiers;
+  for (const auto& [sid, each] : record_.consumers) identifiers += each.max_ack_pending;
+  if (identifiers <= UINT16_MAX) return false;
+  if (record_.consumers.size() >= session_consumers_max) return true;
+  std::int64_t limit = store_.context().state.limits.max_payload;
+  // A record above the `max_payload` of a hub would close the leaf connection.
+  if (!store_.is_local()) limit = std::min(limit, store_.context().rules().hub_payload_max->load());
+  std::size_t bytes = job_->new_bytes;
+  for (const auto& [sid, each] : record_.consumers) bytes += recorded_bytes(sid, each);
+  // The rest is for unacknowledged messages and filters with QoS 0.
+  return bytes > static_cast<std::size_t>(limit) / 8 * 7;
+}
+
+void mqtt_session::create_consumer(const filter_part& part) {
+  const bool is_new = !record_.consumers.contains(part.sid);
+  const bool is_pubrel = part.sid == mqtt::pubrel_sid;
+  const mqtt::consumer_record consumer = is_new ? new_consumer(part) : record_.consumers[part.sid];
+  const std::size_t new_bytes = is_new ? recorded_bytes(part.sid, consumer) : 0;
+  const auto on_response = [=, this,
+                            self = shared_from_this()](const mqtt::api_response& response) {
+    if (is_new && !is_pubrel && (client_ == nullptr || response.error == mqtt::api_error::timeout))
+      store_.delete_consumer(mqtt::message_stream, consumer.name);
+    if (client_ == nullptr) return;
+    // Clients connect again, but hardly any repeats a refused SUBSCRIBE.
+    if (response.is_outage() && !fail_unless_ended("add a JetStream consumer", response)) return;
+    if (response.failed() && !response.is_outage())
+      client_->report("add a JetStream consumer", response);
+    job_->new_bytes -= new_bytes;
+    if (is_new) job_->new_identifiers -= consumer.max_ack_pending;
+    if (is_new && !response.failed()) {
+      record_.consumers.emplace(part.sid, consumer);
+      unsaved_.push_back(part.sid);
+    }
+    if (--job_->open_requests > 0) return;
+    finish_batch();
+    add_filters();
+  };
+  if (is_new) job_->new_identifiers += consumer.max_ack_pending;
+  job_->new_bytes += new_bytes;
+  if (is_new && has_too_many_consumers())
+    return on_response(
+        {mqtt::api_error::other, "the session has too many filters with QoS 1 or 2"});
+  request_consumer(part.sid, consumer, on_response);
+}
+
+/// Adds the members that the session record leaves out to stay small.
+std::string mqtt_session::configuration_of(const mqtt::consumer_record& consumer) const {
+  const mqtt::raw_members members = mqtt::split_object(consumer.json);
+  protocol::json_object_writer out;
+  for (const auto& [key, json] : members) out.add_json(key, json);
+  if (!members.contains("description") && record_.client_id.size() <= described_id_bytes_max)
+    out.add("description", "MQTT client " + record_.client_id);
+  if (!members.contains("inactive_threshold") && record_.is_clean)
+    out.add("inactive_threshold", clean_consumer_expiry.count());
+  return std::move(out).finish();
+}
+
+void mqtt_session::request_consumer(const std::string& sid, const mqtt::consumer_record& consumer,
+                                    response_handler done) {
+  const auto& in = sid == mqtt::pubrel_sid ? mqtt::pubrel_stream : mqtt::message_stream;
+  protocol::json_object_writer body;
+  body.add("stream_name", in.name);
+  body.add_json("config", configuration_of(consumer));
+  const auto create = [&store = store_, in, json = std::move(body).finish(),
+                       name = consumer.name](response_handler next) {
+    store.call("CONSUMER.DURABLE.CREATE", in, json, std::move(next), name);
+  };
+  create([&store = store_, in, create, next = std::move(done)](const mqtt::api_response& response) {
+    if (response.error != mqtt::api_error::too_many_consumers) return next(response);
+    store.streams.lift_default_consumer_limit(in, [create, next] { create(next); });
+  });
+}
+
+/// A consumer in memory ends with its server, and nothing announces that.
+void mqtt_session::renew_consumers_later() {
+  if (std::exchange(will_renew_, true)) return;
+  const auto renew = while_connected([this] {
+    for (const auto& [sid, consumer] : record_.consumers)
+      if (consumer.is_volatile) request_consumer(sid, consumer, [](const auto&) {});
+    will_renew_ = false;
+    renew_consumers_later();
+  });
+  // Many sessions together make about 100 requests a second.
+  const duration pause = 3s + 10ms * std::ssize(store_.sessions);
+  store_.context().after(pause, [this, renew] { store_.when_free(renew); });
+}
+
+std::string mqtt_session::consumer_of(const std::string& sid) const {
+  const auto found = record_.consumers.find(sid);
+  return found == record_.consumers.end() ? std::string() : found->second.name;
+}
+
+std::vector<std::string> mqtt_session::clean_consumers() const {
+  std::vector<std::string> names;
+  if (!record_.is_clean || client_ == nullptr) return names;
+  names.reserve(record_.consumers.size());
+  for (const auto& [sid, consumer] : record_.consumers) names.push_back(consumer.name);
+  return names;
+}
+
+void mqtt_session::restore_clean_consumers() {
+  if (!record_.is_clean || record_.consumers.empty()) return;
+  store_.when_free(while_connected([this] {
+    for (const auto& [sid, consumer] : record_.consumers)
+      request_consumer(sid, consumer, [](const auto&) {});
+  }));
+}
+
+}  // namespace wirebird::broker
