@@ -1,11 +1,38 @@
-"""Mosquitto's command-line clients."""
+"""Mosquitto's broker and command-line clients."""
 
+import contextlib
+import os
 import re
 import shutil
 import subprocess
 
 from tests import harness as server
 from tests.harness import nodes
+from tests.harness.mqtt import Device
+
+
+class Mosquitto:
+    """The broker. `more` is appended to its configuration."""
+
+    def __init__(self, more=''):
+        program = shutil.which('mosquitto', path=os.environ['PATH'] + ':/usr/sbin')
+        if not program:
+            raise server.Skipped('important: install mosquitto')
+        self.mqtt_port, config = server.free_port(), server.folder() / 'mosquitto.conf'
+        config.write_text(f'listener {self.mqtt_port} 127.0.0.1\nallow_anonymous true\n'
+                          f'set_tcp_nodelay true\nlog_dest none\n{more}\n')
+        child = server.cleanup.enter_context(subprocess.Popen([program, '-c', config]))
+        server.cleanup.callback(child.kill)
+        server.wait_for('Mosquitto', self.is_listening)
+
+    def is_listening(self):
+        with contextlib.suppress(ConnectionRefusedError):
+            self.dial().close()
+            return True
+        return False
+
+    def dial(self):
+        return Device(self.mqtt_port)
 
 
 def port_of(node):

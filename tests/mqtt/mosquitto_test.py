@@ -1,0 +1,181 @@
+"""Plays the same random conversation against Mosquitto and Wirebird. After each step, every client
+must have received the same from both. docs/mqtt.md lists the differences that the steps avoid.
+
+WIREBIRD_SEEDS=7 replays a seed, and WIREBIRD_SEEDS=1-50 searches a range."""
+
+import functools
+import os
+import random
+import socket
+
+from tests.harness import WIREBIRD, Failure, expect, main, mqtt, settle, wait_for
+from tests.mqtt.brokers import (Broker, cluster, consumers, wait_until_acknowledged,
+                                wait_until_offline)
+from tests.mqtt.mosquitto import Mosquitto
+
+TOPICS = ['t', 't/a', 't/a/b', 't/a/', '/t', 't//b', 't/1.5/b', 't/Living Room', 't/%20', '$t/ü']
+FILTERS = ['#', '+', '+/+', 't/#', 't/+', 't/a/#', 't/+/b', '$t/#', *TOPICS]
+NAMES = ['plain', 'host.bridge', 'two words', '*>', 'ü' * 40]
+OPTIONS = 'ack_wait: "1h", js_api_timeout: "60s", stream_replicas: 1'
+
+
+def connect_3_1(*fields, **named):
+    whole = mqtt.connect_packet(*fields, **named)
+    return mqtt.packet(mqtt.CONNECT, mqtt.string('MQIsdp'), b'\3', whole.partition(b'MQTT\4')[2])
+
+
+VERSIONS = {'3.1': connect_3_1, '3.1.1': mqtt.connect_packet}
+
+
+class Side:
+    """One broker, which may have several nodes. Each action returns the answer to compare."""
+
+    def __init__(self, nodes):
+        self.nodes, self.devices = nodes, {}
+
+    def log_in(self, name, node, version, clean, will):
+        device = self.devices[name] = self.nodes[node % len(self.nodes)].dial()
+        device.send(VERSIONS[version](name, clean=clean, will=will))
+        return device.connack(), device.has_session
+
+    def leave(self, name, is_polite):
+        device = self.devices.pop(name)
+        device.send(is_polite * mqtt.packet(mqtt.DISCONNECT))
+        device.socket.shutdown(socket.SHUT_WR)
+        device.rest()
+        device.close()
+
+    def take_over(self, name, *login):
+        old = self.devices[name]
+        return self.log_in(name, *login), old.ending()
+
+    def stop_acknowledging(self, name):
+        self.devices[name].acknowledges = False
+
+    def subscribe(self, name, filters, qos):
+        return self.devices[name].granted(*filters, qos=qos)
+
+    def unsubscribe(self, name, filters):
+        self.devices[name].unsubscribe(*filters)
+
+    def publish(self, name, messages):
+        for each in messages:
+            self.devices[name].publish(*each)
+        self.devices[name].flush()
+
+    def received(self, name, at_least=0):
+        """Returns the messages. MQTT orders only those with the same topic and QoS, and the copies
+        for overlapping filters may interleave."""
+        device = self.devices[name]
+
+        def without_probes():
+            return [each[:5] for each in device.messages
+                    if not each.topic.startswith(('_INBOX/', 'mark/'))]
+        device.wait(lambda: len(without_probes()) >= at_least)
+        device.flush().finish_exchanges()
+        messages, device.messages = without_probes(), []
+        expect(device.replies, [])
+        return sorted(messages, key=lambda each: (each[0], *each[2:], messages.index(each)))
+
+
+class OurSide(Side):
+    """Waits for the effects that Mosquitto's single thread has finished before its next answer."""
+
+    def __init__(self, nodes):
+        super().__init__(nodes)
+        self.clients = [each.client() for each in nodes]
+
+    def stop_acknowledging(self, name):
+        wait_until_acknowledged(self.clients[0], name)
+        super().stop_acknowledging(name)
+
+    def leave(self, name, is_polite):
+        if self.devices[name].acknowledges:
+            wait_until_acknowledged(self.clients[0], name)
+        super().leave(name, is_polite)
+        wait_until_offline(self.clients[0], name)
+
+    def take_over(self, name, *login):
+        wait_until_acknowledged(self.clients[0], name)
+        return super().take_over(name, *login)
+
+
+class Conversation:
+    def __init__(self, nodes, seed):
+        self.theirs = Side([Mosquitto('allow_duplicate_messages true\nmax_inflight_messages 1000')])
+        self.ours, self.random, self.serial = OurSide(nodes), random.Random(seed), 0
+        self.replaceable = set()  # the names whose take-over is the same on both sides
+        # Its copy of a will shows that the will is stored.
+        self.step('log_in', 'witness', 0, '3.1.1', True, None)
+        self.step('subscribe', 'witness', ['#', '$t/#'], 2)
+
+    def chance(self, share):
+        return self.random.random() < share
+
+    def message(self, topic, qos, retain):
+        self.serial += 1
+        return topic, self.random.choice([1, 1, 1, 40, 4000]) * f'{self.serial} ', qos, retain
+
+    def login(self, will=None):
+        return self.random.randrange(3), self.random.choice(list(VERSIONS)), self.chance(0.3), will
+
+    def next_step(self):
+        choose = self.random.choice
+        name, topic, qos = choose(NAMES), choose(TOPICS), choose(range(3))
+        filters = self.random.sample(FILTERS, choose([1, 1, 3]))
+        if name not in self.theirs.devices:
+            will = self.message(topic, qos, False) if self.chance(0.5) else None
+            (self.replaceable.discard if will else self.replaceable.add)(name)
+            return 'log_in', name, *self.login(will)
+        if not self.theirs.devices[name].acknowledges or self.chance(0.12):
+            return 'leave', name, self.chance(0.5)
+        if name in self.replaceable and self.chance(0.1):
+            self.replaceable.remove(name)
+            return 'take_over', name, *self.login()
+        messages = [self.message(topic, qos, self.chance(0.3)) for _ in range(choose([1, 3]))]
+        return choose([('stop_acknowledging', name), ('unsubscribe', name, filters),
+                       ('publish', name, [(topic, '', qos, True)]),
+                       *4 * [('subscribe', name, filters, qos)],
+                       *6 * [('publish', name, messages)]])
+
+    def step(self, action, *arguments):
+        answer = getattr(self.theirs, action)(*arguments)
+        expect(getattr(self.ours, action)(*arguments), answer)
+        for name in self.theirs.devices:
+            wanted = self.theirs.received(name)
+            expect((name, self.ours.received(name, len(wanted))), (name, wanted))
+        settle(self.ours.clients, self.ours.clients)
+
+
+def play(start, seed):
+    conversation = Conversation(start(), seed)
+    for number in range(150):
+        step = conversation.next_step()
+        try:
+            conversation.step(*step)
+        except Exception as error:
+            raise Failure(f'step {number}: {step}'[:300]) from error
+
+
+def test_a_bridge_connects_with_its_defaults():
+    server = Broker(mqtt=OPTIONS)
+    near, client = server.device().subscribe('up/#', qos=1), server.client()
+    far = Mosquitto(f'connection site\naddress 127.0.0.1:{server.mqtt_port}\n'
+                    'topic up/# out 1\ntopic down in 1').dial()
+    far.login()
+    wait_for('the subscription of the bridge', lambda: len(consumers(client)) == 3)
+    far.subscribe('down', qos=1).publish('up/Living Room', 'x', 1)
+    expect(near.publish('down', 'y', 1).take()[:3], ('up/Living Room', 'x', 1))
+    expect(far.take()[:3], ('down', 'y', 1))
+
+
+def cases_of_seeds():
+    starts = {'one_node': lambda: [Broker(mqtt=OPTIONS, workers=3)],
+              'three_nodes': lambda: cluster(3 * [WIREBIRD], OPTIONS)}
+    first, _, last = os.environ.get('WIREBIRD_SEEDS', '1').partition('-')
+    return {f'test_{name}_seed_{seed}': functools.partial(play, start, seed)
+            for seed in range(int(first), int(last or first) + 1) for name, start in starts.items()}
+
+
+if __name__ == '__main__':
+    main(globals() | cases_of_seeds())
