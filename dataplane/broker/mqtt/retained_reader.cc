@@ -54,8 +54,9 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   struct search {
     std::size_t pattern;
     std::string subject;
-    std::shared_ptr<matches> shared{};  ///< null: the result is not cached
-    mqtt::stream_message last{};
+    std::shared_ptr<matches> shared{};                        ///< null: the result is not cached
+    std::map<std::uint64_t, mqtt::stream_message> ordered{};  ///< are visited at the end
+    bool keeps_order = false;
     std::size_t requests = 1;
     std::vector<std::string> listed{};  ///< subjects that have not been requested yet
   };
@@ -81,8 +82,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
     // A replicated stream numbers a message before it is committed, and a new leader may drop it.
     if (!is_stopped_ && committed_ < written_ && commit_delay_ < 1s)
       return store_.context().after(commit_delay_ *= 2, counted_step([this] { load_state(); }));
-    while (!is_stopped_ && message_count_ > 0 && next_ < patterns_.size() &&
-           (active_ == 0 || has_room()))
+    while (!is_stopped_ && !is_empty_ && next_ < patterns_.size() && (active_ == 0 || has_room()))
       look_up(next_++);
     if (options_.on_started) std::exchange(options_.on_started, {})();
     if (!outcome_.failed()) outcome_.sequence = committed_;
@@ -120,7 +120,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
                   mqtt::raw_members members = mqtt::split_object(info.json);
                   mqtt::raw_members state = mqtt::split_object(members["state"]);
                   committed_ = mqtt::number_in(state["last_seq"]);
-                  message_count_ = mqtt::number_in(state["messages"]);
+                  is_empty_ = state["messages"] == "0";
                   listed_ = subjects_in(state);
                   reader_.note_stream_size(mqtt::number_in(state["bytes"]));
                   window_ = reader_.is_small_ ? small_stream_window : large_stream_window;
@@ -185,7 +185,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   void load(std::size_t pattern, std::shared_ptr<matches> shared) {
     const auto own = std::make_shared<search>(
         search{pattern, mqtt::retained_stream.subject(patterns_[pattern]), std::move(shared)});
-    if (message_count_ < first_split_length_min || !may_list(patterns_[pattern])) return scan(own);
+    if (!may_list(patterns_[pattern])) return scan(own);
     if (pattern == listed_pattern_) return on_listed(own, std::exchange(listed_, {}));
     store_.call("STREAM.INFO", mqtt::retained_stream, list_request(pattern),
                 counted([this, own](const mqtt::api_response& info) {
@@ -197,10 +197,10 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
 
   void on_listed(const std::shared_ptr<search>& own, std::vector<std::string> subjects) {
     // A subject with a literal `*` or `>` cannot be requested by its name.
-    if ((subjects.size() > 1 && subjects.size() < retained_split_length_min) ||
-        std::ranges::any_of(subjects,
+    if (std::ranges::any_of(subjects,
                             [](const auto& each) { return protocol::has_wildcard(each); }))
       return scan(own);
+    own->keeps_order = subjects.size() < first_split_length_min;
     own->listed = std::move(subjects);
     load_listed(own);
     end_request(*own, {});
@@ -217,7 +217,10 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
       ++own->requests;
       store_.load_last(mqtt::retained_stream, own->listed.back(),
                        counted([this, own](const mqtt::api_response& found) {
-                         take(*own, found.message);
+                         if (own->keeps_order)
+                           own->ordered[found.message.sequence] = found.message;
+                         else
+                           take(*own, found.message);
                          load_listed(own);
                          end_request(*own, found);
                        }));
@@ -228,9 +231,9 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   void scan(const std::shared_ptr<search>& own) {
     store_.load_last(mqtt::retained_stream, own->subject,
                      counted([this, own](const mqtt::api_response& found) {
-                       own->last = found.message;
+                       own->ordered[found.message.sequence] = found.message;
                        if (protocol::has_wildcard(own->subject))
-                         load_range(own, options_.after + 1, own->last.sequence);
+                         load_range(own, options_.after + 1, found.message.sequence);
                        end_request(*own, found);
                      }));
   }
@@ -272,7 +275,8 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
 
   void end_request(search& own, const mqtt::api_response& response) {
     if (response.failed() && response.error != mqtt::api_error::message_not_found) fail(response);
-    if (--own.requests == 0) take(own, own.last);
+    if (--own.requests == 0)
+      for (const auto& [sequence, each] : own.ordered) take(own, each);
     if (own.shared == nullptr) return;
     own.shared->is_finished = own.requests == 0;
     if (is_stopped_ || outcome_.failed()) own.shared->is_usable = false;
@@ -297,7 +301,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   std::size_t next_ = 0;  ///< of the patterns; 0 while the state of the stream is loaded
   std::size_t active_ = 0;
   std::size_t window_ = 0;
-  std::uint64_t message_count_ = 0;
+  bool is_empty_ = false;
   bool is_stopped_ = false;
 };
 
