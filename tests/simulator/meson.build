@@ -6,29 +6,42 @@ foreach name : ['server/cluster/route_registry', 'server/cluster/route_registry_
   simulator_registry_sources += files('../../control' / name + '.cc')
 endforeach
 
-simulator_deps = [worker_dep, steering_dep, login_dep, gtest_dep]
+simulator_deps = [worker_dep, steering_dep, login_dep, sodium_dep, gtest_dep]
+# Unlike other tests, the simulator computes all the time, so it is optimised in every build.
+simulator_args = march_args + (get_option('optimization') == '3' ? ['-O2'] : [])
 simulator_libs = []
 # Only the first two parts include the headers of a worker.
 foreach name, sources : {
   'registry': simulator_registry_sources,
   'nodes': files('nodes/configuration.cc', 'nodes/cost_model.cc', 'nodes/host.cc',
-    'nodes/link_control.cc', 'nodes/node.cc', 'clients/client.cc', 'simulation.cc'),
+    'nodes/link_control.cc', 'nodes/node.cc', 'clients/client.cc', 'simulation.cc',
+    'nodes/http_relay.cc'),
   'network': files('network/ethernet.cc', 'network/nic.cc', 'network/timeline.cc',
     '../../dataplane/port/offload/coalescer.cc', '../../dataplane/port/offload/headers.cc',
     '../../dataplane/port/host/frame_sorter.cc'),
+  'storage': files('clients/mqtt_client.cc', 'storage/jetstream.cc', 'storage/storage_engine.cc'),
+  'workloads': files('clients/probe.cc', 'scenarios/random_run.cc', 'scenarios/random_topology.cc'),
   'checker': files('checker/checker.cc', 'checker/delivery_rules.cc',
     'checker/expected_failures.cc', 'checker/history.cc', 'checker/progress_rules.cc',
     'clients/nats_client.cc'),
 }
-  simulator_libs += static_library('simulator_' + name, sources, cpp_args: test_args,
+  simulator_libs += static_library('simulator_' + name, sources, cpp_args: simulator_args,
     dependencies: simulator_deps, override_options: in_groups)
 endforeach
 simulator_dep = declare_dependency(link_with: simulator_libs, dependencies: simulator_deps)
 
 # Each scenarios/NAME_test.cc is the program NAME_test and the test simulated_NAME.
 foreach name : [
+  'latency',
+  'random',
+  'storage',
   'routes',
 ]
   test('simulated_' + name, executable(name + '_test', 'scenarios' / name + '_test.cc',
     cpp_args: test_args, dependencies: simulator_dep), suite: 'unit', timeout: 300)
 endforeach
+
+if cpp.has_header('valgrind/callgrind.h')
+  executable('metered_latency', 'scenarios/latency_test.cc', 'scenarios/iteration_meter.cc',
+    cpp_args: simulator_args, dependencies: simulator_dep, build_by_default: false)
+endif

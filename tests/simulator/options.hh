@@ -56,6 +56,9 @@ struct node_options {
   unsigned preemption = 0;
   /// Work takes this many times as long, so that little traffic exhausts a time slice.
   unsigned slowdown = 1;
+  bool has_mqtt = false;
+  bool has_engine = false;                          ///< it accepts the links of a storage_engine
+  std::uint32_t receive_buffer_bytes = 512 * 1024;  ///< of each connection, as in transport_port.cc
 };
 
 /// `subject` of the exporter appears in the importer's account behind `prefix`.

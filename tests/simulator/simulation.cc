@@ -14,12 +14,18 @@ constexpr duration delivery_stall_max = 5s;
 /// The same for a missing link or PONG, which may have to wait for a peer's timeout.
 constexpr duration recovery_stall_max = 5min;
 
-bool is_established(const node& at, const ethernet::cut_end& end) {
-  const nic& device = at.machine().device;
-  if (address_of(device.number) != end.local.address) return false;
-  const tcp::stack& stack =
-      at.worker_at(device.director.worker_of(end.remote, end.local)).port->tcp;
-  return stack.status_of({.local = end.local, .remote = end.remote}).is == tcp::state::established;
+endpoint remote_of(const broker::route_summary& link) {
+  return link.identity.remote;
+}
+
+endpoint remote_of(const broker::session_summary& leaf) {
+  return leaf.remote;
+}
+
+/// Adds the remote ends of the open connections among these routes, gateways or leaf nodes.
+void add_peers(std::vector<endpoint>& peers, const auto& links) {
+  for (std::size_t slot = 0; slot < links.places(); ++slot)
+    if (const auto open = links.summary(slot)) peers.push_back(remote_of(*open));
 }
 
 }  // namespace
@@ -52,15 +58,19 @@ simulation::~simulation() {
 
 node& simulation::add_node(const node_options& options) {
   if (!nodes.empty()) checks.on_link_fault();
-  for (const auto& each : nodes) each->control().wake();
-  return *nodes.emplace_back(std::make_unique<node>(*this, options, nodes.size()));
+  nodes.push_back(std::make_unique<node>(*this, options, nodes.size()));
+  for (const auto& each : nodes) each->control().on_new_node();
+  return *nodes.back();
 }
 
-std::size_t simulation::add_machine(const wire_options& wire, std::uint32_t connections_max) {
-  machines_.push_back(std::make_unique<host>(
-      time, network,
-      node_options{
-          .wire = wire, .arena_bytes = std::size_t{4} << 30U, .connections_max = connections_max}));
+std::size_t simulation::add_machine(const wire_options& wire, std::uint32_t connections_max,
+                                    std::uint32_t receive_buffer_bytes) {
+  machines_.push_back(
+      std::make_unique<host>(time, network,
+                             node_options{.wire = wire,
+                                          .arena_bytes = std::size_t{1} << 30U,
+                                          .connections_max = connections_max,
+                                          .receive_buffer_bytes = receive_buffer_bytes}));
   return machines_.size() - 1;
 }
 
@@ -159,21 +169,30 @@ std::vector<node*> simulation::running_nodes() const {
 }
 
 bool simulation::has_all_links() const {
+  using enum protocol::link_kind;
   const std::vector<node*> running = running_nodes();
   std::size_t dialled = 0;
   std::size_t ends = 0;
   for (const node* const one : running) {
+    const link_control& control = one->control();
     const auto members = std::ranges::count(running, one->options.cluster,
                                             [](const node* each) { return each->options.cluster; });
-    if (!one->control().has_dialled_all() ||
-        std::cmp_not_equal(one->control().routes() + 1, members))
+    if (!control.has_dialled_all() || std::cmp_not_equal(control.registered(route) + 1, members))
       return false;
+    std::vector<endpoint> peers;
+    for (const core& each : one->machine().cores) add_peers(peers, each.self.broker.leaf_nodes());
+    dialled += control.dialled(leaf) + control.dialled(gateway);
+    ends += peers.size() + control.registered(gateway);
+    for (const core& each : one->machine().cores) {
+      add_peers(peers, each.self.broker.cluster_routes());
+      add_peers(peers, each.self.broker.gateways());
+    }
+    // Only the accepting end of a cut has a unique peer. The counts show an open dialling end.
     for (const ethernet::cut_end& each : network.cuts)
-      if (is_established(*one, each)) return false;
-    dialled += one->control().dialled_gateways_and_leaves();
-    for (const core& each : one->machine().cores)
-      ends +=
-          each.self.broker.gateways().connections() + each.self.broker.leaf_nodes().connections();
+      if (each.local.port < each.remote.port &&
+          each.local.address == address_of(one->machine().device.number) &&
+          std::ranges::count(peers, each.remote) > 0)
+        return false;
   }
   return ends == 2 * dialled;
 }

@@ -22,7 +22,8 @@ class simulation {
   node& add_node(const node_options&);
   [[nodiscard]] node& operator[](std::size_t number) const { return *nodes.at(number); }
   /// Adds a machine for clients. Machine 0 exists from the start. returns: its number.
-  std::size_t add_machine(const wire_options& = {}, std::uint32_t connections_max = 1024);
+  std::size_t add_machine(const wire_options& = {}, std::uint32_t connections_max = 1024,
+                          std::uint32_t receive_buffer_bytes = 256 * 1024);
   nats_client& connect(std::size_t node_number, const client_options& = {});
   /// Connects a client of another protocol.
   template <typename Client, typename... Arguments>
@@ -30,6 +31,13 @@ class simulation {
     clients.push_back(std::make_unique<Client>(*this, (*this)[node_number], options,
                                                std::forward<Arguments>(more)...));
     return static_cast<Client&>(*clients.back());
+  }
+  /// Creates an object that lives as long as the simulation runs.
+  template <typename Part, typename... Arguments>
+  Part& keep(Arguments&&... arguments) {
+    const auto made = std::make_shared<Part>(std::forward<Arguments>(arguments)...);
+    parts_.push_back(made);
+    return *made;
   }
   /// Cuts the next connection between nodes that carries data. The seed decides which ends get a
   /// reset, and which have to wait for a timeout.
@@ -73,6 +81,7 @@ class simulation {
   [[nodiscard]] std::uint64_t activity() const;
   [[nodiscard]] std::string find_obstacle() const;
 
+  std::vector<std::shared_ptr<void>> parts_;
   std::vector<std::unique_ptr<host>> machines_;
   std::uint32_t ports_ = 0;
 };

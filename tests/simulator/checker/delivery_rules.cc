@@ -7,6 +7,13 @@ namespace wirebird::simulator {
 
 namespace {
 
+/// A message for a queue member that has gone takes a detour to another member.
+bool has_lost_a_member(const history& record, const std::string& queue) {
+  for (const subscription& each : record.subscriptions)
+    if (each.queue == queue && each.ended && record.period_start < each.ended) return true;
+  return record.has_link_fault;
+}
+
 /// Guarantee 1. A service import replaces the reply subject and adds a header.
 class intact_rule final : public rule {
   std::string on_delivery(const simulation& world, const delivery& got) override {
@@ -14,6 +21,7 @@ class intact_rule final : public rule {
     if (got.payload != payload_of(sent)) return "has another payload";
     if (got.subject != world.record.subject_in(got.to.owner->account, sent))
       return "has the subject " + std::string(got.subject);
+    if (sent.qos || got.to.qos) return "";
     if (got.reply.empty() != (sent.inbox == nullptr)) return "has lost or gained a reply subject";
     if (sent.inbox != nullptr && sent.publisher->account != got.to.owner->account) return "";
     if (sent.inbox != nullptr && got.reply != sent.inbox->subject)
@@ -26,6 +34,10 @@ class intact_rule final : public rule {
 class addressed_rule final : public rule {
   std::string on_delivery(const simulation& world, const delivery& got) override {
     if (got.to.end_confirmed < got.what.sent) return "was sent after a confirmed UNSUB";
+    // A peer that returns a queue message does not name its publisher, so `echo` cannot apply.
+    if (got.what.publisher == got.to.owner && world.nodes.size() > 1 && !got.to.queue.empty() &&
+        has_lost_a_member(world.record, got.to.queue))
+      return "";
     return world.record.matches(got.what, got.to) ? "" : "does not match";
   }
 };
@@ -43,22 +55,24 @@ class at_most_once_rule final : public rule {
 };
 
 /// Guarantee 3. Within a cluster, a publisher's messages keep their order across subjects too.
+/// MQTT keeps the order for each QoS.
 class publisher_order_rule final : public rule {
   std::string on_delivery(const simulation& world, const delivery& got) override {
     const client& from = *got.what.publisher;
     const bool is_near = from.home.options.cluster == got.to.owner->home.options.cluster;
-    std::size_t& newest =
-        newest_[{got.to.sid, from.number, is_near ? std::string_view() : got.what.subject}];
+    std::size_t& newest = newest_[{got.to.sid, from.number, got.what.qos.value_or(0),
+                                   is_near ? std::string_view() : got.what.subject}];
     if (got.what.number >= newest) {
       newest = got.what.number;
       return "";
     }
     // A queue message takes another path if its member has gone, or if a hub has several nodes.
-    if (!got.to.queue.empty() && (!is_near || world.count("queue_members_vanished") > 0)) return "";
+    if (!got.to.queue.empty() && (!is_near || has_lost_a_member(world.record, got.to.queue)))
+      return "";
     return "was overtaken by #" + std::to_string(newest);
   }
 
-  std::map<std::tuple<std::size_t, std::size_t, std::string_view>, std::size_t> newest_;
+  std::map<std::tuple<std::size_t, std::size_t, unsigned, std::string_view>, std::size_t> newest_;
 };
 
 }  // namespace

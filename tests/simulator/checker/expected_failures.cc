@@ -4,7 +4,9 @@ namespace wirebird::simulator {
 
 /// A test that is named here must violate the rule, so the fix of a fault has to delete its row.
 std::vector<expected_failure> expected_failures() {
-  return {};
+  return {
+      {"latency.subscribers_fill_the_wire", "latency", "nothing limits the bytes in the send ring"},
+  };
 }
 
 }  // namespace wirebird::simulator

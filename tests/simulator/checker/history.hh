@@ -28,6 +28,8 @@ struct message {
   bool has_headers = false;
   subscription* inbox = nullptr;  ///< of a request
   message* response_to = nullptr;
+  std::optional<unsigned> qos{};  ///< set if an MQTT client has published it
+  bool is_retained = false;
   std::size_t number = 0;                 ///< its index in the history
   std::uint64_t stream_end = UINT64_MAX;  ///< the offset of its end in the publisher's output
   moment sent{};
@@ -46,8 +48,9 @@ struct subscription {
   client* owner = nullptr;
   std::string subject{};
   std::string queue{};
-  std::size_t sid = 0;         ///< its index in the history
-  message* request = nullptr;  ///< whose inbox it is
+  std::optional<unsigned> qos{};  ///< set for the filter of an MQTT client
+  std::size_t sid = 0;            ///< its index in the history
+  message* request = nullptr;     ///< whose inbox it is
   std::optional<duration> response_delay{};
   moment sent{};
   moment confirmed{};  ///< by a PONG

@@ -22,13 +22,15 @@ void print_segment(byte_view bytes, instant time) {
   if (!layout) return;
   const std::uint8_t* const tcp = &bytes[layout->tcp_at];
   const unsigned flags = tcp[port::field::tcp_flags];
-  if (layout->payload_bytes == 0 && (flags & 7U) == 0) return;
-  std::string text(as_text(bytes.subspan(layout->payload_at)));
+
+  std::string text(as_text(bytes.subspan(layout->payload_at, layout->payload_bytes)));
   std::ranges::replace_if(
       text, [](char each) { return each < ' ' || each > '~'; }, '|');
-  std::printf("%.6Lf %d:%d > %d:%d %02x %s\n", (time - timeline::start) / 1.0s,
+  std::printf("%.6Lf %d:%d > %d:%d %02x seq %u ack %u win %d %s\n", (time - timeline::start) / 1.0s,
               bytes[source_host_at], load_be16(tcp), bytes[destination_host_at], load_be16(tcp + 2),
-              flags, text.c_str());
+              flags, load_be32(tcp + port::field::tcp_sequence),
+              load_be32(tcp + port::field::tcp_acknowledgement),
+              load_be16(tcp + port::field::tcp_window), text.c_str());
 }
 
 }  // namespace

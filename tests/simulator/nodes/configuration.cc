@@ -1,6 +1,8 @@
 #include "tests/simulator/nodes/configuration.hh"
 
+#include "control/server/network/sha256.hh"
 #include "dataplane/broker/leaf/leaf_rules.hh"
+#include "dataplane/broker/mqtt/mqtt_rules.hh"
 #include "protocol/route/gateway.hh"
 
 namespace wirebird::simulator {
@@ -80,6 +82,12 @@ worker::snapshot first_snapshot(const node& self, const account_options& all) {
     rules.gateway.name = cluster;
     rules.gateway.reply_prefix =
         std::string(protocol::routed_reply_mark) + cluster + "." + self.name + ".";
+  }
+  made.identity.jetstream = self.options.has_engine;
+  if (self.options.has_mqtt) {
+    const auto mqtt = std::make_shared<broker::mqtt_rules>();
+    mqtt->sha256 = agent::sha256;
+    rules.mqtt = mqtt;
   }
   if (self.options.configure) self.options.configure(rules);
   return made;

@@ -36,7 +36,7 @@ void cost_model::charge_for(const worker::worker& self, const nic_queue& queue) 
 duration cost_model::work() const {
   std::uint64_t picoseconds = 0;
   for (const term& each : terms_) picoseconds += each.picoseconds * each.count->value();
-  return duration(picoseconds / 1000);
+  return duration(picoseconds / 1000 + system_call_ns.value());
 }
 
 duration cost_model::overhead() const {

@@ -33,6 +33,7 @@ class cost_model {
 
   counter iterations;
   counter clock_readings;
+  counter system_call_ns;
 
  private:
   std::vector<term> terms_;

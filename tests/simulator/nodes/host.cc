@@ -19,7 +19,7 @@ tcp::options tcp_options_of(const host& owner) {
   made.half_open_max = std::min(made.half_open_max, made.connections_max);
   made.time_wait_max = std::min(made.time_wait_max, made.connections_max);
   made.steady_timeouts = 10;
-  if (owner.is_server) made.receive_buffer_bytes *= 2;  // as in transport_port.cc
+  made.receive_buffer_bytes = owner.options.receive_buffer_bytes;
   return made;
 }
 
@@ -110,7 +110,8 @@ bool core::iterate(instant now) {
     for (const auto& action : std::exchange(posted_, {})) action(self, now);
   commands.obey(self, now);
   if (self.routes) self.routes->obey(self.broker, &*dialer, self.tls, now);
-  const bool is_busy = worker::iterate(self, now);
+  bool is_busy = worker::iterate(self, now);
+  if (extra_work && extra_work(now)) is_busy = true;
   if (is_busy || !self.broker.flushed().empty())
     self.load.on_busy(now, local_time(), self.broker.flushed());
   if (observer != nullptr) observer->after_iteration(costs_);

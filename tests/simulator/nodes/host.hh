@@ -22,12 +22,16 @@ class core final : public actor,
   /// Calls the function on the worker's thread, between two iterations.
   void post(std::function<void(worker::worker&, instant)>);
 
+  /// Charges for a system call that the simulation leaves out.
+  void spend(duration time) { costs_.system_call_ns.add(static_cast<std::uint64_t>(time.count())); }
+
   worker::worker self;
   worker::orders commands;
   nic_queue queue;
   std::optional<steering::steered_queue> steering;
   std::optional<tcp::dialer> dialer;
-  duration longest_iteration{};  ///< without the slowdown
+  std::function<bool(instant)> extra_work;  ///< ends each iteration, and says whether it had work
+  duration longest_iteration{};             ///< without the slowdown
 
  private:
   void run(instant now) override;

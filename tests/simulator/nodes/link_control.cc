@@ -72,7 +72,6 @@ link_control::link_control(simulation& world, node& self)
   if (self.options.hub)
     for (const auto& [account, remote] : self.rules().leaf->remotes)
       wanted_.push_back({link_kind::leaf, *self.options.hub, nullptr, account});
-  wake();
 }
 
 link_control::~link_control() = default;
@@ -119,13 +118,21 @@ bool link_control::has_dialled_all() const {
   });
 }
 
-std::size_t link_control::dialled_gateways_and_leaves() const {
-  return static_cast<std::size_t>(std::ranges::count_if(wanted_, [](const wanted_link& each) {
-    return each.is_registered && each.kind != link_kind::route;
+std::size_t link_control::registered(link_kind kind) const {
+  return static_cast<std::size_t>(std::ranges::count_if(links_, [kind](const auto& each) {
+    return each.second.is_registered && each.second.kind == kind;
   }));
 }
 
-void link_control::plan_gateways() {
+std::size_t link_control::dialled(link_kind kind) const {
+  return static_cast<std::size_t>(std::ranges::count_if(wanted_, [kind](const wanted_link& each) {
+    return each.is_registered && each.kind == kind;
+  }));
+}
+
+void link_control::on_new_node() {
+  wake();
+  if (!node_.options.has_gateways) return;
   for (const node* const other : world_.running_nodes()) {
     const unsigned cluster = other->options.cluster;
     if (other->options.has_gateways && cluster != node_.options.cluster &&
@@ -141,7 +148,6 @@ void link_control::run(instant now) {
     return true;
   });
   if (!node_.is_running()) return;
-  if (node_.options.has_gateways) plan_gateways();
   for (wanted_link& each : wanted_) {
     if (each.dial_at <= now)
       start_dial(each);

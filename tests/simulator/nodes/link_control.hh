@@ -14,12 +14,17 @@ class link_control final : public actor, private agent::link_policy {
   link_control(simulation&, node&);
   ~link_control() override;
 
+  /// Any node has started, maybe of a new cluster.
+  void on_new_node();
   /// Tells the peers that the node is in lame duck mode.
   void announce_leaving();
   /// Whether every link that this node has to dial is registered.
   [[nodiscard]] bool has_dialled_all() const;
-  [[nodiscard]] std::size_t routes() const { return routes_.size(); }
-  [[nodiscard]] std::size_t dialled_gateways_and_leaves() const;
+
+  /// returns: the registered links of a kind that this node has dialled.
+  [[nodiscard]] std::size_t dialled(protocol::link_kind) const;
+  /// returns: the same with those that it has accepted.
+  [[nodiscard]] std::size_t registered(protocol::link_kind) const;
 
  private:
   class event_relay;
@@ -43,7 +48,7 @@ class link_control final : public actor, private agent::link_policy {
   bool keeps_info(std::string_view) const override { return false; }
 
   void run(instant now) override;
-  void plan_gateways();
+
   [[nodiscard]] std::vector<const node*> targets_of(const wanted_link&) const;
   void start_dial(wanted_link&);
   void on_event(std::string_view packet);

@@ -1,5 +1,6 @@
 #include "tests/simulator/nodes/node.hh"
 
+#include "dataplane/broker/engine/engine_gate.hh"
 #include "tests/simulator/nodes/configuration.hh"
 #include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/nodes/link_control.hh"
@@ -36,6 +37,7 @@ struct node::parts {
   explicit parts(timeline& time) : main_thread(time) {}
 
   agenda main_thread;
+  broker::engine_gate gate;
   std::deque<worker::snapshot> snapshots;
   std::deque<user_directory> earlier_users;
   user_directory users;
@@ -62,6 +64,14 @@ node::node(simulation& world, node_options given, std::size_t number)
     if (rules().mqtt != nullptr) open_listener(each.self, listener_kind::mqtt, mqtt_port);
   }
   parts_->control.emplace(world, *this);
+  if (!options.has_engine) return;
+  broker::engine_gate& gate = parts_->gate;
+  gate.secret = "secret";
+  gate.later_secret = "later";
+  gate.server_id = gate.server_name = name;
+  worker::worker& first = worker_at(0);
+  first.listeners.open(listener_kind::engine, first.broker.engine().admit_by(gate));
+  open_listener(first, listener_kind::engine, engine_port);
 }
 
 node::~node() = default;
@@ -94,7 +104,10 @@ void node::reload(const std::function<void(broker::options&)>& change) {
   const user_directory& before = parts_->earlier_users.emplace_back(
       std::exchange(parts_->users, users_of(world_.accounts, next.rules.generation)));
   auto successors = std::make_shared<auth::user_mapping>();
-  if (world_.choices().chance(1, 2))
+  // A leaf connection keeps no secrets, so it cannot log in again.
+  if (world_.choices().chance(1, 2) || std::ranges::any_of(world_.nodes, [](const auto& each) {
+        return each->options.hub.has_value();
+      }))
     for (const auto& [user_name, user] : parts_->users.by_name)
       if (before.by_name.contains(user_name)) successors->add(*before.by_name.at(user_name), user);
   if (next.rules.login.required) next.successors = successors;

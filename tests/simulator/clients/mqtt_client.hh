@@ -1,0 +1,65 @@
+#pragma once
+
+#include "tests/simulator/checker/history.hh"
+#include "tests/simulator/clients/client.hh"
+
+namespace wirebird::simulator {
+
+struct mqtt_options {
+  std::string client_id{};  ///< empty: one of its own
+  bool is_clean = true;
+};
+
+struct mqtt_delivery {
+  const message* what = nullptr;  ///< null: the payload is empty
+  std::string topic{};
+  unsigned qos = 0;
+  bool is_retained = false;
+  bool is_duplicate = false;
+  std::uint16_t id = 0;
+  moment at{};
+};
+
+/// An MQTT 3.1.1 client, made by simulation::connect_as(). The checker sees its messages, and what
+/// arrives for the filters of this connection without the retain flag. Topics need no escaping.
+class mqtt_client final : public client {
+ public:
+  mqtt_client(simulation&, node&, const client_options&, const mqtt_options& = {});
+
+  /// SUBACK confirms the subscription.
+  subscription& subscribe(const std::string& filter, unsigned qos = 0);
+  void unsubscribe(const std::string& filter);
+  /// PUBACK or PUBCOMP confirms the message.
+  message& publish(const std::string& topic, unsigned qos = 0, bool retains = false,
+                   std::size_t bytes = 0);
+  void acknowledge(const mqtt_delivery&);
+  /// Sends DISCONNECT and closes.
+  void disconnect();
+
+  void flush() override;
+  [[nodiscard]] bool awaits_answer() const override { return pings_ > 0 || !unconfirmed_.empty(); }
+  void drop_callbacks() override { on_message = nullptr; }
+
+  std::function<void(const mqtt_delivery&)> on_message;
+  std::vector<mqtt_delivery> received;
+  std::optional<unsigned> connack;  ///< its return code
+  bool has_session = false;
+  bool acknowledges = true;
+
+ private:
+  std::size_t parse(std::string_view unparsed) override;
+  void on_end() override;
+  void on_packet(unsigned first_byte, std::string_view body);
+  void on_publish(unsigned flags, std::string_view body);
+  void report(const mqtt_delivery&, message&, std::string_view payload);
+  void send_packet(unsigned first_byte, const std::string& body);
+  /// returns: a new packet identifier, whose acknowledgement sets the moment.
+  std::string expect(moment& confirmed);
+
+  std::map<std::string, subscription*> filters_;
+  std::map<std::uint16_t, moment*> unconfirmed_;
+  std::uint16_t last_id_ = 0;
+  std::size_t pings_ = 0;
+};
+
+}  // namespace wirebird::simulator

@@ -1,0 +1,211 @@
+// The latency of healthy clients beside the faults of tests/faults/SCENARIOS.md. WIREBIRD_SOAK
+// selects the full numbers of connections.
+#include "dataplane/base/heap.hh"
+#include "dataplane/broker/options.hh"
+#include "tests/simulator/clients/probe.hh"
+#include "tests/simulator/nodes/http_relay.hh"
+
+#include <algorithm>
+
+#include <gtest/gtest.h>
+
+namespace wirebird::simulator {
+
+namespace {
+
+std::size_t sized(std::size_t in_ci, std::size_t full) {
+  return std::getenv("WIREBIRD_SOAK") == nullptr ? in_ci : full;
+}
+
+std::string repeated(const std::string& text, std::size_t count) {
+  std::string all;
+  for (; count > 0; --count) all += text;
+  return all;
+}
+
+/// The checker does not follow these messages, which saves its memory.
+std::string untracked_publish(const std::string& subject, std::size_t bytes) {
+  return "PUB " + subject + " " + std::to_string(bytes) + "\r\n" + std::string(bytes, 'x') + "\r\n";
+}
+
+/// It is strict, because the clients' TCP takes the single bytes that probe a closed window.
+void set_short_deadline(broker::options& rules) {
+  rules.write_deadline = 1s;
+  rules.is_deadline_strict = true;
+}
+
+using crowd = std::vector<client*>;
+
+/// One worker, the probe, and machines for the clients that cause the fault.
+struct fault_run {
+  static constexpr std::uint32_t connections = 16 * 1024;
+  /// Their wire is slower than the node's, which therefore does not fill.
+  static constexpr wire_options crowd_wire{.bytes_per_second = 1'250'000'000};
+
+  explicit fault_run(const node_options& server = {.connections_max = connections})
+      : sim(1, {server}) {}
+
+  /// Opens 50,000 connections a second, each of which sends the text.
+  crowd join(std::size_t count, const std::string& text, bool reads = true,
+             std::uint16_t port = client_port) {
+    crowd all;
+    for (; count > 0; --count, sim.run(20us)) {
+      client& one = sim.connect_as<client>(0, {.machine = reads ? machine : small_windows}, port);
+      one.may_be_closed = true;
+      if (!reads) one.stop_reading();
+      one.send(text);
+      all.push_back(&one);
+    }
+    return all;
+  }
+  /// A million of them act each second, which is more than a kernel can do.
+  void with_each(const crowd& all, const std::function<void(client&)>& action) {
+    for (client* const each : all) {
+      action(*each);
+      sim.run(1us);
+    }
+  }
+  void expect_closed(const crowd& all, duration limit) {
+    sim.run_until(
+        [&] { return std::ranges::none_of(all, &std::string_view::empty, &client::close_reason); },
+        limit);
+    sim.run(20ms);
+    with_each(all, &client::reset);
+  }
+
+  simulation sim;
+  std::size_t machine = sim.add_machine(crowd_wire, connections);
+  std::size_t small_windows = sim.add_machine(crowd_wire, connections, 4096);
+  probe healthy{sim};
+};
+
+const std::string quiet_connect = "CONNECT {\"verbose\":false}\r\n";
+
+TEST(latency, s08_subscribers_close_their_windows) {
+  fault_run run({.configure = set_short_deadline, .connections_max = fault_run::connections});
+  const crowd army = run.join(sized(1000, 5000), quiet_connect + "SUB army 1\r\n", false);
+  nats_client& publisher = run.sim.connect(0);
+  run.sim.script.every(10ms, [&publisher] {
+    publisher.publish("army", 1024);
+    return true;
+  });
+  run.expect_closed(army, 3s);
+  run.healthy.finish();
+}
+
+TEST(latency, s09_logins_drip_or_publish_first) {
+  fault_run run;
+  const crowd slow = run.join(sized(1500, 10'000), "");
+  for (const char each : std::string_view("CONNECT {}\r\nPING\r\n")) {
+    run.with_each(slow, [each](client& one) { one.send({&each, 1}); });
+    run.sim.run(each == ' ' ? 1s : 30ms);
+  }
+  for (const client* const each : slow) ASSERT_NE(each->input.find("PONG"), std::string::npos);
+  run.with_each(slow, &client::close);
+  run.join(sized(200, 1000), "PUB x 4096\r\n" + std::string(2048, 'p'));
+  run.expect_closed(run.join(sized(200, 1000), "PUB x 1048576\r\n" + std::string(32768, 'p')), 5s);
+  run.healthy.finish();
+}
+
+TEST(latency, s12_one_client_publishes_to_a_million_subjects) {
+  fault_run run;
+  run.sim.connect(0).send("SUB flood.7.> a\r\nSUB flood.*.77 b\r\n");
+  nats_client& publisher = run.sim.connect(0);
+  publisher.flood(sized(400'000, 3'000'000), [&] {
+    const std::uint64_t subject = run.sim.choices().below(1'000'000);
+    publisher.send(untracked_publish(
+        "flood." + std::to_string(subject / 1000) + "." + std::to_string(subject % 1000), 4));
+  });
+  run.sim.run_until([&] { return publisher.has_sent_all(); });
+  run.healthy.finish();
+}
+
+TEST(latency, s13_one_kilobyte_goes_to_thousands_of_subscribers) {
+  // One worker with TSO can fill even 100 Gbit/s with this.
+  constexpr wire_options wide{
+      .bytes_per_second = 100'000'000'000, .switch_buffer_bytes = 1U << 28U, .receive_ring = 4096};
+  fault_run run({.wire = wide, .connections_max = fault_run::connections});
+  std::array<std::size_t, 8> machines{};
+  for (std::size_t& each : machines) each = run.sim.add_machine(wide);
+  const std::size_t messages = sized(100, 200);
+  std::size_t missing = 0;
+  for (std::size_t i = 0; i < sized(1000, 5000); ++i, run.sim.run(20us), missing += messages) {
+    nats_client& subscriber = run.sim.connect(0, {.machine = machines[i % machines.size()]});
+    subscriber.subscribe("wide");
+    subscriber.on_message = [&missing](const delivery&) { --missing; };
+  }
+  run.sim.run(5ms);
+  run.sim.connect(0).flood("wide", 1024, messages);
+  run.sim.run_until([&] { return missing == 0; }, 10s);
+  run.healthy.finish();
+}
+
+TEST(latency, s25_http_clients_loiter) {
+  fault_run run;
+  serve_monitoring(run.sim, run.sim[0]);
+  const auto loiter = [&run](std::size_t count, const std::string& first, const std::string& more) {
+    const crowd slow = run.join(count, first, false, monitoring_port);
+    for (int round = 0; round < 5; ++round) {
+      run.sim.run(40ms);
+      run.with_each(slow, [&more](client& one) { one.send(more); });
+    }
+    client& health = *run.join(1, "GET /healthz HTTP/1.1\r\n\r\n", true, monitoring_port).front();
+    run.sim.run_until([&] { return health.input.starts_with("HTTP/1.1 200"); }, 100ms);
+    health.reset();
+    run.with_each(slow, &client::reset);
+    run.sim.run(50ms);
+  };
+  loiter(sized(600, 1000), "GET /varz HTTP/1.1\r\nX: ", "y");
+  loiter(sized(600, 1000), "POST /varz HTTP/1.1\r\nContent-Length: 60000\r\n\r\n", "y");
+  loiter(sized(50, 1000), repeated("GET /metrics HTTP/1.1\r\n\r\n", 50), "");
+  loiter(sized(1500, 10'000), "", "");
+  run.healthy.finish();
+  run.sim.run(3min);  // the relay's last connections time out
+}
+
+TEST(latency, s26_clients_want_all_memory) {
+  const std::size_t memory = sized(24, 96) << 20U;
+  fault_run run({.configure = set_short_deadline,
+                 .arena_bytes = memory,
+                 .connections_max = fault_run::connections});
+  for (const auto& [subscribers, bytes] :
+       {std::pair{6UL, 1024UL}, std::pair{sized(50, 500), 4096UL}}) {
+    const crowd deaf = run.join(subscribers, quiet_connect + "SUB deaf 1\r\n", false);
+    nats_client& loud = run.sim.connect(0);
+    loud.flood(memory / bytes,
+               [&loud, text = untracked_publish("deaf", bytes)] { loud.send(text); });
+    run.sim.run_until([&] { return loud.has_sent_all(); });
+    run.expect_closed(deaf, 3s);
+  }
+
+  // The heap's limit also covers what the simulator has allocated.
+  run.sim[0].reload(
+      [memory](broker::options& rules) { rules.heap_bytes_max = 2 * heap_bytes() + memory; });
+  nats_client& greedy = run.sim.connect(0);
+  greedy.may_be_closed = true;
+  greedy.flood(20'000, [&greedy, tokens = repeated(".a", 2000)] {
+    const std::string name = "s" + std::to_string(greedy.sent_bytes());
+    greedy.send("SUB " + name + tokens + ".* " + name + "\r\n");
+  });
+  run.sim.run_until([&] { return !greedy.errors.empty(); }, 10s);
+  greedy.reset();
+  run.sim.run(100ms);
+
+  const crowd half =
+      run.join(sized(200, 1000), quiet_connect + "PUB half 900000\r\n" + std::string(100'000, 'h'));
+  run.sim.run(300ms);
+  run.with_each(half, &client::reset);
+  run.healthy.finish();
+}
+
+TEST(latency, subscribers_fill_the_wire) {
+  fault_run run({.wire = fault_run::crowd_wire});
+  for (int i = 0; i < 32; ++i) run.sim.connect(0).send("SUB wide a\r\n");
+  run.sim.connect(0).flood("wide", 1024, 1500);
+  run.sim.run(50ms);
+  run.healthy.finish();
+}
+
+}  // namespace
+
+}  // namespace wirebird::simulator
