@@ -24,7 +24,7 @@ struct http_endpoint : host_port {
   [[nodiscard]] bool operator==(const http_endpoint&) const = default;
 };
 
-/// libcurl for one of several equivalent servers: one request at a time, in the calling thread,
+/// HTTP for one of several equivalent servers: one request at a time, in the calling thread,
 /// over a connection that is kept. It uses no proxy, whatever the environment says, and follows no
 /// redirect. Failures are exceptions derived from std::exception that name the server.
 class http_client {

@@ -142,7 +142,26 @@ class keeper {
     if (engine_ && types.contains(keeper_command::linked)) engine_->updater.on_linked();
     if (engine_ && types.contains(keeper_command::retry_sources)) engine_->updater.on_leaf(now);
     if (taken->setup && !is_stopping_) configure(decode_setup(whole_content(taken->setup)));
+    if (taken->candidate)
+      send_report(keeper_report::checked,
+                  check_configuration(program_, whole_content(taken->candidate)).error);
+    if (const bool with_streams = types.contains(keeper_command::measure_streams);
+        with_streams || types.contains(keeper_command::measure))
+      send_report(keeper_report::usage, usage_report(with_streams));
     return true;
+  }
+
+  [[nodiscard]] std::string usage_report(bool with_streams) const {
+    if (!engine_ || !engine_->is_ready) return "the engine does not run";
+    const engine_access access{engine_->client_port, engine_->id, setup_->secret};
+    const result<engine_capacity> capacity = read_capacity(access);
+    if (!capacity) return capacity.error;
+    const result<bool> in_memory = with_streams ? has_memory_streams(access) : result<bool>{true};
+    if (!in_memory) return in_memory.error;
+    std::string text;
+    for (const storage_capacity& each : {capacity->memory, capacity->file})
+      text += std::to_string(each.total) + " " + std::to_string(each.reserved_by_streams) + " ";
+    return text + (*in_memory ? "1" : "0");
   }
 
   /// The start itself checks the first configuration.
@@ -280,8 +299,7 @@ class keeper {
         look_at_disk(engine, worker::read_clock());
         engine.updater.on_ready(engine.client_port, engine.id);
         return send_report(keeper_report::started,
-                           engine.id + " " + std::to_string(engine.client_port) +
-                               (engine.updater.has_unlimited_links() ? " 1" : " 0"));
+                           engine.id + (engine.updater.has_unlimited_links() ? " 1" : " 0"));
       case reloaded: return engine.updater.on_reloaded(true);
       case reload_failed:
         engine.updater.on_reloaded(false);

@@ -20,13 +20,16 @@ enum class keeper_command : char {
   /// The engine has not answered wirebird-control: see engine_watchdog.hh.
   examine = 'e',
   retry_sources = 'r',  ///< a leaf connection has come up: see source_waker.hh
+  check = 'k',  ///< comes with a configuration file for the engine; asks for keeper_report::checked
+  measure = 'm',          ///< asks for keeper_report::usage
+  measure_streams = 'n',  ///< the same, and looks for memory streams, which takes longer
 };
 
 enum class keeper_report : char {
   version = 'V',  ///< the store is locked and the program fits it: `VERSION PATH`
   failure = 'F',  ///< why there will be no engine; the keeper ends
   stored = 'O',   ///< comes before `version`, for each account that has a directory in the store
-  /// The engine has recovered its streams: `ID CLIENT_PORT UNLIMITED`. The last is 1 if
+  /// The engine has recovered its streams: `ID UNLIMITED`. The last is 1 if
   /// new links will take messages of any size.
   started = 'S',
   ended = 'X',
@@ -39,7 +42,9 @@ enum class keeper_report : char {
   /// Comes before `version`, and again if the engine logs it: the level of the engine's JetStream
   /// API.
   api_level = 'J',
-  tiers = 'T',  ///< the extra_tiers that an account needs: `KEY PRESENT WITH_STORAGE IS_OPENING`
+  tiers = 'T',    ///< the extra_tiers that an account needs: `KEY PRESENT WITH_STORAGE IS_OPENING`
+  usage = 'M',    ///< `MEMORY RESERVED FILE RESERVED HAS_MEMORY_STREAMS`, or why these are unknown
+  checked = 'C',  ///< why the engine would refuse that file; empty: it is valid
   // Lines for the log.
   debug = 'D',
   info = 'I',

@@ -24,7 +24,7 @@ std::optional<waiting_commands> receive_commands() {
     if (const cmsghdr* const rights = CMSG_FIRSTHDR(&message)) {
       int number = -1;
       std::memcpy(&number, CMSG_DATA(rights), sizeof number);
-      all.setup.reset(number);
+      (keeper_command{type} == keeper_command::check ? all.candidate : all.setup).reset(number);
     }
   }
 }

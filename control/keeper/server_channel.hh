@@ -12,7 +12,8 @@ namespace wirebird::agent {
 
 struct waiting_commands {
   std::set<keeper_command> types;
-  owned_descriptor setup;  ///< of the last keeper_command::configure
+  owned_descriptor setup;      ///< of the last keeper_command::configure
+  owned_descriptor candidate;  ///< of the last keeper_command::check
 };
 
 /// It does not block. returns: nothing if wirebird is gone.

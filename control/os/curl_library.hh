@@ -51,12 +51,9 @@ class curl_library {
   decltype(&curl_multi_cleanup) multi_cleanup = symbol{"curl_multi_cleanup"};
   decltype(&curl_multi_add_handle) multi_add_handle = symbol{"curl_multi_add_handle"};
   decltype(&curl_multi_remove_handle) multi_remove_handle = symbol{"curl_multi_remove_handle"};
-  decltype(&curl_multi_perform) multi_perform = symbol{"curl_multi_perform"};
+  decltype(&curl_multi_socket_action) multi_socket_action = symbol{"curl_multi_socket_action"};
   decltype(&curl_multi_setopt) multi_setopt = symbol{"curl_multi_setopt"};
-  decltype(&curl_multi_wakeup) multi_wakeup = symbol{"curl_multi_wakeup"};
-  decltype(&curl_multi_poll) multi_poll = symbol{"curl_multi_poll"};
   decltype(&curl_multi_info_read) multi_info_read = symbol{"curl_multi_info_read"};
-  decltype(&curl_multi_strerror) multi_strerror = symbol{"curl_multi_strerror"};
   decltype(&curl_slist_append) slist_append = symbol{"curl_slist_append"};
   decltype(&curl_slist_free_all) slist_free_all = symbol{"curl_slist_free_all"};
 };

@@ -7,3 +7,8 @@ os_lib = static_library('os',
   include_directories: root_include, cpp_args: control_args,
   dependencies: os_deps, override_options: control_groups)
 os_dep = declare_dependency(link_with: os_lib, dependencies: os_deps)
+
+event_loop_lib = static_library('event_loop', 'event_loop.cc', 'http_pool.cc', 'step_sequence.cc',
+  include_directories: root_include, cpp_args: control_args,
+  dependencies: [os_deps, asio_dep], override_options: control_groups)
+event_loop_dep = declare_dependency(link_with: event_loop_lib, dependencies: os_deps)

@@ -23,28 +23,35 @@ std::shared_ptr<const auth::account_logins> logins_without_token(const std::stri
 
 }  // namespace
 
-account_service::account_service(log& sink, snapshots& current, worker_pool& workers,
-                                 control_link& control, storage_engine& engine)
-    : log_(sink), snapshots_(current), workers_(workers), control_(control), engine_(engine) {}
+account_service::account_service(event_loop& loop, log& sink, snapshots& current,
+                                 worker_pool& workers, control_link& control,
+                                 storage_engine& engine)
+    : loop_(loop),
+      log_(sink),
+      snapshots_(current),
+      workers_(workers),
+      control_(control),
+      engine_(engine) {}
 
 account_service::~account_service() {
   engine_.tokens().load_with(nullptr);
 }
 
-std::string account_service::open(const config::options& options) {
-  if (!options.operators.is_on()) return "";
+result<> account_service::open(const config::options& options) {
+  if (!options.operators.is_on()) return {};
   for (const config::trusted_operator& each : options.operators.trusted)
     log_.info("Trusted operator: " + each.key);
   resolver_ = std::make_unique<resolver_thread>(options);
-  if (const std::string error = resolver_->open(options); !error.empty())
-    return "Can't start the account resolver: " + error;
-  if (const std::string error = resolver_->probe(); !error.empty()) {
-    if (options.nic.empty()) return "Can't start the account resolver: " + error;
+  const std::string failure = "Can't start the account resolver: ";
+  if (const result<> opened = resolver_->open(options); !opened)
+    return error_result(failure + opened.error);
+  if (const result<> probed = resolver_->probe(); !probed) {
+    if (options.nic.empty()) return error_result(failure + probed.error);
     // The kernel may reach the URL only through the NIC, once the workers serve it.
     log_.warning(
         "The first request to the account resolver has failed, perhaps because the NIC carries no "
         "traffic yet: " +
-        error);
+        probed.error);
   } else {
     resolver_->prefetch(engine_.stored_accounts());
   }
@@ -57,7 +64,7 @@ std::string account_service::open(const config::options& options) {
   jetstream_ = options.jetstream;
   engine_.set_accounts(resolver_->jetstream(), 0);
   engine_.tokens().load_with(std::bind_front(&resolver_thread::load, resolver_.get()));
-  return "";
+  return {};
 }
 
 void account_service::start() {
@@ -69,8 +76,11 @@ void account_service::start() {
     if (!snapshots_.now().rules.account_table->id_of(key) && resolver_->has_lost_jetstream(key))
       removed.push_back({key, nullptr});
   if (!removed.empty()) publish(removed);
-  resolver_->start(*workers_.all().front(), snapshots_.now().identity,
-                   std::bind_front(&account_service::apply, this));
+  apply(resolver_->first_round(*workers_.all().front(), snapshots_.now().identity));
+  workers_.wait_for_confirmation();
+  resolver_->start([this](resolver_news news) {
+    loop_.post([this, next = std::move(news)]() mutable { apply(std::move(next)); });
+  });
 }
 
 void account_service::reload(const config::options& options) {
@@ -89,18 +99,8 @@ void account_service::pin(const config::options& options) {
   pinned_ = config::admitted_accounts(options);
 }
 
-pollfd account_service::watched() const noexcept {
-  return {resolver_ == nullptr ? -1 : resolver_->descriptor(), POLLIN, 0};
-}
-
-void account_service::serve() {
-  if (resolver_ == nullptr) return;
-  resolver_->serve(std::bind_front(&account_service::apply, this));
-  follow_engine();
-}
-
 void account_service::follow_engine() {
-  if (progress_ == engine_.progress()) return;
+  if (resolver_ == nullptr || progress_ == engine_.progress()) return;
   progress_ = engine_.progress();
   resolver_->on_engine(progress_);
 }
@@ -151,7 +151,12 @@ void account_service::publish(std::vector<accounts::account_change>& changes) {
 void account_service::apply(resolver_news news) {
   for (const auto& [level, text] : news.lines) log_.about_client(level, text);
   // The first update also tells the workers where to ask for accounts.
-  if (!news.changes.empty() || !is_started_) publish(news.changes);
+  if (news.changes.empty() && is_started_) return conclude(news);
+  publish(news.changes);
+  workers_.when_confirmed([this, applied = std::move(news)]() mutable { conclude(applied); });
+}
+
+void account_service::conclude(resolver_news& news) {
   if (news.jetstream) engine_.set_accounts(std::move(*news.jetstream), news.jetstream_version);
   for (const accounts::account_change& each : news.changes) engine_.tokens().add(each.name);
   if (news.is_reloaded) is_reloading_ = false;
@@ -177,6 +182,7 @@ void account_service::apply(resolver_news news) {
   }
   guard.unlock();
   for (auto& [done, result] : answers) done(std::move(result));
+  resolver_->on_applied();
 }
 
 }  // namespace wirebird::agent

@@ -4,6 +4,7 @@
 #include "control/server/login/account_source.hh"
 #include "control/server/resolver/jetstream_accounts.hh"
 #include "dataplane/accounts/account_table.hh"
+#include "dataplane/base/result.hh"
 
 #include <functional>
 #include <map>
@@ -14,11 +15,10 @@
 #include <string_view>
 #include <vector>
 
-#include <poll.h>
-
 namespace wirebird::agent {
 
 class control_link;
+class event_loop;
 class log;
 class resolver_thread;
 class snapshots;
@@ -32,14 +32,14 @@ struct resolver_news;
 class account_service final : public account_source {
  public:
   /// All of them outlive stop().
-  account_service(log&, snapshots&, worker_pool&, control_link&, storage_engine&);
+  account_service(event_loop&, log&, snapshots&, worker_pool&, control_link&, storage_engine&);
   ~account_service();
   account_service(const account_service&) = delete;
   account_service& operator=(const account_service&) = delete;
 
   /// Opens the resolver's directory, or contacts its account server. Call it as the user that the
-  /// server will be. returns: one sentence on why it failed, or an empty text.
-  [[nodiscard]] std::string open(const config::options&);
+  /// server will be.
+  result<> open(const config::options&);
   /// requires: the workers run.
   void start();
   void reload(const config::options&);
@@ -47,10 +47,8 @@ class account_service final : public account_source {
   [[nodiscard]] bool is_reloading() const noexcept { return is_reloading_; }
   /// Passes the server's current identity to the resolver, for its replies.
   void describe_server();
-  /// For poll().
-  [[nodiscard]] pollfd watched() const noexcept;
-  /// After every poll().
-  void serve();
+  /// Passes the storage engine's progress to the resolver. Call it in each turn.
+  void follow_engine();
   /// Call it while the workers still run.
   void stop();
 
@@ -59,10 +57,12 @@ class account_service final : public account_source {
 
  private:
   void pin(const config::options&);
-  void follow_engine();
   void apply(resolver_news);
+  /// The part of apply() that needs the changes in all workers.
+  void conclude(resolver_news&);
   void publish(std::vector<accounts::account_change>&);
 
+  event_loop& loop_;
   log& log_;
   snapshots& snapshots_;
   worker_pool& workers_;

@@ -1,6 +1,6 @@
 server_deps = [os_dep, keeper_dep, config_dep, jwt_dep, login_dep, worker_dep, port_dep,
   steering_dep, websocket_dep, sodium_dep, cap_ng_dep, dependency('hwloc', version: '>=2.9'),
-  dependency('libsystemd')]
+  dependency('libsystemd'), event_loop_dep]
 # These layers do not include the headers of a worker, so they compile quickly and rarely.
 server_base_lib = static_library('server_base',
   'process/files.cc', 'process/inherited_state.cc', 'process/listen_address.cc',
@@ -41,7 +41,7 @@ server_lib = static_library('server',
   'engine/engine_check.cc', 'engine/change_tracker.cc', 'engine/engine_plan.cc',
   'engine/private_operator.cc', 'engine/reservations.cc', 'engine/token_server.cc',
   'resolver/older_engines.cc', 'engine/remote_outages.cc', 'engine/extra_tiers.cc',
-  'engine/mqtt_replicas.cc',
+  'engine/mqtt_replicas.cc', 'server_reload.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: server_deps, override_options: control_groups)
 server_ocsp_lib = static_library('server_ocsp',

@@ -43,15 +43,15 @@ int server::run() {
   if (const std::string why_not = privileges_.become_user(options_.nic, options_.config_file);
       !why_not.empty())
     return fail(why_not);
-  if (const std::string why_not = accounts_.open(options_); !why_not.empty()) return fail(why_not);
-  if (const std::string why_not = engine_.start(first.identity); !why_not.empty())
-    return fail(why_not);
+  if (const result<> opened = accounts_.open(options_); !opened) return fail(opened.error);
+  const auto has_signal = [this] { return !signals_.received.empty(); };
+  if (const result<> up = engine_.start(first.identity, has_signal); !up) return fail(up.error);
   if (!privileges_.notice().empty()) log_.warning(privileges_.notice());
   for (const std::string& notice : transport_.notices()) log_.warning(notice);
   if (!transport_.path().empty()) log_.info("Packets come through " + transport_.path());
   if (const std::string fault = leave_to_workers(placed); !fault.empty()) log_.warning(fault);
   const std::string unadvertised = advertise(options_, transport_.port(), first.identity);
-  if (const std::string why_not = open_control(); !why_not.empty()) return fail(why_not);
+  if (const result<> opened = open_control(); !opened) return fail(opened.error);
   for (worker::worker* const each : workers_.all())
     if (each->http) each->http->limit(budget_.files.pages);
   if (const std::string why_not = privileges_.drop(options_.nic); !why_not.empty())
@@ -60,7 +60,7 @@ int server::run() {
   if (const auto ready = ocsp_.start(options_, *workers_.all()[0]); !ready)
     return fail(ready.error);
   check_nic(transport_, workers_, control_, log_);
-  control_.wait_for_pages(signals_.descriptor());
+  control_.wait_for_pages(has_signal);
   if (auto fault = listen_for_websocket(first.identity.websocket, transport_, log_); !fault.empty())
     return fail(fault);
   // With `ignore_unsupported`, the engine may have failed.
@@ -82,7 +82,6 @@ int server::run() {
   workers_.start();
   if (placed.pinned) workers_.pin(placed.workers);
   accounts_.start();
-  if (options_.jetstream.is_on) show_engine();
   announce_readiness();
   if (options_.has_links() && !control_.is_up()) cluster_.log_lack_of_control();
   const int exit_code = wait_for_the_end();
@@ -93,6 +92,7 @@ int server::run() {
 void server::shut_down() {
   log_.info("Initiating Shutdown...");
   socket_file_.remove();
+  cancel_reloads();
   // Logins may wait for an account. The second round covers what the workers have passed to each
   // other in the first one.
   for (int round = 0; round < 2; ++round)
@@ -111,6 +111,7 @@ void server::shut_down() {
 }
 
 int server::fail(const std::string& why) {
+  engine_.stop();
   log_.fatal(why);
   return exit_after_failed_start;
 }
@@ -143,7 +144,7 @@ std::string server::open(const placement& placed) {
   }
   if (auto fault = cluster_.open(options_, transport_, workers_.all()); !fault.empty())
     return fault;
-  return engine_.open(transport_, workers_.all(), placed.others);
+  return engine_.open(transport_, workers_.all(), placed.others).error;
 }
 
 result<> server::open_unix_socket() {
@@ -163,9 +164,8 @@ result<> server::open_unix_socket() {
   return {};
 }
 
-std::string server::open_control() {
-  const worker::snapshot& now = snapshots_.now();
-  return control_.open(options_, now.identity, now.rules,
+result<> server::open_control() {
+  return control_.open(options_, snapshots_.now(),
                        {.workers = workers_.all(),
                         .connections = transport_,
                         .routes = cluster_.routes(),
@@ -179,7 +179,7 @@ void server::announce_readiness() {
   if (is_ready_ || !engine_.is_ready() || (options_.has_links() && !control_.is_up())) return;
   is_ready_ = true;
   log_.info("Server is ready");
-  write_ports_file();
+  if (const std::string error = ports_file_writer()(); !error.empty()) log_.error(error);
   manager_.on_ready(transport_.listens_on());
 }
 
@@ -188,17 +188,16 @@ void server::log_access() {
   log_.info(access_summary(options_, transport_.listens_on()));
 }
 
-void server::write_ports_file() {
+std::function<std::string()> server::ports_file_writer() {
   std::optional<served_port> monitoring = control_.monitoring();
   if (monitoring) monitoring->host = transport_.host_for(monitoring->host);
   if (monitoring) monitoring->has_tls = options_.monitor.tls.has_value();
   const served_port routes{transport_.host_for(options_.cluster.host),
                            cluster_.ports()[protocol::index_of(protocol::link_kind::route)],
                            options_.cluster.tls.has_value()};
-  const std::string why_not =
-      ports_file_->write({transport_.host(), transport_.port(), options_.tls.has_value()},
-                         monitoring, routes, snapshots_.now().identity.websocket);
-  if (!why_not.empty()) log_.error(why_not);
+  const served_port clients{transport_.host(), transport_.port(), options_.tls.has_value()};
+  return std::bind_front(&ports_file::write, ports_file_, clients, monitoring, routes,
+                         snapshots_.now().identity.websocket);
 }
 
 int run_server(config::options options, std::function<config::command()> read_again) {

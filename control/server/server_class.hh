@@ -39,7 +39,7 @@ class server {
         read_again_(std::move(read_again)),
         log_(options_.log),
         snapshots_(first_snapshot(options_, keys_)),
-        ports_file_(std::in_place, options_.ports_file_dir) {}
+        ports_file_(std::make_shared<ports_file>(options_.ports_file_dir)) {}
 
   int run();
   int fail(const std::string& why);
@@ -51,35 +51,24 @@ class server {
   std::string open_log();
   /// returns: why not, or an empty text.
   std::string open(const placement& placed);
-  /// returns: why not, or an empty text.
-  std::string open_control();
+  result<> open_control();
   result<> open_unix_socket();
   /// Only wirebird-control opens routes, so a server in a cluster is not ready before one has
   /// connected. Routes outlive control, so the server stays ready after that.
   void announce_readiness();
   void log_access();
-  void write_ports_file();
+  /// returns: a call of ports_file::write() that any thread may make.
+  [[nodiscard]] std::function<std::string()> ports_file_writer();
 
   // The time between start and end, in server_running.cc.
   /// The operations that wirebird-control may request.
   server_orders orders();
-  /// Tells clients which servers have joined or left the cluster, and what its name is.
-  void tell_client_urls();
-  void show_engine();
+  /// Sends a snapshot to the workers, and shows it to all services that describe the server.
+  void publish(std::unique_ptr<worker::snapshot>, worker::order = {});
+  void show_settings();
   void serve_accounts_and_engine();
+  void set_mqtt_replicas(const config::options&, broker::options&) const;
   void follow_route_addresses();
-  /// Passes new options on to the storage engine. `was_on`: the old ones had `jetstream`.
-  result<> reload_engine(bool was_on);
-  /// returns: nothing if the result depends on the storage engine: finish_reloads() reports it.
-  std::optional<order_outcome> reload();
-  void finish_reloads();
-  /// Tells the log and the service manager. `error`: empty after a success.
-  order_outcome report_reload(std::string error);
-  /// Applies all changes or none, except that the storage engine may fail to follow. returns: why
-  /// not, or an empty text.
-  std::string try_reload();
-  void take_over(config::options next, std::unique_ptr<worker::snapshot> made,
-                 const config::reload_plan& plan);
   /// returns: whether the server may go on.
   bool serve_ocsp();
   void enter_lame_duck();
@@ -88,31 +77,52 @@ class server {
   bool is_alone();
   /// returns: the exit code if the signal ends the server.
   std::optional<int> obey(int signal);
+  /// One turn of the event loop. returns: likewise.
+  std::optional<int> run_turn();
   int wait_for_the_end();
+
+  // Reloads, in server_reload.cc.
+  struct prepared_reload;
+  void serve_reloads();
+  void cancel_reloads();
+  void report_confirmation(result<>);
+  void report_reload(const reload_answer&, result<>);
+  void begin_reload();
+  result<> check_reload(prepared_reload&);
+  result<> make_snapshot(prepared_reload&);
+  void add_preparation(const std::shared_ptr<prepared_reload>&);
+  void add_commit(const std::shared_ptr<prepared_reload>&);
+  void commit_to_workers(prepared_reload&);
+  void commit_to_services(prepared_reload&);
 
   config::options options_;
   std::function<config::command()> read_again_;
-  signals signals_;  // before any thread
+  event_loop loop_;
+  signals signals_{loop_};  // before any thread
   log log_;
   budget budget_;
   privileges privileges_;
   service_manager manager_;
   jwt::server_keys keys_;
   snapshots snapshots_;
-  route_address_counter route_addresses_;
+  route_address_counter route_addresses_{loop_};
+  bool is_reload_wanted_ = false;  // all requests during a reload share the next one
+  step_sequence reload_steps_{loop_};
+  reload_answer answer_reload_;
+  bool is_committing_ = false;  // the snapshot is newer than options_
   waiting_reloads reloads_;
   bool is_ready_ = false;
   instant closing_at_ = never;  // end of a lame duck's grace period
-  std::optional<ports_file> ports_file_;
+  std::shared_ptr<ports_file> ports_file_;
   socket_file socket_file_;
-  control_link control_{log_};
+  control_link control_{loop_, log_};
   dhcp_session dhcp_{log_};
   transport transport_;  // the port outlives the workers that use it
   cluster cluster_{log_};
-  storage_engine engine_{options_, log_, signals_.descriptor()};
-  worker_pool workers_{log_, control_.events()};
-  account_service accounts_{log_, snapshots_, workers_, control_, engine_};
-  ocsp_service ocsp_{log_};
+  storage_engine engine_{loop_, options_, log_};
+  worker_pool workers_{loop_, log_, control_.events()};
+  account_service accounts_{loop_, log_, snapshots_, workers_, control_, engine_};
+  ocsp_service ocsp_{loop_, log_};
   auth_service auth_service_{keys_, accounts_};  // ends before the workers that it wakes
   tls_service tls_service_;                      // likewise
   resource_log resources_{log_, workers_};

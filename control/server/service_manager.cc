@@ -1,7 +1,6 @@
 #include "control/server/service_manager.hh"
 
 #include "control/server/workers/worker_pool.hh"
-#include "dataplane/worker/clock.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -64,17 +63,13 @@ void service_manager::on_lame_duck(duration length) {
       in_microseconds(std::min(length, duration::max() - shutdown_allowance) + shutdown_allowance));
 }
 
-int service_manager::poll(std::span<pollfd> watched, int timeout_ms, worker_pool& workers) {
-  if (watchdog_interval_ != duration::zero()) {
-    const instant now = worker::read_clock();
-    if (now >= next_watchdog_turn_) {
-      next_watchdog_turn_ = now + watchdog_interval_;
-      if (workers.probe()) notify_manager("WATCHDOG=1");
-    }
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(next_watchdog_turn_ - now);
-    if (timeout_ms < 0 || left.count() < timeout_ms) timeout_ms = static_cast<int>(left.count());
-  }
-  return ::poll(watched.data(), watched.size(), timeout_ms);
+instant service_manager::feed_watchdog(worker_pool& workers, instant now) {
+  if (watchdog_interval_ == duration::zero()) return never;
+  if (now < next_watchdog_turn_) return next_watchdog_turn_;
+  // A snapshot may be on its way to the workers, so the probe is repeated soon.
+  if (!workers.probe()) return now + watchdog_interval_ / watchdog_turns_per_timeout;
+  notify_manager("WATCHDOG=1");
+  return next_watchdog_turn_ = now + watchdog_interval_;
 }
 
 }  // namespace wirebird::agent

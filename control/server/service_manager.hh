@@ -2,10 +2,7 @@
 
 #include "dataplane/base/time.hh"
 
-#include <span>
 #include <string>
-
-#include <poll.h>
 
 namespace wirebird::agent {
 
@@ -24,9 +21,8 @@ class service_manager {
   /// Extends the manager's stop timeout, so that it outlasts a lame duck mode of this length.
   void on_lame_duck(duration length);
 
-  /// poll(2) for the main thread, whose timeout ends in time for the watchdog. It feeds the
-  /// watchdog only if all workers have responded since the last time.
-  [[nodiscard]] int poll(std::span<pollfd> watched, int timeout_ms, worker_pool& workers);
+  /// Feeds the watchdog if all workers have responded since the last time. returns: the next time.
+  [[nodiscard]] instant feed_watchdog(worker_pool&, instant now);
 
  private:
   std::string status_;  ///< empty before the server is ready and in lame duck mode

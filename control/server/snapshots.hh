@@ -24,10 +24,11 @@ namespace wirebird::agent {
 /// Whether clients must get another INFO.
 [[nodiscard]] inline bool says_else(const worker::snapshot& was, const worker::snapshot& is) {
   return was.identity.host != is.identity.host || was.identity.port != is.identity.port ||
+         was.identity.jetstream != is.identity.jetstream ||
          was.rules.limits.max_payload != is.rules.limits.max_payload;
 }
 
-/// The configuration snapshot in use, and earlier ones that a hanging worker may still read. Main
+/// The configuration snapshot in use, and earlier ones that a worker may still read. Main
 /// thread; outlives the workers.
 class snapshots {
  public:
@@ -42,18 +43,24 @@ class snapshots {
   }
   /// The first snapshot, which may change until the workers have it.
   [[nodiscard]] worker::snapshot& first() noexcept { return *now_; }
-  /// Sends `made` to all workers with the rest of `order`, and waits until they use it.
+  /// Sends `made` to all workers with the rest of `order`, without waiting.
   void publish(std::unique_ptr<worker::snapshot> made, worker_pool& workers,
                worker::order order = {}) {
     order.next = made.get();
-    const bool is_used = workers.tell(order);
-    if (!is_used) still_in_use_.push_back(std::move(now_));
-    now_ = std::move(made);
+    still_in_use_.push_back(std::exchange(now_, std::move(made)));
+    ++count_;
+    workers.send(order);
+    workers.when_confirmed([this, &workers] {
+      if (workers.have_obeyed()) still_in_use_.clear();
+    });
   }
+  /// How many snapshots were published.
+  [[nodiscard]] std::uint64_t count() const noexcept { return count_; }
 
  private:
   std::unique_ptr<worker::snapshot> now_;
   std::vector<std::unique_ptr<worker::snapshot>> still_in_use_;
+  std::uint64_t count_ = 0;
 };
 
 }  // namespace wirebird::agent

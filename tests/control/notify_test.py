@@ -13,7 +13,7 @@ import time
 
 from tests import harness as server
 
-BINARY = os.environ['WIREBIRD_BINARY']
+BINARY = server.WIREBIRD
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT, WAIT_FOR_THREADS = 17, 0x4206, 0x4207, 0x40000000
 
 

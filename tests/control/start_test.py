@@ -78,7 +78,7 @@ def test_pages_are_ready_when_the_client_port_is():
             child.send_signal(signal.SIGINT)
             _, log = child.communicate(timeout=server.PATIENCE)
         # A machine that is that slow is told the truth.
-        assert status == 200 or b'monitoring pages are missing' in log, (status, log)
+        assert status == 200 or b'wirebird-control is not ready' in log, (status, log)
 
 
 def copy_of_programs(folder, control=CONTROL):
@@ -107,7 +107,7 @@ def test_clients_are_served_without_control():
         finally:
             child.send_signal(signal.SIGINT)
             _, log = child.communicate(timeout=server.PATIENCE)
-        assert b'monitoring pages are missing' in log, log
+        assert b'wirebird-control is not ready' in log, log
         assert b'Server is ready' in log, log
 
 
@@ -176,7 +176,7 @@ def test_failure_to_start_a_thread_is_logged():
 
 def test_configuration_too_large_for_the_memory_is_refused():
     """A truncated configuration would lose monitor_allow and open the pages to every address."""
-    wrong = 'monitoring pages cannot take this configuration'
+    wrong = 'the settings for wirebird-control are too large'
     large = 'monitor_allow: ["127.0.0.1"], server_tags: ["' + 'x' * 70000 + '"]'
     with tempfile.TemporaryDirectory() as folder:
         file = pathlib.Path(folder, 'conf')

@@ -171,7 +171,7 @@ TEST_F(route_registry_test, every_bcrypt_password_gets_its_turn) {
   texts heard;
   for (; heard.empty(); heard = told()) {
     std::vector<pollfd> waited;
-    registry_.watch(waited);
+    for (const int each : registry_.descriptors()) waited.push_back({each, POLLIN, 0});
     ASSERT_GT(poll(waited.data(), waited.size(), 60'000), 0);
   }
   EXPECT_THAT(heard, ElementsAre(StartsWith("connect ")));

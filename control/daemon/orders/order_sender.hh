@@ -18,7 +18,7 @@ enum class order_result {
   accepted,
   refused,
   unsupported,  ///< this wirebird is older than the order
-  no_answer     ///< within 5 s
+  no_answer     ///< in time
 };
 
 /// Sends orders to wirebird and passes each answer to the sender of the order. On the loop.
@@ -33,7 +33,8 @@ class order_sender {
   /// Calls `done` once, later. `order`: a message of protocol/plane/messages.hh.
   template <typename Order>
   void send(const Order& order, callback done) {
-    link_.send(protocol::plane::encode(order, open(std::move(done))));
+    constexpr bool is_reload = std::is_same_v<Order, protocol::plane::reload>;
+    link_.send(protocol::plane::encode(order, open(std::move(done), is_reload)));
   }
 
   void on_answer(std::uint32_t id, bool is_accepted, std::string_view text);
@@ -45,7 +46,7 @@ class order_sender {
     boost::asio::steady_timer deadline;
   };
   /// returns: the id of the order.
-  [[nodiscard]] std::uint32_t open(callback done);
+  [[nodiscard]] std::uint32_t open(callback done, bool is_reload);
   void finish(std::uint32_t id, order_result, std::string_view text);
 
   boost::asio::io_context& loop_;

@@ -11,15 +11,6 @@ namespace wirebird::agent {
 
 route_logins::route_logins() : bell_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {}
 
-route_logins::~route_logins() {
-  {
-    const std::lock_guard held(lock_);
-    ends_ = true;
-  }
-  asked_.notify_all();
-  if (thread_.joinable()) thread_.join();
-}
-
 bool route_logins::is_proven(const auth::secret& kept, const auth::secret& said) {
   const std::lock_guard held(lock_);
   return proven_.kept.reveal() == kept.reveal() && auth::is_password(proven_.said, said);
@@ -27,12 +18,10 @@ bool route_logins::is_proven(const auth::secret& kept, const auth::secret& said)
 
 void route_logins::ask(std::uint64_t route, const std::string& address, auth::secret kept,
                        auth::secret said) {
-  {
-    const std::lock_guard held(lock_);
-    questions_.push_back({route, address, std::move(kept), std::move(said)});
-  }
-  if (!thread_.joinable()) thread_ = std::thread([this] { run(); });
-  asked_.notify_one();
+  const std::lock_guard held(lock_);
+  questions_.push_back({route, address, std::move(kept), std::move(said)});
+  thread_.start(1);
+  for (; tasks_ < questions_.size(); ++tasks_) thread_.post([this] { answer_next(); });
 }
 
 void route_logins::forget(std::uint64_t route) {
@@ -62,19 +51,17 @@ std::optional<std::pair<std::uint64_t, bool>> route_logins::next_answer() {
   return found;
 }
 
-void route_logins::run() {
+void route_logins::answer_next() {
   std::unique_lock held(lock_);
-  for (;;) {
-    asked_.wait(held, [this] { return ends_ || !questions_.empty(); });
-    if (ends_) return;
-    question next = take_next();
-    held.unlock();
-    const bool is_right = auth::is_password(next.kept, next.said);
-    held.lock();
-    answers_.emplace_back(next.route, is_right);
-    if (is_right) proven_ = std::move(next);
-    static_cast<void>(eventfd_write(bell_.get(), 1));
-  }
+  --tasks_;
+  if (questions_.empty()) return;
+  question next = take_next();
+  held.unlock();
+  const bool is_right = auth::is_password(next.kept, next.said);
+  held.lock();
+  answers_.emplace_back(next.route, is_right);
+  if (is_right) proven_ = std::move(next);
+  static_cast<void>(eventfd_write(bell_.get(), 1));
 }
 
 }  // namespace wirebird::agent

@@ -1,15 +1,14 @@
 #pragma once
 
+#include "control/os/task_threads.hh"
 #include "dataplane/auth/secret.hh"
 #include "dataplane/base/owned_descriptor.hh"
 
-#include <condition_variable>
 #include <cstdint>
 #include <deque>
 #include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -21,11 +20,8 @@ namespace wirebird::agent {
 class route_logins {
  public:
   route_logins();
-  ~route_logins();
-  route_logins(const route_logins&) = delete;
-  route_logins& operator=(const route_logins&) = delete;
 
-  /// Readable when answers wait; for poll().
+  /// Readable when answers wait.
   [[nodiscard]] int descriptor() const noexcept { return bell_.get(); }
   /// Whether this password was right before: then it needs no question.
   [[nodiscard]] bool is_proven(const auth::secret& kept, const auth::secret& said);
@@ -43,19 +39,18 @@ class route_logins {
     auth::secret kept;
     auth::secret said;
   };
-  void run();
+  void answer_next();
   /// requires: one waits, and the lock.
   [[nodiscard]] question take_next();
 
   owned_descriptor bell_;
   std::mutex lock_;  // of what follows, but for the thread itself
-  std::condition_variable asked_;
   std::deque<question> questions_;
   std::string last_address_;
   question proven_;  ///< the last one with the right password
   std::vector<std::pair<std::uint64_t, bool>> answers_;
-  bool ends_ = false;
-  std::thread thread_;
+  std::size_t tasks_ = 0;  ///< calls of answer_next() that have not begun
+  task_threads thread_;
 };
 
 }  // namespace wirebird::agent

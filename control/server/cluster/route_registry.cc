@@ -112,7 +112,7 @@ bool route_registry::give(std::size_t worker, std::string packet) {
   one.wake();
   if (is_given || late.add(std::move(packet))) return true;
   if (follows_ && !std::exchange(repeats_, true))
-    log_.error("a worker takes no orders about routes");
+    log_.error("The route command queue of worker " + std::to_string(worker) + " is full");
   return false;
 }
 
@@ -244,10 +244,10 @@ void route_registry::repeat_state() {
   repeats_ = false;
 }
 
-void route_registry::watch(std::vector<pollfd>& into) const {
-  for (const worker::worker* const each : workers_)
-    into.push_back({each->routes->descriptor(), POLLIN, 0});
-  into.push_back({logins_.descriptor(), POLLIN, 0});
+std::vector<int> route_registry::descriptors() const {
+  std::vector<int> all{logins_.descriptor()};
+  for (const worker::worker* const each : workers_) all.push_back(each->routes->descriptor());
+  return all;
 }
 
 struct route_registry::event_visitor {

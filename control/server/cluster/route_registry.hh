@@ -20,8 +20,6 @@
 #include <string_view>
 #include <vector>
 
-#include <poll.h>
-
 namespace wirebird::agent {
 
 /// Between wirebird-control, which decides about routes, leaf nodes and gateways, and the workers
@@ -82,9 +80,8 @@ class route_registry {
   /// Lame duck has begun.
   void on_leaving();
 
-  /// Adds what poll() has to watch.
-  void watch(std::vector<pollfd>& into) const;
-  /// Takes what the workers say. After every poll().
+  /// One of these is readable when take_events() has work.
+  [[nodiscard]] std::vector<int> descriptors() const;
   void take_events();
   /// Something waits for wirebird-control...
   [[nodiscard]] bool has_waiting() const noexcept { return !events_.empty() || may_repeat(); }

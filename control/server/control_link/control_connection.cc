@@ -117,8 +117,4 @@ void control_connection::take(std::span<const char> packet, instant now) {
     open_reloads_.push_back(view->id());
 }
 
-void control_connection::answer_reloads(const order_outcome& outcome) {
-  for (const std::uint32_t id : std::exchange(open_reloads_, {})) answer(id, outcome);
-}
-
 }  // namespace wirebird::agent

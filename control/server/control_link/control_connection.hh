@@ -37,8 +37,11 @@ class control_connection {
   [[nodiscard]] bool send_hello(std::span<const int> descriptors);
   /// Reads the messages that have arrived, up to a limit. returns: false when control has ended.
   [[nodiscard]] bool receive(instant now);
-  /// Answers the reloads for which the handler has returned nothing.
-  void answer_reloads(const order_outcome&);
+  /// returns: the IDs of the reload requests since the last call, for answer().
+  [[nodiscard]] std::vector<std::uint32_t> take_reloads() {
+    return std::exchange(open_reloads_, {});
+  }
+  void answer(std::uint32_t id, const order_outcome&);
   /// Sends queued answers. returns: whether the queue is empty.
   bool flush();
   /// Sends an event after all queued answers. returns: whether it was sent; if not, no byte of it
@@ -65,7 +68,6 @@ class control_connection {
   void take(std::span<const char> packet, instant now);
   void send(std::string packet);
   [[nodiscard]] bool send_now(std::string_view packet) const;
-  void answer(std::uint32_t id, const order_outcome&);
 
   owned_descriptor descriptor_;
   order_handler handler_;

@@ -6,7 +6,6 @@
 #include "dataplane/worker/clock.hh"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstring>
 #include <utility>
@@ -16,10 +15,12 @@ namespace wirebird::agent {
 namespace {
 
 /// The words are Go's; tools and operators search for them.
-std::string cannot_listen(const std::string& where, const std::string& cause) {
-  return "Can't start monitoring: can't listen to the monitor port: listen tcp " + where +
-         ": bind: " + cause;
+error_result cannot_listen(const std::string& where, const std::string& cause) {
+  return error_result("Can't start monitoring: can't listen to the monitor port: listen tcp " +
+                      where + ": bind: " + cause);
 }
+
+constexpr duration control_wait_max = std::chrono::seconds(2);
 
 std::uint64_t wall_clock_ns() {
   const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
@@ -38,7 +39,7 @@ bool has_system_users(const config::options& options) {
 
 }  // namespace
 
-std::string control_link::listen(const config::options& options, transport& connections) {
+result<> control_link::listen(const config::options& options, transport& connections) {
   host_ = options.monitor.host.empty() ? options.host : options.monitor.host;
   const std::uint16_t wanted = *options.monitor.http_port;
   const std::string where = config::join_host_port(host_, wanted);
@@ -51,7 +52,7 @@ std::string control_link::listen(const config::options& options, transport& conn
   port_ = bound.port;
   const std::string scheme = options.monitor.tls ? "https" : "http";
   log_.info("Starting " + scheme + " monitor on " + config::join_host_port(host_, port_));
-  return "";
+  return {};
 }
 
 /// Whether the configuration has something for wirebird-control to do.
@@ -60,34 +61,34 @@ bool control_link::needs_control(const config::options& options) const {
          !options.control.socket.empty() || options.control.listen || options.services.is_on();
 }
 
-std::string control_link::open(const config::options& options,
-                               const protocol::server_info& identity, const broker::options& rules,
-                               surroundings around) {
+result<> control_link::open(const config::options& options, const worker::snapshot& first,
+                            surroundings around) {
   link_ports_ = around.link_ports;
   engine_ = around.engine;
   const bool can_reload = !options.config_file.empty();  // and then need it
-  if (!can_reload && !needs_control(options)) return "";
+  if (!can_reload && !needs_control(options)) return {};
   workers_ = around.workers;
   prepare_captures(options);
   prepare_process(options, around);
-  if (std::string why_not = process_->open(); !why_not.empty()) return why_not;
-  if (std::string why_not = listeners_.open(options); !why_not.empty()) return why_not;
+  if (auto error = process_->open(); !error.empty()) return error_result(error);
+  if (auto error = listeners_.open(options); !error.empty()) return error_result(error);
   if (options.services.gateway)
     log_.info("Starting http gateway on " + to_string(*options.services.gateway));
   open_relays();
   if (options.monitor.http_port)
-    if (std::string why_not = listen(options, around.connections); !why_not.empty()) return why_not;
-  if (std::string why_not = make_memory(around.list_bytes, options.limits.max_closed_clients);
-      !why_not.empty())
-    return why_not;
+    if (result<> bound = listen(options, around.connections); !bound) return bound;
+  if (result<> made = make_memory(around.list_bytes, options.limits.max_closed_clients); !made)
+    return made;
   const auto now = static_cast<std::uint64_t>(worker::read_clock().time_since_epoch().count());
   times_ = {.start_ns = now, .start_wall_ns = wall_clock_ns(), .load_ns = now};
-  if (std::string why_not = describe(options, identity, rules, times_); !why_not.empty())
-    return why_not;
-  publish(options);
+  const result<std::string> settings = describe(options, first);
+  if (!settings) return error_result(settings.error);
+  show_accounts();
+  memory_->write_settings(*settings);
+  events_.show_global_account(has_system_users(options));
   process_->share(memory_->descriptor(), listeners_.descriptors());
   if (needs_control(options)) process_->begin(worker::read_clock());
-  return "";
+  return {};
 }
 
 void control_link::prepare_captures(const config::options& options) {
@@ -115,7 +116,7 @@ void control_link::prepare_process(const config::options& options, surroundings&
                                       .external_link = options.control.link,
                                       .address = &address_};
   wanted.on_order = [this](const auto& order) { return orders_->obey(order); };
-  process_.emplace(log_, events_, around.routes, std::move(wanted));
+  process_.emplace(loop_, log_, events_, around.routes, std::move(wanted));
 }
 
 void control_link::open_relays() {
@@ -128,7 +129,7 @@ void control_link::open_relays() {
   workers_.front()->http->connect_to(workers_.front()->broker);
 }
 
-std::string control_link::make_memory(std::size_t list_bytes, std::size_t closed_rows) {
+result<> control_link::make_memory(std::size_t list_bytes, std::size_t closed_rows) {
   const std::string names = worker::counter_names(*workers_.front());
   status_memory::shape wanted{
       .workers = workers_.size(), .counter_names = names, .list_bytes = list_bytes};
@@ -136,30 +137,22 @@ std::string control_link::make_memory(std::size_t list_bytes, std::size_t closed
   wanted.closed = std::max(wanted.closed, closed_rows);
   memory_.emplace(wanted);
   if (memory_->error() != 0)
-    return std::string("cannot make the memory for wirebird-control: ") +
-           std::strerror(memory_->error());
+    return error_result(std::string("cannot make the memory for wirebird-control: ") +
+                        std::strerror(memory_->error()));
   for (std::size_t i = 0; i < workers_.size(); ++i) {
     workers_[i]->status.emplace(memory_->share(i));
     workers_[i]->broker.keep_closed(*workers_[i]->status);
   }
-  return "";
+  return {};
 }
 
-void control_link::wait_for_pages(int interrupt) {
-  constexpr duration wait_max = std::chrono::seconds(2);
-  const instant deadline = worker::read_clock() + wait_max;
-  while (process_ && process_->is_expected() && !address_.up) {
-    const duration left = deadline - worker::read_clock();
-    if (left <= duration::zero()) {
-      log_.warning("wirebird-control is not ready: monitoring pages are missing until it is");
-      return;
-    }
-    std::array<pollfd, 2> waited{watched(), {interrupt, POLLIN, 0}};
-    const auto longest = std::chrono::ceil<std::chrono::milliseconds>(left).count();
-    poll(waited.data(), waited.size(), patience_ms(static_cast<int>(longest)));
-    if (waited[1].revents != 0) return;
+void control_link::wait_for_pages(const std::function<bool()>& is_interrupted) {
+  const auto is_over = [&] {
     serve();
-  }
+    return !process_ || !process_->is_expected() || is_up() || is_interrupted();
+  };
+  if (!loop_.run_until(is_over, event_loop::now() + control_wait_max))
+    log_.warning("wirebird-control is not ready: monitoring endpoints return 503 until it is");
 }
 
 std::optional<served_port> control_link::monitoring() const {
@@ -167,36 +160,32 @@ std::optional<served_port> control_link::monitoring() const {
   return served_port{host_, port_};
 }
 
-std::string control_link::prepare(const config::options& options,
-                                  const protocol::server_info& identity,
-                                  const broker::options& rules) {
-  if (!memory_) return "";
-  prepared_times_ = times_;
-  prepared_times_.load_ns =
-      static_cast<std::uint64_t>(worker::read_clock().time_since_epoch().count());
-  return describe(options, identity, rules, prepared_times_);
+result<std::string> control_link::describe(const config::options& options,
+                                           const worker::snapshot& shown) const {
+  if (!memory_) return {""};
+  std::string text = settings_text(
+      options, shown.identity, shown.rules,
+      {host_, port_, link_ports_, cluster_name_, *engine_, ocsp_cache_}, times_, workers_.size());
+  if (text.size() <= status_memory::settings_bytes_max) return {std::move(text)};
+  return error_result("the settings for wirebird-control are too large (" +
+                      std::to_string(text.size()) + " bytes, the limit is " +
+                      std::to_string(status_memory::settings_bytes_max) +
+                      "): shorten monitor_allow, server_tags or server_metadata");
 }
 
-/// returns: as prepare().
-std::string control_link::describe(const config::options& options,
-                                   const protocol::server_info& identity,
-                                   const broker::options& rules, const server_times& times) {
-  settings_ = settings_text(options, identity, rules,
-                            {host_, port_, link_ports_, cluster_name_, *engine_, ocsp_cache_},
-                            times, workers_.size());
-  if (settings_.size() <= status_memory::settings_bytes_max) return "";
-  return "monitoring pages cannot take this configuration: what they read of it has " +
-         std::to_string(settings_.size()) + " bytes, more than " +
-         std::to_string(status_memory::settings_bytes_max) +
-         ": shorten monitor_allow, server_tags or server_metadata";
+void control_link::show(const config::options& options, const worker::snapshot& now) {
+  const result<std::string> settings = describe(options, now);
+  if (!settings) return log_.error(settings.error);
+  if (memory_) memory_->write_settings(*settings);
 }
 
-void control_link::update(const config::options& options) {
+void control_link::update(const config::options& options, const worker::snapshot& now) {
   if (!memory_) return;
-  times_ = prepared_times_;
+  times_.load_ns = static_cast<std::uint64_t>(worker::read_clock().time_since_epoch().count());
   has_catalogue_ = options.services.is_on();
   captures_->write_to(options.control.capture_dir);
-  publish(options);
+  show(options, now);
+  events_.show_global_account(has_system_users(options));
   process_->on_reload(worker::read_clock());
   if (needs_control(options)) process_->begin(worker::read_clock());
 }
@@ -205,73 +194,25 @@ void control_link::show_accounts() {
   if (memory_) memory_->write_directory(directory_.describe(account_table_()));
 }
 
-void control_link::publish(const config::options& options) {
-  show_accounts();
-  memory_->write_settings(settings_);
-  events_.show_global_account(has_system_users(options));
-}
-
-void control_link::on_engine(const config::options& options, const protocol::server_info& identity,
-                             const broker::options& rules) {
-  if (memory_ && describe(options, identity, rules, times_).empty())
-    memory_->write_settings(settings_);
-}
-
-void control_link::on_ocsp_cache(const std::string& statistics, const config::options& options,
-                                 const protocol::server_info& identity,
-                                 const broker::options& rules) {
-  ocsp_cache_ = statistics;
-  if (memory_ && describe(options, identity, rules, times_).empty())
-    memory_->write_settings(settings_);
-}
-
-void control_link::on_lame_duck(const config::options& options,
-                                const protocol::server_info& identity,
-                                const broker::options& rules) {
-  if (memory_ && describe(options, identity, rules, times_).empty())
-    memory_->write_settings(settings_);
-  events_.on_lame_duck();
-}
-
-pollfd control_link::watched() const noexcept {
-  if (!process_) return {-1, 0, 0};
-  const int also = process_->has_waiting() ? POLLOUT : 0;
-  return {process_->descriptor(), static_cast<short>(POLLIN | also), 0};
-}
-
 void control_link::tell() {
   if (process_) process_->send(worker::read_clock());
 }
 
 void control_link::tell_end() {
-  constexpr duration wait_max = std::chrono::seconds(2);
-  const instant deadline = worker::read_clock() + wait_max;
   if (!process_ || !process_->announce_end()) return;
-  while (process_->tells_end() && worker::read_clock() < deadline) {
-    pollfd waited = watched();
-    constexpr int look_ms = 100;
-    poll(&waited, 1, look_ms);
-    process_->receive(worker::read_clock());
+  const auto is_told = [this] {
     tell();
-  }
-}
-
-int control_link::patience_ms(int longest) const {
-  const instant next = process_ ? std::min(process_->next_tick(), captures_->next_tick()) : never;
-  if (next == never) return longest;
-  const duration left = next - worker::read_clock();
-  const auto milliseconds = std::chrono::ceil<std::chrono::milliseconds>(left).count();
-  constexpr std::int64_t patience_max_ms = 60'000;
-  return static_cast<int>(
-      std::clamp<std::int64_t>(milliseconds, 0, longest < 0 ? patience_max_ms : longest));
+    return !process_->tells_end();
+  };
+  loop_.run_until(is_told, event_loop::now() + control_wait_max);
 }
 
 void control_link::serve() {
   if (!process_) return;
   const instant now = worker::read_clock();
-  process_->receive(now);
   process_->tick(now);
   captures_->tick(now);
+  loop_.wake_at(captures_->next_tick());
 }
 
 }  // namespace wirebird::agent

@@ -90,7 +90,10 @@ struct control_orders::visitor {
     return {};
   }
   answer operator()(const plane::lame_duck&) const { return self.server_.lame_duck(); }
-  answer operator()(const plane::reload&) const { return self.server_.reload(); }
+  answer operator()(const plane::reload&) const {
+    self.server_.reload();
+    return {};
+  }
   answer operator()(const plane::engine_silent&) const {
     if (self.server_.examine_engine) self.server_.examine_engine();
     return {};

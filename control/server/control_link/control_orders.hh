@@ -19,8 +19,8 @@ class route_registry;
 /// The operations on the whole server that wirebird-control can request.
 struct server_orders {
   std::function<order_outcome()> lame_duck;
-  /// returns: nothing if control_link::answer_reloads() follows.
-  std::function<std::optional<order_outcome>()> reload;
+  /// See control_link::take_reload_requests() for the answer.
+  std::function<void()> reload;
   std::function<void(const protocol::plane::client_urls&)> set_client_urls;
   /// returns: the accounts of the configuration in use.
   std::function<const accounts::account_table&()> account_table{};

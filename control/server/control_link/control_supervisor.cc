@@ -38,12 +38,13 @@ void reap_children_except(pid_t control) {
 
 }  // namespace
 
-control_supervisor::control_supervisor(log& sink, event_feed& events, route_registry* routes,
-                                       settings wanted)
-    : log_(sink), events_(events), routes_(routes), settings_(std::move(wanted)) {}
+control_supervisor::control_supervisor(event_loop& loop, log& sink, event_feed& events,
+                                       route_registry* routes, settings wanted)
+    : loop_(loop), log_(sink), events_(events), routes_(routes), settings_(std::move(wanted)) {}
 
 control_supervisor::~control_supervisor() {
   settings_.address->up.store(false, std::memory_order_release);
+  watch_.set(-1);
   link_.reset();
   if (child_ > 0 && !ends_by_itself() && kill(child_, SIGKILL) == 0) waitpid(child_, nullptr, 0);
   for (const int each : {settings_.address->handover, taken_from_})
@@ -76,10 +77,15 @@ std::string control_supervisor::open() {
 void control_supervisor::share(int memory, std::span<const int> listeners) {
   greeted_with_ = {memory, taken_from_};
   greeted_with_.insert(greeted_with_.end(), listeners.begin(), listeners.end());
+  watch_.set(listener_.descriptor());
 }
 
-instant control_supervisor::next_tick() const noexcept {
-  return link_ ? link_->heard_at() + silence_max : start_due_;
+reload_answer control_supervisor::take_reload_requests() {
+  const auto ids = link_ ? link_->take_reloads() : std::vector<std::uint32_t>();
+  return [ids, from = std::weak_ptr(link_)](const order_outcome& outcome) {
+    if (const auto link = from.lock())
+      for (const std::uint32_t id : ids) link->answer(id, outcome);
+  };
 }
 
 void control_supervisor::begin(instant now) {
@@ -96,8 +102,11 @@ void control_supervisor::on_reload(instant now) noexcept {
 void control_supervisor::tick(instant now) {
   reap_children_except(child_);
   std::erase_if(left_alone_, [](pid_t each) { return waitpid(each, nullptr, WNOHANG) != 0; });
-  if (link_ && now - link_->heard_at() >= silence_max) end(now, "is silent");
+  const auto is_silent = [&] { return link_ && now - link_->heard_at() >= silence_max; };
+  if (is_silent()) receive(now);  // this thread may have been stopped or busy
+  if (is_silent()) end(now, "is silent");
   if (!link_ && now >= start_due_) start(now);
+  loop_.wake_at(link_ ? link_->heard_at() + silence_max : start_due_);
 }
 
 void control_supervisor::receive(instant now) {
@@ -107,6 +116,7 @@ void control_supervisor::receive(instant now) {
     log_.debug("wirebird-control is ready");
   if (link_ && link_->serves_requests())
     settings_.address->serves_requests.store(true, std::memory_order_release);
+  if (has_waiting_) send(now);
   if (link_ || is_ours()) return;
   if (const int link = listener_.accept(); link >= 0) greet(link, now);
 }
@@ -125,10 +135,12 @@ void control_supervisor::send(instant now) {
   if (routes_ != nullptr) routes_->flush(tell);
   has_waiting_ =
       !link_->flush() || events_.has_waiting() || (routes_ != nullptr && routes_->has_waiting());
+  watch_.set(link_->descriptor(), watch_.readable | (has_waiting_ ? watch_.writable : 0U));
 }
 
 void control_supervisor::greet(int link, instant now) {
-  link_.emplace(link, settings_.on_order, state_, now);
+  link_ = std::make_shared<control_connection>(link, settings_.on_order, state_, now);
+  watch_.set(link);
   if (!link_->send_hello(greeted_with_)) end(now, "cannot be greeted");
 }
 
@@ -142,7 +154,9 @@ bool control_supervisor::spawn(int link) {
 
 void control_supervisor::start(instant now) {
   if (settings_.program.empty()) {
-    log_.error("wirebird-control does not lie beside this program: monitoring pages answer 503");
+    log_.error(
+        "wirebird-control was not found in the directory of this executable: monitoring endpoints "
+        "return 503");
     start_due_ = never;
     return;
   }
@@ -171,6 +185,7 @@ void control_supervisor::end(instant now, const char* why) {
   settings_.address->serves_requests.store(false, std::memory_order_release);
   state_ = link_->state();
   const bool was_working = link_->is_ready() && now - link_->heard_at() < silence_max;
+  watch_.set(listener_.descriptor());
   link_.reset();
   if (routes_ != nullptr) routes_->on_control_gone();
   if (!is_ours()) {

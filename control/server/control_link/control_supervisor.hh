@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/os/event_loop.hh"
 #include "control/os/restart_backoff.hh"
 #include "control/server/cluster/route_registry.hh"
 #include "control/server/control_link/control_connection.hh"
@@ -10,7 +11,6 @@
 #include "dataplane/worker/monitoring.hh"
 
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -33,7 +33,7 @@ class control_supervisor {
   };
 
   /// All arguments outlive this object. `routes`: null without a cluster.
-  control_supervisor(log&, event_feed&, route_registry* routes, settings);
+  control_supervisor(event_loop&, log&, event_feed&, route_registry* routes, settings);
   ~control_supervisor();
   control_supervisor(const control_supervisor&) = delete;
   control_supervisor& operator=(const control_supervisor&) = delete;
@@ -48,29 +48,17 @@ class control_supervisor {
   void begin(instant now);
   /// Ends the back-off, because the operator may have removed the cause of the failures.
   void on_reload(instant now) noexcept;
-  void answer_reloads(const order_outcome& outcome) {
-    if (link_) link_->answer_reloads(outcome);
-  }
-  /// Starts control when it is due, and ends a silent one.
+  [[nodiscard]] reload_answer take_reload_requests();
+  /// Starts control when it is due, and ends a silent one. Call it in each turn.
   void tick(instant now);
-  /// Call it when the link is readable.
-  void receive(instant now);
   /// The server is about to end, which control tells the system account. returns: whether it will.
   bool announce_end();
   /// Whether a control still has to tell it.
   [[nodiscard]] bool tells_end() const noexcept { return link_ && !link_->has_told_end(); }
   /// Sends waiting answers and events until the link is full.
   void send(instant now);
-  /// Whether an answer or event waits for the link to become writable.
-  [[nodiscard]] bool has_waiting() const noexcept { return has_waiting_; }
-  /// For poll(); -1 when there is none.
-  [[nodiscard]] int descriptor() const noexcept {
-    return link_ ? link_->descriptor() : listener_.descriptor();
-  }
   /// Whether control runs, or will be started by us.
   [[nodiscard]] bool is_expected() const noexcept { return link_ || start_due_ != never; }
-  /// When tick() is due again.
-  [[nodiscard]] instant next_tick() const noexcept;
 
   /// A control that is silent for longer is replaced.
   static constexpr duration silence_max = std::chrono::seconds(3);
@@ -79,18 +67,21 @@ class control_supervisor {
   [[nodiscard]] bool is_ours() const noexcept { return settings_.external_link.empty(); }
   [[nodiscard]] bool spawn(int link);
   [[nodiscard]] bool ends_by_itself() const;
+  void receive(instant now);
   void greet(int link, instant now);
   void start(instant now);
   void end(instant now, const char* why);
 
+  event_loop& loop_;
   log& log_;
   event_feed& events_;
   route_registry* routes_;
   settings settings_;
   control_listener listener_;
-  std::optional<control_connection> link_;
-  bool has_waiting_ = false;
-  std::string state_;  ///< state kept by the last control
+  std::shared_ptr<control_connection> link_;
+  descriptor_watch watch_{loop_, -1, [this] { receive(event_loop::now()); }};
+  bool has_waiting_ = false;  ///< an answer or event waits for the link to become writable
+  std::string state_;         ///< state kept by the last control
   pid_t child_ = -1;
   std::vector<pid_t> left_alone_;  ///< earlier ones that we may not kill and that have not exited
   int taken_from_ = -1;  ///< the other end of the workers' `handover`; every control gets it

@@ -38,7 +38,7 @@ bool change_tracker::serve(keeper_link& keeper) {
     return true;
   }
   if (gate_.links_up.load() < links_) return false;
-  if (std::exchange(is_linking_, false)) keeper.confirm_links();
+  if (std::exchange(is_linking_, false)) keeper.command(keeper_command::linked);
   if (!applied_) return false;
   is_linked_ = true;
   if (*applied_ >= finished_) {

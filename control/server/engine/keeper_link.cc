@@ -13,7 +13,9 @@
 
 namespace wirebird::agent {
 
-keeper_link::keeper_link(const keeper_arguments& arguments) {
+keeper_link::keeper_link(event_loop& loop, const keeper_arguments& arguments,
+                         event_loop::task on_readable)
+    : watch_(loop, -1, std::move(on_readable)) {
   static_assert(keeper_socket == link_descriptor_in_child);
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) == 0) {
@@ -25,6 +27,7 @@ keeper_link::keeper_link(const keeper_arguments& arguments) {
   }
   if (!socket_)
     start_error_ = std::string("cannot start ") + keeper_name + ": " + std::strerror(errno);
+  watch_.set(socket_.get());
 }
 
 keeper_link::~keeper_link() {
@@ -44,13 +47,15 @@ std::optional<keeper_link::packet> keeper_link::receive() {
     waitpid(std::exchange(pid_, -1), nullptr, 0);  // its successor is not our child
   if (size > 0)
     return packet{static_cast<keeper_report>(bytes[0]), {bytes.data() + 1, bytes.data() + size}};
-  if (size == 0 || errno != EAGAIN) socket_ = owned_descriptor();
+  if (size < 0 && errno == EAGAIN) return std::nullopt;
+  watch_.set(-1);
+  socket_.reset();
   return std::nullopt;
 }
 
-bool keeper_link::configure(std::string_view setup) {
-  const owned_descriptor file = private_file(setup);
-  const char type = static_cast<char>(keeper_command::configure);
+bool keeper_link::send_file(keeper_command purpose, std::string_view content) {
+  const owned_descriptor file = private_file(content);
+  const char type = static_cast<char>(purpose);
   return file && sockets::send_descriptors(socket_.get(), {&type, 1}, std::array{file.get()});
 }
 

@@ -3,6 +3,7 @@
 #include "control/keeper/keeper.hh"
 #include "control/keeper/keeper_messages.hh"
 #include "control/os/descriptor.hh"
+#include "control/os/event_loop.hh"
 
 #include <optional>
 #include <string>
@@ -22,27 +23,22 @@ class keeper_link {
   };
 
   /// A failure to start looks like a keeper that reports it.
-  explicit keeper_link(const keeper_arguments&);
+  keeper_link(event_loop&, const keeper_arguments&, event_loop::task on_readable);
   ~keeper_link();
   keeper_link(const keeper_link&) = delete;
   keeper_link& operator=(const keeper_link&) = delete;
 
-  [[nodiscard]] int descriptor() const noexcept { return socket_.get(); }
   /// returns: the next report, if one has arrived.
   [[nodiscard]] std::optional<packet> receive();
   /// The keeper has ended, and receive() has returned all its reports.
   [[nodiscard]] bool has_ended() const noexcept { return !socket_ && start_error_.empty(); }
   /// returns: false if it could not be sent.
-  [[nodiscard]] bool configure(std::string_view setup);
-  void stop() { command(keeper_command::stop); }
-  void examine() { command(keeper_command::examine); }
-  void retry_sources() { command(keeper_command::retry_sources); }
-  void confirm_links() { command(keeper_command::linked); }
-
- private:
+  [[nodiscard]] bool send_file(keeper_command, std::string_view content);
   void command(keeper_command);
 
+ private:
   owned_descriptor socket_;
+  descriptor_watch watch_;
   pid_t pid_ = -1;
   std::string start_error_;
 };

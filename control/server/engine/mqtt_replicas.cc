@@ -18,6 +18,7 @@ namespace {
 constexpr std::size_t default_replicas_max = 3;
 constexpr duration lookup_pause_min = std::chrono::milliseconds(250);
 constexpr duration lookup_pause_max = std::chrono::seconds(30);
+constexpr duration lookup_check_interval = std::chrono::milliseconds(50);
 
 bool derives_mqtt_replicas(const config::options& run) {
   return run.mqtt.port && run.mqtt.stream_replicas <= 0 && run.jetstream.is_on &&
@@ -62,6 +63,7 @@ std::size_t mqtt_stream_replicas(const config::options& run, const route_address
 bool route_address_counter::serve(const config::options& run, std::size_t routes, instant now) {
   bool has_changed = false;
   if (lookup_.valid()) {
+    loop_.wake_in(lookup_check_interval);
     if (lookup_.wait_for(duration::zero()) != std::future_status::ready) return false;
     const route_address_counts before = std::exchange(counts_, lookup_.get());
     has_changed = before != counts_;
@@ -72,6 +74,7 @@ bool route_address_counter::serve(const config::options& run, std::size_t routes
   for (const config::route_url& each : run.cluster.routes)
     hosts[each.host] = address_count(counts_, each.host);
   if (std::exchange(routes_, routes) != routes || hosts != counts_) pause_ = {};
+  loop_.wake_at(last_lookup_ + pause_);
   if (now < last_lookup_ + pause_) return has_changed;
   counts_ = hosts;
   last_lookup_ = now;

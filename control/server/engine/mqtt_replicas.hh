@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/config/options.hh"
-#include "dataplane/base/time.hh"
+#include "control/os/event_loop.hh"
 
 #include <cstddef>
 #include <future>
@@ -22,14 +22,14 @@ using route_address_counts = std::map<std::string, std::size_t>;
 /// the number of routes has changed. Main thread; it never waits.
 class route_address_counter {
  public:
-  /// After every poll(). `routes`: those that are up. returns: whether counts() has changed.
+  explicit route_address_counter(event_loop& loop) : loop_(loop) {}
+  /// In each turn. `routes`: those that are up. returns: whether counts() has changed.
   [[nodiscard]] bool serve(const config::options&, std::size_t routes, instant now);
-  /// Nothing ends the wait of the main thread when the lookup finishes.
-  [[nodiscard]] bool is_resolving() const noexcept { return lookup_.valid(); }
   [[nodiscard]] const route_address_counts& counts() const noexcept { return counts_; }
 
  private:
   route_address_counts counts_;
+  event_loop& loop_;
   std::future<route_address_counts> lookup_;
   std::size_t routes_ = 0;
   duration pause_{};

@@ -1,12 +1,12 @@
 #include "control/server/engine/reservations.hh"
 
 #include "control/config/rows/jetstream.hh"
-#include "control/keeper/engine_report.hh"
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
 #include <map>
+#include <sstream>
 #include <string>
 
 namespace wirebird::agent {
@@ -34,14 +34,18 @@ std::int64_t store_limit(const storage_kind& kind, const config::options& run) {
   return -1;
 }
 
-result<> check_restart(const storage_kind& kind, std::int64_t limit, const engine_access& running) {
+bool needs_restart(const storage_kind& kind, const config::options& now,
+                   const config::options& next) {
+  const std::int64_t before = store_limit(kind, now);
+  return before < 0 ? store_limit(kind, next) != before : store_limit(kind, next) < before;
+}
+
+result<> check_restart(const storage_kind& kind, std::int64_t limit,
+                       const result<engine_usage>& found) {
   const std::string start =
       std::string("this change of ") + kind.option + " needs a restart of the storage engine, ";
-  const result<bool> would_lose = has_memory_streams(running);
-  if (!would_lose) return error_result(start + "whose streams are unknown: " + would_lose.error);
-  if (*would_lose) return error_result(start + "which would lose its memory streams");
-  const result<engine_capacity> found = read_capacity(running);
   if (!found) return error_result(start + "whose streams are unknown: " + found.error);
+  if (found->has_memory_streams) return error_result(start + "which would lose its memory streams");
   const std::int64_t reserved = ((*found).*kind.capacity).reserved_by_streams;
   if (limit < 0 || reserved <= limit) return {};
   return error_result(std::string(kind.option) + " is below the " + std::to_string(reserved) +
@@ -79,15 +83,37 @@ result<> check_capacity(const storage_kind& kind, const configured_accounts& acc
 
 }  // namespace
 
+result<engine_usage> parse_usage(const std::string& report) {
+  engine_usage usage;
+  std::istringstream text(report);
+  for (storage_capacity* const each : {&usage.memory, &usage.file})
+    text >> each->total >> each->reserved_by_streams;
+  if (text >> usage.has_memory_streams) return {usage};
+  return error_result(report);
+}
+
+std::optional<keeper_command> needed_measurement(const config::options& now,
+                                                 const config::options& next,
+                                                 const configured_accounts& before) {
+  std::optional<keeper_command> needed;
+  for (const storage_kind& kind : storage_kinds) {
+    if (needs_restart(kind, now, next)) return keeper_command::measure_streams;
+    if (!config::has_clustered_engine(next) &&
+        largest_growth(kind, before, next.jetstream.accounts) > 0)
+      needed = keeper_command::measure;
+  }
+  return needed;
+}
+
 result<> check_reservations(const config::options& run, const configured_accounts& before,
-                            const engine_access* running) {
+                            const result<engine_usage>* running) {
   if (!run.jetstream.is_on || config::has_clustered_engine(run)) return {};
   for (const storage_kind& kind : storage_kinds) {
     const std::int64_t growth = largest_growth(kind, before, run.jetstream.accounts);
     if (growth == 0) continue;
     storage_capacity capacity{INT64_MAX, 0};
     if (running != nullptr) {
-      const result<engine_capacity> found = read_capacity(*running);
+      const result<engine_usage>& found = *running;
       if (!found)
         return error_result("the capacity of the storage engine is unknown: " + found.error);
       capacity = (*found).*kind.capacity;
@@ -100,14 +126,13 @@ result<> check_reservations(const config::options& run, const configured_account
 }
 
 result<> check_store_limits(const config::options& now, const config::options& next,
-                            const engine_access* running) {
+                            const result<engine_usage>* running) {
   for (const storage_kind& kind : storage_kinds) {
-    const std::int64_t before = store_limit(kind, now);
-    const std::int64_t after = store_limit(kind, next);
-    if (after == before || (before >= 0 && after > before)) continue;
+    if (!needs_restart(kind, now, next)) continue;
     if (result<> fits = check_reservations(next, {}, nullptr); !fits) return fits;
     if (running == nullptr) continue;
-    if (result<> harmless = check_restart(kind, after, *running); !harmless) return harmless;
+    if (result<> harmless = check_restart(kind, store_limit(kind, next), *running); !harmless)
+      return harmless;
   }
   return {};
 }

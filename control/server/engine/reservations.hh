@@ -2,6 +2,7 @@
 
 #include "control/config/options.hh"
 #include "control/keeper/account_requests.hh"
+#include "control/keeper/keeper_messages.hh"
 
 #include <optional>
 #include <vector>
@@ -12,15 +13,26 @@ namespace wirebird::agent {
 
 using configured_accounts = std::vector<config::engine_account>;
 
-/// Checks that the accounts of the options fit. `before`: those that the engine has. `running`: it
-/// is asked for its capacity if a reservation grows; null: there is none.
+struct engine_usage : engine_capacity {
+  bool has_memory_streams = true;
+};
+
+/// `report`: the text of keeper_report::usage.
+result<engine_usage> parse_usage(const std::string& report);
+/// returns: the command whose report the next two checks need of a running engine.
+[[nodiscard]] std::optional<keeper_command> needed_measurement(const config::options& now,
+                                                               const config::options& next,
+                                                               const configured_accounts& before);
+
+/// Checks that the accounts of the options fit. `before`: those that the engine has. `running`:
+/// null if no engine runs.
 result<> check_reservations(const config::options&, const configured_accounts& before,
-                            const engine_access* running);
+                            const result<engine_usage>* running);
 
 /// A running engine can only raise `max_file_store` and `max_memory_store`. For any other change of
 /// them, this checks that a restart of the engine loses nothing.
 result<> check_store_limits(const config::options& now, const config::options& next,
-                            const engine_access* running);
+                            const result<engine_usage>* running);
 
 /// The engine applies accounts in any order. returns: if storage moves from some accounts to
 /// others, the state in which it is free.

@@ -1,6 +1,5 @@
 #include "control/server/engine/storage_engine.hh"
 
-#include "control/config/host_port.hh"
 #include "control/config/rows/jetstream.hh"
 #include "control/config/version.hh"
 #include "control/keeper/keeper.hh"
@@ -8,11 +7,9 @@
 #include "control/server/engine/reservations.hh"
 #include "control/server/network/identity.hh"
 #include "control/server/process/files.hh"
-#include "dataplane/worker/clock.hh"
 #include "protocol/statsz_role.hh"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <sstream>
 
@@ -29,7 +26,11 @@ constexpr duration recovery_wait_max = std::chrono::seconds(10);
 constexpr duration engine_stop_time_max = std::chrono::seconds(25);
 constexpr duration keeper_restart_pause = std::chrono::seconds(1);
 /// How often the main thread looks whether the links of a new engine are up.
-constexpr int link_look_ms = 1;
+constexpr duration link_check_interval = std::chrono::milliseconds(1);
+/// The same for the other changes that cause no event.
+constexpr duration engine_check_interval = std::chrono::milliseconds(250);
+/// The keeper may first have to finish requests of its own.
+constexpr duration keeper_reply_time_max = std::chrono::seconds(15);
 constexpr duration client_hold_max = std::chrono::seconds(5);
 
 std::string new_link_secret() {
@@ -46,80 +47,157 @@ bool opens_stored_tiers(const engine_plan& plan) {
 
 }  // namespace
 
-template <typename Condition>
-void storage_engine::wait_until(Condition holds, duration longest, int interrupt) {
-  const instant deadline = worker::read_clock() + longest;
-  for (take_reports(); !holds() && !keeper_->has_ended(); take_reports()) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - worker::read_clock());
-    std::array<pollfd, 2> waited{watched(), {interrupt, POLLIN, 0}};
-    if (left.count() <= 0) return;
-    poll(waited.data(), waited.size(), static_cast<int>(left.count()));
-    if (waited[1].revents != 0) return;
-  }
-}
-
-std::string storage_engine::open(transport& connections, std::span<worker::worker* const> workers,
-                                 const std::vector<unsigned>& cpus) {
+result<> storage_engine::open(transport& connections, std::span<worker::worker* const> workers,
+                              const std::vector<unsigned>& cpus) {
   listeners_.attach(connections, workers);
   arguments_.cpus = cpus;
-  if (!options_.jetstream.is_on) return "";
-  const result<> opened = open_store();
-  listeners_.gate.is_starting = static_cast<bool>(opened);
-  return opened ? "" : give_up(opened.error);
+  step_sequence steps(loop_);
+  if (options_.jetstream.is_on) add_opening(steps, options_);
+  return steps.finish();
 }
 
-result<> storage_engine::open_store() {
-  const config::jetstream_options& wanted = options_.jetstream;
-  config::engine_terms& terms = plan_.terms;
-  terms.store_dir = wanted.store_dir.empty() ? default_store_dir() : wanted.store_dir;
-  arguments_ = {terms.store_dir, wanted.engine, options_.user,
-                config::has_clustered_engine(options_), arguments_.cpus};
-  keeper_.emplace(arguments_);
-  const auto is_checked = [this] { return !program_.empty(); };
-  wait_until(is_checked, store_check_warning_time);
-  if (!is_checked() && !keeper_->has_ended())
-    log_.warning("Still opening the store " + terms.store_dir +
-                 ": its file system is slow or does not answer");
-  wait_until(is_checked, store_check_time_max);
-  if (program_.empty())
-    return error_result(failure_.empty() ? "the storage engine cannot be started" : failure_);
-  if (arguments_.is_clustered)
-    status_.peer_name = options_.server_name + std::string(protocol::broker_name_suffix);
-  if (terms.link_port != 0) return {};
-  const sockets::listen_result link = listeners_.open_link();
-  if (link.error != 0)
-    return error_result("cannot listen for the storage engine: " + cause_of(link.error));
-  terms.link_port = link.port;
-  terms.secret = new_link_secret();
+result<> storage_engine::start(protocol::server_info& identity,
+                               std::function<bool()> is_interrupted) {
+  plan_.server_id = identity.server_id;
+  step_sequence steps(loop_);
+  add_start(steps, options_, std::move(is_interrupted));
+  steps.wait([this] { return finish_stop(); });
+  if (result<> started = steps.finish(); !started) return started;
+  describe(options_, identity);
+  commit(identity);
+  listeners_.gate.is_starting = !started_id_.empty();  // otherwise core traffic waits no longer
   return {};
 }
 
-std::string storage_engine::start(protocol::server_info& identity) {
-  if (!keeper_) return "";
-  if (const std::string why_not = refusal_of(options_); !why_not.empty()) return give_up(why_not);
-  if (const result<> opened = plan_.open(options_); !opened) return give_up(opened.error);
-  const std::string name = "nats-server " + plan_.terms.version.text();
-  log_.info("Starting the storage engine, " + name + " (" + program_ + ")");
-  for (const std::string& each : engine_warnings(options_, plan_.terms.version)) log_.warning(each);
-  plan_.server_id = identity.server_id;
-  plan_.update(options_);
-  configure();
+void storage_engine::add_attempt(step_sequence& steps, const config::options& run,
+                                 step_sequence::action step) {
+  steps.attempt([this, &run, step]() -> result<> {
+    result<> outcome = is_prepared() ? step() : result<>();
+    if (!outcome) begin_stop();
+    if (outcome || !run.ignore_unsupported) return outcome;
+    log_.warning(outcome.error + "; jetstream and mqtt are ignored");
+    return {};
+  });
+}
+
+void storage_engine::add_wait(step_sequence& steps, std::function<bool()> condition,
+                              duration timeout) {
+  steps.wait([this, condition] { return !is_prepared() || keeper_->has_ended() || condition(); },
+             timeout);
+}
+
+void storage_engine::add_opening(step_sequence& steps, const config::options& run) {
+  config::engine_terms& terms = plan_.terms;
+  steps.wait([this] { return finish_stop(); });
+  steps.then([this, &run, &terms] {
+    terms.store_dir =
+        run.jetstream.store_dir.empty() ? default_store_dir() : run.jetstream.store_dir;
+    arguments_ = {terms.store_dir, run.jetstream.engine, run.user,
+                  config::has_clustered_engine(run), arguments_.cpus};
+    start_keeper();
+  });
+  const auto is_checked = [this] { return !program_.empty(); };
+  add_wait(steps, is_checked, store_check_warning_time);
+  steps.then([this, &terms] {
+    if (program_.empty() && !keeper_->has_ended())
+      log_.warning("Still opening the store " + terms.store_dir +
+                   ": its file system is slow or does not answer");
+  });
+  add_wait(steps, is_checked, store_check_time_max);
+  add_attempt(steps, run, [this, &terms]() -> result<> {
+    if (program_.empty())
+      return error_result(failure_.empty() ? "the storage engine cannot be started" : failure_);
+    if (terms.link_port != 0) return {};
+    const sockets::listen_result link = listeners_.open_link();
+    if (link.error != 0)
+      return error_result("cannot listen for the storage engine: " + cause_of(link.error));
+    terms.link_port = link.port;
+    terms.secret = new_link_secret();
+    return {};
+  });
+}
+
+void storage_engine::add_start(step_sequence& steps, const config::options& run,
+                               std::function<bool()> is_interrupted) {
+  add_attempt(steps, run, [this, &run]() -> result<> {
+    const config::engine_version& version = plan_.terms.version;
+    if (result<> safe = check_advisories(run, version, program_); !safe) return safe;
+    if (result<> fits = check_reservations(run, {}, nullptr); !fits) return fits;
+    if (result<> opened = plan_.open(run); !opened) return opened;
+    log_.info("Starting the storage engine, nats-server " + version.text() + " (" + program_ + ")");
+    for (const std::string& each : engine_warnings(run, version)) log_.warning(each);
+    listeners_.gate.has_advisories = version.has_advisories();
+    plan_.update(run);
+    configure();
+    return {};
+  });
   // A clustered engine replays stream updates as soon as the workers serve its route. The extra
   // tiers of stored streams must have their storage by then; the keeper asks for links after that.
-  const bool awaits_tiers = arguments_.is_clustered && opens_stored_tiers(plan_);
-  const auto is_recovered = [this, awaits_tiers] {
-    if (plan_.needs_update() && plan_.update(options_)) configure();
-    return !started_.id.empty() && (!awaits_tiers || changes_.awaits_links());
+  const auto is_recovered = [this, &run, is_interrupted, awaits_tiers = false]() mutable {
+    awaits_tiers = awaits_tiers || (arguments_.is_clustered && opens_stored_tiers(plan_));
+    if (plan_.needs_update() && plan_.update(run)) configure();
+    return is_interrupted() || (!started_id_.empty() && (!awaits_tiers || changes_.awaits_links()));
   };
-  wait_until(is_recovered, recovery_wait_max, interrupt_);
-  if (!failure_.empty()) return give_up(failure_);
-  status_.version = plan_.terms.version.text();
-  describe(identity);
+  add_wait(steps, is_recovered, recovery_wait_max);
+  add_attempt(steps, run, [this] { return result<>{failure_.empty(), failure_}; });
+}
+
+void storage_engine::prepare_reload(step_sequence& steps, const config::options& next) {
+  if (!next.jetstream.is_on) return;
+  if (!options_.jetstream.is_on) {
+    add_opening(steps, next);
+    return add_start(steps, next, [] { return false; });
+  }
+  if (!is_on()) return;
+  steps.attempt([this, &next] { return check_advisories(next, plan_.terms.version, program_); });
+  const configured_accounts before = plan_.terms.accounts;
+  if (const auto command = needed_measurement(options_, next, before)) {
+    steps.then([this, command] {
+      usage_.reset();
+      if (keeper_) keeper_->command(*command);
+    });
+    steps.wait([this] { return usage_ || started_id_.empty(); }, keeper_reply_time_max);
+  }
+  steps.attempt([this, &next, before] {
+    const result<engine_usage> usage = parse_usage(usage_.value_or("there is no reply"));
+    const auto* const running = started_id_.empty() ? nullptr : &usage;
+    if (result<> safe = check_store_limits(options_, next, running); !safe) return safe;
+    return check_reservations(next, before, running);
+  });
+  add_field_check(steps, next);
+}
+
+/// Only the engine's program can validate the fields that are passed on as they are.
+void storage_engine::add_field_check(step_sequence& steps, const config::options& next) {
+  const auto text = [](const config::entry& one) { return one.key + ":" + printed(one.content); };
+  if (std::ranges::equal(options_.jetstream.passed, next.jetstream.passed, {}, text, text)) return;
+  steps.then([this, &next] {
+    checked_.reset();
+    const std::string body = config::derive_engine_configuration(next, plan_.terms).body;
+    // An engine that is down may need this very change.
+    if (!keeper_ || !keeper_->send_file(keeper_command::check, body)) checked_ = "";
+  });
+  steps.wait([this] { return checked_.has_value(); }, keeper_reply_time_max);
+  steps.attempt([this] {
+    const std::string error =
+        checked_.value_or("timeout while the storage engine checks the configuration");
+    return result<>{error.empty(), error};
+  });
+}
+
+void storage_engine::commit(const protocol::server_info& identity) {
+  if (is_on() && !options_.jetstream.is_on) {
+    status_ = {};
+    begin_stop();
+  } else if (is_prepared()) {
+    status_ = {};
+    status_.version = plan_.terms.version.text();
+    if (arguments_.is_clustered)
+      status_.peer_name = options_.server_name + std::string(protocol::broker_name_suffix);
+  }
+  reload();
   broker::engine_gate& gate = listeners_.gate;
-  gate.has_advisories = plan_.terms.version.has_advisories();
-  if (started_.id.empty()) gate.is_starting = false;  // core traffic waits no longer
-  update_progress();
-  if (!gate.secret.empty()) return "";  // a worker may be reading these
+  if (!is_on() || !gate.secret.empty()) return;  // a worker may be reading these
   gate.secret = plan_.terms.secret;
   gate.later_secret = gate.secret + std::string(config::later_link_suffix);
   gate.server_id = identity.server_id;
@@ -127,40 +205,29 @@ std::string storage_engine::start(protocol::server_info& identity) {
   gate.version = identity.version;
   gate.domain = options_.jetstream.domain;
   gate.cluster = arguments_.is_clustered ? options_.cluster.name : "";
-  return "";
 }
 
-std::string storage_engine::give_up(const std::string& why) {
-  stop();
-  status_ = {};
-  listeners_.gate.is_starting = false;
-  if (!options_.ignore_unsupported) return why;
-  log_.warning(why + "; jetstream and mqtt are ignored");
-  return "";
-}
-
-void storage_engine::describe(protocol::server_info& identity) const {
-  identity.jetstream = true;
-  identity.api_level = api_level_;
+void storage_engine::describe(const config::options& run, protocol::server_info& identity) const {
+  identity.jetstream = run.jetstream.is_on && (is_on() || is_prepared());
+  identity.api_level = identity.jetstream ? api_level_ : 0;
+  if (!run.reported_version.empty()) return;
   // Clients choose JetStream features by this number.
-  if (options_.reported_version.empty() &&
+  identity.version = config::nats_version;
+  if (identity.jetstream &&
       plan_.terms.version < config::engine_version::parse(config::nats_version))
     identity.version = plan_.terms.version.text();
 }
 
-std::string storage_engine::refusal_of(const config::options& run) const {
-  if (!run.jetstream.is_on) return "";
-  if (!keeper_ && !is_on()) return "";
-  if (const result<> safe = check_advisories(run, plan_.terms.version, program_); !safe)
-    return safe.error;
-  const engine_access* const running = started_.id.empty() ? nullptr : &started_;
-  if (const result<> safe = check_store_limits(options_, run, running); !safe) return safe.error;
-  return check_reservations(run, plan_.terms.accounts, running).error;
+void storage_engine::start_keeper() {
+  listeners_.gate.is_full = false;
+  keeper_.emplace(loop_, arguments_, [this] { take_reports(); });
+  take_reports();
 }
 
 void storage_engine::configure() {
   changes_.on_configured(plan_.setup().serial);
-  const bool has_failed = keeper_ && !keeper_->configure(encode_setup(plan_.setup()));
+  const bool has_failed =
+      keeper_ && !keeper_->send_file(keeper_command::configure, encode_setup(plan_.setup()));
   if (!std::exchange(is_unsent_, has_failed) && has_failed)
     log_.error("The storage engine cannot be given its configuration: " + cause_of(errno));
 }
@@ -184,31 +251,11 @@ void storage_engine::update_progress() {
     progress_ = {true, accounts_version_, changes_.error(), changes_.refused()};
 }
 
-result<> storage_engine::switch_over(protocol::server_info& identity) {
-  stop();
-  on_engine_gone();
-  status_ = {};
-  plan_.cut_off_accounts.clear();
-  outages_ = {};
-  program_.clear();
-  failure_.clear();
-  is_stopping_ = false;
-  listeners_.gate.is_full = listeners_.gate.is_starting = false;
-  identity.jetstream = false;
-  identity.api_level = 0;
-  if (options_.reported_version.empty()) identity.version = config::nats_version;
-  update_progress();
-  if (!options_.jetstream.is_on) return {};
-  const result<> opened = open_store();
-  const std::string error = opened ? start(identity) : give_up(opened.error);
-  return {error.empty(), error};
-}
-
 void storage_engine::follow_remotes(const std::set<std::string_view>& connected) {
   if (!is_on() || !arguments_.is_clustered || !plan_.terms.version.ends_migration_by_reload())
     return;
   const std::set<std::string> accounts =
-      outages_.update(options_.leaf, connected, worker::read_clock());
+      outages_.update(options_.leaf, connected, event_loop::now());
   if (accounts == plan_.cut_off_accounts) return;
   const auto before = std::exchange(plan_.cut_off_accounts, accounts);
   for (const std::string& name : accounts)
@@ -221,38 +268,46 @@ void storage_engine::follow_remotes(const std::set<std::string_view>& connected)
   reload();
 }
 
-void storage_engine::stop() {
+void storage_engine::begin_stop() {
   next_keeper_at_ = never;
-  if (!keeper_) return;
-  is_stopping_ = true;
-  keeper_->stop();
-  wait_until([] { return false; }, engine_stop_time_max);
+  // A keeper that is still checking the store has no engine, so nothing has to wait for it.
+  stop_by_ = std::min(stop_by_,
+                      event_loop::now() + (program_.empty() ? duration() : engine_stop_time_max));
+  if (keeper_) keeper_->command(keeper_command::stop);
+}
+
+bool storage_engine::finish_stop() {
+  if (stop_by_ == never) return true;
+  loop_.wake_at(stop_by_);
+  if (keeper_ && !keeper_->has_ended() && event_loop::now() < stop_by_) return false;
   keeper_.reset();
+  stop_by_ = never;
+  if (is_on()) return true;  // the server ends
+  on_engine_gone();
+  status_ = {};
+  plan_.cut_off_accounts.clear();
+  plan_.stored_accounts.clear();
+  outages_ = {};
+  program_.clear();
+  failure_.clear();
+  listeners_.gate.is_full = listeners_.gate.is_starting = false;
+  return true;
 }
 
-pollfd storage_engine::watched() const noexcept {
-  return {keeper_ ? keeper_->descriptor() : -1, POLLIN, 0};
-}
-
-int storage_engine::timeout_ms(int longest) const noexcept {
-  const bool awaits_links = changes_.awaits_links();
-  if (!awaits_links && next_keeper_at_ == never && !is_unsent_ && !listeners_.gate.is_starting)
-    return longest;
-  const int own = awaits_links ? link_look_ms : 100;
-  return longest < 0 ? own : std::min(own, longest);
+void storage_engine::stop() {
+  begin_stop();
+  loop_.run_until([this] { return finish_stop(); });
 }
 
 bool storage_engine::serve() {
-  if (!is_on()) return false;
-  const engine_status before = status_;
-  if (worker::read_clock() >= next_keeper_at_) {
+  if (!finish_stop()) return false;
+  if (!is_on()) return std::exchange(published_status_, {}) != engine_status();
+  if (event_loop::now() >= next_keeper_at_) {
     next_keeper_at_ = never;
-    keeper_backoff_.on_start(worker::read_clock());
-    listeners_.gate.is_full = false;
-    keeper_.emplace(arguments_);
+    keeper_backoff_.on_start(event_loop::now());
+    start_keeper();
     configure();
   }
-  if (keeper_) take_reports();
   if (keeper_ && keeper_->has_ended()) {
     const std::string why = std::exchange(failure_, {});
     log_.error("The storage engine is down: " +
@@ -260,26 +315,30 @@ bool storage_engine::serve() {
                "; it is started again");
     keeper_.reset();
     on_engine_gone();
-    const instant now = worker::read_clock();
+    const instant now = event_loop::now();
     next_keeper_at_ = std::max(keeper_backoff_.on_failure(now),
                                now + keeper_restart_pause * (why.empty() ? 1 : 10));
   }
   if (plan_.needs_update()) reload();
   if (is_unsent_) configure();
-  // The heartbeats of wirebird-control end the main thread's wait often enough for this.
-  if (keeper_ && listeners_.gate.has_new_leaf.exchange(false)) keeper_->retry_sources();
+  if (keeper_ && listeners_.gate.has_new_leaf.exchange(false))
+    keeper_->command(keeper_command::retry_sources);
   bool needs_snapshot = keeper_ && changes_.serve(*keeper_);
   if (plan_.is_first_step() && !is_changing()) reload();
   update_progress();
-  if (admit_clients_at_ == never) admit_clients_at_ = worker::read_clock() + client_hold_max;
-  if (changes_.is_linked() || worker::read_clock() >= admit_clients_at_)
+  if (admit_clients_at_ == never) admit_clients_at_ = event_loop::now() + client_hold_max;
+  if (changes_.is_linked() || event_loop::now() >= admit_clients_at_)
     needs_snapshot = listeners_.gate.is_starting.exchange(false) || needs_snapshot;
-  if (status_.id != started_.id && changes_.is_linked()) {
-    status_.id = started_.id;
+  if (status_.id != started_id_ && changes_.is_linked()) {
+    status_.id = started_id_;
     log_.info("The storage engine is ready");
   }
   status_.is_disk_full = listeners_.gate.is_full;
-  return needs_snapshot || status_ != before;
+  loop_.wake_at(next_keeper_at_);
+  if (changes_.awaits_links()) loop_.wake_in(link_check_interval);
+  if (arguments_.is_clustered || is_unsent_ || listeners_.gate.is_starting)
+    loop_.wake_in(engine_check_interval);
+  return std::exchange(published_status_, status_) != status_ || needs_snapshot;
 }
 
 void storage_engine::take_reports() {
@@ -302,8 +361,7 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     case keeper_report::failure: failure_ = text; break;
     case keeper_report::started: {
       bool has_unlimited_links = false;
-      std::istringstream(text) >> started_.id >> started_.port >> has_unlimited_links;
-      started_.secret = plan_.setup().secret;
+      std::istringstream(text) >> started_id_ >> has_unlimited_links;
       listeners_.gate.has_unlimited_links = has_unlimited_links;
       break;
     }
@@ -312,6 +370,8 @@ void storage_engine::on_report(const keeper_link::packet& report) {
       if (text != options_.system_account) listeners_.gate.has_stored_streams = true;
       if (auth::read_nkey(auth::key_role::account, text)) plan_.stored_accounts.insert(text);
       break;
+    case keeper_report::usage: usage_ = text; break;
+    case keeper_report::checked: checked_ = text; break;
     case keeper_report::tiers: plan_.on_tiers(text); break;
     case keeper_report::linking:
     case keeper_report::refused:
@@ -340,15 +400,15 @@ void storage_engine::on_keeper_replaced() {
              " has ended, and the storage engine with it; both are started again");
   on_engine_gone();
   listeners_.gate.is_full = false;
-  if (is_stopping_)
-    keeper_->stop();
+  if (stop_by_ != never)
+    keeper_->command(keeper_command::stop);
   else
     configure();
 }
 
 void storage_engine::on_engine_gone() {
-  if (!started_.id.empty()) ++status_.restarts;
-  started_.id.clear();
+  if (!started_id_.empty()) ++status_.restarts;
+  started_id_.clear();
   status_.id.clear();
   changes_.on_engine_gone();
   plan_.on_engine_gone();

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "control/keeper/account_requests.hh"
 #include "control/os/restart_backoff.hh"
+#include "control/os/step_sequence.hh"
 #include "control/server/engine/change_tracker.hh"
 #include "control/server/engine/engine_listeners.hh"
 #include "control/server/engine/engine_plan.hh"
@@ -11,38 +11,29 @@
 #include "control/server/log/log.hh"
 #include "protocol/server_info.hh"
 
-#include <cstddef>
 #include <optional>
 #include <span>
 #include <string>
-#include <utility>
 #include <vector>
-
-#include <poll.h>
 
 namespace wirebird::agent {
 
 /// The nats-server that serves `jetstream`, as the main thread sees it. Without these
-/// options every call does nothing. It outlives the workers.
+/// options every call does nothing. It outlives the workers. Whatever has to wait for the keeper is
+/// appended to a step_sequence, and the options of such a call outlive its steps.
 class storage_engine {
  public:
-  /// `options` outlive this, and change only in a reload. `interrupt` is readable when a signal
-  /// should end the wait in start().
-  storage_engine(const config::options& options, log& sink, int interrupt)
-      : options_(options), log_(sink), interrupt_(interrupt) {}
-  ~storage_engine() { stop(); }
-  storage_engine(const storage_engine&) = delete;
-  storage_engine& operator=(const storage_engine&) = delete;
+  /// `options` outlive this, and change only in a reload.
+  storage_engine(event_loop& loop, const config::options& options, log& sink)
+      : loop_(loop), options_(options), log_(sink) {}
 
   /// Takes the store, checks the program and opens the listeners. Call it after the client port is
   /// bound, which shows that no other server runs on this configuration, and while the process may
-  /// still change its user. `cpus`: those that no worker uses; empty: all. returns: why the server
-  /// cannot start, or an empty text.
-  [[nodiscard]] std::string open(transport&, std::span<worker::worker* const>,
-                                 const std::vector<unsigned>& cpus);
+  /// still change its user. `cpus`: those that no worker uses; empty: all.
+  result<> open(transport&, std::span<worker::worker* const>, const std::vector<unsigned>& cpus);
   /// Starts the engine and says so in `identity`. It waits some seconds for the engine to recover
-  /// its streams, so that the first clients find them. returns: as open().
-  [[nodiscard]] std::string start(protocol::server_info& identity);
+  /// its streams, so that the first clients find them.
+  result<> start(protocol::server_info& identity, std::function<bool()> is_interrupted);
   /// Ends the engine cleanly, and waits for that. A clustered one needs running workers to hand its
   /// leaderships over.
   void stop();
@@ -55,55 +46,63 @@ class storage_engine {
   [[nodiscard]] const std::set<std::string>& stored_accounts() const noexcept {
     return plan_.stored_accounts;
   }
-  /// returns: why the engine may not serve these options, or an empty text.
-  [[nodiscard]] std::string refusal_of(const config::options&) const;
-  /// Passes the options on after a reload.
-  void reload();
-  /// Starts or ends the engine after a reload has added or removed `jetstream`.
-  result<> switch_over(protocol::server_info& identity);
+
+  /// Checks the options with the running engine, or starts one that nothing uses before commit().
+  void prepare_reload(step_sequence&, const config::options& next);
+  /// Ends an engine whose start was not committed.
+  void discard_start() {
+    if (is_prepared()) begin_stop();
+  }
+  /// Says what INFO shows of the engine after the commit of these options.
+  void describe(const config::options&, protocol::server_info&) const;
+  /// Applies the present options. If they have no `jetstream`, the engine begins to stop.
+  void commit(const protocol::server_info&);
+  /// returns: false while an engine is still stopping.
+  [[nodiscard]] bool finish_stop();
   /// The engine has not applied the options and the accounts yet. progress() has the result.
   [[nodiscard]] bool is_changing() const noexcept {
     return is_on() && (changes_.is_changing() || is_unsent_);
   }
   /// returns: the listener for the first worker, once; otherwise -1.
   [[nodiscard]] int take_listener() noexcept { return is_on() ? listeners_.take_link() : -1; }
-  /// Applies `js_cluster_migrate`, after every poll(). `connected`: as in remote_outages.
+  /// Applies `js_cluster_migrate`, in each turn. `connected`: as in remote_outages.
   void follow_remotes(const std::set<std::string_view>& connected);
   /// The engine has not answered. The keeper restarts it if it hangs.
   void examine() {
-    if (keeper_) keeper_->examine();
+    if (keeper_) keeper_->command(keeper_command::examine);
   }
 
   /// There is no engine, or its streams can be reached through the workers.
   [[nodiscard]] bool is_ready() const noexcept { return !is_on() || !status_.id.empty(); }
   [[nodiscard]] const engine_status& status() const noexcept { return status_; }
 
-  /// For poll(); the descriptor is -1 when there is nothing to wait for.
-  [[nodiscard]] pollfd watched() const noexcept;
-  /// The timeout for poll() in milliseconds; -1: none. `longest`: that of the rest of the agent.
-  [[nodiscard]] int timeout_ms(int longest) const noexcept;
-  /// After every poll(). returns: whether control or the workers have to notice a change.
+  /// In each turn in which the workers have all snapshots. returns: whether they need another one.
   [[nodiscard]] bool serve();
 
  private:
   [[nodiscard]] bool is_on() const noexcept { return !status_.version.empty(); }
-  result<> open_store();
-  /// returns: `why`, unless the options say to go on without an engine.
-  [[nodiscard]] std::string give_up(const std::string& why);
-  /// Handles reports until the condition holds or the keeper ends, for `longest` at most.
-  template <typename Condition>
-  void wait_until(Condition, duration longest, int interrupt = -1);
+  [[nodiscard]] bool is_prepared() const noexcept {
+    return keeper_ && !is_on() && stop_by_ == never;
+  }
+  void add_opening(step_sequence&, const config::options&);
+  void add_start(step_sequence&, const config::options&, std::function<bool()> is_interrupted);
+  /// These two add steps that are skipped after `ignore_unsupported` has tolerated a failure.
+  void add_attempt(step_sequence&, const config::options&, step_sequence::action);
+  void add_wait(step_sequence&, std::function<bool()> condition, duration timeout);
+  void add_field_check(step_sequence&, const config::options&);
+  void start_keeper();
+  void begin_stop();
+  void reload();
   void take_reports();
   void on_report(const keeper_link::packet&);
   void on_keeper_replaced();
   void on_engine_gone();
   void configure();
   void update_progress();
-  void describe(protocol::server_info&) const;
 
+  event_loop& loop_;
   const config::options& options_;
   log& log_;
-  int interrupt_;
   keeper_arguments arguments_;
   std::optional<keeper_link> keeper_;
   instant next_keeper_at_ = never;
@@ -118,10 +117,13 @@ class storage_engine {
   unsigned api_level_ = 0;
   std::string failure_;  ///< that the keeper has reported
   engine_status status_;
-  engine_access started_;  ///< its `id` is empty until the engine has recovered its streams
-  instant admit_clients_at_ = never;  ///< even if the links are not up
-  bool is_unsent_ = false;            ///< the keeper lacks the last setup
-  bool is_stopping_ = false;
+  engine_status published_status_;
+  std::string started_id_;              ///< empty until the engine has recovered its streams
+  std::optional<std::string> usage_;    ///< the last keeper_report::usage
+  std::optional<std::string> checked_;  ///< the last keeper_report::checked
+  instant admit_clients_at_ = never;    ///< even if the links are not up
+  bool is_unsent_ = false;              ///< the keeper lacks the last setup
+  instant stop_by_ = never;             ///< set while the keeper is stopping
 };
 
 }  // namespace wirebird::agent

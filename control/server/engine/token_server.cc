@@ -3,19 +3,17 @@
 #include "control/server/process/files.hh"
 #include "dataplane/auth/password.hh"
 #include "dataplane/sockets/listening/listener.hh"
-#include "dataplane/worker/clock.hh"
 #include "protocol/credentials/nkey.hh"
 
 #include <array>
 #include <cerrno>
 #include <chrono>
-#include <list>
+#include <system_error>
 #include <utility>
-#include <vector>
 
+#include <boost/beast/http/empty_body.hpp>
+#include <boost/beast/http/parser.hpp>
 #include <netinet/in.h>
-#include <poll.h>
-#include <sys/eventfd.h>
 #include <sys/socket.h>
 
 namespace wirebird::agent {
@@ -28,7 +26,7 @@ constexpr std::size_t token_request_bytes_max = 2048;
 constexpr std::size_t awaited_tokens_max = 4096;
 constexpr duration token_exchange_time_max = std::chrono::seconds(5);
 constexpr duration token_wait_max = std::chrono::milliseconds(1500);
-constexpr int token_look_ms = 5;
+constexpr duration token_accept_pause = std::chrono::milliseconds(5);
 
 std::string token_response(const char* status, const std::string& body = {}) {
   return std::string("HTTP/1.1 ") + status +
@@ -38,23 +36,43 @@ std::string token_response(const char* status, const std::string& body = {}) {
 
 }  // namespace
 
+struct token_server::exchange {
+  exchange(event_loop& loop, int accepted) : socket(accepted), watch(loop, accepted) {
+    request.header_limit(token_request_bytes_max);
+  }
+
+  owned_descriptor socket;
+  descriptor_watch watch;
+  instant deadline = event_loop::now() + token_exchange_time_max;
+  std::string input;
+  boost::beast::http::request_parser<boost::beast::http::empty_body> request;
+  std::string response;  ///< what is left to send
+};
+
+token_server::token_server() = default;
+
 token_server::~token_server() {
-  if (!thread_.joinable()) return;
-  eventfd_write(stop_.get(), 1);
-  thread_.join();
+  if (loop_) loop_->stop_thread();
 }
 
 result<std::string> token_server::open(const std::string& secret, minter plain) {
   const sockets::open_result bound =
       sockets::bind_listener({ip_address::from_v4(INADDR_LOOPBACK), 0});
   if (bound.error != 0) return error_result(cause_of(bound.error));
+  listener_watch_.reset();
   listener_.reset(bound.descriptor);
   if (const int error = sockets::start_listening(listener_.get()); error != 0)
     return error_result(cause_of(error));
-  if (stop_.reset(eventfd(0, EFD_CLOEXEC)); !stop_) return error_result(cause_of(errno));
-  request_prefix_ = "GET /" + secret + "/";
+  path_prefix_ = "/" + secret + "/";
   plain_ = std::move(plain);
-  thread_ = std::thread([this] { run(); });
+  try {
+    listener_watch_.emplace(loop_.emplace(), listener_.get(), [this] { accept(); });
+    loop_->start_thread("token server", [this] {
+      std::erase_if(exchanges_, [this](exchange& each) { return !serve(each); });
+    });
+  } catch (const std::system_error& error) {
+    return error_result(error.code().message());
+  }
   return {"http://127.0.0.1:" + std::to_string(bound.port) + "/" + secret + "/"};
 }
 
@@ -65,7 +83,7 @@ void token_server::load_with(loader load) {
 
 void token_server::add(const std::string& key, std::string token) {
   const std::lock_guard guard(mutex_);
-  awaited_.erase(key);
+  if (awaited_.erase(key) > 0 && loop_) loop_->wake();
   if (std::string& known = tokens_[key]; !token.empty()) known = std::move(token);
 }
 
@@ -74,53 +92,44 @@ void token_server::expect(const std::string& key) {
   if (!tokens_.contains(key) && awaited_.try_emplace(key).second && load_) load_(key);
 }
 
-void token_server::run() {
-  std::list<exchange> open;
-  for (;;) {
-    std::vector<pollfd> waited{{stop_.get(), POLLIN, 0}, {listener_.get(), POLLIN, 0}};
-    for (const exchange& each : open)
-      if (!each.is_read) waited.push_back({each.socket.get(), POLLIN, 0});
-    poll(waited.data(), waited.size(), open.empty() ? -1 : token_look_ms);
-    if (waited[0].revents != 0) return;
-    const instant now = worker::read_clock();
-    if (waited[1].revents != 0) {
-      owned_descriptor accepted(
-          accept4(listener_.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
-      if (accepted)
-        open.push_back({std::move(accepted), now + token_exchange_time_max});
-      else
-        poll(nullptr, 0, token_look_ms);  // the process may lack descriptors
-    }
-    for (auto next = open.begin(); next != open.end();)
-      next = serve(*next, now) ? std::next(next) : open.erase(next);
-    if (open.size() > token_exchanges_max) open.pop_front();
-  }
+void token_server::accept() {
+  const int accepted = accept4(listener_.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+  if (accepted < 0) return std::this_thread::sleep_for(token_accept_pause);  // lack of descriptors
+  exchanges_.emplace_back(*loop_, accepted);
+  if (exchanges_.size() > token_exchanges_max) exchanges_.pop_front();
 }
 
-bool token_server::serve(exchange& one, instant now) {
-  if (now >= one.deadline) return false;
-  if (!one.is_read) {
+bool token_server::serve(exchange& one) {
+  namespace http = boost::beast::http;
+  if (event_loop::now() >= one.deadline) return false;
+  loop_->wake_at(one.deadline);
+  if (!one.request.is_header_done()) {
     std::array<char, token_request_bytes_max> bytes{};
     const ssize_t size = recv(one.socket.get(), bytes.data(), bytes.size(), 0);
     if (size <= 0) return size < 0 && errno == EAGAIN;
-    one.request.append(bytes.data(), static_cast<std::size_t>(size));
-    one.is_read = one.request.find("\r\n\r\n") != std::string::npos;
-    if (!one.is_read) return one.request.size() < token_request_bytes_max;
+    one.input.append(bytes.data(), static_cast<std::size_t>(size));
+    boost::beast::error_code error;
+    const boost::asio::const_buffer input(one.input.data(), one.input.size());
+    one.input.erase(0, one.request.put(input, error));
+    if (error) return error == http::error::need_more;
+    if (one.request.get().method() != http::verb::get) return false;
+    one.watch.set(-1);
   }
-  if (one.response.empty()) one.response = response_to(one.request, now).value_or("");
+  if (one.response.empty()) one.response = response_to(one.request.get().target()).value_or("");
   if (one.response.empty()) return true;
+  one.watch.set(one.socket.get(), descriptor_watch::writable);
   const ssize_t sent =
       send(one.socket.get(), one.response.data(), one.response.size(), MSG_NOSIGNAL);
   if (sent < 0) return errno == EAGAIN;
   return !one.response.erase(0, static_cast<std::size_t>(sent)).empty();
 }
 
-std::optional<std::string> token_server::response_to(const std::string& request, instant now) {
+std::optional<std::string> token_server::response_to(const std::string& path) {
   constexpr const char* not_found = "404 Not Found";
-  const std::size_t begin = request_prefix_.size();
-  if (!auth::is_clear_password(request_prefix_, request.substr(0, begin)))
+  const std::size_t begin = path_prefix_.size();
+  if (!auth::is_clear_password(path_prefix_, path.substr(0, begin)))
     return token_response(not_found);
-  const std::string key = request.substr(begin, request.find(' ', begin) - begin);
+  const std::string key = path.substr(begin);
   if (key.empty()) return token_response("200 OK");  // the engine's check at its start
   if (!auth::read_nkey(auth::key_role::account, key)) return token_response(not_found);
   const std::lock_guard guard(mutex_);
@@ -128,11 +137,12 @@ std::optional<std::string> token_server::response_to(const std::string& request,
     return token_response("200 OK", found->second.empty() ? plain_(key) : found->second);
   if (!awaited_.contains(key)) {
     if (awaited_.size() >= awaited_tokens_max) awaited_.erase(awaited_.begin());
-    awaited_.emplace(key, now + token_wait_max);
+    awaited_.emplace(key, event_loop::now() + token_wait_max);
     if (load_) load_(key);
   }
-  if (now < awaited_[key]) return std::nullopt;
-  return token_response(not_found);
+  if (event_loop::now() >= awaited_[key]) return token_response(not_found);
+  loop_->wake_at(awaited_[key]);
+  return std::nullopt;
 }
 
 }  // namespace wirebird::agent

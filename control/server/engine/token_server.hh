@@ -1,15 +1,15 @@
 #pragma once
 
+#include "control/os/event_loop.hh"
 #include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/result.hh"
-#include "dataplane/base/time.hh"
 
 #include <functional>
+#include <list>
 #include <map>
 #include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 
 namespace wirebird::agent {
 
@@ -20,10 +20,8 @@ class token_server {
   using minter = std::function<std::string(const std::string& key)>;
   using loader = std::function<void(const std::string& key)>;
 
-  token_server() = default;
+  token_server();
   ~token_server();
-  token_server(const token_server&) = delete;
-  token_server& operator=(const token_server&) = delete;
 
   /// `secret` is the path. `plain` makes the token of an account without JetStream, on the server's
   /// thread. returns: the URL.
@@ -36,25 +34,20 @@ class token_server {
   void expect(const std::string& key);
 
  private:
-  struct exchange {
-    owned_descriptor socket;
-    instant deadline;
-    std::string request{};
-    std::string response{};  ///< what is left to send
-    bool is_read = false;
-  };
+  struct exchange;
 
-  void run();
+  void accept();
   /// returns: whether the exchange goes on.
-  [[nodiscard]] bool serve(exchange&, instant now);
+  [[nodiscard]] bool serve(exchange&);
   /// returns: nothing while the request has to wait.
-  [[nodiscard]] std::optional<std::string> response_to(const std::string& request, instant now);
+  [[nodiscard]] std::optional<std::string> response_to(const std::string& path);
 
-  std::string request_prefix_;
+  std::string path_prefix_;
   minter plain_;
   owned_descriptor listener_;
-  owned_descriptor stop_;  ///< an eventfd
-  std::thread thread_;
+  std::optional<event_loop> loop_;  ///< from open() on
+  std::optional<descriptor_watch> listener_watch_;
+  std::list<exchange> exchanges_;
 
   std::mutex mutex_;  ///< guards the members below
   loader load_;

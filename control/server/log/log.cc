@@ -56,11 +56,15 @@ std::string log::renew() {
   return move({});
 }
 
-std::string log::change(const config::logging& next) {
+bool log::would_move(const config::logging& next) const {
+  return place_of(next) != place_of(settings_);
+}
+
+std::string log::change(const config::logging& next, std::unique_ptr<log_target> opened) {
   notice_failure();
-  const bool moves = place_of(next) != place_of(settings_);
+  const bool moves = would_move(next);
   const config::logging before = std::exchange(settings_, next);
-  std::string why_not = moves ? move({}) : "";
+  std::string why_not = moves ? move({}, std::move(opened)) : "";
   if (!why_not.empty()) {
     settings_ = before;
     if (next_ == nullptr) return_to_place_in_use();
@@ -69,8 +73,9 @@ std::string log::change(const config::logging& next) {
 }
 
 /// Opens the target that settings_ name.
-std::string log::move(std::chrono::milliseconds patience) {
-  auto there = target_of(settings_);
+std::string log::move(std::chrono::milliseconds patience, std::unique_ptr<log_target> opened) {
+  result<std::unique_ptr<log_target>> there{std::move(opened)};
+  if (!there) there = target_of(settings_);
   if (there.value == nullptr) return there.error;
   try {
     next_ = std::make_unique<log_writer>(std::move(there.value), goes_to_syslog(settings_));

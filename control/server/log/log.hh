@@ -29,7 +29,10 @@ class log {
   [[nodiscard]] std::string open();
   /// Applies other settings. If the new file cannot be opened, the old settings stay. A new syslog
   /// gets its first line when it answers; until then lines go to the old target. returns: likewise.
-  [[nodiscard]] std::string change(const config::logging&);
+  /// `opened`: the new file, if the caller has opened it.
+  [[nodiscard]] std::string change(const config::logging&, std::unique_ptr<log_target> opened = {});
+  /// Whether change() would open another target.
+  [[nodiscard]] bool would_move(const config::logging&) const;
   [[nodiscard]] bool has_file() const noexcept { return !settings_.file.empty(); }
   /// As open(), without waiting. The writing thread inherits user, capabilities and CPUs of the
   /// caller.
@@ -52,7 +55,8 @@ class log {
   [[nodiscard]] bool debug_enabled() const noexcept { return settings_.debug; }
 
  private:
-  [[nodiscard]] std::string move(std::chrono::milliseconds patience);
+  [[nodiscard]] std::string move(std::chrono::milliseconds patience,
+                                 std::unique_ptr<log_target> opened = {});
   [[nodiscard]] std::string move_on();
   void return_to_place_in_use();
   void notice_failure();

@@ -23,6 +23,11 @@ std::shared_ptr<const auth::rules> rules_to_judge_by(auth::rules rules) {
   return std::make_shared<const auth::rules>(std::move(rules));
 }
 
+bool needs_any_login(const auth::rules& rules) {
+  return rules.required() || rules.over_websocket.has_credentials() || rules.leaf != nullptr ||
+         rules.local_needs_secret || rules.over_mqtt.has_credentials();
+}
+
 }  // namespace
 
 /// The helper's threads run on the cores without workers.
@@ -36,18 +41,20 @@ void auth_service::open(const std::vector<worker::worker*>& workers) {
     each->broker.judge_logins_at(helper_->open_window([each] { each->wake(); }));
 }
 
+void auth_service::prepare_for(const config::options& options) {
+  if (needs_any_login(options.authorization)) helper_->start();
+}
+
 std::shared_ptr<const auth::user_mapping> auth_service::judge_by(
     const config::options& options, const protocol::server_info& identity) {
   const auth::rules& rules = options.authorization;
   const auto before = std::exchange(judge_, nullptr);
-  if (!rules.required() && !rules.over_websocket.has_credentials() && rules.leaf == nullptr &&
-      !rules.local_needs_secret && !rules.over_mqtt.has_credentials())
-    return std::make_shared<const auth::user_mapping>();
+  if (!needs_any_login(rules)) return std::make_shared<const auth::user_mapping>();
   judge_ =
       std::make_shared<const auth::authenticator>(rules_to_judge_by(rules), options.generation);
   if (rules.by_tokens || rules.callout) start_token_logins(identity);
   helper_->judge_by(judge_);
-  if (!std::exchange(runs_, true)) helper_->start();
+  helper_->start();
   auth::user_mapping successors = judge_->map_users(before);
   successors.pin(config::admitted_accounts(options));
   return std::make_shared<const auth::user_mapping>(std::move(successors));

@@ -26,12 +26,14 @@ class auth_service {
   /// Gives each worker its queue, even if no login is required yet: a reload can require one. Call
   /// it before the workers run. The workers outlive this object, or stop() was called.
   void open(const std::vector<worker::worker*>&);
+  /// Starts the threads that the options of a reload need. throws: std::system_error.
+  void prepare_for(const config::options&);
   /// Applies new rules; the first rules that require a login start the threads. Call it before the
   /// workers get the snapshot of the same generation. requires: open().
   /// returns: which clients stay logged in; never null.
   std::shared_ptr<const auth::user_mapping> judge_by(const config::options&,
                                                      const protocol::server_info&);
-  /// Updates what callouts say about the server, between reloads.
+  /// Updates what callouts say about the server.
   void describe_server(const protocol::server_info&);
   /// Stops waking workers. Call it while they still run.
   void stop();
@@ -46,7 +48,6 @@ class auth_service {
   std::optional<login_helper> helper_;
   std::optional<token_logins> tokens_;
   std::shared_ptr<const auth::authenticator> judge_;  ///< null: every client may connect
-  bool runs_ = false;
 };
 
 }  // namespace wirebird::agent

@@ -2,17 +2,11 @@
 
 #include "control/jwt/callout.hh"
 #include "control/server/workers/internal_client.hh"
-#include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/time.hh"
 
 #include <functional>
 #include <map>
-#include <mutex>
-#include <set>
 #include <string>
-#include <thread>
-#include <utility>
-#include <vector>
 
 namespace wirebird::agent {
 
@@ -27,9 +21,7 @@ class callout_link {
   /// Starts the thread. `first` outlives this object. Throws std::system_error.
   explicit callout_link(worker::worker& first);
   /// Calls no more handlers.
-  ~callout_link();
-  callout_link(const callout_link&) = delete;
-  callout_link& operator=(const callout_link&) = delete;
+  ~callout_link() { loop_.stop_thread(); }
 
   /// While no service subscribes, the request is repeated until the deadline. `id`: an
   /// unpredictable subject token for the reply.
@@ -44,40 +36,28 @@ class callout_link {
     jwt::callout_message message;
     instant deadline{};
     handler done;
-    instant due{};           ///< its entry in `schedule_`
+    event_loop::handle timer{};
     bool was_taken = false;  ///< it was sent, and no 503 has come back
   };
   struct account_client {
-    account_client(worker::worker& first, const std::string& account) : client(first, account) {}
-    internal_client client;
+    std::optional<internal_client> client;
     instant unused_at{};  ///< it is closed then
   };
   using request_map = std::map<std::string, open_request, std::less<>>;
 
-  void post(std::function<void(instant)>);
-  void run();
-  [[nodiscard]] bool run_posted();
-  void wait();
+  void flush();
   [[nodiscard]] internal_client& client_of(const std::string& account, instant needed_until);
   /// Sends the request, or ends it after its deadline.
-  void on_due(request_map::iterator, instant now);
-  void on_message(const std::string& account, const protocol::message_view&, instant now);
+  void on_due(request_map::iterator);
+  void on_message(const std::string& account, const protocol::message_view&);
   void reschedule(request_map::iterator, instant due);
   void finish(request_map::iterator, jwt::result<std::string>);
 
   worker::worker& first_;
-  std::string inbox_;      ///< the prefix of reply subjects
-  owned_descriptor wake_;  ///< an eventfd
-
-  std::mutex mutex_;  ///< guards the next two
-  std::vector<std::function<void(instant)>> posted_;
-  bool is_stopping_ = false;
-
-  // Only the thread uses these.
+  std::string inbox_;  ///< the prefix of reply subjects
+  event_loop loop_;
   std::map<std::string, account_client> clients_;
   request_map requests_;  ///< by id
-  std::set<std::pair<instant, std::string>> schedule_;
-  std::thread thread_;
 };
 
 }  // namespace wirebird::agent

@@ -56,8 +56,8 @@ std::shared_ptr<const auth::authenticator> login_helper::judge() {
 }
 
 void login_helper::start() {
-  threads_.emplace_back([this] { run_first(); });
-  for (std::size_t i = 0; i < thread_count_; ++i) threads_.emplace_back([this] { run_hashing(); });
+  if (threads_.empty()) threads_.emplace_back([this] { run_first(); });
+  while (threads_.size() <= thread_count_) threads_.emplace_back([this] { run_hashing(); });
 }
 
 void login_helper::stop() {
@@ -85,13 +85,12 @@ void login_helper::run_first() {
 /// Takes one question of each worker. returns: whether there was any.
 bool login_helper::look_at_questions() {
   bool any = false;
-  const auto by = judge();
   for (const auto& each : windows_) {
     if (stopping_.load(std::memory_order_acquire)) return true;
     auto question = each->next_question();
     if (question == nullptr) continue;
     any = true;
-    look_at(*each, std::move(question), by);
+    look_at(*each, std::move(question), judge());
   }
   return any;
 }

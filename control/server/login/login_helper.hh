@@ -40,6 +40,7 @@ class login_helper {
   [[nodiscard]] auth_queue& open_window(std::function<void()> wake);
   /// Call it before start() if a configuration delegates logins. It outlives stop().
   void delegate_to(login_delegate& other) noexcept { delegate_ = &other; }
+  /// Starts the threads that do not run yet.
   void start();
   /// Stops serving the queues and waking workers. Call it while the workers still run.
   void stop();

@@ -14,8 +14,6 @@
 #include <string>
 #include <vector>
 
-#include <poll.h>
-
 namespace wirebird::agent {
 
 class dhcp_session;
@@ -64,8 +62,8 @@ class transport {
   /// often as news(), and before fault(), so that the log has the errors that led to one.
   [[nodiscard]] nic_report check_nic(instant now);
   [[nodiscard]] bool may_have_news() const noexcept { return news_.has_value(); }
-  /// For poll(): readable when fault() may have a result.
-  [[nodiscard]] pollfd watched() const noexcept;
+  /// Readable when fault() may have a result; -1: none.
+  [[nodiscard]] int descriptor() const noexcept;
   /// returns: one sentence if the port's device is gone or was reset, so that no client can reach
   /// the server any more; else an empty text.
   [[nodiscard]] std::string fault();

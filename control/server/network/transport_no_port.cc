@@ -23,8 +23,8 @@ nic_report transport::check_nic(instant) {
   return {};
 }
 
-pollfd transport::watched() const noexcept {
-  return {-1, 0, 0};
+int transport::descriptor() const noexcept {
+  return -1;
 }
 
 std::string transport::fault() {

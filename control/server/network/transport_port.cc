@@ -197,9 +197,9 @@ std::string transport::limit_host_mtu() {
   return port_of(port_of_our_own_)->limit_host_mtu();
 }
 
-pollfd transport::watched() const noexcept {
+int transport::descriptor() const noexcept {
   const port::port* const nic = port_of(port_of_our_own_);
-  return {nic != nullptr ? nic->device_descriptor() : -1, POLLIN, 0};
+  return nic != nullptr ? nic->device_descriptor() : -1;
 }
 
 std::string transport::fault() {

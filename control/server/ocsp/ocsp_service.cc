@@ -2,7 +2,6 @@
 
 #include "control/server/ocsp/events.hh"
 #include "control/server/ocsp/setup.hh"
-#include "dataplane/worker/clock.hh"
 
 #include <algorithm>
 #include <stdexcept>
@@ -25,7 +24,7 @@ void write_ocsp_lines(log& to, const std::vector<ocsp::reports::line>& lines) {
 
 }  // namespace
 
-ocsp_service::ocsp_service(log& to) : log_(to) {}
+ocsp_service::ocsp_service(event_loop& loop, log& to) : loop_(loop), log_(to) {}
 ocsp_service::~ocsp_service() = default;
 
 result<> ocsp_service::start(const config::options& options, worker::worker& first) {
@@ -50,7 +49,7 @@ result<> ocsp_service::prepare(const config::options& options) {
   auto made = ocsp::setup::make(options, current_.get());
   if (!made) return error_result(made.error);
   try {
-    if (made->is_needed() && !thread_) thread_ = std::make_unique<ocsp::ocsp_thread>();
+    if (made->is_needed() && !thread_) thread_ = std::make_unique<ocsp::ocsp_thread>(loop_);
   } catch (const std::runtime_error& error) {
     return error_result(std::string("cannot start OCSP: ") + error.what());
   }
@@ -64,23 +63,18 @@ void ocsp_service::commit() {
   if (thread_) current_->apply(*thread_);
 }
 
-void ocsp_service::watch(std::vector<pollfd>& waited) const {
-  if (thread_) waited.push_back({thread_->descriptor(), POLLIN, 0});
-  if (events_) waited.push_back(events_->watched());
-}
-
 ocsp_service::changes ocsp_service::serve(const protocol::server_info& identity) {
   if (!thread_) return {};
   ocsp::reports taken = thread_->take_reports();
   write_ocsp_lines(log_, taken.lines);
   for (const std::string& each : taken.peer_warnings) log_.about_client(log_level::warning, each);
   if (!events_ && !taken.rejections.empty() && !system_account_.empty())
-    events_ = std::make_unique<internal_client>(*first_worker_, system_account_);
+    events_ = std::make_unique<internal_client>(loop_, *first_worker_, system_account_,
+                                                [](const auto&) {});
   if (events_) {
-    events_->receive([](const protocol::message_view&) {});
     for (const ocsp::rejection& each : taken.rejections)
       ocsp::publish_rejection(each, identity, *events_);
-    events_->flush(worker::read_clock());
+    events_->flush();
   }
   return {std::ranges::count(taken.lines, log_level::fatal, &ocsp::reports::line::level) > 0,
           std::move(taken.cache_statistics)};

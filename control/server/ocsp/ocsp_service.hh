@@ -9,9 +9,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
-
-#include <poll.h>
 
 namespace wirebird::agent {
 
@@ -29,7 +26,7 @@ class ocsp_service {
     std::optional<std::string> cache_statistics;  ///< a JSON object; empty without a cache
   };
 
-  explicit ocsp_service(log&);
+  ocsp_service(event_loop&, log&);
   ~ocsp_service();
 
   /// Waits for the first staples. Call it before the workers get the contexts.
@@ -39,13 +36,13 @@ class ocsp_service {
   /// Applies what was prepared, without waiting. Call it before the workers get the contexts.
   void commit();
 
-  void watch(std::vector<pollfd>&) const;
   /// Writes log lines and publishes system events.
   [[nodiscard]] changes serve(const protocol::server_info&);
   /// Call it after the TLS helpers have stopped.
   void stop();
 
  private:
+  event_loop& loop_;
   log& log_;
   worker::worker* first_worker_ = nullptr;
   std::string system_account_;

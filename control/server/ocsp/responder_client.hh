@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/os/curl_library.hh"
+#include "control/os/http_pool.hh"
 #include "control/server/ocsp/messages.hh"
 
 #include <functional>
@@ -10,8 +10,7 @@
 
 namespace wirebird::agent::ocsp {
 
-/// Asks responders over HTTP, many at a time. Equal queries share one request. It uses no proxy.
-/// One thread, except for wake().
+/// Asks responders over HTTP, many at a time. Equal queries share one request. The loop's thread.
 ///
 /// Responders and firewalls may serve only one HTTP method, and refuse, reset or ignore the other.
 /// A query begins with POST, which no HTTP cache answers. A GET follows when the POST has failed or
@@ -25,23 +24,12 @@ class responder_client {
   using receiver = std::function<void(const outcome&)>;
 
   /// throws: std::runtime_error if libcurl cannot be loaded.
-  responder_client();
-  ~responder_client();
-  responder_client(const responder_client&) = delete;
-  responder_client& operator=(const responder_client&) = delete;
+  explicit responder_client(event_loop&);
 
-  /// Tries the URLs in order, each for at most `timeout`. A later run() calls the receiver.
+  /// Tries the URLs in order, each for at most `timeout`. The loop calls the receiver.
   void ask(const question&, std::vector<std::string> urls, duration timeout, receiver);
-  /// Waits for progress, for wake() or until the given time.
-  void run(instant until);
-  void wake() const { curl_.multi_wakeup(posts_); }
 
  private:
-  struct transfer {
-    CURL* handle = nullptr;  ///< null: the transfer is not running
-    CURLM* pool = nullptr;
-    std::string body{};
-  };
   struct query {
     question asked;
     std::vector<std::string> urls;  ///< the present one is in front; empty: the query has ended
@@ -49,23 +37,19 @@ class responder_client {
     std::vector<receiver> receivers{};
     outcome best{};
     instant deadline{};
-    instant get_at{};  ///< `never` once the GET was sent
-    transfer get{};
-    transfer post{};
+    event_loop::handle timer{};  ///< null once the GET was sent
+    event_loop::handle get{};
+    event_loop::handle post{};
   };
+  using query_entry = std::map<std::string, query>::iterator;
 
-  void try_next_url(query&);
-  void advance(query&, instant now);
-  void send(query&, transfer&);
-  void on_transfer_end(query&, transfer&, CURLcode);
-  void release(transfer&);
-  void perform(CURLM* pool);
+  void try_next_url(query_entry);
+  void send(query_entry, bool is_get);
+  void on_response(query_entry, bool is_get, const http_pool::response&);
 
-  const control::curl_library& curl_ = control::curl_library::get();
-  CURLM* posts_;
-  CURLM* gets_;  ///< has its own connection limits, which unanswered POSTs cannot exhaust
-  curl_slist* get_headers_ = nullptr;
-  curl_slist* post_headers_ = nullptr;
+  event_loop& loop_;
+  http_pool posts_;
+  http_pool gets_;  ///< has its own connection limits, which unanswered POSTs cannot exhaust
   std::map<std::string, query> queries_;
 };
 

@@ -14,6 +14,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 namespace wirebird::agent {
@@ -23,12 +24,12 @@ namespace {
 // Permissions before the umask, as in nats-server.
 constexpr mode_t pid_file_mode = 0660;
 constexpr mode_t ports_file_mode = 0666;
+constexpr int own_file_flags = O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
 
 /// Opens the file without following a link: a user with write permission on the folder could point
 /// it at one of our files. A FIFO without a reader is an error, so this never waits.
 std::string write_file(const std::string& path, const std::string& text, mode_t mode) {
-  const owned_descriptor file(::open(
-      path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, mode));
+  const owned_descriptor file(::open(path.c_str(), own_file_flags | O_TRUNC, mode));
   if (!file) return "open " + path + ": " + cause_of(errno);
   const auto written = ::write(file.get(), text.data(), text.size());
   const int error = errno;
@@ -89,6 +90,30 @@ std::string write_pid_file(const std::string& path) {
   if (path.empty()) return "";
   const std::string fault = write_file(path, std::to_string(::getpid()), pid_file_mode);
   return fault.empty() ? "" : "Could not write pidfile: " + fault;
+}
+
+result<> reserve_pid_file(const std::string& path) {
+  if (path.empty()) return {};
+  const owned_descriptor file(::open(path.c_str(), own_file_flags, pid_file_mode));
+  if (file && ::write(file.get(), "", 0) == 0 &&
+      (fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, 1) == 0 ||
+       (errno != ENOSPC && errno != EDQUOT)))
+    return {};
+  const std::string cause = cause_of(errno);
+  return error_result(std::string("Could not write pidfile: ") + (file ? "write " : "open ") +
+                      path + ": " + cause);
+}
+
+void tentative_files::add(const std::string& path) {
+  if (struct stat found{}; lstat(path.c_str(), &found) != 0 && errno == ENOENT)
+    absent_.push_back(path);
+}
+
+tentative_files::~tentative_files() {
+  // A file with content is in use by another process.
+  for (const std::string& each : absent_)
+    if (struct stat found{}; lstat(each.c_str(), &found) == 0 && found.st_size == 0)
+      ::unlink(each.c_str());
 }
 
 ports_file::ports_file(const std::string& folder) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/result.hh"
 #include "protocol/server_info.hh"
 
 #include <cstdint>
@@ -16,6 +17,22 @@ namespace wirebird::agent {
 /// the process has ended. An empty path does nothing. returns: one sentence on why it failed, or an
 /// empty text.
 [[nodiscard]] std::string write_pid_file(const std::string& path);
+
+/// Creates that file and reserves its space, but leaves its content as it is.
+result<> reserve_pid_file(const std::string& path);
+
+/// Removes the files that were created after add(), unless keep() is called.
+class tentative_files {
+ public:
+  tentative_files() = default;
+  tentative_files(const tentative_files&) = delete;
+  ~tentative_files();
+  void add(const std::string& path);
+  void keep() noexcept { absent_.clear(); }
+
+ private:
+  std::vector<std::string> absent_;
+};
 
 /// Addresses of this machine's interfaces that are up, as text.
 [[nodiscard]] std::vector<std::string> own_addresses();

@@ -9,7 +9,7 @@
 
 namespace wirebird::agent {
 
-signals::signals() {
+signals::signals(event_loop& loop) : watch_(loop, -1, [this] { receive(); }) {
   // Writing to a connection that the peer has reset must not end the process.
   std::signal(SIGPIPE, SIG_IGN);
   sigset_t handled;
@@ -18,12 +18,12 @@ signals::signals() {
   check(sigprocmask(SIG_BLOCK, &handled, nullptr) == 0);
   descriptor_.reset(signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC));
   check(descriptor_.get() >= 0, "no signalfd");
+  watch_.set(descriptor_.get());
 }
 
-std::optional<int> signals::next() noexcept {
-  signalfd_siginfo info{};
-  if (read(descriptor_.get(), &info, sizeof info) != sizeof info) return std::nullopt;
-  return static_cast<int>(info.ssi_signo);
+void signals::receive() {
+  for (signalfd_siginfo info{}; read(descriptor_.get(), &info, sizeof info) == sizeof info;)
+    received.push_back(static_cast<int>(info.ssi_signo));
 }
 
 std::string_view text_of_signal(int number) noexcept {

@@ -1,8 +1,9 @@
 #pragma once
 
+#include "control/os/event_loop.hh"
 #include "dataplane/base/owned_descriptor.hh"
 
-#include <optional>
+#include <deque>
 #include <string_view>
 
 namespace wirebird::agent {
@@ -12,17 +13,15 @@ namespace wirebird::agent {
 /// unblocked, since some ports wake by them.
 class signals {
  public:
-  signals();
-  signals(const signals&) = delete;
-  signals& operator=(const signals&) = delete;
+  explicit signals(event_loop&);
 
-  /// Readable when a signal waits; for poll().
-  [[nodiscard]] int descriptor() const noexcept { return descriptor_.get(); }
-  /// returns: the number of a received signal, or nothing.
-  [[nodiscard]] std::optional<int> next() noexcept;
+  std::deque<int> received;  ///< their numbers; the owner removes those that it has handled
 
  private:
+  void receive();
+
   owned_descriptor descriptor_;
+  descriptor_watch watch_;
 };
 
 /// The text that Go prints for one of those signals.

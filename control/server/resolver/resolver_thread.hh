@@ -16,7 +16,6 @@
 #include <set>
 #include <span>
 #include <string>
-#include <thread>
 #include <vector>
 
 namespace wirebird::agent {
@@ -27,18 +26,14 @@ namespace wirebird::agent {
 /// only when every worker has it.
 class resolver_thread final : public accounts::account_demand {
  public:
-  using applier = std::function<void(resolver_news)>;
-
+  /// throws: std::system_error.
   explicit resolver_thread(const config::options&);
-  ~resolver_thread();
-  resolver_thread(const resolver_thread&) = delete;
-  resolver_thread& operator=(const resolver_thread&) = delete;
+  ~resolver_thread() { stop(); }
 
   // The main thread's side.
-  /// returns: why it failed, or an empty text.
-  [[nodiscard]] std::string open(const config::options&);
-  /// Between open() and start(). returns: why a URL resolver does not answer, or an empty text.
-  [[nodiscard]] std::string probe() { return fetcher_ ? fetcher_->probe() : ""; }
+  result<> open(const config::options&);
+  /// Between open() and start(): fails if a URL resolver does not answer.
+  result<> probe();
   /// After probe(): has a URL resolver fetch these accounts, and waits until it has them or fails.
   void prefetch(const std::set<std::string>& keys);
   /// Between open() and start().
@@ -48,14 +43,14 @@ class resolver_thread final : public accounts::account_demand {
   /// Between open() and start(): whether the account was deleted, or has a token that is expired or
   /// has no JetStream.
   [[nodiscard]] bool has_lost_jetstream(const std::string& key) const;
-  /// Applies the first round at once and starts the thread. The worker outlives stop().
-  void start(worker::worker& first, const protocol::server_info&, const applier&);
+  /// Runs the first round on the calling thread. The worker outlives stop().
+  [[nodiscard]] resolver_news first_round(worker::worker& first, const protocol::server_info&);
+  /// Call it when the first round is applied. `on_news` is called on the resolver's thread.
+  void start(std::function<void(resolver_news)> on_news);
+  void on_applied();
   void describe_server(protocol::server_description);
   void on_engine(const engine_progress&);
   void reload(const config::operator_options&);
-  /// It is readable when serve() has work.
-  [[nodiscard]] int descriptor() const noexcept { return to_main_.get(); }
-  void serve(const applier&);
   void stop();
 
   // Any thread.
@@ -65,41 +60,29 @@ class resolver_thread final : public accounts::account_demand {
   [[nodiscard]] bool want(std::span<const std::string> names) noexcept override;
 
  private:
-  struct requests {
-    std::vector<std::string> fetched;
-    std::vector<std::string> wanted;
-    std::vector<url_fetcher::response> responses;
-    std::optional<config::operator_options> reload;
-    std::optional<protocol::server_description> server;
-    std::optional<engine_progress> engine;
-  };
-
-  void start_fetcher();
-  void run();
+  void look_up(const std::string& key);
+  void take_wanted();
+  void run_round();
   void flush();
-  void wait();
-  /// Both return false when the thread has to end.
-  [[nodiscard]] bool take_requests();
-  [[nodiscard]] bool hand_over(resolver_news);
 
+  event_loop loop_;
   account_resolver resolver_;
+  config::resolver_tls tls_;
+  std::optional<url_fetcher> fetcher_;
   std::optional<internal_client> client_;  ///< with a system account, as the next
   std::optional<claims_service> claims_;
   std::optional<std::string> cluster_domain_;  ///< of JetStream; nothing without a cluster
   std::optional<older_engines> older_engines_;
-  owned_descriptor to_resolver_;  ///< an eventfd, as the next
-  owned_descriptor to_main_;
+  std::function<void(resolver_news)> on_news_;
+  /// An eventfd. Workers cannot use event_loop::post(), which takes a lock.
+  owned_descriptor has_wanted_;
+  descriptor_watch wanted_watch_{loop_, -1, [this] { take_wanted(); }};
 
-  std::mutex mutex_;  ///< guards the next four members
-  requests requests_;
-  std::optional<resolver_news> news_;
+  std::mutex mutex_;  ///< guards the members below
+  std::vector<std::string> wanted_;
   bool is_applied_ = false;
   bool is_stopping_ = false;
   std::condition_variable applied_;
-
-  std::optional<url_fetcher> fetcher_;
-  bool is_fetching_ = false;
-  std::thread thread_;
 };
 
 }  // namespace wirebird::agent

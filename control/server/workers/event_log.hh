@@ -43,7 +43,7 @@ class event_log final : public broker::event_sink {
   void on_trace(const broker::client_identity&, std::string_view text) noexcept override;
 
   // The main thread's side.
-  /// Readable when events wait; for poll().
+  /// Readable when events wait.
   [[nodiscard]] int descriptor() const noexcept { return bell_.get(); }
   /// Writes the events that had arrived when the call began. `now`: their time, as far as is known.
   void write_all(instant now);

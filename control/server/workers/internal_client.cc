@@ -18,14 +18,16 @@ namespace {
 
 constexpr duration internal_reconnect_pause = std::chrono::milliseconds(50);
 constexpr std::size_t internal_read_bytes = 64 * 1024;
+constexpr std::size_t internal_message_bytes_max = 2 * 1024 * 1024;
 
 }  // namespace
 
-internal_client::internal_client(worker::worker& first, std::string account,
-                                 std::size_t message_bytes_max)
-    : worker_(first),
+internal_client::internal_client(event_loop& loop, worker::worker& first, std::string account,
+                                 receiver on_message)
+    : loop_(loop),
+      worker_(first),
       account_(std::move(account)),
-      message_bytes_max_(message_bytes_max),
+      on_message_(std::move(on_message)),
       input_(internal_read_bytes) {}
 
 void internal_client::subscribe(std::string_view subject, std::string_view queue) {
@@ -42,8 +44,8 @@ bool internal_client::publish(const protocol::message_view& message) {
   return true;
 }
 
-void internal_client::connect(instant now) {
-  retry_at_ = now + internal_reconnect_pause;
+void internal_client::connect() {
+  retry_at_ = event_loop::now() + internal_reconnect_pause;
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) return;
   if (!worker_.http->offer_internal(ends[1], account_)) {
@@ -51,13 +53,14 @@ void internal_client::connect(instant now) {
     return;
   }
   socket_.reset(ends[0]);
-  reader_.emplace().limit_messages_to(message_bytes_max_);
+  reader_.emplace().limit_messages_to(internal_message_bytes_max);
   output_.insert(0, subscriptions_);
   worker_.wake();
 }
 
 /// The output may begin in the middle of a message, so it is dropped.
 void internal_client::disconnect() {
+  watch_.set(-1);
   socket_.reset();
   output_.clear();
   written_ = 0;
@@ -67,8 +70,7 @@ void internal_client::notify() {
   worker_.sockets->pace().request_poll();
 }
 
-void internal_client::receive(const receiver& on_message) {
-  if (!socket_) return;
+void internal_client::receive() {
   const ssize_t size = recv(socket_.get(), input_.data(), input_.size(), 0);
   if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
   if (size <= 0) return disconnect();
@@ -78,16 +80,14 @@ void internal_client::receive(const receiver& on_message) {
     switch (reader_->next(input)) {
       case protocol::event::need_more: return;
       case protocol::event::error: return disconnect();
-      case protocol::event::message: on_message(reader_->message()); break;
+      case protocol::event::message: on_message_(reader_->message()); break;
       case protocol::event::ping: output_ += protocol::pong_line; break;
       default: break;
     }
   }
 }
 
-void internal_client::flush(instant now) {
-  if (!socket_ && now >= retry_at_) connect(now);
-  if (!socket_ || queued_bytes() == 0) return;
+void internal_client::write() {
   const ssize_t size = send(socket_.get(), output_.data() + written_, queued_bytes(), MSG_NOSIGNAL);
   if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
   if (size < 0) return disconnect();
@@ -96,8 +96,11 @@ void internal_client::flush(instant now) {
   if (written_ >= output_.size() / 2) output_.erase(0, std::exchange(written_, 0));
 }
 
-pollfd internal_client::watched() const noexcept {
-  return {socket_.get(), static_cast<short>(queued_bytes() > 0 ? POLLIN | POLLOUT : POLLIN), 0};
+void internal_client::flush() {
+  if (!socket_ && event_loop::now() >= retry_at_) connect();
+  if (socket_ && queued_bytes() > 0) write();
+  if (!socket_) return loop_.wake_at(retry_at_);
+  watch_.set(socket_.get(), watch_.readable | (queued_bytes() > 0 ? watch_.writable : 0U));
 }
 
 }  // namespace wirebird::agent

@@ -14,11 +14,12 @@ class resource_log {
  public:
   resource_log(log& sink, worker_pool& workers) : log_(sink), workers_(workers) {}
 
-  void on_busy() noexcept { quiet_turns_ = 0; }
+  void on_busy() noexcept { quiet_turns_ = -1; }
   /// Logs the resources in use from the second quiet turn in a row on, if they have changed.
-  void on_quiet() {
+  void on_turn() {
+    if (++quiet_turns_ == 0) return;
     std::string text = workers_.in_use().text("In use", true);
-    if (quiet_turns_++ == 0) {
+    if (quiet_turns_ == 1) {
       last_.clear();
     } else if (text != last_) {
       log_.about_client(log_level::debug, text);  // each client that comes or goes changes it
@@ -36,7 +37,7 @@ class resource_log {
   log& log_;
   worker_pool& workers_;
   std::string last_;
-  unsigned quiet_turns_ = 0;
+  std::int64_t quiet_turns_ = 0;
 };
 
 }  // namespace wirebird::agent

@@ -75,14 +75,27 @@ void worker_pool::pin(const std::vector<hardware_thread>& to) {
   }
 }
 
-bool worker_pool::tell(const worker::order& order) {
-  bool told = true;
-  for (const auto& each : workers_) told = each->thread.tell(order) && told;
-  const instant deadline = worker::read_clock() + obedience_time_max;
-  while (told && !have_obeyed() && worker::read_clock() < deadline) poll(nullptr, 0, 1);
-  if (told && have_obeyed()) return true;
-  log_.error("a worker does not do what it is told");
-  return false;
+void worker_pool::send(const worker::order& order) {
+  for (const auto& each : workers_) each->backlog.push_back(order);
+  send_backlog();
+  confirmations_.wait([this] { return have_obeyed(); }, obedience_time_max);
+  confirmations_.then([this] {
+    if (!have_obeyed()) log_.error("A worker has not applied a configuration change within 2 s");
+  });
+  loop_.wake_in(duration::zero());
+}
+
+void worker_pool::serve() {
+  send_backlog();
+  confirmations_.advance();
+}
+
+void worker_pool::send_backlog() {
+  for (const auto& each : workers_) {
+    std::deque<worker::order>& backlog = each->backlog;
+    while (!backlog.empty() && each->thread.tell(backlog.front())) backlog.pop_front();
+    if (!backlog.empty()) loop_.wake_in(std::chrono::milliseconds(10));
+  }
 }
 
 bool worker_pool::probe() {
@@ -96,8 +109,9 @@ void worker_pool::announce_addresses() {
 }
 
 bool worker_pool::have_obeyed() const {
-  return std::ranges::all_of(workers_,
-                             [](const auto& each) { return each->thread.told().are_done(); });
+  return std::ranges::all_of(workers_, [](const auto& each) {
+    return each->backlog.empty() && each->thread.told().are_done();
+  });
 }
 
 std::size_t worker_pool::clients_left() const {
@@ -126,8 +140,10 @@ void worker_pool::show_debug(bool wanted) {
   for (const auto& each : workers_) each->events.show_debug(wanted);
 }
 
-void worker_pool::watch(std::vector<pollfd>& into) const {
-  for (const auto& each : workers_) into.push_back({each->events.descriptor(), POLLIN, 0});
+std::vector<int> worker_pool::descriptors() const {
+  std::vector<int> all;
+  for (const auto& each : workers_) all.push_back(each->events.descriptor());
+  return all;
 }
 
 counter_sums worker_pool::in_use() {
@@ -141,15 +157,17 @@ counter_sums worker_pool::in_use() {
   return sums;
 }
 
-void worker_pool::finish_input(const std::function<void()>& serve) {
+void worker_pool::finish_input(const std::function<void()>& turn) {
   constexpr duration time_max = std::chrono::seconds(10);
-  const instant deadline = worker::read_clock() + time_max;
   for (const auto& each : workers_) each->thread.ask_to_finish_input();
-  for (const auto& each : workers_)
-    while (each->thread.is_finishing_input() && worker::read_clock() < deadline) {
-      serve();
-      poll(nullptr, 0, 1);
-    }
+  const auto have_finished = [&] {
+    serve();
+    turn();
+    loop_.wake_in(std::chrono::milliseconds(1));
+    return std::ranges::none_of(workers_,
+                                [](auto& one) { return one->thread.is_finishing_input(); });
+  };
+  loop_.run_until(have_finished, event_loop::now() + time_max);
 }
 
 void worker_pool::stop() {

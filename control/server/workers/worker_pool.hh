@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/os/step_sequence.hh"
 #include "control/server/log/line_limit.hh"
 #include "control/server/log/log.hh"
 #include "control/server/network/counter_sums.hh"
@@ -15,14 +16,13 @@
 #include <string>
 #include <vector>
 
-#include <poll.h>
-
 namespace wirebird::agent {
 
 /// All workers of a server, for its main thread: creates them, sends them orders and ends them.
 class worker_pool {
  public:
-  worker_pool(log& sink, event_feed& feed) : log_(sink), feed_(feed) {}
+  worker_pool(event_loop& loop, log& sink, event_feed& feed)
+      : loop_(loop), log_(sink), feed_(feed) {}
 
   /// Creates the planned workers with `arena_bytes` each, in memory near their CPUs. They read
   /// `first`, which must stay until they have their next snapshot or have ended, and the options
@@ -34,9 +34,17 @@ class worker_pool {
 
   void start();
   void pin(const std::vector<hardware_thread>& to);
-  /// Sends an order to all workers and waits until they have carried it out. returns: whether they
-  /// have.
-  bool tell(const worker::order&);
+  /// Sends an order to all workers, without waiting.
+  void send(const worker::order&);
+  /// Calls the task when the workers have applied the orders so far, or when one of them hangs.
+  void when_confirmed(event_loop::task done) { confirmations_.then(std::move(done)); }
+  /// Runs the tasks that are due. Call it in each turn.
+  void serve();
+  /// No such task is left.
+  [[nodiscard]] bool is_confirmed() const noexcept { return confirmations_.empty(); }
+  /// Only for the start of the server.
+  void wait_for_confirmation() { static_cast<void>(confirmations_.finish()); }
+  [[nodiscard]] bool have_obeyed() const;
   /// Sends an empty order without waiting. returns: false, and sends none, while a worker has not
   /// carried out the previous one.
   [[nodiscard]] bool probe();
@@ -52,13 +60,13 @@ class worker_pool {
   [[nodiscard]] bool has_more_to_tell() const noexcept { return errors_.has_more_to_tell(); }
   /// Whether workers pass on events that only the debug log shows.
   void show_debug(bool wanted);
-  /// Adds the descriptors that become readable when events wait.
-  void watch(std::vector<pollfd>& into) const;
+  /// The descriptors that become readable when events wait.
+  [[nodiscard]] std::vector<int> descriptors() const;
   /// The resources that the workers reported last; requests the next report.
   [[nodiscard]] counter_sums in_use();
   /// Returns when all workers have processed the input that has arrived, or have given up.
-  /// Meanwhile it calls `serve` for the work of the main thread that this input may wait for.
-  void finish_input(const std::function<void()>& serve);
+  /// Meanwhile it calls `turn` for the work of the main thread that this input may wait for.
+  void finish_input(const std::function<void()>& turn);
   /// Ends all threads.
   void stop();
   /// requires: stop().
@@ -73,11 +81,14 @@ class worker_pool {
     event_log events;
     worker::worker self;
     worker::worker_thread thread;
+    std::deque<worker::order> backlog;  ///< orders for which its queue had no room
   };
 
-  [[nodiscard]] bool have_obeyed() const;
+  void send_backlog();
   void write_left_out(instant now);
 
+  event_loop& loop_;
+  step_sequence confirmations_{loop_};
   log& log_;
   line_limit errors_;
   event_feed& feed_;

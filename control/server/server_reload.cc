@@ -1,0 +1,205 @@
+// A reload is a sequence of steps. Those that can fail only prepare, and the others commit.
+#include "control/server/log/log_file.hh"
+#include "control/server/server_class.hh"
+#include "dataplane/base/check.hh"
+
+#include <system_error>
+#include <vector>
+
+namespace wirebird::agent {
+
+/// What a reload has prepared. Destroying it undoes the preparation.
+struct server::prepared_reload {
+  config::options next;
+  config::reload_plan plan;
+  std::unique_ptr<worker::snapshot> snapshot;
+  std::uint64_t snapshot_base = 0;  ///< snapshots::count() when it was made
+  std::vector<std::string> budget_warnings;
+  tentative_files files;
+  std::unique_ptr<log_target> log_file;
+};
+
+void server::serve_reloads() {
+  if (reload_steps_.empty() && std::exchange(is_reload_wanted_, false)) begin_reload();
+  const auto outcome = reload_steps_.empty() ? std::nullopt : reload_steps_.advance();
+  if (outcome) {
+    engine_.discard_start();
+    // The next reload does not wait for the engine's confirmation of this one.
+    if (*outcome && engine_.progress().has_engine)
+      reloads_.add(answer_reload_, engine_.progress(), event_loop::now());
+    else
+      report_reload(answer_reload_, *outcome);
+    loop_.wake();
+  }
+  loop_.wake_at(reloads_.deadline());
+  if (auto confirmed = reloads_.outcome(accounts_.is_reloading() || engine_.is_changing(),
+                                        engine_.progress(), event_loop::now()))
+    report_confirmation(*confirmed);
+}
+
+void server::cancel_reloads() {
+  const result<> cancelled = error_result("the server is shutting down");
+  report_confirmation(cancelled);
+  if (!reload_steps_.empty()) report_reload(answer_reload_, cancelled);
+  if (is_reload_wanted_) report_reload(control_.take_reload_requests(), cancelled);
+  reload_steps_.cancel();
+}
+
+void server::report_confirmation(result<> outcome) {
+  if (!outcome) outcome.error += "; all other changes are in effect";
+  for (const reload_answer& each : reloads_.take()) {
+    if (outcome) log_.info("Reloaded the storage engine");
+    report_reload(each, outcome);
+  }
+}
+
+void server::report_reload(const reload_answer& answer, result<> outcome) {
+  while (outcome.error.ends_with('\n')) outcome.error.pop_back();
+  if (outcome)
+    log_.info("Reloaded server configuration");
+  else
+    log_.error("Failed to reload server configuration: " + outcome.error);
+  manager_.on_reload_end(outcome.error);
+  if (answer) answer({.error = outcome.error});
+}
+
+void server::begin_reload() {
+  manager_.on_reload_begin(event_loop::now());
+  answer_reload_ = control_.take_reload_requests();
+  if (options_.config_file.empty())
+    return report_reload(
+        answer_reload_,
+        error_result("can only reload config when a file is provided using -c or --config"));
+  const auto reload = std::make_shared<prepared_reload>();
+  reload_steps_.attempt_on_thread([reload, read_again = read_again_]() -> result<> {
+    config::command read = read_again();
+    if (!read.run) return error_result(read.fault);
+    reload->next = std::move(*read.run);
+    return {};
+  });
+  reload_steps_.attempt([this, reload] { return check_reload(*reload); });
+  reload_steps_.then([this, reload] {
+    add_preparation(reload);
+    add_commit(reload);
+  });
+}
+
+result<> server::check_reload(prepared_reload& reload) {
+  reload.next.generation = options_.generation + 1;
+  dhcp_.apply_to(reload.next);
+  reload.plan = config::plan_reload(options_, reload.next);
+  if (!reload.plan.refusal.empty()) return error_result(reload.plan.refusal);
+  if (result<> made = make_snapshot(reload); !made) return made;
+  if (const auto settings = control_.describe(reload.next, *reload.snapshot); !settings)
+    return error_result(settings.error);
+  try {
+    tls_service_.prepare_for(*reload.snapshot);
+    auth_service_.prepare_for(reload.next);
+  } catch (const std::system_error& error) {
+    return error_result("cannot start a thread: " + error.code().message());
+  }
+  return ocsp_.prepare(reload.next);
+}
+
+result<> server::make_snapshot(prepared_reload& reload) {
+  reload.snapshot = snapshots_.copy();
+  reload.snapshot_base = snapshots_.count();
+  worker::snapshot& made = *reload.snapshot;
+  made.rules = rules_of(reload.next, &made.rules);
+  set_mqtt_replicas(reload.next, made.rules);
+  reload.budget_warnings = fit(budget_, made.rules);
+  update_identity(reload.next, made.identity);
+  add_tls(reload.next, made);
+  const std::string error = advertise(reload.next, transport_.port(), made.identity);
+  return {error.empty(), error};
+}
+
+void server::add_preparation(const std::shared_ptr<prepared_reload>& reload) {
+  if (reload->next.pid_file != options_.pid_file)
+    reload_steps_.attempt_on_thread([reload] {
+      reload->files.add(reload->next.pid_file);
+      return reserve_pid_file(reload->next.pid_file);
+    });
+  if (!reload->next.log.file.empty() && log_.would_move(reload->next.log))
+    reload_steps_.attempt_on_thread([reload]() -> result<> {
+      const config::logging& wanted = reload->next.log;
+      reload->files.add(wanted.file);
+      auto opened = open_log_file({wanted.file, wanted.size_limit, wanted.files_max});
+      reload->log_file = std::move(opened.value);
+      return {reload->log_file != nullptr, opened.error};
+    });
+  engine_.prepare_reload(reload_steps_, reload->next);
+}
+
+void server::add_commit(const std::shared_ptr<prepared_reload>& reload) {
+  // This step decides: it either fails without an effect, or is the first change.
+  reload_steps_.attempt([this, reload]() -> result<> {
+    const std::string error = log_.change(reload->next.log, std::move(reload->log_file));
+    if (!error.empty()) return error_result(error);
+    reload->files.keep();
+    return {};
+  });
+  const auto write = [this](std::function<std::string()> file) {
+    const auto error = std::make_shared<std::string>();
+    reload_steps_.attempt_on_thread([error, job = std::move(file)] {
+      *error = job();
+      return result<>();
+    });
+    reload_steps_.then([this, error] {
+      if (!error->empty()) log_.error(*error);
+    });
+  };
+  reload_steps_.then([this, reload, write] {
+    if (reload->next.pid_file != options_.pid_file)
+      write(std::bind_front(write_pid_file, reload->next.pid_file));
+    if (reload->next.ports_file_dir != options_.ports_file_dir) {
+      auto old =
+          std::exchange(ports_file_, std::make_shared<ports_file>(reload->next.ports_file_dir));
+      if (is_ready_)
+        write([removed = std::move(old), job = ports_file_writer()]() mutable {
+          removed.reset();
+          return job();
+        });
+    }
+    reload_steps_.then([this, reload] { commit_to_workers(*reload); });
+    reload_steps_.wait([this] { return workers_.is_confirmed(); });
+    reload_steps_.then([this, reload] { commit_to_services(*reload); });
+    if (options_.jetstream.is_on && !reload->next.jetstream.is_on)
+      reload_steps_.wait([this] { return engine_.finish_stop(); });
+  });
+}
+
+void server::commit_to_workers(prepared_reload& reload) {
+  // Accounts, routes or lame duck mode may have changed the snapshot while the reload was waiting.
+  if (reload.snapshot_base != snapshots_.count()) check(make_snapshot(reload).succeeded);
+  worker::snapshot& made = *reload.snapshot;
+  if (reload.next.jetstream.is_on != options_.jetstream.is_on)
+    engine_.describe(reload.next, made.identity);
+  workers_.show_debug(reload.next.log.debug);
+  ocsp_.commit();
+  accounts_.reload(reload.next);
+  made.successors = auth_service_.judge_by(reload.next, made.identity);
+  const bool tells_clients = says_else(snapshots_.now(), made);
+  is_committing_ = true;
+  publish(std::move(reload.snapshot), {.tells_clients = tells_clients});
+  control_.show_accounts();
+}
+
+void server::commit_to_services(prepared_reload& reload) {
+  for (const std::string& warning : reload.budget_warnings) log_.warning(warning);
+  std::string lines;
+  for (const std::string& change : reload.plan.changes) {
+    log_.info(change);
+    lines += change + "\n";
+  }
+  for (const std::string& warning : reload.plan.warnings) log_.warning(warning);
+  options_ = std::move(reload.next);
+  is_committing_ = false;
+  cluster_.use(options_);
+  engine_.commit(snapshots_.now().identity);
+  control_.update(options_, snapshots_.now());
+  if (reload.plan.logins_change) log_access();
+  control_.events().on_configured(lines, event_loop::now());
+}
+
+}  // namespace wirebird::agent
