@@ -67,8 +67,7 @@ int server::run() {
   if (first.identity.jetstream || !options_.jetstream.is_on)
     if (const auto done = listen_for_mqtt(options_, first.identity, transport_, log_); !done)
       return fail(done.error);
-  if (const std::string why_not = transport_.listen_for_clients(); !why_not.empty())
-    return fail(why_not);
+  if (const auto up = transport_.listen(worker::listener_kind::client); !up) return fail(up.error);
   log_.info("Listening for client connections on " + transport_.listens_on());
   if (options_.tls)
     log_.info(options_.tls->rules.allows_plain ? "TLS available for client connections"
@@ -189,14 +188,14 @@ void server::log_access() {
 }
 
 std::function<std::string()> server::ports_file_writer() {
-  std::optional<served_port> monitoring = control_.monitoring();
-  if (monitoring) monitoring->host = transport_.host_for(monitoring->host);
-  if (monitoring) monitoring->has_tls = options_.monitor.tls.has_value();
-  const served_port routes{transport_.host_for(options_.cluster.host),
-                           cluster_.ports()[protocol::index_of(protocol::link_kind::route)],
-                           options_.cluster.tls.has_value()};
-  const served_port clients{transport_.host(), transport_.port(), options_.tls.has_value()};
-  return std::bind_front(&ports_file::write, ports_file_, clients, monitoring, routes,
+  using kind = worker::listener_kind;
+  const auto served = [this](kind which, const auto& block) {
+    return served_port{transport_.bound(which).host, transport_.bound(which).port,
+                       block.has_value()};
+  };
+  return std::bind_front(&ports_file::write, ports_file_, served(kind::client, options_.tls),
+                         served(kind::monitoring, options_.monitor.tls),
+                         served(kind::route, options_.cluster.tls),
                          snapshots_.now().identity.websocket);
 }
 

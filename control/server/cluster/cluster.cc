@@ -1,5 +1,6 @@
 #include "control/server/cluster/cluster.hh"
 
+#include "control/config/host_port.hh"
 #include "dataplane/proxy/tunnel_stage.hh"
 #include "dataplane/websocket/dial_stage.hh"
 
@@ -29,7 +30,11 @@ std::string cluster::serve(protocol::link_kind kind, const link_policy& policy,
                            transport& connections, const std::string& host,
                            std::optional<std::uint16_t> wanted_port) {
   routes_.serve(kind, policy);
-  return wanted_port ? listeners_[index_of(kind)].bind(connections, host, *wanted_port) : "";
+  if (!wanted_port) return "";
+  const result<> bound = connections.bind(worker::listener_of(kind), host, *wanted_port);
+  hosts_[index_of(kind)] = host;
+  ports_[index_of(kind)] = connections.bound(worker::listener_of(kind)).port;
+  return bound.error;
 }
 
 std::string cluster::open(const config::options& options, transport& connections,
@@ -74,11 +79,12 @@ void cluster::use(const config::options& options) {
 std::string cluster::listen(transport& connections) {
   constexpr std::array kinds{"route", "leafnode", "gateways"};  // as nats-server logs them
   if (!name_.empty()) log_.info("Cluster name is " + name_);
-  for (std::size_t i = 0; i < listeners_.size(); ++i) {
-    if (listeners_[i].port() == 0) continue;
-    if (std::string why_not = listeners_[i].listen(connections); !why_not.empty()) return why_not;
+  for (std::size_t i = 0; i < ports_.size(); ++i) {
+    if (ports_[i] == 0) continue;
+    const auto kind = worker::listener_of(static_cast<protocol::link_kind>(i));
+    if (const result<> done = connections.listen(kind); !done) return done.error;
     log_.info(std::string("Listening for ") + kinds[i] + " connections on " +
-              listeners_[i].address());
+              config::join_host_port(hosts_[i], ports_[i]));
   }
   return "";
 }

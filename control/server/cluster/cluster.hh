@@ -3,7 +3,6 @@
 #include "control/config/options.hh"
 #include "control/server/cluster/gateway_policy.hh"
 #include "control/server/cluster/leaf_policy.hh"
-#include "control/server/cluster/link_listener.hh"
 #include "control/server/cluster/route_policy.hh"
 #include "control/server/cluster/route_registry.hh"
 #include "control/server/log/log.hh"
@@ -42,7 +41,7 @@ class cluster {
   [[nodiscard]] bool has_late_orders() const noexcept { return routes_.has_late_orders(); }
   /// By link_kind, also where any free port was asked for; 0 without a listener.
   [[nodiscard]] std::array<std::uint16_t, protocol::link_kinds> ports() const noexcept {
-    return {listeners_[0].port(), listeners_[1].port(), listeners_[2].port()};
+    return ports_;
   }
 
   void set_client_urls(const protocol::plane::client_urls&);
@@ -71,9 +70,8 @@ class cluster {
   route_policy route_policy_{routes_};
   gateway_policy gateway_policy_{routes_};
   leaf_policy leaf_policy_;
-  std::array<link_listener, protocol::link_kinds> listeners_{
-      link_listener(protocol::link_kind::route), link_listener(protocol::link_kind::leaf),
-      link_listener(protocol::link_kind::gateway)};
+  std::array<std::string, protocol::link_kinds> hosts_;  ///< as configured
+  std::array<std::uint16_t, protocol::link_kinds> ports_{};
   std::string name_;
   server_urls urls_;
   server_urls websocket_urls_;

@@ -1,7 +1,6 @@
 #include "control/server/control_link/control_link.hh"
 
 #include "control/config/host_port.hh"
-#include "control/server/process/listen_address.hh"
 #include "control/server/process/other_programs.hh"
 #include "dataplane/worker/clock.hh"
 
@@ -13,12 +12,6 @@
 namespace wirebird::agent {
 
 namespace {
-
-/// The words are Go's; tools and operators search for them.
-error_result cannot_listen(const std::string& where, const std::string& cause) {
-  return error_result("Can't start monitoring: can't listen to the monitor port: listen tcp " +
-                      where + ": bind: " + cause);
-}
 
 constexpr duration control_wait_max = std::chrono::seconds(2);
 
@@ -41,15 +34,10 @@ bool has_system_users(const config::options& options) {
 
 result<> control_link::listen(const config::options& options, transport& connections) {
   host_ = options.monitor.host.empty() ? options.host : options.monitor.host;
-  const std::uint16_t wanted = *options.monitor.http_port;
-  const std::string where = config::join_host_port(host_, wanted);
-  const auto address = listen_address(host_);
-  if (!address) return cannot_listen(where, "no such host");
-  const auto bound = connections.bind(worker::listener_kind::monitoring, {*address, wanted});
-  const int error =
-      bound.error != 0 ? bound.error : connections.listen(worker::listener_kind::monitoring);
-  if (error != 0) return cannot_listen(where, cause_of(error));
-  port_ = bound.port;
+  constexpr auto kind = worker::listener_kind::monitoring;
+  if (auto done = connections.bind(kind, host_, *options.monitor.http_port); !done) return done;
+  if (auto done = connections.listen(kind); !done) return done;
+  port_ = connections.bound(kind).port;
   const std::string scheme = options.monitor.tls ? "https" : "http";
   log_.info("Starting " + scheme + " monitor on " + config::join_host_port(host_, port_));
   return {};
@@ -153,11 +141,6 @@ void control_link::wait_for_pages(const std::function<bool()>& is_interrupted) {
   };
   if (!loop_.run_until(is_over, event_loop::now() + control_wait_max))
     log_.warning("wirebird-control is not ready: monitoring endpoints return 503 until it is");
-}
-
-std::optional<served_port> control_link::monitoring() const {
-  if (port_ == 0) return std::nullopt;
-  return served_port{host_, port_};
 }
 
 result<std::string> control_link::describe(const config::options& options,

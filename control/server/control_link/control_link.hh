@@ -10,7 +10,6 @@
 #include "control/server/control_link/status_memory.hh"
 #include "control/server/log/log.hh"
 #include "control/server/network/transport.hh"
-#include "control/server/process/files.hh"
 #include "dataplane/worker/orders.hh"
 #include "dataplane/worker/worker.hh"
 
@@ -50,8 +49,6 @@ class control_link {
   void wait_for_pages(const std::function<bool()>& is_interrupted);
   /// Whether a control has connected and is ready now.
   [[nodiscard]] bool is_up() const noexcept { return address_.up.load(); }
-  /// The monitoring port, if there is one.
-  [[nodiscard]] std::optional<served_port> monitoring() const;
 
   /// Events for a control that has subscribed to them.
   [[nodiscard]] event_feed& events() noexcept { return events_; }

@@ -71,7 +71,10 @@ std::string control_supervisor::open() {
   setsockopt(ends[0], SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof buffer_bytes);
   settings_.address->handover = ends[0];
   taken_from_ = ends[1];
-  return is_ours() ? "" : listener_.open(settings_.external_link);
+  if (is_ours()) return "";
+  constexpr int backlog = 4;  // only one control is served; the next one waits there
+  const std::string error = listener_.open(settings_.external_link, SOCK_SEQPACKET, backlog);
+  return error.empty() ? "" : "control_link: " + error;
 }
 
 void control_supervisor::share(int memory, std::span<const int> listeners) {

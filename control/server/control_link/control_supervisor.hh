@@ -4,7 +4,7 @@
 #include "control/os/restart_backoff.hh"
 #include "control/server/cluster/route_registry.hh"
 #include "control/server/control_link/control_connection.hh"
-#include "control/server/control_link/control_listener.hh"
+#include "control/server/control_link/unix_listener.hh"
 #include "control/server/log/log.hh"
 #include "control/server/workers/event_feed.hh"
 #include "dataplane/base/time.hh"
@@ -77,7 +77,7 @@ class control_supervisor {
   event_feed& events_;
   route_registry* routes_;
   settings settings_;
-  control_listener listener_;
+  unix_listener listener_;
   std::shared_ptr<control_connection> link_;
   descriptor_watch watch_{loop_, -1, [this] { receive(event_loop::now()); }};
   bool has_waiting_ = false;  ///< an answer or event waits for the link to become writable

@@ -38,4 +38,12 @@ std::string unix_listener::open(const std::string& path, int type, int waiting_m
   return listen(made, waiting_max) == 0 ? "" : failed();
 }
 
+int unix_listener::accept() noexcept {
+  owned_descriptor made(accept4(descriptor(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  if (getsockopt(made.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return -1;
+  return peer.uid == 0 || peer.uid == geteuid() ? made.release() : -1;
+}
+
 }  // namespace wirebird::agent

@@ -22,6 +22,8 @@ class unix_listener {
   [[nodiscard]] std::string open(const std::string& path, int type, int waiting_max);
   /// Non-blocking; -1 while it is not open.
   [[nodiscard]] int descriptor() const noexcept { return descriptor_.get(); }
+  /// returns: a connection that now belongs to the caller, or -1 when no permitted one waits.
+  [[nodiscard]] int accept() noexcept;
 
  private:
   std::string path_;

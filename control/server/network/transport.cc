@@ -19,13 +19,19 @@ namespace {
 constexpr duration reading_interval = std::chrono::milliseconds(400);
 
 /// The words are Go's; tools and operators search for them.
-std::string listen_error(const std::string& where, int error) {
-  const std::string cause = error == EADDRINUSE      ? "address already in use"
-                            : error == EACCES        ? "permission denied"
-                            : error == EADDRNOTAVAIL ? "cannot assign requested address"
-                                                     : std::strerror(error);
-  return "Error listening on port: " + where + ", \"listen tcp " + where + ": bind: " + cause +
-         "\"";
+std::string listen_error(worker::listener_kind kind, const std::string& where,
+                         const std::string& cause) {
+  const std::string detail = "listen tcp " + where + ": bind: " + cause;
+  using enum worker::listener_kind;
+  switch (kind) {
+    case monitoring: return "Can't start monitoring: can't listen to the monitor port: " + detail;
+    case websocket: return "Unable to listen for websocket connections: " + detail;
+    case mqtt: return "Unable to listen for MQTT connections: " + detail;
+    case route: return "Error listening on router port: " + where + " - " + detail;
+    case leaf: return "Error listening on leafnode port: " + where + " - " + detail;
+    case gateway: return "Error listening on gateway port: " + where + " - " + detail;
+    default: return "Error listening on port: " + where + ", \"" + detail + "\"";
+  }
 }
 
 std::string where_of(const config::options& options) {
@@ -52,9 +58,6 @@ std::string transport::open(const config::options& options, const sockets::optio
                                                 : open_port(options, limits, local, workers, dhcp);
       !why_not.empty())
     return why_not;
-  const sockets::listen_result bound = bind(worker::listener_kind::client, local);
-  if (bound.error != 0) return listen_error(where_of(options), bound.error);
-  port_ = bound.port;
   if (const auto& own = workers.front()->port) {
     const bool names_port = *address != ip_address{} && is_on_port(*address);
     port_host_ = to_string(names_port ? *address : own->link.addresses().all()[0].address);
@@ -62,15 +65,22 @@ std::string transport::open(const config::options& options, const sockets::optio
       notices_.push_back("Clients do not use the NIC: " + options.host +
                          " is an address of the kernel");
   }
-  host_ = host_for(options.host);
-  listens_on_ = config::join_host_port(host_, port_);
-  return "";
+  return bind(worker::listener_kind::client, options.host, options.port).error;
 }
 
-std::string transport::host_for(const std::string& wanted) const {
-  if (port_of_our_own_ == nullptr) return wanted;
-  const ip_address address = listen_address(wanted).value_or(ip_address{});
-  return address == ip_address{} ? port_host_ : to_string(address);
+result<> transport::bind(worker::listener_kind kind, const std::string& host, std::uint16_t port) {
+  const std::string where = config::join_host_port(host, port);
+  const auto address = listen_address(host);
+  if (!address) return error_result(listen_error(kind, where, "no such host"));
+  const sockets::listen_result made = bind_address(kind, {*address, port});
+  if (made.error != 0) return error_result(listen_error(kind, where, cause_of(made.error)));
+  const std::string own = *address == ip_address{} ? port_host_ : to_string(*address);
+  bound_[static_cast<std::size_t>(kind)] = {port_of_our_own_ == nullptr ? host : own, made.port};
+  return {};
+}
+
+std::string transport::listens_on(worker::listener_kind kind) const {
+  return config::join_host_port(bound(kind).host, bound(kind).port);
 }
 
 bool transport::is_on_port(const ip_address& address) const noexcept {
@@ -98,7 +108,7 @@ std::string transport::open_sockets(sockets::options limits) {
   return "";
 }
 
-sockets::listen_result transport::bind(worker::listener_kind kind, const endpoint& at) {
+sockets::listen_result transport::bind_address(worker::listener_kind kind, const endpoint& at) {
   endpoint wanted = at;
   if (is_on_port(at.address)) {
     const sockets::listen_result bound = bind_port(kind, at);
@@ -111,11 +121,7 @@ sockets::listen_result transport::bind(worker::listener_kind kind, const endpoin
   } else if (kind == worker::listener_kind::route) {
     for (worker::worker* const one : workers_) one->dials.prefers_kernel = true;
   }
-  return bind_on_kernel(kind, wanted);
-}
-
-sockets::listen_result transport::bind_on_kernel(worker::listener_kind kind, const endpoint& at) {
-  const sockets::open_result opened = sockets::bind_listener(at, buffers_);
+  const sockets::open_result opened = sockets::bind_listener(wanted, buffers_);
   if (opened.error != 0) return {0, opened.error};
   sockets::set_dscp(opened.descriptor, dscp_of(kind));
   listeners_[static_cast<std::size_t>(kind)] = opened.descriptor;
@@ -163,14 +169,11 @@ sockets::listen_result transport::bind_port(worker::listener_kind kind, const en
   return {number, 0};
 }
 
-int transport::listen(worker::listener_kind kind) {
+result<> transport::listen(worker::listener_kind kind) {
   const int descriptor = listeners_[static_cast<std::size_t>(kind)];
-  return descriptor < 0 ? 0 : sockets::start_listening(descriptor);
-}
-
-std::string transport::listen_for_clients() {
-  const int error = listen(worker::listener_kind::client);
-  return error == 0 ? "" : listen_error(listens_on_, error);
+  const int error = descriptor < 0 ? 0 : sockets::start_listening(descriptor);
+  if (error == 0) return {};
+  return error_result(listen_error(kind, listens_on(kind), cause_of(error)));
 }
 
 std::vector<std::string> transport::news(std::span<worker::worker* const> workers, instant now) {

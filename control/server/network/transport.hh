@@ -3,6 +3,7 @@
 #include "control/config/options.hh"
 #include "control/server/network/nic_news.hh"
 #include "control/server/network/port_news.hh"
+#include "control/server/process/files.hh"
 #include "dataplane/sockets/listening/accept_balancer.hh"
 #include "dataplane/worker/worker.hh"
 
@@ -29,28 +30,25 @@ class transport {
   /// connections, too. returns: one sentence on why it failed, or an empty text.
   [[nodiscard]] std::string open(const config::options& options, const sockets::options& limits,
                                  std::span<worker::worker* const> workers, dhcp_session&);
-  /// Reserves `at` for connections of this kind. Port 0: any free one, or on a port of our own the
-  /// kind's usual one. returns: errno, or the port.
-  [[nodiscard]] sockets::listen_result bind(worker::listener_kind, const endpoint& at);
-  /// The same on the kernel's sockets alone.
-  [[nodiscard]] sockets::listen_result bind_on_kernel(worker::listener_kind, const endpoint& at);
+  /// Reserves an address for connections of this kind. Port 0: any free one, or on a port of our
+  /// own the kind's usual one.
+  result<> bind(worker::listener_kind, const std::string& host, std::uint16_t port);
   /// Accepts clients from a listening Unix socket, which it takes over. `rings`: null without
   /// shared memory. returns: errno, 0 on success.
   [[nodiscard]] int adopt_unix_socket(int descriptor, std::unique_ptr<sockets::ring_budget> rings);
   [[nodiscard]] const sockets::kernel_buffers& buffers() const noexcept { return buffers_; }
   /// Accepts connections of this kind from now on; on a port of our own, once the workers run.
-  /// requires: bind(). returns: errno, 0 on success.
-  [[nodiscard]] int listen(worker::listener_kind);
-  /// The same for clients. returns: one sentence on why it failed, or an empty text.
-  [[nodiscard]] std::string listen_for_clients();
-  /// The client port, also if the kernel chose it.
-  [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
-  /// The configured host, or our address on a port of our own.
-  [[nodiscard]] const std::string& host() const noexcept { return host_; }
-  /// The same for another listener, whose configured host is `wanted`.
-  [[nodiscard]] std::string host_for(const std::string& wanted) const;
-  /// The address for clients, `host:port`.
-  [[nodiscard]] const std::string& listens_on() const noexcept { return listens_on_; }
+  /// Without bind() it does nothing.
+  result<> listen(worker::listener_kind);
+  /// The port is 0 without a listener. The host is as configured, or ours on a port of our own.
+  [[nodiscard]] const served_port& bound(worker::listener_kind kind) const noexcept {
+    return bound_[static_cast<std::size_t>(kind)];
+  }
+  [[nodiscard]] std::uint16_t port() const noexcept {
+    return bound(worker::listener_kind::client).port;
+  }
+  /// The same as `host:port`.
+  [[nodiscard]] std::string listens_on(worker::listener_kind = worker::listener_kind::client) const;
   /// Description of the port for the log; empty on the kernel's sockets.
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
   /// Warnings for the operator about a transport that works.
@@ -77,6 +75,7 @@ class transport {
                                       dhcp_session&);
   [[nodiscard]] std::string open_sockets(sockets::options);
   [[nodiscard]] std::uint8_t dscp_of(worker::listener_kind) const noexcept;
+  [[nodiscard]] sockets::listen_result bind_address(worker::listener_kind, const endpoint& at);
   [[nodiscard]] sockets::listen_result bind_port(worker::listener_kind, const endpoint& at);
   [[nodiscard]] bool is_on_port(const ip_address&) const noexcept;
   /// On a port that shares the kernel's address: takes TCP segments to it from the kernel.
@@ -105,11 +104,9 @@ class transport {
   bool shares_address_ = false;            ///< that port's address is also the kernel's
   std::string path_;
   std::vector<std::string> notices_;
-  std::uint16_t port_ = 0;
-  std::string host_;
+  std::array<served_port, worker::listener_kinds> bound_;
   std::string port_host_;  ///< what a wildcard means on a port of our own
   std::unique_ptr<sockets::ring_budget> rings_;
-  std::string listens_on_;
 };
 
 }  // namespace wirebird::agent

@@ -1,9 +1,6 @@
 #include "control/server/network/websocket_listener.hh"
 
-#include "control/config/host_port.hh"
 #include "control/server/network/identity.hh"
-#include "control/server/process/files.hh"
-#include "control/server/process/listen_address.hh"
 #include "dataplane/upgrade/upgrade.hh"
 #include "dataplane/websocket/stage.hh"
 
@@ -16,12 +13,6 @@ namespace wirebird::agent {
 namespace {
 
 constexpr worker::listener_kind websocket_kind = worker::listener_kind::websocket;
-
-/// The words are nats-server's.
-std::string websocket_error(const std::string& host, std::uint16_t port, const std::string& cause) {
-  return "Unable to listen for websocket connections: listen tcp " +
-         config::join_host_port(host, port) + ": bind: " + cause;
-}
 
 websocket::options stage_options(const config::websocket_options& from) {
   websocket::options made;
@@ -45,8 +36,6 @@ std::string open_websocket(const config::options& options, transport& connection
   if (wanted.port || std::ranges::any_of(options.leaf.remotes, &config::remote_hub::is_websocket))
     upgrade::prepare_handshakes();
   if (!wanted.port) return "";
-  const auto address = listen_address(wanted.host);
-  if (!address) return websocket_error(wanted.host, *wanted.port, "no such host");
   websocket::options terms = stage_options(wanted);
   terms.handshake.serves_leaf_nodes = options.leaf.port.has_value();
   terms.handshake.serves_mqtt = options.mqtt.port.has_value();
@@ -57,10 +46,10 @@ std::string open_websocket(const config::options& options, transport& connection
     each->tls.put_in_front(each->listeners, websocket_kind);
     each->proxies.put_in_front(each->listeners, websocket_kind);
   }
-  const auto bound = connections.bind(websocket_kind, {*address, *wanted.port});
-  if (bound.error != 0) return websocket_error(wanted.host, *wanted.port, cause_of(bound.error));
-  made.host = made.listen_host = connections.host_for(wanted.host);
-  made.port = made.listen_port = bound.port;
+  if (result<> done = connections.bind(websocket_kind, wanted.host, *wanted.port); !done)
+    return done.error;
+  made.host = made.listen_host = connections.bound(websocket_kind).host;
+  made.port = made.listen_port = connections.bound(websocket_kind).port;
   made.is_secure = wanted.is_secure();
   const std::string fault = use_advertised(wanted.advertise, made.host, made.port);
   return fault.empty() ? "" : "Unable to get websocket connect URLs: " + fault;
@@ -69,10 +58,9 @@ std::string open_websocket(const config::options& options, transport& connection
 std::string listen_for_websocket(const protocol::websocket_info& at, transport& connections,
                                  log& to) {
   if (at.listen_port == 0) return "";
-  if (const int error = connections.listen(websocket_kind); error != 0)
-    return websocket_error(at.listen_host, at.listen_port, cause_of(error));
+  if (result<> done = connections.listen(websocket_kind); !done) return done.error;
   to.info("Listening for websocket clients on " + std::string(at.scheme()) + "://" +
-          config::join_host_port(at.listen_host, at.listen_port));
+          connections.listens_on(websocket_kind));
   if (!at.is_secure) to.warning("Websocket not configured with TLS. DO NOT USE IN PRODUCTION!");
   return "";
 }

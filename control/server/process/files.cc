@@ -125,13 +125,12 @@ ports_file::~ports_file() {
   if (written_) ::unlink(path_.c_str());
 }
 
-std::string ports_file::write(const served_port& clients,
-                              const std::optional<served_port>& monitoring,
+std::string ports_file::write(const served_port& clients, const served_port& monitoring,
                               const served_port& routes, const protocol::websocket_info& web) {
   if (path_.empty()) return "";
   std::string text = "{\"nats\":" + urls_of(clients.has_tls ? "tls" : "nats", clients);
-  if (monitoring)
-    text += ",\"monitoring\":" + urls_of(monitoring->has_tls ? "https" : "http", *monitoring);
+  if (monitoring.port != 0)
+    text += ",\"monitoring\":" + urls_of(monitoring.has_tls ? "https" : "http", monitoring);
   if (routes.port != 0) text += ",\"cluster\":" + urls_of(routes.has_tls ? "tls" : "nats", routes);
   if (web.listen_port != 0)
     text += ",\"websocket\":" + urls_of(web.scheme(), {web.listen_host, web.listen_port});

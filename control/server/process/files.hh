@@ -4,7 +4,6 @@
 #include "protocol/server_info.hh"
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -55,8 +54,7 @@ class ports_file {
 
   /// For a host that means any address it lists one URL per address of this machine. Without a
   /// folder it does nothing. returns: one sentence on why it failed, or an empty text.
-  [[nodiscard]] std::string write(const served_port& clients,
-                                  const std::optional<served_port>& monitoring,
+  [[nodiscard]] std::string write(const served_port& clients, const served_port& monitoring,
                                   const served_port& routes, const protocol::websocket_info&);
 
  private:
