@@ -4,10 +4,7 @@
 #include "protocol/json_writer.hh"
 
 #include <algorithm>
-#include <exception>
 #include <utility>
-
-#include <boost/json/parse.hpp>
 
 namespace wirebird::agent {
 
@@ -16,8 +13,7 @@ namespace {
 constexpr std::int64_t not_enabled_for_account = 10039;
 
 /// throws: if the response has another form.
-bool shows_tier(const boost::json::value& info, const std::string& name,
-                const expected_limits& expected) {
+bool shows_tier(json_ref info, const std::string& name, const expected_limits& expected) {
   const boost::json::value* tier = &info;
   if (!name.empty()) {
     const boost::json::value* const tiers = info.as_object().if_contains("tiers");
@@ -47,21 +43,16 @@ result<> push_token(const engine_access& engine, const std::string& account,
                     const std::string& token) {
   const auto reply = request_from_engine(engine.port, engine.secret,
                                          "$SYS.REQ.ACCOUNT." + account + ".CLAIMS.UPDATE", token);
-  if (!reply) return error_result(reply.error);
-  try {
-    if (boost::json::parse(*reply).as_object().contains("data")) return {};
+  return read_reply(reply, "result", [&](json_ref document) -> result<> {
+    if (document.as_object().contains("data")) return {};
     return error_result("it refuses the token");
-  } catch (const std::exception&) {
-    return error_result("the reply is malformed");
-  }
+  });
 }
 
 result<account_status> check_account(const engine_access& engine, const std::string& account,
                                      const account_setup& expected) {
   const auto reply = request_account_info(engine, account);
-  if (!reply) return error_result(reply.error);
-  try {
-    const boost::json::value info = boost::json::parse(*reply);
+  return read_reply(reply, "limits", [&](json_ref info) -> result<account_status> {
     const boost::json::value* const error = info.as_object().if_contains("error");
     if (error != nullptr && error->at("err_code").as_int64() != not_enabled_for_account)
       return error_result(error->at("description").as_string().c_str());
@@ -71,16 +62,12 @@ result<account_status> check_account(const engine_access& engine, const std::str
     };
     return {account_status{
         true, !expected.tiers.empty() && std::ranges::all_of(expected.tiers, is_shown)}};
-  } catch (const std::exception&) {
-    return error_result("the reply has no limits");
-  }
+  });
 }
 
 result<tier_usage> read_tier_usage(const engine_access& engine, const std::string& account) {
   const auto reply = request_account_info(engine, account);
-  if (!reply) return error_result(reply.error);
-  try {
-    const boost::json::value info = boost::json::parse(*reply);
+  return read_reply(reply, "result", [&](json_ref info) -> result<tier_usage> {
     const boost::json::value* const error = info.as_object().if_contains("error");
     if (error != nullptr && error->at("err_code").as_int64() != not_enabled_for_account)
       return error_result(error->at("description").as_string().c_str());
@@ -93,25 +80,20 @@ result<tier_usage> read_tier_usage(const engine_access& engine, const std::strin
       if (tier->at("consumers").as_int64() > 0) used.consumers |= tier_of(replicas);
     }
     return {used};
-  } catch (const std::exception&) {
-    return error_result("the reply is malformed");
-  }
+  });
 }
 
 result<engine_capacity> read_capacity(const engine_access& engine) {
   const auto reply =
       request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER." + engine.id + ".JSZ", "");
-  if (!reply) return error_result(reply.error);
-  try {
-    const boost::json::value data = boost::json::parse(*reply).at("data");
+  return read_reply(reply, "limits", [&](json_ref document) -> result<engine_capacity> {
+    json_ref data = document.at("data");
     const auto of = [&data](const char* total, const char* reserved) {
       return storage_capacity{data.at("config").at(total).as_int64(), data.at(reserved).as_int64()};
     };
     return {engine_capacity{of("max_memory", "reserved_memory"),
                             of("max_storage", "reserved_storage")}};
-  } catch (const std::exception&) {
-    return error_result("the reply has no limits");
-  }
+  });
 }
 
 }  // namespace wirebird::agent

@@ -5,18 +5,15 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <exception>
 #include <span>
 #include <utility>
-
-#include <boost/json/parse.hpp>
 
 namespace wirebird::agent {
 
 namespace {
 
 /// The engine leaves out empty lists. throws: if a value has another type.
-std::span<const boost::json::value> jsz_list(const boost::json::value& parent, const char* key) {
+std::span<const boost::json::value> jsz_list(json_ref parent, const char* key) {
   const boost::json::value* const list = parent.as_object().if_contains(key);
   if (list == nullptr || list->is_null()) return {};
   return {list->as_array().data(), list->as_array().size()};
@@ -28,30 +25,28 @@ result<std::string> request_jsz(const engine_access& engine, std::string_view op
 }
 
 /// The origin sends a heartbeat every second. throws: if the value has another form.
-bool is_silent_source(const boost::json::value& source) {
+bool is_silent_source(json_ref source) {
   constexpr std::int64_t silence_ns = 3'000'000'000;
   const std::int64_t last_heard_ns = source.at("active").as_int64();
   return last_heard_ns < 0 || last_heard_ns > silence_ns || source.as_object().contains("error");
 }
 
 /// JSZ has limits as unsigned numbers, and always 0 in old releases. throws: for another type.
-bool shows_storage_limit(const boost::json::value& shown, std::int64_t limit) {
+bool shows_storage_limit(json_ref shown, std::int64_t limit) {
   if (shown.is_uint64()) return limit < 0;
   return shown.as_int64() == limit || shown.as_int64() == 0;
 }
 
 }  // namespace
 
-result<bool> lists_memory_streams(std::string_view reply) {
-  try {
-    const boost::json::value document = boost::json::parse(reply);
-    for (const boost::json::value& account : jsz_list(document.at("data"), "account_details"))
-      for (const boost::json::value& detail : jsz_list(account, "stream_detail"))
+result<bool> lists_memory_streams(std::string_view body) {
+  const result<std::string> reply{std::string(body)};
+  return read_reply(reply, "list of streams", [&](json_ref document) -> result<bool> {
+    for (json_ref account : jsz_list(document.at("data"), "account_details"))
+      for (json_ref detail : jsz_list(account, "stream_detail"))
         if (detail.at("config").at("storage").as_string() != "file") return {true};
     return {false};
-  } catch (const std::exception&) {
-    return error_result("the reply has no list of streams");
-  }
+  });
 }
 
 result<bool> has_memory_streams(const engine_access& engine) {
@@ -64,21 +59,18 @@ result<bool> has_memory_streams(const engine_access& engine) {
 result<std::set<std::string>> accounts_with_silent_sources(const engine_access& engine) {
   const auto reply = request_jsz(
       engine, R"({"accounts":true,"streams":true,"stream_leader_only":true,"limit":10000000})");
-  if (!reply) return error_result(reply.error);
-  try {
-    std::set<std::string> names;
-    const boost::json::value document = boost::json::parse(*reply);
-    for (const boost::json::value& account : jsz_list(document.at("data"), "account_details"))
-      for (const boost::json::value& detail : jsz_list(account, "stream_detail")) {
-        const boost::json::value* const mirror = detail.as_object().if_contains("mirror");
-        if ((mirror != nullptr && is_silent_source(*mirror)) ||
-            std::ranges::any_of(jsz_list(detail, "sources"), is_silent_source))
-          names.emplace(account.at("id").as_string().c_str());
-      }
-    return {std::move(names)};
-  } catch (const std::exception&) {
-    return error_result("the reply has no list of streams");
-  }
+  return read_reply(
+      reply, "list of streams", [&](json_ref document) -> result<std::set<std::string>> {
+        std::set<std::string> names;
+        for (json_ref account : jsz_list(document.at("data"), "account_details"))
+          for (json_ref detail : jsz_list(account, "stream_detail")) {
+            const boost::json::value* const mirror = detail.as_object().if_contains("mirror");
+            if ((mirror != nullptr && is_silent_source(*mirror)) ||
+                std::ranges::any_of(jsz_list(detail, "sources"), is_silent_source))
+              names.emplace(account.at("id").as_string().c_str());
+          }
+        return {std::move(names)};
+      });
 }
 
 result<account_status> check_clustered_account(const engine_access& engine,
@@ -87,10 +79,8 @@ result<account_status> check_clustered_account(const engine_access& engine,
   protocol::json_object_writer options;
   options.add("account", account);
   const auto reply = request_jsz(engine, std::move(options).finish());
-  if (!reply) return error_result(reply.error);
   const bool is_wanted = !expected.tiers.empty();
-  try {
-    const boost::json::value document = boost::json::parse(*reply);
+  return read_reply(reply, "limits", [&](json_ref document) -> result<account_status> {
     const auto listed = jsz_list(document.at("data"), "account_details");
     // The engine fetches a token only when it needs the account.
     if (listed.empty() && !expected.token.empty()) return {account_status{is_wanted, true}};
@@ -100,9 +90,7 @@ result<account_status> check_clustered_account(const engine_access& engine,
     return {account_status{
         true, shows_storage_limit(listed[0].at("reserved_memory"), flat->second.memory) &&
                   shows_storage_limit(listed[0].at("reserved_storage"), flat->second.storage)}};
-  } catch (const std::exception&) {
-    return error_result("the reply has no limits");
-  }
+  });
 }
 
 result<std::map<unsigned, std::string>> streams_by_replicas(const engine_access& engine,
@@ -111,29 +99,25 @@ result<std::map<unsigned, std::string>> streams_by_replicas(const engine_access&
   options.add("account", account);
   for (const char* const key : {"streams", "config"}) options.add(key, true);
   const auto reply = request_jsz(engine, std::move(options).finish());
-  if (!reply) return error_result(reply.error);
-  try {
-    std::map<unsigned, std::string> names;
-    const boost::json::value document = boost::json::parse(*reply);
-    const boost::json::value& listed = document.at("data").at("account_details").at(0);
-    for (const boost::json::value& detail : jsz_list(listed, "stream_detail"))
-      names.emplace(detail.at("config").at("num_replicas").to_number<unsigned>(),
-                    detail.at("name").as_string().c_str());
-    return {std::move(names)};
-  } catch (const std::exception&) {
-    return error_result("the reply has no list of streams");
-  }
+  return read_reply(reply, "list of streams",
+                    [&](json_ref document) -> result<std::map<unsigned, std::string>> {
+                      std::map<unsigned, std::string> names;
+                      json_ref listed = document.at("data").at("account_details").at(0);
+                      for (json_ref detail : jsz_list(listed, "stream_detail"))
+                        names.emplace(detail.at("config").at("num_replicas").to_number<unsigned>(),
+                                      detail.at("name").as_string().c_str());
+                      return {std::move(names)};
+                    });
 }
 
 bool has_current_assignments(const engine_access& engine) {
   const auto reply =
       request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER." + engine.id + ".HEALTHZ",
                           R"({"js-meta-only":true})");
-  try {
-    return reply && boost::json::parse(*reply).at("data").at("status").as_string() == "ok";
-  } catch (const std::exception&) {
-    return false;
-  }
+  const auto is_ok = [](json_ref document) {
+    return result<>{document.at("data").at("status").as_string() == "ok"};
+  };
+  return read_reply(reply, "status", is_ok).succeeded;
 }
 
 }  // namespace wirebird::agent

@@ -3,8 +3,11 @@
 #include "dataplane/base/result.hh"
 
 #include <cstdint>
+#include <exception>
 #include <string>
 #include <string_view>
+
+#include <boost/json/parse.hpp>
 
 namespace wirebird::agent {
 
@@ -13,5 +16,19 @@ namespace wirebird::agent {
 result<std::string> request_from_engine(std::uint16_t port, std::string_view secret,
                                         std::string_view subject, std::string_view body,
                                         std::string_view headers = {});
+
+using json_ref = const boost::json::value&;
+
+/// Passes the JSON of a reply to `read`. If that throws, the error says what the reply lacks.
+template <typename Read>
+auto read_reply(const result<std::string>& reply, const char* content, Read read)
+    -> decltype(read(boost::json::value())) {
+  if (!reply) return error_result(reply.error);
+  try {
+    return read(boost::json::parse(*reply));
+  } catch (const std::exception&) {
+    return error_result(std::string("the reply has no ") + content);
+  }
+}
 
 }  // namespace wirebird::agent
