@@ -1,11 +1,7 @@
 #include "control/server/engine/storage_engine.hh"
 
-#include "control/config/rows/jetstream.hh"
 #include "control/config/version.hh"
 #include "control/keeper/keeper.hh"
-#include "control/server/engine/engine_check.hh"
-#include "control/server/engine/reservations.hh"
-#include "control/server/network/identity.hh"
 #include "control/server/process/files.hh"
 #include "protocol/statsz_role.hh"
 
@@ -17,11 +13,6 @@ namespace wirebird::agent {
 
 namespace {
 
-/// The keeper's checks read one file of each stream.
-constexpr duration store_check_time_max = std::chrono::minutes(10);
-constexpr duration store_check_warning_time = std::chrono::seconds(8);
-/// After that the server serves core traffic, but is not ready before the engine is.
-constexpr duration recovery_wait_max = std::chrono::seconds(10);
 /// Longer than the keeper waits for the engine.
 constexpr duration engine_stop_time_max = std::chrono::seconds(25);
 constexpr duration keeper_restart_pause = std::chrono::seconds(1);
@@ -29,161 +20,9 @@ constexpr duration keeper_restart_pause = std::chrono::seconds(1);
 constexpr duration link_check_interval = std::chrono::milliseconds(1);
 /// The same for the other changes that cause no event.
 constexpr duration engine_check_interval = std::chrono::milliseconds(250);
-/// The keeper may first have to finish requests of its own.
-constexpr duration keeper_reply_time_max = std::chrono::seconds(15);
 constexpr duration client_hold_max = std::chrono::seconds(5);
 
-std::string new_link_secret() {
-  std::ostringstream text;
-  for (const auto part : new_secret()) text << std::hex << std::uint64_t{part} << 'x';
-  return text.str();
-}
-
-bool opens_stored_tiers(const engine_plan& plan) {
-  return std::ranges::any_of(plan.setup().accounts, [&plan](const auto& each) {
-    return each.second.extra.present != 0 && plan.stored_accounts.contains(each.first);
-  });
-}
-
 }  // namespace
-
-result<> storage_engine::open(transport& connections, std::span<worker::worker* const> workers,
-                              const std::vector<unsigned>& cpus) {
-  listeners_.attach(connections, workers);
-  arguments_.cpus = cpus;
-  step_sequence steps(loop_);
-  if (options_.jetstream.is_on) add_opening(steps, options_);
-  return steps.finish();
-}
-
-result<> storage_engine::start(protocol::server_info& identity,
-                               std::function<bool()> is_interrupted) {
-  plan_.server_id = identity.server_id;
-  step_sequence steps(loop_);
-  add_start(steps, options_, std::move(is_interrupted));
-  steps.wait([this] { return finish_stop(); });
-  if (result<> started = steps.finish(); !started) return started;
-  describe(options_, identity);
-  commit(identity);
-  listeners_.gate.is_starting = !started_id_.empty();  // otherwise core traffic waits no longer
-  return {};
-}
-
-void storage_engine::add_attempt(step_sequence& steps, const config::options& run,
-                                 step_sequence::action step) {
-  steps.attempt([this, &run, step]() -> result<> {
-    result<> outcome = is_prepared() ? step() : result<>();
-    if (!outcome) begin_stop();
-    if (outcome || !run.ignore_unsupported) return outcome;
-    log_.warning(outcome.error + "; jetstream and mqtt are ignored");
-    return {};
-  });
-}
-
-void storage_engine::add_wait(step_sequence& steps, std::function<bool()> condition,
-                              duration timeout) {
-  steps.wait([this, condition] { return !is_prepared() || keeper_->has_ended() || condition(); },
-             timeout);
-}
-
-void storage_engine::add_opening(step_sequence& steps, const config::options& run) {
-  config::engine_terms& terms = plan_.terms;
-  steps.wait([this] { return finish_stop(); });
-  steps.then([this, &run, &terms] {
-    terms.store_dir =
-        run.jetstream.store_dir.empty() ? default_store_dir() : run.jetstream.store_dir;
-    arguments_ = {terms.store_dir, run.jetstream.engine, run.user,
-                  config::has_clustered_engine(run), arguments_.cpus};
-    start_keeper();
-  });
-  const auto is_checked = [this] { return !program_.empty(); };
-  add_wait(steps, is_checked, store_check_warning_time);
-  steps.then([this, &terms] {
-    if (program_.empty() && !keeper_->has_ended())
-      log_.warning("Still opening the store " + terms.store_dir +
-                   ": its file system is slow or does not answer");
-  });
-  add_wait(steps, is_checked, store_check_time_max);
-  add_attempt(steps, run, [this, &terms]() -> result<> {
-    if (program_.empty())
-      return error_result(failure_.empty() ? "the storage engine cannot be started" : failure_);
-    if (terms.link_port != 0) return {};
-    const sockets::listen_result link = listeners_.open_link();
-    if (link.error != 0)
-      return error_result("cannot listen for the storage engine: " + cause_of(link.error));
-    terms.link_port = link.port;
-    terms.secret = new_link_secret();
-    return {};
-  });
-}
-
-void storage_engine::add_start(step_sequence& steps, const config::options& run,
-                               std::function<bool()> is_interrupted) {
-  add_attempt(steps, run, [this, &run]() -> result<> {
-    const config::engine_version& version = plan_.terms.version;
-    if (result<> safe = check_advisories(run, version, program_); !safe) return safe;
-    if (result<> fits = check_reservations(run, {}, nullptr); !fits) return fits;
-    if (result<> opened = plan_.open(run); !opened) return opened;
-    log_.info("Starting the storage engine, nats-server " + version.text() + " (" + program_ + ")");
-    for (const std::string& each : engine_warnings(run, version)) log_.warning(each);
-    listeners_.gate.has_advisories = version.has_advisories();
-    plan_.update(run);
-    configure();
-    return {};
-  });
-  // A clustered engine replays stream updates as soon as the workers serve its route. The extra
-  // tiers of stored streams must have their storage by then; the keeper asks for links after that.
-  const auto is_recovered = [this, &run, is_interrupted, awaits_tiers = false]() mutable {
-    awaits_tiers = awaits_tiers || (arguments_.is_clustered && opens_stored_tiers(plan_));
-    if (plan_.needs_update() && plan_.update(run)) configure();
-    return is_interrupted() || (!started_id_.empty() && (!awaits_tiers || changes_.awaits_links()));
-  };
-  add_wait(steps, is_recovered, recovery_wait_max);
-  add_attempt(steps, run, [this] { return result<>{failure_.empty(), failure_}; });
-}
-
-void storage_engine::prepare_reload(step_sequence& steps, const config::options& next) {
-  if (!next.jetstream.is_on) return;
-  if (!options_.jetstream.is_on) {
-    add_opening(steps, next);
-    return add_start(steps, next, [] { return false; });
-  }
-  if (!is_on()) return;
-  steps.attempt([this, &next] { return check_advisories(next, plan_.terms.version, program_); });
-  const configured_accounts before = plan_.terms.accounts;
-  if (const auto command = needed_measurement(options_, next, before)) {
-    steps.then([this, command] {
-      usage_.reset();
-      if (keeper_) keeper_->command(*command);
-    });
-    steps.wait([this] { return usage_ || started_id_.empty(); }, keeper_reply_time_max);
-  }
-  steps.attempt([this, &next, before] {
-    const result<engine_usage> usage = parse_usage(usage_.value_or("there is no reply"));
-    const auto* const running = started_id_.empty() ? nullptr : &usage;
-    if (result<> safe = check_store_limits(options_, next, running); !safe) return safe;
-    return check_reservations(next, before, running);
-  });
-  add_field_check(steps, next);
-}
-
-/// Only the engine's program can validate the fields that are passed on as they are.
-void storage_engine::add_field_check(step_sequence& steps, const config::options& next) {
-  const auto text = [](const config::entry& one) { return one.key + ":" + printed(one.content); };
-  if (std::ranges::equal(options_.jetstream.passed, next.jetstream.passed, {}, text, text)) return;
-  steps.then([this, &next] {
-    checked_.reset();
-    const std::string body = config::derive_engine_configuration(next, plan_.terms).body;
-    // An engine that is down may need this very change.
-    if (!keeper_ || !keeper_->send_file(keeper_command::check, body)) checked_ = "";
-  });
-  steps.wait([this] { return checked_.has_value(); }, keeper_reply_time_max);
-  steps.attempt([this] {
-    const std::string error =
-        checked_.value_or("timeout while the storage engine checks the configuration");
-    return result<>{error.empty(), error};
-  });
-}
 
 void storage_engine::commit(const protocol::server_info& identity) {
   if (is_on() && !options_.jetstream.is_on) {
