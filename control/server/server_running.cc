@@ -128,7 +128,11 @@ std::optional<int> server::obey(int signal) {
       if (is_leaving()) break;  // lame duck ends the server
       return exit_after_sigterm;
     case SIGHUP: is_reload_wanted_ = true; break;
-    case SIGUSR1: reopen_log(log_); break;
+    case SIGUSR1:
+      reopen_log(log_);
+      // A waiting reload may have opened the next log file before it was rotated.
+      if (!reload_steps_.empty()) reload_steps_.then([this] { reopen_log(log_); });
+      break;
     case SIGUSR2: enter_lame_duck(); break;
     default: break;
   }
