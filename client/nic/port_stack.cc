@@ -67,7 +67,7 @@ port_stack::port_stack(const port::nic_spec& nic, const net::link_options& addre
       local_{addresses.address.address, 0},
       link_(addresses, queue_, timers_, choices_),
       tcp_({}, queue_.frames(), memory_, link_, timers_, new_secret(), choices_,
-           queue_.capabilities()) {
+           queue_.capabilities(), tasks_) {
   link_.report_path_errors_to(tcp_);
 }
 
@@ -103,7 +103,11 @@ void port_stack::advance(clock::time_point now) {
   for (tcp_channel* const each : holders_) each->release_frames();
   holders_.clear();
   receive_frames(instant_of(now));
-  tcp_.deliver(instant_of(now));
+  // The application may not call again soon, so no input waits for another iteration.
+  do {
+    tasks_.begin(instant_of(now));
+    tasks_.run([] {});
+  } while (tasks_.has_work() && link_.room() > 0);
   timers_.advance(instant_of(now));
   send(now);
 }

@@ -42,9 +42,15 @@ class port_stack final : public own_stack, public std::enable_shared_from_this<p
     void on_ended(stream::end_reason, instant) override {}
   };
 
+  struct steady_clock final : stream::work_clock {
+    instant read() noexcept override { return instant(clock::now().time_since_epoch()); }
+  };
+
   void receive_frames(instant now);
 
   // In the order in which they need each other.
+  steady_clock clock_;
+  stream::scheduler tasks_{clock_};
   arena memory_;
   std::unique_ptr<port::port> nic_;
   packet_queue& queue_;

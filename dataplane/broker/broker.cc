@@ -20,15 +20,18 @@ constexpr std::uint64_t first_control_id = std::uint64_t{1} << 63U;
 }  // namespace
 
 broker::broker(const options& rules, const protocol::server_info& identity, arena& memory,
-               timer_wheel& timers, random& choices, const siphash_key& secret, id_source& ids,
-               event_sink& events, const crossing::peer_workers& place)
-    : state_(std::make_unique<client_state>(rules, identity, memory, timers, choices, secret, ids,
-                                            events, place)),
+               timer_wheel& timers, stream::scheduler& tasks, random& choices,
+               const siphash_key& secret, id_source& ids, event_sink& events,
+               const crossing::peer_workers& place)
+    : state_(std::make_unique<client_state>(rules, identity, memory, timers, tasks, choices, secret,
+                                            ids, events, place)),
       links_(*state_, place.ending),
       routes_(*state_, links_, protocol::link_kind::route),
       gateways_(*state_, links_, protocol::link_kind::gateway),
       engine_(*state_, links_),
-      leaves_(*state_, links_) {}
+      leaves_(*state_, links_) {
+  state_->destroy = [this](client_session& gone) { destroy(gone); };
+}
 
 broker::~broker() = default;
 
@@ -98,9 +101,11 @@ bool broker::receive(instant now) {
     state_->recent->set_time(now);
     state_->latency.subscribe_to_reports();
   }
-  state_->make_room_for_replies(now);
+  if (state_->over_share != nullptr || state_->replies_lack_room)
+    state_->make_room_for_replies(now);
   state_->weigh_output();
-  const bool judged = state_->logins.receive(now);
+  if (mqtt_ != nullptr) mqtt_->now = now;
+  const bool judged = state_->logins.poll(now);
   return state_->arrivals.receive(now) || judged;
 }
 
@@ -112,59 +117,20 @@ bool broker::is_settled() const noexcept {
   return state_->peers.is_settled() && !state_->fanouts.has_unfinished();
 }
 
-void broker::flush(instant now, stream::work_budget& budget) {
-  state_->peers.resume(now);
-  state_->stopped.resume(now);
-  if (budget.is_output_behind())
-    state_->fanouts.postpone();
-  else
-    state_->fanouts.resume(now, budget);
-  if (mqtt_ != nullptr) mqtt_->run(now);
+void broker::poll(instant now) {
+  if (!state_->peers.alone()) state_->peers.resume(now);
+  state_->fanouts.poll(now);
   if (state_->traces.has_traces()) state_->traces.settle(now);
-  if (state_->own.has_posted()) state_->own.publish_posted(now);
-  if (to_review_ > 0 || reviews_again_ || !state_->reviews.empty()) review_some(now);
-  if (to_tell_ > 0) tell_some(now);
-  if (!links_.empty()) run_links(now);
-  state_->peers.publish();
-  state_->flushes.run(now, state_->fanouts.take_was_cut(), budget);
-  clean_up();
+  if (links_.empty()) return;
+  routes_.poll(now);
+  gateways_.poll(now);
+  engine_.poll(now);
+}
+
+void broker::commit() {
+  if (!state_->peers.alone()) state_->peers.wake_peers();
   state_->tenants.count_system_traffic(state_->counts);
   if (state_->tenants.has_unsent_demand()) state_->tenants.send_demand();
-  state_->peers.wake_peers();
-}
-
-void broker::run_links(instant now) {
-  links_.run(now);
-  routes_.run(now);
-  leaves_.run(now);
-  gateways_.run(now);
-  engine_.run(now);
-  links_.flush_interest(now);
-}
-
-void broker::clean_up_links() {
-  routes_.clean_up();
-  leaves_.clean_up();
-  gateways_.clean_up();
-  engine_.clean_up();
-}
-
-bool broker::links_have_work() const noexcept {
-  return links_.has_work() || routes_.has_work() || gateways_.has_work() || engine_.has_work() ||
-         leaves_.has_work();
-}
-
-void broker::clean_up() {
-  if (!links_.empty()) clean_up_links();
-  while (!state_->ending.empty() && state_->retirable > 0) {
-    client_session& closed = state_->ending.front();
-    if (!closed.is_open()) closed.release_input();
-    closed.subscribed().remove_some();
-    if (closed.subscribed().size() > 0) break;
-    state_->ending.pop_front();
-    if (closed.is_gone()) destroy(closed);
-  }
-  state_->retirable = retired_per_turn;
   if (state_->fanouts.has_unfinished())
     state_->interest.release_retired(state_->fanouts.oldest());
   else
@@ -188,11 +154,7 @@ void broker::destroy(client_session& gone) {
 }
 
 bool broker::has_work() const noexcept {
-  return state_->fanouts.has_work() || state_->flushes.has_work() || !state_->ending.empty() ||
-         state_->stopped.has_work() || (!links_.empty() && links_have_work()) || to_tell_ > 0 ||
-         to_review_ > 0 || !state_->reviews.empty() || state_->own.has_posted() ||
-         state_->logins.has_work() || state_->tenants.has_unsent_demand() ||
-         (mqtt_ != nullptr && mqtt_->has_work());
+  return state_->tasks.has_work() || state_->tenants.has_unsent_demand();
 }
 
 void broker::apply(const options& rules, const protocol::server_info& identity, bool tells,
@@ -208,6 +170,7 @@ void broker::apply(const options& rules, const protocol::server_info& identity, 
     // Starting anew at each update would never reach the first sessions.
     reviews_again_ = to_review_ > 0;
     if (!reviews_again_) to_review_ = sessions_.size();
+    state_->tasks.wake(reviewing_, stream::work_class::background);
   }
   engine_.on_snapshot(now);
   if (changed.clients) state_->surplus.close(now);
@@ -216,6 +179,7 @@ void broker::apply(const options& rules, const protocol::server_info& identity, 
   if (!tells && !changed.payload) return;
   ++state_->info_number;
   to_tell_ = sessions_.size();
+  state_->tasks.wake(telling_, stream::work_class::background);
 }
 
 void broker::review(const auth::user_mapping& successors) noexcept {
@@ -224,18 +188,18 @@ void broker::review(const auth::user_mapping& successors) noexcept {
   leaves_.review_later(successors);
   if (mqtt_ != nullptr) mqtt_->review_retained_messages();
   to_review_ = sessions_.size();
+  state_->tasks.wake(reviewing_, stream::work_class::background);
 }
 
 bool broker::is_reviewing() const noexcept {
   return to_review_ > 0 || !state_->reviews.empty() || leaves_.is_reviewing();
 }
 
-void broker::review_some(instant now) {
+void broker::review_next(instant now) {
   to_review_ = std::min(to_review_, sessions_.size());  // see places()
-  for (std::size_t i = 0; i < reviewed_per_turn && to_review_ > 0; ++i)
-    sessions_[--to_review_]->review(successors_, now);
+  if (to_review_ > 0) sessions_[--to_review_]->review(successors_, now);
   if (to_review_ == 0 && std::exchange(reviews_again_, false)) to_review_ = sessions_.size();
-  state_->reviews.resume(now);
+  if (to_review_ > 0) state_->tasks.wake(reviewing_, stream::work_class::background);
 }
 
 void broker::close_account_surplus(instant now) {
@@ -253,10 +217,10 @@ std::optional<account_summary> broker::account(std::size_t place) const noexcept
   return static_cast<const account_summary&>(*used[place]);
 }
 
-void broker::tell_some(instant now) {
+void broker::tell_next(instant now) {
   to_tell_ = std::min(to_tell_, sessions_.size());  // see places()
-  for (std::size_t i = 0; i < told_per_turn && to_tell_ > 0; ++i)
-    sessions_[--to_tell_]->tell_info(now);
+  if (to_tell_ > 0) sessions_[--to_tell_]->tell_info(now);
+  if (to_tell_ > 0) state_->tasks.wake(telling_, stream::work_class::background);
 }
 
 void broker::leave(duration grace, duration length, instant now) {
@@ -289,6 +253,7 @@ void broker::shutdown(instant now) {
   leaving_.reset();
   state_->is_shut_down = true;
   state_->bridge.shutdown();
+  if (mqtt_ != nullptr) mqtt_->shutdown();
   routes_.shutdown(now);
   leaves_.shutdown(now);
   gateways_.shutdown(now);

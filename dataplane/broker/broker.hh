@@ -16,7 +16,7 @@
 #include "dataplane/broker/summaries.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "dataplane/stream/connection.hh"
-#include "dataplane/stream/work_budget.hh"
+#include "dataplane/stream/scheduler.hh"
 #include "protocol/server_info.hh"
 
 #include <cstddef>
@@ -37,16 +37,17 @@ class traffic_insight;
 /// carries messages from publishers to subscribers. Received bytes go in, final bytes come out; it
 /// knows no transport.
 ///
-/// Lives on one worker's thread; its timers are in the wheel that is handed in. After the input and
-/// the timers of each iteration comes one flush(). An idle client uses no arena memory.
+/// Lives on one worker's thread; its timers and tasks are in the wheel and the scheduler that are
+/// handed in. An idle client uses no arena memory.
 class broker final : public stream::acceptor, private client_closer {
  public:
   /// All references outlive the broker, except `options`, and `identity`, which only has to live
   /// until the next apply(). `identity`: what INFO says, except `headers`, `max_payload` and the
   /// fields of each client. `secret`: key for hashes of what peers send. The lanes lead to the
   /// brokers of other workers.
-  broker(const options&, const protocol::server_info& identity, arena&, timer_wheel&, random&,
-         const siphash_key& secret, id_source&, event_sink&, const crossing::peer_workers& = {});
+  broker(const options&, const protocol::server_info& identity, arena&, timer_wheel&,
+         stream::scheduler&, random&, const siphash_key& secret, id_source&, event_sink&,
+         const crossing::peer_workers& = {});
   ~broker();
   broker(const broker&) = delete;
   broker& operator=(const broker&) = delete;
@@ -71,15 +72,12 @@ class broker final : public stream::acceptor, private client_closer {
   [[nodiscard]] bool has_news() noexcept;
   /// Other workers have taken everything from this one and hold none of its memory.
   [[nodiscard]] bool is_settled() const noexcept;
-  /// Continues wide fan-outs, then flushes each connection with new output once, within the budgets
-  /// of the options.
-  void flush(instant now, stream::work_budget&);
-  /// The same without a limit in time.
-  void flush(instant now) {
-    stream::work_budget untimed;
-    flush(now, untimed);
-  }
-  /// Whether flush() left work for the next iteration.
+  /// Continues what waits for other threads. Once per iteration, after the timers.
+  void poll(instant now);
+  /// Wakes the workers that have new records, and frees retired subscriptions. After tasks have
+  /// run.
+  void commit();
+  /// Whether work is left for the next iteration.
   [[nodiscard]] bool has_work() const noexcept;
   /// Applies another snapshot, also to connected clients; a write deadline that runs ends as it
   /// began. `tells`: clients that understand it get a new INFO, some per iteration. Closes clients
@@ -102,7 +100,7 @@ class broker final : public stream::acceptor, private client_closer {
   void shutdown(instant now);
 
   [[nodiscard]] const counters& counts() const noexcept;
-  /// Messages that this iteration passed to transports; for measurements, after flush().
+  /// Messages that this iteration passed to transports; for measurements, after commit().
   [[nodiscard]] flushed_ages& flushed() noexcept;
   /// Clients whose connection has not ended.
   [[nodiscard]] std::size_t sessions() const noexcept;
@@ -176,15 +174,9 @@ class broker final : public stream::acceptor, private client_closer {
 
   [[nodiscard]] stream::handler* accept_client(stream::connection&, bool is_mqtt, instant now);
   [[nodiscard]] mqtt_service& mqtt_side();
-  /// Removes the subscriptions of closed clients, a bounded number per iteration.
-  void clean_up();
-  // Only while there are links to other servers.
-  void run_links(instant now);
-  void clean_up_links();
-  [[nodiscard]] bool links_have_work() const noexcept;
   void destroy(client_session&);
-  void tell_some(instant now);
-  void review_some(instant now);
+  void tell_next(instant now);
+  void review_next(instant now);
   std::size_t close_some(std::size_t count, instant now) override;
 
   std::unique_ptr<client_state> state_;
@@ -199,6 +191,8 @@ class broker final : public stream::acceptor, private client_closer {
   const auth::user_mapping* successors_ = nullptr;  ///< null: only accounts are reviewed
   std::size_t to_review_ = 0;   ///< one past the highest place that was not reviewed yet
   bool reviews_again_ = false;  ///< an account has changed during the review
+  stream::job<broker, &broker::tell_next> telling_{*this};
+  stream::job<broker, &broker::review_next> reviewing_{*this};
   std::optional<lame_duck> leaving_;
   std::vector<std::unique_ptr<client_session>> sessions_;
   std::unique_ptr<client_session> control_;  ///< wirebird-control; null: it is not connected

@@ -19,10 +19,10 @@ std::string worker_name(const siphash_key& secret, std::string server_id, unsign
 }  // namespace
 
 broker_state::broker_state(const options& rules_, const protocol::server_info& identity,
-                           arena& memory_, timer_wheel& timers_, random& choices_,
-                           const siphash_key& secret_, id_source& ids_, event_sink& events_,
-                           const crossing::peer_workers& place)
-    : flow_state(rules_, memory_, timers_, events_),
+                           arena& memory_, timer_wheel& timers_, stream::scheduler& tasks_,
+                           random& choices_, const siphash_key& secret_, id_source& ids_,
+                           event_sink& events_, const crossing::peer_workers& place)
+    : flow_state(rules_, memory_, timers_, tasks_, events_),
       choices(choices_),
       secret(secret_),
       ids(ids_),
@@ -43,6 +43,7 @@ broker_state::broker_state(const options& rules_, const protocol::server_info& i
   if (rules.gateway.is_on()) interest.note_in(*(recent = std::make_unique<recent_interest>()));
   interest.use(tenants, place.self);
   if (peers.alone()) return;
+  flushes.publish_first(peers);
   interest.listen(peers);
   linked.listen(peers);
 }

@@ -28,8 +28,9 @@ namespace wirebird::broker {
 /// What all connections of one worker share: flow control, subscriptions, fan-outs and the links to
 /// other workers. Owned by the broker, on its thread.
 struct broker_state : flow_state {
-  broker_state(const options&, const protocol::server_info&, arena&, timer_wheel&, random&,
-               const siphash_key&, id_source&, event_sink&, const crossing::peer_workers&);
+  broker_state(const options&, const protocol::server_info&, arena&, timer_wheel&,
+               stream::scheduler&, random&, const siphash_key&, id_source&, event_sink&,
+               const crossing::peer_workers&);
 
   random& choices;
   siphash_key secret;
@@ -43,7 +44,7 @@ struct broker_state : flow_state {
   subject_mapper mapper{*this, names, choices};
   batch_output output{*this, linked, peers};
   peer_choice choice{peers.self(), routes, linked, output.links, choices};
-  fanout fanouts{*this, interest, peers, output, choice, choices};
+  fanout fanouts{*this, tasks, interest, peers, output, choice, choices};
   /// The bridge publishes latency reports, and such a report may be a response that it has to take.
   own_messages own{*this, interest, output, fanouts, bridge};
   latency_tracker latency;
@@ -52,7 +53,7 @@ struct broker_state : flow_state {
   tracer traces;
   arrived_messages arrived{
       {*this, interest, linked, peers, output, choice, fanouts, bridge, traces, choices}};
-  lane_reader arrivals{*this, interest, linked, routes, peers.table(), fanouts, arrived};
+  lane_reader arrivals{*this, interest, linked, routes, peers.table(), tasks, arrived};
   std::size_t leaf_subscriptions = 0;  ///< of the peers of this worker's open leaf connections
 };
 

@@ -8,48 +8,31 @@
 #include <cstdint>
 #include <string_view>
 
-/// Every bound of the broker that is not an option, with the reason for its value.
+/// Bounds that several parts of the broker share. stream/scheduler.hh has the limits in time.
 namespace wirebird::broker {
 
 using namespace std::chrono_literals;
 
-// Work of one iteration: other sessions wait for it, so all together it stays below a millisecond.
+// The size of steps.
 /// A fan-out to so many subscribers is never spread over iterations.
 inline constexpr std::size_t narrow_steps = 64;
-/// Copying so many bytes of payload costs about as much as one small delivery.
-inline constexpr std::uint32_t copied_bytes_per_step = 512;
-/// A publisher is busy if one read brings more than this.
-inline constexpr std::size_t quiet_read_bytes_max = 1024;
-/// After this time its message may use the whole lane, so that quiet publishers cannot starve it.
+/// After this time a busy publisher's message may use the whole lane, so that quiet publishers
+/// cannot starve it.
 inline constexpr duration busy_wait_max = 1ms;
 /// A new block of output for the messages of a busy publisher has at least this size.
 inline constexpr std::uint32_t busy_outlet_bytes = 4096;
 /// Messages that are so many bytes together are written once for all subscribers with the same sid;
 /// fewer are copied to each.
 inline constexpr std::size_t shared_text_min = 512;
-/// What handing a connection's output to its transport costs beyond its bytes, in bytes: a system
-/// call of about 5 us.
-inline constexpr std::size_t flush_cost_bytes = 16 * 1024;
-/// Fan-outs get this part of their budget while output that is due could not be flushed.
-inline constexpr std::uint32_t fanout_share_when_behind = 4;
-/// Subscriptions of closed clients that leave the table per iteration: about 100 us of work.
-inline constexpr std::size_t retired_per_turn = 512;
+/// Changes of the subject table, and slots of a walk over it, between two readings of the clock.
+inline constexpr std::size_t changes_per_step = 16;
+inline constexpr std::uint32_t slots_per_step = 32;
 /// returns: for how many ordinary subscriptions this one counts in such limits. The table has a
 /// node for each token of a pattern, and a pattern can have thousands of tokens.
 [[nodiscard]] constexpr std::size_t table_work_of(std::string_view pattern) noexcept {
   return pattern.size() < 64 ? 1
                              : 1 + static_cast<std::size_t>(std::ranges::count(pattern, '.')) / 8;
 }
-
-/// Clients that get a new INFO per iteration: about 250 us.
-inline constexpr std::size_t told_per_turn = 128;
-
-// Output of wide fan-outs waits to be flushed in larger pieces while there is more to come: a
-// system call for a few hundred bytes would cost more than the messages.
-/// Output that is flushed without waiting for more.
-inline constexpr std::size_t bulk_bytes_max = 32 * 1024;
-/// Time that output waits at most.
-inline constexpr duration bulk_wait_max = 10ms;
 
 // Clients' timers.
 /// The first PING after CONNECT measures the round trip: at most this long after it.
@@ -81,24 +64,11 @@ inline constexpr duration first_route_ping_max = 1s;
 inline constexpr duration route_ping_interval_max = 30s;
 /// Gateways cross wide networks, and their round trip decides which one serves a queue group.
 inline constexpr duration gateway_ping_interval_max = 15s;
-/// This server's interest is sent to a new peer in steps of so many slots of the table, and the
-/// interest of a closed one forgotten: up to 20 us per iteration. The next step of sending waits
-/// while so many bytes of output wait for the peer, or this part of max_pending.
-inline constexpr std::uint32_t interest_slots_per_turn = 128;
+/// A list of interest pauses while this much output, or this part of max_pending, awaits its peer.
 inline constexpr std::size_t interest_output_max = std::size_t{1} << 20U;
 inline constexpr std::uint64_t interest_fraction_of_pending = 4;
-/// Leaf connections share such a walk: so many of them, and so many slots and lines per iteration.
+/// Leaf connections that share one walk for their lists.
 inline constexpr std::size_t shared_walk_links_max = 512;
-inline constexpr std::size_t shared_walk_work_per_turn = 1024;
-/// While interest keeps changing, one leaf connection is flushed for it per interval, which takes
-/// about a tenth of the time. So many are flushed in one iteration at most.
-inline constexpr duration interest_flush_interval = 100us;
-inline constexpr int interest_flushes_per_turn = 32;
-/// Changes of interest that the peers of one worker cause per iteration: as much work.
-inline constexpr std::size_t interest_changes_per_turn = 64;
-/// While few messages pass, iterations are short and follow each other soon. Then changes, and
-/// forgetting, take this part of a step, so that a message does not wait for a whole one.
-inline constexpr std::uint32_t interest_share_when_light = 8;
 
 // Service imports.
 /// Imports that one request may pass in a row, and in all branches together. The configuration
@@ -120,12 +90,6 @@ inline constexpr std::size_t unattended_fanouts_max = std::size_t{32} * 1024;
 
 /// Of one line of the trace; the rest is cut.
 inline constexpr std::size_t trace_bytes_max = 32 * 1024;
-
-// New permissions after a reload: about as much work as the above.
-/// Clients whose login is checked per iteration.
-inline constexpr std::size_t reviewed_per_turn = 256;
-/// Slots of indexes of subscriptions that are checked per iteration.
-inline constexpr std::size_t reviewed_slots_per_turn = 1024;
 
 /// Time that the other workers get to close their part of the clients beyond a lowered limit. A
 /// reload waits 2 s for them.

@@ -104,13 +104,6 @@ struct options {
   bool is_deadline_strict = false;    ///< as in peer_timeouts, like the next two
   bool is_gateway_deadline_strict = false;
   bool is_leaf_deadline_strict = false;
-
-  /// Steps of one iteration before wide fan-outs wait for the next: one for each delivery and for
-  /// each 512 B of payload copied, about 50 ns. The other sessions of the worker wait so long.
-  std::uint32_t fanout_budget = 8 * 1024;
-  /// Output handed to transports in one iteration, each connection counted with 16 KiB more; the
-  /// rest follows in the next. About half a millisecond.
-  std::size_t flush_budget_bytes = 1536 * 1024;
 };
 
 /// A control line and a sid from another one fill one arena block at most when they meet in a

@@ -98,7 +98,7 @@ bool address_plan::is_member_of(const ip_address& group) const noexcept {
   });
 }
 
-bool address_plan::is_other_host(const ip_address& address) const noexcept {
+[[gnu::flatten]] bool address_plan::is_other_host(const ip_address& address) const noexcept {
   bool has_family = false;
   for (const local_address& one : ours_) {
     if (!is_own_of_family(one, address)) continue;

@@ -15,11 +15,6 @@ inline constexpr std::size_t connections_max = 512;
 /// page that its client has not read.
 inline constexpr std::size_t waiting_bytes_max = 128 * 1024;
 
-/// Connections served in one iteration, to either side, and about how many bytes. The others keep
-/// their place in the queue. Each write wakes control, which costs 8 us.
-inline constexpr std::size_t flushes_per_iteration = 8;
-inline constexpr std::size_t flush_bytes_per_iteration = 64 * 1024;
-
 /// After the client has closed its half, how long control may pause before both sides are closed:
 /// before its answer is complete, and after that.
 inline constexpr auto patience_after_end = std::chrono::seconds(30);

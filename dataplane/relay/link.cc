@@ -44,7 +44,7 @@ void link::announce_client() {
 }
 
 void link::touch() noexcept {
-  if (!list_hook<touched_tag>::is_linked()) owner_.touched_.push_back(*this);
+  owner_.tasks_.wake(*this, stream::work_class::background);
 }
 
 void link::stop_counting() noexcept {
@@ -80,14 +80,10 @@ void link::abort(instant now) {
   touch();
 }
 
-std::size_t link::flush(instant now) {
-  std::size_t bytes = 0;
-  for (side* each : {&client_, &control_}) {
-    if (each->end == nullptr) continue;
-    bytes += each->end->output().size();
-    each->end->flush(now);
-  }
-  return bytes;
+void link::step(instant now) {
+  if (is_over()) return owner_.remove(*this);
+  for (side* each : {&client_, &control_})
+    if (each->end != nullptr) each->end->flush(now);
 }
 
 void link::move(side& from, slice_queue& unread, instant now) {

@@ -15,14 +15,14 @@ namespace wirebird::relay {
 class link final
     : public timer,  // tries again after a lack of memory, or closes after the client has ended
       public list_hook<quiet_tag>,
-      public list_hook<touched_tag> {
+      public stream::task {
  public:
   link(relay&, stream::connection& client) noexcept;
 
   /// Connects to control, or sends the client a 503.
   void start(instant now);
-  /// returns: the number of bytes sent.
-  std::size_t flush(instant now);
+  /// Flushes both sides, or removes a link that has ended.
+  void step(instant now) override;
   /// Closes both sides after their last bytes.
   void close(instant now);
   /// Aborts both sides.

@@ -8,8 +8,8 @@
 
 namespace wirebird::relay {
 
-relay::relay(control_dialer& control, timer_wheel& timers) noexcept
-    : control_(control), timers_(timers), open_max_(connections_max) {}
+relay::relay(control_dialer& control, timer_wheel& timers, stream::scheduler& tasks) noexcept
+    : control_(control), timers_(timers), tasks_(tasks), open_max_(connections_max) {}
 
 relay::~relay() = default;
 
@@ -36,25 +36,11 @@ void relay::make_room(instant now) {
   open_.front().abort(now);
 }
 
-void relay::flush(instant now) {
-  intrusive_list<link, touched_tag> turn;
-  turn.splice_back(touched_);
-  std::size_t flushed = 0;
-  std::size_t bytes = 0;
-  while (!turn.empty() && flushed < flushes_per_iteration && bytes < flush_bytes_per_iteration) {
-    link& next = turn.pop_front();
-    if (!next.is_over()) {
-      bytes += next.flush(now);
-      ++flushed;
-      continue;
-    }
-    const std::size_t position = next.position;
-    std::swap(links_[position], links_.back());
-    links_[position]->position = position;
-    links_.pop_back();
-  }
-  turn.splice_back(touched_);
-  touched_.splice_back(turn);
+void relay::remove(const link& ended) noexcept {
+  const std::size_t position = ended.position;
+  std::swap(links_[position], links_.back());
+  links_[position]->position = position;
+  links_.pop_back();
 }
 
 void relay::shutdown(instant now) {

@@ -4,6 +4,7 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/relay/counters.hh"
 #include "dataplane/stream/connection.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>
 #include <memory>
@@ -13,7 +14,6 @@ namespace wirebird::relay {
 
 class link;
 struct quiet_tag;
-struct touched_tag;
 
 /// Opens connections to the HTTP server of wirebird-control.
 class control_dialer {
@@ -30,11 +30,10 @@ class control_dialer {
 /// the PROXY protocol (version 1) with the client's address. If control is not running, or ends
 /// before it has sent anything, the client gets a short 503.
 ///
-/// limits.hh bounds it. Used by one worker; timers fire from the given wheel; needs one flush() per
-/// iteration.
+/// limits.hh bounds it. Used by one worker; timers fire from the given wheel.
 class relay final : public stream::acceptor {
  public:
-  relay(control_dialer&, timer_wheel&) noexcept;
+  relay(control_dialer&, timer_wheel&, stream::scheduler&) noexcept;
   ~relay();
   relay(const relay&) = delete;
   relay& operator=(const relay&) = delete;
@@ -43,11 +42,6 @@ class relay final : public stream::acceptor {
   /// Lowers the number of connections when there are few open files. At least 1, at most
   /// connections_max.
   void limit(std::size_t connections) noexcept;
-  /// Flushes written bytes, once per connection and for a limited number of them, and removes ended
-  /// connections.
-  void flush(instant now);
-  /// Whether some connections wait for the next flush().
-  [[nodiscard]] bool has_work() const noexcept { return !touched_.empty(); }
   /// Closes all connections after their last bytes.
   void shutdown(instant now);
 
@@ -57,15 +51,16 @@ class relay final : public stream::acceptor {
 
  private:
   friend class link;
+  void remove(const link&) noexcept;
   void make_room(instant now);
 
   control_dialer& control_;
   timer_wheel& timers_;
+  stream::scheduler& tasks_;
   counters counts_;
   intrusive_list<link, quiet_tag> open_;  ///< quiet for the longest time first
   std::size_t open_count_ = 0;
   std::size_t open_max_;
-  intrusive_list<link, touched_tag> touched_;  ///< connections to flush or to remove
   std::vector<std::unique_ptr<link>> links_;
 };
 

@@ -4,6 +4,7 @@
 #include "dataplane/sockets/limits.hh"
 #include "dataplane/sockets/rings/ring_channel.hh"
 #include "dataplane/sockets/socket_error.hh"
+#include "dataplane/sockets/transport.hh"
 
 #include <utility>
 
@@ -24,7 +25,7 @@ connection::connection(transport_state& shared, precedence which, int descriptor
       local_(local),
       descriptor_(descriptor),
       slot_(slot),
-      line_(which == precedence::first ? line_kind::opening : line_kind::second) {}
+      precedence_(which) {}
 
 connection::~connection() {
   close_socket();
@@ -52,24 +53,13 @@ stream::path_facts connection::facts() const noexcept {
   return kernel_facts(descriptor_);
 }
 
-waiting_line& connection::line() noexcept {
-  if (line_ == line_kind::second) return shared_.line_of(line_);
-  if (phase_ != phase::open || ready_.has_end()) return shared_.line_of(line_kind::closing);
-  const bool has_input = offer_due_ || ready_.is_readable();
-  if (!has_input) return shared_.line_of(send_due_ ? line_kind::draining : line_);
-  return shared_.line_of(meter_.is_backlogged(shared_.polled_at) ? line_kind::backlogged : line_);
-}
-
-void connection::mark_due() noexcept {
-  if (!list_hook<due_tag>::is_linked()) line().due.push_back(*this);
-}
-
-void connection::wake() noexcept {
-  if (list_hook<due_tag>::is_linked()) return;
-  waiting_line& own = line();
-  const bool is_in_crowd =
-      &own == &shared_.line_of(line_kind::established) && ++shared_.wakes > wakes_per_poll;
-  (is_in_crowd ? shared_.line_of(line_kind::opening) : own).due.push_back(*this);
+stream::work_class connection::class_at(instant now) const noexcept {
+  using enum stream::work_class;
+  if (precedence_ == precedence::second) return background;
+  if (phase_ != phase::open || connecting_) return transition;
+  if (offer_due_ || (ready_.is_readable() && may_read()) || is_peer_gone())
+    return meter_.class_at(now, ready_.has_end());
+  return send_due_ ? stream::work_class::send : interactive;
 }
 
 void connection::await_connected(int error) noexcept {
@@ -88,10 +78,7 @@ void connection::on_ready(std::uint32_t events) noexcept {
   if (connecting_) mark_due();
   const bool reads =
       ready_.is_readable() && (phase_ != phase::open || may_read() || ready_.is_hung_up());
-  if (reads && shared_.polled_at >= dormant_at_)
-    wake();
-  else if (reads || send_due_)
-    mark_due();
+  if (reads || send_due_) mark_due();
 }
 
 void connection::resume_reading() noexcept {
@@ -121,16 +108,16 @@ void connection::abort(instant) {
   end(stream::end_reason::aborted_by_us);
 }
 
-void connection::on_deadline() {
+void connection::on_deadline(instant now) {
   if (phase_ == phase::closing) {
     reset_socket();
     end(stream::end_reason::timed_out);
-  } else if (int queued = 0; line_ == line_kind::second && !is_peer_gone() &&
+  } else if (int queued = 0; precedence_ == precedence::second && !is_peer_gone() &&
                              ioctl(descriptor_, TIOCOUTQ, &queued) == 0 && queued > 1) {
     // Late input to a closed socket would reset it, and a slow HTTP client would lose the rest of
     // its answer. The kernel ends the socket if that client stops reading.
     set_user_timeout(std::chrono::seconds(60));
-    shared_.timers.arm(deadline_, shared_.polled_at + linger_time_max);
+    shared_.timers.arm(deadline_, now + linger_time_max);
   } else {
     close_socket();
     mark_due();
@@ -162,18 +149,19 @@ void connection::wait_for_memory(instant now) {
   if (!list_hook<aside_tag>::is_linked()) shared_.starved.add(*this, now);
 }
 
-connection::outcome connection::take_turn(instant now, stream::work_budget& budget,
-                                          std::size_t& moved_bytes) {
-  if (send_due_) moved_bytes += send(now);
-  if (phase_ == phase::open) turn_while_open(now, budget, moved_bytes);
-  if (phase_ == phase::open) return outcome::stays;
+void connection::step(instant now) {
+  if (shared_.tasks.reassign(*this, class_at(now))) return;
+  if (send_due_) send(now);
+  if (phase_ == phase::open) turn_while_open(now);
+  if (phase_ != phase::open) unread_.clear(shared_);
+  shared_.block.release();
+  if (phase_ == phase::open) return;
 
   if (reason_ == stream::end_reason::aborted_by_us) reset_socket();
-  unread_.clear(shared_);
-  if (ready_.is_readable() && descriptor_ >= 0) discard(moved_bytes);
+  if (ready_.is_readable() && descriptor_ >= 0) discard();
   if (phase_ == phase::closing && (failure_ || output().empty())) finish_close(now);
-  if (phase_ == phase::ended) return outcome::ended;
-  return phase_ == phase::lingering && descriptor_ < 0 ? outcome::gone : outcome::stays;
+  if (phase_ == phase::ended) return shared_.owner.end(*this, now);
+  if (phase_ == phase::lingering && descriptor_ < 0) shared_.owner.release(*this);
 }
 
 // The first event of a socket that connects tells that it has, or why not.
@@ -192,17 +180,15 @@ bool connection::finish_connecting() {
   return true;
 }
 
-void connection::turn_while_open(instant now, stream::work_budget& budget,
-                                 std::size_t& moved_bytes) {
+void connection::turn_while_open(instant now) {
   if (connecting_ && !finish_connecting()) return;
   if (std::exchange(progress_due_, false)) user().on_progress(now);
   if (phase_ != phase::open) return;
 
   if (offer_due_) {
-    if (!paused_) offer(now);
-    if (meter_.is_backlogged(now)) budget.on_bulk_input();
+    if (!paused_) offer(0, now);
   } else if (ready_.is_readable() && may_read()) {
-    read_quantum(now, budget, moved_bytes);
+    if (const std::size_t bytes = receive(now); bytes > 0) offer(bytes, now);
   }
   if (phase_ != phase::open) return;
 

@@ -6,7 +6,7 @@
 #include "dataplane/sockets/transport_state.hh"
 #include "dataplane/sockets/unread_input.hh"
 #include "dataplane/stream/connection.hh"
-#include "dataplane/stream/input_meter.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -23,19 +23,19 @@ namespace wirebird::sockets {
 /// unread or unsent.
 ///
 /// What its handler does to it (flush, close, resume_reading, ...) writes to the socket at most and
-/// puts it in line for a turn; handlers are called from turns only, so calls never nest.
+/// wakes its task; handlers are called from its steps only, so calls never nest.
 ///
 ///     open --close()--> closing --all sent--> ended --on_ended()--> lingering --> gone
 ///       \---abort(), peer reset, close_time_max---^        \------------------------^
 class connection final : public stream::connection,
-                         public list_hook<due_tag>,
+                         public stream::task,
                          public list_hook<aside_tag> {
  public:
   /// Takes over `descriptor`, a connected and non-blocking socket; see await_connected(). `slot`:
   /// the owner's name for it.
   connection(transport_state& shared, precedence, int descriptor, const endpoint& remote,
              const endpoint& local, std::uint32_t slot) noexcept;
-  ~connection();
+  ~connection() override;
 
   // stream::connection
   void flush(instant now) override;
@@ -62,65 +62,50 @@ class connection final : public stream::connection,
   void become_local() noexcept;
   /// Replaces on_ready() for the events of such a socket.
   void on_local_events(std::uint32_t events) noexcept;
-  /// What a turn left behind.
-  enum class outcome : std::uint8_t {
-    stays,
-    ended,  ///< report_end() is due
-    gone,   ///< nothing is left of it: destroy it
-  };
-  /// Reads, writes and calls the handler, one time each at most. `moved_bytes` grows by what came
-  /// and went.
-  [[nodiscard]] outcome take_turn(instant now, stream::work_budget&, std::size_t& moved_bytes);
   /// Tells the handler that it is over. returns: whether the socket lingers; else destroy it.
   [[nodiscard]] bool report_end(instant now);
   /// The socket goes back to the kernel with a RST, at once.
   void reset_socket() noexcept;
   [[nodiscard]] std::uint32_t slot() const noexcept { return slot_; }
   [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
-  void mark_due() noexcept;
+  void mark_due() noexcept { shared_.tasks.wake(*this); }
 
  private:
   enum class phase : std::uint8_t { open, closing, ended, lingering };
   /// Bounds closing and lingering.
   struct deadline final : timer {
     explicit deadline(connection& owner_) noexcept : owner(owner_) {}
-    void on_timer(instant) override { owner.on_deadline(); }
+    void on_timer(instant now) override { owner.on_deadline(now); }
     connection& owner;
   };
 
-  /// returns: the line in which the connection waits for its next turn.
-  [[nodiscard]] waiting_line& line() noexcept;
-  /// Like mark_due(), for a dormant connection that has input.
-  void wake() noexcept;
-  void leave_opening_line() noexcept {
-    if (line_ == line_kind::opening) line_ = line_kind::established;
-  }
+  [[nodiscard]] stream::work_class class_at(instant now) const noexcept;
+  /// Reads, writes and calls the handler, one time each at most.
+  void step(instant now) override;
   /// returns: whether the connection is established.
   [[nodiscard]] bool finish_connecting();
-  void turn_while_open(instant now, stream::work_budget&, std::size_t& moved_bytes);
+  void turn_while_open(instant now);
   [[nodiscard]] bool may_read() const noexcept;
   /// Nothing can be sent any more, and no input arrives beyond what the kernel holds.
   [[nodiscard]] bool is_peer_gone() const noexcept { return ready_.is_hung_up() || failure_; }
-  /// returns: how many new bytes wait to be offered, `bytes_max` at most.
-  [[nodiscard]] std::size_t receive(instant now, std::size_t bytes_max, std::size_t& moved_bytes);
+  /// Reads one quantum. returns: how many new bytes wait to be offered.
+  [[nodiscard]] std::size_t receive(instant now);
   /// Like recv(), from the rings if there are any.
   [[nodiscard]] ssize_t read_some(mutable_bytes into, int flags) noexcept;
   /// Grants the request, or ends the connection with an error.
   void switch_to_rings(std::string_view request, instant now);
-  void read_quantum(instant now, stream::work_budget&, std::size_t& moved_bytes);
-  void offer(instant now);
+  void offer(std::size_t new_bytes, instant now);
   /// Takes from the kernel what the handler has taken, and the rest unless the handler has paused.
   void take_peeked();
-  /// returns: bytes written.
-  std::size_t send(instant now);
+  void send(instant now);
   /// returns: bytes that the kernel took; 0 stops the sending for now.
   [[nodiscard]] std::size_t send_some(instant now);
   [[nodiscard]] ssize_t write_to_socket(instant now) noexcept;
   void on_send_error(int error, instant now);
   void drop_output() noexcept;
-  void discard(std::size_t& moved_bytes);
+  void discard();
   void finish_close(instant now);
-  void on_deadline();
+  void on_deadline(instant now);
   void wait_for_memory(instant now);
   /// Ends without further words to the peer.
   void lose(stream::end_reason);
@@ -132,7 +117,6 @@ class connection final : public stream::connection,
   deadline deadline_;
   unread_input unread_;
   stream::input_meter meter_;
-  instant dormant_at_{};  ///< unless it is read before
   std::unique_ptr<ring_channel> rings_;
   stream::local_peer process_;
   readiness ready_;
@@ -141,7 +125,7 @@ class connection final : public stream::connection,
   int descriptor_;
   std::uint32_t slot_;
   std::size_t discarded_ = 0;  ///< bytes since close()
-  line_kind line_;             ///< where it waits while it is open
+  precedence precedence_;
   phase phase_ = phase::open;
   stream::end_reason reason_{};
   std::optional<stream::end_reason>

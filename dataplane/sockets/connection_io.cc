@@ -14,32 +14,21 @@
 
 namespace wirebird::sockets {
 
-void connection::read_quantum(instant now, stream::work_budget& budget, std::size_t& moved_bytes) {
-  std::size_t quantum = meter_.quantum(budget);
-  if (line_ == line_kind::second && budget.has_sparse_clients())
-    quantum = std::min(quantum, second_read_bytes_max);
-  const std::size_t bytes = receive(now, quantum, moved_bytes);
-  if (bytes == 0) return;
-  dormant_at_ = now + dormant_time;
-  if (line_ != line_kind::established) return offer(now);
-  meter_.measure(budget, bytes, [&] {
-    offer(now);
-    return !paused_;
-  });
-}
-
 ssize_t connection::read_some(mutable_bytes into, int flags) noexcept {
   if (rings_) return rings_->read(into);
   return recv(descriptor_, into.data(), into.size(), MSG_DONTWAIT | flags);
 }
 
-std::size_t connection::receive(instant now, std::size_t bytes_max, std::size_t& moved_bytes) {
+std::size_t connection::receive(instant now) {
   const mutable_bytes room = shared_.block.room();
   if (room.empty()) {
     shared_.counts.reads_without_memory.add();
     wait_for_memory(now);
     return 0;
   }
+  std::size_t bytes_max = meter_.quantum(shared_.tasks);
+  if (precedence_ == precedence::second && shared_.tasks.has_quiet_clients())
+    bytes_max = std::min(bytes_max, second_read_bytes_max);
   const bool may_ask_for_rings = !has_spoken_ && process_.is_local && !rings_;
   const bool saves_memory = unread_.empty() && shared_.has_much_unread();
   // Bytes that stayed in a ring could change before the handler sees them again.
@@ -53,14 +42,10 @@ std::size_t connection::receive(instant now, std::size_t bytes_max, std::size_t&
     list_hook<aside_tag>::unlink();
     (rings_ ? shared_.counts.shm_reads : shared_.counts.receives).add();
     if (may_ask_for_rings && as_text(room.first(size)).starts_with(protocol::shm::request_prefix)) {
-      moved_bytes += line().bounds.first_words_cost_bytes;
       switch_to_rings(as_text(room.first(size)), now);
       return 0;
     }
-    const bool is_first = !std::exchange(has_spoken_, true);
-    moved_bytes +=
-        is_first ? std::max<std::size_t>(size, line().bounds.first_words_cost_bytes) : size;
-    if (size >= established_read_bytes) leave_opening_line();
+    has_spoken_ = true;
     if (peeks) {
       unread_.add_peeked(shared_.block.take(size));
     } else {
@@ -93,10 +78,13 @@ stream::pending_input connection::pending() const noexcept {
   return {bytes, ready_.has_end() || is_peer_gone()};
 }
 
-void connection::offer(instant now) {
+void connection::offer(std::size_t new_bytes, instant now) {
   offer_due_ = false;
   is_offering_ = true;
-  if (!unread_.empty()) user().on_bytes(unread_.bytes(), now);
+  meter_.measure(shared_.tasks, new_bytes, [&] {
+    if (!unread_.empty()) user().on_bytes(unread_.bytes(), now);
+    return !paused_;
+  });
   is_offering_ = false;
   if (unread_.is_peeked()) take_peeked();
   if (phase_ == phase::open) unread_.settle(shared_);
@@ -117,7 +105,7 @@ void connection::take_peeked() {
   }
 }
 
-std::size_t connection::send(instant now) {
+void connection::send(instant now) {
   send_due_ = false;
   if (failure_ && !output().empty()) drop_output();
   std::size_t sent = 0;
@@ -130,12 +118,11 @@ std::size_t connection::send(instant now) {
     if (count == 0) break;
     sent += count;
   }
-  if (sent == 0) return 0;
+  if (sent == 0) return;
   shared_.counts.sent_bytes.add(sent);
-  if (has_spoken_) leave_opening_line();
+  meter_.on_output();
   progress_due_ = true;
   mark_due();
-  return sent;
 }
 
 ssize_t connection::write_to_socket(instant now) noexcept {
@@ -211,7 +198,7 @@ void connection::finish_close(instant now) {
   end(reason_);
 }
 
-void connection::discard(std::size_t& moved_bytes) {
+void connection::discard() {
   std::array<std::uint8_t, 16 * 1024> scrap;  // with MSG_TRUNC, TCP copies nothing
   std::size_t turn_bytes = 0;
   while (ready_.is_readable() && discarded_ < linger_bytes_max &&
@@ -235,7 +222,6 @@ void connection::discard(std::size_t& moved_bytes) {
     break;
   }
   discarded_ += turn_bytes;
-  moved_bytes += turn_bytes;
   shared_.counts.discarded_bytes.add(turn_bytes);
   if (ready_.is_readable() && discarded_ < linger_bytes_max) mark_due();
 }

@@ -17,55 +17,10 @@ inline constexpr std::size_t events_per_poll = 256;
 /// Such calls in one poll while they come back full. The kernel's list is a FIFO, so a connection
 /// can overtake a crowd only after all their events have been taken.
 inline constexpr std::size_t collects_per_poll = 16;
-/// What one poll does at most for the connections of one waiting line. The others keep their
-/// place. Bytes are read, and written in turns; what is more work than the bytes that it moves
-/// counts as more of them.
-struct poll_bounds {
-  std::size_t accepts;                 ///< connections taken from each listener
-  std::size_t turns;                   ///< connections served
-  std::size_t bytes;                   ///< over all of them
-  std::size_t memory;                  ///< taken of the arena, nearly all of it for output
-  std::size_t first_words_cost_bytes;  ///< the first bytes of a connection count for at least this
-  std::size_t end_cost_bytes;          ///< an end counts for this
-};
-/// Four full blocks at most; stream::work_budget limits the time that they may take. A
-/// newcomer costs 30 µs with its greeting, its first words, which ask for a login, and its end 10
-/// µs each, so a storm of them takes a tenth of a millisecond at a time from those that are served.
-/// A turn is 3 µs, and the more there are in a poll the more messages leave together. But 1 MiB of
-/// output is still in the processor's cache when it is flushed, and 3 MiB are not.
-inline constexpr poll_bounds first_bounds{.accepts = 2,
-                                          .turns = 256,
-                                          .bytes = 256 * 1024,
-                                          .memory = 1024 * 1024,
-                                          .first_words_cost_bytes = 64 * 1024,
-                                          .end_cost_bytes = 32 * 1024};
-/// The bounds for connections that are opening, and separately for those that are closing.
-/// Thousands of either kind then delay an established connection by about 0.1 ms in each poll.
-inline constexpr poll_bounds transition_bounds{
-    .accepts = 0,
-    .turns = 32,
-    .bytes = first_bounds.bytes,
-    .memory = first_bounds.memory,
-    .first_words_cost_bytes = first_bounds.first_words_cost_bytes,
-    .end_cost_bytes = first_bounds.end_cost_bytes};
-/// A connection is opening until its peer has been answered, or until one read returns this much.
-inline constexpr std::size_t established_read_bytes = 4096;
-/// Connections that had no input for this long also come in crowds, as when thousands answer one
-/// message. Beyond `wakes_per_poll` of them, they wait with the opening connections.
-inline constexpr auto dormant_time = std::chrono::milliseconds(250);
-inline constexpr std::size_t wakes_per_poll = 32;
-/// A page of control that is relayed costs 17 µs per 16 KiB, a turn that moves less 7 µs, a
-/// newcomer 40 µs: a tenth of a millisecond together.
-inline constexpr poll_bounds second_bounds{.accepts = 2,
-                                           .turns = 16,
-                                           .bytes = 64 * 1024,
-                                           .memory = 1024 * 1024,
-                                           .first_words_cost_bytes = 4 * 1024,
-                                           .end_cost_bytes = 8 * 1024};
-/// One read of such a connection while sparse clients are active.
+/// Connections that one step takes from a listener. Each costs 30 µs with its greeting.
+inline constexpr std::size_t accepts_per_step = 2;
+/// One read of a connection of precedence::second beside quiet clients: 17 µs in the relay.
 inline constexpr std::size_t second_read_bytes_max = 16 * 1024;
-static_assert(first_bounds.bytes >= arena::block_bytes_max);
-static_assert(second_bounds.bytes >= arena::block_bytes_max);
 /// Connections that are tried when those before them were gone again.
 inline constexpr std::size_t accept_attempts_max = 8;
 

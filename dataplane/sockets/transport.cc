@@ -18,8 +18,9 @@ constexpr std::uint32_t no_slot = std::numeric_limits<std::uint32_t>::max();
 constexpr std::uint32_t connection_events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
 }  // namespace
 
-transport::transport(const options& wanted, arena& memory, timer_wheel& timers)
-    : limits_(wanted), host_(memory, timers), first_free_(no_slot) {
+transport::transport(const options& wanted, arena& memory, timer_wheel& timers,
+                     stream::scheduler& tasks)
+    : limits_(wanted), host_(*this, memory, timers, tasks), first_free_(no_slot) {
   limits_.connections_max =
       std::min<std::size_t>(wanted.connections_max, no_slot - wanted.reserved);
   places_.reserve(limits_.connections_max + limits_.reserved);
@@ -47,7 +48,7 @@ int transport::share(accept_balancer& others, std::size_t self, stream::acceptor
 int transport::add_listener(listener::kind kind, precedence which, int descriptor,
                             stream::acceptor& user) {
   auto fresh = std::make_unique<listener>(kind, which, descriptor, listeners_.size() + 1, user,
-                                          poller_, host_.timers, host_.counts, host_.rests);
+                                          poller_, host_);
   const int error = fresh->start();
   if (error == 0) listeners_.push_back(std::move(fresh));
   return error;
@@ -68,34 +69,9 @@ void transport::wait(duration longest) noexcept {
   poller_.collect(longest);
 }
 
-void transport::poll(instant now, stream::work_budget& budget) {
-  host_.polled_at = now;
-  host_.wakes = 0;
-  if (host_.pace.is_due(now, !host_.rings.empty()) || !poller_.events().empty())
-    dispatch_events(now);
-  if (!host_.rings.empty()) host_.rings.poll(now);
-  waiting_line& backlog = host_.line_of(line_kind::backlogged);
-  waiting_line& draining = host_.line_of(line_kind::draining);
-  const auto has_backlog = [&] { return !backlog.due.empty() || !draining.due.empty(); };
-  const instant began = has_backlog() ? budget.read_clock() : never;
-  for (const line_kind kind : {line_kind::closing, line_kind::opening, line_kind::established})
-    if (waiting_line& line = host_.line_of(kind); !line.due.empty()) take_turns(line, now, budget);
-  if (has_backlog()) {
-    const instant start = budget.read_clock();
-    const duration time = budget.grant_backlog(start - std::min(began, start));
-    if (time > duration::zero()) {
-      take_turns(backlog, now, budget, start + time);
-      if (!draining.due.empty()) take_turns(draining, now, budget, budget.read_clock() + time);
-    }
-    if (has_backlog()) budget.on_input_left();
-  }
-  if (waiting_line& second = host_.line_of(line_kind::second); !second.due.empty())
-    take_turns(second, now, budget, budget.read_clock() + budget.slice());
-  host_.block.release();
-}
-
 void transport::dispatch_events(instant now) {
   host_.pace.on_poll(now);
+  host_.block.release();  // its last slices may have been freed since a connection read
   for (std::size_t i = 0; i < collects_per_poll; ++i) {
     // A ring that ended a wait() has done its work; one that is found here must end the next.
     const bool waited = !poller_.events().empty();
@@ -117,7 +93,7 @@ void transport::dispatch(const epoll_event& event, instant now) {
   const auto slot = static_cast<std::uint32_t>(event.data.u64);
   host_.pace.on_activity(now);
   if (generation == 0) {
-    if (slot <= listeners_.size() && listeners_[slot - 1]) accept_from(*listeners_[slot - 1], now);
+    if (slot <= listeners_.size() && listeners_[slot - 1]) host_.tasks.wake(*listeners_[slot - 1]);
     return;
   }
   place& at = places_[slot];
@@ -132,9 +108,7 @@ void transport::dispatch(const epoll_event& event, instant now) {
 }
 
 void transport::accept_from(listener& from, instant now) {
-  const std::size_t most =
-      (from.connections() == precedence::first ? first_bounds : second_bounds).accepts;
-  for (std::size_t i = 0; i < most; ++i) {
+  for (std::size_t i = 0; i < accepts_per_step; ++i) {
     const accepted_socket socket = from.accept(now);
     if (socket.descriptor < 0) return;
     if (!is_for_another(from, socket)) admit(from.user(), from.connections(), socket, now);
@@ -239,33 +213,6 @@ std::uint32_t transport::free_slot() {
 
 std::uint64_t transport::token_of(std::uint32_t slot) const noexcept {
   return std::uint64_t{places_[slot].generation} << 32 | slot;
-}
-
-void transport::take_turns(waiting_line& line, instant now, stream::work_budget& budget,
-                           instant deadline) {
-  intrusive_list<connection, due_tag> turn;
-  turn.splice_back(line.due);
-  std::size_t moved_bytes = 0;
-  const std::size_t memory_max = host_.memory.used_bytes() + line.bounds.memory;
-  for (std::size_t i = 0; i < line.bounds.turns && moved_bytes < line.bounds.bytes &&
-                          host_.memory.used_bytes() < memory_max;
-       ++i) {
-    // Those with more to do have another turn: what they bring together leaves together.
-    if (turn.empty()) turn.splice_back(line.due);
-    if (turn.empty()) return;
-    if (i > 0 && deadline != never && budget.read_clock() >= deadline) break;
-    connection& next = turn.pop_front();
-    const connection::outcome outcome = next.take_turn(now, budget, moved_bytes);
-    if (outcome == connection::outcome::stays) continue;
-    moved_bytes += line.bounds.end_cost_bytes;
-    if (outcome == connection::outcome::ended)
-      end(next, now);
-    else
-      release(next);
-  }
-  // Connections that had no turn stay in front of those that have just had theirs.
-  turn.splice_back(line.due);
-  line.due.splice_back(turn);
 }
 
 void transport::end(connection& ended, instant now) {

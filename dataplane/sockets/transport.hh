@@ -47,13 +47,13 @@ struct listen_result {
 /// non-blocking, readiness from one epoll instance. Only wake() and poll_pace::request_poll() may
 /// be called from elsewhere.
 ///
-/// poll() once per iteration calls handlers and acceptors; nothing else does. Costs one system call
-/// per poll plus one per read and per flush; nothing grows with the number of idle connections.
-/// A transport that ends closes its sockets without a word to their handlers.
+/// poll() wakes connections and listeners, whose steps call handlers and acceptors. Costs one
+/// system call per poll, read and flush; nothing grows with the number of idle connections. A
+/// transport that ends closes its sockets without a word to their handlers.
 class transport {
  public:
   /// All references must outlive the transport. See error().
-  transport(const options&, arena&, timer_wheel&);
+  transport(const options&, arena&, timer_wheel&, stream::scheduler&);
   ~transport();
   transport(const transport&) = delete;
   transport& operator=(const transport&) = delete;
@@ -97,21 +97,16 @@ class transport {
   /// still come. Not from within a handler's call.
   void stop_listening(const stream::acceptor& user) noexcept;
 
-  /// Accepts, reads, completes writes and calls handlers, within the bounds of limits.hh. Never
-  /// waits.
-  void poll(instant now, stream::work_budget&);
-  /// The same without a limit in time.
+  /// Wakes the tasks of the sockets and rings that are ready. Never waits.
   void poll(instant now) {
-    stream::work_budget untimed;
-    poll(now, untimed);
-  }
-  /// Whether poll() would do anything.
-  [[nodiscard]] bool needs_poll(instant now) const noexcept {
-    return !host_.rings.empty() || host_.pace.is_due(now, false) || has_work();
+    if (host_.pace.is_due(now, !host_.rings.empty()) || !poller_.events().empty())
+      dispatch_events(now);
+    if (!host_.rings.empty()) host_.rings.poll(now);
   }
   /// For a worker that sleeps on descriptor(). returns: whether it may sleep now.
   [[nodiscard]] bool prepare_to_sleep() noexcept {
-    return !has_work() && (host_.rings.empty() || host_.rings.prepare_to_sleep());
+    return poller_.events().empty() && !host_.tasks.has_work() &&
+           (host_.rings.empty() || host_.rings.prepare_to_sleep());
   }
   /// Sleeps until a socket is ready, wake() was called since the last wait() or `longest` has
   /// passed; not at all while there is work. The caller then polls, after looking at whatever a
@@ -119,10 +114,6 @@ class transport {
   void wait(duration longest) noexcept;
   /// Any thread: ends the present wait(), or the next one.
   void wake() noexcept { poller_.wake(); }
-  /// Something is due without new readiness.
-  [[nodiscard]] bool has_work() const noexcept {
-    return !poller_.events().empty() || host_.is_any_due();
-  }
 
   /// Connections whose handlers have not had on_ended().
   [[nodiscard]] std::size_t connections() const noexcept { return connections_; }
@@ -131,6 +122,9 @@ class transport {
   [[nodiscard]] const counters& counts() const noexcept { return host_.counts; }
 
  private:
+  friend class connection;
+  friend class listener;
+
   /// Place of one connection; the generation tells an event for it from one for its predecessor.
   struct place {
     std::unique_ptr<connection> occupant;
@@ -150,8 +144,6 @@ class transport {
   [[nodiscard]] int add_listener(listener::kind, precedence, int descriptor, stream::acceptor&);
   [[nodiscard]] bool is_for_another(listener&, const accepted_socket&) noexcept;
   void dispatch_events(instant now);
-  /// No turn but the first begins after `deadline`, a time of the budget's clock.
-  void take_turns(waiting_line&, instant now, stream::work_budget&, instant deadline = never);
   void end(connection&, instant now);
   void release(connection&) noexcept;
   /// returns: the connection, watched, or null.

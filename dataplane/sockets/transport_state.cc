@@ -25,9 +25,12 @@ void starved_list::on_timer(instant now) {
   if (!waiting_.empty()) timers_.arm(*this, now + starved_retry_time);
 }
 
-transport_state::transport_state(arena& memory_, timer_wheel& timers_) noexcept
-    : memory(memory_),
+transport_state::transport_state(transport& owner_, arena& memory_, timer_wheel& timers_,
+                                 stream::scheduler& tasks_) noexcept
+    : owner(owner_),
+      memory(memory_),
       timers(timers_),
+      tasks(tasks_),
       rests(timers_, counts),
       block(memory_),
       starved(timers_, block, counts) {}

@@ -4,21 +4,27 @@
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/sockets/counters.hh"
+#include "dataplane/sockets/limits.hh"
 #include "dataplane/sockets/listening/accept_rests.hh"
 #include "dataplane/sockets/poll_pace.hh"
 #include "dataplane/sockets/read_block.hh"
 #include "dataplane/sockets/rings/ring_budget.hh"
 #include "dataplane/sockets/rings/ring_poller.hh"
-#include "dataplane/sockets/waiting_line.hh"
+#include "dataplane/stream/scheduler.hh"
 
-#include <algorithm>
-#include <array>
 #include <cstddef>
+#include <cstdint>
 
 namespace wirebird::sockets {
 
 class connection;
+class transport;
 struct aside_tag;
+
+enum class precedence : std::uint8_t {
+  first,   ///< clients and links
+  second,  ///< monitoring and wirebird-control, which are background work
+};
 
 /// Connections that could not be read because the arena was dry. They are tried again in a while,
 /// not at once: memory comes back with acknowledgements, and asking in a loop does not hasten them.
@@ -40,40 +46,25 @@ class starved_list final : public timer {
 
 /// What the connections of one transport share. Owned by the transport, on its worker's thread.
 struct transport_state {
-  transport_state(arena&, timer_wheel&) noexcept;
+  transport_state(transport&, arena&, timer_wheel&, stream::scheduler&) noexcept;
   ~transport_state();
-
-  [[nodiscard]] waiting_line& line_of(line_kind which) noexcept {
-    return lines[static_cast<std::size_t>(which)];
-  }
-
-  [[nodiscard]] bool is_any_due() const noexcept {
-    return std::ranges::any_of(lines, [](const waiting_line& each) { return !each.due.empty(); });
-  }
 
   /// Handlers have left so much that the kernel is to keep what else they leave.
   [[nodiscard]] bool has_much_unread() const noexcept {
     return unread_bytes > memory.limit_bytes() / unread_fraction_max;
   }
 
+  transport& owner;
   arena& memory;
   timer_wheel& timers;
+  stream::scheduler& tasks;
   counters counts;
   std::size_t unread_bytes = 0;  ///< memory of what all handlers have left
-  instant polled_at{};
-  std::size_t wakes = 0;  ///< dormant connections that got input in this poll
   poll_pace pace;
   ring_poller rings;
   ring_budget* ring_memory = nullptr;  ///< null: clients get no shared memory
   accept_rests rests;
   read_block block;
-  /// Indexed by line_kind.
-  std::array<waiting_line, 6> lines{{{transition_bounds},
-                                     {transition_bounds},
-                                     {first_bounds},
-                                     {first_bounds},
-                                     {first_bounds},
-                                     {second_bounds}}};
   starved_list starved;
 };
 

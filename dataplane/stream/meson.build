@@ -1,6 +1,6 @@
 stream_sources = files(
   'connection.cc', 'send_queue.cc', 'timed_dialer.cc', 'pack.cc', 'translating_filter.cc',
-  'work_budget.cc', 'input_meter.cc')
+  'scheduler.cc')
 stream_lib = static_library('stream', stream_sources,
   include_directories: root_include, cpp_args: packet_path_args, dependencies: base_dep,
   override_options: in_groups)

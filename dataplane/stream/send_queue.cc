@@ -175,6 +175,7 @@ void send_queue::pop_front_entry() noexcept {
 
 void send_queue::acknowledge(std::uint64_t position) noexcept {
   debug_check(position >= begin_ && position <= end_position());
+  if (position == end_position()) return clear();
   std::uint64_t count = position - begin_;
   bytes_ -= static_cast<std::size_t>(count);
   begin_ = position;
@@ -187,13 +188,14 @@ void send_queue::acknowledge(std::uint64_t position) noexcept {
     count -= first.size();
     pop_front_entry();
   }
-  if (bytes_ == 0) clear();
 }
 
 void send_queue::clear() noexcept {
   begin_ = end_position();
-  bytes_ = 0;
-  while (!entries_.empty()) pop_front_entry();
+  bytes_ = pinned_bytes_ = 0;
+  popped_entries_ += entries_.size();
+  while (!entries_.empty()) entries_.pop_front();
+  while (!own_blocks_.empty()) own_blocks_.pop_front();
   entries_.shrink_if_empty_above(idle_entries_max);
   own_blocks_.shrink_if_empty_above(idle_entries_max);
   open_ = slice();

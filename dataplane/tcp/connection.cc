@@ -1,6 +1,9 @@
 #include "dataplane/tcp/connection.hh"
 
 #include "dataplane/tcp/limits.hh"
+#include "dataplane/tcp/stack.hh"
+
+#include <algorithm>
 
 namespace wirebird::tcp {
 
@@ -43,17 +46,18 @@ void connection::set_state(state next) noexcept {
   state_ = next;
 }
 
-void connection::become_ready() noexcept {
-  if (!list_hook<ready_tag>::is_linked()) env_.ready.push_back(*this);
-}
-
-void connection::owe_output(instant now) noexcept {
-  if (list_hook<output_tag>::is_linked()) return;
-  (is_active(now) ? env_.output : env_.crowd_output).push_back(*this);
+void connection::owe_output() noexcept {
+  if (send_task_.is_queued()) return;
+  if (output().size() < stream::policy::large_output_bytes)
+    env_.owing.push_back(send_task_);
+  else if (env_.blocked.empty())
+    env_.tasks.wake(send_task_, stream::work_class::send);
+  else
+    env_.blocked.push_back(send_task_);
 }
 
 // The 4-tuple is free (or TIME_WAIT's) from here on; what remains is to tell the handler.
-void connection::end(stream::end_reason reason) noexcept {
+[[gnu::noinline]] void connection::end(stream::end_reason reason) noexcept {
   if (state_ != state::time_wait) {
     env_.flows.erase(*this);
     set_state(state::closed);
@@ -63,7 +67,7 @@ void connection::end(stream::end_reason reason) noexcept {
   progress_ = false;
   timers_ = {};
   alarm_.disarm();
-  list_hook<output_tag>::unlink();
+  send_task_.dequeue();
   list_hook<closed_tag>::unlink();
   receiving_.end();
   become_ready();
@@ -84,27 +88,49 @@ void connection::enter_time_wait(instant now) {
   end(stream::end_reason::closed_by_us);
 }
 
-bool connection::deliver(instant now, stream::work_budget& budget) {
-  if (pending_acceptor() != nullptr) {
-    stream::handler* user = acceptor_->on_accepted(*this, now);
-    if (user != nullptr) {
-      set_handler(*user);
-    } else {
-      env_.counts.refused_by_acceptor.add();
-      abort(now);
+stream::work_class connection::class_at(instant now) const noexcept {
+  if (tuple.local.port == env_.background_port) return stream::work_class::background;
+  return receiving_.meter.class_at(now, state_ != state::established);
+}
+
+[[gnu::flatten]] void connection::step(instant now) {
+  // Reporting an ACK costs less than another place in a queue.
+  if (receiving_.has_backlog() || !has_user() || state_ != state::established) {
+    const stream::work_class own = class_at(now);
+    if (env_.tasks.reassign(*this, own)) {
+      if (own != stream::work_class::input) receiving_.settle();
+      return;
     }
+    if (!env_.tasks.is_interactive() && (env_.input_is_crowded() || env_.owner.is_full()))
+      env_.tasks.mark_shortage();
   }
+  if (deliver(now)) env_.owner.remove(*this);
+}
+
+[[gnu::noinline]] void connection::accept(instant now) {
+  // Text that came before a reset may have been acknowledged while the connection waited.
+  if (acceptor_ == nullptr || !sending_.is_open() || receiving_.is_closed() ||
+      (ended_ && receiving_.unread_bytes() == 0))
+    return;
+  // The listener may have been closed meanwhile.
+  if (std::ranges::count(env_.owner.listeners_, acceptor_, &listener::user) == 0) return abort(now);
+  if (stream::handler* const user = acceptor_->on_accepted(*this, now)) return set_handler(*user);
+  env_.counts.refused_by_acceptor.add();
+  abort(now);
+}
+
+inline bool connection::deliver(instant now) {
+  if (!has_user()) accept(now);
   if (has_user() && progress_) {
     progress_ = false;
     user().on_progress(now);
   }
   if (has_user()) {
-    const std::uint32_t read_bytes = receiving_.offer(user(), now, budget);
-    if (receiving_.has_backlog() && !list_hook<ready_tag>::is_linked())
-      env_.backlog.push_back(*this);
+    const std::uint32_t read_bytes = receiving_.offer(user(), now);
+    if (receiving_.has_backlog()) env_.tasks.wake(*this, class_at(now));
     if (read_bytes > 0 && !is_over()) {
       receiving_.grow_window(read_bytes, sending_.shortest_round_trip(), now);
-      if (receiving_.opens_window(sending_.numbers().mss)) owe_output(now);
+      if (receiving_.opens_window(sending_.numbers().mss)) owe_output();
     }
     if (receiving_.tells_end_of_stream()) user().on_end_of_stream(now);
   }
@@ -148,7 +174,7 @@ stream::pending_input connection::pending() const noexcept {
 
 void connection::flush(instant now) {
   if (is_over()) return drop_output();
-  if (!emit(now)) owe_output(now);
+  if (!emit(now)) owe_output();
 }
 
 void connection::resume_reading() noexcept {
@@ -176,7 +202,7 @@ void connection::close(instant now) {
   sending_.restart_probes();
   if (timers_.armed() == timers::kind::persist) timers_.bring_forward(now + sending_.probe_pause());
   receiving_.opens_window(sending_.numbers().mss);
-  owe_output(now);
+  owe_output();
 }
 
 // RFC 2525 2.17, RFC 9293 3.6.1. Told no earlier than this, because a peer may throw away with its
@@ -198,7 +224,7 @@ void connection::abort(instant now) {
 
 // A peer takes a RST within its window only (RFC 9293 3.10.7.4): what lies beyond, such as a probe
 // of a closed window, it has not accepted.
-void connection::reset(instant now) {
+[[gnu::noinline]] void connection::reset(instant now) {
   const send_variables& sent = sending_.numbers();
   segment out;
   out.flags = flag::rst | flag::ack;

@@ -19,13 +19,12 @@ namespace wirebird::tcp {
 /// `receiver`. Owned by its stack, on its worker.
 ///
 /// Two doors towards the network: on_segment() takes one in, emit() sends what may be sent. Neither
-/// calls a handler; that is deliver()'s alone. The code lies in four files: connection.cc (what the
+/// calls a handler; that is step()'s alone. The code lies in four files: connection.cc (what the
 /// user does and is told), segment_arrives.cc (RFC 9293 3.10.7), transmit.cc (emit) and
 /// connection_timers.cc.
 class connection final : public stream::connection,
                          public flow,
-                         public list_hook<ready_tag>,
-                         public list_hook<output_tag>,
+                         private stream::task,
                          public list_hook<all_tag>,
                          public list_hook<closed_tag> {
  public:
@@ -46,37 +45,13 @@ class connection final : public stream::connection,
   /// close() was called.
   void end_unfinished(instant now);
 
-  /// Tells the handler what has happened. returns: true when on_ended() was the last of it: the
-  /// object is to end.
-  [[nodiscard]] bool deliver(instant now, stream::work_budget&);
-  [[nodiscard]] bool is_backlogged(instant now) const noexcept {
-    return receiving_.is_backlogged(now);
-  }
-
-  /// False for connections that open, close or were dormant, of which thousands may come at once.
-  [[nodiscard]] bool is_active(instant now) const noexcept {
-    return now < dormant_at_ && state_ == state::established;
-  }
-
-  [[nodiscard]] bool may_join_crowd(instant now) const noexcept {
-    return !is_active(now) && receiving_.unread_bytes() <= limits::crowd_input_bytes_max;
-  }
-  /// Postpones deliver() until the connection has its turn in the crowd.
-  void join_crowd() {
-    receiving_.settle();
-    env_.crowd_ready.push_back(*this);
-  }
-  /// returns: the acceptor that the next deliver() would call, or null.
-  [[nodiscard]] const stream::acceptor* pending_acceptor() const noexcept {
-    const bool is_new = !has_user() && sending_.is_open() && !receiving_.is_closed();
-    // Text that came before a reset may have been acknowledged while the connection waited.
-    return is_new && (!ended_ || receiving_.unread_bytes() > 0) ? acceptor_ : nullptr;
-  }
-  /// Resets a connection that has no handler yet, without calling its acceptor.
-  void refuse(instant now) {
-    acceptor_ = nullptr;
-    abort(now);
-  }
+  struct send_task final : stream::task {
+    explicit send_task(connection& of) noexcept : owner(of) {}
+    void step(instant now) override { owner.send_step(now); }
+    connection& owner;
+  };
+  /// Sends what it owes, unless it belongs to a crowd for which no time is left.
+  void send_owed(instant now);
   [[nodiscard]] state current_state() const noexcept { return state_; }
 
   // stream::connection
@@ -99,6 +74,11 @@ class connection final : public stream::connection,
   };
 
   // connection.cc
+  [[nodiscard]] stream::work_class class_at(instant now) const noexcept;
+  void step(instant now) override;
+  void accept(instant now);
+  /// Tells the handler what has happened. returns: true after on_ended(): the object is to end.
+  [[nodiscard]] bool deliver(instant now);
   void set_state(state next) noexcept;
   void end(stream::end_reason reason) noexcept;
   /// Whether the handler of an ended connection still reads the input that has arrived.
@@ -106,8 +86,8 @@ class connection final : public stream::connection,
   void drop_output() noexcept;
   void drop_input() noexcept;
   void enter_time_wait(instant now);
-  void become_ready() noexcept;
-  void owe_output(instant now) noexcept;
+  void become_ready() noexcept { env_.tasks.wake(*this); }
+  void owe_output() noexcept;
   void reset(instant now);
   /// Input was thrown away unread, and our last bytes have arrived: a RST says so, the end.
   void end_with_loss(instant now);
@@ -131,6 +111,7 @@ class connection final : public stream::connection,
   void challenge(instant now);
 
   // transmit.cc
+  void send_step(instant now);
   [[nodiscard]] bool emit_syn(instant now);
   [[nodiscard]] bool emit_text(instant now);
   [[nodiscard]] bool emit_acks(instant now);
@@ -157,13 +138,13 @@ class connection final : public stream::connection,
   emitter::flow_cache cache_;
   timers timers_;
   alarm alarm_{*this};
+  send_task send_task_{*this};
   rate_limit challenges_;
 
   instant stamped_at_{};                 ///< when ts_recent was last heard of
   std::chrono::seconds user_timeout_{};  ///< 0: options::user_timeout
   instant silent_since_ = never;         ///< first unanswered retransmission or probe
   instant heard_at_{};                   ///< last segment that belongs here, for keepalive
-  instant dormant_at_{};                 ///< unless it sends before
   instant closed_at_{};                  ///< when close() was called
   sequence closed_una_;                  ///< SND.UNA then, or at the last close_timeout()
   unsigned keepalives_ = 0;              ///< unanswered

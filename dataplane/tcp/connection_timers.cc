@@ -5,7 +5,7 @@
 
 namespace wirebird::tcp {
 
-void connection::settle_timers(instant now) noexcept {
+[[gnu::noinline, gnu::flatten]] void connection::settle_timers(instant now) noexcept {
   if (is_over()) return;
   using timer_kind = timers::kind;
   timers_.check_losses(sending_.check_at());
@@ -35,7 +35,7 @@ void connection::on_alarm(instant now) {
     timers_.cancel_delayed_ack();
     env_.counts.delayed_acks.add();
     receiving_.on_late_ack();
-    owe_output(now);
+    owe_output();
   }
   if (timers_.gap_is_due(now)) {
     timers_.watch_gap(never);
@@ -48,12 +48,12 @@ void connection::on_alarm(instant now) {
       case timers::kind::retransmit:
         if (peer_is_silent(now)) break;
         sending_.on_timeout(now);
-        owe_output(now);
+        owe_output();
         break;
       case timers::kind::persist:
         if (peer_is_silent(now)) break;
         sending_.on_probe_due();
-        owe_output(now);
+        owe_output();
         break;
       case timers::kind::keepalive: keepalive_timeout(now); break;
       case timers::kind::fin_wait_2: end(stream::end_reason::closed_by_us); break;
@@ -61,7 +61,7 @@ void connection::on_alarm(instant now) {
     }
   } else if (timers_.check_is_due(now)) {
     sending_.on_check_due(now);
-    owe_output(now);
+    owe_output();
   }
   timers_.check_losses(sending_.check_at());
   if (!is_over() && timers_.close_is_due(now)) close_timeout(now);
@@ -111,7 +111,7 @@ void connection::keepalive_timeout(instant now) {
   ++keepalives_;
   keepalive_owed_ = true;
   timers_.arm(timers::kind::keepalive, now + env_.settings.keepalive_interval);
-  owe_output(now);
+  owe_output();
 }
 
 }  // namespace wirebird::tcp

@@ -4,6 +4,7 @@
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/slice_queue.hh"
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/stream/scheduler.hh"
 #include "dataplane/tcp/counters.hh"
 #include "dataplane/tcp/demux.hh"
 #include "dataplane/tcp/emitter.hh"
@@ -16,13 +17,14 @@
 namespace wirebird::tcp {
 
 class connection;
-struct ready_tag;
-struct output_tag;
+class stack;
 struct all_tag;
 struct closed_tag;
 
 /// What the connections of one stack share; it outlives them.
 struct environment {
+  stack& owner;
+  stream::scheduler& tasks;
   const options& settings;
   frame_pool& frames;
   arena& memory;  ///< output, and the text of large segments
@@ -35,17 +37,15 @@ struct environment {
   std::size_t window_growth_left;  ///< bytes that grown receive windows may still pin
   std::size_t frames_low;  ///< with fewer frames left, unread input is copied out of its frames
 
-  intrusive_list<connection, ready_tag> ready;      ///< have something to tell their handlers
-  intrusive_list<connection, output_tag> output;    ///< owe segments
-  intrusive_list<connection, closed_tag> closed;    ///< after close(), the oldest first
-  intrusive_list<connection, ready_tag> backlog{};  ///< have input that waits for a slice of time
-  /// Connections that are not active wait here, so that active ones never queue behind a crowd.
-  intrusive_list<connection, ready_tag> crowd_ready{};
-  intrusive_list<connection, output_tag> crowd_output{};
-  intrusive_list<connection, output_tag> late_output{};  ///< bulk output that waits for a slice
-  std::uint16_t background_port = 0;                     ///< see stack::serve_in_background()
+  stream::task_list owing{};    ///< senders with little output, for the next stack::flush()
+  stream::task_list blocked{};  ///< other senders, which wait for room in the port
+  intrusive_list<connection, closed_tag> closed{};  ///< after close(), the oldest first
+  std::uint16_t background_port = 0;                ///< see stack::serve_in_background()
   slice_queue offered{};  ///< the part of a backlog that its handler is reading
 
+  void charge_send() noexcept {
+    if (settings.send_cost > duration::zero()) tasks.charge(settings.send_cost);
+  }
   [[nodiscard]] bool frames_are_low() const noexcept { return frames.available() < frames_low; }
   /// Input cannot wait for its turn, because further segments would soon be dropped.
   [[nodiscard]] bool input_is_crowded() const noexcept {

@@ -137,15 +137,6 @@ inline constexpr unsigned segments_per_ack = 2;
 /// that writes one message at a time has one such delay in a thousand.
 inline constexpr unsigned quick_acks_after_delay = 1000;
 
-/// A connection that has sent nothing for this long is dormant. Window probes are further apart.
-inline constexpr duration dormant_time = 150ms;
-/// With more input, a connection joins no crowd: one iteration receives only a few such inputs.
-inline constexpr std::uint32_t crowd_input_bytes_max = 4096;
-/// In one iteration, this many connections that are not active reach their handlers in the order of
-/// their arrival. Further ones are a crowd.
-inline constexpr unsigned arrivals_in_order = 4;
-/// Connections with this much output share a slice of time when ACKs open their windows.
-inline constexpr std::size_t bulk_output_bytes = 16 * 1024;
 /// Duplicate ACKs sent in one flush: one for each segment of a burst.
 inline constexpr unsigned duplicate_acks_per_flush = 32;
 

@@ -6,8 +6,9 @@ tcp_sources = files(
   'segments/receiver.cc', 'segments/segment.cc', 'segments/segment_checksum.cc',
   'sending/black_hole.cc', 'sending/flight.cc', 'sending/loss_recovery.cc',
   'sending/path_mtu.cc', 'sending/sender.cc')
+# One group, so that the compiler can inline the whole path of a segment.
 tcp_lib = static_library('tcp', tcp_sources,
   include_directories: root_include, cpp_args: packet_path_args,
   dependencies: [base_dep, stream_dep],
-  override_options: in_groups)
+  override_options: in_groups.length() == 0 ? [] : ['unity=on', 'unity_size=64'])
 tcp_dep = declare_dependency(link_with: tcp_lib, dependencies: [base_dep, stream_dep])

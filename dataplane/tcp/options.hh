@@ -26,10 +26,8 @@ struct options {
   /// So many segments at the start of a connection are acknowledged without delay: a peer that
   /// holds small writes back (Nagle) sends the second one only then.
   unsigned quick_acks = 16;
-  /// Members of a crowd (README.md) that reach their handlers in one iteration, if time permits.
-  unsigned crowd_turns = 512;
-  /// Members of a crowd that send in one iteration. No clock limits them.
-  unsigned crowd_sends = 512;
+  /// What a frame costs the worker when the port sends it, after the step that has made it.
+  duration send_cost{};
   /// How long after close() a peer may leave output untaken; see connection::close_timeout().
   duration close_time = std::chrono::seconds(2);
   duration time_wait = std::chrono::seconds(60);  ///< 2 MSL with an MSL of 30 s

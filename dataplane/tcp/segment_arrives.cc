@@ -20,7 +20,7 @@ void connection::on_segment(const segment& arrived, frame&& packet, instant now)
     check_fin(now);
   }
   if (is_over()) return;
-  if (receiving_.owes_ack() || (sending_.is_open() && sending_.has_work())) owe_output(now);
+  if (receiving_.owes_ack() || (sending_.is_open() && sending_.has_work())) owe_output();
   settle_timers(now);
 }
 
@@ -66,7 +66,7 @@ void connection::arrives_in_syn_sent(const segment& arrived, instant now) {
   } else {
     // Simultaneous open: our SYN goes out again, now with an ACK.
     set_state(state::syn_received);
-    owe_output(now);
+    owe_output();
   }
 }
 
@@ -143,7 +143,7 @@ bool connection::check_ack(const segment& arrived, instant now) {
   return take_ack(arrived, now);
 }
 
-bool connection::take_ack(const segment& arrived, instant now) {
+[[gnu::noinline, gnu::flatten]] bool connection::take_ack(const segment& arrived, instant now) {
   // RFC 7323 4.3, once sequence and ACK number have shown that the segment is the peer's: a forged
   // stamp from the future would shut the peer out.
   const sequence acked = receiving_.acked();
@@ -183,7 +183,7 @@ bool connection::establish(const segment& arrived, instant now) {
   return true;
 }
 
-void connection::on_fin_acknowledged(instant now) {
+[[gnu::noinline]] void connection::on_fin_acknowledged(instant now) {
   if (state_ == state::fin_wait_1) {
     set_state(state::fin_wait_2);
     timers_.watch_close(never);
@@ -197,7 +197,8 @@ void connection::on_fin_acknowledged(instant now) {
 }
 
 // Seventh.
-bool connection::take_text(const segment& arrived, frame&& packet, instant now) {
+[[gnu::noinline, gnu::flatten]] bool connection::take_text(const segment& arrived, frame&& packet,
+                                                           instant now) {
   if (arrived.length() == 0) return true;
   if (state_ != state::established && state_ != state::fin_wait_1 && state_ != state::fin_wait_2) {
     receiving_.owe_ack();  // the peer repeats what we have: it misses our ACK
@@ -255,7 +256,7 @@ void connection::on_path_error(const path_error& error, instant now) {
   } else if (error.what == path_error::kind::too_big && sending_.is_open()) {
     if (sending_.on_too_big(error.mtu, now)) {
       timers_.stop();
-      owe_output(now);
+      owe_output();
     }
   } else {
     // RFC 5927 5: a connection that stands is not ended by what any host can send.

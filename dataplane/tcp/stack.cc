@@ -10,7 +10,7 @@ namespace wirebird::tcp {
 
 stack::stack(const options& settings, frame_pool& frames, arena& memory, datagram_sink& sink,
              timer_wheel& wheel, const siphash_key& secret, random& dice,
-             const port_capabilities& port)
+             const port_capabilities& port, stream::scheduler& tasks)
     : options_(settings),
       out_(frames, sink, port, settings.resets_per_second, counts_),
       flows_(
@@ -23,7 +23,9 @@ stack::stack(const options& settings, frame_pool& frames, arena& memory, datagra
       spent_(limits::spent_cookies_max),
       dice_(dice),
       input_(std::max(memory.limit_bytes() / limits::input_fraction, limits::input_bytes_min)),
-      env_{options_,
+      env_{*this,
+           tasks,
+           options_,
            frames,
            memory,
            input_,
@@ -33,10 +35,7 @@ stack::stack(const options& settings, frame_pool& frames, arena& memory, datagra
            flows_,
            time_waits_,
            input_.limit_bytes(),
-           frames.available() / limits::frames_low_fraction,
-           {},
-           {},
-           {}} {}
+           frames.available() / limits::frames_low_fraction} {}
 
 stack::~stack() {
   while (!all_.empty()) delete &all_.front();
@@ -80,7 +79,7 @@ bool stack::make_place(instant now) {
     counts_.syns_refused.add();
     return false;
   }
-  // It still counts until the next deliver(): its handler is to be told.
+  // It still counts until its next step: its handler is to be told.
   counts_.closing_connections_dropped.add();
   env_.closed.front().end_unfinished(now);
   return true;
@@ -155,6 +154,7 @@ void stack::on_datagram(datagram&& packet, instant now) {
 // RFC 9293 3.10.7.1 and 3.10.7.2.
 void stack::to_no_connection(const four_tuple& tuple, const segment& arrived, frame&& packet,
                              instant now) {
+  env_.charge_send();
   const listener* where = listener_for(tuple.local);
   const bool opens = arrived.has(flag::syn) && !arrived.has(flag::ack) && !arrived.has(flag::rst) &&
                      !arrived.has(flag::fin);
@@ -269,94 +269,21 @@ flow_status stack::status_of(const four_tuple& tuple) const noexcept {
   return {.is = open.current_state(), .path = open.facts()};
 }
 
-void stack::remove(connection& ended) noexcept {
+[[gnu::noinline]] void stack::remove(connection& ended) noexcept {
   --used_;
   delete &ended;
 }
 
-void stack::deliver_backlog(instant now, stream::work_budget& budget, instant began) {
-  const instant start = budget.read_clock();
-  const instant deadline = start + budget.grant_backlog(start - std::min(began, start));
-  for (instant at = start; at < deadline || env_.input_is_crowded(); at = budget.read_clock()) {
-    connection& next = env_.backlog.pop_front();
-    if (next.deliver(now, budget)) remove(next);
-    if (env_.backlog.empty()) return;
-  }
-  budget.on_input_left();
-}
-
-void stack::deliver_crowd(instant now, stream::work_budget& budget) {
-  const instant deadline = budget.read_clock() + 2 * budget.slice();
-  for (unsigned turns = 1; !env_.crowd_ready.empty(); ++turns) {
-    connection& next = env_.crowd_ready.pop_front();
-    // Its listener may have been closed while it waited.
-    if (const stream::acceptor* const user = next.pending_acceptor();
-        user != nullptr && std::ranges::count(listeners_, user, &listener::user) == 0)
-      next.refuse(now);
-    if (next.deliver(now, budget)) remove(next);
-    // Waiting connections must not hold the memory or the places that others need.
-    if (env_.has_much_input() || is_full()) continue;
-    if (turns >= options_.crowd_turns || budget.read_clock() >= deadline) return;
-  }
-}
-
-void stack::deliver(instant now, stream::work_budget& budget) {
-  const instant began = env_.backlog.empty() ? never : budget.read_clock();
-  intrusive_list<connection, ready_tag> batch;
-  batch.splice_back(env_.ready);
-  unsigned arrivals = 0;
-  while (!batch.empty()) {
-    connection& next = batch.pop_front();
-    if (next.is_backlogged(now))
-      env_.backlog.push_back(next);
-    else if (next.may_join_crowd(now) && ++arrivals > limits::arrivals_in_order &&
-             budget.has_clock())
-      next.join_crowd();
-    else if (next.deliver(now, budget))
-      remove(next);
-  }
-  if (!env_.crowd_ready.empty()) deliver_crowd(now, budget);
-  if (!env_.backlog.empty()) deliver_backlog(now, budget, began);
+void stack::flush(instant now) {
   // Large segments only while text that stays unread can move out of the memory for output.
   env_.frames.may_attach_input = input_.used_bytes() < input_.limit_bytes() / 2 &&
                                  env_.memory.used_bytes() < env_.memory.limit_bytes() / 2;
-}
-
-void stack::emit(connection& next, instant now) {
-  if (!next.emit(now) && !static_cast<list_hook<output_tag>&>(next).is_linked())
-    env_.output.push_back(next);
-}
-
-void stack::flush_late(instant now, const stream::work_budget& budget) {
-  const instant deadline = budget.read_clock() + 4 * budget.slice();
-  while (!env_.late_output.empty() && out_.room() > 0) {
-    emit(env_.late_output.pop_front(), now);
-    if (budget.read_clock() >= deadline) return;
-  }
-}
-
-void stack::flush(instant now, const stream::work_budget& budget) {
-  // One goes first, so that the others cannot starve bulk output by filling the port.
-  if (!env_.late_output.empty() && out_.room() > 0) emit(env_.late_output.pop_front(), now);
-  intrusive_list<connection, output_tag> batch;
-  batch.splice_back(env_.output);
-  for (unsigned i = 0; i < options_.crowd_sends && !env_.crowd_output.empty(); ++i)
-    batch.push_back(env_.crowd_output.pop_front());
-  while (!batch.empty()) {
-    if (out_.room() == 0) {
-      // Those that found no room go first the next time.
-      batch.splice_back(env_.output);
-      env_.output.splice_back(batch);
-      counts_.sends_delayed_queue_full.add();
-      return;
-    }
-    connection& next = batch.pop_front();
-    if (next.output().size() >= limits::bulk_output_bytes && budget.has_clock())
-      env_.late_output.push_back(next);
-    else
-      emit(next, now);
-  }
-  if (!env_.late_output.empty()) flush_late(now, budget);
+  if (!owes_segments()) return;
+  for (std::size_t woken = 0; !env_.blocked.empty() && woken < out_.room(); ++woken)
+    env_.tasks.wake(env_.blocked.pop_front(), stream::work_class::send);
+  while (!env_.owing.empty() && out_.room() > 0)
+    static_cast<connection::send_task&>(env_.owing.pop_front()).owner.send_owed(now);
+  if (owes_segments()) counts_.sends_delayed_queue_full.add();
 }
 
 }  // namespace wirebird::tcp

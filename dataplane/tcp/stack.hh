@@ -16,8 +16,8 @@
 namespace wirebird::tcp {
 
 /// TCP for one worker: segments in, streams out. Owns its connections; refers to everything it is
-/// given, which must outlive it. It reads no clock: `now` never moves back. A stack that ends with
-/// connections open drops them without a word to handlers or peers.
+/// given, which must outlive it. Only its tasks call handlers, and `now` never moves back. A stack
+/// that ends with connections open drops them without a word to handlers or peers.
 ///
 /// Per segment: one lookup; no heap memory but at the start of a connection, and where a backlog
 /// makes a queue grow. Refuses by counted rules: see counters.
@@ -25,7 +25,7 @@ class stack final : public path_error_sink {
  public:
   /// `secret`: for sequence numbers and tables; unknown outside. `dice`: ephemeral ports.
   stack(const options&, frame_pool&, arena&, datagram_sink&, timer_wheel&,
-        const siphash_key& secret, random& dice, const port_capabilities&);
+        const siphash_key& secret, random& dice, const port_capabilities&, stream::scheduler&);
   ~stack();
   stack(const stack&) = delete;
   stack& operator=(const stack&) = delete;
@@ -33,9 +33,8 @@ class stack final : public path_error_sink {
   /// Accepts connections to `local`; an unspecified address means every address. returns: false
   /// when there is a listener already.
   [[nodiscard]] bool listen(const endpoint& local, stream::acceptor&);
-  /// Connections to this port never count as active, so any number of them is served as a crowd.
+  /// Connections to this port are background work.
   void serve_in_background(std::uint16_t port) noexcept { env_.background_port = port; }
-  [[nodiscard]] unsigned crowd_sends() const noexcept { return options_.crowd_sends; }
   /// No new connections on this port; half-open ones are forgotten, others live on.
   void stop_listening(std::uint16_t port);
   /// The same for all ports.
@@ -55,26 +54,14 @@ class stack final : public path_error_sink {
   void on_datagram(datagram&&, instant now);
   /// An ICMP error about a segment of ours. Calls no handler.
   void on_path_error(const path_error&, instant now) override;
-  /// Tells acceptors and handlers what has happened. What they bring about themselves is told the
-  /// next time.
-  void deliver(instant now, stream::work_budget&);
-  /// The same without a limit in time.
-  void deliver(instant now) {
-    stream::work_budget untimed;
-    deliver(now, untimed);
+  /// Sends the ACKs that no output has carried, and wakes senders that waited for room in the port.
+  /// Call it after the scheduler has run.
+  void flush(instant now);
+  /// Whether segments wait for flush().
+  [[nodiscard]] bool owes_segments() const noexcept {
+    return !env_.owing.empty() || !env_.blocked.empty();
   }
-  /// Sends what connections owe: ACKs, repetitions, data that found no room before.
-  /// Bulk output is limited to a slice of the budget.
-  void flush(instant now, const stream::work_budget& = {});
-  /// Something is left for deliver() or flush() without any new input.
-  [[nodiscard]] bool has_work() const noexcept {
-    return has_deliveries() || !env_.output.empty() || !env_.crowd_output.empty() ||
-           !env_.late_output.empty();
-  }
-  /// The same for deliver() alone, which also works while the port sends nothing.
-  [[nodiscard]] bool has_deliveries() const noexcept {
-    return !env_.ready.empty() || !env_.backlog.empty() || !env_.crowd_ready.empty();
-  }
+  [[nodiscard]] bool has_much_input() const noexcept { return env_.has_much_input(); }
 
   /// One lookup. A 4-tuple that this stack does not know is closed.
   [[nodiscard]] flow_status status_of(const four_tuple&) const noexcept;
@@ -87,6 +74,8 @@ class stack final : public path_error_sink {
   [[nodiscard]] std::size_t input_bytes() const noexcept { return input_.used_bytes(); }
 
  private:
+  friend class connection;
+
   [[nodiscard]] const listener* listener_for(const endpoint& local) const noexcept;
   void to_no_connection(const four_tuple&, const segment&, frame&& packet, instant now);
   void on_syn(const four_tuple&, const segment&, sequence iss, instant now);
@@ -94,11 +83,6 @@ class stack final : public path_error_sink {
   void answer_with_cookie(const four_tuple&, const segment& syn, instant now);
   void open_by_cookie(const four_tuple&, const listener&, const segment&, frame&&, instant now);
   void to_time_wait(time_wait_entry&, const segment&, frame&& packet, instant now);
-  /// `began`: when the turns of the sparse connections began, by the budget's clock.
-  void deliver_backlog(instant now, stream::work_budget&, instant began);
-  void deliver_crowd(instant now, stream::work_budget&);
-  void emit(connection&, instant now);
-  void flush_late(instant now, const stream::work_budget&);
   void remove(connection&) noexcept;
   void add(connection&) noexcept;
   /// With connections_max in use a closed connection that lives on gives way to a new one.

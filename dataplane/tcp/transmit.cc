@@ -2,18 +2,31 @@
 
 namespace wirebird::tcp {
 
-bool connection::emit(instant now) {
-  list_hook<output_tag>::unlink();
+void connection::send_owed(instant now) {
+  const stream::work_class own = class_at(now);
+  if (own >= stream::work_class::transition && !env_.tasks.has_time())
+    return env_.tasks.wake(send_task_, own);
+  if (!emit(now)) env_.tasks.defer(send_task_, stream::work_class::send);
+}
+
+void connection::send_step(instant now) {
+  if (env_.out.room() == 0) return env_.blocked.push_back(send_task_);
+  if (output().size() >= stream::policy::large_output_bytes) env_.tasks.mark_urgent();
+  // A sender that has filled the port lines up behind those that it has blocked.
+  if (!emit(now)) env_.tasks.defer(send_task_, stream::work_class::send);
+}
+
+[[gnu::noinline, gnu::flatten]] bool connection::emit(instant now) {
+  send_task_.dequeue();
   if (is_over()) return true;
-  const bool peer_has_spoken = receiving_.next() != agreed_.irs + 1;
-  if (peer_has_spoken && tuple.local.port != env_.background_port)
-    dormant_at_ = now + limits::dormant_time;
+  receiving_.meter.on_output();
+  env_.charge_send();
   const bool all = sending_.is_open() ? emit_text(now) && emit_acks(now) : emit_syn(now);
   settle_timers(now);
   return all;
 }
 
-bool connection::emit_syn(instant now) {
+[[gnu::noinline]] bool connection::emit_syn(instant now) {
   if (!sending_.owes_syn()) return emit_acks(now);
   const bool answer = state_ == state::syn_received;
   const segment syn = write_syn(agreed_, tuple, env_.out, answer, receiving_.capacity(), now);
@@ -66,7 +79,7 @@ bool connection::emit_acks(instant now) {
   return !receiving_.owes_ack() || emit_ack(now);
 }
 
-bool connection::emit_ack(instant now) {
+[[gnu::noinline]] bool connection::emit_ack(instant now) {
   segment out = header(sending_.numbers().nxt, flag::ack, now);
   constexpr std::uint8_t blocks_max = segment::sack_blocks_max;
   constexpr std::uint8_t beside_stamps_max = blocks_max - 1;

@@ -24,8 +24,6 @@ inline constexpr unsigned handshake_steps_max = 32;
 /// Steps of one stage that are with the helpers: work for 20 ms, so that no helper waits for the
 /// worker. The others wait in the stage.
 inline constexpr std::size_t queued_steps_max = 64;
-/// Finished steps that one iteration takes back. Each costs a send, about 10 us on kernel sockets.
-inline constexpr std::size_t steps_per_turn = 4;
 /// Handshakes of one stage between their first step and their end. OpenSSL holds about 48 KiB for
 /// each: 96 MiB in all. Further ones wait.
 inline constexpr std::size_t begun_handshakes_max = 2048;
@@ -43,7 +41,5 @@ inline constexpr std::size_t records_per_turn = 256;
 /// Key updates, tickets and warnings that a peer may send in one second. A key
 /// update costs the worker about 20 us.
 inline constexpr unsigned control_records_max = 32;
-/// Connections that one iteration checks against new pins.
-inline constexpr std::size_t reviews_per_turn = 32;
 
 }  // namespace wirebird::tls

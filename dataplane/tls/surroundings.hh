@@ -4,6 +4,7 @@
 #include "dataplane/base/arena.hh"
 #include "dataplane/base/heap.hh"
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/stream/scheduler.hh"
 #include "dataplane/tls/counters.hh"
 
 #include <cstddef>
@@ -26,6 +27,7 @@ class failure_sink {
 struct surroundings {
   arena& memory;
   timer_wheel& timers;
+  stream::scheduler& tasks;
   failure_sink& failures;
   std::size_t heap_bytes_max = std::numeric_limits<std::size_t>::max();  ///< of the process
   counters counts{};

@@ -77,28 +77,27 @@ void tls_stage::flush() {
   if (connections_.size() == 0) return;
   connections_.sweep();
   if (!first_steps_.empty() || !later_steps_.empty()) hand_over();
-  // A timer in the past fires in the next iteration, and keeps the worker awake until then.
-  const bool has_work = (queued_ > 0 && !steps_.done.empty()) || to_review_ > 0;
-  if (has_work && !is_armed()) around_.timers.arm(*this, instant{});
+  if ((queued_ > 0 && !steps_.done.empty()) || to_review_ > 0)
+    around_.tasks.wake(*this, stream::work_class::background);
 }
 
-void tls_stage::on_timer(instant now) {
-  handshake* next = nullptr;
-  for (std::size_t i = 0; i < steps_per_turn && steps_.done.pop(next); ++i) {
-    --queued_;
-    next->owner().end_step(now);
-  }
+void tls_stage::step(instant now) {
   // When a connection goes, the last one takes its place: a walk downwards misses none.
   to_review_ = std::min(to_review_, connections_.size());
-  for (std::size_t i = 0; i < reviews_per_turn && to_review_ > 0; ++i)
-    connections_.begin()[static_cast<std::ptrdiff_t>(--to_review_)]->review(now);
+  do {
+    if (handshake* next = nullptr; steps_.done.pop(next)) {
+      --queued_;
+      next->owner().end_step(now);
+    }
+    if (to_review_ > 0)
+      connections_.begin()[static_cast<std::ptrdiff_t>(--to_review_)]->review(now);
+  } while ((!steps_.done.empty() || to_review_ > 0) && around_.tasks.has_time());
 }
 
 void tls_stage::shutdown(instant now) {
   for (const auto& each : connections_) each->give_up(now);
   to_review_ = 0;
-  while (!steps_.done.empty()) on_timer(now);
-  disarm();
+  while (!steps_.done.empty()) step(now);
 }
 
 }  // namespace wirebird::tls

@@ -27,7 +27,9 @@ struct waiting_tag;
 /// queue to the helpers has room; those that have begun go first.
 ///
 /// On the worker's thread; needs one flush() per iteration. The helpers stop before it ends.
-class tls_stage final : public stream::filter_stage, private stream::dial_user, private timer {
+class tls_stage final : public stream::filter_stage,
+                        private stream::dial_user,
+                        private stream::task {
  public:
   /// Both outlive this object.
   tls_stage(stream::acceptor& inside, surroundings&);
@@ -64,7 +66,7 @@ class tls_stage final : public stream::filter_stage, private stream::dial_user, 
                                             instant now) override;
   void on_dial_failed(std::uint64_t dial, std::string_view reason, instant now) override;
   /// Takes back finished steps and reviews connections.
-  void on_timer(instant now) override;
+  void step(instant now) override;
   [[nodiscard]] tls_connection& add(stream::connection&);
   /// The connection has input for a step.
   void enqueue(tls_connection&);

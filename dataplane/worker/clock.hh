@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <chrono>
 
@@ -11,5 +12,10 @@ namespace wirebird::worker {
 [[nodiscard]] inline instant read_clock() noexcept {
   return instant(std::chrono::steady_clock::now().time_since_epoch());
 }
+
+struct real_work_clock final : stream::work_clock {
+  instant read() noexcept override { return read_clock(); }
+};
+inline real_work_clock real_clock;
 
 }  // namespace wirebird::worker

@@ -36,8 +36,8 @@ int connect_through(int handover, char purpose) noexcept {
 }  // namespace
 
 monitoring::monitoring(const control_address& control, sockets::transport& sockets,
-                       timer_wheel& timers)
-    : control_(control), sockets_(sockets), relay_(*this, timers) {}
+                       timer_wheel& timers, stream::scheduler& tasks)
+    : control_(control), sockets_(sockets), relay_(*this, timers, tasks) {}
 
 monitoring::~monitoring() {
   const std::unique_ptr<internal_offer> left(offered_.load());

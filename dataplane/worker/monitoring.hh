@@ -27,7 +27,7 @@ struct control_address {
 class monitoring final : public relay::control_dialer {
  public:
   /// All arguments outlive it.
-  monitoring(const control_address&, sockets::transport&, timer_wheel&);
+  monitoring(const control_address&, sockets::transport&, timer_wheel&, stream::scheduler&);
   ~monitoring();
 
   /// The acceptor for the monitoring port.
@@ -43,9 +43,6 @@ class monitoring final : public relay::control_dialer {
   [[nodiscard]] bool offer_internal(int descriptor, std::string_view account);
   /// Opens the connections that control and internal clients wait for.
   void poll(instant now);
-  void flush(instant now) { relay_.flush(now); }
-  /// Whether something waits for the next flush().
-  [[nodiscard]] bool has_work() const noexcept { return relay_.has_work(); }
   void shutdown(instant now);
   [[nodiscard]] const relay::counters& counts() const noexcept { return relay_.counts(); }
 

@@ -31,8 +31,9 @@ using remote_contexts =
 class tls_stages final : private tls::failure_sink {
  public:
   /// All outlive this object.
-  tls_stages(arena& memory, timer_wheel& timers, broker::event_sink& log) noexcept
-      : log_(log), around_{memory, timers, *this} {}
+  tls_stages(arena& memory, timer_wheel& timers, stream::scheduler& tasks,
+             broker::event_sink& log) noexcept
+      : log_(log), around_{memory, timers, tasks, *this} {}
 
   /// Makes the stage of this kind, which `listeners` then owns. At start.
   void put_in_front(listener_set& listeners, listener_kind);

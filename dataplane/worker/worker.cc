@@ -10,11 +10,11 @@ static_assert(workers_max == crossing::mesh::workers_max);
 
 port_path::port_path(const net::link_options& link_options, const tcp::options& tcp_options,
                      packet_queue& queue_, arena& memory, timer_wheel& timers, random& choices,
-                     const siphash_key& secret)
+                     const siphash_key& secret, stream::scheduler& tasks)
     : queue(queue_),
       link(link_options, queue, timers, choices),
-      tcp(tcp_options, queue.frames(), memory, link, timers, secret, choices,
-          queue.capabilities()) {
+      tcp(tcp_options, queue.frames(), memory, link, timers, secret, choices, queue.capabilities(),
+          tasks) {
   link.report_path_errors_to(tcp);
 }
 
@@ -34,16 +34,17 @@ worker::worker(const worker_options& options, const broker::options& rules,
     : mesh(options.mesh),
       number(options.number),
       node(options.node),
+      tasks(*options.clock),
       memory(options.arena_bytes),
       timers(options.start),
       port_timers(options.start),
       choices(options.seed),
       secret(options.secret),
-      broker(rules, identity, memory, timers, choices, secret, ids, events,
+      broker(rules, identity, memory, timers, tasks, choices, secret, ids, events,
              mesh != nullptr ? mesh->peers_of(number) : crossing::peer_workers{}),
       refusals(events),
       rests(events),
-      tls(memory, timers, events),
+      tls(memory, timers, tasks, events),
       proxies(options.proxies, memory, timers, refusals) {
   listeners.open(listener_kind::unix_socket, local_clients);
   listeners.open(listener_kind::client, broker);

@@ -12,6 +12,7 @@
 #include "dataplane/sockets/transport.hh"
 #include "dataplane/tcp/stack.hh"
 #include "dataplane/worker/capture.hh"
+#include "dataplane/worker/clock.hh"
 #include "dataplane/worker/dialers.hh"
 #include "dataplane/worker/listeners.hh"
 #include "dataplane/worker/load_meter.hh"
@@ -22,6 +23,7 @@
 #include "dataplane/worker/tls_stages.hh"
 #include "protocol/server_info.hh"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -36,21 +38,23 @@ struct worker_options {
   siphash_key secret;       ///< for values that peers must not predict
   std::uint64_t seed;       ///< for random choices
   instant start;
-  crossing::mesh* mesh = nullptr;  ///< lanes to the other workers; null: there are none
-  unsigned number = 0;             ///< this worker's number in the mesh
-  proxy_options proxies{};         ///< listeners behind load balancers
-  int node = -1;                   ///< NUMA node of its CPU; -1: it may change
+  crossing::mesh* mesh = nullptr;           ///< lanes to the other workers; null: there are none
+  unsigned number = 0;                      ///< this worker's number in the mesh
+  proxy_options proxies{};                  ///< listeners behind load balancers
+  int node = -1;                            ///< NUMA node of its CPU; -1: it may change
+  stream::work_clock* clock = &real_clock;  ///< never null; outlives the worker
 };
 
 /// Our own TCP/IP stack on one queue of a port.
 struct port_path {
   port_path(const net::link_options&, const tcp::options&, packet_queue&, arena&, timer_wheel&,
-            random&, const siphash_key& secret);
+            random&, const siphash_key& secret, stream::scheduler&);
 
   packet_queue& queue;
   net::link link;
   tcp::stack tcp;
   counter frames_in;
+  std::array<frame, burst_frames> burst;  ///< empty between iterations
 };
 
 /// Passes events of filter stages to the log.
@@ -100,6 +104,7 @@ struct worker {
   crossing::mesh* mesh;
   unsigned number;
   int node;  ///< as in worker_options
+  stream::scheduler tasks;
   arena memory;
   timer_wheel timers;
   timer_wheel port_timers;  ///< timers of ARP and TCP, which do not wait behind the others
@@ -117,7 +122,6 @@ struct worker {
   std::optional<port_path> port;              ///< with --nic
   std::optional<sockets::transport> sockets;  ///< absent only in simulations
   dialers dials;
-  stream::work_budget budget;
   load_meter load;
   std::optional<status_writer> status;  ///< with a monitoring port, likewise the next
   std::optional<monitoring> http;

@@ -23,10 +23,6 @@ constexpr duration held_frames_rest_max = std::chrono::milliseconds(1);
 /// A worker under steady load never becomes idle, so finish_input() waits no longer for that.
 constexpr duration idle_wait_max = std::chrono::milliseconds(100);
 
-struct real_work_clock final : stream::work_clock {
-  instant read() noexcept override { return read_clock(); }
-};
-
 /// Grows with each connection that the worker accepts, for itself or for another worker.
 std::uint64_t accepted_by(const worker& self) noexcept {
   const std::uint64_t clients = self.broker.counts().connections.value();
@@ -86,8 +82,6 @@ void worker_thread::run() {
   pthread_setname_np(pthread_self(), ("worker " + std::to_string(self_.number)).c_str());
   prctl(PR_SET_TIMERSLACK, 1);  // without this, the kernel ends sleeps 50 us late
   if (idle_.may_sleep()) request_short_time_slice();
-  real_work_clock clock;
-  self_.budget.set_clock(clock);
   frames_at_start_ = available_frames();
   while (!stopping_.load(std::memory_order_acquire)) {
     iterate_once();
@@ -97,7 +91,7 @@ void worker_thread::run() {
   // ask_to_stop() wakes this thread through a transport, so the transport must outlive that call.
   while (!woken_.load(std::memory_order_acquire)) iterate_once();
   if (self_.mesh != nullptr) leave_others();
-  self_.budget = {};
+  listing_.dequeue();
   write_usage();
 }
 
@@ -109,8 +103,9 @@ void worker_thread::iterate_once() {
 bool worker_thread::work(instant now) {
   orders_.obey(self_, now);
   if (self_.routes) self_.routes->obey(self_.broker, &self_.dials, self_.tls, now);
-  bool busy = iterate(self_, now);
-  busy = list_for_control(now) || busy;
+  if (self_.status && self_.status->is_due(now))
+    self_.tasks.wake(listing_, stream::work_class::background);
+  const bool busy = iterate(self_, now);
   if (busy || !self_.broker.flushed().empty()) {
     // The end of this iteration is the start of the next: one clock reading for both.
     ended_at_ = read_clock();
@@ -119,14 +114,12 @@ bool worker_thread::work(instant now) {
   return busy;
 }
 
-/// returns: whether there is more to do.
-bool worker_thread::list_for_control(instant now) {
-  if (!self_.status || !self_.status->is_due(now)) return false;
+void worker_thread::list_for_control(instant now) {
   const instant begin = read_clock();
   const bool has_more = self_.status->step(self_, now);
   self_.status->traffic.step(self_.broker, self_.load.busy(), now);
   self_.load.on_listing(read_clock() - begin);
-  return has_more || self_.status->traffic.has_work();
+  if (has_more) self_.tasks.wake(listing_, stream::work_class::background);
 }
 
 /// The number that this thread sees: a pool may keep some frames for each thread.
@@ -189,7 +182,7 @@ bool worker_thread::is_drained() const noexcept {
   return self_.broker.sessions() == 0 && self_.broker.cluster_routes().connections() == 0 &&
          self_.broker.engine().connections() == 0 && self_.broker.gateways().connections() == 0 &&
          self_.broker.leaf_nodes().connections() == 0 && self_.listeners.are_empty() &&
-         (!self_.port || (!self_.port->link.has_queued() && !self_.port->tcp.has_deliveries()));
+         (!self_.port || (!self_.port->link.has_queued() && !self_.tasks.has_work()));
 }
 
 void worker_thread::iterate_until(duration limit, const std::function<bool(bool)>& is_done) {

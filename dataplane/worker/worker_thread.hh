@@ -80,7 +80,7 @@ class worker_thread {
   void iterate_once();
   /// An iteration without the rest that follows it. returns: whether there was work.
   [[nodiscard]] bool work(instant now);
-  [[nodiscard]] bool list_for_control(instant now);
+  void list_for_control(instant now);
   void write_usage();
   [[nodiscard]] std::size_t available_frames() const noexcept;
   [[nodiscard]] std::uint64_t messages_taken() const noexcept;
@@ -90,6 +90,7 @@ class worker_thread {
 
   worker& self_;
   idle idle_;
+  stream::job<worker_thread, &worker_thread::list_for_control> listing_{*this};
   std::uint64_t messages_taken_ = 0;  ///< count at the last check
   bool slept_at_port_ = false;        ///< before the present iteration
   waker waker_;

@@ -6,7 +6,7 @@
 #include "dataplane/base/slice_queue.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/broker.hh"
-#include "dataplane/stream/input_meter.hh"
+#include "dataplane/stream/scheduler.hh"
 #include "perf/counts/bench_support.hh"
 #include "perf/counts/stepping_clock.hh"
 
@@ -40,8 +40,8 @@ class silent final : public event_sink, public id_source {
 // A connection whose peer takes everything at once.
 class wire final : public stream::connection {
  public:
-  wire(arena& memory, stream::work_budget& budget, bool records = false)
-      : connection(memory), budget_(budget), records_(records) {}
+  wire(arena& memory, stream::scheduler& tasks, bool records = false)
+      : connection(memory), tasks_(tasks), records_(records) {}
 
   void flush(instant) override {
     taken_ += output().size();
@@ -94,7 +94,7 @@ class wire final : public stream::connection {
   // Callgrind counts the functions whose names begin with `measured`. They must not call each
   // other.
   [[gnu::noinline]] void measured_input(instant now) {
-    meter_.measure(budget_, unread_.size(), [&] {
+    meter_.measure(tasks_, unread_.size(), [&] {
       user().on_bytes(unread_, now);
       return !paused_;
     });
@@ -105,7 +105,7 @@ class wire final : public stream::connection {
       at += recorded_.emplace_back(output().share(at, arena::block_bytes_max)).size();
   }
 
-  stream::work_budget& budget_;
+  stream::scheduler& tasks_;
   stream::input_meter meter_;
   slice_queue unread_;
   std::vector<slice> recorded_;
@@ -121,14 +121,13 @@ class worker {
   explicit worker(std::size_t clients, const crossing::peer_workers& place = {}, options rules = {})
       : rules_(std::move(rules)),
         silent_(place.self),
-        broker_(rules_, identity_, memory_, timers_, dice_, siphash_key{1, 2}, silent_, silent_,
-                place) {
+        broker_(rules_, identity_, memory_, timers_, tasks_, dice_, siphash_key{1, 2}, silent_,
+                silent_, place) {
     identity_.server_id = identity_.server_name = "BENCH";
     timers_.advance(now_);
-    budget_.set_clock(clock_);
-    budget_.begin_iteration(now_);
+    tasks_.begin(now_);
     for (std::size_t i = 0; i < clients; ++i) {
-      wires_.push_back(std::make_unique<wire>(memory_, budget_));
+      wires_.push_back(std::make_unique<wire>(memory_, tasks_));
       wires_.back()->set_handler(*broker_.on_accepted(*wires_.back(), now_));
       say(i, "CONNECT {\"verbose\":false,\"pedantic\":false}\r\nPING\r\n");
     }
@@ -176,7 +175,7 @@ class worker {
 
   // returns: the number of a new connection, which has no handler yet.
   [[nodiscard]] std::size_t add_recording_wire() {
-    wires_.push_back(std::make_unique<wire>(memory_, budget_, true));
+    wires_.push_back(std::make_unique<wire>(memory_, tasks_, true));
     return wires_.size() - 1;
   }
   void offer_resumed() {
@@ -192,10 +191,12 @@ class worker {
   // Ends the iteration in which hear() has offered input, and begins the next one.
   [[gnu::noinline]] void measured_iteration() {
     broker_.receive(now_);
-    broker_.flush(now_, budget_);
+    broker_.poll(now_);
+    tasks_.run([this] { broker_.commit(); });
+    broker_.commit();
     is_busy_ = broker_.has_work();
     now_ += std::chrono::microseconds(10);
-    budget_.begin_iteration(now_);
+    tasks_.begin(now_);
   }
 
   const options rules_;
@@ -204,7 +205,7 @@ class worker {
   instant now_ = instant{} + std::chrono::hours(1);
   timer_wheel timers_{instant{}};
   bench::stepping_clock clock_;
-  stream::work_budget budget_;
+  stream::scheduler tasks_{clock_};
   bool is_busy_ = false;
   random dice_{1};
   silent silent_;

@@ -24,7 +24,7 @@ class segment_path final : datagram_sink, stream::acceptor, stream::handler {
 
   explicit segment_path(const port_capabilities& card)
       : offloads_(card.fills_checksums),
-        stack_(options{}, frames_, memory_, *this, wheel_, siphash_key{1, 2}, dice, card) {
+        stack_(options{}, frames_, memory_, *this, wheel_, siphash_key{1, 2}, dice, card, tasks_) {
     check(stack_.listen(here_, *this), "cannot listen");
     segment syn = next();
     syn.flags = flag::syn;
@@ -67,7 +67,6 @@ class segment_path final : datagram_sink, stream::acceptor, stream::handler {
   }
   void turn() {
     now_ += std::chrono::microseconds(20);
-    budget_.set_clock(clock_);
     measured_iteration();
     in_.clear();
     for (const datagram& each : out_) {
@@ -80,11 +79,11 @@ class segment_path final : datagram_sink, stream::acceptor, stream::handler {
   }
   /// All that is counted.
   [[gnu::noinline]] void measured_iteration() {
-    budget_.begin_iteration(now_);
+    tasks_.begin(now_);
     for (datagram& each : in_) stack_.on_datagram(std::move(each), now_);
-    stack_.deliver(now_, budget_);
+    tasks_.run([] {});
     if (std::exchange(has_written_, false)) open_->flush(now_);
-    stack_.flush(now_, budget_);
+    stack_.flush(now_);
   }
 
   random dice{1};
@@ -108,7 +107,7 @@ class segment_path final : datagram_sink, stream::acceptor, stream::handler {
   endpoint here_{ip_address::from_v4(0x0a000001), 4222};
   endpoint peer_{ip_address::from_v4(0x0a000002), 50000};
   bench::stepping_clock clock_;
-  stream::work_budget budget_;
+  stream::scheduler tasks_{clock_};
   instant now_{std::chrono::hours(1)};
   plain_frame_pool frames_{1024};
   arena memory_{std::size_t{64} << 20};

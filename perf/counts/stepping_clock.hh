@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/stream/work_budget.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <chrono>
 

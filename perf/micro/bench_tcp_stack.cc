@@ -5,6 +5,7 @@
 #include "dataplane/base/plain_frame_pool.hh"
 #include "dataplane/tcp/stack.hh"
 #include "perf/counts/bench_support.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <array>
 #include <chrono>
@@ -50,7 +51,7 @@ class reader final : public stream::handler {
 class host final : public stream::acceptor {
  public:
   explicit host(const port_capabilities& port)
-      : tcp(settings_, frames, memory_, out, wheel, siphash_key{1, 2}, dice_, port) {}
+      : tcp(settings_, frames, memory_, out, wheel, siphash_key{1, 2}, dice_, port, tasks) {}
 
   stream::handler* on_accepted(stream::connection&, instant) override { return &user; }
 
@@ -64,6 +65,7 @@ class host final : public stream::acceptor {
   timer_wheel wheel{instant{} + std::chrono::hours(1)};
   pipe out;
   reader user;
+  sim::scheduler tasks;
   stack tcp;
 };
 
@@ -107,7 +109,7 @@ class conversation {
       }
       segments += arriving_.size();
       arriving_.clear();
-      at.tcp.deliver(now);
+      at.tasks.iterate(now);
       at.wheel.advance(now);
       at.tcp.flush(now);
     }

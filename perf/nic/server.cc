@@ -68,14 +68,14 @@ server::server(const settings& chosen, instant start)
                                .seed = number + 1U,
                                .start = start,
                                .mesh = chosen.workers > 1 ? &mesh_ : nullptr,
-                               .number = number},
+                               .number = number,
+                               .clock = &one.clock},
         rules_, identity_, silent_, silent_);
-    self.budget.set_clock(one.clock);
     packet_queue* queue = &one.nic.emplace(number, nic, self.memory).queue();
     if (chosen.workers > 1)
       queue = &one.steered.emplace(number, *queue, self.memory, lanes_, mesh_, director_);
     self.port.emplace(link, tcp, self.capture_of.emplace(*queue), self.memory, self.port_timers,
-                      self.choices, self.secret);
+                      self.choices, self.secret, self.tasks);
     require(self.port->tcp.listen(listening, self.listeners.of(worker::listener_kind::client)),
             "no listener");
   }

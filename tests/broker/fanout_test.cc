@@ -1,4 +1,4 @@
-// From one publisher to many subscribers: order, budget, groups, and clients that leave meanwhile.
+// From one publisher to many subscribers: order, strides, groups, and clients that leave meanwhile.
 #include "tests/broker/world.hh"
 
 #include <map>
@@ -7,9 +7,9 @@
 namespace wirebird::broker {
 namespace {
 
-world_options small_budget() {
+world_options without_time() {
   world_options given;
-  given.rules.fanout_budget = 10;
+  given.clock_step = overdue;
   return given;
 }
 
@@ -21,22 +21,23 @@ class wide : public testing::Test {
       readers.back().send("SUB wide 1\r\n");
     }
   }
-  world around{small_budget()};
+  world around{without_time()};
   std::vector<client> readers;
 };
 
 TEST_F(wide, unfinished_fanout_pauses_its_publisher_and_continues) {
-  subscribe(35);
+  subscribe(300);
   client writer = around.connect_quiet();
   // The first two messages go together and cost one step per subscriber.
   writer.on_wire().send("PUB wide 1\r\n1\r\nPUB wide 1\r\n2\r\nPUB wide 490\r\n" +
                         std::string(490, 'x') + "\r\nPING\r\n");
   writer.on_wire().poll(around.now);
   EXPECT_TRUE(writer.on_wire().paused);
-  EXPECT_EQ(around.counts().out_msgs.value(), 2 * 10U) << "the budget";
+  EXPECT_EQ(around.counts().out_msgs.value(), 2 * 2 * narrow_steps)
+      << "the first reading sets the deadline";
   EXPECT_TRUE(around.broker_->has_work());
-  around.broker_->flush(around.now);
-  EXPECT_EQ(around.counts().out_msgs.value(), 2 * 20U);
+  for (int i = 0; i < 2; ++i) around.step();  // one of them flushes
+  EXPECT_EQ(around.counts().out_msgs.value(), 2 * 3 * narrow_steps);
   around.settle();
   EXPECT_FALSE(writer.on_wire().paused);
   EXPECT_EQ(writer.take(), "PONG\r\n") << "answered after what came before it";
@@ -47,20 +48,20 @@ TEST_F(wide, unfinished_fanout_pauses_its_publisher_and_continues) {
 }
 
 TEST_F(wide, other_publishers_do_not_wait) {
-  subscribe(35);
+  subscribe(300);
   client writer = around.connect_quiet();
   client other = around.connect_quiet();
   writer.on_wire().send("PUB wide 1\r\n1\r\n");
   writer.on_wire().poll(around.now);
   other.on_wire().send("SUB narrow 1\r\nPUB narrow 1\r\nx\r\n");
   other.on_wire().poll(around.now);
-  around.broker_->flush(around.now);
+  around.step();
   EXPECT_EQ(other.take(), "MSG narrow 1 1\r\nx\r\n");
   EXPECT_TRUE(around.broker_->has_work());
 }
 
 TEST_F(wide, subscriber_that_leaves_in_the_middle_is_skipped) {
-  subscribe(40);
+  subscribe(300);
   client writer = around.connect_quiet();
   writer.on_wire().send("PUB wide 1\r\n1\r\n");
   writer.on_wire().poll(around.now);
@@ -79,7 +80,7 @@ TEST_F(wide, subscriber_that_leaves_in_the_middle_is_skipped) {
 }
 
 TEST_F(wide, publisher_that_leaves_in_the_middle_has_published) {
-  subscribe(40);
+  subscribe(300);
   for (const bool resets : {true, false}) {
     client writer = around.connect_quiet();
     writer.on_wire().send("PUB wide 1\r\n1\r\n");
@@ -95,7 +96,7 @@ TEST_F(wide, publisher_that_leaves_in_the_middle_has_published) {
 }
 
 TEST_F(wide, end_of_stream_behind_unread_messages_loses_none) {
-  subscribe(40);
+  subscribe(300);
   for (const std::string last : {"", "PUB wide 1\r\n2\r\n", "PING\r\n"})
     for (const bool early : {false, true}) {
       client writer = around.connect_quiet();
@@ -109,7 +110,7 @@ TEST_F(wide, end_of_stream_behind_unread_messages_loses_none) {
 }
 
 TEST_F(wide, received_bytes_are_freed_while_a_fanout_is_unfinished) {
-  subscribe(40);
+  subscribe(300);
   client writer = around.connect_quiet();
   writer.on_wire().send("PUB wide 5000\r\n" + std::string(5000, 'x') + "\r\n");
   writer.on_wire().poll(around.now);
@@ -120,7 +121,7 @@ TEST_F(wide, received_bytes_are_freed_while_a_fanout_is_unfinished) {
 }
 
 TEST_F(wide, own_maximum_and_503_hold_across_iterations) {
-  subscribe(30, R"({"verbose":false})");
+  subscribe(300, R"({"verbose":false})");
   for (client& each : readers) each.send("UNSUB 1 1\r\n");
   client writer = around.connect_quiet();
   writer.send("SUB in 9\r\nPUB wide in 1\r\n1\r\nPUB wide in 1\r\n2\r\n");
@@ -129,7 +130,7 @@ TEST_F(wide, own_maximum_and_503_hold_across_iterations) {
 }
 
 TEST_F(wide, without_memory_to_keep_the_message_it_is_finished_at_once) {
-  subscribe(30);
+  subscribe(300);
   for (client& each : readers) each.on_wire().stalled = true;
   client writer = around.connect_quiet();
   writer.send("PUB wide 0\r\n\r\n");  // every client has an open block with room
@@ -147,51 +148,27 @@ TEST_F(wide, without_memory_to_keep_the_message_it_is_finished_at_once) {
 }
 
 TEST_F(wide, verbose_publisher_gets_ok_before_its_own_copy) {
-  subscribe(30);
+  subscribe(300);
   client writer = around.connect(R"({"pedantic":false})");
   EXPECT_EQ(writer.ask("SUB wide 7\r\n"), "+OK\r\n");
   const std::string got = writer.ask("PUB wide 1\r\nx\r\n");
   EXPECT_EQ(got, "+OK\r\nMSG wide 7 1\r\nx\r\n");
 }
 
-TEST(fanouts, one_iteration_shares_one_budget_and_narrow_ones_are_never_cut) {
-  world_options given;
-  given.rules.fanout_budget = 100;
-  world around(given);
-  for (int i = 0; i < 70; ++i) around.connect_quiet().send("SUB wide 1\r\n");
-  client one = around.connect_quiet();
-  // Each message is as long as one step may copy, so it goes alone.
-  const std::string message = "PUB wide 490\r\n" + std::string(490, 'x') + "\r\n";
-  one.on_wire().send(message + message + message);
-  one.on_wire().poll(around.now);
-  EXPECT_EQ(around.counts().out_msgs.value(), 100U);
-  client two = around.connect_quiet();
-  EXPECT_FALSE(around.broker_->has_work()) << "connecting took an iteration";
-  one.on_wire().poll(around.now);
-  one.on_wire().poll(around.now);
-
-  std::string narrow;
-  for (int i = 0; i < 64; ++i) narrow += "SUB narrow " + std::to_string(i) + "\r\n";
-  two.on_wire().send(narrow + "PUB narrow 0\r\n\r\nPUB narrow 0\r\n\r\n");
-  const std::uint64_t before = around.counts().out_msgs.value();
-  two.on_wire().poll(around.now);
-  EXPECT_EQ(around.counts().out_msgs.value(), before + 2 * 64U) << "more than the budget";
+TEST_F(wide, narrow_fanouts_are_never_cut) {
+  subscribe(narrow_steps);
+  around.connect_quiet().send("PUB wide 1\r\nx\r\nPUB wide 0\r\n\r\n");
+  EXPECT_EQ(around.counts().out_msgs.value(), 2 * narrow_steps);
+  EXPECT_EQ(around.counts().fanouts_split.value(), 0U);
 }
 
-TEST(fanouts, unfinished_ones_advance_side_by_side) {
-  world_options given;
-  given.rules.fanout_budget = 100;
-  world around(given);
-  for (int i = 0; i < 300; ++i) around.connect_quiet().send("SUB wide 1\r\n");
+TEST_F(wide, the_oldest_unfinished_fanout_finishes_first) {
+  subscribe(300);
   client one = around.connect_quiet();
   client two = around.connect_quiet();
-  for (client* each : {&one, &two}) {
-    each->on_wire().send("PUB wide 0\r\n\r\n");
-    each->on_wire().poll(around.now);
-  }
-  EXPECT_EQ(around.counts().out_msgs.value(), 100U) << "the second has to wait";
-  around.broker_->flush(around.now);
-  EXPECT_EQ(around.counts().out_msgs.value(), 100U + 100 + 64);
+  one.on_wire().send("PUB wide 1\r\n1\r\n");
+  two.send("PUB wide 1\r\n2\r\n");
+  for (client& each : readers) EXPECT_EQ(each.take(), "MSG wide 1 1\r\n1\r\nMSG wide 1 1\r\n2\r\n");
 }
 
 TEST(fanouts, every_matching_subscription_of_a_client_gets_a_copy_in_publish_order) {

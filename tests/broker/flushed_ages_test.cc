@@ -46,10 +46,10 @@ TEST(flushed_ages, a_message_counts_once_per_subscriber_and_replies_do_not) {
 
 TEST(flushed_ages, a_fan_out_that_goes_on_ages_from_when_its_message_came) {
   world_options wanted;
-  wanted.rules.fanout_budget = 10;
+  wanted.clock_step = overdue;
   world around(wanted);
   std::vector<client> readers;
-  for (int i = 0; i < 100; ++i) {
+  for (int i = 0; i < 400; ++i) {
     readers.push_back(around.connect_quiet());
     readers.back().send("SUB wide 1\r\n");
   }
@@ -57,7 +57,7 @@ TEST(flushed_ages, a_fan_out_that_goes_on_ages_from_when_its_message_came) {
   writer.on_wire().send("PUB wide 1\r\nx\r\n");
   std::uint64_t all = 0;
   duration oldest{};
-  for (int i = 0; i < 1000 && all < 100; ++i) {
+  for (int i = 0; i < 1000 && all < 400; ++i) {
     around.step();
     for (const auto& [age, count] : ages(around.broker_->flushed(), around.now)) {
       all += count;
@@ -65,7 +65,7 @@ TEST(flushed_ages, a_fan_out_that_goes_on_ages_from_when_its_message_came) {
     }
     around.advance(1us);
   }
-  EXPECT_EQ(all, 100U);
+  EXPECT_EQ(all, 400U);
   EXPECT_GE(oldest, 1us);
 }
 

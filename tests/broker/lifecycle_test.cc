@@ -256,6 +256,7 @@ TEST(lifecycle, closed_clients_leave_the_table_step_by_step) {
     many += "SUB s." + std::to_string(i) + " " + std::to_string(i) + "\r\n";
   one.send(many);
   EXPECT_EQ(around.broker_->subscriptions(), 3000U);
+  around.tasks.clock = sim::work_clock(overdue);
   one.on_wire().send_end();
   around.step();
   around.step();

@@ -302,6 +302,7 @@ TEST(memory, patterns_with_many_tokens_are_freed_over_many_iterations) {
   for (int i = 0; i < 40; ++i)
     one.send("SUB " + std::to_string(i) + tokens + ".* " + std::to_string(i) + "\r\n");
   one.on_wire().reset();
+  around.tasks.clock = sim::work_clock(overdue);
   around.step();
   EXPECT_LE(around.counts().subscriptions_removed.value(), 4U);
   around.settle();

@@ -28,7 +28,7 @@ struct way {
   std::uint64_t seed;
   bool filtered;
   std::size_t piece_bytes;  ///< 0: random
-  std::uint32_t fanout_budget;
+  duration clock_step;
 };
 
 class dialogue {
@@ -85,7 +85,7 @@ class dialogue {
     world_options given;
     given.seed = how.seed;
     given.filtered = how.filtered;
-    given.rules.fanout_budget = how.fanout_budget;
+    given.clock_step = how.clock_step;
     return given;
   }
 
@@ -162,8 +162,8 @@ class random_dialogues : public testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(random_dialogues, every_client_gets_what_the_definition_says_however_bytes_travel) {
   SCOPED_TRACE("seed " + std::to_string(GetParam()));
-  for (const way& how : {way{GetParam(), false, 65536, 16384}, way{GetParam(), false, 0, 16384},
-                         way{GetParam(), true, 0, 3}, way{GetParam(), false, 65536, 1}}) {
+  for (const way& how : {way{GetParam(), false, 65536, 25ns}, way{GetParam(), false, 0, 25ns},
+                         way{GetParam(), true, 0, 20us}, way{GetParam(), false, 65536, overdue}}) {
     dialogue one(how);
     one.run(1500);
     one.judge();

@@ -217,6 +217,7 @@ TEST_F(reload, many_clients_are_reviewed_over_several_iterations) {
   next.generation = ++judge_.generation;
   around_.broker_->apply(next, around_.identity, false, around_.now);
   around_.broker_->review(successors_);
+  around_.tasks.clock = sim::work_clock(1us);
   int iterations = 0;
   for (; around_.broker_->is_reviewing(); ++iterations) {
     around_.step();

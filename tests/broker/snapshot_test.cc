@@ -42,6 +42,7 @@ TEST(snapshot, sends_info_to_many_clients_over_several_iterations) {
   world around;
   std::vector<client> crowd;
   for (int i = 0; i < 300; ++i) crowd.push_back(settled(around));
+  around.tasks.clock = sim::work_clock(overdue);
   around.broker_->apply(around.options_.rules, around.identity, true, around.now);
   around.step();
   EXPECT_TRUE(around.broker_->has_work());

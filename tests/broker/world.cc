@@ -89,7 +89,7 @@ world::world(const world_options& given)
   identity.port = 4222;
   timers.advance(now);
   broker_ = std::make_unique<broker>(
-      options_.rules, identity, memory, timers, choices, siphash_key{given.seed, 2},
+      options_.rules, identity, memory, timers, tasks, choices, siphash_key{given.seed, 2},
       given.ids != nullptr ? *given.ids : own_ids_, events, options_.place);
   if (options_.auth != nullptr) broker_->judge_logins_at(*options_.auth);
 }
@@ -153,13 +153,23 @@ void world::step() {
 }
 
 void world::begin_step() {
+  tasks.begin(now);
   broker_->receive(now);
 }
 
 void world::end_step() {
-  for (std::size_t i = 0; i < wires.size(); ++i) wires[i]->poll(now);
+  for (std::size_t i = 0; i < wires.size(); ++i) {
+    wire& each = *wires[i];
+    if (!each.is_due()) continue;
+    each.meter.measure(tasks, each.unread_bytes(), [&] {
+      each.poll(now);
+      return !each.paused;
+    });
+  }
   timers.advance(now);
-  broker_->flush(now);
+  broker_->poll(now);
+  tasks.run([] {});
+  broker_->commit();
 }
 
 void world::settle() {
@@ -167,7 +177,8 @@ void world::settle() {
   int quiet_rounds = 0;
   for (int i = 0; i < 10'000; ++i) {
     step();
-    const bool is_quiet = !broker_->has_work() && std::none_of(wires.begin(), wires.end(), is_due);
+    const bool is_quiet = !tasks.has_run() && !broker_->has_work() &&
+                          std::none_of(wires.begin(), wires.end(), is_due);
     quiet_rounds = is_quiet ? quiet_rounds + 1 : 0;
     // An answer that already waits is read in the next round.
     if (quiet_rounds > (options_.auth != nullptr ? 1 : 0)) return;

@@ -7,6 +7,7 @@
 #include "dataplane/broker/broker.hh"
 #include "dataplane/broker/client/logins.hh"
 #include "dataplane/stream/filter.hh"
+#include "tests/sim/work_clock.hh"
 #include "tests/support/no_responders.hh"
 
 #include <chrono>
@@ -90,6 +91,7 @@ class wire final : public stream::connection {
   [[nodiscard]] bool is_open() const { return !closing && !aborted && !ended; }
   [[nodiscard]] std::size_t unread_bytes() const { return unread_.size(); }
 
+  stream::input_meter meter;
   std::string received;
   std::size_t flushes = 0;
   bool stalled = false;
@@ -168,6 +170,8 @@ class client {
   wire& wire_;
 };
 
+inline constexpr duration overdue = 1ms;
+
 struct world_options {
   options rules;
   std::size_t arena_bytes = 64 * 1024 * 1024;
@@ -177,6 +181,7 @@ struct world_options {
   bool one_arena = false;  ///< received bytes lie in the broker's arena, as with kernel sockets
   crossing::peer_workers place{};  ///< lanes to other worlds; empty: a single worker
   id_source* ids = nullptr;        ///< shared with other worlds; null: its own
+  duration clock_step = 25ns;      ///< for each reading; with `overdue`, every deadline has passed
   auth_client* auth = nullptr;     ///< checks logins
 };
 
@@ -210,6 +215,7 @@ class world {
   arena memory;
   arena input_memory{256 * 1024 * 1024};
   timer_wheel timers;
+  sim::scheduler tasks{options_.clock_step};
   random choices;
   protocol::server_info identity;
   instant now;

@@ -5,6 +5,7 @@
 #include "dataplane/tcp/stack.hh"
 #include "tests/bypass/hardware.hh"
 #include "tests/bypass/transfer.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -62,7 +63,7 @@ struct host final : stream::acceptor {
         link({.address = {address, static_cast<std::uint8_t>(is_ipv6 ? 64 : 24)}, .gateway = {}},
              nic.queue(), timers, dice),
         stack({.connections_max = 64}, nic.queue().frames(), memory, link, timers, {1, number},
-              dice, nic.queue().capabilities()) {}
+              dice, nic.queue().capabilities(), tasks) {}
 
   stream::handler* on_accepted(stream::connection& accepted, instant) override {
     if (end->link != nullptr || end->has_ended) return nullptr;
@@ -75,7 +76,7 @@ struct host final : stream::acceptor {
     for (frame& one : std::span(burst).first(nic.queue().receive(burst)))
       if (auto segment = link.input(std::move(one), now))
         stack.on_datagram(std::move(*segment), now);
-    stack.deliver(now);
+    tasks.iterate(now);
     timers.advance(now);
     end->write_some(now);
     stack.flush(now);
@@ -105,6 +106,7 @@ struct host final : stream::acceptor {
   hardware chip;
   std::optional<transfer> end;
   net::link link;
+  sim::scheduler tasks;
   tcp::stack stack;
   instant paused_until{};  ///< its NIC sends nothing before then
 };

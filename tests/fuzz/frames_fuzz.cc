@@ -4,6 +4,7 @@
 #include "tests/fuzz/input.hh"
 #include "tests/fuzz/live_stack.hh"
 #include "tests/fuzz/tight_frames.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <algorithm>
 #include <array>
@@ -73,7 +74,7 @@ class machine {
                                     .more_addresses = {{our_ipv6, 64}}},
                   queue_, wheel_, dice_);
     stack_.emplace(small_options(), shared().frames, shared().memory, *link_, wheel_,
-                   siphash_key{1, 2}, dice_, queue_.capabilities());
+                   siphash_key{1, 2}, dice_, queue_.capabilities(), tasks_);
     link_->report_path_errors_to(*stack_);
     require(stack_->listen({ip_address{}, listening_port}, users_));
     open();
@@ -110,7 +111,7 @@ class machine {
   }
 
   void iterate() {
-    stack_->deliver(now_);
+    tasks_.iterate(now_);
     wheel_.advance(now_);
     stack_->flush(now_);
     link_->flush();
@@ -179,6 +180,7 @@ class machine {
   timer_wheel wheel_{now_};
   wirebird::random dice_{7};
   std::optional<net::link> link_;
+  sim::scheduler tasks_;
   std::optional<tcp::stack> stack_;
 };
 

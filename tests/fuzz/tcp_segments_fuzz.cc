@@ -3,6 +3,7 @@
 #include "tests/fuzz/input.hh"
 #include "tests/fuzz/live_stack.hh"
 #include "tests/fuzz/tight_frames.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <array>
 #include <cstdint>
@@ -41,7 +42,7 @@ class session final : public datagram_sink {
       : turns_(turns), has_offloads_(has_offloads) {
     where.frames.may_attach_input = true;
     stack_.emplace(small_options(), where.frames, where.memory, *this, wheel_, siphash_key{1, 2},
-                   dice_, port_capabilities{.sends_attached_text = has_offloads});
+                   dice_, port_capabilities{.sends_attached_text = has_offloads}, tasks_);
     require(stack_->listen({ip_address{}, listening_port}, users_));
   }
 
@@ -74,7 +75,7 @@ class session final : public datagram_sink {
   [[nodiscard]] std::uint32_t mtu() const noexcept override { return 1500; }
 
   void iterate() {
-    stack_->deliver(now_);
+    tasks_.iterate(now_);
     wheel_.advance(now_);
     stack_->flush(now_);
   }
@@ -203,6 +204,7 @@ class session final : public datagram_sink {
   wirebird::random dice_{7};
   std::size_t room_ = 1000;
   std::uint16_t peer_port_ = 1000;
+  sim::scheduler tasks_;
   std::optional<tcp::stack> stack_;
 };
 

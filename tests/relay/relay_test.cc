@@ -2,6 +2,7 @@
 
 #include "dataplane/base/arena.hh"
 #include "dataplane/relay/limits.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <algorithm>
 #include <memory>
@@ -87,12 +88,12 @@ class relay_test : public testing::Test, public control_dialer {
   void pass(duration time) {
     now_ += time;
     timers_.advance(now_);
-    relay_.flush(now_);
+    tasks_.iterate(now_);
   }
   void end_all() {
     for (auto* side : {&clients_, &controls_})
       for (const auto& each : *side) each->end(now_);
-    relay_.flush(now_);
+    tasks_.iterate(now_);
     EXPECT_EQ(relay_.connections(), 0);
     EXPECT_EQ(timers_.armed(), 0);
   }
@@ -103,7 +104,8 @@ class relay_test : public testing::Test, public control_dialer {
   bool up_ = true;
   std::vector<std::unique_ptr<wire>> clients_;
   std::vector<std::unique_ptr<wire>> controls_;
-  relay relay_{*this, timers_};
+  sim::scheduler tasks_;
+  relay relay_{*this, timers_, tasks_};
 };
 
 constexpr std::string_view proxy_line = "PROXY TCP4 10.0.0.1 10.0.0.2 4000 8222\r\n";
@@ -118,38 +120,25 @@ TEST_F(relay_test, carries_bytes_both_ways_and_passes_on_the_client_s_address) {
 }
 
 TEST_F(relay_test, many_connections_are_flushed_in_turns) {
-  constexpr std::size_t count = 3 * flushes_per_iteration + 1;
+  constexpr std::size_t count = 4;
+  tasks_.clock = sim::work_clock(stream::policy::long_slice);
   for (std::size_t i = 0; i < count; ++i) accept().say("GET", now_);
   const auto flushed = [this] {
     return static_cast<std::size_t>(
         std::ranges::count_if(controls_, [](const auto& each) { return each->flushes == 1; }));
   };
   for (std::size_t turn = 1; turn <= 3; ++turn) {
-    relay_.flush(now_);
-    EXPECT_EQ(flushed(), turn * flushes_per_iteration);
-    EXPECT_TRUE(relay_.has_work());
+    tasks_.iterate(now_);
+    EXPECT_EQ(flushed(), turn);
+    EXPECT_TRUE(tasks_.has_work());
     clients_[0]->say("more", now_);  // comes behind those that wait
   }
-  relay_.flush(now_);
-  EXPECT_EQ(flushed(), count - 1);
+  tasks_.iterate(now_);
+  EXPECT_EQ(flushed(), count);
+  tasks_.clock = sim::work_clock();
+  tasks_.iterate(now_);
   EXPECT_EQ(controls_[0]->flushes, 2);
-  EXPECT_FALSE(relay_.has_work());
-  end_all();
-}
-
-TEST_F(relay_test, long_answers_are_flushed_in_turns) {
-  constexpr std::size_t count = 6;
-  for (std::size_t i = 0; i < count; ++i) {
-    accept();
-    controls_[i]->say(std::string(flush_bytes_per_iteration / 2, 'x'), now_);
-  }
-  for (std::size_t turn = 1; turn <= count / 2; ++turn) {
-    EXPECT_TRUE(relay_.has_work());
-    relay_.flush(now_);
-    EXPECT_EQ(std::ranges::count_if(clients_, [](const auto& each) { return each->flushes > 0; }),
-              2 * turn);
-  }
-  EXPECT_FALSE(relay_.has_work());
+  EXPECT_FALSE(tasks_.has_work());
   end_all();
 }
 

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "dataplane/stream/work_budget.hh"
+#include "dataplane/stream/scheduler.hh"
 
 namespace wirebird::sim {
 
-/// A deterministic clock for a work budget. It advances with each reading and with spend().
+/// A deterministic clock for a scheduler. It advances with each reading and with spend().
 class work_clock final : public stream::work_clock {
  public:
   explicit work_clock(duration step = {}) noexcept : step_(step) {}
@@ -15,6 +15,21 @@ class work_clock final : public stream::work_clock {
  private:
   duration step_;
   instant time_{};
+};
+
+struct with_clock {
+  work_clock clock;
+};
+
+/// A scheduler with its own clock, for the parts of a worker that run without the others.
+struct scheduler : with_clock, stream::scheduler {
+  explicit scheduler(duration step = std::chrono::nanoseconds(25)) noexcept
+      : with_clock{work_clock(step)}, stream::scheduler(clock) {}
+
+  void iterate(instant at) {
+    begin(at);
+    run([] {});
+  }
 };
 
 }  // namespace wirebird::sim

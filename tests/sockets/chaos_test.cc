@@ -144,7 +144,7 @@ class chaos {
     }
     EXPECT_EQ(world_.timers.armed(), 0U);
     EXPECT_EQ(world_.memory.blocks_in_use(), 0U);
-    EXPECT_FALSE(world_.transport.has_work());
+    EXPECT_FALSE(world_.tasks.has_work());
   }
 
   random dice_;

@@ -17,6 +17,9 @@
 namespace wirebird::sockets {
 namespace {
 
+/// The most transitions of an iteration whose deadline has passed.
+constexpr std::size_t late_steps_max = stream::policy::prompt_transitions + 1;
+
 /// While it lives, the process can open no further descriptor.
 class no_descriptors {
  public:
@@ -48,7 +51,7 @@ TEST(limits, process_without_descriptors_rests_from_accepting) {
     const no_descriptors famine;
     w.run();
     EXPECT_EQ(w.transport.counts().accept_pauses.value(), 1U) << "no spinning";
-    EXPECT_FALSE(w.transport.has_work());
+    EXPECT_FALSE(w.tasks.has_work());
     EXPECT_EQ(served.write("PING\r\n"), 6U);
     EXPECT_TRUE(w.run_until([&] { return session.received == "PING\r\n"; }));
     w.skip(accept_rest_time + 2 * timer_wheel::tick);
@@ -119,11 +122,12 @@ TEST(limits, established_connection_does_not_wait_for_a_crowd_that_comes_or_goes
   recorder& served = w.last();
   std::vector<client> crowd;
   for (int i = 0; i < 200; ++i) crowd.push_back(w.connect());
+  w.tasks.clock = sim::work_clock(std::chrono::microseconds(8));
   const auto expect_served_first = [&](const char* crowd_does) {
     served.received.clear();
     EXPECT_EQ(healthy.write("PING"), 4U);
     EXPECT_TRUE(w.run_until([&] { return served.received == "PING"; }));
-    EXPECT_TRUE(w.transport.has_work()) << "it waited for a crowd that " << crowd_does;
+    EXPECT_TRUE(w.tasks.has_work()) << "it waited for a crowd that " << crowd_does;
     served.say("PONG");  // carries the ACK, without which the client would hold back its next PING
     w.run(200);
   };
@@ -142,12 +146,13 @@ TEST(limits, active_connection_does_not_wait_for_a_crowd_that_wakes) {
   world w;
   std::vector<client> crowd;
   for (int i = 0; i < 200; ++i) crowd.push_back(establish(w));
-  w.skip(dormant_time);
+  w.skip(stream::policy::active_time);
   client healthy = establish(w);
   w.run();
   for (const auto& session : w.handlers) session->received.clear();
   for (client& peer : crowd) EXPECT_EQ(peer.write("PING"), 4U);
   EXPECT_EQ(healthy.write("PING"), 4U);
+  w.tasks.clock = sim::work_clock(std::chrono::microseconds(8));
   const auto served = [&] {
     return static_cast<std::size_t>(std::ranges::count(w.handlers, "PING", &recorder::received));
   };
@@ -164,12 +169,13 @@ TEST(limits, one_poll_reads_a_bounded_amount_and_every_connection_has_its_turn) 
   std::vector<client> peers;
   for (std::size_t i = 0; i < count; ++i) peers.push_back(establish(w));
   for (client& peer : peers) ASSERT_EQ(peer.write(text), each_bytes);
+  w.tasks.clock = sim::work_clock(stream::policy::long_slice);
   std::size_t least_offers = 0;
   std::uint64_t before = w.transport.counts().received_bytes.value();
-  for (int polls = 0; polls < 100; ++polls) {
+  for (int polls = 0; polls < 2000; ++polls) {
     w.step();
     const std::uint64_t total = w.transport.counts().received_bytes.value();
-    EXPECT_LE(total - before, first_bounds.bytes + arena::block_bytes_max);
+    EXPECT_LE(total - before, 3 * arena::block_bytes_max);
     before = total;
     const auto [least, most] = std::minmax_element(
         w.handlers.begin(), w.handlers.end(),
@@ -181,36 +187,37 @@ TEST(limits, one_poll_reads_a_bounded_amount_and_every_connection_has_its_turn) 
   }
   EXPECT_GT(least_offers, 0U);
   for (const auto& session : w.handlers) EXPECT_TRUE(session->received == text);
-  EXPECT_FALSE(w.transport.has_work());
+  EXPECT_FALSE(w.tasks.has_work());
 }
 
 TEST(limits, newcomers_come_a_few_at_a_time) {
   world w;
-  constexpr std::size_t count = 12 * first_bounds.accepts;
+  constexpr std::size_t count = 12 * accepts_per_step;
   std::vector<client> peers;
   for (std::size_t i = 0; i < count; ++i) peers.emplace_back(w.address);
   std::size_t before = 0;
   ASSERT_TRUE(w.run_until([&] {
-    EXPECT_LE(w.handlers.size() - before, first_bounds.accepts);
+    EXPECT_LE(w.handlers.size() - before, accepts_per_step);
     before = w.handlers.size();
     return before == count;
   }));
   for (client& peer : peers) ASSERT_EQ(peer.write("CONNECT"), 7U);
+  w.tasks.clock = sim::work_clock(stream::policy::long_slice);
   const auto have_spoken = [&] {
     return static_cast<std::size_t>(std::ranges::count_if(
         w.handlers, [](const auto& each) { return each->received == "CONNECT"; }));
   };
-  constexpr std::size_t words_per_poll = first_bounds.bytes / first_bounds.first_words_cost_bytes;
   before = 0;
   ASSERT_TRUE(w.run_until([&] {
     const std::size_t now = have_spoken();
-    EXPECT_LE(now - before, words_per_poll);
+    EXPECT_LE(now - before, late_steps_max);
     before = now;
     return now == count;
   }));
   for (client& peer : peers) ASSERT_EQ(peer.write("PING"), 4U);
+  w.tasks.clock = sim::work_clock();
   w.step();
-  EXPECT_EQ(w.transport.counts().receives.value(), 2 * count) << "known ones all at once";
+  EXPECT_EQ(w.transport.counts().receives.value(), 2 * count) << "all at once while there is time";
 }
 
 TEST(limits, connections_of_second_precedence_come_and_speak_a_few_at_a_time) {
@@ -219,25 +226,26 @@ TEST(limits, connections_of_second_precedence_come_and_speak_a_few_at_a_time) {
   recorder& served = w.last();
   const listen_result listening = w.transport.listen(loopback(), w, precedence::second);
   ASSERT_EQ(listening.error, 0);
-  constexpr std::size_t count = 5 * second_bounds.turns;
+  constexpr std::size_t count = 5 * late_steps_max;
   std::vector<client> peers;
   for (std::size_t i = 0; i < count; ++i)
     peers.emplace_back(endpoint{w.address.address, listening.port});
   std::size_t before = w.handlers.size();
   ASSERT_TRUE(w.run_until([&] {
-    EXPECT_LE(w.handlers.size() - before, second_bounds.accepts);
+    EXPECT_LE(w.handlers.size() - before, accepts_per_step);
     before = w.handlers.size();
     return before == 1 + count;
   }));
   for (client& peer : peers) ASSERT_EQ(peer.write("GET"), 3U);
+  w.tasks.clock = sim::work_clock(std::chrono::microseconds(8));
   ASSERT_EQ(known.write("PING"), 4U);
   w.step();
   EXPECT_EQ(served.received, "PING") << "none of the second is before it";
   std::uint64_t receives = w.transport.counts().receives.value();
-  EXPECT_LE(receives, 1 + second_bounds.turns);
+  EXPECT_LE(receives, 1 + late_steps_max);
   ASSERT_TRUE(w.run_until([&] {
     const std::uint64_t now = w.transport.counts().receives.value();
-    EXPECT_LE(now - receives, second_bounds.turns);
+    EXPECT_LE(now - receives, late_steps_max);
     receives = now;
     return now == 1 + count;
   }));
@@ -245,16 +253,16 @@ TEST(limits, connections_of_second_precedence_come_and_speak_a_few_at_a_time) {
 
 TEST(limits, those_that_go_at_once_go_a_few_at_a_time) {
   world w;
-  constexpr std::size_t ends_per_poll = first_bounds.bytes / first_bounds.end_cost_bytes;
-  constexpr std::size_t count = 3 * ends_per_poll;
+  constexpr std::size_t count = 3 * late_steps_max;
   std::vector<client> peers;
   for (std::size_t i = 0; i < count; ++i) peers.push_back(w.connect());
   w.run();
   for (client& peer : peers) peer.reset();
+  w.tasks.clock = sim::work_clock(stream::policy::long_slice);
   std::size_t before = w.transport.connections();
   ASSERT_TRUE(w.run_until([&] {
     const std::size_t now = w.transport.connections();
-    EXPECT_LE(before - now, ends_per_poll);
+    EXPECT_LE(before - now, late_steps_max);
     before = now;
     return now == 0;
   }));

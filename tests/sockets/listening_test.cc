@@ -247,7 +247,7 @@ TEST(listening, wait_ends_when_a_client_comes) {
   const auto before = steady_clock::now();
   w.transport.wait(std::chrono::seconds(30));
   EXPECT_LT(steady_clock::now() - before, std::chrono::seconds(20));
-  EXPECT_TRUE(w.transport.has_work());
+  EXPECT_FALSE(w.transport.prepare_to_sleep());
   w.step();
   EXPECT_EQ(w.handlers.size(), 1U);
 }
@@ -257,7 +257,7 @@ TEST(listening, idle_transport_has_no_work) {
   const client peer = w.connect();
   w.step();
   w.step();
-  EXPECT_FALSE(w.transport.has_work());
+  EXPECT_FALSE(w.tasks.has_work());
   const auto before = steady_clock::now();
   w.transport.wait(std::chrono::milliseconds(3));
   EXPECT_GE(steady_clock::now() - before, std::chrono::milliseconds(3));

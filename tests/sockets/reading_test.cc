@@ -132,7 +132,7 @@ TEST(reading, what_many_paused_sessions_leave_stays_in_the_kernel) {
     ASSERT_TRUE(w.run_until([&] { return session.offers == 1; }));
   }
   EXPECT_LE(w.memory.used_bytes(), arena_bytes / unread_fraction_max + 2 * arena::block_bytes_max);
-  EXPECT_FALSE(w.transport.has_work());
+  EXPECT_FALSE(w.tasks.has_work());
   for (client& each : peers) each.end_output();
   for (const auto& each : w.handlers) {
     each->reader = nullptr;
@@ -227,7 +227,7 @@ TEST(reading, handler_that_takes_nothing_closes_the_window) {
   }
   EXPECT_LT(sent, text.size());
   EXPECT_LT(most, unread_bytes_max + arena::block_bytes_max);
-  EXPECT_FALSE(w.transport.has_work());
+  EXPECT_FALSE(w.tasks.has_work());
   EXPECT_LT(w.memory.used_bytes(), 2 * (unread_bytes_max + arena::block_bytes_max));
 
   session.reader = nullptr;
@@ -249,9 +249,10 @@ TEST(reading, flood_on_one_connection_does_not_starve_another) {
   while (loud.write(text) > 0) {
   }
   EXPECT_EQ(quiet.write("PING\r\n"), 6U);
+  w.tasks.clock = sim::work_clock(stream::policy::short_slice);
   w.run(2);
   EXPECT_EQ(calm.received, "PING\r\n");
-  EXPECT_LE(flooded.received.size(), 2 * first_bounds.bytes);
+  EXPECT_LE(flooded.received.size(), 8 * arena::block_bytes_max);
 }
 
 /// With the default buffer of Linux 6.1, the window closes after little more than one read.
@@ -267,28 +268,6 @@ TEST(reading, a_connection_with_more_to_read_has_further_turns_in_a_poll) {
   EXPECT_GT(w.last().offers, 1U);
 }
 
-TEST(reading, a_poll_ends_when_handlers_have_written_much) {
-  world w;
-  const std::string text = pattern(256 * 1024);
-  std::size_t served = 0;
-  std::vector<client> peers;
-  for (int i = 0; i < 12; ++i) {
-    peers.push_back(w.connect());
-    recorder& session = w.last();
-    session.reader = [&](slice_queue& unread) {
-      session.take(unread, unread.size());
-      EXPECT_TRUE(session.wire().output().append_copy(as_bytes(text)));
-      ++served;
-    };
-  }
-  for (client& peer : peers) EXPECT_EQ(peer.write("x"), 1U);
-  std::size_t before = 0;
-  EXPECT_TRUE(w.run_until([&] {
-    EXPECT_LE(served - std::exchange(before, served), first_bounds.memory / text.size());
-    return served == peers.size();
-  }));
-}
-
 TEST(reading, dry_arena_stops_reading_and_loses_nothing) {
   world w(4 * arena::block_bytes_max);
   client peer = w.connect();
@@ -299,7 +278,7 @@ TEST(reading, dry_arena_stops_reading_and_loses_nothing) {
   EXPECT_EQ(peer.write("PING\r\n"), 6U);
   w.run();
   EXPECT_EQ(session.offers, 0U);
-  EXPECT_FALSE(w.transport.has_work()) << "no busy waiting for memory";
+  EXPECT_FALSE(w.tasks.has_work()) << "no busy waiting for memory";
   EXPECT_EQ(w.transport.counts().reads_without_memory.value(), 1U);
   w.skip(starved_retry_time + 2 * timer_wheel::tick);
   w.run();

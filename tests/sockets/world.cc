@@ -144,7 +144,7 @@ void client::reset() {
 }
 
 world::world(std::size_t arena_bytes, options limits)
-    : memory(arena_bytes), timers(now()), transport(limits, memory, timers) {
+    : memory(arena_bytes), timers(now()), transport(limits, memory, timers, tasks) {
   const listen_result listening = transport.listen(loopback(), *this);
   EXPECT_EQ(listening.error, 0);
   address = loopback(listening.port);
@@ -162,7 +162,9 @@ stream::handler* world::on_accepted(stream::connection& wire, instant) {
 
 void world::step(duration idle) {
   if (idle > duration::zero()) transport.wait(idle);
+  tasks.begin(now_);
   transport.poll(now_);
+  tasks.run([] {});
   timers.advance(now_);
 }
 

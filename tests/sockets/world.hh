@@ -3,6 +3,7 @@
 #include "dataplane/base/arena.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/sockets/transport.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <chrono>
 #include <cstddef>
@@ -115,6 +116,7 @@ class world final : public stream::acceptor {
  public:
   arena memory;
   timer_wheel timers;
+  sim::scheduler tasks;
   sockets::transport transport;
   endpoint address;
   std::vector<std::unique_ptr<recorder>> handlers;

@@ -18,7 +18,7 @@ TEST(writing, large_output_reaches_a_slow_reader_in_order) {
   recorder& session = w.last();
   const std::string text = pattern(2 * 1024 * 1024);
   session.say(text);
-  ASSERT_TRUE(w.run_until([&] { return !w.transport.has_work(); }));
+  ASSERT_TRUE(w.run_until([&] { return !w.tasks.has_work(); }));
   EXPECT_GT(session.wire().output().size(), 0U) << "the kernel cannot hold all of it";
   EXPECT_TRUE(w.run_until([&] { return peer.read(), peer.received.size() == text.size(); }));
   EXPECT_TRUE(peer.received == text);
@@ -34,7 +34,7 @@ TEST(writing, a_peer_that_does_not_read_leaves_its_output_with_us) {
   const client peer = w.connect(small_buffer);
   constexpr std::size_t size = 8 * 1024 * 1024;
   w.last().say(pattern(size));
-  ASSERT_TRUE(w.run_until([&] { return !w.transport.has_work(); }));
+  ASSERT_TRUE(w.run_until([&] { return !w.tasks.has_work(); }));
   // One call of sending more than the limit, and what the peer's kernel has received.
   EXPECT_GT(w.last().wire().output().size(), size - 4 * unsent_in_kernel_max);
 }
@@ -43,7 +43,7 @@ TEST(writing, blocked_output_makes_no_work) {
   world w;
   const client peer = w.connect(small_buffer);
   w.last().say(pattern(12 * 1024 * 1024));
-  EXPECT_TRUE(w.run_until([&] { return !w.transport.has_work(); }));
+  EXPECT_TRUE(w.run_until([&] { return !w.tasks.has_work(); }));
   const std::uint64_t blocked = w.transport.counts().sends_blocked.value();
   for (int i = 0; i < 10; ++i) w.last().wire().flush(w.now());
   EXPECT_EQ(w.transport.counts().sends_blocked.value(), blocked);
@@ -56,7 +56,7 @@ TEST(writing, progress_is_told_later_and_outside_the_flush) {
   session.say("PING\r\n");
   EXPECT_TRUE(session.wire().output().empty());
   EXPECT_EQ(session.progress, 0U);
-  EXPECT_TRUE(w.transport.has_work());
+  EXPECT_TRUE(w.tasks.has_work());
   w.step();
   EXPECT_EQ(session.progress, 1U);
   w.run();
@@ -134,7 +134,7 @@ TEST(writing, input_after_close_is_discarded_up_to_a_limit) {
   }
   EXPECT_LE(w.transport.counts().discarded_bytes.value(),
             linger_bytes_max + discard_bytes_per_turn);
-  EXPECT_FALSE(w.transport.has_work());
+  EXPECT_FALSE(w.tasks.has_work());
   EXPECT_EQ(w.transport.lingering(), 1U);
   peer.read();
   EXPECT_EQ(peer.received, "-ERR\r\n");

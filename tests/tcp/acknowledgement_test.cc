@@ -73,7 +73,7 @@ TEST_F(dialogue, delayed_acks_of_thousands_of_publishers_are_in_time) {
       input(to_datagram({.seq = 1, .ack = 1, .text = "PUB"},
                         static_cast<std::uint16_t>(first + next)));
     clock_.advance(400us);
-    stack_->deliver(clock_.now());
+    tasks_.iterate(clock_.now());
     wheel_->advance(clock_.now(), per_iteration);
     stack_->flush(clock_.now());
   }

@@ -9,8 +9,8 @@ namespace {
 class backlogged : public dialogue {
  protected:
   backlogged() {
-    budget.set_clock(work);
     establish({.mss = 1460});
+    tasks_.clock = sim::work_clock(1ms);
     for (int i = 0; i < 8; ++i) {
       arrive();
       drain();
@@ -27,26 +27,19 @@ class backlogged : public dialogue {
       sent += text;
     }
   }
-  void turn() {
-    budget.begin_iteration(clock_.now());
-    stack_->deliver(clock_.now(), budget);
-    stack_->flush(clock_.now());
-  }
   void drain() {
-    for (int i = 0; i < 100 && stack_->has_work(); ++i) turn();
-    EXPECT_FALSE(stack_->has_work());
+    for (int i = 0; i < 100 && tasks_.has_work(); ++i) iterate();
+    EXPECT_FALSE(tasks_.has_work());
   }
 
-  sim::work_clock work{1ms};
-  stream::work_budget budget;
   std::string sent;
 };
 
 TEST_F(backlogged, input_comes_in_quanta_and_the_end_of_the_stream_after_them) {
   input(to_datagram({.flags = "AF", .seq = next(), .ack = 1}, peer_.port));
-  turn();
+  iterate();
   EXPECT_LT(user.received.size(), sent.size() - 30'000);
-  EXPECT_TRUE(budget.has_input_left());
+  EXPECT_TRUE(tasks_.has(stream::work_class::input));
   EXPECT_EQ(user.ends_of_stream, 0U);
   drain();
   EXPECT_TRUE(user.received == sent);
@@ -54,7 +47,7 @@ TEST_F(backlogged, input_comes_in_quanta_and_the_end_of_the_stream_after_them) {
 }
 
 TEST_F(backlogged, input_is_not_lost_to_a_reset_behind_it) {
-  turn();
+  iterate();
   input(to_datagram({.flags = "R", .seq = next()}, peer_.port));
   drain();
   EXPECT_TRUE(user.received == sent);
@@ -75,7 +68,7 @@ TEST_F(backlogged, input_is_not_copied_again_for_each_pause_of_the_handler) {
   user.pauses_on_bytes = true;
   const std::uint64_t before = stack_->counts().copied_bytes.value();
   for (int i = 0; i < 200; ++i) {
-    turn();
+    iterate();
     user.below->resume_reading();
   }
   EXPECT_LE(stack_->counts().copied_bytes.value() - before, 40'000U);
@@ -84,21 +77,22 @@ TEST_F(backlogged, input_is_not_copied_again_for_each_pause_of_the_handler) {
 
 TEST_F(backlogged, input_is_overtaken_by_a_sparse_connection_but_does_not_starve) {
   constexpr std::uint16_t other = 50001;
-  turn();
+  iterate();
   input(to_datagram({.flags = "S"}, other));
-  turn();
+  iterate();
   for (std::uint32_t i = 1; i <= 4; ++i) {
     user.received.clear();
     input(to_datagram({.seq = i, .ack = 1, .text = "!"}, other));
-    turn();
+    iterate();
     EXPECT_TRUE(user.received.starts_with('!'));
+    iterate();
     EXPECT_GT(user.received.size(), 1000U);
   }
 }
 
 TEST_F(dialogue, windows_that_open_together_are_filled_over_several_iterations) {
   constexpr std::uint16_t peers = 20;
-  const std::string text(limits::bulk_output_bytes, 'x');
+  const std::string text(stream::policy::large_output_bytes, 'x');
   for (std::uint16_t from = 1; from <= peers; ++from) {
     send_from(from, {.flags = "S"});
     send_from(from, {.seq = 1, .ack = 1, .win = 0});
@@ -106,19 +100,14 @@ TEST_F(dialogue, windows_that_open_together_are_filled_over_several_iterations) 
     user.below->flush(clock_.now());
   }
   said.clear();
-  sim::work_clock slow(1ms);
-  stream::work_budget budget;
-  budget.set_clock(slow);
-  budget.begin_iteration(clock_.now());
-  budget.on_sparse_input();
+  tasks_.clock = sim::work_clock(1ms);
   for (std::uint16_t from = 1; from <= peers; ++from)
     input(to_datagram({.seq = 1, .ack = 1, .win = 536}, from));
-  stack_->deliver(clock_.now(), budget);
-  stack_->flush(clock_.now(), budget);
+  iterate();
   EXPECT_EQ(said.size(), 1U);
-  for (int i = 0; i < peers && stack_->has_work(); ++i) stack_->flush(clock_.now(), budget);
+  for (int i = 0; i < 2 * peers && tasks_.has_work(); ++i) iterate();
   EXPECT_EQ(said.size(), peers);
-  EXPECT_FALSE(stack_->has_work());
+  EXPECT_FALSE(tasks_.has_work());
   said.clear();
 }
 
@@ -126,13 +115,9 @@ TEST_F(dialogue, windows_that_open_together_are_filled_over_several_iterations) 
 class beside_a_crowd : public dialogue {
  protected:
   static constexpr std::uint16_t members = 100;
-  static constexpr unsigned turns = 16;
 
   beside_a_crowd() {
-    budget.set_clock(work);
-    options settings;
-    settings.crowd_turns = settings.crowd_sends = turns;
-    start(settings, pool_frames, true);
+    start({.send_cost = 10us}, pool_frames, true);
     establish();
     send({.seq = 1, .ack = 1, .text = "C"});
     write("PONG");
@@ -140,54 +125,47 @@ class beside_a_crowd : public dialogue {
     for (std::uint16_t from = 1; from <= members; ++from)
       input(to_datagram({.seq = 1, .ack = 1, .text = "c"}, from));
     said.clear();
+    tasks_.clock = sim::work_clock(2us);
   }
   ~beside_a_crowd() override { said.clear(); }
-
-  void turn() {
-    stack_->deliver(clock_.now(), budget);
-    stack_->flush(clock_.now());
-  }
-
-  sim::work_clock work;
-  stream::work_budget budget;
 };
 
 TEST_F(beside_a_crowd, an_active_connection_is_read_and_acknowledged_at_once) {
   input(to_datagram({.seq = 2, .ack = 5, .text = "PING"}, peer_.port));
-  turn();
+  iterate();
   EXPECT_NE(user.received.find("PING"), std::string::npos);
-  EXPECT_EQ(accepts, 1 + limits::arrivals_in_order + turns);
-  ASSERT_EQ(said.size(), 1 + turns);
+  EXPECT_LT(accepts, members / 4U);
+  ASSERT_EQ(said.size(), 1U);
   EXPECT_EQ(said.front().ack, 6U);
-  while (stack_->has_work()) turn();
+  while (tasks_.has_work()) iterate();
   EXPECT_EQ(user.received.size(), members + 5U);
   EXPECT_EQ(said.size(), members + 1U);
 }
 
 TEST_F(beside_a_crowd, connections_to_the_background_port_remain_a_crowd) {
   stack_->serve_in_background(port);
-  while (stack_->has_work()) turn();
+  while (tasks_.has_work()) iterate();
   user.received.clear();
   for (std::uint16_t from = 1; from <= members; ++from)
     input(to_datagram({.seq = 2, .ack = 1, .text = "c"}, from));
-  turn();
-  EXPECT_EQ(user.received.size(), limits::arrivals_in_order + turns);
+  iterate();
+  EXPECT_LT(user.received.size(), members / 4U);
 }
 
 TEST_F(beside_a_crowd, text_of_a_waiting_connection_is_not_lost_to_a_reset_behind_it) {
-  turn();
+  iterate();
   input(to_datagram({.flags = "R", .seq = 2}, members));
-  while (stack_->has_work()) turn();
+  while (tasks_.has_work()) iterate();
   EXPECT_EQ(user.received.size(), members + 1U);
   EXPECT_EQ(user.ended, stream::end_reason::peer_reset);
 }
 
 TEST_F(beside_a_crowd, a_closed_listener_gets_none_of_the_waiting_connections) {
-  turn();
+  iterate();
   const std::size_t before = accepts;
   input(to_datagram({.flags = "R", .seq = 2}, members));
   stack_->stop_listening(port);
-  while (stack_->has_work()) turn();
+  while (tasks_.has_work()) iterate();
   EXPECT_EQ(accepts, before);
   EXPECT_EQ(stack_->connections(), before);
 }

@@ -2,6 +2,7 @@
 #include "dataplane/base/plain_frame_pool.hh"
 #include "dataplane/tcp/stack.hh"
 #include "tests/sim/clock.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <cstdlib>
 #include <memory>
@@ -25,7 +26,7 @@ class crowd : public ::testing::Test,
     port_capabilities card;
     card.fills_checksums = true;
     under_test = std::make_unique<stack>(options{}, frames_, memory_, sink, wheel_,
-                                         siphash_key{1, 2}, dice_, card);
+                                         siphash_key{1, 2}, dice_, card, tasks);
     EXPECT_TRUE(under_test->listen({ip_address{}, listening_port}, *this));
   }
 
@@ -53,11 +54,13 @@ class crowd : public ::testing::Test,
     return isn + 1;
   }
   void iterate() {
-    under_test->deliver(clock_.now());
+    tasks.iterate(clock_.now());
     wheel_.advance(clock_.now());
+    tasks.run([] {});
     under_test->flush(clock_.now());
   }
 
+  sim::scheduler tasks;
   std::unique_ptr<stack> under_test;
   std::uint64_t accepted = 0;
   random dice_{1};

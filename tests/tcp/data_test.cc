@@ -38,11 +38,11 @@ TEST_F(dialogue, what_finds_no_room_in_the_sink_follows_later) {
   room_left = 2;
   write(std::string(5000, 'x'));
   EXPECT_EQ(said.size(), 2U);
-  EXPECT_TRUE(stack_->has_work());
+  EXPECT_TRUE(tasks_.has_work() || stack_->owes_segments());
   room_left = 100;
   iterate();
   EXPECT_EQ(said.size(), 5U);
-  EXPECT_FALSE(stack_->has_work());
+  EXPECT_FALSE(tasks_.has_work() || stack_->owes_segments());
 }
 
 TEST_F(dialogue, an_empty_frame_pool_delays_output_and_is_counted) {

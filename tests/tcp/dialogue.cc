@@ -104,8 +104,8 @@ void dialogue::start(options settings, std::size_t frames, bool quick_acks) {
   frames_ = std::make_unique<plain_frame_pool>(frames);
   dice_ = std::make_unique<random>(7);
   datagram_sink& sink = *this;
-  stack_ =
-      std::make_unique<stack>(settings, *frames_, *memory_, sink, *wheel_, secret_, *dice_, device);
+  stack_ = std::make_unique<stack>(settings, *frames_, *memory_, sink, *wheel_, secret_, *dice_,
+                                   device, tasks_);
   ASSERT_TRUE(stack_->listen({ip_address{}, port}, *this));
 }
 
@@ -188,8 +188,9 @@ void dialogue::input(datagram&& packet) {
 }
 
 void dialogue::iterate() {
-  stack_->deliver(clock_.now());
+  tasks_.iterate(clock_.now());
   wheel_->advance(clock_.now());
+  tasks_.run([] {});
   stack_->flush(clock_.now());
 }
 
@@ -241,7 +242,7 @@ void dialogue::expect_silence() {
 }
 
 instant dialogue::next_deadline() const {
-  return stack_->has_work() ? clock_.now() : wheel_->next_deadline();
+  return tasks_.has_work() || stack_->owes_segments() ? clock_.now() : wheel_->next_deadline();
 }
 
 void dialogue::silence_until(duration at) {

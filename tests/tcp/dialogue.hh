@@ -3,6 +3,7 @@
 #include "dataplane/base/plain_frame_pool.hh"
 #include "dataplane/tcp/stack.hh"
 #include "tests/sim/clock.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <chrono>
 #include <deque>
@@ -114,6 +115,7 @@ class dialogue : public ::testing::Test, protected datagram_sink, protected stre
   std::unique_ptr<arena> memory_;
   std::unique_ptr<timer_wheel> wheel_;
   std::unique_ptr<random> dice_;
+  sim::scheduler tasks_;
   std::unique_ptr<stack> stack_;
   siphash_key secret_{1, 2};
   endpoint here_{ip_address::from_v4(0x0a000001), port};

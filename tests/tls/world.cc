@@ -202,6 +202,7 @@ void world::turn(duration later) {
   now += later;
   for (line& each : lines) each.deliver(now);
   timers.advance(now);
+  tasks.iterate(now);
   stage.flush();
 }
 

@@ -3,6 +3,7 @@
 #include "dataplane/stream/connection.hh"
 #include "dataplane/tls/crypto/context.hh"
 #include "dataplane/tls/tls_stage.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <chrono>
 #include <cstddef>
@@ -112,7 +113,8 @@ class world final : private stream::acceptor, private failure_sink {
   instant now = instant(std::chrono::hours(1));
   arena memory{8 * 1024 * 1024};
   timer_wheel timers{now};
-  surroundings around{memory, timers, *this};
+  sim::scheduler tasks;
+  surroundings around{memory, timers, tasks, *this};
   std::deque<line> lines;
   tls_stage stage{*this, around};
   std::string last_failure;

@@ -134,7 +134,7 @@ leftovers left_after(late_caller& queue) {
   worker self({std::size_t{64} << 20, {1, 2}, 3, read_clock()}, rules, identity, ids, events);
   auto& path = self.port.emplace(
       net::link_options{.address = {testing::ip("10.0.0.1"), 24}, .gateway = {}}, tcp::options{},
-      queue, self.memory, self.port_timers, self.choices, self.secret);
+      queue, self.memory, self.port_timers, self.choices, self.secret, self.tasks);
   EXPECT_TRUE(path.tcp.listen({ip_address{}, port}, self.broker));
   worker_thread thread(self, false);
   thread.start();

@@ -52,8 +52,8 @@ std::size_t taken(std::size_t waiting, std::uint32_t frame_bytes) {
   const instant now(std::chrono::hours(1));
   worker self({std::size_t{64} << 20, {1, 2}, 3, now}, rules, identity, ids, events);
   self.port.emplace(net::link_options{.address = {testing::ip("10.0.0.1"), 24}, .gateway = {}},
-                    tcp::options{}, queue, self.memory, self.port_timers, self.choices,
-                    self.secret);
+                    tcp::options{}, queue, self.memory, self.port_timers, self.choices, self.secret,
+                    self.tasks);
   static_cast<void>(iterate(self, now));
   return waiting - queue.waiting;
 }
@@ -82,8 +82,8 @@ TEST(a_port_without_a_link, leaves_its_worker_idle_while_frames_wait_for_it) {
   const instant now(std::chrono::hours(1));
   worker self({std::size_t{64} << 20, {1, 2}, 3, now}, rules, identity, ids, events);
   self.port.emplace(net::link_options{.address = {testing::ip("10.0.0.1"), 24}, .gateway = {}},
-                    tcp::options{}, queue, self.memory, self.port_timers, self.choices,
-                    self.secret);
+                    tcp::options{}, queue, self.memory, self.port_timers, self.choices, self.secret,
+                    self.tasks);
   self.port->link.announce(now);
   EXPECT_FALSE(iterate(self, now));
   EXPECT_TRUE(self.port->link.has_queued());
@@ -120,8 +120,8 @@ TEST(timers, of_the_port_do_not_wait_behind_the_others) {
   const instant now(std::chrono::hours(1));
   worker self({std::size_t{64} << 20, {1, 2}, 3, now}, rules, identity, ids, events);
   self.port.emplace(net::link_options{.address = {testing::ip("10.0.0.1"), 24}, .gateway = {}},
-                    tcp::options{}, queue, self.memory, self.port_timers, self.choices,
-                    self.secret);
+                    tcp::options{}, queue, self.memory, self.port_timers, self.choices, self.secret,
+                    self.tasks);
   std::vector<counted_timer> others(10000);
   std::vector<counted_timer> acks(port_timers_max + 1);
   for (counted_timer& each : others) self.timers.arm(each, now);

@@ -74,9 +74,10 @@ class scene {
       if (over == transport::own_stack)
         EXPECT_TRUE(each.port->tcp.listen({{}, spies_[i].port}, spies_[i]));
       else
-        spies_[i].port = each.sockets.emplace(sockets::options{}, each.memory, each.timers)
-                             .listen({ip_address::from_v4(INADDR_LOOPBACK), 0}, spies_[i])
-                             .port;
+        spies_[i].port =
+            each.sockets.emplace(sockets::options{}, each.memory, each.timers, each.tasks)
+                .listen({ip_address::from_v4(INADDR_LOOPBACK), 0}, spies_[i])
+                .port;
     }
     collector = &log_in(connect(1, others_), "free", "SUB result 1\r\n");
     job = &connect(0, job_host_);
@@ -174,8 +175,8 @@ class scene {
     clock_.advance(tick);
     job_host_.iterate(now());
     others_.iterate(now());
-    stream::work_budget unlimited;
-    kernel_.poll(now(), unlimited);
+    kernel_.poll(now());
+    others_.tasks.iterate(now());
     static_cast<void>(workers.iterate(0, now()));
     if (!is_second_frozen) static_cast<void>(workers.iterate(1, now()));
   }
@@ -187,7 +188,7 @@ class scene {
   std::array<spy, 2> spies_;
   simulated_machine job_host_{clock_, hub_, 0};
   simulated_machine others_{clock_, hub_, 2};
-  sockets::transport kernel_{{}, others_.memory, others_.wheel};
+  sockets::transport kernel_{{}, others_.memory, others_.wheel, others_.tasks};
   std::uint16_t last_port_ = 20000;
   std::size_t opened_on_first_ = 0;
 

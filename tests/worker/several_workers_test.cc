@@ -33,7 +33,8 @@ class several_workers : public ::testing::TestWithParam<setting> {
                                read_clock(),          &between_,   number};
       workers_.push_back(std::make_unique<worker>(own, rules_, identity_, ids_, events_));
       worker& made = *workers_.back();
-      auto& sockets = made.sockets.emplace(sockets::options{}, made.memory, made.timers);
+      auto& sockets =
+          made.sockets.emplace(sockets::options{}, made.memory, made.timers, made.tasks);
       const int descriptor =
           number == 0 ? opened.descriptor : fcntl(opened.descriptor, F_DUPFD_CLOEXEC, 0);
       EXPECT_EQ(sockets.adopt_listener(descriptor, made.broker), 0);

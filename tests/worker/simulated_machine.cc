@@ -17,14 +17,15 @@ simulated_machine::simulated_machine(const sim::clock& clock, sim::lan& hub, uns
       wheel(clock.now()),
       port(hub.attach(frames, {{2, 0, 0, 0, 1, static_cast<std::uint8_t>(number)}})),
       link({.address = {address, 24}, .gateway = {}}, port, wheel, dice),
-      tcp(tcp::options{}, frames, memory, link, wheel, {number, 7}, dice, port_capabilities{}) {}
+      tcp(tcp::options{}, frames, memory, link, wheel, {number, 7}, dice, port_capabilities{},
+          tasks) {}
 
 void simulated_machine::iterate(instant now) {
   std::array<frame, burst_frames> burst;
   const std::size_t count = port.receive(burst);
   for (frame& each : std::span(burst).first(count))
     if (auto segment = link.input(std::move(each), now)) tcp.on_datagram(std::move(*segment), now);
-  tcp.deliver(now);
+  tasks.iterate(now);
   wheel.advance(now);
   tcp.flush(now);
   link.flush();

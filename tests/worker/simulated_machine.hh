@@ -8,6 +8,7 @@
 #include "dataplane/tcp/stack.hh"
 #include "tests/sim/clock.hh"
 #include "tests/sim/lan.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <cstddef>
 
@@ -17,7 +18,9 @@ namespace wirebird::worker {
 struct simulated_machine {
   simulated_machine(const sim::clock&, sim::lan&, unsigned number, std::size_t frame_count = 4096);
   void iterate(instant now);
-  [[nodiscard]] bool has_work() const { return tcp.has_work() || link.has_queued(); }
+  [[nodiscard]] bool has_work() const {
+    return tasks.has_work() || tcp.owes_segments() || link.has_queued();
+  }
 
   ip_address address;  ///< of IPv6 for an odd number
   plain_frame_pool frames;
@@ -26,6 +29,7 @@ struct simulated_machine {
   timer_wheel wheel;
   sim::lan::port& port;
   net::link link;
+  sim::scheduler tasks;
   tcp::stack tcp;
 };
 

@@ -44,18 +44,19 @@ simulated_workers::simulated_workers(const options& how, const sim::clock& clock
     else
       queue = without_queue_.emplace_back(std::make_unique<testing::memory_queue>(pool, server_mac))
                   .get();
-    const worker_options own{std::size_t{64} << 20, {how.seed, number}, how.seed * 10 + number,
-                             clock.now(),           &between_,          number};
+    worker_options own{std::size_t{64} << 20, {how.seed, number}, how.seed * 10 + number,
+                       clock.now(),           &between_,          number};
+    own.clock = &work_;
     worker& made = *workers_.emplace_back(
         std::make_unique<worker>(own, rules_, identity_, ids_, events_of_log_));
-    made.budget.set_clock(work_);
     views_.push_back(std::make_unique<steering::steered_queue>(
         number, *queue, made.memory, frames_between_, between_, director_));
-    auto& path = made.port.emplace(
-        net::link_options{.address = {address_, 24},
-                          .gateway = {},
-                          .more_addresses = {{server_ipv6(how.host), 24}}},
-        tcp::options{}, *views_.back(), made.memory, made.port_timers, made.choices, made.secret);
+    auto& path =
+        made.port.emplace(net::link_options{.address = {address_, 24},
+                                            .gateway = {},
+                                            .more_addresses = {{server_ipv6(how.host), 24}}},
+                          tcp::options{}, *views_.back(), made.memory, made.port_timers,
+                          made.choices, made.secret, made.tasks);
     EXPECT_TRUE(path.tcp.listen({{}, server_port}, made.listeners.of(listener_kind::client)));
   }
 }

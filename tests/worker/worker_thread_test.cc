@@ -24,7 +24,8 @@ class worker_on_loopback : public ::testing::TestWithParam<bool> {
             std::make_unique<worker>(worker_options{std::size_t{64} << 20, {1, 2}, 3, read_clock()},
                                      rules_, identity_, ids_, events_)),
         thread_(*worker_, GetParam()) {
-    auto& sockets = worker_->sockets.emplace(sockets::options{}, worker_->memory, worker_->timers);
+    auto& sockets = worker_->sockets.emplace(sockets::options{}, worker_->memory, worker_->timers,
+                                             worker_->tasks);
     const auto listening =
         sockets.listen({ip_address::from_v4(INADDR_LOOPBACK), 0}, worker_->broker);
     EXPECT_EQ(listening.error, 0);

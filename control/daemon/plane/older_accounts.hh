@@ -4,7 +4,7 @@
 
 namespace wirebird::control {
 
-/// A wirebird of the last release has no sections for accounts, and only one account besides the
+/// An older wirebird has no sections for accounts, and only one account besides the
 /// system account. This fills in the snapshot's accounts from its settings, rows and counters.
 void add_older_accounts(snapshot&);
 

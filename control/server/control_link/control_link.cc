@@ -109,7 +109,7 @@ void control_link::prepare_process(const config::options& options, surroundings&
 
 void control_link::open_relays() {
   for (worker::worker* const each : workers_) {
-    each->http.emplace(address_, *each->sockets, each->timers);
+    each->http.emplace(address_, *each->sockets, each->timers, each->tasks);
     each->listeners.open(worker::listener_kind::monitoring, each->http->acceptor());
     each->tls.put_in_front(each->listeners, worker::listener_kind::monitoring);
     each->proxies.put_in_front(each->listeners, worker::listener_kind::monitoring);

@@ -99,7 +99,7 @@ std::string transport::open_sockets(sockets::options limits) {
   buffers_ = limits.buffers;
   for (worker::worker* const one : workers_) {
     const on_node here(one->node);
-    auto& own = one->sockets.emplace(limits, one->memory, one->timers);
+    auto& own = one->sockets.emplace(limits, one->memory, one->timers, one->tasks);
     own.report_rests_to(one->rests);
     one->dials.over_sockets.emplace(own, one->timers);
     if (own.error() != 0)

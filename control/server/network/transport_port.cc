@@ -153,10 +153,7 @@ std::string transport::open_port(const config::options& options, const sockets::
   // Large segments bring a usual window in one burst. The peer sends the next while that is read.
   settings.receive_buffer_bytes *= 2;
   // A frame for a TAP device takes about 10 us, because the worker runs the kernel's stack for it.
-  if (spec.value->kind == port::nic_kind::tap) {
-    settings.crowd_turns = 32;
-    settings.crowd_sends = 8;
-  }
+  if (spec.value->kind == port::nic_kind::tap) settings.send_cost = std::chrono::microseconds(10);
   // More than max_connections, so that clients cannot use up the connections for monitoring.
   settings.connections_max = static_cast<std::uint32_t>(limits.connections_max + limits.reserved);
   for (unsigned number = 0; number < workers.size(); ++number) {
@@ -166,7 +163,7 @@ std::string transport::open_port(const config::options& options, const sockets::
     if (!notice.empty() && std::ranges::count(notices_, notice) == 0) notices_.push_back(notice);
     auto& queue = one.capture_of.emplace(made->queue_of(number));
     auto& path = one.port.emplace(ours.link, settings, queue, one.memory, one.port_timers,
-                                  one.choices, one.secret);
+                                  one.choices, one.secret, one.tasks);
     path.tcp.dscps().set_dialled(route_dscp_);
     dial_over_port(one, made->director);
     if (workers.size() > 1 && number == steering::flow_director::reassembler)

@@ -124,8 +124,7 @@ inline const char* arrived_messages::take_message(publication& message, const ch
   ++messages_;
   match_result& plan = with_.interest.plan_for({subject, head.hash, message.from.account->id});
   std::optional<std::size_t> done = 0;
-  if (plan.is_direct() && with_.fanouts.may_append() && !may_be_reply_of_server(item.reply))
-      [[likely]]
+  if (plan.is_direct() && !may_be_reply_of_server(item.reply)) [[likely]]
     done = with_.fanouts.append_arrived(message, plan, group, now);
   if (done) [[unlikely]] {
     message.hash = head.hash;

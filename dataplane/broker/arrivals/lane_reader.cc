@@ -33,13 +33,9 @@ bool lane_reader::receive_from_all(instant now) {
 bool lane_reader::receive_from(worker_link& from, instant now) {
   crossing::byte_ring& ring = from.to.in->ring;
   std::size_t taken = 0;
-  const counter& searches = flow_.counts.match_cache_misses;
-  const std::uint64_t searches_max = searches.value() + searches_per_turn;
-  const auto is_out_of_budget = [&] {
-    return from.is_stalled || searches.value() > searches_max ||
-           (taken >= taken_bytes_min && !fanouts_.has_budget());
-  };
-  while (taken < taken_bytes_per_turn && !is_out_of_budget()) {
+  bool is_late = false;
+  const auto is_out_of_budget = [&] { return from.is_stalled || is_late; };
+  for (std::size_t timed = 0; !is_out_of_budget();) {
     byte_view record = ring.front();
     if (record.empty()) {
       lanes_.unread.remove(from.to.worker);
@@ -50,6 +46,9 @@ bool lane_reader::receive_from(worker_link& from, instant now) {
     taken += std::max(record.size(), record_cost_bytes);
     taken += record_cost_bytes * further_table_work(record);
     if (apply(from, record, now)) ring.pop();
+    if (taken - timed < bytes_per_step) continue;
+    timed = taken;
+    is_late = !tasks_.has_time();
   }
   if (taken == 0) return false;
   lanes_.unacknowledged.add(from.to.worker);

@@ -32,13 +32,13 @@ class route_signal_listener {
 class lane_reader {
  public:
   lane_reader(flow_state& flow, subscriptions& interest, link_interest& linked, route_table& routes,
-              link_table& lanes, const fanout& fanouts, arrived_messages& messages) noexcept
+              link_table& lanes, stream::scheduler& tasks, arrived_messages& messages) noexcept
       : flow_(flow),
         interest_(interest),
         linked_(linked),
         routes_(routes),
         lanes_(lanes),
-        fanouts_(fanouts),
+        tasks_(tasks),
         messages_(messages) {}
 
   /// Runs before this worker's clients are read. returns: whether there was any record.
@@ -48,15 +48,10 @@ class lane_reader {
   route_signal_listener* route_signals = nullptr;
 
  private:
-  /// Bytes of records taken from one lane per iteration: as much as a transport reads at a time, so
-  /// that the resulting output leaves in few system calls. A short record takes as long as one of
+  /// Bytes of records between two readings of the clock. A short record takes as long as one of
   /// `record_cost_bytes`.
-  static constexpr std::size_t taken_bytes_per_turn = std::size_t{256} * 1024;
+  static constexpr std::size_t bytes_per_step = std::size_t{16} * 1024;
   static constexpr std::size_t record_cost_bytes = 512;
-  /// Each lane gets so far even after the budget of the fan-outs is used up.
-  static constexpr std::size_t taken_bytes_min = std::size_t{16} * 1024;
-  /// Searches of the subject table for the messages of one lane per iteration: about 0.1 ms.
-  static constexpr std::uint64_t searches_per_turn = 256;
   /// An eighth of a lane still holds enough for full writes to the subscribers of a wide fan-out.
   static constexpr unsigned congestion_max = 3;
 
@@ -73,7 +68,7 @@ class lane_reader {
   link_interest& linked_;
   route_table& routes_;
   link_table& lanes_;
-  const fanout& fanouts_;
+  stream::scheduler& tasks_;
   arrived_messages& messages_;
 };
 

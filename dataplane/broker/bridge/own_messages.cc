@@ -27,7 +27,12 @@ void own_messages::publish(account_state& account, std::string_view subject,
   output_.end();
 }
 
-void own_messages::publish_posted(instant now) {
+void own_messages::post(account_state& account, std::string subject, std::string payload) {
+  posted_.push_back({&account, std::move(subject), std::move(payload)});
+  flow_.tasks.wake(*this);
+}
+
+void own_messages::step(instant now) {
   for (const posted& each : std::exchange(posted_, {}))
     publish(*each.account, each.subject, each.payload, now);
 }

@@ -2,10 +2,10 @@
 
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/publish/message_builder.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 namespace wirebird::broker {
@@ -17,21 +17,19 @@ struct flow_state;
 
 /// Messages that the server itself publishes in an account. Streams export them like any other
 /// message; mappings and service imports do not apply. One worker.
-class own_messages {
+class own_messages final : private stream::task {
  public:
   own_messages(flow_state& flow, subscriptions& interest, batch_output& output, fanout& fanouts,
                account_bridge& bridge) noexcept;
 
   /// requires: a subject without white space, and that no fan-out is running.
   void publish(account_state&, std::string_view subject, std::string_view payload, instant now);
-  /// Publishes it at the end of this iteration, so this may be called at any time.
-  void post(account_state& account, std::string subject, std::string payload) {
-    posted_.push_back({&account, std::move(subject), std::move(payload)});
-  }
-  [[nodiscard]] bool has_posted() const noexcept { return !posted_.empty(); }
-  void publish_posted(instant now);
+  /// Publishes it from a task, so this may be called at any time.
+  void post(account_state& account, std::string subject, std::string payload);
 
  private:
+  void step(instant now) override;
+
   struct posted {
     account_state* account = nullptr;
     std::string subject;

@@ -61,7 +61,8 @@ void client_login::ask(bool said_connect, instant now) {
 
 void client_login::cancel() noexcept {
   pending_.reset();
-  review_.unlink();
+  review_.dequeue();
+  list_hook<review_tag>::unlink();
   if (token_ != nullptr) token_->cancel();
 }
 

@@ -5,11 +5,11 @@
 #include "dataplane/auth/user_mapping.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/client/logins.hh"
-#include "dataplane/broker/client/reviews.hh"
 #include "dataplane/broker/client/token_watch.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/publish/publication.hh"
 #include "dataplane/broker/subjects/subscription.hh"
+#include "dataplane/stream/scheduler.hh"
 #include "protocol/connect_options.hh"
 
 #include <cstddef>
@@ -21,10 +21,11 @@
 namespace wirebird::broker {
 
 class client_session;
+struct review_tag;
 
 /// The login of one client and the permissions that follow from it. Exists only where a login is,
 /// or was, required. Lives in its session.
-class client_login final : public login_party {
+class client_login final : public login_party, public list_hook<review_tag> {
  public:
   explicit client_login(client_session& owner) noexcept : owner_(owner), review_(*this) {}
 
@@ -74,13 +75,14 @@ class client_login final : public login_party {
   /// Has the subscriptions checked if the stream imports of the account have changed.
   void follow_imports();
   /// A subscription has gone, so the check of subscriptions begins again.
-  void restart_review() noexcept { review_.cursor = 0; }
-  /// Checks some more subscriptions. Takes each slot of their index off `slots`, at least 8.
-  /// returns: whether all were checked.
-  [[nodiscard]] bool review_some(std::size_t& slots, instant now);
-  void on_reviewed(instant now);
+  void restart_review() noexcept { review_cursor_ = 0; }
 
  private:
+  /// Checks the subscriptions against new permissions. The client reads nothing meanwhile.
+  void review_step(instant now);
+  /// returns: whether all subscriptions were checked.
+  [[nodiscard]] bool review_some(instant now);
+  void on_reviewed(instant now);
   /// requires: user() is not null.
   [[nodiscard]] bool has_credentials() const noexcept;
   void set_user(std::shared_ptr<const auth::user>, bool same_permissions);
@@ -93,7 +95,8 @@ class client_login final : public login_party {
   auth::proxy_pointer proxy_;               ///< that has signed the connection; may be null
   std::unique_ptr<reply_permits> replies_;  ///< with `allow_responses`
   std::unique_ptr<token_watch> token_;
-  subscription_review review_;
+  stream::job<client_login, &client_login::review_step> review_{*this};
+  std::size_t review_cursor_ = 0;
   std::uint64_t publish_rules_id_ = 0;  ///< see permitting_rules; 0: not computed yet
   std::uint32_t streams_version_ = 0;  ///< of the account, when its subscriptions were last checked
   bool said_connect_ = false;  ///< the pending login is judged by its CONNECT, not for sending none

@@ -77,7 +77,7 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
   const protocol::batch_scanner scanner(front.data() + front.size(), input_.limits(),
                                         verbose_ ? 0 : state_.fanouts.item_bytes_max());
   publication next = begin_publishing(now);
-  next.from.is_busy = front.size() > quiet_read_bytes_max;
+  next.from.is_busy = state_.tasks.is_input_busy();
   protocol::batch_item& item = next.item;
   const char* at = front.data();
   client_state& state = state_;
@@ -117,8 +117,7 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
 }
 
 inline bool client_session::publishes_directly() const noexcept {
-  return !verbose_ && limiter_ == nullptr && !account().is_inspected && state_.routed.empty() &&
-         state_.fanouts.may_append();
+  return !verbose_ && limiter_ == nullptr && !account().is_inspected && state_.routed.empty();
 }
 
 [[gnu::noinline]] const char* client_session::take_item(publication& next, match_result& plan,

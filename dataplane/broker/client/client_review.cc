@@ -104,35 +104,47 @@ void client_login::follow_imports() {
 void client_login::begin_review() {
   streams_version_ = owner_.account().streams_version;
   if (owner_.subscriptions_.size() == 0) return;
-  owner_.state_.reviews.add(review_);
+  restart_review();
+  if (!list_hook<review_tag>::is_linked()) owner_.state_.reviews.push_back(*this);
+  owner_.state_.tasks.wake(review_, stream::work_class::background);
   owner_.pause(pause_reason::review);
 }
 
-bool client_login::review_some(std::size_t& slots, instant now) {
+void client_login::review_step(instant now) {
+  stream::scheduler& tasks = owner_.state_.tasks;
+  if (owner_.state_.peers.is_backed_up())
+    return tasks.defer(review_, stream::work_class::background);
+  if (!review_some(now)) return tasks.wake(review_, stream::work_class::background);
+  list_hook<review_tag>::unlink();
+  on_reviewed(now);
+}
+
+bool client_login::review_some(instant now) {
   if (!owner_.is_open()) return true;
   client_subscriptions& all = owner_.subscriptions_;
-  const std::size_t start = review_.cursor;
+  const std::size_t start = review_cursor_;
   const std::uint32_t layout = all.index().layout();
   std::vector<subscription*> refused;
-  const std::size_t end = all.index().visit_some(start, slots, [&](const subscription& one) {
-    const std::string_view queue = one.group == nullptr ? std::string_view() : one.group->text();
-    const auto verdict =
-        may_subscribe(owner_.terms_.may, plain_subject(one.subject->text()), queue);
-    subscription& own = *all.find(one.sid(), all.hash_of(one.sid()));
-    owner_.state_.interest.set_filtered(own, verdict == auth::subscribe_verdict::filtered);
-    if (verdict == auth::subscribe_verdict::refused)
-      refused.push_back(&own);
-    else
-      all.follow_imports(own);
-  });
-  slots -= std::min(slots, end == 0 ? std::max<std::size_t>(all.size(), 8) : end - start);
+  const std::size_t end =
+      all.index().visit_some(start, slots_per_step, [&](const subscription& one) {
+        const std::string_view queue =
+            one.group == nullptr ? std::string_view() : one.group->text();
+        const auto verdict =
+            may_subscribe(owner_.terms_.may, plain_subject(one.subject->text()), queue);
+        subscription& own = *all.find(one.sid(), all.hash_of(one.sid()));
+        owner_.state_.interest.set_filtered(own, verdict == auth::subscribe_verdict::filtered);
+        if (verdict == auth::subscribe_verdict::refused)
+          refused.push_back(&own);
+        else
+          all.follow_imports(own);
+      });
   for (subscription* const each : refused) {
     revoke(*each, now);
     if (!owner_.is_open()) return true;  // the error made it a slow consumer
   }
   // Subscriptions behind the gaps have moved into them: the same slots again.
   const bool has_moved = !refused.empty();
-  review_.cursor = !has_moved ? end : layout == all.index().layout() ? start : 0;
+  review_cursor_ = !has_moved ? end : layout == all.index().layout() ? start : 0;
   return !has_moved && end == 0;
 }
 

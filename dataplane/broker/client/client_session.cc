@@ -182,14 +182,16 @@ void client_session::withdraw() {
   schedule_clean_up();
 }
 
-void client_session::schedule_clean_up() noexcept {
-  if (!list_hook<ending_tag>::is_linked()) state_.ending.push_back(*this);
-}
-
-void client_session::release_input() noexcept {
-  input_.release(*this);
-  if (dialect_ != nullptr) dialect_->release_input();
-  release_replies();
+void client_session::clean_up(instant) {
+  if (!is_open()) {
+    input_.release(*this);
+    if (dialect_ != nullptr) dialect_->release_input();
+    release_replies();
+  }
+  subscriptions_.remove_some();
+  if (subscriptions_.size() > 0)
+    return state_.tasks.defer(cleaning_, stream::work_class::transition);
+  if (!has_connection()) state_.destroy(*this);
 }
 
 void client_session::on_barrier_passed(barrier_wait passed, instant now) {

@@ -30,7 +30,7 @@ namespace wirebird::broker {
 ///
 /// Without a login every operation is served, also before CONNECT. Where a login is required, only
 /// CONNECT is served before it.
-class client_session final : public publisher, public list_hook<ending_tag> {
+class client_session final : public publisher {
  public:
   client_session(client_state&, stream::connection&, std::uint64_t id, instant now) noexcept;
 
@@ -80,12 +80,6 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   void refuse_for_server(instant now);
   /// Closes it if the server has more than that.
   void close_if_server_is_overfull(instant now);
-  /// Frees the memory of unfinished input. requires: closed, and not within its on_bytes().
-  void release_input() noexcept;
-  /// Neither its connection nor a subscription is left.
-  [[nodiscard]] bool is_gone() const noexcept {
-    return !has_connection() && subscriptions_.size() == 0;
-  }
   /// Applies a new configuration: a client that the new configuration knows with the same
   /// credentials gets its new permissions, one that it does not know is closed, and all others log
   /// in again.
@@ -101,6 +95,7 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   void rank_traffic() noexcept;
   /// returns: null when no login was ever required.
   [[nodiscard]] client_login* login() noexcept { return login_.get(); }
+  [[nodiscard]] login_party* party() noexcept override { return login_.get(); }
 
   std::uint32_t position = 0;  ///< in the broker's table of sessions
 
@@ -117,7 +112,11 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   }
   /// The subscriptions of an MQTT client stay until its close, because its session stores them.
   [[nodiscard]] bool is_withdrawn() const noexcept { return is_peer_gone() && dialect_ == nullptr; }
-  void schedule_clean_up() noexcept;
+  void schedule_clean_up() noexcept {
+    state_.tasks.wake(cleaning_, stream::work_class::transition);
+  }
+  /// Removes the subscriptions of a closed or withdrawn client, and at last the session.
+  void clean_up(instant);
   [[nodiscard]] bool takes_info() const noexcept {
     return is_connected_ && has_ponged_ && connect_->protocol >= 1;
   }
@@ -234,9 +233,10 @@ class client_session final : public publisher, public list_hook<ending_tag> {
   bool is_counted_in_account_ : 1 = false;  ///< towards the limit of connections
   client_input input_;
   client_meter meter_;
+  stream::job<client_session, &client_session::clean_up> cleaning_{*this};
   std::unique_ptr<client_dialect> dialect_;  ///< null: it speaks the NATS protocol
 };
 
-static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1464);
+static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1504);
 
 }  // namespace wirebird::broker

@@ -16,14 +16,14 @@ protocol::limits limits_of_strangers(protocol::limits limits) noexcept {
 }  // namespace
 
 client_state::client_state(const options& rules_, const protocol::server_info& identity_,
-                           arena& memory_, timer_wheel& timers_, random& choices_,
-                           const siphash_key& secret_, id_source& ids_, event_sink& events_,
-                           const crossing::peer_workers& place)
-    : broker_state(rules_, identity_, memory_, timers_, choices_, secret_, ids_, events_, place),
+                           arena& memory_, timer_wheel& timers_, stream::scheduler& tasks_,
+                           random& choices_, const siphash_key& secret_, id_source& ids_,
+                           event_sink& events_, const crossing::peer_workers& place)
+    : broker_state(rules_, identity_, memory_, timers_, tasks_, choices_, secret_, ids_, events_,
+                   place),
       identity(&identity_),
       limits_before_connect(limits_of_strangers(limits)),
-      logins(*this, secret_),
-      reviews(*this),
+      logins(rules, by_id, counts, timers_, tasks_, secret_),
       shadows(interest, peers.workers()),
       mapped(*this) {}
 

@@ -4,7 +4,6 @@
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/broker/broker_state.hh"
 #include "dataplane/broker/client/logins.hh"
-#include "dataplane/broker/client/reviews.hh"
 #include "dataplane/broker/client/stream_shadows.hh"
 #include "dataplane/broker/client/surplus_clients.hh"
 #include "dataplane/broker/limits.hh"
@@ -14,12 +13,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 namespace wirebird::broker {
 
+class client_login;
 class client_session;
-struct ending_tag;
+struct review_tag;
 
 enum class info_purpose : std::uint8_t {
   state,      ///< the greeting, or a change of the server
@@ -29,8 +30,9 @@ enum class info_purpose : std::uint8_t {
 
 /// What all clients of one worker share. Owned by the broker, on its thread.
 struct client_state : broker_state {
-  client_state(const options&, const protocol::server_info&, arena&, timer_wheel&, random&,
-               const siphash_key&, id_source&, event_sink&, const crossing::peer_workers&);
+  client_state(const options&, const protocol::server_info&, arena&, timer_wheel&,
+               stream::scheduler&, random&, const siphash_key&, id_source&, event_sink&,
+               const crossing::peer_workers&);
 
   /// Another snapshot of the configuration applies from now on. Between iterations.
   void apply(const options&, const protocol::server_info&);
@@ -47,15 +49,14 @@ struct client_state : broker_state {
   protocol::limits limits_before_connect;  ///< of clients that have not sent CONNECT
   closed_sink* closed = nullptr;           ///< gets a summary of each closed client; null: none
   class logins logins;
-  class reviews reviews;
+  intrusive_list<client_login, review_tag> reviews;  ///< whose subscriptions are being checked
   stream_shadows shadows;
   surplus_clients surplus{*this};
   message_builder mapped;  ///< the messages that a client publishes, after a subject mapping
-  intrusive_list<client_session, ending_tag> ending;  ///< their subscriptions have to go
-  intrusive_list<subscriber, metered_tag> unranked;   ///< `metered` of the window that has ended
-  std::size_t retirable = retired_per_turn;  ///< subscriptions that may still go in this iteration
-  std::size_t open = 0;                      ///< clients whose end is not decided
-  std::size_t connected = 0;                 ///< clients whose connection has not ended
+  std::function<void(client_session&)> destroy;      ///< for a session of which nothing is left
+  intrusive_list<subscriber, metered_tag> unranked;  ///< `metered` of the window that has ended
+  std::size_t open = 0;                              ///< clients whose end is not decided
+  std::size_t connected = 0;                         ///< clients whose connection has not ended
 };
 
 }  // namespace wirebird::broker

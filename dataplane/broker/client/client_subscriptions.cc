@@ -85,10 +85,13 @@ void client_subscriptions::remove(subscription& leaving) {
 
 void client_subscriptions::remove_some() {
   if (state_.peers.is_backed_up()) return;  // other workers hear of each subscription that goes
-  while (state_.retirable > 0 && by_sid_.size() > 0) {
+  for (std::size_t work = 0; by_sid_.size() > 0;) {
     subscription& next = by_sid_.any(remove_cursor_);
-    state_.retirable -= std::min(state_.retirable, table_work_of(next.subject->text()));
+    work += table_work_of(next.subject->text());
     remove(next);
+    if (work < changes_per_step) continue;
+    if (!state_.tasks.has_time()) return;
+    work = 0;
   }
 }
 

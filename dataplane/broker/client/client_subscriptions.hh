@@ -37,7 +37,7 @@ class client_subscriptions {
   void follow_imports(subscription&);
   /// The subscription gets nothing more, and its memory is freed later.
   void remove(subscription&);
-  /// Removes as many as may go in this iteration.
+  /// Removes subscriptions while the scheduler has time.
   void remove_some();
 
   /// Continues a walk by so many slots at most. returns: whether it is at its end.

@@ -1,6 +1,6 @@
 #include "dataplane/broker/client/logins.hh"
 
-#include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/limits.hh"
 
 #include <array>
@@ -12,15 +12,17 @@ namespace wirebird::broker {
 namespace {
 
 constexpr std::uint64_t nonce_context = 0x65636e6f6e;  // "nonce"
-/// Each answer ends with a write to its client. Thousands arrive together when a resolver or a
-/// callout service returns, and connected clients must not wait for all of them.
-constexpr std::size_t login_answers_per_turn = 16;
-constexpr std::size_t queued_logins_per_turn = 32;
 
 }  // namespace
 
-logins::logins(client_state& shared, const siphash_key& secret) noexcept
-    : state_(shared), secret_(secret) {}
+logins::logins(const options& rules, const hash_index<publisher>& connections, counters& counts,
+               timer_wheel& timers, stream::scheduler& tasks, const siphash_key& secret) noexcept
+    : rules_(rules),
+      connections_(connections),
+      counts_(counts),
+      timers_(timers),
+      tasks_(tasks),
+      secret_(secret) {}
 
 void logins::use(auth_client& service) noexcept {
   service_ = &service;
@@ -54,49 +56,42 @@ bool logins::submit(pending_login& login) {
 void logins::ask(pending_login& login) {
   if (++attempts_ == 0) ++attempts_;
   login.begin_attempt(attempts_);
-  state_.counts.logins_requested.add();
+  counts_.logins_requested.add();
   if (!waiting_.empty() || !submit(login)) {
-    state_.counts.logins_queued.add();
+    counts_.logins_queued.add();
     waiting_.push_back(login);
   }
 }
 
-bool logins::receive(instant now) {
-  is_behind_ = false;
-  if (service_ == nullptr || (unanswered_ == 0 && waiting_.empty())) return false;
-  std::size_t answers = 0;
-  for (; answers < login_answers_per_turn; ++answers) {
-    const std::optional<auth::login_answer> answer = service_->next_answer();
-    if (!answer) break;
+bool logins::advance(instant now) {
+  if (service_ == nullptr) return false;
+  const std::optional<auth::login_answer> answer = service_->next_answer();
+  if (answer) {
     --unanswered_;
-    client_session* const client = state_.find_client(answer->client);
-    publisher* const link = client == nullptr ? state_.find_publisher(answer->client) : nullptr;
-    login_party* const party =
-        client != nullptr ? client->login() : (link == nullptr ? nullptr : link->party());
+    const auto has_asked = [id = answer->client](const publisher& one) { return one.id() == id; };
+    publisher* const asker = connections_.find(flow_state::hash_of_id(answer->client), has_asked);
+    login_party* const party = asker == nullptr ? nullptr : asker->party();
     pending_login* const login = party == nullptr ? nullptr : party->pending();
     if (login == nullptr || !login->awaits(answer->attempt))
-      state_.counts.login_results_unused.add();
+      counts_.login_results_unused.add();
     else if (answer->outcome == auth::verdict::later)
       postpone(*login, now);
     else if (answer->outcome == auth::verdict::none)
-      state_.counts.logins_skipped.add();  // the login timeout is almost over, and ends it
-    else if (answer->generation != state_.rules.generation)
+      counts_.logins_skipped.add();  // the login timeout is almost over, and ends it
+    else if (answer->generation != rules_.generation)
       ask(*login);
     else
       party->on_verdict(*answer, now);
   }
-  std::size_t questions = 0;
-  for (; questions < queued_logins_per_turn && !waiting_.empty() && submit(waiting_.front());
-       ++questions)
-    waiting_.pop_front();
-  is_behind_ = answers == login_answers_per_turn || questions == queued_logins_per_turn;
-  return answers > 0;
+  if (waiting_.empty() || !submit(waiting_.front())) return answer.has_value();
+  waiting_.pop_front();
+  return true;
 }
 
 void logins::postpone(pending_login& login, instant now) {
-  state_.counts.logins_retried.add();
+  counts_.logins_retried.add();
   postponed_.push_back(login);
-  if (!is_armed()) state_.timers.arm(*this, now + postponed_login_pause);
+  if (!is_armed()) timers_.arm(*this, now + postponed_login_pause);
 }
 
 void logins::on_timer(instant now) {
@@ -104,7 +99,7 @@ void logins::on_timer(instant now) {
     if (!submit(postponed_.front())) break;
     postponed_.pop_front();
   }
-  if (!postponed_.empty()) state_.timers.arm(*this, now + postponed_login_pause);
+  if (!postponed_.empty()) timers_.arm(*this, now + postponed_login_pause);
 }
 
 }  // namespace wirebird::broker

@@ -6,6 +6,8 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/client/pending_login.hh"
+#include "dataplane/broker/subjects/hash_index.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -13,6 +15,10 @@
 #include <string>
 
 namespace wirebird::broker {
+
+class publisher;
+struct counters;
+struct options;
 
 /// The worker's access to the service that judges logins on other threads. Called on the worker's
 /// thread; does not wait.
@@ -28,9 +34,10 @@ class auth_client {
 };
 
 /// The logins of one worker that are being judged. One worker.
-class logins final : private timer {
+class logins final : private timer, private stream::task {
  public:
-  logins(client_state&, const siphash_key& secret) noexcept;
+  logins(const options&, const hash_index<publisher>& connections, counters&, timer_wheel&,
+         stream::scheduler&, const siphash_key& secret) noexcept;
 
   void use(auth_client&) noexcept;
   /// returns: the nonce in the INFO of this client, 15 characters that a peer cannot predict.
@@ -39,22 +46,30 @@ class logins final : private timer {
   /// in a queue while the login timeout runs. If too many logins wait for a password hash, the
   /// service says so and the question is asked again later.
   void ask(pending_login&);
-  /// Applies answers. A late answer is dropped; if an earlier configuration gave it, the question
-  /// is asked again. returns: whether there was an answer.
-  bool receive(instant now);
-  /// Whether receive() has left answers or questions for the next turn.
-  [[nodiscard]] bool has_work() const noexcept { return is_behind_; }
+  /// Takes one answer, and leaves further ones to its task. returns: whether there was work.
+  bool poll(instant now) {
+    if ((unanswered_ == 0 && waiting_.empty()) || !advance(now)) return false;
+    tasks_.wake(*this, stream::work_class::background);
+    return true;
+  }
 
  private:
+  void step(instant now) override { poll(now); }
+  /// Applies an answer and submits a waiting question. A late answer is dropped; if an earlier
+  /// configuration gave it, the question is asked again. returns: false if there was neither.
+  [[nodiscard]] bool advance(instant now);
   void on_timer(instant now) override;
   [[nodiscard]] bool submit(pending_login&);
   void postpone(pending_login&, instant now);
 
-  client_state& state_;
+  const options& rules_;
+  const hash_index<publisher>& connections_;
+  counters& counts_;
+  timer_wheel& timers_;
+  stream::scheduler& tasks_;
   siphash_key secret_;
   auth_client* service_ = nullptr;
   std::uint32_t attempts_ = 0;
-  bool is_behind_ = false;
   std::size_t unanswered_ = 0;                          ///< questions that the service has
   intrusive_list<pending_login, login_tag> waiting_;    ///< for room, oldest first
   intrusive_list<pending_login, login_tag> postponed_;  ///< asked again later, oldest first

@@ -42,29 +42,16 @@ void engine_links::on_snapshot(instant now) {
     if (publisher* const client = state_.find_publisher(id)) client->on_engine_ready(now);
 }
 
-void engine_links::run(instant now) {
+void engine_links::poll(instant now) {
   // The engine dials again, and sends its interest anew.
   if (!sessions_.empty() && sessions_.front()->is_outdated())
     for (const auto& each : sessions_)
       if (each->is_outdated()) each->close_for({}, "Disk Space", now);
-  if (is_any_walking_) may_have_work_ = true;  // the engine may have read
-  if (!may_have_work_) return;
-  for (const auto& each : sessions_)
-    if (each->is_open()) each->run(now);
 }
 
-void engine_links::clean_up() {
-  if (!may_have_work_) return;
-  for (const auto& each : sessions_) each->count_if_up();
-  std::erase_if(sessions_, [this](const auto& each) {
-    if (each->is_open() || !each->clean_up(links_.slots_to_forget())) return false;
-    state_.by_id.erase(broker_state::hash_of_id(each->id()), *each);
-    return true;
-  });
-  may_have_work_ =
-      std::ranges::any_of(sessions_, [](const auto& each) { return each->has_work(); });
-  is_any_walking_ =
-      std::ranges::any_of(sessions_, [](const auto& each) { return each->is_walking(); });
+void engine_links::destroy(engine_session& gone) {
+  state_.by_id.erase(broker_state::hash_of_id(gone.id()), gone);
+  std::erase_if(sessions_, [&gone](const auto& each) { return each.get() == &gone; });
 }
 
 void engine_links::request_confirmation(instant now) {

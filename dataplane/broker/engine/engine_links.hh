@@ -36,10 +36,8 @@ class engine_links final : public stream::acceptor {
   /// Links whose connection has not ended.
   [[nodiscard]] std::size_t connections() const noexcept { return connected_; }
 
-  // For the broker, as in `routes`.
-  void run(instant now);
-  void clean_up();
-  [[nodiscard]] bool has_work() const noexcept { return may_have_work_; }
+  /// Closes the links when the disk has filled up or has room again. Once per iteration.
+  void poll(instant now);
   void shutdown(instant now);
   /// Before the engine is stopped: asks it to confirm that it has read all messages so far.
   void request_confirmation(instant now);
@@ -53,11 +51,8 @@ class engine_links final : public stream::acceptor {
   // For the sessions.
   [[nodiscard]] engine_api& api() noexcept { return *api_; }
   [[nodiscard]] server_table& servers() noexcept { return *servers_; }
-  void on_work() noexcept { may_have_work_ = true; }
-  void on_ended() noexcept {
-    --connected_;
-    on_work();
-  }
+  void on_ended() noexcept { --connected_; }
+  void destroy(engine_session&);
 
  private:
   broker_state& state_;
@@ -69,8 +64,6 @@ class engine_links final : public stream::acceptor {
   std::uint32_t reloads_ = 0;  ///< that the sessions have followed
   std::vector<std::unique_ptr<engine_session>> sessions_;
   std::size_t connected_ = 0;
-  bool is_any_walking_ = false;  ///< a list of interest is not complete
-  bool may_have_work_ = false;   ///< there may be a link for each of many accounts, mostly idle
 };
 
 }  // namespace wirebird::broker

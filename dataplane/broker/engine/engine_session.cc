@@ -242,17 +242,17 @@ void engine_session::on_pong(instant now) {
 }
 
 void engine_session::on_interest_known() noexcept {
-  if (!std::exchange(has_answered_, true)) on_work();
+  if (std::exchange(has_answered_, true) || !is_open()) return;
+  // Other workers must see the interest first, so that none answers `no responders` afterwards.
+  state_.peers.publish();
+  is_up_ = true;
+  ++gate_.links_up;
 }
 
 void engine_session::follow_reload(instant now) {
   if (!is_open() || !is_registered()) return;
   if (is_route()) return walk_alone({});
   if (state_.limits.max_payload > payload_max_) close_for({}, "Maximum Payload Raised", now);
-}
-
-void engine_session::count_if_up() noexcept {
-  if (has_answered_ && is_open() && !std::exchange(is_up_, true)) ++gate_.links_up;
 }
 
 void engine_session::refuse(std::string_view error, instant now) {
@@ -274,7 +274,6 @@ void engine_session::on_closed(std::string_view) {
   login_timer_.disarm();
   if (only_account() != nullptr) owner_.api().remove(*this);
   if (std::exchange(is_up_, false)) --gate_.links_up;
-  on_work();
 }
 
 void engine_session::on_ended(stream::end_reason reason, instant now) {
@@ -282,8 +281,8 @@ void engine_session::on_ended(stream::end_reason reason, instant now) {
   owner_.on_ended();
 }
 
-void engine_session::on_work() noexcept {
-  owner_.on_work();
+void engine_session::on_finished() {
+  owner_.destroy(*this);
 }
 
 bool engine_session::lets_out(std::string_view subject, std::string_view) const {

@@ -37,9 +37,6 @@ class engine_session final : public link_session, private link_filter {
   /// know before, so a route sends all interest again. A leaf connection keeps its first
   /// `max_payload`, so it closes if that is too low now.
   void follow_reload(instant now);
-  /// Counts this link as up once the engine's first interest has arrived. requires: other workers
-  /// can see all that has been sent to them, so that none answers `no responders` afterwards.
-  void count_if_up() noexcept;
   /// Sends a PING, whose answer shows that the engine has read all earlier messages.
   void request_confirmation(instant now) { awaits_pong_ = is_up_ && send_ping(now); }
   [[nodiscard]] bool awaits_confirmation() const noexcept { return is_open() && awaits_pong_; }
@@ -75,7 +72,7 @@ class engine_session final : public link_session, private link_filter {
   void on_protocol_error(protocol::protocol_error, instant now) override;
   void on_closed(std::string_view reason) override;
   void on_pong(instant now) override;
-  void on_work() noexcept override;
+  void on_finished() override;
   void on_interest_sent(instant now) override;
   [[nodiscard]] bool accepts_interest(std::string_view subject) const override;
   [[nodiscard]] bool may_trace_to(std::string_view) const override { return false; }

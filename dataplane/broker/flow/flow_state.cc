@@ -22,17 +22,18 @@ protocol::limits enforceable(protocol::limits limits, const arena& memory) noexc
 }  // namespace
 
 flow_state::flow_state(const options& rules_, arena& memory_, timer_wheel& timers_,
-                       event_sink& events_)
+                       stream::scheduler& tasks_, event_sink& events_)
     : rules(rules_),
       limits(enforceable(rules_.limits, memory_)),
       memory(memory_),
       timers(timers_),
+      tasks(tasks_),
       events(events_),
       tenants(rules.account_table, limits),
       subject_buffer(control_line_bytes_max),
       heap(rules),
       memory_use(memory_, heap, timers_, limits.max_payload),
-      flushes(rules),
+      flushes(rules, tasks_),
       eviction(memory_, memory_use.shares().output) {
   weigh_output();
 }

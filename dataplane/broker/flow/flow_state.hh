@@ -33,7 +33,7 @@ struct metered_tag;
 /// What all connections of one worker share to control the flow of messages: rules, memory, and
 /// lists of connections that wait. Owned by the broker, on its thread.
 struct flow_state {
-  flow_state(const options&, arena&, timer_wheel&, event_sink&);
+  flow_state(const options&, arena&, timer_wheel&, stream::scheduler&, event_sink&);
   ~flow_state();
 
   /// Another snapshot of the configuration applies from now on. Between iterations.
@@ -54,6 +54,7 @@ struct flow_state {
   protocol::limits limits;  ///< of `rules`, as enforced
   arena& memory;
   timer_wheel& timers;
+  stream::scheduler& tasks;
   event_sink& events;
 
   counters counts;
@@ -77,7 +78,7 @@ struct flow_state {
   backlog_marks marks;             ///< of this iteration
   bool replies_lack_room = false;  ///< one was written although output had reached its share
   const account_state* over_share = nullptr;  ///< its output holds more than is free; null: none
-  waiting_publishers stopped;
+  waiting_publishers stopped{tasks};
   slow_consumer_eviction eviction;
   routed_replies routed;
   std::unique_ptr<recent_interest> recent;  ///< null without gateways

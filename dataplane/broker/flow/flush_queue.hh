@@ -1,73 +1,88 @@
 #pragma once
 
-#include "dataplane/base/intrusive_list.hh"
-#include "dataplane/base/time.hh"
+#include "dataplane/broker/flow/other_workers.hh"
 #include "dataplane/broker/options.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>
 #include <cstdint>
 
-namespace wirebird::stream {
-class work_budget;
-}  // namespace wirebird::stream
-
 namespace wirebird::broker {
 
 class subscriber;
-struct touched_tag;
 
-/// Why a connection is in the flush queue.
-enum class flush_class : std::uint8_t {
-  urgent,    ///< it has a reply, or too much output to wait
-  fresh,     ///< it has messages, and run() has not classified it yet
-  gathered,  ///< it has messages of backlogged input
-  bulk,      ///< it has only messages of wide fan-outs
+/// The task that passes the output of one connection to its transport.
+class flush_task : public stream::task {
+  friend class flush_queue;
+  enum class place : std::uint8_t { interactive, due, narrow, wide };
+
+  place place_{};           ///< while it is queued
+  std::uint32_t mark_ = 0;  ///< the bytes that its line had gathered when it joined
+  instant since_{};
+  stream::rate_meter output_rate_;
 };
 
-/// Connections with output that was not passed to their transport yet, in the order of their
-/// flushes.
-///
-/// Replies and the messages of sparse connections are flushed first, in the same iteration as far
-/// as the budget goes. The output of wide fan-outs, and that of busy subscribers while input is
-/// backlogged, waits until it is worth a system call, a time limit passes or no more input follows.
-/// It is then flushed for one slice of time in each iteration. A connection is flushed as a whole,
-/// so a reply takes the messages in front of it along. One worker.
+/// Gathers output as stream::policy says, which saves system calls. A connection is flushed as a
+/// whole, so a reply takes the messages in front of it along. One worker.
 class flush_queue {
  public:
-  explicit flush_queue(const options& rules) noexcept;
+  flush_queue(const options& rules, stream::scheduler& tasks) noexcept
+      : rules_(rules), tasks_(tasks) {}
+  /// Other workers must see their records before a client sees any later output.
+  void publish_first(lane_writer& lanes) noexcept { lanes_ = &lanes; }
 
-  /// The connection has output that must not wait.
+  /// The connection has output that must not wait for more.
   void add(subscriber&) noexcept;
-  /// The connection has messages of a narrow fan-out.
-  void add_messages(subscriber&) noexcept;
+  /// The connection has `bytes` of new messages. `is_busy`: so is their publisher.
+  void add_messages(flush_task& one, std::size_t bytes, bool is_busy, instant now) noexcept {
+    if (one.is_queued() || is_busy || !tasks_.is_interactive())
+      return gather(one, bytes, is_busy, now);
+    make_interactive(one);
+  }
   /// The connection has output of a wide fan-out.
-  void add_bulk(subscriber&, instant now) noexcept;
-  /// Flushes what is due. `more_follows`: wide fan-outs had to stop and will go on.
-  void run(instant now, bool more_follows, stream::work_budget&);
-
-  [[nodiscard]] bool has_work() const noexcept { return !prompt_.empty() || may_have_deferred_; }
-  /// The last run's budget did not reach all that was due.
-  [[nodiscard]] bool is_behind() const noexcept { return is_behind_; }
+  void add_wide(subscriber&, instant now) noexcept;
+  /// The connection has a line of interest, which thousands of others may get too.
+  void add_interest(subscriber&) noexcept;
+  void before_flush(flush_task& one, std::size_t messages, instant now) noexcept {
+    one.output_rate_.add(messages * stream::policy::output_message_bytes, now);
+    if (lanes_ != nullptr) lanes_->publish();
+  }
 
  private:
-  using line = intrusive_list<subscriber, touched_tag>;
+  using place = flush_task::place;
 
-  [[nodiscard]] std::size_t deferred_bytes_max() const noexcept;
-  void on_gathered_more(subscriber&) noexcept;
-  void make_full(subscriber&) noexcept;
-  /// Flushes the prompt line after backlogged input, except for the connections that may wait.
-  void sort_prompt(std::size_t& left, instant now, const stream::work_budget&);
-  void run_deferred(std::size_t left, instant now, bool more_follows, stream::work_budget&);
+  /// Connections in the order of their flushes. Each line is one task, so that no connection waits
+  /// behind the thousands of another line.
+  struct line final : stream::task {
+    line(flush_queue& queue, place which, stream::policy::gathering most) noexcept
+        : owner(queue), name(which), limit(most) {}
+    void step(instant now) override;
+    void join(subscriber&, instant now) noexcept;
+    void on_grown(subscriber&, instant now) noexcept;
+    [[nodiscard]] bool is_front_due(instant now) noexcept;
+
+    flush_queue& owner;
+    place name;
+    stream::policy::gathering limit;
+    stream::task_list members;
+    std::uint32_t gathered = 0;  ///< bytes; wraps around
+    std::uint64_t grown_in = 0;  ///< an iteration
+    instant grown_at{};
+  };
+
+  void make_interactive(flush_task& one) noexcept {
+    one.dequeue();
+    one.place_ = place::interactive;
+    tasks_.wake(one);
+  }
+  void gather(flush_task&, std::size_t bytes, bool is_busy, instant now) noexcept;
 
   const options& rules_;
-  line prompt_;
-  line gathering_;               ///< longest wait first
-  line bulk_;                    ///< longest wait first
-  line late_;                    ///< gathered output that is due; its `deferred_since` is `never`
-  line full_;                    ///< the same for bulk output that has reached bulk_bytes_max
-  std::size_t round_bytes_ = 0;  ///< the budget used since backlogged input began to wait
-  bool may_have_deferred_ = false;
-  bool is_behind_ = false;
+  stream::scheduler& tasks_;
+  lane_writer* lanes_ = nullptr;  ///< null: there are no other workers
+  line due_{*this, place::due, {}};
+  line narrow_{*this, place::narrow, stream::policy::narrow_gathering};
+  line wide_{*this, place::wide, stream::policy::wide_gathering};
 };
 
 }  // namespace wirebird::broker

@@ -30,6 +30,15 @@ class remote_publishers {
   ~remote_publishers() = default;
 };
 
+class lane_writer {
+ public:
+  /// Makes the records that were written so far visible to the other workers.
+  virtual void publish() noexcept = 0;
+
+ protected:
+  ~lane_writer() = default;
+};
+
 /// How far other workers are with what this worker sent, and this worker with what they sent.
 class worker_progress {
  public:

@@ -41,7 +41,7 @@ class publisher : public subscriber,
  public:
   using subscriber::subscriber;
 
-  /// returns: null unless it is a link that logs in as clients do.
+  /// returns: null unless it is a client or leaf node that has to log in.
   [[nodiscard]] virtual login_party* party() noexcept { return nullptr; }
 
   // For the fan-out of its messages.
@@ -122,7 +122,7 @@ class publisher : public subscriber,
   }
 
  protected:
-  ~publisher() = default;
+  ~publisher() override = default;
 
   /// Does what had to wait for the barrier; then the connection reads on.
   virtual void on_barrier_passed(barrier_wait, instant now) = 0;

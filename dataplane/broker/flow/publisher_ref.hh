@@ -30,7 +30,7 @@ struct publisher_ref {
   bool names_subject = false;  ///< its reply gives subscribers another subject (route/ack_reply.hh)
   bool needs_checks = false;   ///< `names_subject`, `trace` or a `_GR_` reply: one test for all
   bool has_responder = false;  ///< a request that another account has taken: no 503
-  bool is_busy = false;        ///< the message is one of many in a read of its publisher
+  bool is_busy = false;        ///< by the stream::rate_meter of the publisher's input
   bool does_not_wait = false;  ///< a publisher on another worker that waits for no subscriber now
 };
 

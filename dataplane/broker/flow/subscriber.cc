@@ -139,6 +139,7 @@ void subscriber::evict(instant now) {
 }
 
 void subscriber::flush(instant now) {
+  flow_.flushes.before_flush(*this, unflushed_messages_, now);
   // Everything flushed before is acknowledged, so the time without progress begins here.
   if (output_->begin_position() == flushed_to_) progress_at_ = now;
   flushed_to_ = output_->end_position();
@@ -211,7 +212,7 @@ void subscriber::close_as_slow(counter& count, close_reason reason, instant now)
   why.bytes = output_->size();
   flow_.events.on_slow_consumer(identity(), why);
   on_closing(reason, now);
-  list_hook<touched_tag>::unlink();
+  dequeue();
   connection_->abort(now);
 }
 
@@ -236,7 +237,7 @@ void subscriber::forget_connection() noexcept {
   phase_ = phase::ended;
   connection_ = nullptr;
   output_ = nullptr;
-  list_hook<touched_tag>::unlink();
+  dequeue();
 }
 
 void subscriber::trace(std::string_view direction, std::string_view text) const {

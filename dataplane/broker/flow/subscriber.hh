@@ -56,7 +56,7 @@ struct delivery_terms {
 /// until the peer has acknowledged it, and what happens when the peer takes it too slowly.
 /// Deliveries know only this class. On its worker's thread.
 class subscriber : public stream::handler,
-                   public list_hook<touched_tag>,
+                   public flush_task,
                    public list_hook<metered_tag>,
                    public list_hook<waiting_tag> {
  public:
@@ -103,9 +103,9 @@ class subscriber : public stream::handler,
     traffic_.out_msgs += messages;
     traffic_.out_bytes += bytes;
     if (is_bulk && terms_.link == link_class::none)
-      flow_.flushes.add_bulk(*this, now);
-    else if (!list_hook<touched_tag>::is_linked() || flushes_as > flush_class::fresh)
-      flow_.flushes.add_messages(*this);
+      flow_.flushes.add_wide(*this, now);
+    else
+      flow_.flushes.add_messages(*this, bytes, flow_.batch.from.is_busy, now);
   }
   /// With so many bytes more in output() it lags, and its publishers have to wait.
   [[nodiscard]] bool would_lag(std::size_t more_bytes) const noexcept {
@@ -161,18 +161,16 @@ class subscriber : public stream::handler,
   [[nodiscard]] instant waits_since() const noexcept { return progress_at_; }
   /// Closes it to free the memory of its output.
   void evict(instant now);
-  flush_class flushes_as = flush_class::urgent;
-  instant deferred_since{};  ///< if nothing is deferred, its last flush of several messages
 
   /// The last output is still sent.
   void close(close_reason, instant now);
   /// Writes a line to the log. requires: options say trace.
   void trace(std::string_view direction, std::string_view text) const;
 
-  void on_progress(instant now) final;
+  void on_progress(instant now) override;
 
  protected:
-  ~subscriber();
+  ~subscriber() override;
 
   /// Its end is decided; called once. Calls stop_output().
   virtual void on_closing(close_reason, instant now) = 0;
@@ -218,6 +216,7 @@ class subscriber : public stream::handler,
     subscriber& owner;
   };
 
+  void step(instant now) final { flush(now); }
   void commit_outlet();
   void on_write_watch(instant now);
   /// returns: when the output that is being timed must have been taken whole.

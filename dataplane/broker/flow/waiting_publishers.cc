@@ -37,6 +37,9 @@ void waiting_publishers::on_caught_up(std::uint64_t subscriber) {
   if (line_of(subscriber).empty()) return;
   if (std::find(caught_up_.begin(), caught_up_.end(), subscriber) == caught_up_.end())
     caught_up_.push_back(subscriber);
+  // The publishers of one step read before the next ones are resumed.
+  if (!going_.empty()) tasks_.defer(*this);
+  tasks_.wake(*this);
 }
 
 bool waiting_publishers::has_any_for(std::uint64_t subscriber) noexcept {
@@ -47,8 +50,7 @@ bool waiting_publishers::has_any_for(std::uint64_t subscriber) noexcept {
   return any;
 }
 
-void waiting_publishers::resume(instant now) {
-  if (caught_up_.empty()) return;
+void waiting_publishers::step(instant now) {
   // A publisher that goes on may close, and then others go on that wait for it as a subscriber.
   going_.swap(caught_up_);
   for (const std::uint64_t subscriber : going_)

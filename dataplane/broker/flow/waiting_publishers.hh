@@ -4,6 +4,7 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/flow/wait_rule.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <array>
 #include <cstddef>
@@ -63,8 +64,10 @@ struct paced_publisher {
 /// Publishers of this worker that read nothing, each because one of its subscribers lags, on any
 /// worker. When that subscriber has caught up they read again, a few per iteration and only until
 /// it lags again, so a thousand publishers do not overrun it at once. One worker.
-class waiting_publishers {
+class waiting_publishers final : private stream::task {
  public:
+  explicit waiting_publishers(stream::scheduler& tasks) noexcept : tasks_(tasks) {}
+
   /// The publisher reads nothing until its subscriber has caught up, at most until `until`.
   /// requires: it is not stopped.
   void add(subscriber_wait&, instant until, timer_wheel&) noexcept;
@@ -74,11 +77,9 @@ class waiting_publishers {
   void on_caught_up(std::uint64_t subscriber);
   /// Whether one of them waits for this subscriber.
   [[nodiscard]] bool has_any_for(std::uint64_t subscriber) noexcept;
-  /// Once per iteration.
-  void resume(instant now);
-  [[nodiscard]] bool has_work() const noexcept { return !caught_up_.empty(); }
 
  private:
+  void step(instant now) override;
   using line = intrusive_list<subscriber_wait, stopped_tag>;
   [[nodiscard]] line& line_of(std::uint64_t subscriber) noexcept {
     return lines_[subscriber % lines_.size()];
@@ -86,6 +87,7 @@ class waiting_publishers {
   /// returns: whether no publisher is left that waits for it.
   [[nodiscard]] bool resume_some(std::uint64_t subscriber, instant now);
 
+  stream::scheduler& tasks_;
   std::array<line, 64> lines_;            ///< by subscriber
   std::vector<std::uint64_t> caught_up_;  ///< subscribers whose publishers go on
   std::vector<std::uint64_t> going_;      ///< for reuse

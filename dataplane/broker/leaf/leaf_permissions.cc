@@ -1,6 +1,7 @@
 #include "dataplane/broker/leaf/leaf_permissions.hh"
 
 #include "dataplane/auth/permission.hh"
+#include "dataplane/broker/link_class.hh"
 #include "protocol/subject.hh"
 #include "protocol/subject_sets.hh"
 

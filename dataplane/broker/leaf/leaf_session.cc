@@ -167,16 +167,15 @@ void leaf_session::on_closed(std::string_view /*reason*/) {
   } else {
     state_.counts.leaf_connections_refused.add();
   }
-  leaves_.wake(*this);
 }
 
 void leaf_session::on_ended(stream::end_reason reason, instant now) {
   end_connection(reason, now);
-  leaves_.on_ended(*this);
+  leaves_.on_ended();
 }
 
-void leaf_session::on_work() noexcept {
-  leaves_.wake(*this);
+void leaf_session::on_finished() {
+  leaves_.destroy(*this);
 }
 
 void leaf_session::on_loop(instant now) {

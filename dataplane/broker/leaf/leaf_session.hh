@@ -15,14 +15,10 @@
 namespace wirebird::broker {
 
 class leaves;
-struct busy_leaf_tag;
 
 /// One leaf connection: what is the same at both of its ends once the handshake is over. It joins
 /// one account here to one account of the peer. The worker's `leaves` owns it, on its thread.
-class leaf_session : public link_session,
-                     public list_hook<busy_leaf_tag>,
-                     private loop_listener,
-                     private link_filter {
+class leaf_session : public link_session, private loop_listener, private link_filter {
  public:
   // stream::handler and subscriber.
   void on_ended(stream::end_reason, instant now) final;
@@ -72,7 +68,7 @@ class leaf_session : public link_session,
   std::string peer_name_;
 
  private:
-  void on_work() noexcept final;
+  void on_finished() final;
   [[nodiscard]] bool accepts_interest(std::string_view) const final { return true; }
   [[nodiscard]] bool lets_out(std::string_view subject, std::string_view queue) const final;
   [[nodiscard]] bool may_trace_to(std::string_view destination) const final;

@@ -11,9 +11,6 @@ namespace wirebird::broker {
 
 namespace {
 
-/// Closed connections that are cleaned up per iteration.
-constexpr std::size_t leaves_cleaned_per_turn = 32;
-
 /// Only an accepted connection has a login.
 accepted_leaf* as_accepted(leaf_session& one) noexcept {
   return one.party() == nullptr ? nullptr : static_cast<accepted_leaf*>(&one);
@@ -107,7 +104,9 @@ void leaves::follow_snapshot(bool has_other_accounts, instant now) {
 }
 
 void leaves::review_later(const auth::user_mapping& successors) noexcept {
-  if (!sessions_.empty()) successors_ = &successors;
+  if (sessions_.empty()) return;
+  successors_ = &successors;
+  state_.tasks.wake(*this);
 }
 
 void leaves::tell_urls(bool over_websocket_only) {
@@ -231,45 +230,6 @@ std::size_t leaves::subscriptions() const noexcept {
 std::size_t leaves::connections() const noexcept {
   const auto is_read = [](const auto& each) { return each.second.reader != nullptr; };
   return connected_ + static_cast<std::size_t>(std::ranges::count_if(dials_, is_read));
-}
-
-void leaves::wake(leaf_session& one) noexcept {
-  if (!one.list_hook<busy_leaf_tag>::is_linked()) busy_.push_back(one);
-  has_work_ = true;
-}
-
-void leaves::on_ended(leaf_session& one) noexcept {
-  --connected_;
-  wake(one);
-}
-
-void leaves::run(instant now) {
-  if (successors_ != nullptr) review(std::exchange(successors_, nullptr), now);
-  if (busy_.empty()) return;
-  intrusive_list<leaf_session, busy_leaf_tag> due;
-  due.splice_back(busy_);
-  while (!due.empty()) {
-    leaf_session& one = due.pop_front();
-    busy_.push_back(one);
-    if (one.is_open()) one.run(now);
-  }
-}
-
-void leaves::clean_up() {
-  has_work_ = false;
-  if (busy_.empty()) return;
-  intrusive_list<leaf_session, busy_leaf_tag> due;
-  due.splice_back(busy_);
-  for (std::size_t cleaned = 0; !due.empty();) {
-    leaf_session& one = due.pop_front();
-    const bool is_postponed = !one.is_open() && ++cleaned > leaves_cleaned_per_turn;
-    if (!one.is_open() && !is_postponed && one.clean_up(links_.slots_to_forget()))
-      destroy(one);
-    else if (is_postponed || one.has_work())
-      wake(one);
-    else if (one.is_open() && one.is_walking() && !one.list_hook<busy_leaf_tag>::is_linked())
-      busy_.push_back(one);  // it goes on when the peer has read
-  }
 }
 
 }  // namespace wirebird::broker

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "dataplane/auth/user_mapping.hh"
-#include "dataplane/base/intrusive_list.hh"
 #include "dataplane/broker/broker_state.hh"
 #include "dataplane/broker/leaf/first_info_reader.hh"
 #include "dataplane/broker/leaf/leaf_rules.hh"
@@ -20,13 +19,13 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace wirebird::broker {
 
 class accepted_leaf;
 class leaf_session;
-struct busy_leaf_tag;
 struct client_state;
 
 /// Of a hub's INFO in clear.
@@ -40,12 +39,11 @@ inline constexpr duration leaf_confirmation_time_max = std::chrono::seconds(20);
 inline constexpr std::size_t leaf_reason_bytes_max = 256;
 inline constexpr std::string_view no_first_info = "no INFO within first_info_timeout";
 
-/// The leaf connections of one worker, accepted and dialled. An iteration visits only those that
-/// have work, so idle ones cost no time. On the worker's thread.
-class leaves final : public link_host, private leaf_join_listener {
+/// The leaf connections of one worker, accepted and dialled. On the worker's thread.
+class leaves final : public link_host, private leaf_join_listener, private stream::task {
  public:
   leaves(client_state&, links&);
-  ~leaves();
+  ~leaves() override;
   leaves(const leaves&) = delete;
   leaves& operator=(const leaves&) = delete;
 
@@ -92,20 +90,14 @@ class leaves final : public link_host, private leaf_join_listener {
   /// Connections that have not ended.
   [[nodiscard]] std::size_t connections() const noexcept;
 
-  // For the broker: as in routes.hh.
-  void run(instant now);
-  void clean_up();
-  [[nodiscard]] bool has_work() const noexcept { return has_work_ || is_reviewing(); }
-
   // For the sessions.
   [[nodiscard]] route_sink& sink() const noexcept { return *sink_; }
   [[nodiscard]] const std::vector<std::string>& urls() const noexcept { return urls_; }
   [[nodiscard]] remote_accounts& accounts_in_domain() noexcept { return accounts_in_domain_; }
-  /// It may have work, or has closed.
-  void wake(leaf_session&) noexcept;
   void on_joined() noexcept { ++joined_; }
   void on_left() noexcept { --joined_; }
-  void on_ended(leaf_session&) noexcept;
+  void on_ended() noexcept { --connected_; }
+  void destroy(leaf_session&);
   /// Closes the older connections of the same leaf node, on all workers.
   void on_accepted_joined(accepted_leaf&, instant now);
   void on_accepted_closed(const accepted_leaf&) noexcept;
@@ -126,7 +118,7 @@ class leaves final : public link_host, private leaf_join_listener {
   void on_leaf_joined(std::uint64_t link, std::string_view key, instant now) override;
   [[nodiscard]] leaf_session* find(std::uint64_t link) const noexcept;
   leaf_session& add(std::unique_ptr<leaf_session>);
-  void destroy(leaf_session&);
+  void step(instant now) override { review(std::exchange(successors_, nullptr), now); }
   void review(const auth::user_mapping* successors, instant now);
   void tell_urls(bool over_websocket_only);
 
@@ -141,11 +133,9 @@ class leaves final : public link_host, private leaf_join_listener {
   remote_accounts accounts_in_domain_;
   std::map<std::uint64_t, expected_dial> dials_;
   std::unordered_map<std::string_view, accepted_leaf*> by_duplicate_key_;
-  intrusive_list<leaf_session, busy_leaf_tag> busy_;
   std::vector<std::unique_ptr<leaf_session>> sessions_;
   std::size_t joined_ = 0;
   std::size_t connected_ = 0;
-  bool has_work_ = false;
 };
 
 }  // namespace wirebird::broker

@@ -14,7 +14,7 @@ namespace {
 /// The greatest weight that a line can carry: nine digits.
 constexpr std::uint64_t announced_weight_max = 999'999'999;
 /// A walk can stop after so many slots of the table.
-constexpr std::uint32_t slots_per_step = 8;
+constexpr std::uint32_t slots_per_stride = 8;
 
 /// Subjects whose interest follows rules of its own.
 enum class subject_role : std::uint8_t { usual, loop_detection, gateway_reply };
@@ -79,14 +79,19 @@ bool is_saturated(const subject_table& table, const share_change& changed) {
 
 }  // namespace
 
-announcer::announcer(broker_state& shared) noexcept : state_(shared) {}
+announcer::announcer(subscriptions& interest, const link_interest& linked,
+                     stream::scheduler& tasks) noexcept
+    : interest_(interest), linked_(linked), tasks_(tasks) {}
 
 announcer::~announcer() {
-  state_.interest.announce_through(nullptr, false);
+  interest_.announce_through(nullptr, false);
 }
 
 void announcer::add(link_session& link) {
-  if (link.only_account() != nullptr) return waiting_.push_back(link);
+  if (link.only_account() != nullptr) {
+    waiting_.push_back(link);
+    return tasks_.wake(*this, stream::work_class::background);
+  }
   listen(link);
   link.walk_alone({});
 }
@@ -103,7 +108,7 @@ void announcer::listen(link_session& link) {
 }
 
 void announcer::update_listening() noexcept {
-  state_.interest.announce_through(listeners_ > 0 ? this : nullptr, listeners_ > routes_);
+  interest_.announce_through(listeners_ > 0 ? this : nullptr, listeners_ > routes_);
 }
 
 void announcer::remove(link_session& link) noexcept {
@@ -128,7 +133,7 @@ void announcer::remove(link_session& link) noexcept {
 
 void announcer::on_share(const share_change& changed) {
   if (changed.of == link_class::leaf) tell_origin(everywhere_, changed);
-  if (is_saturated(state_.interest.table(), changed)) return;
+  if (is_saturated(interest_.table(), changed)) return;
   bool is_counted = false;
   tell(everywhere_, changed, is_counted);
   if (by_account_.empty()) return;
@@ -148,9 +153,9 @@ void announcer::tell(const audience& to, const share_change& changed, bool& is_c
         (changed.origin == view.origin && contains(own_side, changed.of)))
       continue;
     std::uint64_t after = changed.after;
-    if (view.of != link_class::route || !state_.linked.empty()) {
+    if (view.of != link_class::route || !linked_.empty()) {
       if (!std::exchange(is_counted, true)) {
-        tally_.count(state_.interest.table(), changed.subject, changed.queue);
+        tally_.count(interest_.table(), changed.subject, changed.queue);
         if (changed.of == link_class::none) tally_.set_clients(changed.after);
       }
       after = tally_.members(shown, view.origin, own_side);
@@ -171,7 +176,7 @@ void announcer::tell_origin(const audience& to, const share_change& changed) {
   };
   if (std::ranges::none_of(to.views, is_told)) return;
   std::uint64_t after = 0;
-  if (const auto* const group = state_.interest.table().find_group(changed.subject, changed.queue))
+  if (const auto* const group = interest_.table().find_group(changed.subject, changed.queue))
     for (const subscription* const entry : group->remotes.items())
       if (entry->kind == subscriber_kind::link && peer_of(*entry).origin == changed.origin &&
           peer_of(*entry).of == link_class::leaf)
@@ -205,7 +210,7 @@ void announcer::send_tally(link_session& link, std::string_view table_subject,
 
 template <typename ForEachLink>
 bool announcer::walk_some(subject_walk& walk, std::uint32_t slots, ForEachLink&& for_each_link) {
-  const subject_table& table = state_.interest.table();
+  const subject_table& table = interest_.table();
   const auto send = [&](std::string_view subject, std::string_view queue, const auto& count) {
     bool is_counted = false;
     for_each_link(account_of(subject), [&](link_session& link) {
@@ -232,9 +237,9 @@ bool announcer::send_some(link_session& link, subject_walk& walk) {
     send(link);
     has_room = link.has_room_for_interest();
   };
-  for (std::uint32_t slots = 0; has_room && slots < interest_slots_per_turn;
-       slots += slots_per_step)
-    if (walk_some(walk, slots_per_step, for_link)) return true;
+  do {
+    if (walk_some(walk, slots_per_stride, for_link)) return true;
+  } while (has_room && tasks_.has_time());
   return false;
 }
 
@@ -248,14 +253,12 @@ void announcer::begin_shared_walk() {
   shared_walk_ = {};
 }
 
-void announcer::run(instant now) {
+void announcer::step(instant now) {
   if (walking_.empty()) begin_shared_walk();
   if (walking_.empty()) return;
   bool have_room = true;
-  std::size_t work = 0;
   const auto for_each_link = [&](account_id account, const auto& send) {
     for (const walker& each : std::ranges::equal_range(walking_, account, {}, &walker::account)) {
-      ++work;
       if (each.link == nullptr) continue;
       link_session& link = *each.link;
       send(link);
@@ -263,8 +266,9 @@ void announcer::run(instant now) {
     }
   };
   bool is_at_end = false;
-  for (; !is_at_end && have_room && work < shared_walk_work_per_turn; work += slots_per_step)
-    is_at_end = walk_some(shared_walk_, slots_per_step, for_each_link);
+  do {
+    is_at_end = walk_some(shared_walk_, slots_per_stride, for_each_link);
+  } while (!is_at_end && have_room && tasks_.has_time());
   // A link that closes meanwhile only leaves a null here.
   for (walker& each : walking_) {
     if (each.link == nullptr) continue;
@@ -274,6 +278,7 @@ void announcer::run(instant now) {
       std::exchange(each.link, nullptr)->walk_alone(shared_walk_);
   }
   if (is_at_end) walking_.clear();
+  if (!is_at_end || !waiting_.empty()) tasks_.wake(*this, stream::work_class::background);
 }
 
 }  // namespace wirebird::broker

@@ -4,6 +4,7 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/link/interest_tally.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +16,7 @@
 namespace wirebird::broker {
 
 class link_session;
-struct broker_state;
+class link_interest;
 struct first_list_tag;
 
 /// One line of interest for a peer.
@@ -39,10 +40,10 @@ struct interest_view {
 ///
 /// A first list takes a walk over the table of all accounts. Links of a single account share their
 /// walks, so thousands of them that connect together need only a few.
-class announcer final : private share_listener {
+class announcer final : private share_listener, private stream::task {
  public:
-  explicit announcer(broker_state&) noexcept;
-  ~announcer();
+  announcer(subscriptions&, const link_interest&, stream::scheduler&) noexcept;
+  ~announcer() override;
   announcer(const announcer&) = delete;
   announcer& operator=(const announcer&) = delete;
 
@@ -51,9 +52,6 @@ class announcer final : private share_listener {
   /// Without effect if the link was not added.
   void remove(link_session&) noexcept;
 
-  /// Continues the shared walk. Once per iteration.
-  void run(instant now);
-  [[nodiscard]] bool has_work() const noexcept { return !walking_.empty() || !waiting_.empty(); }
   /// Continues a walk for one link alone. returns: whether it is at its end.
   [[nodiscard]] bool send_some(link_session&, subject_walk&);
 
@@ -67,6 +65,8 @@ class announcer final : private share_listener {
     link_session* link = nullptr;  ///< null: it has left the walk
   };
 
+  /// Continues the shared walk.
+  void step(instant now) override;
   void on_share(const share_change&) override;
   void tell(const audience&, const share_change&, bool& is_counted);
   void tell_origin(const audience&, const share_change&);
@@ -79,7 +79,9 @@ class announcer final : private share_listener {
   /// Tells a link its part of tally_.
   void send_tally(link_session&, std::string_view table_subject, std::string_view queue);
 
-  broker_state& state_;
+  subscriptions& interest_;
+  const link_interest& linked_;
+  stream::scheduler& tasks_;
   audience everywhere_;  ///< links that carry all accounts
   std::unordered_map<account_id, audience> by_account_;
   std::size_t listeners_ = 0;

@@ -33,12 +33,12 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
                                         owner.state_.fanouts.item_bytes_max());
   const bool is_leaf = input_.parser().is_leaf();
   publication next = owner.begin_publishing(now);
-  next.from.is_busy = front.size() > quiet_read_bytes_max;
+  next.from.is_busy = owner.state_.tasks.is_input_busy();
   protocol::batch_item& item = next.item;
   protocol::link_arguments named;
   const char* at = front.data();
   broker_state& state = owner.state_;
-  const bool is_direct = owner.terms().link == link_class::route && state.fanouts.may_append();
+  const bool is_direct = owner.terms().link == link_class::route;
   protocol::link_arguments first;
   std::uint64_t tally = 0;
   const auto scan = [&](const char* line, protocol::batch_item& out, std::uint64_t& hash,

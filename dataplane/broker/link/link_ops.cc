@@ -117,7 +117,7 @@ void link_session::on_interest_line(std::string_view account, std::string_view o
 void link_session::set_interest(account_state& account, std::string_view origin,
                                 interest_change told) {
   const bool is_wanted = told.members > 0;
-  links_.weigh_change(told.subject);
+  untimed_changes_ += table_work_of(told.subject) - 1;
   if (!wanted_.is_open() || (is_wanted && !charges_.admits(account, told.subject, told.queue)))
     return;
   if (wanted_.set(account, origin, told))
@@ -126,9 +126,12 @@ void link_session::set_interest(account_state& account, std::string_view origin,
 }
 
 void link_session::pace_changes() {
-  if (!links_.take_change()) {
-    pause(pause_reason::turn);
-    on_work();
+  if (++untimed_changes_ >= changes_per_step) {
+    untimed_changes_ = 0;
+    if (!state_.tasks.has_time()) {
+      pause(pause_reason::turn);
+      state_.tasks.defer(upkeep_);
+    }
   }
   wait_for_full_lanes();
 }

@@ -109,7 +109,7 @@ bool link_session::append(std::string_view lines) noexcept {
   if (state_.memory_use.output_is_full()) state_.replies_lack_room = true;
   if (output().append_copy(as_bytes(lines))) return true;
   has_lost_line_ = true;
-  on_work();
+  wake_upkeep();
   return false;
 }
 
@@ -131,7 +131,7 @@ void link_session::announce(account_id account, const announcement& told) {
   if (number_) state_.routes.on_announced(*number_);
   // Output must not wait while its memory is short.
   if (!is_leaf_connection(terms_.link) || state_.memory_use.output_is_full()) return write(line);
-  if (append(line)) links_.pacer().add(*this);
+  if (append(line)) state_.flushes.add_interest(*this);
 }
 
 void link_session::follow_accounts() {
@@ -157,7 +157,7 @@ bool link_session::has_room_for_interest() const noexcept {
 
 void link_session::walk_alone(const subject_walk& from) {
   to_send_ = from;
-  on_work();
+  wake_upkeep();
 }
 
 void link_session::end_first_list(instant now) {
@@ -167,16 +167,28 @@ void link_session::end_first_list(instant now) {
   on_interest_sent(now);
 }
 
-bool link_session::has_work() const noexcept {
-  if (!is_open()) return wanted_.is_open();
-  return is_paused_for(pause_reason::turn) || may_send_interest() || has_lost_line_;
+void link_session::on_progress(instant now) {
+  publisher::on_progress(now);
+  if (may_send_interest()) wake_upkeep();
 }
 
-void link_session::run(instant now) {
+void link_session::upkeep(instant now) {
+  if (!is_open()) {
+    input_.release(*this);
+    release_replies();
+    if (state_.peers.is_backed_up())
+      return state_.tasks.defer(upkeep_, stream::work_class::background);
+    if (!wanted_.forget_some(slots_per_step)) return wake_upkeep();
+    if (number_) links_.remove_route(*std::exchange(number_, std::nullopt));
+    if (has_connection()) return;
+    links_.sweep();
+    return on_finished();
+  }
   if (is_paused_for(pause_reason::turn)) resume(pause_reason::turn, now);
   if (is_open() && to_send_ && may_send_interest()) {
     if (links_.announcements().send_some(*this, *to_send_)) end_first_list(now);
     if (is_open()) on_output(now);
+    if (may_send_interest()) wake_upkeep();
   }
   if (has_lost_line_ && is_open()) close_for({}, "Out of Memory", now);
 }
@@ -252,6 +264,7 @@ void link_session::on_closing(close_reason reason, instant now) {
   links_.announcements().remove(*this);
   wanted_.uncount();
   state_.bridge.pulls().on_closed(id());
+  wake_upkeep();
   on_closed(reason_.empty() ? to_string(reason) : reason_);
 }
 
@@ -264,15 +277,7 @@ void link_session::end_connection(stream::end_reason reason, instant now) {
   if (is_open()) on_closing(close_reason_of(reason), now);
   forget_connection();
   state_.fanouts.forget(*this);
-}
-
-bool link_session::clean_up(std::uint32_t slots) {
-  input_.release(*this);
-  release_replies();
-  if (wanted_.is_open() && (state_.peers.is_backed_up() || !wanted_.forget_some(slots)))
-    return false;
-  if (number_) links_.remove_route(*std::exchange(number_, std::nullopt));
-  return !has_connection();
+  wake_upkeep();
 }
 
 }  // namespace wirebird::broker

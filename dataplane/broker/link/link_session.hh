@@ -43,22 +43,22 @@ struct link_role {
 /// One connection to another server, with all that routes, leaf nodes and gateways have in common:
 /// the parser, the peer's interest, the announcement of this server's interest, and messages in
 /// batches. A derived class adds the handshake and the spelling of its kind. Its owner keeps it, on
-/// the worker's thread, until clean_up() says that nothing is left.
+/// the worker's thread, until on_finished().
 ///
 /// Until the link is registered, the peer can send neither interest nor messages.
 class link_session : public publisher,
                      public list_hook<any_link_tag>,
-                     public list_hook<first_list_tag>,
-                     public list_hook<paced_tag> {
+                     public list_hook<first_list_tag> {
  public:
-  virtual ~link_session();
+  ~link_session() override;
 
   // stream::handler and subscriber.
   void on_bytes(slice_queue& unread, instant now) final;
+  void on_progress(instant now) final;
   void retire(subscription&) final {}  // no subscription of a peer has a maximum
 
   [[nodiscard]] bool is_registered() const noexcept { return is_registered_; }
-  /// Writes whole lines. Without memory for them the link closes at the next run().
+  /// Writes whole lines. Without memory for them the link closes in a later step.
   void write(std::string_view lines) noexcept;
   /// Sends `-ERR 'error_text'` unless that is empty, then closes. `reason`: for on_closed().
   void close_for(std::string_view error_text, std::string_view reason, instant now);
@@ -68,15 +68,6 @@ class link_session : public publisher,
   /// The same for a link that another one replaces, with the arguments of close_for().
   void close_as_replaced(std::string_view error_text, std::string_view reason, instant now);
   [[nodiscard]] bool is_withdrawn() const noexcept { return is_withdrawn_; }
-  /// Begins another turn, continues to send this server's interest, and closes if a line was lost.
-  void run(instant now);
-  /// Its first list of interest is not complete, and waits for the peer to read.
-  [[nodiscard]] bool is_walking() const noexcept { return to_send_.has_value(); }
-  /// run() or clean_up() can continue now.
-  [[nodiscard]] bool has_work() const noexcept;
-  /// Forgets the peer's interest in so many slots of the table. returns: whether nothing is left,
-  /// and the connection has ended. requires: closed.
-  [[nodiscard]] bool clean_up(std::uint32_t slots);
 
   // For the FLOW protocol.
   /// The peer's next messages are from this publisher.
@@ -171,8 +162,8 @@ class link_session : public publisher,
   virtual void on_pong(instant now);
   /// Only called after route_parser::expect_flow().
   virtual void on_flow(const protocol::flow_op&, instant /*now*/) {}
-  /// has_work() may have become true, for an owner that does not ask each of its links.
-  virtual void on_work() noexcept {}
+  /// The connection has ended and the peer's interest is forgotten. This may destroy the link.
+  virtual void on_finished() = 0;
 
   // The interest. Subjects are as peers know them.
   /// Whether the peer's interest in this subject counts.
@@ -212,6 +203,10 @@ class link_session : public publisher,
   [[nodiscard]] bool append(std::string_view lines) noexcept;
   void on_closing(close_reason, instant now) final;
   void withdraw() final;
+  void wake_upkeep() noexcept { state_.tasks.wake(upkeep_, stream::work_class::background); }
+  /// Resumes input that has yielded, sends this server's interest, or forgets that of a closed
+  /// link.
+  void upkeep(instant now);
   /// A successor must not overtake the last fan-out.
   [[nodiscard]] bool is_busy() const noexcept final { return is_paused_for(pause_reason::fanout); }
   void on_barrier_passed(barrier_wait, instant) final {}
@@ -258,6 +253,8 @@ class link_session : public publisher,
   void on_ping(instant now);
 
   links& links_;
+  stream::job<link_session, &link_session::upkeep> upkeep_{*this};
+  std::size_t untimed_changes_ = 0;  ///< of interest, since the clock was read
   link_succession succession_{*this, links_.ending()};
   std::optional<unsigned> number_;       ///< of a registered route
   std::string reason_;                   ///< why it was closed, if close_for() said so

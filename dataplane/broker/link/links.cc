@@ -29,8 +29,7 @@ links::links(broker_state& shared, crossing::ending_links* ending)
       own_ending_(ending == nullptr ? std::make_unique<crossing::ending_links>() : nullptr),
       ending_(ending == nullptr ? *own_ending_ : *ending),
       limits_(limits_for(shared.memory)),
-      announcer_(shared),
-      pacer_(shared.flushes),
+      announcer_(shared.interest, shared.linked, shared.tasks),
       fixed_(std::make_unique<fixed_interest>(shared)),
       mapped_(std::make_unique<message_builder>(shared)) {}
 
@@ -59,14 +58,8 @@ void links::remove_route(unsigned number) {
   state_.routes.on_forgotten(number);
 }
 
-void links::run(instant now) {
+void links::sweep() {
   if (compression_ != nullptr) compression_->sweep();
-  const std::uint64_t messages = state_.counts.in_msgs.value() + state_.counts.out_msgs.value();
-  const bool is_light = messages - std::exchange(messages_, messages) <
-                        interest_changes_per_turn / interest_share_when_light;
-  share_ = is_light ? interest_share_when_light : 1;
-  changes_ = 0;
-  if (announcer_.has_work()) announcer_.run(now);
 }
 
 void links::finish_input(instant now) {

@@ -2,7 +2,6 @@
 
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/link/announcer.hh"
-#include "dataplane/broker/link/interest_pacer.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 #include "dataplane/crossing/ending_links.hh"
 #include "protocol/limits.hh"
@@ -28,8 +27,8 @@ struct broker_state;
 struct any_link_tag;
 
 /// What the links of one worker to other servers share, whatever their kind: the numbers of routes
-/// in the subject table,  the budget for changes of interest, and the
-/// announcement of this server's interest. It owns no link and outlives all of them.
+/// in the subject table, and the announcement of this server's interest. It owns no link and
+/// outlives all of them.
 class links final {
  public:
   /// `ending` is null for a single worker.
@@ -46,24 +45,8 @@ class links final {
   /// requires: the table has no interest of that route any more.
   void remove_route(unsigned number);
 
-  /// Sets the budget for changes of interest, and continues first lists of interest. Once per
-  /// iteration while there are links, before their owners run them.
-  void run(instant now);
-  /// Has the lines of interest flushed that are due. After the owners have run their links.
-  void flush_interest(instant now) noexcept { pacer_.run(now, announcer_.has_work()); }
-  [[nodiscard]] bool has_work() const noexcept {
-    return announcer_.has_work() || pacer_.has_work();
-  }
-  /// A peer has changed its interest. returns: whether others may follow in this iteration.
-  [[nodiscard]] bool take_change() noexcept {
-    return ++changes_ < interest_changes_per_turn / share_;
-  }
-  /// Makes the next take_change() count for more if the pattern has many tokens.
-  void weigh_change(std::string_view pattern) noexcept { changes_ += table_work_of(pattern) - 1; }
-  /// Slots of the table in which a closed link's interest is forgotten in this iteration.
-  [[nodiscard]] std::uint32_t slots_to_forget() const noexcept {
-    return interest_slots_per_turn / share_;
-  }
+  /// Frees the compression of ended links.
+  void sweep();
   /// See publisher::finish_input().
   void finish_input(instant now);
   /// The snapshot has other accounts.
@@ -74,7 +57,6 @@ class links final {
 
   [[nodiscard]] const protocol::limits& limits() const noexcept { return limits_; }
   [[nodiscard]] announcer& announcements() noexcept { return announcer_; }
-  [[nodiscard]] interest_pacer& pacer() noexcept { return pacer_; }
   [[nodiscard]] fixed_interest& fixed() noexcept { return *fixed_; }
   [[nodiscard]] crossing::ending_links& ending() noexcept { return ending_; }
   /// Made for the first compressed link.
@@ -94,16 +76,12 @@ class links final {
   crossing::ending_links& ending_;
   protocol::limits limits_;
   announcer announcer_;
-  interest_pacer pacer_;
   std::unique_ptr<fixed_interest> fixed_;
   std::unique_ptr<s2::stage> compression_;
   std::unique_ptr<message_builder> mapped_;
   intrusive_list<link_session, any_link_tag> all_;
   std::array<std::uint64_t, routes_max> route_ids_{};  ///< by number; 0 for those of other workers
   std::string line_;
-  std::size_t changes_ = 0;     ///< of peers' interest, in this iteration
-  std::uint32_t share_ = 1;     ///< an iteration takes this part of a step of interest
-  std::uint64_t messages_ = 0;  ///< in and out, until the last iteration
 };
 
 }  // namespace wirebird::broker

@@ -53,7 +53,7 @@ std::size_t mqtt_client::publish_repeats(std::string_view input, std::size_t pac
   client_state& state = service_.state;
   const std::string_view headers = mqtt::publish_headers(0);
   publication next = owner_.begin_publishing(service_.now);
-  next.from.is_busy = input.size() > quiet_read_bytes_max;
+  next.from.is_busy = owner_.flow().tasks.is_input_busy();
   protocol::batch_item& item = next.item;
   item.subject = service_.subject_buffer;
   item.header_size = static_cast<std::uint32_t>(headers.size());

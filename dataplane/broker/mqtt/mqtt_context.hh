@@ -16,7 +16,7 @@ using continuation = std::function<void()>;
 
 /// What the MQTT code of one worker shares: the time, and work that is put off. A continuation runs
 /// outside any fan-out, so it may publish.
-class mqtt_context : private timer {
+class mqtt_context : private timer, private stream::task {
  public:
   /// As broker::on_internal().
   using connector = std::function<client_session*(stream::connection&, std::string_view, instant)>;
@@ -26,8 +26,11 @@ class mqtt_context : private timer {
   ~mqtt_context() override = default;
 
   [[nodiscard]] const mqtt_rules& rules() const noexcept { return *state.rules.mqtt; }
-  /// Runs it at the end of this iteration, or of the next one.
-  void soon(continuation next) { soon_.push_back(std::move(next)); }
+  /// Runs it in a later step.
+  void soon(continuation next) {
+    soon_.push_back(std::move(next));
+    state.tasks.wake(*this);
+  }
   void after(duration, continuation);
   /// Goes on when the other workers have taken all messages that this worker has published so far.
   void after_other_workers(continuation);
@@ -40,11 +43,10 @@ class mqtt_context : private timer {
   const connector connect;
   instant now{};  ///< each call from the broker or from a timer sets it
 
- protected:
-  [[nodiscard]] bool has_continuations() const noexcept { return !soon_.empty(); }
-  void run_continuations();
+  void shutdown() noexcept { disarm(); }
 
  private:
+  void step(instant) override;
   void on_timer(instant) override;
   void when_known(std::uint64_t change, const continuation&);
 

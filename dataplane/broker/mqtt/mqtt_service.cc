@@ -43,12 +43,11 @@ void mqtt_context::on_timer(instant time) {
   if (!later_.empty()) state.timers.arm(*this, later_.begin()->first);
 }
 
-void mqtt_context::run_continuations() {
-  // A response causes a record to be written, and that has to be sent.
-  constexpr int rounds = 3;
-  for (int i = 0; i < rounds && !soon_.empty(); ++i)
+void mqtt_context::step(instant time) {
+  now = time;
+  do {
     for (const continuation& each : std::exchange(soon_, {})) each();
-  if (state.is_shut_down) disarm();
+  } while (!soon_.empty() && state.tasks.has_time());
 }
 
 std::string mqtt_context::short_hash(std::string_view text) const {
@@ -146,11 +145,6 @@ void mqtt_service::delete_clean_consumers() {
   after(live_input_time_max, [this, open] {
     if (std::exchange(*open, 0) > 0) --state.input_drains;
   });
-}
-
-void mqtt_service::run(instant time) {
-  now = time;
-  run_continuations();
 }
 
 }  // namespace wirebird::broker

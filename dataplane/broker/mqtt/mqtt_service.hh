@@ -26,10 +26,6 @@ class mqtt_service final : public mqtt_context {
   /// Deletes the consumers of clean sessions, because this server may never return.
   void prepare_shutdown(instant);
 
-  /// Once in each iteration.
-  void run(instant);
-  [[nodiscard]] bool has_work() const noexcept { return has_continuations(); }
-
   // For reuse by the client that is reading.
   std::string subject_buffer;
   std::string body_buffer;

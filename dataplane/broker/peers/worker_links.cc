@@ -201,7 +201,6 @@ void worker_links::on_arrived_done(unsigned worker) noexcept {
 }
 
 void worker_links::resume(instant now) {
-  if (alone()) return;
   barriers_.check_arrived(now);
   links_.awaited = {};
   for (const unsigned worker : links_.holding) {

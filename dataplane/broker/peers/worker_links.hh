@@ -31,6 +31,7 @@ struct flow_state;
 /// other. One worker; for a single worker it costs a comparison per message.
 class worker_links final : public interest_listener,
                            public link_interest_listener,
+                           public lane_writer,
                            public remote_publishers {
  public:
   worker_links(flow_state&, const crossing::peer_workers&);
@@ -93,7 +94,7 @@ class worker_links final : public interest_listener,
   void resume(instant now);
   /// Shows other workers the new records, and acknowledges theirs. Before clients get answers that
   /// depend on it.
-  void publish() noexcept {
+  void publish() noexcept override {
     if (!links_.written.empty() || !links_.unacknowledged.empty()) publish_changed();
   }
   /// Publishes the rest and wakes workers that sleep. At the end of the iteration.

@@ -35,6 +35,7 @@ bool is_same_publisher(const publisher_ref& one, const publisher_ref& other) noe
     each->after_messages(batch);
   }
   batch.opened.clear();
+  batch.from.is_busy = false;
   workers_.close_outlets();
 }
 

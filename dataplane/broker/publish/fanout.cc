@@ -32,16 +32,16 @@ std::size_t count_reporters(const destinations& to) noexcept {
   return !first.empty() && protocol::take_argument(queues) == first;
 }
 
-fanout::fanout(flow_state& flow, subscriptions& interest, worker_links& lanes, batch_output& output,
-               peer_choice& peers, random& choices) noexcept
+fanout::fanout(flow_state& flow, stream::scheduler& tasks, subscriptions& interest,
+               worker_links& lanes, batch_output& output, peer_choice& peers,
+               random& choices) noexcept
     : flow_(flow),
+      tasks_(tasks),
       interest_(interest),
       lanes_(lanes),
       output_(output),
       peers_(peers),
-      choices_(choices) {
-  renew_budget();
-}
+      choices_(choices) {}
 
 fanout::~fanout() {
   while (!unfinished_.empty()) delete &unfinished_.pop_front();
@@ -56,9 +56,8 @@ fanout::~fanout() {
   const link_source* const source = message.from.link;
   const bool is_from_route =
       source != nullptr && those.queues && !contains(message.receivers(), link_class::route);
-  if (!plan.is_direct() || !message.suits_outlets() || !may_append() ||
-      those.waits != waiter::connection || holds(*message.from.here) ||
-      (!is_from_route && (source != nullptr || those.queues)))
+  if (!plan.is_direct() || !message.suits_outlets() || those.waits != waiter::connection ||
+      holds(*message.from.here) || (!is_from_route && (source != nullptr || those.queues)))
     return publish_budgeted(message, plan, those, 0, now);
   std::uint32_t done = 1;
   was_taken_ = true;
@@ -198,7 +197,6 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
   const match_result& plan = *at.plan;
   const bool with_routes = contains(message.receivers(), link_class::route);
   const auto serve = [&](std::size_t index) {
-    --budget_;
     if (!serve_group(at, message, to_, index, with_routes) && !with_routes && queues)
       peers_.add(to_, peers_.member_in_cluster(message, plan, plan.group(index)));
     at.has_filtered_member = false;  // a link waits for no other worker
@@ -226,11 +224,10 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
 [[gnu::noinline]] bool fanout::send_to_links(cursor& at, publication& message,
                                              std::vector<destination>& list) {
   group_by_peer(list);
-  const std::size_t allowed =
-      list.size() <= narrow_steps ? list.size() : grant(list.size(), narrow_steps, message);
   auto begin = list.begin();
   // No cut lies between the destinations of one peer.
-  for (const auto last = begin + static_cast<std::ptrdiff_t>(allowed); begin < last;) {
+  for (std::size_t peers = 0; begin != list.end(); ++peers) {
+    if (peers > 0 && peers % narrow_steps == 0 && yields(message)) break;
     auto end = begin + 1;
     while (end != list.end() && end->peer == begin->peer) ++end;
     if (output_.links.to({begin, end}, message)) at.is_taken = true;

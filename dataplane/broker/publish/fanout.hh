@@ -17,10 +17,6 @@
 #include <utility>
 #include <vector>
 
-namespace wirebird::stream {
-class work_budget;
-}  // namespace wirebird::stream
-
 namespace wirebird::broker {
 
 struct unfinished_tag;
@@ -59,19 +55,16 @@ class no_responders_sink {
 /// Most messages only pass through outlets (append). The budgeted fan-out takes the items that are
 /// wide, large, repeated or traced, and continues wherever an outlet cannot take a message.
 ///
-/// A worker takes `fanout_budget` steps per iteration. A fan-out that meets the end of the budget
-/// continues in the next iterations, in resume(); until it is finished its publisher reads nothing,
-/// so its messages keep their order. Fan-outs of up to narrow_steps are never cut, so a wide
-/// fan-out does not delay narrow ones. A client that subscribes meanwhile does not get the message;
-/// a subscription that is retired meanwhile is skipped. A message for a full lane waits in the same
-/// way. So does a wide message from another worker, and its lane waits with it.
-///
-/// A step that touches new memory can take a thousand times as long as others. While there are
-/// sparse clients, the budget therefore also ends after a few slices of time. One worker.
-class fanout {
+/// A wide fan-out serves narrow_steps subscribers at a time while the scheduler has time, and a
+/// task continues it. Until it is finished its publisher reads nothing, so its messages keep their
+/// order. A client that subscribes meanwhile does not get the message; a subscription that is
+/// retired meanwhile is skipped. A message for a full lane waits in the same way. So does a wide
+/// message from another worker, and its lane waits with it. One worker.
+class fanout final : private stream::task {
  public:
-  fanout(flow_state&, subscriptions&, worker_links&, batch_output&, peer_choice&, random&) noexcept;
-  ~fanout();
+  fanout(flow_state&, stream::scheduler&, subscriptions&, worker_links&, batch_output&,
+         peer_choice&, random&) noexcept;
+  ~fanout() override;
   fanout(const fanout&) = delete;
   fanout& operator=(const fanout&) = delete;
   /// Before the first message.
@@ -100,32 +93,22 @@ class fanout {
   /// has to wait.
   [[nodiscard]] bool deliver(publication&, match_result* plan, std::size_t done, destinations& to,
                              unsigned lane, std::uint64_t question, instant now);
-  /// Continues unfinished fan-outs, oldest first, and sets the budget for this iteration.
-  /// lifetime: a budget that has a clock lives until the next call.
-  void resume(instant now, const stream::work_budget&);
-  /// Replaces resume() for one iteration. The worker stays awake for the unfinished fan-outs.
-  void postpone() noexcept { waiting_for_budget_ = has_unfinished(); }
+  /// Retries the fan-outs that wait for room on a lane. Once per iteration.
+  void poll(instant now) {
+    if (has_unfinished()) resume(false, now);
+  }
   /// The publisher is gone; its messages are still delivered.
   void forget(const publisher&) noexcept;
 
   /// Whether this connection waits for the fan-out that was begun last.
   [[nodiscard]] bool holds(const publisher& one) const noexcept { return last_waiting_ == &one; }
   /// The repeated messages of one item may have so many bytes. An item then fits a record, its
-  /// narrow fan-out fits the budget, and it adds little to the output of a subscriber that lags.
+  /// narrow fan-out is a short step, and it adds little to the output of a subscriber that lags.
   [[nodiscard]] std::size_t item_bytes_max() const noexcept {
-    const std::size_t affordable =
-        flow_.rules.fanout_budget * (copied_bytes_per_step / narrow_steps);
-    return std::min(std::min(affordable, lanes_.record_bytes()), std::size_t{flow_.marks.backlog});
+    return std::min<std::size_t>(
+        {arena::block_bytes_max, lanes_.record_bytes(), flow_.marks.backlog});
   }
-  /// Whether the whole budget reaches for any direct plan, which append() also requires.
-  [[nodiscard]] bool may_append() const noexcept { return narrow_ == narrow_steps; }
-  [[nodiscard]] bool has_budget() const noexcept { return budget_ > 0; }
   [[nodiscard]] bool has_unfinished() const noexcept { return !unfinished_.empty(); }
-  /// Some unfinished fan-outs can continue now; the others wait for lanes.
-  [[nodiscard]] bool has_work() const noexcept { return waiting_for_budget_; }
-  /// returns: whether the budget has cut a fan-out since the last call, so that more output
-  /// follows.
-  [[nodiscard]] bool take_was_cut() noexcept { return std::exchange(was_cut_, has_work()); }
   /// returns: the number of the oldest one (subscriptions::next_walk). requires: has_unfinished().
   [[nodiscard]] std::uint64_t oldest() noexcept { return unfinished_.front().number; }
 
@@ -162,10 +145,6 @@ class fanout {
   [[nodiscard]] static bool wants_no_responders(const publication& message) noexcept {
     return !message.item.reply.empty() && message.from.here != nullptr &&
            message.from.here->wants_no_responders() && !message.from.has_responder;
-  }
-  /// returns: what one step takes from the budget of an iteration.
-  [[nodiscard]] static std::size_t cost_of_step(const protocol::batch_item& item) noexcept {
-    return item.is_large() ? 1 : 1 + item.count * item.body_bytes / copied_bytes_per_step;
   }
 
   // fanout_direct.hh
@@ -209,33 +188,27 @@ class fanout {
   // fanout_unfinished.cc
   /// returns: whether the fan-out is finished.
   bool run(cursor&, publication&, destinations&, instant now);
-  /// returns: how many of so many steps are taken now; the message is stored if some are left.
-  /// `least` is the budget that the fan-out gets in any case.
-  [[nodiscard]] std::size_t grant(std::size_t steps, std::size_t least, publication&);
-  /// Takes steps of a wide fan-out until the budget or the time for wide fan-outs is used up.
-  void advance_timed(cursor&, publication&, destinations&, std::size_t least);
-  /// Continues as far as the budget reaches. returns: whether nothing is left.
-  [[nodiscard]] bool take_turn(cursor&, publication&, destinations&, std::size_t least,
-                               instant now);
+  void step(instant now) override { resume(true, now); }
+  /// Continues unfinished fan-outs, oldest first; without `has_time`, only their writes to lanes.
+  void resume(bool has_time, instant now);
+  /// Asked between two strides. returns: true if the task has to continue the stored message.
+  [[nodiscard]] bool yields(publication&);
+  /// Takes one stride, and more while there is time. returns: whether nothing is left.
+  [[nodiscard]] bool take_turn(cursor&, publication&, destinations&, instant now);
   /// Keeps the fan-out for resume(). returns: false if it was given up for lack of memory.
   [[nodiscard]] bool defer(cursor&, publication&, destinations&);
   [[nodiscard]] bool admits_unattended(const publication&) noexcept;
-  void renew_budget() noexcept;
   void recycle(unfinished&) noexcept;
 
   flow_state& flow_;
+  stream::scheduler& tasks_;
   subscriptions& interest_;
   worker_links& lanes_;
   batch_output& output_;
   peer_choice& peers_;
   random& choices_;
   no_responders_sink* no_responders_ = nullptr;
-  const stream::work_budget* timing_ = nullptr;  ///< null unless there are sparse clients
-  duration timed_{};                   ///< taken by advance_timed() since the budget was renewed
-  std::size_t stride_ = narrow_steps;  ///< steps between two readings of the clock
-  std::ptrdiff_t budget_ = 0;  ///< steps left in this iteration; narrow fan-outs may overdraw it
-  std::size_t narrow_ = 0;     ///< narrow_steps, unless the whole budget is less
-  destinations to_;            ///< of the item that is being published
+  destinations to_;                                        ///< of the item that is being published
   const publisher* last_waiting_ = nullptr;                ///< see holds()
   intrusive_list<unfinished, unfinished_tag> unfinished_;  ///< oldest first
   std::vector<std::unique_ptr<unfinished>> idle_;          ///< for reuse
@@ -243,8 +216,6 @@ class fanout {
   std::size_t unattended_ = 0;  ///< places of unfinished fan-outs without a waiter
   std::uint64_t passes_ = 0;    ///< of resume() over the unfinished fan-outs
   bool was_taken_ = false;      ///< the last result of the budgeted fan-out
-  bool waiting_for_budget_ = false;
-  bool was_cut_ = false;
 };
 
 }  // namespace wirebird::broker

@@ -14,7 +14,6 @@ namespace wirebird::broker {
 inline std::optional<std::size_t> fanout::append_to_plain(const publication& message,
                                                           const match_result& plan) {
   const auto plain = plan.plain();
-  budget_ -= static_cast<std::ptrdiff_t>(plain.size());
   subscription* const* const end = plain.data() + plain.size();
   subscription* const* const next = output_.clients.append(plain.data(), end, message.item);
   if (next == end) [[likely]]

@@ -1,20 +1,12 @@
-// Fan-outs that wait for the budget of a later iteration, or for room on a lane.
+// Fan-outs that wait for time, or for room on a lane.
 #include "dataplane/broker/publish/fanout.hh"
 #include "dataplane/broker/trace/message_trace.hh"
-#include "dataplane/stream/work_budget.hh"
 #include "protocol/put_text.hh"
 
 #include <algorithm>
 #include <utility>
 
 namespace wirebird::broker {
-
-void fanout::renew_budget() noexcept {
-  const std::uint32_t whole = flow_.rules.fanout_budget;
-  budget_ = flow_.flushes.is_behind() ? whole / fanout_share_when_behind : whole;
-  narrow_ = std::min<std::size_t>(narrow_steps, whole);
-  timed_ = {};
-}
 
 bool fanout::admits_unattended(const publication& message) noexcept {
   const std::size_t held = message.from.account->unattended_places;
@@ -32,60 +24,30 @@ bool fanout::admits_unattended(const publication& message) noexcept {
   const bool is_behind = at.waits == waiter::none
                              ? message.from.account->unattended_places > 0
                              : at.waits == waiter::connection && holds(*message.from.here);
-  if ((is_behind && message.store(flow_)) || !take_turn(at, message, to, 0, now))
+  if ((is_behind && message.store(flow_)) || !take_turn(at, message, to, now))
     return !defer(at, message, to);
   if (!at.is_taken) on_not_taken(at, message, now);
   return true;
 }
 
-std::size_t fanout::grant(std::size_t steps, std::size_t least, publication& message) {
-  const std::size_t cost = cost_of_step(message.item);
-  const auto left = static_cast<std::size_t>(std::max<std::ptrdiff_t>(budget_, 0));
-  const std::size_t affordable = std::max(left / cost, (least + cost - 1) / cost);
+bool fanout::yields(publication& message) {
   // Without memory to store the message, it is delivered to all subscribers now.
-  if (steps > affordable && message.store(flow_)) {
-    steps = affordable;
-    waiting_for_budget_ = was_cut_ = true;
-  }
-  budget_ -= static_cast<std::ptrdiff_t>(steps * cost);
-  return steps;
+  if (tasks_.has_time() || !message.store(flow_)) return false;
+  tasks_.wake(*this, stream::work_class::input);
+  return true;
 }
 
-[[gnu::noinline]] void fanout::advance_timed(cursor& at, publication& message, destinations& to,
-                                             std::size_t least) {
-  constexpr int slices_max = 4;
-  constexpr std::size_t stride_min = 8;
-  const instant began = timing_->read_clock() - timed_;
-  while (at.done < at.steps) {
-    // The subscribers of a stride share one copy of the text. If strides began anywhere, each
-    // subscriber would pin the blocks of many others, and would soon need copies of its own.
-    const std::size_t wanted = std::min(at.steps - at.done, stride_ - at.done % stride_);
-    if (budget_ > 0) least = wanted * cost_of_step(message.item);
-    const std::size_t steps = grant(wanted, std::exchange(least, 0), message);
-    advance(at, message, to, at.done + steps);
-    if (steps < wanted) return;
-    const duration before = std::exchange(timed_, timing_->read_clock() - began);
-    // Writing to memory that was never touched can make a step a hundred times slower.
-    if (timed_ - before > slices_max * timing_->slice())
-      stride_ = std::max(stride_ / 2, stride_min);
-    else if (timed_ - before < timing_->slice())
-      stride_ = std::min(2 * stride_, narrow_steps);
-    if (timed_ >= slices_max * timing_->slice()) budget_ = std::min<std::ptrdiff_t>(budget_, 0);
-  }
-}
-
-bool fanout::take_turn(cursor& at, publication& message, destinations& to, std::size_t least,
-                       instant now) {
+bool fanout::take_turn(cursor& at, publication& message, destinations& to, instant now) {
   if (at.steps > narrow_steps)
     output_.enter_as_bulk(message, now);
   else
     output_.enter(message, now);
-  if (at.steps <= narrow_) least = at.steps * cost_of_step(message.item);
-  if (at.steps > narrow_steps && timing_ != nullptr)
-    advance_timed(at, message, to, least);
-  else if (at.done < at.steps)
-    advance(at, message, to, at.done + grant(at.steps - at.done, least, message));
-  return at.done == at.steps && (to.empty() || hand_over(at, message, to));
+  // The subscribers of a stride share one copy of the text.
+  while (at.done < at.steps) {
+    advance(at, message, to, std::min(at.steps, at.done + narrow_steps));
+    if (at.done < at.steps && yields(message)) return false;
+  }
+  return to.empty() || hand_over(at, message, to);
 }
 
 void fanout::unfinished::keep_names(std::size_t own_links, std::size_t elsewhere) {
@@ -157,11 +119,7 @@ void fanout::recycle(unfinished& done) noexcept {
   if (idle_.size() < idle_max) idle_.push_back(std::move(owned));
 }
 
-void fanout::resume(instant now, const stream::work_budget& budget) {
-  timing_ = budget.has_sparse_clients() ? &budget : nullptr;
-  waiting_for_budget_ = false;
-  renew_budget();
-  if (unfinished_.empty()) return;
+void fanout::resume(bool has_time, instant now) {
   intrusive_list<unfinished, unfinished_tag> waiting;
   waiting.splice_back(unfinished_);
   // The fan-outs of one connection stand side by side, because it was paused after them.
@@ -181,8 +139,11 @@ void fanout::resume(instant now, const stream::work_budget& budget) {
     const std::size_t own_links = one.to.own_links.size();
     const std::size_t elsewhere = one.to.elsewhere.size();
     if (now - one.message.received >= busy_wait_max) one.message.from.is_busy = false;
-    // Each fan-out makes some progress, however little budget is left.
-    const bool is_finished = !is_behind && take_turn(one.at, one.message, one.to, narrow_, now);
+    const bool needs_time = one.at.done < one.at.steps || own_links > 0;
+    const bool may_run = !is_behind && (has_time || !needs_time);
+    if (!is_behind && !may_run) tasks_.wake(*this, stream::work_class::input);
+    const bool is_finished = may_run && take_turn(one.at, one.message, one.to, now);
+    if (may_run && needs_time) has_time = tasks_.has_time();
     output_.end();
     if (!is_finished) {
       // The lists only grow until the last step; then they are sorted.
@@ -204,7 +165,6 @@ void fanout::resume(instant now, const stream::work_budget& budget) {
     }
     recycle(one);
   }
-  renew_budget();
 }
 
 void fanout::forget(const publisher& gone) noexcept {

@@ -53,6 +53,7 @@ class route_session : public link_session {
   [[nodiscard]] bool is_reported() const noexcept {
     return is_open() || (is_data_ && extension_->is_confirmed() && extension_->has_route());
   }
+  [[nodiscard]] bool is_finished() const noexcept { return is_finished_; }
 
   // For connection_flow.
   void stop_at_fence() noexcept { pause(pause_reason::barrier); }
@@ -76,6 +77,7 @@ class route_session : public link_session {
   void on_peer_error(std::string_view text, instant now) override;
   void on_protocol_error(protocol::protocol_error, instant now) override;
   void on_closed(std::string_view reason) override;
+  void on_finished() final { is_finished_ = true; }
   void on_flow(const protocol::flow_op&, instant now) override;
   void on_interest_sent(instant now) override;
   [[nodiscard]] bool accepts_interest(std::string_view subject) const override;
@@ -112,6 +114,7 @@ class route_session : public link_session {
   protocol::flow_offer peer_offer_;  ///< empty unless both ends offer FLOW
   std::unique_ptr<connection_flow> extension_;
   bool is_data_ = false;
+  bool is_finished_ = false;
   bool has_sent_connect_ = false;
   bool has_sent_info_ = false;
   bool is_greeting_delayed_ = false;

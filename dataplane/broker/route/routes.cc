@@ -119,23 +119,12 @@ std::optional<route_summary> routes::summary(std::size_t place) const noexcept {
   return sessions_[place]->summary();
 }
 
-void routes::run(instant now) {
-  for (const auto& each : sessions_) {
-    if (each->is_open()) each->run(now);
-    if (each->is_open() && each->extension() != nullptr) each->extension()->run(now);
-  }
-}
-
-void routes::clean_up() {
+void routes::poll(instant now) {
   for (std::size_t i = sessions_.size(); i > 0; --i) {
     route_session& one = *sessions_[i - 1];
-    if (!one.is_open() && one.clean_up(links_.slots_to_forget()) && !one.is_reported())
-      destroy(i - 1);
+    if (one.is_open() && one.extension() != nullptr) one.extension()->run(now);
+    if (one.is_finished() && !one.is_reported()) destroy(i - 1);
   }
-}
-
-bool routes::has_work() const noexcept {
-  return std::ranges::any_of(sessions_, [](const auto& each) { return each->has_work(); });
 }
 
 void routes::destroy(std::size_t place) {

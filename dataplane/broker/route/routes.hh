@@ -73,12 +73,8 @@ class routes final : public link_host, private route_signal_listener {
   /// Routes whose connection has not ended.
   [[nodiscard]] std::size_t connections() const noexcept { return connected_; }
 
-  // For the broker.
-  /// Continues to send interest to new peers. Once per iteration, before output is flushed.
-  void run(instant now);
-  /// Continues to forget the interest of closed peers. Once per iteration, after the flush.
-  void clean_up();
-  [[nodiscard]] bool has_work() const noexcept;
+  /// Follows the progress of other workers, and destroys finished routes. Once per iteration.
+  void poll(instant now);
 
   // For the sessions. returns: false when there was no room for the event.
   [[nodiscard]] bool tell_info(const route_session&, std::string_view json) noexcept;

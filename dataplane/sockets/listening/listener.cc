@@ -3,6 +3,7 @@
 #include "dataplane/sockets/limits.hh"
 #include "dataplane/sockets/listening/accept_balancer.hh"
 #include "dataplane/sockets/socket_address.hh"
+#include "dataplane/sockets/transport.hh"
 
 #include <cerrno>
 #include <string_view>
@@ -95,17 +96,14 @@ void stop_pacing(int descriptor) noexcept {
 }
 
 listener::listener(kind what, precedence which, int descriptor, std::uint64_t token,
-                   stream::acceptor& user, poller& events, timer_wheel& timers, counters& counts,
-                   accept_rests& rests) noexcept
+                   stream::acceptor& user, poller& events, transport_state& shared) noexcept
     : kind_(what),
       precedence_(which),
       descriptor_(descriptor),
       token_(token),
       user_(user),
       events_(events),
-      timers_(timers),
-      counts_(counts),
-      rests_(rests) {}
+      shared_(shared) {}
 
 listener::~listener() {
   events_.forget(descriptor_);  // the socket may stay open under another worker's descriptor
@@ -122,8 +120,12 @@ void listener::wake_up() noexcept {
   if (start() == 0) disarm();
 }
 
+void listener::step(instant now) {
+  shared_.owner.accept_from(*this, now);
+}
+
 void listener::on_timer(instant now) {
-  if (start() != 0) timers_.arm(*this, now + accept_rest_time);
+  if (start() != 0) shared_.timers.arm(*this, now + accept_rest_time);
 }
 
 accepted_socket listener::take_handed_over() noexcept {
@@ -158,12 +160,12 @@ accepted_socket listener::accept(instant now) noexcept {
       case EHOSTDOWN:
       case EHOSTUNREACH:
       case ENONET:
-      case EOPNOTSUPP: counts_.accept_errors.add(); continue;
+      case EOPNOTSUPP: shared_.counts.accept_errors.add(); continue;
       default: break;
     }
-    rests_.note(errno, now);
+    shared_.rests.note(errno, now);
     events_.forget(descriptor_);
-    timers_.arm(*this, now + accept_rest_time);
+    shared_.timers.arm(*this, now + accept_rest_time);
     return {};
   }
   return {};

@@ -2,11 +2,9 @@
 
 #include "dataplane/base/address.hh"
 #include "dataplane/base/timer_wheel.hh"
-#include "dataplane/sockets/counters.hh"
 #include "dataplane/sockets/limits.hh"
-#include "dataplane/sockets/listening/accept_rests.hh"
 #include "dataplane/sockets/poller.hh"
-#include "dataplane/sockets/waiting_line.hh"
+#include "dataplane/sockets/transport_state.hh"
 #include "dataplane/stream/connection.hh"
 
 #include <cstddef>
@@ -60,14 +58,14 @@ struct accepted_socket {
 /// One listening socket in one worker's poller. Several workers may each have one on the same
 /// socket (a duplicated descriptor): the kernel wakes one of them per connection.
 /// Owned by its transport, on that worker's thread.
-class listener final : public timer {
+class listener final : public timer, public stream::task {
  public:
   /// What the descriptor gives: connections of its own, or those that other workers have accepted.
   enum class kind : std::uint8_t { listening_socket, inbox };
 
   /// Takes over the descriptor, unless it is an inbox. Its connections have that precedence.
   listener(kind, precedence, int descriptor, std::uint64_t token, stream::acceptor& user,
-           poller& events, timer_wheel& timers, counters& counts, accept_rests& rests) noexcept;
+           poller& events, transport_state&) noexcept;
   ~listener() override;
 
   /// returns: errno, 0 when connections arrive from now on.
@@ -84,6 +82,7 @@ class listener final : public timer {
 
  private:
   void on_timer(instant now) override;
+  void step(instant now) override;
 
   [[nodiscard]] accepted_socket take_handed_over() noexcept;
 
@@ -93,9 +92,7 @@ class listener final : public timer {
   std::uint64_t token_;
   stream::acceptor& user_;
   poller& events_;
-  timer_wheel& timers_;
-  counters& counts_;
-  accept_rests& rests_;
+  transport_state& shared_;
 };
 
 }  // namespace wirebird::sockets

@@ -40,7 +40,7 @@ result<std::unique_ptr<ring_channel>> ring_channel::open(std::string_view reques
     return error_result("No Memory Or File Descriptor For Shared Memory");
   made->in_ = shm::consumer(made->memory_.to_server());
   made->out_ = shm::producer(made->memory_.to_client());
-  made->keep_polling(shared.polled_at);
+  made->keep_polling(shared.tasks.now());
   return {std::move(made)};
 }
 
@@ -65,7 +65,7 @@ ssize_t ring_channel::read(mutable_bytes into) noexcept {
   const byte_view bytes = in_.readable();
   if (is_corrupt()) return fail_with(ECONNRESET);
   awaits_bytes_ = bytes.size() < into.size() && !socket_has_end_;
-  keep_polling(shared_.polled_at);
+  keep_polling(shared_.tasks.now());
   if (bytes.empty()) {
     has_read_the_end_ = socket_has_end_;
     return has_read_the_end_ ? 0 : fail_with(EAGAIN);
@@ -115,7 +115,7 @@ std::uint32_t ring_channel::on_socket_events(std::uint32_t events) noexcept {
     shared_.counts.shm_wakeups_received.add();
   if ((events & (EPOLLHUP | EPOLLERR)) != 0) is_client_gone_ = true;
   if ((events & EPOLLRDHUP) != 0 || is_client_gone_) socket_has_end_ = true;
-  keep_polling(shared_.polled_at);
+  keep_polling(shared_.tasks.now());
   return socket_has_end_ ? std::uint32_t{EPOLLRDHUP | EPOLLOUT} : 0U;
 }
 

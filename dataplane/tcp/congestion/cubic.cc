@@ -12,8 +12,8 @@ namespace {
 
 // RFC 9438 4.1.1, 4.6 and 4.3.
 constexpr double steepness = 0.4;
-constexpr double kept = 0.7;
-constexpr double friendly_growth = 3 * (1 - kept) / (1 + kept);
+constexpr double kept_after_loss = 0.7;
+constexpr double friendly_growth = 3 * (1 - kept_after_loss) / (1 + kept_after_loss);
 
 double seconds(duration length) noexcept {
   return std::chrono::duration<double>(length).count();
@@ -84,8 +84,9 @@ void cubic::avoid_congestion(std::uint32_t acked, duration smoothed, instant now
 void cubic::remember() noexcept {
   before_ = {window_, threshold_, peak_};
   const double segments = double{1} * window_ / mss_;
-  peak_ = segments < peak_ ? segments * (1 + kept) / 2 : segments;  // fast convergence, 4.7
-  threshold_ = std::max(static_cast<std::uint32_t>(window_ * kept), 2 * mss_);
+  peak_ =
+      segments < peak_ ? segments * (1 + kept_after_loss) / 2 : segments;  // fast convergence, 4.7
+  threshold_ = std::max(static_cast<std::uint32_t>(window_ * kept_after_loss), 2 * mss_);
   epoch_ = never;
 }
 

@@ -160,17 +160,17 @@ stream::pending_input receiver::pending() const noexcept {
   return {fresh_ || paused_ ? buffer_.unread_bytes() : 0, end_of_stream_};
 }
 
-std::uint32_t receiver::offer(stream::handler& user, instant now, stream::work_budget& budget) {
+std::uint32_t receiver::offer(stream::handler& user, instant now) {
   if (!has_backlog()) return 0;
   const std::uint32_t before = buffer_.unread_bytes();
   std::size_t bytes = before - left_bytes_;
-  if (bytes > stream::input_meter::quantum_min) bytes = std::min(bytes, meter_.quantum(budget));
+  if (bytes > stream::policy::small_batch_bytes) bytes = std::min(bytes, meter.quantum(env_.tasks));
   const auto withheld = static_cast<std::uint32_t>(before - left_bytes_ - bytes);
   fresh_ = withheld > 0;
   if (before == 0) return 0;
   offering_ = true;
   withheld_bytes_ = withheld;
-  meter_.measure(budget, bytes, [&] {
+  meter.measure(env_.tasks, bytes, [&] {
     if (withheld > 0)
       offer_front(user, before - withheld, now);
     else

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/stream/connection.hh"
-#include "dataplane/stream/input_meter.hh"
+#include "dataplane/stream/scheduler.hh"
 #include "dataplane/tcp/congestion/window_growth.hh"
 #include "dataplane/tcp/environment.hh"
 #include "dataplane/tcp/handshake/handshake.hh"
@@ -59,16 +59,13 @@ class receiver {
   [[nodiscard]] bool resume() noexcept;
   /// Offers unread text: one quantum of new bytes.
   /// returns: how many bytes the handler has read.
-  [[nodiscard]] std::uint32_t offer(stream::handler&, instant now, stream::work_budget&);
+  [[nodiscard]] std::uint32_t offer(stream::handler&, instant now);
   [[nodiscard]] stream::pending_input pending() const noexcept;
   /// Copies input that has to wait out of its frames and large segments, if those are scarce.
   void settle();
   [[nodiscard]] std::uint32_t unread_bytes() const noexcept { return buffer_.unread_bytes(); }
   /// Whether the handler is ready for bytes that it has not been offered yet.
   [[nodiscard]] bool has_backlog() const noexcept { return fresh_ && !paused_ && !closed_; }
-  [[nodiscard]] bool is_backlogged(instant now) const noexcept {
-    return meter_.is_backlogged(now) && has_backlog();
-  }
   /// returns: true once, when the handler is to hear of the end of the stream.
   [[nodiscard]] bool tells_end_of_stream() noexcept;
   /// The handler reads no more.
@@ -119,6 +116,8 @@ class receiver {
   /// blocks. requires: room for two.
   [[nodiscard]] std::uint8_t sack_blocks(std::span<sack_block> out) noexcept;
 
+  stream::input_meter meter;
+
  private:
   [[nodiscard]] taken keep_frame(sequence seq, slice bytes);
   [[nodiscard]] taken keep_large(sequence seq, slice bytes);
@@ -135,7 +134,6 @@ class receiver {
   const handshake& agreed_;
   receive_buffer buffer_;
   window_growth growth_;
-  stream::input_meter meter_;
   std::uint32_t left_bytes_ = 0;      ///< that the handler has seen, and left until more arrive
   std::uint32_t withheld_bytes_ = 0;  ///< behind those of the running offer
   sequence next_;

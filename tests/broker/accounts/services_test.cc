@@ -252,8 +252,8 @@ TEST_P(services, a_reload_keeps_open_mappings_and_the_system_imports) {
 }
 
 TEST_P(services, a_wide_request_keeps_its_order_and_pauses_its_client) {
-  cluster.rules.fanout_budget = 64;
-  cluster.reload();
+  for (std::size_t i = 0; i <= GetParam(); ++i)
+    cluster.worker(i).tasks.clock = sim::work_clock(overdue);
   std::string text;
   for (int i = 2; i <= 300; ++i) text += "SUB svc.x " + std::to_string(i) + "\r\n";
   responder->send(text);

@@ -109,8 +109,8 @@ TEST_P(streams, a_reload_changes_the_imports_of_connected_clients) {
 }
 
 TEST_P(streams, a_reload_in_the_middle_of_a_wide_fan_out_loses_nothing) {
-  cluster.rules.fanout_budget = 64;
-  cluster.reload();
+  for (std::size_t i = 0; i <= GetParam(); ++i)
+    cluster.worker(i).tasks.clock = sim::work_clock(overdue);
   auto from = exporter();
   auto to = importer();
   constexpr std::size_t subscriptions = 300;

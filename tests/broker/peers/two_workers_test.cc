@@ -241,6 +241,7 @@ TEST_F(two_workers, busy_publisher_leaves_room_on_the_lane_and_fills_less_of_a_c
   ASSERT_TRUE(busy.on_wire().paused);
   quiet.send("PUB a 900\r\n" + std::string(900, 'x') + "\r\n");
   EXPECT_FALSE(quiet.on_wire().paused);
+  there.tasks.clock = sim::work_clock(2us);
   while (there.counts().worker_messages_received.value() < 800) {
     there.step();
     here.settle();

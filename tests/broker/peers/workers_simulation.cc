@@ -41,7 +41,7 @@ workers_simulation::workers_simulation(const simulation_options& how)
     world_options given;
     given.seed = how.seed * 100 + worker;
     given.arena_bytes = std::size_t{16} * 1024 * 1024;
-    given.rules.fanout_budget = how.fanout_budget;
+    if (how.fanout_budget == 1) given.clock_step = overdue;
     given.place = place_of(worker);
     worlds_.push_back(std::make_unique<world>(given));
     stalled_.push_back(0);

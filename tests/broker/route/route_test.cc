@@ -75,11 +75,12 @@ TEST_F(route, new_peer_gets_many_groups_at_one_subject_in_steps) {
   peer.send("INFO {}\r\n");
   static_cast<void>(peer.take());
   control.register_all();
+  around.tasks.clock = sim::work_clock(overdue);
   std::string all;
-  for (int i = 0; i < 100; ++i) {
+  for (int i = 0; i < 2000; ++i) {
     around.step();
     const std::string lines = std::exchange(peer.on_wire().received, {});
-    ASSERT_LE(std::ranges::count(lines, '\n'), 2 * interest_slots_per_turn);
+    ASSERT_LE(std::ranges::count(lines, '\n'), slots_per_step);
     all += lines;
   }
   for (int i = 0; i < groups; ++i)
@@ -354,12 +355,13 @@ TEST_F(route, interest_of_a_peer_takes_a_part_of_each_iteration) {
   std::string wanted;
   for (std::size_t i = 0; i < subjects; ++i) wanted += "RS+ $G p." + std::to_string(i) + "\r\n";
   peer.on_wire().send(wanted);
+  around.tasks.clock = sim::work_clock(overdue);
   std::size_t known = 0;
   for (std::size_t i = 0; i < subjects && known < subjects; ++i) {
     around.step();
     const std::size_t before = std::exchange(
         known, around.broker_->cluster_routes().summary(0).value_or(route_summary{}).subscriptions);
-    ASSERT_LE(known - before, interest_changes_per_turn / interest_share_when_light);
+    ASSERT_LE(known - before, 2 * changes_per_step);
   }
   EXPECT_EQ(known, subjects);
 }

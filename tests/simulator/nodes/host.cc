@@ -41,11 +41,11 @@ core::core(timeline& time, host& owner, unsigned number)
             .seed = time.choices.next(),
             .start = time.now(),
             .mesh = owner.lanes_ ? &*owner.lanes_ : nullptr,
-            .number = number},
+            .number = number,
+            .clock = this},
            owner.first_snapshot_.rules, owner.first_snapshot_.identity, owner, owner),
       queue(owner.device, *this, self.memory),
       host_(owner) {
-  self.budget.set_clock(*this);
   const nic& device = owner.device;
   packet_queue* outermost = &queue;
   if (self.mesh != nullptr) {
@@ -57,7 +57,7 @@ core::core(timeline& time, host& owner, unsigned number)
                                     .gateway = {},
                                     .more_addresses = {{address_of(device.number, true), 64}}};
   self.port.emplace(addresses, tcp_options_of(owner), *outermost, self.memory, self.port_timers,
-                    self.choices, self.secret);
+                    self.choices, self.secret, self.tasks);
   dialer.emplace(
       self.port->tcp, self.timers, self.choices,
       [&device](const ip_address&) { return address_of(device.number); },
@@ -110,8 +110,7 @@ bool core::iterate(instant now) {
     for (const auto& action : std::exchange(posted_, {})) action(self, now);
   commands.obey(self, now);
   if (self.routes) self.routes->obey(self.broker, &*dialer, self.tls, now);
-  bool is_busy = worker::iterate(self, now);
-  if (extra_work && extra_work(now)) is_busy = true;
+  const bool is_busy = worker::iterate(self, now);
   if (is_busy || !self.broker.flushed().empty())
     self.load.on_busy(now, local_time(), self.broker.flushed());
   if (observer != nullptr) observer->after_iteration(costs_);

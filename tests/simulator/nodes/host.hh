@@ -30,8 +30,7 @@ class core final : public actor,
   nic_queue queue;
   std::optional<steering::steered_queue> steering;
   std::optional<tcp::dialer> dialer;
-  std::function<bool(instant)> extra_work;  ///< ends each iteration, and says whether it had work
-  duration longest_iteration{};             ///< without the slowdown
+  duration longest_iteration{};  ///< without the slowdown
 
  private:
   void run(instant now) override;

@@ -1,6 +1,6 @@
 #include "tests/simulator/nodes/http_relay.hh"
 
-#include "dataplane/relay/limits.hh"
+#include "dataplane/stream/filter.hh"
 #include "tests/simulator/nodes/host.hh"
 
 namespace wirebird::simulator {
@@ -37,30 +37,39 @@ class http_session final : public stream::handler {
   std::string input_;
 };
 
+class charged_socket final : public stream::filter {
+ public:
+  charged_socket(stream::connection& wire, stream::handler& above, core& worker)
+      : filter(wire, above, worker.self.memory), worker_(worker) {}
+  void flush(instant now) override {
+    worker_.spend(socket_write_time);
+    filter::flush(now);
+  }
+
+ private:
+  core& worker_;
+};
+
 class relayed_monitoring final : private relay::control_dialer, private stream::acceptor {
  public:
   relayed_monitoring(host& server, host& control)
       : worker_(server.cores.front()),
         source_(address_of(server.device.number)),
         control_{address_of(control.device.number), monitoring_port},
-        relay_(*this, worker_.self.timers) {
+        relay_(*this, worker_.self.timers, worker_.self.tasks) {
     tcp::stack& stack = worker_.self.port->tcp;
     check(stack.listen({{}, monitoring_port}, relay_) &&
               control.cores.front().self.port->tcp.listen(control_, *this),
           "the ports are free");
     stack.serve_in_background(monitoring_port);
-    worker_.extra_work = [this](instant now) {
-      if (!relay_.has_work()) return false;
-      worker_.spend(socket_write_time * int{relay::flushes_per_iteration});
-      relay_.flush(now);
-      return true;
-    };
   }
 
  private:
   stream::connection* open(stream::handler& user, instant now) override {
     worker_.spend(socket_pair_time);
-    return worker_.self.port->tcp.connect({source_, 0}, control_, user, now);
+    stream::connection* const wire =
+        worker_.self.port->tcp.connect({source_, 0}, control_, user, now);
+    return wire == nullptr ? nullptr : &sockets_.emplace_back(*wire, user, worker_);
   }
   stream::handler* on_accepted(stream::connection& peer, instant) override {
     return &sessions_.emplace_back(peer);
@@ -69,6 +78,7 @@ class relayed_monitoring final : private relay::control_dialer, private stream::
   core& worker_;
   ip_address source_;
   endpoint control_;
+  std::deque<charged_socket> sockets_;
   relay::relay relay_;
   std::deque<http_session> sessions_;
 };

@@ -57,7 +57,7 @@ aged_pair::end::end(aged_pair& pair, unsigned side, std::uint32_t isn)
   settings.connections_max = settings.half_open_max = settings.time_wait_max = 64;
   datagram_sink& sink = *this;
   tcp = std::make_unique<stack>(settings, pair.frames_, pair.memory_, sink, *wheel,
-                                secret_for(side, isn, pair.clock.now()), dice_, card);
+                                secret_for(side, isn, pair.clock.now()), dice_, card, tasks);
   EXPECT_TRUE(tcp->listen(addresses[side], *this));
 }
 
@@ -125,14 +125,14 @@ void aged_pair::step() {
       each->arriving_.pop_front();
       each->tcp->on_datagram(std::move(packet), now);
     }
-    each->tcp->deliver(now);
+    each->tasks.iterate(now);
     each->wheel->advance(now);
     each->tcp->flush(now);
   }
   for (auto& each : ends) {
     next = std::min(next, each->wheel->next_deadline());
     if (!each->arriving_.empty()) next = std::min(next, each->arriving_.front().first);
-    if (each->tcp->has_work()) next = now;
+    if (each->tasks.has_work() || each->tcp->owes_segments()) next = now;
   }
   clock.advance_to(std::max(next, now + 1us));
 }

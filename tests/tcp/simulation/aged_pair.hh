@@ -4,6 +4,7 @@
 #include "dataplane/tcp/stack.hh"
 #include "tests/sim/clock.hh"
 #include "tests/sim/transit.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <array>
 #include <cstddef>
@@ -49,6 +50,7 @@ class aged_pair {
     std::optional<stream::end_reason> ended;
     stream::connection* below = nullptr;
     std::unique_ptr<timer_wheel> wheel;
+    sim::scheduler tasks;
     std::unique_ptr<stack> tcp;
 
    private:

@@ -14,7 +14,7 @@ host::host(sim::clock& clock, datagram_sink& sink, const options& settings, std:
       has_offloads(seed % 2 == 1),
       cutter(sink) {
   tcp = std::make_unique<stack>(settings, frames, memory, cutter, wheel, secret, dice,
-                                port_capabilities{.sends_attached_text = has_offloads});
+                                port_capabilities{.sends_attached_text = has_offloads}, tasks);
 }
 
 stream::handler* host::on_accepted(stream::connection& accepted, instant) {
@@ -30,7 +30,7 @@ void host::receive(datagram&& packet, instant now) {
 
 void host::iterate(instant now) {
   joiner.flush(*tcp, now);
-  tcp->deliver(now);
+  tasks.iterate(now);
   wheel.advance(now);
   for (const auto& each : talkers) each->act(now);
   tcp->flush(now);

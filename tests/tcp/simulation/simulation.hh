@@ -3,6 +3,7 @@
 #include "dataplane/base/plain_frame_pool.hh"
 #include "dataplane/tcp/stack.hh"
 #include "tests/sim/clock.hh"
+#include "tests/sim/work_clock.hh"
 #include "tests/tcp/simulation/offloads.hh"
 #include "tests/tcp/simulation/talker.hh"
 
@@ -36,6 +37,7 @@ struct host final : stream::acceptor {
   bool has_offloads;
   cutting_sink cutter;
   joining_input joiner{memory};
+  sim::scheduler tasks;
   std::unique_ptr<stack> tcp;
   std::vector<std::unique_ptr<talker>> talkers;
   std::function<std::unique_ptr<talker>(const endpoint& remote)> accepts;

@@ -230,7 +230,7 @@ void world::step() {
       std::min({cable_.next_arrival(), now + pause_of_talkers(), routers_.next_arrival()});
   for (const auto& each : hosts_) {
     next = std::min(next, each->wheel.next_deadline());
-    if (each->tcp->has_work()) next = now;
+    if (each->tasks.has_work() || each->tcp->owes_segments()) next = now;
   }
   clock_.advance_to(std::max(next, now + 1us));
 }
