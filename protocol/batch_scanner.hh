@@ -101,6 +101,9 @@ class batch_scanner {
       if (const std::uint64_t gaps = gaps_at(at) | gaps_at(at + vector_bytes) << vector_bytes)
           [[likely]]
         return at + static_cast<unsigned>(std::countr_zero(gaps));
+    if (end_ - at >= vector_bytes)
+      if (const std::uint64_t gaps = gaps_at(at))
+        return at + static_cast<unsigned>(std::countr_zero(gaps));
     while (at != end_ && static_cast<unsigned char>(*at) > ' ') ++at;
     return at;
   }

@@ -11,25 +11,20 @@ void scheduler::wake_deferred() noexcept {
   }
 }
 
-void scheduler::take_interactive_turn() {
-  has_run_ = true;
+void scheduler::continue_interactive(instant entered) {
   task_list& queue = queues_[index_of(work_class::interactive)];
-  const instant entered = time_;
-  for (unsigned steps = 1;; ++steps) {
+  // Only a new reading ends the loop, so that cheap steps also run after the deadline.
+  for (unsigned steps = 1; time_ == entered || time_ < deadline_;) {
     queue.pop_front().step(now_);
     if (queue.empty()) return;
-    if (steps % policy::untimed_steps == 0) read_clock();
-    if (time_ >= deadline_ && time_ != entered) break;
+    if (++steps % policy::untimed_steps == 0) read_clock();
   }
   may_have_turns_ = true;  // the rest competes with the other classes
 }
 
-bool scheduler::has_any() const noexcept {
-  return !std::ranges::all_of(queues_, [](const task_list& each) { return each.empty(); });
-}
-
 bool scheduler::has_turn() noexcept {
-  may_have_turns_ = has_any();
+  may_have_turns_ =
+      !std::ranges::all_of(queues_, [](const task_list& each) { return each.empty(); });
   return may_have_turns_ && (!is_sliced_ || time_ < deadline_);
 }
 

@@ -125,7 +125,11 @@ class scheduler {
     if (!deferred_.empty()) wake_deferred();
   }
   void run_interactive() {
-    if (has(work_class::interactive)) take_interactive_turn();
+    if (!has(work_class::interactive)) return;
+    has_run_ = true;
+    const instant entered = time_;
+    queues_[index_of(work_class::interactive)].pop_front().step(now_);
+    if (has(work_class::interactive)) continue_interactive(entered);
   }
   /// Runs tasks until the deadline. Before each turn of a class, `send` passes on finished output.
   void run(const auto& send) {
@@ -136,7 +140,7 @@ class scheduler {
   }
   /// Whether a task waits, so that the worker must not sleep.
   [[nodiscard]] bool has_work() const noexcept {
-    return has(work_class::interactive) || !deferred_.empty() || (may_have_turns_ && has_any());
+    return has(work_class::interactive) || !deferred_.empty() || may_have_turns_;
   }
   [[nodiscard]] bool has(work_class of) const noexcept { return !queues_[index_of(of)].empty(); }
   [[nodiscard]] bool has_run() const noexcept { return has_run_; }
@@ -201,10 +205,9 @@ class scheduler {
     if (deadline_ == never) deadline_ = time_ + policy::long_slice;
     return time_;
   }
-  [[nodiscard]] bool has_any() const noexcept;
   [[nodiscard]] bool has_turn() noexcept;
   void wake_deferred() noexcept;
-  void take_interactive_turn();
+  void continue_interactive(instant entered);
   void take_turn();
 
   work_clock& clock_;

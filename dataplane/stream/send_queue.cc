@@ -22,7 +22,7 @@ std::uint32_t send_queue::next_block_bytes(std::uint32_t size) const noexcept {
 }
 
 mutable_bytes send_queue::open_block(std::uint32_t size, std::uint32_t expected) {
-  buffer* block = memory_.take(next_block_bytes(expected));
+  buffer* block = memory_.take(bytes_ == 0 ? expected : next_block_bytes(expected));
   if (block == nullptr) block = memory_.take(size);
   if (block == nullptr) return {};
   open_ = slice(*block, block->bytes, 0);
@@ -173,9 +173,8 @@ void send_queue::pop_front_entry() noexcept {
   ++popped_entries_;
 }
 
-void send_queue::acknowledge(std::uint64_t position) noexcept {
+void send_queue::acknowledge_part(std::uint64_t position) noexcept {
   debug_check(position >= begin_ && position <= end_position());
-  if (position == end_position()) return clear();
   std::uint64_t count = position - begin_;
   bytes_ -= static_cast<std::size_t>(count);
   begin_ = position;

@@ -88,7 +88,10 @@ class send_queue {
 
   /// Releases everything in front of `position`. requires: begin_position() <= position <=
   /// end_position().
-  void acknowledge(std::uint64_t position) noexcept;
+  void acknowledge(std::uint64_t position) noexcept {
+    if (position == end_position()) return clear();
+    acknowledge_part(position);
+  }
   /// Releases everything; positions go on where they ended.
   void clear() noexcept;
 
@@ -113,6 +116,7 @@ class send_queue {
   [[nodiscard]] bool append_long_copy(byte_view bytes);
   [[nodiscard]] bool ends_charge() noexcept;
   void pop_front_entry() noexcept;
+  void acknowledge_part(std::uint64_t position) noexcept;
 
   arena& memory_;
   ring_queue<slice> entries_;

@@ -45,8 +45,8 @@ void client_session::count_input_since(const session_traffic& before, instant no
     limiter_->charge(now);
 }
 
-void client_input::parse(client_session& owner, const slice& piece, std::string_view& input,
-                         instant now) {
+inline void client_input::parse(client_session& owner, const slice& piece, std::string_view& input,
+                                instant now) {
   while (owner.may_read() && (!input.empty() || input_.has_line())) {
     if (input_.has_message()) {
       if (!gather(owner, piece, input, now)) return;

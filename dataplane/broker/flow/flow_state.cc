@@ -46,11 +46,6 @@ void flow_state::apply(const options& next) noexcept {
   memory_use.set_message_bytes_max(limits.max_payload);
 }
 
-void flow_state::weigh_output() noexcept {
-  memory_use.set_divided(tenants.has_several());
-  marks = backlog_marks::of(rules.max_pending, memory_use.free_output_bytes());
-}
-
 void flow_state::make_room_for_replies(instant now) {
   if (over_share != nullptr) [[unlikely]] {
     const account_state& greedy = *std::exchange(over_share, nullptr);

@@ -39,7 +39,10 @@ struct flow_state {
   /// Another snapshot of the configuration applies from now on. Between iterations.
   void apply(const options&) noexcept;
   /// Sets `marks` by the memory that is free. Once per iteration.
-  void weigh_output() noexcept;
+  void weigh_output() noexcept {
+    memory_use.set_divided(tenants.has_several());
+    marks = backlog_marks::of(rules.max_pending, memory_use.free_output_bytes());
+  }
   /// Closes slow consumers when replies have taken output beyond its share, or the output of one
   /// account holds more than is free. Once per iteration, while no list of connections is walked.
   void make_room_for_replies(instant now);
