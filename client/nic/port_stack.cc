@@ -104,10 +104,12 @@ void port_stack::advance(clock::time_point now) {
   holders_.clear();
   receive_frames(instant_of(now));
   // The application may not call again soon, so no input waits for another iteration.
+  using stream::work_class;
   do {
     tasks_.begin(instant_of(now));
     tasks_.run([] {});
-  } while (tasks_.has_work() && link_.room() > 0);
+  } while (tasks_.has(work_class::interactive) || tasks_.has(work_class::input) ||
+           tasks_.has(work_class::transition));
   timers_.advance(instant_of(now));
   send(now);
 }

@@ -61,6 +61,9 @@ struct gathering {
 };
 inline constexpr gathering narrow_gathering{224 * 1024, 3ms};
 inline constexpr gathering wide_gathering{32 * 1024, 10ms};  ///< of wide fan-outs
+/// While this much output of wide fan-outs is unflushed, their clients pause for a time per byte.
+inline constexpr std::size_t wide_unflushed_bytes_max = 2 * wide_gathering.bytes;
+inline constexpr duration wide_pause_per_byte = 1ns;
 /// Large output is also due when this much has gathered behind it, before it leaves the CPU cache.
 inline constexpr std::uint32_t gathered_total_max = 1280 * 1024;
 /// Output of narrow fan-outs becomes interactive at this size, or at this part of max_pending.

@@ -16,6 +16,5 @@ namespace wirebird::worker {
 struct real_work_clock final : stream::work_clock {
   instant read() noexcept override { return read_clock(); }
 };
-inline real_work_clock real_clock;
 
 }  // namespace wirebird::worker

@@ -38,11 +38,11 @@ struct worker_options {
   siphash_key secret;       ///< for values that peers must not predict
   std::uint64_t seed;       ///< for random choices
   instant start;
-  crossing::mesh* mesh = nullptr;           ///< lanes to the other workers; null: there are none
-  unsigned number = 0;                      ///< this worker's number in the mesh
-  proxy_options proxies{};                  ///< listeners behind load balancers
-  int node = -1;                            ///< NUMA node of its CPU; -1: it may change
-  stream::work_clock* clock = &real_clock;  ///< never null; outlives the worker
+  crossing::mesh* mesh = nullptr;       ///< lanes to the other workers; null: there are none
+  unsigned number = 0;                  ///< this worker's number in the mesh
+  proxy_options proxies{};              ///< listeners behind load balancers
+  int node = -1;                        ///< NUMA node of its CPU; -1: it may change
+  stream::work_clock* clock = nullptr;  ///< outlives the worker; null: the real time
 };
 
 /// Our own TCP/IP stack on one queue of a port.
@@ -104,6 +104,7 @@ struct worker {
   crossing::mesh* mesh;
   unsigned number;
   int node;  ///< as in worker_options
+  real_work_clock real_clock;
   stream::scheduler tasks;
   arena memory;
   timer_wheel timers;

@@ -182,7 +182,7 @@ bool worker_thread::is_drained() const noexcept {
   return self_.broker.sessions() == 0 && self_.broker.cluster_routes().connections() == 0 &&
          self_.broker.engine().connections() == 0 && self_.broker.gateways().connections() == 0 &&
          self_.broker.leaf_nodes().connections() == 0 && self_.listeners.are_empty() &&
-         (!self_.port || (!self_.port->link.has_queued() && !self_.tasks.has_work()));
+         !self_.tasks.has_run() && (!self_.port || !self_.port->link.has_queued());
 }
 
 void worker_thread::iterate_until(duration limit, const std::function<bool(bool)>& is_done) {

@@ -5,7 +5,7 @@
 #include "dataplane/base/plain_frame_pool.hh"
 #include "dataplane/tcp/stack.hh"
 #include "perf/counts/bench_support.hh"
-#include "tests/sim/work_clock.hh"
+#include "perf/counts/stepping_clock.hh"
 
 #include <array>
 #include <chrono>
@@ -65,7 +65,8 @@ class host final : public stream::acceptor {
   timer_wheel wheel{instant{} + std::chrono::hours(1)};
   pipe out;
   reader user;
-  sim::scheduler tasks;
+  bench::stepping_clock work;
+  stream::scheduler tasks{work};
   stack tcp;
 };
 
@@ -109,7 +110,8 @@ class conversation {
       }
       segments += arriving_.size();
       arriving_.clear();
-      at.tasks.iterate(now);
+      at.tasks.begin(now);
+      at.tasks.run([] {});
       at.wheel.advance(now);
       at.tcp.flush(now);
     }

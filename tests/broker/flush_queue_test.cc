@@ -128,6 +128,14 @@ TEST_F(flushes, gathered_output_does_not_wait_behind_a_wide_fanout) {
   EXPECT_FALSE(single.take().empty());
 }
 
+TEST_F(flushes, a_wide_fanout_does_not_outrun_its_flushes) {
+  add_readers(100);
+  EXPECT_EQ(step(messages(300, 1000)), 1U);
+  EXPECT_LT(readers.back().on_wire().output().size(), 140'000U);
+  home.settle();
+  for (client& each : readers) EXPECT_EQ(each.take().size(), 300 * 1019U);
+}
+
 TEST_F(flushes, a_burst_does_not_gather_beyond_a_part_of_max_pending) {
   add_readers(1);
   warm_up();

@@ -48,6 +48,12 @@ void flush_queue::add_interest(subscriber& one) noexcept {
   if (!one.is_queued()) wide_.join(one, {});
 }
 
+bool flush_queue::is_behind() noexcept {
+  return !wide_.members.empty() &&
+         static_cast<subscriber&>(wide_.members.front()).unflushed_bytes() >=
+             stream::policy::wide_unflushed_bytes_max;
+}
+
 inline void flush_queue::line::join(subscriber& one, instant now) noexcept {
   if (one.is_queued() && one.place_ == name) return;
   one.dequeue();

@@ -43,6 +43,8 @@ class flush_queue {
   void add_wide(subscriber&, instant now) noexcept;
   /// The connection has a line of interest, which thousands of others may get too.
   void add_interest(subscriber&) noexcept;
+  /// Whether wide fan-outs, which mostly share their text, have outrun the flushes.
+  [[nodiscard]] bool is_behind() noexcept;
   void before_flush(flush_task& one, std::size_t messages, instant now) noexcept {
     one.output_rate_.add(messages * stream::policy::output_message_bytes, now);
     if (lanes_ != nullptr) lanes_->publish();

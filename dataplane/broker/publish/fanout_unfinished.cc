@@ -47,7 +47,15 @@ bool fanout::take_turn(cursor& at, publication& message, destinations& to, insta
     advance(at, message, to, std::min(at.steps, at.done + narrow_steps));
     if (at.done < at.steps && yields(message)) return false;
   }
-  return to.empty() || hand_over(at, message, to);
+  if (!to.empty() && !hand_over(at, message, to)) return false;
+  if (at.steps <= narrow_steps || at.waits != waiter::connection || message.from.link != nullptr ||
+      !flow_.flushes.is_behind())
+    return true;
+  // Sharing a text is far cheaper than sending it, so the client waits for the flushes.
+  const auto bytes =
+      static_cast<duration::rep>(at.steps * message.item.count * message.item.body_bytes);
+  return now - message.received >= bytes * stream::policy::wide_pause_per_byte ||
+         !message.store(flow_);
 }
 
 void fanout::unfinished::keep_names(std::size_t own_links, std::size_t elsewhere) {
