@@ -88,7 +88,6 @@ const scenario load_scenario{
     .title = "all kinds of load at once (--minutes)",
     .configuration = limits_of,
     .run = run,
-    .limits = {.delivery_p999_ratio = std::nullopt, .rate_least = 0.9},
     .only_by_name = true,
 };
 

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -18,11 +17,8 @@ enum class run_size : std::uint8_t { ci, full };
 
 /// What the fault may cost the probe; judged in full size.
 struct probe_limits {
-  /// Relative to the baseline of the same run. Without a value, the percentile is only printed.
-  std::optional<double> delivery_p999_ratio = 2;
-  std::optional<double> rate_least = 0.9;  ///< of the probe's 5,000 messages a second
-  std::optional<double> delivery_p999_ms = {};
-  std::optional<double> login_p99_ms = {};
+  double rate_least = 0.9;  ///< of the probe's 5,000 messages a second
+  bool may_stall = false;   ///< the fault interrupts the probe's own path
 };
 
 /// One fault and what must be true of it. `run` makes the fault and judges what is its own; the

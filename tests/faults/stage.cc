@@ -183,27 +183,15 @@ void stage::judge_probe() {
     verdict_.expect(true, "the probe: all delivered once, in order, whole; all answered");
   if (!is_full()) return;
   const probe_limits& limits = scenario_.limits;
-  // A message passes three wake-ups: publisher, broker, subscriber. On a machine that wakes the
-  // probe itself late, no broker can do better than three times that.
-  // The cap keeps one long pause of the probe from excusing a slow server.
-  constexpr double floor_ms_max = 25;
-  const double floor = std::min(3 * ms_of(hurt.lateness, 99.9), floor_ms_max);
-  const auto expect_within = [&](const std::string& name, double ms, double bound) {
-    verdict_.expect(ms <= std::max(bound, floor),
-                    name + " at most " + milliseconds_text(std::max(bound, floor)) +
-                        (floor > bound ? ", because the probe itself was late" : ""));
-  };
-  const double p999 = ms_of(hurt.delivery, 99.9);
-  if (limits.delivery_p999_ratio)
-    expect_within("probe p99.9", p999, *limits.delivery_p999_ratio * ms_of(calm.delivery, 99.9));
-  if (limits.rate_least) {
-    const double least = *limits.rate_least * 5000;
-    verdict_.expect(hurt.rate() >= least,
-                    "probe at " + std::to_string(static_cast<int>(least)) + " msg/s or more");
-  }
-  if (limits.delivery_p999_ms) expect_within("probe p99.9", p999, *limits.delivery_p999_ms);
-  if (limits.login_p99_ms)
-    expect_within("fresh connections p99", ms_of(hurt.login, 99), *limits.login_p99_ms);
+  const double least = limits.rate_least * 5000;
+  verdict_.expect(hurt.rate() >= least,
+                  "probe at " + std::to_string(static_cast<int>(least)) + " msg/s or more");
+  if (limits.may_stall) return;
+  // Times by the clock include waits for a CPU, so the tight bounds are in tests/simulator.
+  constexpr double stall_ms = 1000;
+  verdict_.expect(std::max(ms_of(hurt.delivery, 100), ms_of(hurt.round, 100)) < stall_ms,
+                  "no message or request of the probe takes a second");
+  verdict_.expect(ms_of(hurt.login, 99) < stall_ms, "99 % of its logins take less than a second");
 }
 
 void stage::judge_end() {

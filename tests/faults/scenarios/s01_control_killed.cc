@@ -63,8 +63,6 @@ const scenario s01_control_killed{
     .title = "wirebird-control is killed again and again",
     .configuration = with_monitoring,
     .run = run_s01,
-    // Its baseline has the probe alone; here a machine of two cores has nothing left to be on time.
-    .limits = {.delivery_p999_ratio = std::nullopt},
 };
 
 }  // namespace wirebird::faults

@@ -50,7 +50,6 @@ const scenario s02_control_stopped{
     .title = "wirebird-control is stopped and does not know",
     .configuration = with_monitoring,
     .run = run_s02,
-    .limits = {.delivery_p999_ratio = 1.1},
 };
 
 }  // namespace wirebird::faults

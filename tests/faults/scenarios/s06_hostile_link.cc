@@ -122,7 +122,6 @@ const scenario s06_hostile_link{
     .title = "what comes to the plane link is not wirebird-control",
     .configuration = configuration_s06,
     .run = run_s06,
-    .limits = {.delivery_p999_ratio = 1.5},
 };
 
 }  // namespace wirebird::faults

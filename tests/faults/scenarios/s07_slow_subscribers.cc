@@ -79,7 +79,7 @@ const scenario s07_slow_subscribers{
     .title = "of many subscribers one is stopped and one takes 1 kB/s",
     .configuration = limits_s07,
     .run = run_s07,
-    .limits = {.delivery_p999_ratio = 1.5, .rate_least = 0.95},
+    .limits = {.rate_least = 0.95},
 };
 
 }  // namespace wirebird::faults

@@ -101,7 +101,6 @@ const scenario s08_zero_window_army{
     .title = "an army of subscribers that close their windows",
     .configuration = limits_s08,
     .run = run_s08,
-    .limits = {.delivery_p999_ratio = 2, .login_p99_ms = 50},
 };
 
 }  // namespace wirebird::faults

@@ -94,7 +94,6 @@ const scenario s09_half_logins{
     .name = "S9",
     .title = "logins that drip, publish first, or speak TLS",
     .run = run_s09,
-    .limits = {.login_p99_ms = 100},
 };
 
 }  // namespace wirebird::faults

@@ -151,7 +151,6 @@ const scenario s10_cut_anywhere{
     .name = "S10",
     .title = "every verb cut at every byte, absurd sizes, tiny segments",
     .run = run_s10,
-    .limits = {},
 };
 
 }  // namespace wirebird::faults

@@ -70,7 +70,6 @@ const scenario s12_many_subjects{
     .name = "S12",
     .title = "one client over a million subjects flat out",
     .run = run_s12,
-    .limits = {.delivery_p999_ratio = 2, .rate_least = 0.9},
 };
 
 }  // namespace wirebird::faults

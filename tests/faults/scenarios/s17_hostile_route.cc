@@ -159,7 +159,6 @@ const scenario s17_hostile_route{
     .title = "servers that join the cluster and say what no server says",
     .configuration = configuration_s17,
     .run = run_s17,
-    .limits = {},
 };
 
 }  // namespace wirebird::faults

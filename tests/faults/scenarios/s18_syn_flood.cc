@@ -70,7 +70,6 @@ const scenario s18_syn_flood{
     .title = "a flood of spoofed SYNs",
     .configuration = with_monitoring,
     .run = run_s18,
-    .limits = {.delivery_p999_ratio = std::nullopt, .login_p99_ms = 100},
     .on_veth = true,
 };
 

@@ -107,7 +107,6 @@ const scenario s19_forged_segments{
     .title = "forged RST, SYN, ACK, data and ICMP",
     .configuration = without_deadlines,
     .run = run_s19,
-    .limits = {.delivery_p999_ratio = std::nullopt},
     .on_veth = true,
 };
 

@@ -62,7 +62,6 @@ const scenario s21_path_chaos{
     .title = "loss, duplicates, reordering, bit flips and clogs on the path",
     .configuration = without_deadlines,
     .run = run_s21,
-    .limits = {.delivery_p999_ratio = std::nullopt},
     .on_veth = true,
 };
 

@@ -82,7 +82,7 @@ const scenario s22_link_trouble{
     .title = "the link flaps, the MTU shrinks in silence, strangers announce addresses",
     .configuration = limits_s22,
     .run = run_s22,
-    .limits = {.delivery_p999_ratio = std::nullopt},
+    .limits = {.may_stall = true},
     .newcomers = false,
     .on_veth = true,
 };

@@ -68,10 +68,6 @@ void loiter(stage& on, double calm_ms, const std::string& what, std::size_t coun
   const double during = residence(on).p999_ms_since(before);
   on.judge().figure(what + ": residence time p99.9 " + milliseconds_text(during) + ", before " +
                     milliseconds_text(calm_ms));
-  constexpr double always_good_ms = 0.5;  // what the bounds of an iteration add up to
-  if (on.is_full())
-    on.judge().expect(during <= std::max(2 * calm_ms, always_good_ms),
-                      what + ": at most twice the residence time, or half a millisecond");
 }
 
 void ask_for_too_much(stage& on) {
@@ -152,8 +148,6 @@ const scenario s25_slow_http{
     .title = "HTTP clients that loiter, and requests for too much",
     .configuration = configuration_s25,
     .run = run_s25,
-    // Its baseline has the probe alone. What the broker adds is judged by residence.
-    .limits = {.delivery_p999_ratio = std::nullopt},
     .own_cpu = true,
 };
 

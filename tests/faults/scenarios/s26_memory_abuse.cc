@@ -140,8 +140,6 @@ const scenario s26_memory_abuse{
     .title = "clients that want all of a small container's memory",
     .configuration = configuration_s26,
     .run = run_s26,
-    // The probe shares two processors with publishers at full speed.
-    .limits = {.delivery_p999_ratio = std::nullopt, .delivery_p999_ms = 250},
     .memory_bytes = memory_bytes,
 };
 

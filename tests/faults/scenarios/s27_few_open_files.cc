@@ -129,7 +129,6 @@ const scenario s27_few_open_files{
     .title = "more clients than files may be open",
     .configuration = configuration_s27,
     .run = run_s27,
-    .limits = {.delivery_p999_ratio = std::nullopt},
     .newcomers = false,
     .open_files = open_files,
 };
