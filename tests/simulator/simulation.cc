@@ -136,8 +136,11 @@ std::string simulation::find_obstacle() const {
     if (each->is_leaving() && !each->has_stopped() && !each->has_crashed())
       return each->name + " does not stop";
   }
-  for (const auto& each : clients)
+  for (const auto& each : clients) {
     if (each->is_open() && each->awaits_answer()) return describe(*each) + " gets no answer";
+    if (!each->is_open() && each->is_open_at_server())
+      return describe(*each) + " has left unnoticed";
+  }
   return has_all_links() ? "" : "a link is missing, or a broken link is still open";
 }
 
@@ -187,6 +190,11 @@ bool simulation::has_all_links() const {
       add_peers(peers, each.self.broker.cluster_routes());
       add_peers(peers, each.self.broker.gateways());
     }
+    for (const auto& other : nodes)
+      if (!other->is_running() &&
+          std::ranges::count(peers, address_of(other->machine().device.number),
+                             &endpoint::address) > 0)
+        return false;
     // Only the accepting end of a cut has a unique peer. The counts show an open dialling end.
     for (const ethernet::cut_end& each : network.cuts)
       if (each.local.port < each.remote.port &&

@@ -43,6 +43,11 @@ std::string_view client::close_reason() const {
   return found == reasons.end() ? "" : found->second;
 }
 
+bool client::is_open_at_server() const {
+  return close_reason().empty() &&
+         home.machine().close_reasons.contains({local_.address.octets.back(), local_.port});
+}
+
 void client::send(std::string_view bytes) {
   if (!is_open()) return;
   check(connection_->output().append_copy(as_bytes(bytes)), "a client's machine has memory");

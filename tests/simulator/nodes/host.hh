@@ -65,13 +65,15 @@ class host final : private broker::id_source, private broker::event_sink {
   const node_options options;
   const bool is_server;
   nic device;
-  /// Why the broker has closed each client, by the client's host number and port.
+  /// Why the broker has closed each client, by the client's host number and port; empty: open.
   std::map<std::pair<std::uint8_t, std::uint16_t>, std::string_view> close_reasons;
 
  private:
   friend core;
   std::uint64_t next_client_id() noexcept override { return ++last_client_id_; }
-  void on_client_created(const broker::client_identity&) noexcept override {}
+  void on_client_created(const broker::client_identity& client) noexcept override {
+    close_reasons[{client.remote.address.octets.back(), client.remote.port}] = {};
+  }
   void on_client_closed(const broker::client_identity&, broker::close_reason) noexcept override;
   void on_client_error(const broker::client_identity&, std::string_view text) noexcept override {
     on_notice(text);

@@ -55,6 +55,7 @@ void random_run::add_clients() {
     clients_.push_back(&connect(i % sim.nodes.size()));
     clients_.back()->serve("service." + std::to_string(i));
     if (one_in(3)) clients_.back()->serve("service.shared", "workers");
+    if (one_in(2)) clients_.back()->subscribe("result");
   }
   for (std::size_t i = 0; i < 2 * clients_.size(); ++i) change_interest();
   for (unsigned qos = 0; has_mqtt_ && qos < 3; ++qos) {
@@ -140,10 +141,11 @@ void random_run::change_interest() {
   // As in nats-server, an importer's member would join the exporter's group of the same name.
   const std::string queue = any_of(queues);
   changing_.push_back(&owner.subscribe(subject, queue.empty() ? queue : queue + owner.account));
-  if (one_in(2)) return;
+  if (!one_in(4)) return;
   // A message that follows the PONG at once must find the subscription.
-  owner.ping([this, subject] {
-    if (subject.ends_with('x') || subject.ends_with('y')) any_of(clients_)->publish(subject);
+  const subscription& fresh = owner.subscribe("fresh." + std::to_string(sim.record.events()));
+  owner.ping([this, &fresh] {
+    for (int i = 0; i < 3; ++i) any_of(clients_)->publish(fresh.subject);
   });
 }
 
@@ -151,7 +153,7 @@ void random_run::change_interest() {
 void random_run::replace_client() {
   nats_client* leaving = &connect(any_running_node());
   if (one_in(2)) std::swap(leaving, any_of(clients_));
-  leaving->publish(any_subject(false));
+  leaving->publish("result");
   sim.script.every(100us, [this, leaving] {
     if (leaving->backlog() > 0 && !one_in(20)) return true;
     one_in(2) ? leaving->close() : leaving->reset();

@@ -1,0 +1,107 @@
+#!/usr/bin/env python3
+"""Shows that the simulator's random runs find faults that are planted in the product.
+
+    tests/simulator/planted_faults.py BUILD [FAULT...]
+
+BUILD must have tests/simulator/random_test. The script links that program again with changed copies
+of a few sources, in which an environment variable switches one fault on.
+"""
+
+import os
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PROGRAM = 'tests/simulator/random_test'
+SEEDS = 300
+ARRIVALS = 'broker/arrivals/arrived_messages.cc'
+# The file below dataplane/, the function, its new first statement, and the rules that may find it.
+FAULTS = {
+    'discarded_input': ('broker/flow/input_drain.cc', 'publisher::on_peer_gone', 'return false;',
+                        'no loss|queue groups'),
+    'early_pong': ('broker/flow/barrier.cc', 'barrier::passes',
+                   'if (wanted != barrier_wait::lanes) return true;', 'no loss|queue groups'),
+    'lost_record': (ARRIVALS, 'arrived_messages::deliver',
+                    'static int calls; if (++calls % 300 == 0) return true;',
+                    'no loss|queue groups'),
+    'repeated_record': (ARRIVALS, 'arrived_messages::deliver',
+                        'static int calls; if (++calls % 300 == 0) deliver(from, record, now);',
+                        'at most once'),
+    'lost_503': (ARRIVALS, 'arrived_messages::on_no_responders', 'return;', 'no responders'),
+    'ignored_tcp_gap': ('tcp/segments/receive_buffer.cc', 'receive_buffer::take', 'seq = nxt;',
+                        'intact|protocol|publisher order|at most once'),
+    'reflected_leaf_interest': ('broker/link/interest_tally.cc', 'interest_tally::members',
+                                'left_out = 0;', 'no stale interest|queue groups|progress'),
+    'stale_gateway_interest': ('broker/route/gateway_session.cc',
+                               'gateway_session::append_interest_line',
+                               'if (told.members == 0) return;', 'no stale interest|queue groups'),
+    'ignored_fence': ('broker/route/data_flow.cc', 'data_flow::on_fence_line',
+                      'return op.word == protocol::flow_word::after;', 'no loss|publisher order'),
+}
+
+
+def with_faults(source: pathlib.Path) -> str:
+    """Returns the text of a source with its faults. A unity source gets those of its members."""
+    text = source.read_text()
+    for name, (path, function, statement, _) in FAULTS.items():
+        target = ROOT / 'dataplane' / path
+        if source.resolve() == target:
+            switch = f'if (static const bool on = std::getenv("{name}"); on) {{ {statement} }}'
+            text, count = re.subn(rf' {function}\([^{{;]*\{{', rf'\g<0> {switch}', text)
+            if count != 1:
+                sys.exit(f'{path} does not define {function} once')
+        elif include := re.search(f'#include *<.*dataplane/{path}>', text):
+            text = text.replace(include[0], with_faults(target))
+    return text
+
+
+def link_with_faults(build: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
+    """The changed objects precede the libraries, so the linker leaves out the originals."""
+    lines = subprocess.check_output(['ninja', '-C', build, '-t', 'commands', PROGRAM], text=True)
+    *steps, link = [shlex.split(line) for line in lines.splitlines()]
+    objects: list[str] = []
+    for step in steps:
+        source = build / step[-1]
+        if step[-2] != '-c' or with_faults(source) == source.read_text():
+            continue
+        copy = folder / f'{len(objects)}.cc'
+        copy.write_text('#include <cstdlib>\n' + with_faults(source))
+        objects.append(f'{copy}.o')
+        subprocess.run([*step[:step.index('-MD')], '-O0', '-g0', '-w', '-c', str(copy), '-o',
+                        objects[-1]], cwd=build, check=True)
+    output = link.index('-o') + 1
+    link[output:output + 1] = [str(folder / 'planted'), *objects]
+    subprocess.run(link, cwd=build, check=True)
+    return folder / 'planted'
+
+
+def first_finding(program: pathlib.Path, name: str) -> str | None:
+    with subprocess.Popen([program, '--gtest_filter=*.keep_every_guarantee'],
+                          env={**os.environ, name: '1', 'WIREBIRD_SEEDS': f'1-{SEEDS}'},
+                          stdout=subprocess.PIPE, text=True, errors='replace') as running:
+        for line in running.stdout or []:
+            if found := re.search(f'seed .* violates "({FAULTS[name][3]})".*', line):
+                running.kill()
+                return found[0]
+    return None
+
+
+def main() -> int:
+    if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(FAULTS):
+        sys.exit(__doc__)
+    missed = 0
+    build = pathlib.Path(sys.argv[1]).resolve()
+    (build / 'planted').mkdir(exist_ok=True)
+    program = link_with_faults(build, build / 'planted')
+    for name in sys.argv[2:] or FAULTS:
+        finding = first_finding(program, name)
+        print(f'{name}: {finding or "NOT FOUND"}', flush=True)
+        missed += finding is None
+    return 1 if missed else 0
+
+
+if __name__ == '__main__':
+    sys.exit(main())
