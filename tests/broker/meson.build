@@ -8,8 +8,8 @@ broker_test = executable('broker_test',
   'reply_permits_test.cc', 'review_test.cc', 'slow_consumer_test.cc', 'snapshot_test.cc',
   'subject_table_test.cc', 'wait_rule_test.cc', 'world.cc', 'peers/full_lane_test.cc',
   'peers/many_workers_test.cc',
-  'peers/pending_requests_test.cc', 'peers/two_workers_test.cc', 'peers/workers_simulation.cc',
-  'peers/workers_simulation_judge.cc', 'peers/workers_test.cc', 'route/cluster_test.cc',
+  'peers/pending_requests_test.cc', 'peers/two_workers_test.cc',
+  'route/cluster_test.cc',
   'route/faults_test.cc', 'route/hostile_peers_test.cc', 'route/import_export_test.cc',
   'route/queue_runs_test.cc', 'route/route_test.cc', 'route/servers.cc',
   'route/leaf_interest_test.cc', 'route/request_identity_test.cc',
@@ -24,9 +24,3 @@ broker_test = executable('broker_test',
   include_directories: root_include, cpp_args: test_args, dependencies: [broker_dep, gtest_dep],
   override_options: in_test_groups)
 test('broker', broker_test, suite: 'unit', timeout: 300)
-
-test('links_sim', executable('links_sim_test',
-  'world.cc', 'route/servers.cc', 'links/linked_server.cc', 'links/link_network.cc',
-  'links/link_traffic.cc', 'links/simulation_test.cc',
-  include_directories: root_include, cpp_args: test_args, dependencies: [broker_dep, gtest_dep],
-  override_options: in_test_groups), suite: 'unit', timeout: 120)

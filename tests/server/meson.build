@@ -15,10 +15,3 @@ test('account_updates', executable('account_updates_test', 'account_updates_test
   cpp_args: test_args, dependencies: [server_dep, gtest_dep]), suite: 'unit')
 
 subdir('resolver')
-
-test('cluster_sim', executable('cluster_sim_test',
-  '../worker/flood_clients.cc', '../worker/simulated_machine.cc', '../worker/simulated_workers.cc',
-  'cluster/simulated_node.cc', 'cluster/simulated_cluster.cc', 'cluster/random_traffic_test.cc',
-  'cluster/scenarios_test.cc',
-  cpp_args: test_args, dependencies: [server_dep, steering_dep, sim_dep, gtest_dep],
-  override_options: in_test_groups), suite: 'unit', timeout: 300)

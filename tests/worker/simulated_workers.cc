@@ -40,7 +40,7 @@ simulated_workers::simulated_workers(const options& how, const sim::clock& clock
     plain_frame_pool& pool = *pools_.emplace_back(std::make_unique<plain_frame_pool>(how.frames));
     packet_queue* queue = nullptr;
     if (number == 0)
-      queue = port_ = &hub.attach(pool, server_mac);
+      queue = &hub.attach(pool, server_mac);
     else
       queue = without_queue_.emplace_back(std::make_unique<testing::memory_queue>(pool, server_mac))
                   .get();
@@ -64,12 +64,6 @@ simulated_workers::simulated_workers(const options& how, const sim::clock& clock
 bool simulated_workers::iterate(std::size_t at, instant now) {
   const bool busy = wirebird::worker::iterate(*workers_[at], now);
   return workers_[at]->broker.has_news() || busy;
-}
-
-std::uint64_t simulated_workers::steered() const {
-  std::uint64_t sum = 0;
-  for (const auto& each : views_) sum += each->counts().steered.value();
-  return sum;
 }
 
 void simulated_workers::shut_down(instant now) {

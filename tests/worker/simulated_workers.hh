@@ -40,11 +40,8 @@ class simulated_workers {
   [[nodiscard]] std::size_t owner_of(const endpoint& remote, const endpoint& local) const {
     return director_.worker_of(remote, local);
   }
-  void unplug() { port_->plug(false); }
   /// One iteration. returns: whether there is more to do at once.
   [[nodiscard]] bool iterate(std::size_t at, instant now);
-  /// Frames that one worker has passed to another.
-  [[nodiscard]] std::uint64_t steered() const;
 
   /// The two steps in which threads of workers end. First, after which everything has to settle...
   void shut_down(instant now);
@@ -53,7 +50,6 @@ class simulated_workers {
 
  private:
   ip_address address_;
-  sim::lan::port* port_ = nullptr;
   broker::options rules_;
   sim::work_clock work_;
   protocol::server_info identity_;
