@@ -71,7 +71,10 @@ void mqtt_session::write() {
   write_record(sequence_, false,
                [this, self = shared_from_this(), added = std::exchange(unsaved_, {}),
                 deleted = std::exchange(obsolete_, {})](const auto& response) {
-                 if (response.failed()) unsaved_.insert(unsaved_.end(), added.begin(), added.end());
+                 if (response.failed()) {
+                   unsaved_.insert(unsaved_.end(), added.begin(), added.end());
+                   obsolete_.insert(obsolete_.end(), deleted.begin(), deleted.end());
+                 }
                  // After a timeout, the conflict may be with this connection's own write.
                  if (response.is_conflict() && (client_ == nullptr || !client_->is_mute())) {
                    close_as_replaced();
@@ -137,13 +140,15 @@ void mqtt_session::wind_down() {
 
 /// A write without an answer may have succeeded, so the stored record decides.
 void mqtt_session::delete_unsaved_consumers(int attempts) {
-  if (unsaved_.empty() || attempts == 0) return;
+  if ((unsaved_.empty() && obsolete_.empty()) || attempts == 0) return;
   const auto on_loaded = [this, self = shared_from_this(),
                           attempts](const mqtt::api_response& found) {
     if (found.failed() && found.error != mqtt::api_error::message_not_found)
       return store_.context().after(
           2s, [self, attempts] { self->delete_unsaved_consumers(attempts - 1); });
     auto stored = mqtt::read_session(found.message.payload).value_or(mqtt::session_record{});
+    for (const auto& [sid, consumer] : stored.consumers) std::erase(obsolete_, consumer.name);
+    for (const std::string& name : obsolete_) store_.delete_consumer(mqtt::message_stream, name);
     for (const std::string& sid : unsaved_) {
       const auto own = record_.consumers.find(sid);
       if (sid != mqtt::pubrel_sid && own != record_.consumers.end() &&
@@ -161,6 +166,7 @@ void mqtt_session::delete_unsaved_consumers(int attempts) {
 
 void mqtt_session::clean_up() {
   if (!record_.is_clean) return delete_unsaved_consumers();
+  for (const std::string& name : obsolete_) store_.delete_consumer(mqtt::message_stream, name);
   for (const auto& [sid, consumer] : record_.consumers)
     if (sid != mqtt::pubrel_sid) store_.delete_consumer(mqtt::message_stream, consumer.name);
   if (sequence_ == 0) return;

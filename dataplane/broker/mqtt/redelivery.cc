@@ -15,6 +15,7 @@ struct redelivery : std::enable_shared_from_this<redelivery> {
   explicit redelivery(mqtt_store& in) noexcept : store(in) {}
 
   void on_info(const mqtt::api_response& info) {
+    if (info.is_outage()) return done({.outage = info});
     mqtt::raw_members members = mqtt::split_object(info.json);
     open.count = mqtt::number_in(members["num_ack_pending"]);
     const std::array wanted{protocol::json_member{"filter_subject", &filter}};
@@ -34,6 +35,7 @@ struct redelivery : std::enable_shared_from_this<redelivery> {
     if (from > open.last_sequence || store.context().now >= give_up_at) return finish();
     store.load_next(mqtt::message_stream, filter, from,
                     [self = shared_from_this()](const mqtt::api_response& found) {
+                      if (found.is_outage()) return self->done({.outage = found});
                       if (found.failed()) return self->finish();
                       self->search(found.message.sequence);
                     });
@@ -43,7 +45,11 @@ struct redelivery : std::enable_shared_from_this<redelivery> {
     for (const std::uint64_t each : known) store.send({ack_subject(each), "-NAK"});
     store.acknowledge({ack_subject(open.last_sequence), "-NAK"},
                       [self = shared_from_this()](const mqtt::api_response& response) {
-                        self->done(response.is_outage() ? unacknowledged_messages{} : self->open);
+                        // The permissions of a link may keep this subject from JetStream.
+                        if (response.error == mqtt::api_error::no_responders) return self->done({});
+                        self->done(response.is_outage()
+                                       ? unacknowledged_messages{.outage = response}
+                                       : self->open);
                       });
   }
 
@@ -57,7 +63,7 @@ struct redelivery : std::enable_shared_from_this<redelivery> {
   mqtt_store& store;
   std::string consumer;
   std::vector<std::uint64_t> known;
-  std::function<void(unacknowledged_messages)> done;
+  std::function<void(const unacknowledged_messages&)> done;
   unacknowledged_messages open;
   std::string filter;
   std::uint64_t last_delivery = 0;
@@ -68,7 +74,7 @@ struct redelivery : std::enable_shared_from_this<redelivery> {
 
 void request_redelivery(mqtt_store& store, const std::string& consumer,
                         std::vector<std::uint64_t> known,
-                        std::function<void(unacknowledged_messages)> done) {
+                        std::function<void(const unacknowledged_messages&)> done) {
   const auto job = std::make_shared<redelivery>(store);
   job->consumer = consumer;
   job->known = std::move(known);

@@ -8,12 +8,12 @@ namespace wirebird::broker {
 struct unacknowledged_messages {
   std::uint64_t count = 0;
   std::uint64_t last_sequence = 0;  ///< none of them has a higher one
+  mqtt::api_response outage{};      ///< has failed if JetStream could not be asked
 };
 
 /// Makes a consumer of `$MQTT_msgs` repeat those messages before it sends new ones. `known` has
-/// the sequences that the ledger lists. After an error, `done` gets a count of 0, and JetStream
-/// repeats the messages after `ack_wait`.
+/// the sequences that the ledger lists.
 void request_redelivery(mqtt_store&, const std::string& consumer, std::vector<std::uint64_t> known,
-                        std::function<void(unacknowledged_messages)> done);
+                        std::function<void(const unacknowledged_messages&)> done);
 
 }  // namespace wirebird::broker

@@ -237,7 +237,11 @@ void stored_deliveries::recover(const std::vector<std::string>& consumers,
   for (const auto& [id, each] : ledger.entries())
     known[each.consumer].push_back(each.message.sequence);
   for (const std::string& name : consumers) {
-    const auto on_requested = [this, name, listen](unacknowledged_messages open) {
+    const auto on_requested = [this, name, listen](const unacknowledged_messages& open) {
+      // New messages would overtake the unacknowledged ones, so the device has to connect again.
+      if (open.outage.failed() &&
+          !session_.fail_unless_ended("repeat unacknowledged messages", open.outage))
+        return;
       if (open.count > 0) recovery_->missing[name] = open;
       if (--recovery_->open_requests > 0) return;
       listen();
