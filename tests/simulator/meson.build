@@ -23,7 +23,7 @@ foreach name, sources : {
   'workloads': files('clients/probe.cc', 'scenarios/random_run.cc', 'scenarios/random_topology.cc'),
   'checker': files('checker/checker.cc', 'checker/delivery_rules.cc',
     'checker/expected_failures.cc', 'checker/history.cc', 'checker/progress_rules.cc',
-    'clients/nats_client.cc'),
+    'clients/nats_client.cc', 'checker/mqtt_rules.cc'),
 }
   simulator_libs += static_library('simulator_' + name, sources, cpp_args: simulator_args,
     dependencies: simulator_deps, override_options: in_groups)
@@ -33,6 +33,7 @@ simulator_dep = declare_dependency(link_with: simulator_libs, dependencies: simu
 # Each scenarios/NAME_test.cc is the program NAME_test and the test simulated_NAME.
 foreach name : [
   'latency',
+  'mqtt',
   'random',
   'storage',
   'routes',

@@ -20,6 +20,7 @@ std::string running_test() {
 checker::checker(simulation& world) : world_(world) {
   add_delivery_rules(*this);
   add_progress_rules(*this);
+  add_mqtt_rules(*this);
 }
 
 void checker::add(std::string name, std::unique_ptr<rule> added) {

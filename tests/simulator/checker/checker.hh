@@ -58,6 +58,8 @@ class checker {
 void add_delivery_rules(checker&);
 /// The rules about what must have happened by the end of a period, in progress_rules.cc.
 void add_progress_rules(checker&);
+/// The rules about retained messages and sessions, in mqtt_rules.cc.
+void add_mqtt_rules(checker&);
 
 /// A known fault of the product.
 struct expected_failure {

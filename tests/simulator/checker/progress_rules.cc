@@ -51,6 +51,8 @@ bool must_be_processed(const message& sent) {
 bool is_owed(const history& record, const message& sent, const subscription& to) {
   const bool is_local = &sent.publisher->home == &to.owner->home;
   if (to.ended || (!is_local && record.has_link_fault)) return false;
+  // If storage fails, an unacknowledged MQTT message may reach only some subscribers.
+  if (sent.qos > 0U && !sent.confirmed && sent.publisher->was_closed()) return false;
   if (to.sent < record.period_start) return true;
   // A service import passes on the first response only.
   if (to.request != nullptr)

@@ -40,7 +40,7 @@ std::string subject_of(std::string topic) {
 
 mqtt_client::mqtt_client(simulation& world, node& server, const client_options& given,
                          const mqtt_options& session)
-    : client(world, server, given, mqtt_port) {
+    : client(world, server, given, mqtt_port), login(session) {
   const auto flags = static_cast<char>((session.is_clean ? 0x02 : 0) | (user.empty() ? 0 : 0xc0));
   std::string body = with_length("MQTT") + '\4' + flags + two_bytes(0);
   body += with_length(session.client_id.empty() ? "device" + std::to_string(number)
@@ -93,6 +93,9 @@ message& mqtt_client::publish(const std::string& topic, unsigned qos, bool retai
 }
 
 void mqtt_client::acknowledge(const mqtt_delivery& got) {
+  const auto own = std::find_if(received.rbegin(), received.rend(),
+                                [&got](const auto& each) { return each.id == got.id; });
+  if (own != received.rend()) own->is_acknowledged = true;
   if (got.qos > 0)
     send_packet(first_byte_of(got.qos == 1 ? packet_type::puback : packet_type::pubrec),
                 two_bytes(got.id));

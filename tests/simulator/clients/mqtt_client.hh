@@ -18,6 +18,7 @@ struct mqtt_delivery {
   bool is_duplicate = false;
   std::uint16_t id = 0;
   moment at{};
+  bool is_acknowledged = false;
 };
 
 /// An MQTT 3.1.1 client, made by simulation::connect_as(). The checker sees its messages, and what
@@ -40,6 +41,7 @@ class mqtt_client final : public client {
   [[nodiscard]] bool awaits_answer() const override { return pings_ > 0 || !unconfirmed_.empty(); }
   void drop_callbacks() override { on_message = nullptr; }
 
+  const mqtt_options login;
   std::function<void(const mqtt_delivery&)> on_message;
   std::vector<mqtt_delivery> received;
   std::optional<unsigned> connack;  ///< its return code
