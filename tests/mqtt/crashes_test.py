@@ -233,6 +233,9 @@ def test_an_acknowledgement_waits_for_the_copy_of_an_exporter():
             device.reply(PUBREC)
             device.answer(PUBREL, 1)
         assert not device.wait(lambda: device.replies), device.replies
+    # This message is delivered after any earlier one that is taken to have no stored copy.
+    client.publish('out', 'forwarded', headers={'Nmqtt-Pub': '1'})
+    expect(subscriber.take().body, 'forwarded')
     engines.call(client, 'STREAM.UPDATE.$MQTT_msgs', **config)
     server.device('d2', 'a', clean=False).answer(PUBREL, 1).reply(PUBCOMP)
     expect(subscriber.take()[:3], ('out', 'x', 2))

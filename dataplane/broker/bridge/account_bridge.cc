@@ -4,6 +4,7 @@
 #include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
+#include "dataplane/broker/publish/special_headers.hh"
 #include "dataplane/broker/subjects/other_clusters.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
 #include "dataplane/broker/trace/message_trace.hh"
@@ -240,6 +241,9 @@ std::optional<publication> account_bridge::make_request(message_builder& builder
   new_headers_.clear();
   std::string& block = headers.empty() ? last_.headers : new_headers_;
   if (block.empty()) append_request_headers(block, headers, info_);
+  // An MQTT client's server stores a copy only for the exporters that its account imports from.
+  if ((way.depth > 0 || way.link != nullptr) && forwards_mqtt_message(subject, block))
+    disclaim_stored_copy(block);
   std::optional<publication> request = builder.rebuild(message, subject, reply_, block);
   if (!request && mapping != nullptr) replies_.close(*mapping);
   return request;

@@ -51,8 +51,7 @@ bool remove_server_claims(publication& message, message_builder& builder, bool m
   if (!mentions_request_info(block) && !forwards_mqtt_message(subject, block)) return true;
   std::string kept;
   append_without_request_info(kept, block);
-  if (may_grow && forwards_mqtt_message(subject, kept))
-    kept.insert(mqtt_headers_front.size(), 1, ' ');
+  if (may_grow && forwards_mqtt_message(subject, kept)) disclaim_stored_copy(kept);
   std::optional<publication> copy = builder.with_headers(message, kept);
   if (copy) message = std::move(*copy);
   return copy.has_value();

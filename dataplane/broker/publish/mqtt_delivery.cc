@@ -31,15 +31,17 @@ stored_copy copy_in_own_account(const publication& message, std::string_view sub
   using enum stored_copy;
   if (!message.item.reply.empty() || !mqtt::header_value(headers, "Nats-Stream").empty())
     return none;
-  if (!message.from.is_imported && mqtt::header_value(headers, "Nats-Request-Info").empty())
+  const account_state& account = *message.from.account;
+  const bool is_imported =
+      message.from.is_imported || !mqtt::header_value(headers, "Nats-Request-Info").empty();
+  if (!is_imported || has_mappings(account))
     return claims_stored_copy(headers) && !is_from_other_cluster(message) ? certain : possible;
   // A service import may carry the stored copy too.
-  const account_state& account = *message.from.account;
   const std::string stored = mqtt::message_stream.subject(subject);
   const auto covers = [&](const auto& rule) { return protocol::matches(rule.subject, stored); };
   const bool is_exported =
       account.defined != nullptr && std::ranges::any_of(account.defined->service_exports, covers);
-  return is_exported || has_mappings(account) || is_from_other_cluster(message) ? possible : none;
+  return is_exported || is_from_other_cluster(message) ? possible : none;
 }
 
 /// Whether the stored copy of a message in `source` reaches the stream of `target`.

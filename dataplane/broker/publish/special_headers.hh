@@ -7,6 +7,7 @@
 #include "protocol/trace_headers.hh"
 
 #include <algorithm>
+#include <string>
 #include <string_view>
 
 namespace wirebird::broker {
@@ -47,7 +48,12 @@ inline constexpr std::string_view mqtt_headers_front = "NATS/1.0\r\nNmqtt-Pub:";
          block.starts_with(mqtt_headers_front);
 }
 
-/// Whether a NATS client passes such a message on, and not its stored copy.
+/// Puts a space before the value, as NATS libraries do. requires: claims_stored_copy().
+inline void disclaim_stored_copy(std::string& block) {
+  block.insert(mqtt_headers_front.size(), 1, ' ');
+}
+
+/// Whether this is such a message, and not its stored copy.
 [[nodiscard]] inline bool forwards_mqtt_message(std::string_view subject,
                                                 std::string_view block) noexcept {
   return claims_stored_copy(block) && !subject.starts_with("$MQTT.");
