@@ -294,6 +294,22 @@ TEST(memory, large_half_messages_do_not_stop_a_small_message_in_two_pieces) {
   EXPECT_EQ(modest.ask("xt\r\n"), "MSG a 1 4\r\ntext\r\n");
 }
 
+TEST(memory, a_burst_of_subscriptions_or_their_ends_stops_at_the_deadline) {
+  world around;
+  client one = around.connect_quiet();
+  around.tasks.clock = sim::work_clock(overdue);
+  std::string tokens;
+  while (tokens.size() < 4000) tokens += ".a";
+  for (const bool adds : {true, false}) {
+    for (int i = 0; i < 40; ++i)
+      one.on_wire().send((adds ? "SUB a" + tokens + ".* " : "UNSUB ") + std::to_string(i) + "\r\n");
+    around.step();
+    EXPECT_EQ(around.broker_->subscriptions(), adds ? 2U : 38U);
+    around.settle();
+    EXPECT_EQ(around.broker_->subscriptions(), adds ? 40U : 0U);
+  }
+}
+
 TEST(memory, patterns_with_many_tokens_are_freed_over_many_iterations) {
   world around;
   client one = around.connect_quiet();

@@ -76,7 +76,10 @@ bool client_input::take_event(client_session& owner, protocol::event found, inst
     case protocol::event::connect: owner.on_connect(parser.json().json, now); break;
     case protocol::event::info: owner.on_info(parser.json().json, now); break;
     case protocol::event::publish: begin_message(owner, now); break;
-    case protocol::event::subscribe: owner.on_subscribe(parser.subscribe(), now); break;
+    case protocol::event::subscribe:
+      owner.yield_if_late(table_work_of(parser.subscribe().subject), owner.upkeep_);
+      owner.on_subscribe(parser.subscribe(), now);
+      break;
     case protocol::event::unsubscribe: owner.on_unsubscribe(parser.unsubscribe(), now); break;
     case protocol::event::ping: owner.on_ping(now); break;
     case protocol::event::pong: owner.keepalive_.on_pong(now); break;

@@ -197,6 +197,7 @@ void client_session::on_unsubscribe(const protocol::unsubscribe_op& op, instant 
     return;
   }
   pending_unsubscribe_ = known;
+  yield_if_late(table_work_of(known->subject->text()), upkeep_);
   // A client that drains must still get what other workers had sent by now.
   if (caught_up_bytes_ > 0 || barrier_.passes(barrier_wait::unsubscribe, *state_.progress)) {
     finish_unsubscribe(now);

@@ -182,15 +182,16 @@ void client_session::withdraw() {
   schedule_clean_up();
 }
 
-void client_session::clean_up(instant) {
+void client_session::upkeep(instant now) {
+  if (is_paused_for(pause_reason::turn)) resume(pause_reason::turn, now);
+  if (is_open() && !is_withdrawn()) return;
   if (!is_open()) {
     input_.release(*this);
     if (dialect_ != nullptr) dialect_->release_input();
     release_replies();
   }
   subscriptions_.remove_some();
-  if (subscriptions_.size() > 0)
-    return state_.tasks.defer(cleaning_, stream::work_class::transition);
+  if (subscriptions_.size() > 0) return state_.tasks.defer(upkeep_, stream::work_class::transition);
   if (!has_connection()) state_.destroy(*this);
 }
 

@@ -112,11 +112,10 @@ class client_session final : public publisher {
   }
   /// The subscriptions of an MQTT client stay until its close, because its session stores them.
   [[nodiscard]] bool is_withdrawn() const noexcept { return is_peer_gone() && dialect_ == nullptr; }
-  void schedule_clean_up() noexcept {
-    state_.tasks.wake(cleaning_, stream::work_class::transition);
-  }
-  /// Removes the subscriptions of a closed or withdrawn client, and at last the session.
-  void clean_up(instant);
+  void schedule_clean_up() noexcept { state_.tasks.wake(upkeep_, stream::work_class::transition); }
+  /// Resumes input that has yielded. Removes the subscriptions of a closed or withdrawn client, and
+  /// at last the session.
+  void upkeep(instant);
   [[nodiscard]] bool takes_info() const noexcept {
     return is_connected_ && has_ponged_ && connect_->protocol >= 1;
   }
@@ -233,7 +232,7 @@ class client_session final : public publisher {
   bool is_counted_in_account_ : 1 = false;  ///< towards the limit of connections
   client_input input_;
   client_meter meter_;
-  stream::job<client_session, &client_session::clean_up> cleaning_{*this};
+  stream::job<client_session, &client_session::upkeep> upkeep_{*this};
   std::unique_ptr<client_dialect> dialect_;  ///< null: it speaks the NATS protocol
 };
 

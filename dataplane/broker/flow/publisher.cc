@@ -23,6 +23,14 @@ void publisher::resume(pause_reason reason, instant now) {
   if (peer_ended_ && !left_unread_) close_at_end_of_stream(now);
 }
 
+void publisher::yield_if_late(std::size_t work, stream::task& resumer) noexcept {
+  work += untimed_work_;
+  untimed_work_ = static_cast<std::uint8_t>(work < changes_per_step ? work : 0);
+  if (work < changes_per_step || !is_open() || terms_.is_control || flow_.tasks.has_time()) return;
+  pause(pause_reason::turn);
+  flow_.tasks.defer(resumer);
+}
+
 void publisher::on_read(std::size_t left_bytes, instant now) {
   left_unread_ = left_bytes > 0;
   if (!is_open()) return flow_.counts.input_discarded_bytes.add(left_bytes);

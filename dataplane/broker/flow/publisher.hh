@@ -137,6 +137,9 @@ class publisher : public subscriber,
   /// As pause(), but the connection goes on, so that the peer's end is noticed.
   void hold(pause_reason) noexcept;
   void resume(pause_reason, instant now);
+  /// Counts work that the size of its input does not show (table_work_of). After the deadline
+  /// it pauses for pause_reason::turn, which `resumer` has to end.
+  void yield_if_late(std::size_t work, stream::task& resumer) noexcept;
   /// After reading. `left_bytes`: what the transport still holds of the bytes that were offered.
   void on_read(std::size_t left_bytes, instant now);
   /// Its end is decided: it waits for nothing any more, and nothing waits for it.
@@ -158,6 +161,7 @@ class publisher : public subscriber,
   void close_at_end_of_stream(instant now);
 
   bool is_peer_gone_ = false;
+  std::uint8_t untimed_work_ = 0;                 ///< see yield_if_late()
   std::uint16_t paused_ = 0;                      ///< pause_reason bits
   bool peer_ended_ = false;                       ///< closes when everything before is read
   bool left_unread_ = false;                      ///< see on_read()

@@ -111,29 +111,18 @@ void link_session::on_interest_line(std::string_view account, std::string_view o
       waiting->second.insert_or_assign(std::move(key), told.members);
     if (waiting->second.empty()) unknown_accounts_.erase(waiting);
   }
-  pace_changes();
+  yield_if_late(table_work_of(told.subject), upkeep_);
+  wait_for_full_lanes();
 }
 
 void link_session::set_interest(account_state& account, std::string_view origin,
                                 interest_change told) {
   const bool is_wanted = told.members > 0;
-  untimed_changes_ += table_work_of(told.subject) - 1;
   if (!wanted_.is_open() || (is_wanted && !charges_.admits(account, told.subject, told.queue)))
     return;
   if (wanted_.set(account, origin, told))
     charges_.on_change(account, told.subject, told.queue, is_wanted);
   if (!is_wanted && told.queue.empty()) state_.bridge.pulls().on_unsubscribed(id(), told.subject);
-}
-
-void link_session::pace_changes() {
-  if (++untimed_changes_ >= changes_per_step) {
-    untimed_changes_ = 0;
-    if (!state_.tasks.has_time()) {
-      pause(pause_reason::turn);
-      state_.tasks.defer(upkeep_);
-    }
-  }
-  wait_for_full_lanes();
 }
 
 void link_session::wait_for_full_lanes() {

@@ -239,9 +239,6 @@ class link_session : public publisher,
   void take_subscribe(const protocol::route_subscribe_op&, instant now);
   /// Applies one line of interest. `origin`: empty for the peer's own clients.
   void on_interest_line(std::string_view account, std::string_view origin, const interest_change&);
-  /// After each change: the peer waits if it may cause no more of them now, because other workers
-  /// have to catch up or the iteration would get too long.
-  void pace_changes();
   [[nodiscard]] bool may_begin_message(const protocol::route_message_op&, instant now);
   void count_input(account_state&, std::size_t messages, std::size_t bytes) noexcept;
   /// Applies the account's mappings and service imports first.
@@ -254,7 +251,6 @@ class link_session : public publisher,
 
   links& links_;
   stream::job<link_session, &link_session::upkeep> upkeep_{*this};
-  std::size_t untimed_changes_ = 0;  ///< of interest, since the clock was read
   link_succession succession_{*this, links_.ending()};
   std::optional<unsigned> number_;       ///< of a registered route
   std::string reason_;                   ///< why it was closed, if close_for() said so
