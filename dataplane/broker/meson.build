@@ -46,6 +46,7 @@ broker_lib = static_library('broker',
   'tenants/remote_accounts.cc', 'tenants/system_imports.cc', 'trace/message_trace.cc',
   'flow/input_drain.cc', 'link/link_succession.cc',
   'engine/server_table.cc', 'engine/source_requests.cc',
+  'publish/confirmed_fanouts.cc',
   include_directories: root_include, cpp_args: packet_path_args + ['-fno-plt'],
   dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep, s2_dep],
   sources: mqtt_sources, override_options: in_groups)

@@ -6,6 +6,8 @@
 
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
+#include <cstring>
 
 namespace wirebird::crossing {
 
@@ -17,7 +19,34 @@ class lane {
   lane(std::size_t bytes, unsigned producer, shared_worker_set& senders)
       : ring(bytes), senders_(senders), producer_(producer) {}
 
+  /// Each entry is a record, followed by its stamp (lane_clock.hh).
   byte_ring ring;
+
+  [[nodiscard]] static byte_view record_of(byte_view entry) noexcept {
+    return entry.first(entry.size() - stamp_bytes);
+  }
+  [[nodiscard]] static std::uint64_t stamp_of(byte_view entry) noexcept {
+    std::uint64_t stamp = 0;
+    std::memcpy(&stamp, entry.last(stamp_bytes).data(), stamp_bytes);
+    return stamp;
+  }
+
+  // Producer: the functions of byte_ring, for a record with a stamp.
+  [[nodiscard]] std::size_t record_bytes_max() const noexcept {
+    return ring.record_bytes_max() - stamp_bytes;
+  }
+  [[nodiscard]] mutable_bytes reserve(std::size_t size) noexcept {
+    const mutable_bytes entry = ring.reserve(size + stamp_bytes);
+    return reserved_ = entry.empty() ? entry : entry.first(size);
+  }
+  void shorten(std::size_t size) noexcept {
+    ring.shorten(size + stamp_bytes);
+    reserved_ = reserved_.first(size);
+  }
+  void commit(std::uint64_t stamp) noexcept {
+    std::memcpy(reserved_.data() + reserved_.size(), &stamp, stamp_bytes);
+    ring.commit();
+  }
 
   /// Producer: hands over all complete records, and tells the consumer to look at this lane.
   void publish() noexcept {
@@ -47,8 +76,12 @@ class lane {
   }
 
  private:
+  static constexpr std::size_t stamp_bytes = sizeof(std::uint64_t);
+
   alignas(cache_line_bytes) std::atomic<bool> producer_waits_{false};
   std::atomic<unsigned> congestion_{0};
+  // Only the producer uses this cache line.
+  alignas(cache_line_bytes) mutable_bytes reserved_;
   shared_worker_set& senders_;
   unsigned producer_;
 };

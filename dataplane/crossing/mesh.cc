@@ -22,7 +22,8 @@ peer_workers mesh::peers_of(std::size_t worker) noexcept {
                      detached_bytes_max_,
                      hash_key_,
                      &routes_,
-                     &ending_};
+                     &ending_,
+                     clock_.get()};
   for (std::size_t other = 0; other < workers(); ++other)
     if (other != worker)
       place.others.push_back({static_cast<unsigned>(other), &lane_between(worker, other),

@@ -4,6 +4,7 @@
 #include "dataplane/crossing/doorbell.hh"
 #include "dataplane/crossing/ending_links.hh"
 #include "dataplane/crossing/lane.hh"
+#include "dataplane/crossing/lane_clock.hh"
 #include "dataplane/crossing/route_numbers.hh"
 #include "dataplane/crossing/worker_set.hh"
 
@@ -37,6 +38,7 @@ struct peer_workers {
   siphash_key hash_key{};
   route_numbers* routes = nullptr;
   ending_links* ending = nullptr;
+  lane_clock* clock = nullptr;
 };
 
 /// The lanes and bells between all workers of a process: one lane for every ordered pair. Made on
@@ -87,6 +89,7 @@ class mesh {
   siphash_key hash_key_{};
   route_numbers routes_;
   ending_links ending_;
+  std::unique_ptr<lane_clock> clock_ = std::make_unique<lane_clock>();
   std::unique_ptr<workers_by_cpu> cpus_ = std::make_unique<workers_by_cpu>();
   std::vector<shared_worker_set> senders_;  ///< by receiver
   std::vector<std::unique_ptr<doorbell>> doorbells_;

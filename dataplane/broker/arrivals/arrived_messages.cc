@@ -60,10 +60,12 @@ std::string_view take_text(const char*& at, std::size_t bytes) noexcept {
     const auto kind = static_cast<lane_entry>(*at);
     if (kind == lane_entry::message) [[likely]]
       at = take_message(message, at, now);
-    else if (kind == lane_entry::text)
+    else if (kind == lane_entry::item)
+      at = take_item(message, head, at, now);
+    else if (with_.fanouts.may_append_to_links())
       at = take_link_text(message, at, now);
     else
-      at = take_item(message, head, at, now);
+      break;
   }
   with_.output.end();
   with_.flow.counts.worker_messages_received.add(messages_);
@@ -124,7 +126,8 @@ inline const char* arrived_messages::take_message(publication& message, const ch
   ++messages_;
   match_result& plan = with_.interest.plan_for({subject, head.hash, message.from.account->id});
   std::optional<std::size_t> done = 0;
-  if (plan.is_direct() && !may_be_reply_of_server(item.reply)) [[likely]]
+  if (plan.is_direct() && with_.fanouts.may_append() && !may_be_reply_of_server(item.reply))
+      [[likely]]
     done = with_.fanouts.append_arrived(message, plan, group, now);
   if (done) [[unlikely]] {
     message.hash = head.hash;

@@ -24,39 +24,62 @@ std::size_t further_table_work(byte_view record) noexcept {
 }  // namespace
 
 bool lane_reader::receive_from_all(instant now) {
-  lanes_.unread.add(lanes_.senders->take());
-  bool any = false;
-  for (const unsigned worker : lanes_.unread) any = receive_from(lanes_[worker], now) || any;
-  return any;
+  if (has_no_records()) return false;
+  const crossing::worker_set read = take_turn(now);
+  report_congestion(read);
+  while (!waiting_.empty() && merge_.has_reached(waiting_.front().stamp)) {
+    publisher* const reader = flow_.find_publisher(waiting_.front().connection);
+    waiting_.pop_front();
+    if (reader != nullptr) reader->on_older_delivered(now);
+  }
+  return !read.empty();
 }
 
-bool lane_reader::receive_from(worker_link& from, instant now) {
-  crossing::byte_ring& ring = from.to.in->ring;
+[[gnu::noinline]] bool lane_reader::admit_more(publisher& reader, std::size_t unread_bytes,
+                                               instant now) {
+  reader.set_admitted_bytes(lanes_.all.empty() ? SIZE_MAX : unread_bytes);
+  if (lanes_.all.empty() || has_no_records()) return true;
+  // After a turn that has left records, the lanes continue in the next iteration.
+  if (merge_.empty()) take_turn(now);
+  if (!merge_.empty() && reader.is_open()) {
+    waiting_.push_back({lanes_.clock->now(), reader.id()});
+    reader.pause_for_order();
+  }
+  return reader.may_read();
+}
+
+crossing::worker_set lane_reader::take_turn(instant now) {
+  crossing::worker_set read;
   std::size_t taken = 0;
-  bool is_late = false;
-  const auto is_out_of_budget = [&] { return from.is_stalled || is_late; };
-  for (std::size_t timed = 0; !is_out_of_budget();) {
-    byte_view record = ring.front();
-    if (record.empty()) {
-      lanes_.unread.remove(from.to.worker);
-      break;
+  for (merge_.start(); !merge_.empty();) {
+    worker_link& from = merge_.oldest_lane();
+    if (from.is_stalled) break;
+    if (taken >= bytes_per_step) {
+      if (!tasks_.has_time()) break;
+      taken = 0;
     }
+    byte_view record = merge_.oldest_record();
     if (crossing::kind_of(record) == crossing::record_kind::detached)
       record = crossing::read_detached(record).record;
     taken += std::max(record.size(), record_cost_bytes);
     taken += record_cost_bytes * further_table_work(record);
-    if (apply(from, record, now)) ring.pop();
-    if (taken - timed < bytes_per_step) continue;
-    timed = taken;
-    is_late = !tasks_.has_time();
+    read.add(from.to.worker);
+    if (!apply(from, record, now)) break;
+    merge_.pop();
   }
-  if (taken == 0) return false;
-  lanes_.unacknowledged.add(from.to.worker);
-  const unsigned congestion = is_out_of_budget() ? std::min(from.congestion + 1, congestion_max)
-                                                 : std::max(from.congestion, 1U) - 1;
-  if (std::exchange(from.congestion, congestion) != congestion)
-    from.to.in->set_congestion(congestion);
-  return true;
+  lanes_.unacknowledged.add(read);
+  return read;
+}
+
+void lane_reader::report_congestion(crossing::worker_set lanes) noexcept {
+  for (const unsigned worker : lanes) {
+    worker_link& from = lanes_[worker];
+    const unsigned congestion = from.is_stalled || !merge_.empty()
+                                    ? std::min(from.congestion + 1, congestion_max)
+                                    : std::max(from.congestion, 1U) - 1;
+    if (std::exchange(from.congestion, congestion) != congestion)
+      from.to.in->set_congestion(congestion);
+  }
 }
 
 bool lane_reader::apply(worker_link& from, byte_view record, instant now) {

@@ -1,6 +1,9 @@
 #pragma once
 
+#include "dataplane/base/ring_queue.hh"
 #include "dataplane/broker/arrivals/arrived_messages.hh"
+#include "dataplane/broker/arrivals/lane_merge.hh"
+#include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/peers/route_table.hh"
 #include "dataplane/broker/peers/worker_links.hh"
 
@@ -28,7 +31,8 @@ class route_signal_listener {
   ~route_signal_listener() = default;
 };
 
-/// Takes the records off the lanes from other workers and applies them. One worker.
+/// Takes the records off the lanes from other workers and applies them, oldest first. The input of
+/// this worker's connections waits for all older records (crossing/README.md). One worker.
 class lane_reader {
  public:
   lane_reader(flow_state& flow, subscriptions& interest, link_interest& linked, route_table& routes,
@@ -43,6 +47,11 @@ class lane_reader {
 
   /// Runs before this worker's clients are read. returns: whether there was any record.
   bool receive(instant now) { return !lanes_.all.empty() && receive_from_all(now); }
+  /// Applies the records that are older than the unread input of a connection, which is paused if
+  /// that takes too long. returns: whether it may process its admitted_bytes() now.
+  [[nodiscard]] bool admit(publisher& reader, std::size_t unread_bytes, instant now) {
+    return reader.admitted_bytes() > 0 || admit_more(reader, unread_bytes, now);
+  }
 
   leaf_join_listener* leaf_joins = nullptr;
   route_signal_listener* route_signals = nullptr;
@@ -55,8 +64,20 @@ class lane_reader {
   /// An eighth of a lane still holds enough for full writes to the subscribers of a wide fan-out.
   static constexpr unsigned congestion_max = 3;
 
+  struct waiting_input {
+    std::uint64_t stamp = 0;  ///< taken after the read
+    std::uint64_t connection = 0;
+  };
+
+  [[nodiscard]] bool has_no_records() const noexcept {
+    return lanes_.unread.empty() && lanes_.senders->members().empty();
+  }
   bool receive_from_all(instant now);
-  bool receive_from(worker_link&, instant now);
+  [[nodiscard]] bool admit_more(publisher&, std::size_t unread_bytes, instant now);
+  /// Applies the records that have been released by now, while the scheduler has time.
+  /// returns: the lanes that it has read.
+  crossing::worker_set take_turn(instant now);
+  void report_congestion(crossing::worker_set lanes) noexcept;
   /// returns: false if the lane has stalled within the record, which then has to be read again.
   [[nodiscard]] bool apply(worker_link&, byte_view record, instant now);
   void on_link_interest(unsigned worker, const crossing::link_interest&);
@@ -70,6 +91,8 @@ class lane_reader {
   link_table& lanes_;
   stream::scheduler& tasks_;
   arrived_messages& messages_;
+  lane_merge merge_{lanes_};           ///< holds what the last turn has left
+  ring_queue<waiting_input> waiting_;  ///< oldest first
 };
 
 }  // namespace wirebird::broker

@@ -54,7 +54,8 @@ class account_bridge final : public no_responders_sink {
   void publish_from_link(publication& message, match_ref plan,
                          std::optional<std::string_view> queues, instant now) {
     on_remote_message(message, now);
-    if (plan->has_responses() && (!queues || !queues->empty())) message.item.count = 1;
+    if (plan->has_responses() && (!queues || !queues->empty() || plan->fan_out() > 0))
+      message.item.count = 1;
     if (plan->has_responses() && !(queues && is_for_groups_only(*queues))) [[unlikely]] {
       static_cast<void>(take_responses(message, waiter::connection, now));
       plan = interest_.match(message.key());  // a response may have ended a member

@@ -11,9 +11,9 @@ namespace wirebird::broker {
 
 void client_session::on_bytes(slice_queue& unread, instant now) {
   const session_traffic before = traffic_;
-  while (!unread.empty() && may_read()) {
+  while (!unread.empty() && may_read() && state_.arrivals.admit(*this, unread.size(), now)) {
     const slice& piece = unread.front();
-    std::string_view input = as_text(piece.bytes());
+    std::string_view input = as_text(piece.bytes()).substr(0, admitted_bytes());
     if (caught_up_bytes_ > 0) input = input.substr(0, caught_up_bytes_);
     const std::size_t offered = input.size();
     if (dialect_ != nullptr) [[unlikely]]
@@ -24,8 +24,9 @@ void client_session::on_bytes(slice_queue& unread, instant now) {
     const bool is_behind_unsubscribe =
         caught_up_bytes_ > 0 || barrier_.waits_for() == barrier_wait::unsubscribe;
     caught_up_bytes_ = is_behind_unsubscribe ? static_cast<std::uint32_t>(input.size()) : 0;
-    unread.consume(offered - input.size());
+    consume_admitted(unread, offered - input.size());
   }
+  state_.peers.release();
   count_input_since(before, now);
   on_read(unread.size(), now);
 }

@@ -116,7 +116,8 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
 }
 
 inline bool client_session::publishes_directly() const noexcept {
-  return !verbose_ && limiter_ == nullptr && !account().is_inspected && state_.routed.empty();
+  return !verbose_ && limiter_ == nullptr && !account().is_inspected && state_.routed.empty() &&
+         state_.fanouts.may_append();
 }
 
 [[gnu::noinline]] const char* client_session::take_item(publication& next, match_result& plan,

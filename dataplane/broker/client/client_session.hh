@@ -236,6 +236,6 @@ class client_session final : public publisher {
   std::unique_ptr<client_dialect> dialect_;  ///< null: it speaks the NATS protocol
 };
 
-static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1504);
+static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1512);
 
 }  // namespace wirebird::broker

@@ -8,6 +8,7 @@
 #include "dataplane/broker/flow/subscriber.hh"
 #include "dataplane/broker/flow/waiting_publishers.hh"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -29,6 +30,7 @@ enum class pause_reason : std::uint16_t {
   engine = 512,        ///< the storage engine is about to become ready
   storage = 1024,      ///< an MQTT client waits for JetStream
   predecessor = 2048,  ///< an earlier link of the same peer still has messages
+  order = 4096,        ///< other workers have sent messages that are older than its input
 };
 
 class login_party;
@@ -71,6 +73,16 @@ class publisher : public subscriber,
   /// Its unfinished message or line holds memory that others need.
   void on_unfinished_in_shortage(instant now);
   instant partial_since{};  ///< it has unfinished input, and could read, since then
+
+  // For the lane_reader.
+  [[nodiscard]] bool may_read() const noexcept { return is_open() && paused_ == 0; }
+  void pause_for_order() noexcept { pause(pause_reason::order); }
+  void on_older_delivered(instant now) { resume(pause_reason::order, now); }
+  /// returns: the number of unread bytes that need not wait for the lanes again.
+  [[nodiscard]] std::size_t admitted_bytes() const noexcept { return admitted_bytes_; }
+  void set_admitted_bytes(std::size_t bytes) noexcept {
+    admitted_bytes_ = static_cast<std::uint32_t>(std::min<std::size_t>(bytes, UINT32_MAX));
+  }
 
   // For the rate limiter.
   void pause_for_rate() noexcept;
@@ -132,7 +144,6 @@ class publisher : public subscriber,
   /// Whether operations that have been read still need this connection.
   [[nodiscard]] virtual bool is_busy() const noexcept { return false; }
 
-  [[nodiscard]] bool may_read() const noexcept { return is_open() && paused_ == 0; }
   void pause(pause_reason) noexcept;
   /// As pause(), but the connection goes on, so that the peer's end is noticed.
   void hold(pause_reason) noexcept;
@@ -140,6 +151,10 @@ class publisher : public subscriber,
   /// Counts work that the size of its input does not show (table_work_of). After the deadline
   /// it pauses for pause_reason::turn, which `resumer` has to end.
   void yield_if_late(std::size_t work, stream::task& resumer) noexcept;
+  void consume_admitted(slice_queue& unread, std::size_t bytes) noexcept {
+    admitted_bytes_ -= static_cast<std::uint32_t>(bytes);
+    unread.consume(bytes);
+  }
   /// After reading. `left_bytes`: what the transport still holds of the bytes that were offered.
   void on_read(std::size_t left_bytes, instant now);
   /// Its end is decided: it waits for nothing any more, and nothing waits for it.
@@ -161,10 +176,11 @@ class publisher : public subscriber,
   void close_at_end_of_stream(instant now);
 
   bool is_peer_gone_ = false;
-  std::uint8_t untimed_work_ = 0;                 ///< see yield_if_late()
-  std::uint16_t paused_ = 0;                      ///< pause_reason bits
-  bool peer_ended_ = false;                       ///< closes when everything before is read
-  bool left_unread_ = false;                      ///< see on_read()
+  std::uint8_t untimed_work_ = 0;  ///< see yield_if_late()
+  std::uint16_t paused_ = 0;       ///< pause_reason bits
+  bool peer_ended_ = false;        ///< closes when everything before is read
+  bool left_unread_ = false;       ///< see on_read()
+  std::uint32_t admitted_bytes_ = 0;
   std::unique_ptr<std::string> pending_replies_;  ///< replies that wait for memory
   std::unique_ptr<paced_publisher> paced_;        ///< null: no subscriber ever lagged
   std::unique_ptr<input_drain> drain_;

@@ -38,7 +38,7 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
   protocol::link_arguments named;
   const char* at = front.data();
   broker_state& state = owner.state_;
-  const bool is_direct = owner.terms().link == link_class::route;
+  const bool is_direct = owner.terms().link == link_class::route && state.fanouts.may_append();
   protocol::link_arguments first;
   std::uint64_t tally = 0;
   const auto scan = [&](const char* line, protocol::batch_item& out, std::uint64_t& hash,

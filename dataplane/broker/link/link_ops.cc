@@ -42,13 +42,14 @@ bool has_early_message(const slice_queue& unread) noexcept {
 void link_session::on_bytes(slice_queue& unread, instant now) {
   has_input_ = true;
   succession_.wait_for_predecessors(now);
-  while (!unread.empty() && may_read()) {
+  while (!unread.empty() && may_read() && state_.arrivals.admit(*this, unread.size(), now)) {
     const slice& piece = unread.front();
-    std::string_view input = as_text(piece.bytes());
+    std::string_view input = as_text(piece.bytes()).substr(0, admitted_bytes());
     const std::size_t offered = input.size();
     input_.parse(*this, piece, input, now);
-    unread.consume(offered - input.size());
+    consume_admitted(unread, offered - input.size());
   }
+  state_.peers.release();
   // The pause keeps a link that is reset before its registration. Without messages that is useless,
   // and a dead duplicate could replace a working route.
   if (!is_registered() && is_open() && has_early_message(unread)) connection_->pause_reading();

@@ -145,6 +145,7 @@ void mqtt_client::process_deferred() {
     process_packet(header, rest);
   }
   service_.state.output.end();
+  service_.state.peers.release();
   owner_.count_input_since(before, service_.now);
   if (!owner_.is_open()) return service_.state.counts.input_discarded_bytes.add(rest.size());
   deferred_->packets = rest;

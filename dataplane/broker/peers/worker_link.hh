@@ -40,7 +40,6 @@ struct worker_link {
   ring_queue<kept_message> kept;
   std::size_t kept_bytes = 0;
   detached_records detached;
-  std::uint64_t published = 0;      ///< end of the records that the other worker can see
   std::uint64_t consumed_seen = 0;  ///< its position when this worker asked to be woken
   bool is_stalled = false;          ///< its last message is still being delivered
   bool has_long_batches = false;    ///< the last record of messages was not a small one
@@ -56,7 +55,7 @@ struct worker_link {
 /// only the members of these sets, so its cost does not depend on the number of workers.
 struct link_table {
   explicit link_table(const crossing::peer_workers& place)
-      : self(place.self), all(place.others.size()), senders(place.senders) {
+      : self(place.self), all(place.others.size()), clock(place.clock), senders(place.senders) {
     for (std::size_t i = 0; i < all.size(); ++i) all[i].to = place.others[i];
   }
 
@@ -67,10 +66,12 @@ struct link_table {
 
   unsigned self;
   std::vector<worker_link> all;
+  crossing::lane_clock* clock;
   crossing::shared_worker_set* senders;  ///< have published records and may not be in `unread`
   crossing::worker_set unread;           ///< may have records for this worker, or are stalled
   crossing::worker_set unacknowledged;   ///< records were taken from them
-  crossing::worker_set written;          ///< were sent records in this iteration
+  crossing::worker_set unreleased;       ///< were sent records that they may not read yet
+  crossing::worker_set written;          ///< have got released records in this iteration
   crossing::worker_set holding;          ///< have a backlog, kept messages or detached records
   crossing::worker_set awaited;          ///< were asked to wake this worker when they take records
 };

@@ -81,15 +81,6 @@ void worker_links::push_backlog(worker_link& to) {
   --backed_up_;
 }
 
-namespace {
-
-void publish_to(worker_link& to) noexcept {
-  to.to.out->publish();
-  to.published = to.to.out->ring.produced();
-}
-
-}  // namespace
-
 /// Busy publishers leave a part of the lane free, so that a quiet one does not wait for room.
 bool worker_links::is_full_for_busy(const worker_link& to) const noexcept {
   const crossing::byte_ring& ring = to.to.out->ring;
@@ -132,7 +123,8 @@ void worker_links::close_outlet(unsigned worker) noexcept {
   std::memcpy(written.begin + offsetof(lane_batch, bytes), &bytes, sizeof bytes);
   worker_link& to = links_[worker];
   to.has_long_batches = 2 * bytes >= std::min(record_bytes_, detached_record_bytes_min);
-  if (!to.is_detaching) to.to.out->ring.shorten(bytes);
+  if (!to.is_detaching) to.to.out->shorten(bytes);
+  unreleased_bytes_ += bytes;
   commit(to);
   state_.counts.worker_messages_sent.add(written.messages);
 }
@@ -146,24 +138,24 @@ void worker_links::keep(unsigned worker, const stored_handle& message, std::size
 
 mutable_bytes worker_links::reserve(worker_link& to, std::size_t size) {
   close_outlet(to.to.worker);
-  crossing::byte_ring& ring = to.to.out->ring;
-  const bool fits_ring = size <= ring.record_bytes_max();
+  crossing::lane& lane = *to.to.out;
+  const bool fits_ring = size <= lane.record_bytes_max();
   if (!fits_ring || (size >= detached_record_bytes_min && detached_bytes_max_ > 0)) {
     const mutable_bytes room = reserve_detached(to, size);
     if (!room.empty() || !fits_ring) return room;
   }
-  return ring.reserve(size);
+  return lane.reserve(size);
 }
 
 mutable_bytes worker_links::reserve_detached(worker_link& to, std::size_t size) {
-  crossing::byte_ring& ring = to.to.out->ring;
+  crossing::lane& lane = *to.to.out;
   const std::size_t held = to.detached.bytes();
   const bool is_within_limits =
       held + size <= detached_bytes_max_ && detached_total_ + size <= detached_total_max;
   // A record that is too long for the ring must not depend on other lanes or on the arena.
-  const bool must_pass = size > ring.record_bytes_max() && to.detached.empty();
+  const bool must_pass = size > lane.record_bytes_max() && to.detached.empty();
   if (!is_within_limits && !must_pass) return {};
-  const mutable_bytes address = ring.reserve(crossing::size_of(crossing::detached{}));
+  const mutable_bytes address = lane.reserve(crossing::size_of(crossing::detached{}));
   if (address.empty()) return {};
   mutable_bytes room = to.detached.add_in_arena(size, state_.memory);
   if (room.empty() && must_pass) room = to.detached.add_on_heap(size);
@@ -176,12 +168,9 @@ mutable_bytes worker_links::reserve_detached(worker_link& to, std::size_t size) 
 }
 
 void worker_links::commit(worker_link& to) noexcept {
-  crossing::byte_ring& ring = to.to.out->ring;
-  ring.commit();
-  links_.written.add(to.to.worker);
-  const bool is_detached = std::exchange(to.is_detaching, false);
-  if (is_detached) to.detached.set_position(ring.produced());
-  if (is_detached || ring.produced() - to.published >= published_early_bytes) publish_to(to);
+  to.to.out->commit(links_.clock->now());
+  links_.unreleased.add(to.to.worker);
+  if (std::exchange(to.is_detaching, false)) to.detached.set_position(to.to.out->ring.produced());
 }
 
 void worker_links::release_acknowledged(worker_link& to) noexcept {
@@ -213,12 +202,16 @@ void worker_links::resume(instant now) {
   barriers_.check_known(now);
 }
 
-void worker_links::publish_changed() noexcept {
-  for (const unsigned worker : links_.written) {
-    worker_link& to = links_[worker];
-    if (to.published != to.to.out->ring.produced()) publish_to(to);
-  }
-  // Only now: the results of a record are on their way before the record is acknowledged.
+void worker_links::release_records() noexcept {
+  // A client may be closed within a batch, whose earlier messages lie in the open records.
+  for (const unsigned worker : opened_) close_outlet(worker);
+  for (const unsigned worker : links_.unreleased) links_[worker].to.out->publish();
+  links_.clock->release(self());
+  links_.written.add(std::exchange(links_.unreleased, {}));
+  unreleased_bytes_ = 0;
+}
+
+void worker_links::acknowledge() noexcept {
   for (const unsigned worker : links_.unacknowledged) {
     const worker_link& from = links_[worker];
     if (from.is_stalled) continue;

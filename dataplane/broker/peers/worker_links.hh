@@ -74,6 +74,7 @@ class worker_links final : public interest_listener,
   void close_outlet(unsigned worker) noexcept;
   void close_outlets() noexcept {
     for (const unsigned worker : opened_) close_outlet(worker);
+    if (unreleased_bytes_ >= released_early_bytes) release_records();
   }
   /// Keeps a message until the other worker has acknowledged the last record.
   void keep(unsigned worker, const stored_handle&, std::size_t bytes);
@@ -92,10 +93,17 @@ class worker_links final : public interest_listener,
 
   /// Continues what waited for other workers. Once per iteration, before connections are flushed.
   void resume(instant now);
-  /// Shows other workers the new records, and acknowledges theirs. Before clients get answers that
-  /// depend on it.
+  /// Lets other workers read the new records. A connection calls this at the end of each read,
+  /// because a transport may send output that confirms those records at any time afterwards.
+  void release() noexcept {
+    if (!links_.unreleased.empty() || !opened_.empty()) release_records();
+  }
+  /// Releases the new records, and acknowledges those of other workers. Before clients get answers
+  /// that depend on it.
   void publish() noexcept override {
-    if (!links_.written.empty() || !links_.unacknowledged.empty()) publish_changed();
+    release();
+    // Only now: the results of a record are on their way before the record is acknowledged.
+    if (!links_.unacknowledged.empty()) acknowledge();
   }
   /// Publishes the rest and wakes workers that sleep. At the end of the iteration.
   void wake_peers() noexcept;
@@ -104,8 +112,8 @@ class worker_links final : public interest_listener,
   /// Other workers have taken everything and hold no memory of this one.
   [[nodiscard]] bool is_settled() const noexcept;
 
-  /// So many bytes of records are published before the end of the iteration.
-  static constexpr std::size_t published_early_bytes = 4096;
+  /// So many bytes of messages are released at the end of a batch, before the read is finished.
+  static constexpr std::size_t released_early_bytes = 4096;
   /// A lane counts as full when its records refer to so many bytes of payload: all of it still
   /// reaches a subscriber after its publishers were asked to wait.
   static constexpr std::size_t referred_bytes_max = std::size_t{2} << 20U;
@@ -127,7 +135,8 @@ class worker_links final : public interest_listener,
   template <typename Record>
   void push_surely(worker_link&, const Record&);
   [[nodiscard]] mutable_bytes add_to_backlog(worker_link&, std::size_t size);
-  void publish_changed() noexcept;
+  void release_records() noexcept;
+  void acknowledge() noexcept;
   void push_backlog(worker_link&);
   /// returns: space for a record, or an empty span when there is none now. commit() must follow.
   [[nodiscard]] mutable_bytes reserve(worker_link&, std::size_t size);
@@ -146,6 +155,7 @@ class worker_links final : public interest_listener,
   std::size_t record_bytes_ = arena::block_bytes_max;
   std::size_t detached_bytes_max_;  ///< of one lane
   std::size_t detached_total_ = 0;
+  std::size_t unreleased_bytes_ = 0;  ///< in records of messages
   pending_requests requests_;
   std::array<lane_outlet, crossing::mesh::workers_max> outlets_;
   crossing::worker_set opened_;

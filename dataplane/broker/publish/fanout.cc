@@ -56,8 +56,9 @@ fanout::~fanout() {
   const link_source* const source = message.from.link;
   const bool is_from_route =
       source != nullptr && those.queues && !contains(message.receivers(), link_class::route);
-  if (!plan.is_direct() || !message.suits_outlets() || those.waits != waiter::connection ||
-      holds(*message.from.here) || (!is_from_route && (source != nullptr || those.queues)))
+  if (!plan.is_direct() || !message.suits_outlets() || !may_append() ||
+      those.waits != waiter::connection || holds(*message.from.here) ||
+      (!is_from_route && (source != nullptr || those.queues)))
     return publish_budgeted(message, plan, those, 0, now);
   std::uint32_t done = 1;
   was_taken_ = true;
@@ -90,8 +91,18 @@ fanout::~fanout() {
     at.steps = is_for_plain ? plan.plain().size() : 0;
   }
   if (is_for_plain) peers_.add_plain(to_, message, plan);
+  if (message.item.count > 1 && (to_.workers != 0 || !to_.elsewhere.empty()))
+    send_repeats(at, message, now);
   was_taken_ = !run(at, message, to_, now) || at.is_taken;
   return was_taken_;
+}
+
+[[gnu::noinline]] void fanout::send_repeats(cursor& at, publication& message, instant now) {
+  enter(at, message, now);
+  if (!holds(*message.from.here) && output_.lanes.reserve(message, to_))
+    at.is_taken = output_.lanes.send(message, to_, 0);
+  else
+    message.item.count = 1;
 }
 
 [[gnu::noinline, gnu::flatten]] bool fanout::append_to_link(const publication& message,
@@ -164,6 +175,7 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
     if (!send_to_links(at, message, to.own_links)) return false;
     if (to.empty()) return true;
   }
+  if (at.yields_lanes) return false;
   if (at.has_filtered_member || wants_no_responders(message))
     return send_and_await(at, message, to);
   at.is_taken = true;

@@ -4,6 +4,7 @@
 #include "dataplane/base/random.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/publish/batch_output.hh"
+#include "dataplane/broker/publish/confirmed_fanouts.hh"
 #include "dataplane/broker/publish/link_text.hh"
 #include "dataplane/broker/publish/peer_choice.hh"
 #include "dataplane/broker/subjects/match_result.hh"
@@ -108,6 +109,10 @@ class fanout final : private stream::task {
     return std::min<std::size_t>(
         {arena::block_bytes_max, lanes_.record_bytes(), flow_.marks.backlog});
   }
+  /// Whether no message has to wait for an older one, which append() and append_arrived() require.
+  [[nodiscard]] bool may_append() const noexcept { return confirmed_.empty(); }
+  /// The same for finished bytes that another worker has written for a link.
+  [[nodiscard]] bool may_append_to_links() const noexcept { return !confirmed_.has_links(); }
   [[nodiscard]] bool has_unfinished() const noexcept { return !unfinished_.empty(); }
   /// returns: the number of the oldest one (subscriptions::next_walk). requires: has_unfinished().
   [[nodiscard]] std::uint64_t oldest() noexcept { return unfinished_.front().number; }
@@ -124,10 +129,15 @@ class fanout final : private stream::task {
     bool has_unfiltered_member = false;  ///< a chosen member on another worker takes everything
     bool has_filtered_member = false;    ///< a chosen member on another worker may refuse it
     bool has_remote_link = false;        ///< a link of another worker gets it
+    bool yields_lanes = false;           ///< an older fan-out without a waiter uses the lanes first
     unsigned lane = 0;                   ///< the worker whose lane waits
+
+    /// Whether the steps include queue groups, which may add destinations.
+    [[nodiscard]] bool chooses_members() const noexcept {
+      return steps > 0 && steps > plan->plain().size();
+    }
   };
-  struct unfinished final : list_hook<unfinished_tag> {
-    publication message;
+  struct unfinished final : list_hook<unfinished_tag>, confirmed_fanouts::entry {
     cursor at;
     destinations to;
     match_ref plan;                        ///< keeps that of `at`
@@ -169,6 +179,9 @@ class fanout final : private stream::task {
                         instant now);
   /// Sends it to the destinations in `to_`, which outlets could not serve.
   void publish_to_rest(publication&, match_result& plan, bool is_taken, instant now);
+  /// Sends repeated messages to the other workers before any subscriber here can confirm them. If
+  /// a lane lacks room, the item is reduced to its first message.
+  void send_repeats(cursor&, publication&, instant now);
   /// Takes the steps up to `end`.
   void advance(cursor&, publication&, destinations&, std::size_t end);
 
@@ -198,6 +211,19 @@ class fanout final : private stream::task {
   /// Keeps the fan-out for resume(). returns: false if it was given up for lack of memory.
   [[nodiscard]] bool defer(cursor&, publication&, destinations&);
   [[nodiscard]] bool admits_unattended(const publication&) noexcept;
+  [[nodiscard]] static bool may_be_confirmed(const cursor& at,
+                                             const publication& message) noexcept {
+    return at.waits != waiter::connection || message.item.count > 1;
+  }
+  /// Whether the item could overtake one of `confirmed_`.
+  [[nodiscard]] bool follows_confirmed(const cursor&, const destinations&) noexcept;
+  void track_confirmed(unfinished&) noexcept;
+  void enter(const cursor& at, publication& message, instant now) {
+    if (at.steps > narrow_steps)
+      output_.enter_as_bulk(message, now);
+    else
+      output_.enter(message, now);
+  }
   void recycle(unfinished&) noexcept;
 
   flow_state& flow_;
@@ -208,6 +234,7 @@ class fanout final : private stream::task {
   peer_choice& peers_;
   random& choices_;
   no_responders_sink* no_responders_ = nullptr;
+  confirmed_fanouts confirmed_;
   destinations to_;                                        ///< of the item that is being published
   const publisher* last_waiting_ = nullptr;                ///< see holds()
   intrusive_list<unfinished, unfinished_tag> unfinished_;  ///< oldest first

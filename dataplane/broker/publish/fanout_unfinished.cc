@@ -21,13 +21,30 @@ bool fanout::admits_unattended(const publication& message) noexcept {
   // A large payload for a single subscriber is not shared.
   if (message.item.is_large() && at.steps + to.own_links.size() > 1)
     static_cast<void>(message.store(flow_));
-  const bool is_behind = at.waits == waiter::none
-                             ? message.from.account->unattended_places > 0
-                             : at.waits == waiter::connection && holds(*message.from.here);
-  if ((is_behind && message.store(flow_)) || !take_turn(at, message, to, now))
+  if (at.waits == waiter::none) at.yields_lanes = message.from.account->unattended_places > 0;
+  const bool is_behind = at.waits == waiter::connection && holds(*message.from.here);
+  // A few links come first, so that other messages for them need not wait for a wide fan-out.
+  if (!to.own_links.empty() && may_be_confirmed(at, message) && !is_behind &&
+      to.own_links.size() <= narrow_steps && may_append_to_links() && !at.chooses_members()) {
+    enter(at, message, now);
+    static_cast<void>(send_to_links(at, message, to.own_links));
+  }
+  const bool must_wait = is_behind || (!may_append() && follows_confirmed(at, to));
+  if ((must_wait && message.store(flow_)) || !take_turn(at, message, to, now))
     return !defer(at, message, to);
   if (!at.is_taken) on_not_taken(at, message, now);
   return true;
+}
+
+[[gnu::noinline]] bool fanout::follows_confirmed(const cursor& at,
+                                                 const destinations& to) noexcept {
+  if (confirmed_.has_links() && (!to.own_links.empty() || at.chooses_members())) return true;
+  return at.done < at.steps && confirmed_.may_reach(at.plan->plain());
+}
+
+void fanout::track_confirmed(unfinished& one) noexcept {
+  if (may_be_confirmed(one.at, one.message))
+    confirmed_.update(one, one.at.done < one.at.steps, !one.to.own_links.empty());
 }
 
 bool fanout::yields(publication& message) {
@@ -38,10 +55,7 @@ bool fanout::yields(publication& message) {
 }
 
 bool fanout::take_turn(cursor& at, publication& message, destinations& to, instant now) {
-  if (at.steps > narrow_steps)
-    output_.enter_as_bulk(message, now);
-  else
-    output_.enter(message, now);
+  enter(at, message, now);
   // The subscribers of a stride share one copy of the text.
   while (at.done < at.steps) {
     advance(at, message, to, std::min(at.steps, at.done + narrow_steps));
@@ -111,6 +125,7 @@ void fanout::unfinished::keep_names(std::size_t own_links, std::size_t elsewhere
     message.from.account->unattended_places += kept->places;
   }
   flow_.counts.fanouts_split.add();
+  track_confirmed(*kept);
   unfinished_.push_back(*kept.release());
   return true;
 }
@@ -141,8 +156,8 @@ void fanout::resume(bool has_time, instant now) {
     publisher* const connection = connection_of(one);
     const bool is_unattended = one.at.waits == waiter::none;
     account_state* const account = one.message.from.account;
-    const bool is_behind = is_unattended ? account->blocked_in_pass == passes_
-                                         : connection != nullptr && connection == blocked;
+    one.at.yields_lanes = is_unattended && account->blocked_in_pass == passes_;
+    const bool is_behind = connection != nullptr && connection == blocked;
     const std::size_t before = one.at.done;
     const std::size_t own_links = one.to.own_links.size();
     const std::size_t elsewhere = one.to.elsewhere.size();
@@ -153,6 +168,7 @@ void fanout::resume(bool has_time, instant now) {
     const bool is_finished = may_run && take_turn(one.at, one.message, one.to, now);
     if (may_run && needs_time) has_time = tasks_.has_time();
     output_.end();
+    if (may_run && needs_time) track_confirmed(one);
     if (!is_finished) {
       // The lists only grow until the last step; then they are sorted.
       if (one.at.done < one.at.steps)

@@ -4,6 +4,7 @@
 #include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/put_text.hh"
 
+#include <algorithm>
 #include <bit>
 #include <cstring>
 
@@ -29,6 +30,21 @@ std::size_t lane_delivery::assignment::bytes() const noexcept {
   std::size_t sum = 0;
   for (const destination& one : list) sum += sizeof(lane_destination) + one.group.size();
   return sum;
+}
+
+bool lane_delivery::reserve(const publication& message, const destinations& to) {
+  crossing::worker_set workers(to.workers);
+  for (const destination& one : to.elsewhere) workers.add(one.worker());
+  for (const unsigned worker : workers) {
+    const auto links = std::ranges::count(to.elsewhere, worker, &destination::worker);
+    const std::size_t bytes = item_front_bytes(message.item) + message.item.bodies_bytes() +
+                              static_cast<std::size_t>(links) * sizeof(lane_destination);
+    const lane_outlet& out = lanes_.outlet_to(worker);
+    if (static_cast<std::size_t>(out.end - out.at) < bytes &&
+        !open(worker, message, origin_of(message), bytes))
+      return false;
+  }
+  return true;
 }
 
 [[gnu::noinline]] bool lane_delivery::send(publication& message, destinations& to,

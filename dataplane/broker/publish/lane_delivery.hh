@@ -78,6 +78,9 @@ class lane_delivery {
     return end - bytes;
   }
 
+  /// returns: whether send() will find room on all lanes. requires: a small item for plain
+  /// subscriptions.
+  [[nodiscard]] bool reserve(const publication&, const destinations& to);
   /// Sends the item to each other worker in `to` whose lane has room, and removes those
   /// destinations. `question`: see lane_item. returns: whether no worker is left. Without
   /// memory to store a large message, the message is lost to the other workers, and counted.

@@ -1,0 +1,148 @@
+// The order between publishers of different workers (dataplane/crossing/README.md).
+#include "dataplane/crossing/mesh.hh"
+#include "dataplane/crossing/records.hh"
+#include "tests/broker/world.hh"
+
+#include <string>
+
+namespace wirebird::broker {
+namespace {
+
+class publisher_order : public testing::Test {
+ protected:
+  ~publisher_order() override {
+    for (world* const each : {&low, &high, &target}) each->broker_->shutdown(each->now);
+    settle();
+  }
+  world_options at(unsigned worker) {
+    world_options given;
+    given.place = lanes.peers_of(worker);
+    given.ids = &ids;
+    given.clock_step = overdue;
+    return given;
+  }
+  void settle() {
+    for (int i = 0; i < 20; ++i)
+      for (world* const each : {&low, &high, &target}) each->settle();
+  }
+  client subscribed(world& on, const std::string& subject, int times = 1) {
+    client made = on.connect_quiet();
+    for (int i = 1; i <= times; ++i)
+      made.on_wire().send("SUB " + subject + " " + std::to_string(i) + "\r\n");
+    settle();
+    return made;
+  }
+
+  const std::string in_order = "MSG a 1 1\r\n1\r\nMSG a 1 1\r\n2\r\n";
+  counted_ids ids;
+  crossing::mesh lanes{3};
+  world low{at(0)};
+  world high{at(1)};
+  world target{at(2)};
+  client on_low = low.connect_quiet();
+  client on_high = high.connect_quiet();
+  client on_target = target.connect_quiet();
+};
+
+TEST_F(publisher_order, lanes_are_read_by_age) {
+  client reader = subscribed(target, "a");
+  EXPECT_EQ(on_high.ask("PUB a 1\r\n1\r\nPING\r\n"), "PONG\r\n");
+  on_low.send("PUB a 1\r\n2\r\n");
+  settle();
+  EXPECT_EQ(reader.take(), in_order);
+}
+
+TEST_F(publisher_order, input_follows_a_record_that_arrives_within_the_iteration) {
+  client reader = subscribed(target, "a");
+  target.begin_step();
+  EXPECT_EQ(on_high.ask("PUB a 1\r\n1\r\nPING\r\n"), "PONG\r\n");
+  on_target.on_wire().send("PUB a 1\r\n2\r\n");
+  target.end_step();
+  settle();
+  EXPECT_EQ(reader.take(), in_order);
+}
+
+TEST_F(publisher_order, input_waits_for_older_records_but_not_for_newer_ones) {
+  client reader = subscribed(target, "a");
+  subscribed(target, "other");
+  const auto fill = [this] {
+    for (int i = 0; i < 100; ++i) on_high.send("PUB other 0\r\n\r\n");
+  };
+  fill();
+  on_high.send("PUB a 1\r\n1\r\n");
+  on_target.on_wire().send("PUB a 1\r\n2\r\n");
+  target.step();
+  ASSERT_TRUE(on_target.on_wire().paused);
+  fill();
+  on_high.send("PUB a 1\r\n3\r\n");
+  on_target.on_wire().send("PUB a 1\r\n4\r\n");
+  settle();
+  EXPECT_EQ(reader.take(), in_order + "MSG a 1 1\r\n3\r\nMSG a 1 1\r\n4\r\n");
+}
+
+TEST_F(publisher_order, a_wide_fanout_from_a_lane_delays_only_its_own_subscriptions) {
+  subscribed(target, "a.wide", 2000);
+  client reader = subscribed(target, "a.*");
+  client other = subscribed(target, "b");
+  on_high.send("PUB a.wide 0\r\n\r\n");
+  on_low.send("PUB a.lane 0\r\n\r\n");
+  on_target.on_wire().send("PUB b 0\r\n\r\nPUB a.here 0\r\n\r\n");
+  for (int i = 0; i < 3; ++i) target.step();
+  EXPECT_EQ(other.take(), "MSG b 1 0\r\n\r\n");
+  EXPECT_EQ(reader.take(), "");
+  settle();
+  EXPECT_EQ(reader.take(), "MSG a.wide 1 0\r\n\r\nMSG a.lane 1 0\r\n\r\nMSG a.here 1 0\r\n\r\n");
+}
+
+// The first subscriber gets both messages long before the last one gets any.
+TEST_F(publisher_order, repeated_messages_of_a_wide_fanout_confirm_each_other) {
+  client first = subscribed(target, "a.wide");
+  subscribed(target, "a.wide", 2000);
+  client near = subscribed(target, "a.*");
+  client far = subscribed(low, "a.*");
+  on_target.on_wire().send("PUB a.wide 0\r\n\r\nPUB a.wide 0\r\n\r\nPING\r\n");
+  first.on_wire().send("PING\r\n");
+  for (int i = 0; i < 3; ++i) {
+    for (world* const each : {&target, &low, &high}) each->step();
+  }
+  const std::string both = "MSG a.wide 1 0\r\n\r\nMSG a.wide 1 0\r\n\r\n";
+  ASSERT_EQ(first.take(), both + "PONG\r\n");
+  first.on_wire().send("PUB a.seen 0\r\n\r\n");
+  settle();
+  EXPECT_EQ(near.take(), both + "MSG a.seen 1 0\r\n\r\n");
+  EXPECT_EQ(far.take(), both + "MSG a.seen 1 0\r\n\r\n");
+}
+
+TEST_F(publisher_order, a_full_lane_holds_back_only_a_message_that_nothing_confirms) {
+  client near = subscribed(high, "a");
+  client far = subscribed(target, "a");
+  std::string burst;
+  for (int i = 0; i < 40'000; ++i) burst += "PUB a 1\r\n1\r\n";
+  on_high.send(burst);
+  ASSERT_GT(high.counts().worker_queues_full.value(), 0U);
+  target.settle();
+  target.advance(20ms);
+  near.on_wire().drain();
+  const std::size_t seen = near.take().size();
+  EXPECT_GT(seen, 0U);
+  EXPECT_LE(seen, far.take().size() + in_order.size() / 2);
+  settle();
+}
+
+// The sender may be preempted between the lanes of two workers.
+TEST_F(publisher_order, a_record_is_not_read_before_its_release) {
+  const crossing::peer_workers place = lanes.peers_of(0);
+  crossing::lane& out = *place.others.back().out;
+  crossing::write(out.reserve(crossing::size_of(crossing::resume{})), crossing::resume{});
+  out.commit(place.clock->now());
+  out.publish();
+  place.clock->release(1);
+  target.step();
+  EXPECT_LT(out.ring.consumed(), out.ring.produced());
+  place.clock->release(0);
+  target.step();
+  EXPECT_EQ(out.ring.consumed(), out.ring.produced());
+}
+
+}  // namespace
+}  // namespace wirebird::broker
