@@ -19,6 +19,7 @@ std::string running_test() {
 
 checker::checker(simulation& world) : world_(world) {
   add_delivery_rules(*this);
+  add_order_rule(*this);
   add_progress_rules(*this);
   add_mqtt_rules(*this);
 }

@@ -56,6 +56,8 @@ class checker {
 
 /// The rules about each single delivery, in delivery_rules.cc.
 void add_delivery_rules(checker&);
+/// The order between publishers, in order_rule.cc.
+void add_order_rule(checker&);
 /// The rules about what must have happened by the end of a period, in progress_rules.cc.
 void add_progress_rules(checker&);
 /// The rules about retained messages and sessions, in mqtt_rules.cc.
