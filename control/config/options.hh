@@ -98,7 +98,7 @@ struct cluster_options {
   duration backoff_max = duration::zero();   ///< pauses between attempts double up to this; 0: 1 s
   duration user_timeout = duration::zero();  ///< closes a route that leaves bytes unacknowledged so
                                              ///< long; 0: TCP's own limit
-  std::uint32_t connections_per_peer = 16;   ///< the route and its data connections
+  std::uint32_t connections_per_peer = 1;    ///< the route and its data connections
   duration ping_interval{};                  ///< 0: as for clients; so for the next two
   std::uint32_t ping_max = 0;
   duration write_deadline{};

@@ -101,7 +101,8 @@ class cluster_in_memory {
         host.tell(control);
         host.set_info(R"({"server_id":"N)" + std::to_string(node) + "\"}", added.now());
       }
-      for (std::size_t other = 0; other < node; ++other) add_route(node, other);
+      for (std::size_t other = 0; other < node; ++other)
+        add_route(node, other, rules.route.connections_max);
     }
   }
 
@@ -139,9 +140,9 @@ class cluster_in_memory {
   /// The ids of one connection at the dialling end and at the accepting end.
   using connection_ids = std::pair<std::uint64_t, std::uint64_t>;
 
-  void add_route(std::size_t from, std::size_t to) {
+  void add_route(std::size_t from, std::size_t to, unsigned connections) {
     const connection_ids route = add_connection(from, to, {});
-    for (std::size_t i = 1; i < workers_per_node_; ++i) add_connection(from, to, route);
+    for (unsigned i = 1; i < connections; ++i) add_connection(from, to, route);
   }
   connection_ids add_connection(std::size_t from, std::size_t to, connection_ids route) {
     const socket dials = open(from);

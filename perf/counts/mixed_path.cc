@@ -26,8 +26,8 @@ constexpr auto mixed_rows = std::to_array<mixed_workload>({
     {"ticks, 1 worker", ticks},
     {"ticks, 4 workers", ticks, 4},
     {"ticks, route", ticks, 4, 2},
-    {"ticks, route of 2 workers", ticks, 2, 2},
-    {"ticks, route of 8 workers", ticks, 8, 2},
+    {"ticks, route of 2 workers", ticks, 2, 2, 2},
+    {"ticks, route of 8 workers", ticks, 8, 2, 8},
     {"ticks, 3 nodes", ticks, 1, 3},
     {"ticks, 3 nodes of 4 workers", ticks, 4, 3},
     {"jobs, 1 worker", jobs},
@@ -48,7 +48,7 @@ constexpr auto mixed_rows = std::to_array<mixed_workload>({
 
 options rules_of(const mixed_workload& what) {
   options rules;
-  rules.route.connections_max = 16;
+  rules.route.connections_max = what.connections;
   if (!what.is_restricted) return rules;
   rules.login.required = true;
   rules.account_table = std::make_shared<const accounts::account_table>(

@@ -18,6 +18,7 @@ struct mixed_workload {
   std::size_t workers = 1;  ///< of each node
   /// With two, publishers are on one and subscribers on the other. With more, both are spread.
   std::size_t nodes = 1;
+  unsigned connections = 1;  ///< of each route
   bool is_pedantic = false;
   bool is_restricted = false;  ///< clients are in an account and have four publish rules
   bool has_churn = false;      ///< one SUB and one UNSUB accompany each write of a publisher

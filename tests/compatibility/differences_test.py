@@ -43,8 +43,8 @@ MIGRATION = [
     ('wirebird -t', True, False, probes.is_valid, logins('users: []')),
     ('SIGTERM', 0, 1, probes.exit_code_of_sigterm),
 ]
-# The first two rows depend on timing, and the last is no difference from 2.15.1.
-WITHOUT_A_CASE = ['max_pending', 'connections_per_peer', 'reported_version']
+# The first row depends on timing, and the last is no difference from 2.15.1.
+WITHOUT_A_CASE = ['max_pending', 'reported_version']
 
 OTHERS = [
     ('UNSUB', 2, 1, probes.deliveries_of_two_imports_after_unsub_1),

@@ -17,7 +17,7 @@ def serving(workers):
     server = Server(workers=workers, config=f'''
         write_deadline: "10m", max_pending: 200MB
         accounts {{ SYS {{}} }}, system_account: SYS
-        cluster {{ name: east, listen: "127.0.0.1:{ports['route']}" }}
+        cluster {{ name: east, listen: "127.0.0.1:{ports['route']}", connections_per_peer: 2 }}
         gateway {{ name: east, listen: "127.0.0.1:{ports['gateway']}", {slow} }}
         leafnodes {{ listen: "127.0.0.1:{ports['leaf']}", {slow} }}''')
     server.ports = ports

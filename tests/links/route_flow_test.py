@@ -29,13 +29,14 @@ def wait_for_connections(server, count, peer=None):
     return wait_for(f'{count} connections', workers)
 
 
-def pair(workers=(2, 2), top='', inside=''):
+def pair(workers=(2, 2), top='', inside='', connections=8):
     """The second server dials the first."""
     ports, servers = (free_port(), free_port()), []
     for port, count in zip(ports, workers):
         routes = f'routes: ["nats://r:secret@127.0.0.1:{ports[0]}"]' if servers else ''
         servers.append(Server(workers=count, config=f'''{top}
-            cluster {{ name: c, listen: "127.0.0.1:{port}"\n{inside}\n{routes} }}'''))
+            cluster {{ name: c, listen: "127.0.0.1:{port}", connections_per_peer: {connections}
+                      {inside}\n{routes} }}'''))
         servers[-1].route_port = port
     return servers
 
@@ -67,7 +68,7 @@ def test_each_worker_has_a_connection_with_tls_a_login_and_compression():
 
 
 def test_the_cap_leaves_workers_on_the_route():
-    first, second = pair((3, 3), inside='connections_per_peer: 2')
+    first, second = pair((3, 3), connections=2)
     wait_for_connections(first, 2)
     expect_requests(first, second)
     expect(len(flow_of(first)['connections']), 2)
@@ -130,7 +131,7 @@ def test_a_burst_waits_for_the_storage_engine_of_another_node():
 
 def test_queue_groups_avoid_a_frozen_node_beside_nats_server():
     asking, stopping, foreign = cluster([WIREBIRD, WIREBIRD, newest()], workers=2)
-    wait_for_connections(asking, 2, 'c2')
+    wait_for_connections(asking, 1, 'c2')
     assert 'connections' not in flow_of(asking, 'c3')
     members = [each.client().subscribe('work q') for each in (stopping, foreign)]
     publisher = asking.client()

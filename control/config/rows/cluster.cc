@@ -293,7 +293,7 @@ constexpr std::array cluster_table{
            {"1 to 64", flag_kind::number, read_connections_per_peer,
             current<&options::cluster, &cluster_options::connections_per_peer>},
            applied_to_cluster,
-           "Maximum connections to each Wirebird peer, one for each worker; applies to new routes"},
+           "Connections of each new Wirebird route; only 1 keeps the order between publishers"},
     option{"user_timeout",
            "",
            "",
