@@ -59,6 +59,10 @@ struct server_info {
   std::string domain;
   std::vector<std::string> connect_urls;
   bool ldm = false;
+  /// The server offers libwirebird a handover. The client repeats the key in an INFO of its own
+  /// once it has subscribed elsewhere. The server then withdraws the client's queue members, but
+  /// still delivers the messages that are under way.
+  bool has_handover = false;
   bool connect_info = false;     ///< this INFO answers a CONNECT, and has the next two members
   std::string remote_account{};  ///< the client's account
   bool acc_is_sys = false;       ///< that is the system account
@@ -90,6 +94,7 @@ struct server_info {
     of.add_if_set("xkey", self.xkey);
     of.add_if_set("api_lvl", self.api_level);
     of.add_if_set("wirebird", self.wirebird_version);
+    of.add_if_set("wirebird_handover", self.has_handover);
   }
 };
 

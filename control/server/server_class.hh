@@ -73,7 +73,7 @@ class server {
   bool serve_ocsp();
   void enter_lame_duck();
   [[nodiscard]] bool is_leaving() const noexcept { return snapshots_.now().identity.ldm; }
-  /// Lame duck. returns: whether all clients have left.
+  /// Logs the progress of lame duck mode. returns: whether it is finished.
   bool is_alone();
   /// returns: the exit code if the signal ends the server.
   std::optional<int> obey(int signal);
@@ -113,6 +113,7 @@ class server {
   waiting_reloads reloads_;
   bool is_ready_ = false;
   instant closing_at_ = never;  // end of a lame duck's grace period
+  instant next_progress_line_{};
   std::shared_ptr<ports_file> ports_file_;
   socket_file socket_file_;
   control_link control_{loop_, log_};

@@ -22,6 +22,8 @@ constexpr duration quiet_time = std::chrono::milliseconds(500);
 constexpr duration leaving_check_interval = std::chrono::milliseconds(50);
 /// A worker counts a grace period from the beginning of the iteration in which the order arrives.
 constexpr duration iteration_time_max = std::chrono::milliseconds(10);
+constexpr duration first_progress_line_delay = std::chrono::seconds(1);
+constexpr duration progress_line_interval = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -103,9 +105,10 @@ void server::enter_lame_duck() {
                             .grace = grace,
                             .length = options_.leave.length - grace});
   control_.events().on_lame_duck();
+  next_progress_line_ = begin + first_progress_line_delay;
   workers_.when_confirmed([this, begin, grace] {
     if (route_registry* const routes = cluster_.routes()) routes->on_leaving();
-    closing_at_ = workers_.clients_left() == 0 ? never : begin + grace;
+    closing_at_ = workers_.leave_progress().clients == 0 ? never : begin + grace;
   });
 }
 
@@ -117,7 +120,17 @@ bool server::is_alone() {
     log_.info("Closing existing clients");
     closing_at_ = never;
   }
-  return workers_.clients_left() == 0;
+  const broker::lame_duck_progress left = workers_.leave_progress();
+  if (left.is_finished && left.timeouts > 0)
+    log_.warning("Lame duck mode: connections closed before they were quiet: " +
+                 std::to_string(left.timeouts));
+  if (!left.is_finished && worker::read_clock() >= next_progress_line_) {
+    next_progress_line_ = worker::read_clock() + progress_line_interval;
+    log_.info("Lame duck mode: clients left: " + std::to_string(left.clients) +
+              ", queue members on standby: " + std::to_string(left.standby_members) +
+              ", links with unconfirmed messages: " + std::to_string(left.links));
+  }
+  return left.is_finished;
 }
 
 std::optional<int> server::obey(int signal) {

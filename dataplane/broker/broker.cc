@@ -2,6 +2,8 @@
 
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/client_state.hh"
+#include "dataplane/broker/lame_duck/lame_duck.hh"
+#include "dataplane/broker/lame_duck/queue_handover.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/mqtt_service.hh"
@@ -31,6 +33,9 @@ broker::broker(const options& rules, const protocol::server_info& identity, aren
       engine_(*state_, links_),
       leaves_(*state_, links_) {
   state_->destroy = [this](client_session& gone) { destroy(gone); };
+  state_->on_client_moving = [this](std::uint64_t client, instant now) {
+    handover().add_moving_client(client, now);
+  };
 }
 
 broker::~broker() = default;
@@ -223,19 +228,18 @@ void broker::tell_next(instant now) {
   if (to_tell_ > 0) state_->tasks.wake(telling_, stream::work_class::background);
 }
 
-void broker::leave(duration grace, duration length, instant now) {
-  leaving_.emplace(static_cast<client_closer&>(*this), state_->timers, state_->choices);
-  leaving_->begin(grace, length, now);
+queue_handover& broker::handover() {
+  if (handover_ == nullptr) handover_ = std::make_unique<queue_handover>(*state_);
+  return *handover_;
 }
 
-std::size_t broker::close_some(std::size_t count, instant now) {
-  for (std::size_t i = sessions_.size(); i > 0 && count > 0; --i) {
-    client_session& next = *sessions_[i - 1];
-    if (!next.is_open() || (next.is_about_to_close() && !next.is_peer_gone())) continue;
-    if (!next.is_peer_gone()) --count;
-    next.close_after_input(close_reason::server_shutdown, last_input_time_max, now);
-  }
-  return state_->open;
+void broker::leave(duration grace, duration length, instant now) {
+  leaving_ =
+      std::make_unique<lame_duck>(*state_, sessions_, links_, handover(), grace, length, now);
+}
+
+lame_duck_progress broker::leave_progress() const noexcept {
+  return leaving_ == nullptr ? lame_duck_progress{.is_finished = true} : leaving_->progress();
 }
 
 void broker::finish_input(instant now) {
@@ -251,6 +255,7 @@ bool broker::is_finishing_input() const noexcept {
 
 void broker::shutdown(instant now) {
   leaving_.reset();
+  handover_.reset();
   state_->is_shut_down = true;
   state_->bridge.shutdown();
   if (mqtt_ != nullptr) mqtt_->shutdown();

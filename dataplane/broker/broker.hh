@@ -5,7 +5,6 @@
 #include "dataplane/base/random.hh"
 #include "dataplane/base/siphash.hh"
 #include "dataplane/base/timer_wheel.hh"
-#include "dataplane/broker/client/lame_duck.hh"
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/engine/engine_links.hh"
 #include "dataplane/broker/events.hh"
@@ -30,7 +29,9 @@ namespace wirebird::broker {
 class auth_client;
 class client_session;
 struct client_state;
+class lame_duck;
 class mqtt_service;
+class queue_handover;
 class traffic_insight;
 
 /// The broker of one worker: accepts connections, speaks the NATS client protocol on them, and
@@ -39,7 +40,7 @@ class traffic_insight;
 ///
 /// Lives on one worker's thread; its timers and tasks are in the wheel and the scheduler that are
 /// handed in. An idle client uses no arena memory.
-class broker final : public stream::acceptor, private client_closer {
+class broker final : public stream::acceptor {
  public:
   /// All references outlive the broker, except `options`, and `identity`, which only has to live
   /// until the next apply(). `identity`: what INFO says, except `headers`, `max_payload` and the
@@ -89,9 +90,11 @@ class broker final : public stream::acceptor, private client_closer {
   void review(const auth::user_mapping& successors) noexcept;
   /// A review goes on. Clients that only wait for a verdict do not count.
   [[nodiscard]] bool is_reviewing() const noexcept;
-  /// Lame duck mode: after `grace`, closes clients one after another, at least one a second, so
-  /// that none is left `length` later. Once.
+  /// Begins lame duck mode (lame_duck.hh), which closes the clients after `grace` and ends at most
+  /// `length` later. Once, on every worker.
   void leave(duration grace, duration length, instant now);
+  /// requires: leave() was called.
+  [[nodiscard]] lame_duck_progress leave_progress() const noexcept;
   /// Prepares a shutdown: every connection processes the input that has arrived by now.
   void finish_input(instant now);
   [[nodiscard]] bool is_finishing_input() const noexcept;
@@ -177,7 +180,7 @@ class broker final : public stream::acceptor, private client_closer {
   void destroy(client_session&);
   void tell_next(instant now);
   void review_next(instant now);
-  std::size_t close_some(std::size_t count, instant now) override;
+  [[nodiscard]] queue_handover& handover();
 
   std::unique_ptr<client_state> state_;
   links links_;
@@ -193,7 +196,8 @@ class broker final : public stream::acceptor, private client_closer {
   bool reviews_again_ = false;  ///< an account has changed during the review
   stream::job<broker, &broker::tell_next> telling_{*this};
   stream::job<broker, &broker::review_next> reviewing_{*this};
-  std::optional<lame_duck> leaving_;
+  std::unique_ptr<queue_handover> handover_;  ///< null until a client is to leave
+  std::unique_ptr<lame_duck> leaving_;
   std::vector<std::unique_ptr<client_session>> sessions_;
   std::unique_ptr<client_session> control_;  ///< wirebird-control; null: it is not connected
   std::vector<std::unique_ptr<client_session>> internals_;

@@ -62,7 +62,8 @@ struct counters {
   counter deliveries_no_memory;      ///< messages lost for a subscriber that keeps up: no memory
   counter reads_paused_no_memory;    ///< times that reading from a client stopped: no memory
   counter input_discarded_bytes;     ///< bytes received but not processed when a connection closed
-  counter input_timeouts;  ///< connections closed before their last input could be processed
+  counter input_timeouts;      ///< connections closed before their last input could be processed
+  counter lame_duck_timeouts;  ///< connections that lame duck mode closed before they were quiet
   counter partial_messages_evicted;  ///< clients closed: incomplete message, and memory short
 
   counter rate_limit_pauses;       ///< times that reading from a client stopped: its rate limit
@@ -210,6 +211,7 @@ struct counters {
     visit("rate_limit_pauses", rate_limit_pauses);
     visit("input_discarded_bytes", input_discarded_bytes);
     visit("input_timeouts", input_timeouts);
+    visit("lame_duck_timeouts", lame_duck_timeouts);
     visit("policy_dropped_msgs", policy_dropped_msgs);
     visit("policy_dropped_bytes", policy_dropped_bytes);
     visit("mqtt_connections", mqtt_connections);

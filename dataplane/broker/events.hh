@@ -13,6 +13,12 @@
 
 namespace wirebird::broker {
 
+/// What the workers know of each other in lame duck mode.
+struct lame_duck_workers {
+  std::atomic<std::size_t> with_ending_input{0};  ///< they still publish for closing clients
+  std::atomic<std::size_t> drained{0};            ///< they have nothing more for the links
+};
+
 /// Numbers the connections of all workers, and counts the clients that are open. Called on any
 /// worker's thread, so an implementation is an atomic counter. Ids are never reused.
 class id_source {
@@ -35,6 +41,7 @@ class id_source {
   /// Open clients of all workers.
   [[nodiscard]] std::size_t open() const noexcept { return open_.load(std::memory_order_relaxed); }
   [[nodiscard]] client_roster& roster() noexcept { return roster_; }
+  [[nodiscard]] lame_duck_workers& lame_duck() noexcept { return lame_duck_; }
 
  protected:
   ~id_source() = default;
@@ -42,6 +49,7 @@ class id_source {
  private:
   std::atomic<std::size_t> open_{0};
   client_roster roster_;
+  lame_duck_workers lame_duck_;
 };
 
 /// A client or link as the log names it. Views are good during the call only.

@@ -95,12 +95,6 @@ inline constexpr std::size_t trace_bytes_max = 32 * 1024;
 /// reload waits 2 s for them.
 inline constexpr duration surplus_wait_max = 3s;
 
-// Lame duck (lame_duck.hh).
-/// Longest time from one closed client to the next, even if there is more time.
-inline constexpr duration leave_interval_max = 1s;
-/// Shortest time; with more clients than it allows, several are closed at a time.
-inline constexpr duration leave_interval_min = 10ms;
-
 // Output of all clients together (eviction.hh).
 /// Eviction frees up to this part of the limit, so that it does not run for every message.
 inline constexpr std::size_t eviction_fraction = 8;

@@ -68,6 +68,7 @@ struct route_state {
   bool is_silent = false;     ///< queue groups avoid the peer
   bool is_leaving = false;    ///< one of the two servers shuts down
   bool is_rejected = false;   ///< closed for a cause, so its data connections discard their input
+  bool is_lame_duck = false;  ///< the peer is in lame duck mode
   std::uint64_t link = 0;     ///< connection id
 };
 

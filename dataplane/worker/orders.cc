@@ -4,6 +4,14 @@
 
 namespace wirebird::worker {
 
+void orders::publish(const broker::lame_duck_progress& progress) noexcept {
+  clients_left_.store(progress.clients, std::memory_order_relaxed);
+  standby_members_.store(progress.standby_members, std::memory_order_relaxed);
+  links_left_.store(progress.links, std::memory_order_relaxed);
+  timeouts_.store(progress.timeouts, std::memory_order_relaxed);
+  has_left_.store(progress.is_finished, std::memory_order_release);
+}
+
 void orders::obey(worker& self, instant now) {
   if (reviewing_ && !self.broker.is_reviewing()) {
     reviewing_ = false;
@@ -35,11 +43,11 @@ void orders::obey(worker& self, instant now) {
       }
       if (self.sockets) self.sockets->stop_listening(self.local_clients);
       self.broker.leave(next.grace, next.length, now);
-      clients_left_.store(self.broker.open_sessions(), std::memory_order_relaxed);
+      publish(self.broker.leave_progress());
     }
     if (!reviewing_) done_.fetch_add(1, std::memory_order_release);
   }
-  if (leaving_) clients_left_.store(self.broker.open_sessions(), std::memory_order_relaxed);
+  if (leaving_) publish(self.broker.leave_progress());
 }
 
 }  // namespace wirebird::worker

@@ -4,6 +4,7 @@
 #include "dataplane/base/spsc_ring.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/options.hh"
+#include "dataplane/broker/summaries.hh"
 #include "dataplane/worker/tls_stages.hh"
 #include "protocol/server_info.hh"
 
@@ -56,9 +57,13 @@ class orders {
   [[nodiscard]] bool are_done() const noexcept {
     return done_.load(std::memory_order_acquire) == given_;
   }
-  /// Lame duck: clients that are still connected; valid once the order is carried out.
-  [[nodiscard]] std::size_t clients_left() const noexcept {
-    return clients_left_.load(std::memory_order_relaxed);
+  /// Valid once the order for lame duck mode is carried out.
+  [[nodiscard]] broker::lame_duck_progress leave_progress() const noexcept {
+    const bool is_finished = has_left_.load(std::memory_order_acquire);
+    return {clients_left_.load(std::memory_order_relaxed),
+            standby_members_.load(std::memory_order_relaxed),
+            links_left_.load(std::memory_order_relaxed), timeouts_.load(std::memory_order_relaxed),
+            is_finished};
   }
 
   // The worker's side.
@@ -66,12 +71,18 @@ class orders {
   void obey(worker&, instant now);
 
  private:
+  void publish(const broker::lame_duck_progress&) noexcept;
+
   spsc_ring<order, waiting_max> waiting_;
   std::uint64_t given_ = 0;  // the main thread's
   bool leaving_ = false;     // the worker's
   bool reviewing_ = false;   // likewise: the last order is not finished
   std::atomic<std::uint64_t> done_{0};
   std::atomic<std::size_t> clients_left_{0};
+  std::atomic<std::size_t> standby_members_{0};
+  std::atomic<std::size_t> links_left_{0};
+  std::atomic<std::uint64_t> timeouts_{0};
+  std::atomic<bool> has_left_{false};
 };
 
 }  // namespace wirebird::worker

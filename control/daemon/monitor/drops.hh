@@ -25,6 +25,7 @@ inline constexpr drop drops[] = {
     {"broker.slow_consumers_output_limit", "client", "output_limit"},
     {"broker.partial_messages_evicted", "client", "half_message_in_shortage"},
     {"broker.input_timeouts", "client", "input_timeout"},
+    {"broker.lame_duck_timeouts", "client", "lame_duck_timeout"},
     {"broker.stale_connections", "client", "stale"},
     {"broker.connections_exceeded", "client", "max_connections"},
     {"broker.connections_no_memory", "client", "no_memory_for_another"},

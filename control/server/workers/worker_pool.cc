@@ -114,9 +114,16 @@ bool worker_pool::have_obeyed() const {
   });
 }
 
-std::size_t worker_pool::clients_left() const {
-  std::size_t sum = 0;
-  for (const auto& each : workers_) sum += each->thread.told().clients_left();
+broker::lame_duck_progress worker_pool::leave_progress() const {
+  broker::lame_duck_progress sum{.is_finished = true};
+  for (const auto& each : workers_) {
+    const broker::lame_duck_progress part = each->thread.told().leave_progress();
+    sum.clients += part.clients;
+    sum.standby_members += part.standby_members;
+    sum.links += part.links;
+    sum.timeouts += part.timeouts;
+    sum.is_finished = sum.is_finished && part.is_finished;
+  }
   return sum;
 }
 

@@ -50,8 +50,8 @@ class worker_pool {
   [[nodiscard]] bool probe();
   /// The first worker announces the port's addresses again. It does not wait for that.
   void announce_addresses();
-  /// Lame duck: number of clients still connected.
-  [[nodiscard]] std::size_t clients_left() const;
+  /// The sum over all workers.
+  [[nodiscard]] broker::lame_duck_progress leave_progress() const;
   /// Turns waiting events into lines of the log and events for wirebird-control.
   void write_events();
   /// The same at the end, with the numbers of omitted errors. requires: stop().

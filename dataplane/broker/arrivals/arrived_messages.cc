@@ -245,9 +245,13 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
       return links_.own_links.push_back({other->peer, chosen.group});
   with_.output.enter(message, now);
   const std::size_t index = plan->index_of(chosen.group);
-  if (index == plan->groups() ||
-      !serve_one(plan->group(index).own_clients(), with_.choices,
-                 [&](subscription& one) { return with_.output.clients.to(one, message); }))
+  if (index != plan->groups() &&
+      serve_one(plan->group(index).own_clients(), with_.choices,
+                [&](subscription& one) { return with_.output.clients.to(one, message); }))
+    return;
+  if (!serve_any(plan->standby(index), with_.choices, [&](subscription& one) {
+        return one.kind == subscriber_kind::client && with_.output.clients.to(one, message);
+      }))
     on_member_gone(message, chosen, question, now);
 }
 
@@ -286,7 +290,12 @@ std::optional<destination> arrived_messages::next_member(const publication& mess
                                                          std::uint64_t tried) {
   const match_ref plan = with_.interest.match(message.key());
   const group_members members = plan->group_named(group);
-  const subscription* const at_worker = choose_untried(members, tried, with_.choices);
+  const std::size_t index = plan->index_of(group);
+  const subscription* at_worker = choose_untried(members, tried, with_.choices);
+  for (const subscription* const one : plan->standby(index))
+    if (at_worker == nullptr && one->kind == subscriber_kind::worker &&
+        (tried >> one->number & 1U) == 0)
+      at_worker = one;
   const std::uint64_t self = std::uint64_t{1} << with_.lanes.self();
   const auto at_link_of = [&](std::uint64_t workers) {
     return with_.peers.member_at_link(message, plan->link_members_named(group), workers, &*plan);
@@ -301,7 +310,7 @@ std::optional<destination> arrived_messages::next_member(const publication& mess
     return destination{clients_of_worker(origin_.worker), group};
   }
   if (at_worker != nullptr) return with_.peers.member_at(*at_worker);
-  if (const auto in_cluster = with_.peers.member_in_cluster(message, *plan, members))
+  if (const auto in_cluster = with_.peers.member_in_cluster(message, *plan, index))
     return in_cluster;
   return at_link_of(~tried | self);
 }

@@ -100,8 +100,11 @@ void client_session::refuse_login(instant now, std::string_view reason) {
 }
 
 void client_session::on_info(std::string_view json, instant now) {
-  protocol::server_info ignored;
-  if (protocol::read_info(json, ignored)) return;
+  if (protocol::server_info info; protocol::read_info(json, info)) {
+    if (info.has_handover && (is_asked_to_leave_ || state_.identity->ldm))
+      state_.on_client_moving(id(), now);
+    return;
+  }
   state_.counts.bad_json.add();
   close_with({}, "INFO cannot be read", close_reason::protocol_violation, now);
 }

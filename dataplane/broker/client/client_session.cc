@@ -109,6 +109,7 @@ void client_session::tell_info(instant now) {
 void client_session::ask_to_leave(instant now) {
   if (!is_open() || !takes_info()) return;
   state_.counts.infos_sent.add();
+  is_asked_to_leave_ = true;
   reply(state_.info_line(*this, info_purpose::leave), now);
 }
 

@@ -47,6 +47,7 @@ std::string client_state::info_line(const client_session& client, info_purpose p
   const login_rules& login = login_of(client);
   protocol::server_info info = *identity;
   info.ldm = info.ldm || purpose == info_purpose::leave;
+  info.has_handover = info.ldm && client.identity().lang == "wirebird";
   if (purpose == info_purpose::connected) {
     info.connect_info = true;
     info.remote_account = client.account().name;

@@ -48,6 +48,8 @@ struct client_state : broker_state {
   std::uint16_t info_number = 1;           ///< changes with what INFO tells all clients; may wrap
   protocol::limits limits_before_connect;  ///< of clients that have not sent CONNECT
   closed_sink* closed = nullptr;           ///< gets a summary of each closed client; null: none
+  /// A client asks for a handover; see server_info::has_handover.
+  std::function<void(std::uint64_t client, instant now)> on_client_moving;
   class logins logins;
   intrusive_list<client_login, review_tag> reviews;  ///< whose subscriptions are being checked
   stream_shadows shadows;

@@ -61,6 +61,11 @@ void keepalive::on_timer(instant now) {
   has_pinged_ = true;
   last_ping_out_ = now;
   ++unanswered_;
+  ++in_flight_;
+}
+
+void keepalive::request_receipt(instant now) {
+  if (owner_.send_ping(now)) until_receipt_ = ++in_flight_;
 }
 
 }  // namespace wirebird::broker

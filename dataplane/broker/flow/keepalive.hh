@@ -29,7 +29,12 @@ class keepalive final : public timer {
   void on_pong(instant now) noexcept {
     if (unanswered_ > 0) round_trip_ = now - last_ping_out_;
     unanswered_ = 0;
+    if (in_flight_ > 0) --in_flight_;
+    if (until_receipt_ > 0) --until_receipt_;
   }
+  /// Sends a PING now. The answers to earlier PINGs do not count as its receipt.
+  void request_receipt(instant now);
+  [[nodiscard]] bool awaits_receipt() const noexcept { return until_receipt_ > 0; }
   /// The answers to earlier PINGs may lie behind input that the server does not read yet.
   void forget_pings() noexcept { unanswered_ = 0; }
   /// returns: 0 if it is not measured yet.
@@ -43,6 +48,8 @@ class keepalive final : public timer {
   instant last_ping_out_{};  ///< to the peer; meaningful once has_pinged_
   duration round_trip_{};
   std::uint32_t unanswered_ = 0;
+  std::uint8_t in_flight_ = 0;      ///< PINGs; unlike with `unanswered_`, a PONG answers only one
+  std::uint8_t until_receipt_ = 0;  ///< PONGs
   bool has_pinged_ = false;
 };
 

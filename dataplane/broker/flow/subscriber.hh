@@ -73,6 +73,7 @@ class subscriber : public stream::handler,
   [[nodiscard]] const delivery_terms& terms() const noexcept { return terms_; }
   /// When the peer last sent an operation other than PING and PONG.
   [[nodiscard]] instant last_input() const noexcept { return last_input_; }
+  [[nodiscard]] instant last_delivery() const noexcept { return last_delivery_; }
   /// For monitoring. It includes deliveries, so it does not show that the peer is alive.
   [[nodiscard]] instant last_activity() const noexcept {
     return std::max(last_input_, last_delivery_);

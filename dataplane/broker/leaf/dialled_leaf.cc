@@ -11,12 +11,16 @@ namespace wirebird::broker {
 
 namespace {
 
+bool is_nats_server(const protocol::leaf_info& hub) {
+  return hub.go.starts_with("go");
+}
+
 /// What a hub permits beyond the allow lists in its INFO. Wirebird lists all that it permits, and
 /// an older nats-server may close the connection for any other subject.
 mqtt_subjects unlisted_mqtt_subjects(const protocol::leaf_info& hub, const leaf_rules& own) {
   if (own.allows_mqtt_subjects) return mqtt_subjects::all;
   const auto version = protocol::read_version(hub.version);
-  const bool exempts = hub.go.starts_with("go") && version && *version >= std::array{2U, 14U, 0U};
+  const bool exempts = is_nats_server(hub) && version && *version >= std::array{2U, 14U, 0U};
   return exempts ? mqtt_subjects::deliveries : mqtt_subjects::none;
 }
 
@@ -139,6 +143,7 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
         .cluster = first->cluster,
         .domain = first->domain,
         .has_jetstream = first->jetstream,
+        .takes_standby = !is_nats_server(*first),
         .has_headers = first->headers,
         .traces = first->proto >= protocol::tracing_route_proto,
         .is_isolated = remote_rules_.is_isolated},

@@ -123,7 +123,8 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
       {.origin = origin,
        .account = &account,
        .is_isolated = peer.is_isolated,
-       .takes_text = terms_.replies == nullptr && permissions_.lets_all_ordinary_out()}));
+       .takes_text = terms_.replies == nullptr && permissions_.lets_all_ordinary_out(),
+       .takes_standby = peer.takes_standby}));
   ++account.leaf_nodes;
   leaves_.on_joined();
   loops_.start(server_.identity->server_id, account, now);

@@ -39,6 +39,7 @@ class leaf_session : public link_session, private loop_listener, private link_fi
     std::string_view cluster;  ///< empty: it has none
     std::string_view domain;
     bool has_jetstream = false;
+    bool takes_standby = false;
     bool has_headers = false;
     bool traces = false;
     bool is_isolated = false;

@@ -25,6 +25,7 @@ struct announcement {
   std::string_view queue;     ///< empty: plain subscriptions
   std::uint32_t members = 0;  ///< the new total; 0: the interest has ended
   std::string_view origin{};  ///< for a route: the cluster of leaf nodes that has it
+  bool has_standby = false;   ///< no member is left except clients on standby
 };
 
 /// Which interest the peer of a link learns.
@@ -33,6 +34,7 @@ struct interest_view {
   std::uint64_t origin = 0;  ///< its own, which it never learns
   link_class of = link_class::none;
   class_set shown = 0;
+  bool takes_standby = false;  ///< see announcement::has_standby
 };
 
 /// Tells the links of one worker what this server wants: all of it at first, then each change. It

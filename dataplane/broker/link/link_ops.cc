@@ -79,7 +79,9 @@ void link_session::on_subscribe(const protocol::route_subscribe_op& op, instant 
     close_for({}, "Out of Memory", now);
     return;
   }
-  const std::uint32_t members = op.queue.empty() ? 1 : op.weight;
+  std::uint32_t members = op.queue.empty() ? 1 : op.weight;
+  const bool knows_standby = number_ ? view_.takes_standby : terms_.link == link_class::leaf;
+  if (members == 0 && knows_standby && op.origin.empty()) members = standby_only;
   // A peer without `lnocu` counts all origins together: its last RS- or LS- ends them all. A
   // subject for loop detection has only one, which it must keep so that it does not return there.
   const bool is_by_origin =

@@ -23,7 +23,7 @@ void append_operation(std::string& lines, const Op& op) {
 }  // namespace
 
 void append_route_interest(std::string& lines, std::string_view account, const announcement& told) {
-  if (told.members > 0)
+  if (told.members > 0 || told.has_standby)
     append_operation(lines, protocol::route_subscribe_op{told.origin, account, told.subject,
                                                          told.queue, told.members});
   else
@@ -82,7 +82,7 @@ bool link_session::register_link(const link_role& role) {
     output_form_.connection = this;
     return true;
   }
-  view_ = {this, source_.origin, of, interest_shown_to(of)};
+  view_ = {this, source_.origin, of, interest_shown_to(of), role.has_flow || role.takes_standby};
   if (role.is_isolated)
     view_.shown &= static_cast<class_set>(
         ~classes(link_class::leaf, link_class::routed_leaf, link_class::hub));

@@ -37,7 +37,8 @@ struct link_role {
   bool is_isolated = false;          ///< the peer learns no interest of leaf nodes
   bool has_flow = false;             ///< both ends have offered FLOW
   bool is_data = false;              ///< it only carries messages for a route
-  bool takes_text = false;  ///< see link_peer; no permission may depend on an ordinary subject
+  bool takes_text = false;     ///< see link_peer; no permission may depend on an ordinary subject
+  bool takes_standby = false;  ///< see announcement::has_standby; FLOW implies it
 };
 
 /// One connection to another server, with all that routes, leaf nodes and gateways have in common:
@@ -103,6 +104,11 @@ class link_session : public publisher,
   std::optional<std::size_t> audience_place;
 
   // For links.
+  /// Sends a PING, whose PONG proves that the peer has read all earlier messages.
+  void request_receipt(instant now) { keepalive_.request_receipt(now); }
+  [[nodiscard]] bool awaits_receipt() const noexcept {
+    return is_open() && !is_withdrawn_ && keepalive_.awaits_receipt();
+  }
   /// The snapshot has other accounts: applies the interest that had to wait for them.
   void follow_accounts();
   /// Applies reloaded settings, or closes the link if they need another handshake.

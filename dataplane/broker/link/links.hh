@@ -49,6 +49,10 @@ class links final {
   void sweep();
   /// See publisher::finish_input().
   void finish_input(instant now);
+  /// Asks the other servers that have got messages to confirm them.
+  void request_receipts(instant now);
+  /// returns: the links that lack their receipt and have made progress since that time.
+  [[nodiscard]] std::size_t missing_receipts(instant progress_since);
   /// The snapshot has other accounts.
   void follow_accounts();
   /// Tells `sink` of what peers want in the next `slots` of the subject table, with account,

@@ -11,6 +11,14 @@
 
 namespace wirebird::broker {
 
+namespace {
+
+std::uint32_t active_of(std::uint32_t members) noexcept {
+  return members == standby_only ? 0 : members;
+}
+
+}  // namespace
+
 void peer_interest::open(link_peer own, std::optional<unsigned> route) {
   route_ = route;
   own_ = &state_.linked.add(std::move(own));
@@ -25,7 +33,7 @@ bool peer_interest::set(account_state& account, std::string_view origin, interes
     const std::uint32_t before = state_.linked.set(*own_, told);
     if (before != told.members && is_account_edge(own_->of))
       for (const stream_source& source : account.streams)
-        change_import(account, source, subject, told.queue, told.members - before);
+        change_import(account, source, subject, told.queue, told.weight() - active_of(before));
     if ((before > 0) == (told.members > 0)) return false;
   }
   const std::size_t step = told.members > 0 ? 1 : std::size_t(-1);
@@ -112,7 +120,7 @@ void peer_interest::add_imports(account_state& account) {
     for (const subscription* const entry : own_->entries)
       if (account_of(entry->subject->text()) == account.id)
         change_import(account, source, plain_subject(entry->subject->text()), entry->group->text(),
-                      entry->weight);
+                      active_of(link_interest::members(*entry)));
   }
 }
 

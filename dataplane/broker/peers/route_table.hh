@@ -63,6 +63,10 @@ class route_table {
     states_[route].is_silent = is_silent;
     change(states_[route]);
   }
+  void set_lame_duck(unsigned route) {
+    states_[route].is_lame_duck = true;
+    change(states_[route]);
+  }
   void set_leaving(unsigned route) noexcept { states_[route].is_leaving = true; }
   void on_closed(unsigned route, bool is_rejected) {
     crossing::route_state closed = states_[route];

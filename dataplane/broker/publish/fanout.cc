@@ -182,23 +182,37 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
   return output_.lanes.send(message, to, at.question);
 }
 
+[[gnu::always_inline]] inline bool fanout::offer_to(subscription& member, cursor& at,
+                                                    publication& message, destinations& to) {
+  if (member.kind == subscriber_kind::client) {
+    if (!output_.clients.to(member, message)) return false;
+    at.is_taken = true;
+    return true;
+  }
+  if (!peers_.add(to, peers_.member_at(member))) return false;
+  (member.filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
+  return true;
+}
+
 [[gnu::noinline]] bool fanout::serve_group(cursor& at, publication& message, destinations& to,
                                            std::size_t index, bool with_routes) {
   const group_members all = at.plan->group(index);
-  const auto offer = [&](subscription& one) {
-    if (one.kind == subscriber_kind::client) {
-      if (!output_.clients.to(one, message)) return false;
-      at.is_taken = true;
-      return true;
-    }
-    if (!peers_.add(to, peers_.member_at(one))) return false;
-    (one.filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
-    return true;
-  };
+  const auto offer = [&](subscription& one) { return offer_to(one, at, message, to); };
   if (serve_one(with_routes ? all : all.clients(), choices_, offer)) [[likely]]
     return true;
-  if (!peers_.add(to, peers_.member_at_link(message, at.plan->link_members(index))) &&
-      !(with_routes && peers_.add(to, peers_.member_at_silent_peer(all))))
+  if (!peers_.add(to, peers_.member_at_link(message, at.plan->link_members(index))))
+    return serve_last_resort(at, message, to, index, with_routes);
+  at.has_unfiltered_member = true;
+  return true;
+}
+
+[[gnu::noinline]] bool fanout::serve_last_resort(cursor& at, publication& message, destinations& to,
+                                                 std::size_t index, bool with_routes) {
+  const auto offer = [&](subscription& one) {
+    return (with_routes || one.kind != subscriber_kind::route) && offer_to(one, at, message, to);
+  };
+  if (serve_any(at.plan->standby(index), choices_, offer)) return true;
+  if (!with_routes || !peers_.add(to, peers_.member_at_silent_peer(at.plan->group(index))))
     return false;
   at.has_unfiltered_member = true;
   return true;
@@ -210,7 +224,7 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
   const bool with_routes = contains(message.receivers(), link_class::route);
   const auto serve = [&](std::size_t index) {
     if (!serve_group(at, message, to_, index, with_routes) && !with_routes && queues)
-      peers_.add(to_, peers_.member_in_cluster(message, plan, plan.group(index)));
+      peers_.add(to_, peers_.member_in_cluster(message, plan, index));
     at.has_filtered_member = false;  // a link waits for no other worker
   };
   if (!queues) {
@@ -229,8 +243,19 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
       named_.push_back(index);
   // A group gets the message once, however often the peer names it.
   std::ranges::sort(named_);
-  std::for_each(named_.begin(), std::unique(named_.begin(), named_.end()), serve);
-  return !is_for_groups_only(*queues);
+  const bool is_for_plain = !is_for_groups_only(*queues);
+  std::for_each(named_.begin(), std::unique(named_.begin(), named_.end()), [&](std::size_t index) {
+    if (is_for_plain || with_routes || !plan.group(index).clients().all.empty() ||
+        plan.link_members(index).empty())
+      return serve(index);
+    // A leaf node with plain interest already has the message.
+    if (!peers_.add(to_,
+                    peers_.member_at_link(message, plan.link_members(index), UINT64_MAX, &plan)) &&
+        !serve_last_resort(at, message, to_, index, false))
+      peers_.add(to_, peers_.member_in_cluster(message, plan, index));
+    at.has_filtered_member = false;
+  });
+  return is_for_plain;
 }
 
 [[gnu::noinline]] bool fanout::send_to_links(cursor& at, publication& message,

@@ -190,6 +190,9 @@ class fanout final : private stream::task {
 
   /// Gives the message to one member of a group. returns: false if there is none.
   bool serve_group(cursor&, publication&, destinations&, std::size_t index, bool with_routes);
+  /// The same with the members on standby, and then with those of silent peers.
+  bool serve_last_resort(cursor&, publication&, destinations&, std::size_t index, bool with_routes);
+  bool offer_to(subscription& member, cursor&, publication&, destinations&);
   /// Serves the groups of a message from another server, and passes it on for those without a
   /// member here. returns: whether the message is also for plain subscriptions.
   bool serve_groups_of_link(cursor&, publication&, std::optional<std::string_view> queues);

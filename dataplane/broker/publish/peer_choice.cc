@@ -2,15 +2,20 @@
 
 #include "dataplane/broker/subjects/queue_choice.hh"
 
+#include <algorithm>
 #include <limits>
 
 namespace wirebird::broker {
 namespace {
 
 /// A queue group is served by the peers for which this is lowest.
-std::uint64_t distance_of(const link_peer& peer) noexcept {
+std::uint64_t distance_of(const subscription& member, const route_table& routes) noexcept {
+  constexpr std::uint64_t farthest = std::numeric_limits<std::uint64_t>::max();
+  const link_peer& peer = peer_of(member);
+  if (is_leaf_connection(peer.of)) return member.is_standby() ? farthest - 1 : 1;
+  if (peer.of == link_class::gateway) return std::uint64_t{2} + peer.rank;
   if (peer.of == link_class::inner) return 0;
-  return peer.of == link_class::gateway ? std::uint64_t{2} + peer.rank : 1;
+  return routes.is_silent(peer.route) ? farthest : 1;
 }
 
 }  // namespace
@@ -32,9 +37,7 @@ std::optional<destination> peer_choice::nearest_member(const publication& messag
   for (const subscription* const one : members) {
     if (one->retired) continue;
     const link_peer& holder = peer_of(*one);
-    const bool is_silent = holder.of == link_class::routed_leaf && routes_.is_silent(holder.route);
-    const std::uint64_t distance =
-        is_silent ? std::numeric_limits<std::uint64_t>::max() : distance_of(holder);
+    const std::uint64_t distance = distance_of(*one, routes_);
     const destination candidate{
         holder.of == link_class::routed_leaf ? routes_.peer_of(holder.route) : holder.number,
         one->group->text()};
@@ -83,23 +86,59 @@ std::optional<destination> peer_choice::member_at_own_link(const publication& me
   });
 }
 
+template <typename Predicate>
+std::optional<destination> peer_choice::spare_in_cluster(const publication& message,
+                                                         const match_result& plan,
+                                                         std::size_t group_index,
+                                                         const Predicate& may_use) {
+  const auto is_routed = [](const subscription* one) {
+    if (one->kind != subscriber_kind::link) return one->kind == subscriber_kind::route;
+    return !one->retired && peer_of(*one).of == link_class::routed_leaf;
+  };
+  const auto is_own = [&](const subscription* one) {
+    if (one->kind != subscriber_kind::link) return !is_routed(one);
+    return !one->retired && contains(receivers_of(link_class::route), peer_of(*one).of);
+  };
+  const auto at_links = plan.link_members(group_index);
+  const auto standby = plan.standby(group_index);
+  // Servers whose own members refuse the message would pass it back and forth.
+  if (!plan.group(group_index).clients().all.empty() || std::ranges::any_of(at_links, is_own) ||
+      std::ranges::any_of(standby, is_own))
+    return std::nullopt;
+  std::optional<destination> chosen;
+  const auto choose = [&](const subscription& one) {
+    if (one.retired || !is_routed(&one)) return false;
+    const bool is_leaf = one.kind == subscriber_kind::link;
+    const link_source* const source = message.from.link;
+    if (is_leaf && source != nullptr && source->origin == peer_of(one).origin) return false;
+    const unsigned route = is_leaf ? peer_of(one).route : one.number;
+    if (may_use(route)) chosen = destination{routes_.peer_of(route), one.group->text(), true};
+    return chosen.has_value();
+  };
+  if (!serve_any(at_links, choices_, choose)) serve_any(standby, choices_, choose);
+  return chosen;
+}
+
 [[gnu::noinline]] std::optional<destination> peer_choice::member_in_cluster(
-    const publication& message, const match_result& plan, const group_members& group) {
+    const publication& message, const match_result& plan, std::size_t group_index) {
   const publisher_ref& from = message.from;
-  if (from.link != nullptr && from.link->of() == link_class::hub) return std::nullopt;
+  if (group_index == plan.groups() || (from.link != nullptr && from.link->of() == link_class::hub))
+    return std::nullopt;
   const bool may_return = from.here == nullptr || from.here->terms().echo;
-  const auto is_candidate = [&](const subscription& one) {
-    const std::uint64_t peer = routes_.peer_of(one.number);
+  const auto may_use = [&](unsigned route) {
+    const std::uint64_t peer = routes_.peer_of(route);
     if (peer == 0) return false;
-    if (plan.routes().contains(one.number) && !routes_.state_of(one.number).has_flow) return false;
+    if (plan.routes().contains(route) && !routes_.state_of(route).has_flow) return false;
     return may_return || worker_of_peer(peer) != worker_ ||
            linked_.find(peer)->link != from.here->id();
   };
+  const auto is_candidate = [&](const subscription& one) { return may_use(one.number); };
+  const group_members group = plan.group(group_index);
   const subscription* chosen = choose_weighted(
       group.cluster(), choices_,
       [&](const subscription& one) { return !routes_.is_silent(one.number) && is_candidate(one); });
   if (chosen == nullptr) chosen = choose_weighted(group.cluster(), choices_, is_candidate);
-  if (chosen == nullptr) return std::nullopt;
+  if (chosen == nullptr) return spare_in_cluster(message, plan, group_index, may_use);
   return destination{routes_.peer_of(chosen->number), chosen->group->text(), true};
 }
 

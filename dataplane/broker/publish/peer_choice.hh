@@ -104,7 +104,7 @@ class peer_choice {
   /// left out unless they speak FLOW, because others would deliver the message to those again.
   [[nodiscard]] std::optional<destination> member_in_cluster(const publication&,
                                                              const match_result&,
-                                                             const group_members&);
+                                                             std::size_t group_index);
 
  private:
   static constexpr std::size_t link_names_bytes_max = 16 * 1024;
@@ -117,6 +117,11 @@ class peer_choice {
   [[nodiscard]] std::optional<destination> nearest_member(const publication&,
                                                           std::span<subscription* const> members,
                                                           const Predicate& is_eligible);
+  /// Chooses a route whose members are behind leaf nodes or on standby.
+  template <typename Predicate>
+  [[nodiscard]] std::optional<destination> spare_in_cluster(const publication&, const match_result&,
+                                                            std::size_t group_index,
+                                                            const Predicate& may_use);
   void add_servers(destinations&, const publication&, const match_result&) const;
 
   unsigned worker_;

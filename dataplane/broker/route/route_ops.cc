@@ -70,6 +70,11 @@ void route_session::on_info(std::string_view json, instant now) {
   implied_info_ = {};
   if (!expected_server_.empty() && !greet_expected_server(json, now)) return;
   if (is_data_) return;
+  if (const std::optional<unsigned> number = route_number())
+    if (protocol::route_info info; protocol::read_info(json, info) && info.ldm &&
+                                   info.server_id == peer_id_ &&
+                                   !state_.routes.state_of(*number).is_lame_duck)
+      state_.routes.set_lame_duck(*number);
   // Later INFOs are about other servers, or repeat this.
   if (protocol::route_info info; !has_sent_info_ && protocol::read_info(json, info)) {
     if (compression_.is_undecided() &&

@@ -64,7 +64,7 @@ subscription* link_interest::find(const link_peer& peer, std::string_view subjec
 std::uint32_t link_interest::members(const link_peer& peer, std::string_view subject,
                                      std::string_view queue) const noexcept {
   const subscription* const known = find(peer, subject, queue);
-  return known == nullptr ? 0 : known->weight;
+  return known == nullptr ? 0 : members(*known);
 }
 
 void link_interest::insert(link_peer& peer, const interest_change& told) {
@@ -72,7 +72,8 @@ void link_interest::insert(link_peer& peer, const interest_change& told) {
   subscription& made =
       subscription::make({reinterpret_cast<const char*>(&address), sizeof address});
   made.kind = subscriber_kind::link;
-  made.weight = told.members;
+  made.weight = told.weight();
+  made.max = told.members;
   made.delivered = peer.entries.size();  // unused otherwise: its place there
   peer.entries.push_back(&made);
   interest_.add_remote(made, told.subject, told.queue);
@@ -90,15 +91,20 @@ void link_interest::erase(link_peer& peer, subscription& gone) {
 
 std::uint32_t link_interest::set(link_peer& peer, const interest_change& told) {
   subscription* const known = find(peer, told.subject, told.queue);
-  const std::uint32_t before = known == nullptr ? 0 : known->weight;
+  const std::uint32_t before = known == nullptr ? 0 : members(*known);
   if (before == told.members) return before;
   if (told.members > before && is_account_edge(peer.of)) interest_.note_recent(told.subject);
-  if (known == nullptr)
+  const std::uint32_t weight_before = known == nullptr ? 0 : known->weight;
+  if (known == nullptr) {
     insert(peer, told);
-  else if (told.members == 0)
+  } else if (told.members == 0) {
     erase(peer, *known);
-  else
-    known->weight = told.members;
+  } else {
+    known->max = told.members;
+    // What this server has put on standby stays there.
+    if (peer.is_here && known->is_standby() && before != standby_only) return before;
+    known->weight = told.weight();
+  }
   // The weight of plain interest only counts its reasons.
   const auto share = [&told](std::uint32_t members) {
     return told.queue.empty() && members > 0 ? 1 : members;
@@ -106,9 +112,21 @@ std::uint32_t link_interest::set(link_peer& peer, const interest_change& told) {
   if (share(before) == share(told.members)) return before;
   if (others_ != nullptr && peer.is_here && peer.of != link_class::fixed)
     others_->on_link_interest(peer, told);
-  interest_.tell_links({told.subject, told.queue, peer.of, share(before), share(told.members),
-                        peer.origin, peer.origin_name});
+  if (weight_before == told.weight()) return before;
+  interest_.tell_links({told.subject, told.queue, peer.of, share(weight_before),
+                        share(told.weight()), peer.origin, peer.origin_name});
   return before;
+}
+
+void link_interest::set_standby(subscription& entry, bool is_standby) {
+  if (entry.is_standby() == is_standby || members(entry) == standby_only) return;
+  const link_peer& peer = peer_of(entry);
+  const interest_change changed{entry.subject->text(), entry.group->text(),
+                                is_standby ? standby_only : members(entry)};
+  const std::uint32_t before = std::exchange(entry.weight, changed.weight());
+  if (others_ != nullptr) others_->on_link_interest(peer, changed);
+  interest_.tell_links({changed.subject, changed.queue, peer.of, before, entry.weight, peer.origin,
+                        peer.origin_name});
 }
 
 bool link_interest::forget_some(link_peer& peer, std::uint32_t& count) {

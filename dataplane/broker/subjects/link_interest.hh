@@ -59,6 +59,12 @@ class link_interest {
   std::uint32_t set(link_peer&, const interest_change&);
   [[nodiscard]] std::uint32_t members(const link_peer&, std::string_view subject,
                                       std::string_view queue) const noexcept;
+  /// The peer's own number of members, which differs from the weight on standby.
+  [[nodiscard]] static std::uint32_t members(const subscription& entry) noexcept {
+    return entry.max;
+  }
+  /// requires: the entry of a queue group, for a peer of this worker.
+  void set_standby(subscription& entry, bool is_standby);
   /// Ends up to `count` entries, and takes their number from it. returns: whether none is left.
   bool forget_some(link_peer&, std::uint32_t& count);
   /// Applies what on_link_interest() told on another worker.

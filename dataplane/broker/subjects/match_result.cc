@@ -72,7 +72,7 @@ void match_result::set_literal(bool may_be_reserved) noexcept {
   const auto is_direct_group = [&] {
     return first_group_name().size() <= UINT8_MAX &&
            (group_ends_.front().weight > 0 ||
-            (!has_servers_ && std::ranges::all_of(link_members_, takes_text)));
+            (!has_servers_ && std::ranges::all_of(link_members(0), takes_text)));
   };
   is_direct_ = !may_be_reserved && !crosses_accounts_ && fan_out() > 0 &&
                steps() + links_.size() <= narrow_steps && std::ranges::all_of(links_, takes_text) &&
@@ -114,8 +114,24 @@ void match_result::add_link_members(std::span<queue_group* const> of_one_name, b
   }
 }
 
+[[gnu::noinline]] void match_result::move_standby(group_end& group, std::size_t begin) {
+  std::size_t kept = begin;
+  for (subscription* const one : std::span(targets_).subspan(begin)) {
+    if (!one->is_standby()) {
+      targets_[kept++] = one;
+      continue;
+    }
+    link_members_.push_back(one);
+    if (one->kind != subscriber_kind::client) --group.remotes;
+    if (one->kind == subscriber_kind::route) --group.routes;
+  }
+  targets_.resize(kept);
+}
+
 void match_result::add_groups(std::span<queue_group* const> of_one_name, bool with_cluster) {
   group_end made;
+  const std::size_t begin = targets_.size();
+  bool has_standby = false;
   const auto add_remotes = [&](bool of_workers) {
     for (const queue_group* const group : of_one_name)
       for (subscription* const remote : group->remotes.items()) {
@@ -125,6 +141,7 @@ void match_result::add_groups(std::span<queue_group* const> of_one_name, bool wi
         targets_.push_back(remote);
         ++made.remotes;
         made.weight += remote->weight;
+        has_standby = has_standby || remote->is_standby();
       }
   };
   if (with_cluster) add_remotes(false);
@@ -134,12 +151,15 @@ void match_result::add_groups(std::span<queue_group* const> of_one_name, bool wi
   for (const queue_group* const group : of_one_name) {
     const auto members = group->members.items();
     targets_.insert(targets_.end(), members.begin(), members.end());
-    made.weight += members.size();
+    made.weight += members.size() - group->standby;
+    has_standby = has_standby || group->standby > 0;
   }
   const std::size_t links_begin = link_members_.size();
   add_link_members(of_one_name, with_cluster);
-  made.links_end = link_members_.size();
-  if (made.weight == 0 && made.links_end == links_begin) return;
+  made.links_end = static_cast<std::uint32_t>(link_members_.size());
+  if (has_standby) move_standby(made, begin);
+  made.standby_end = static_cast<std::uint32_t>(link_members_.size());
+  if (made.weight == 0 && made.standby_end == links_begin) return;
   made.end = targets_.size();
   made.name = of_one_name.front()->text();
   group_ends_.push_back(made);
@@ -147,7 +167,7 @@ void match_result::add_groups(std::span<queue_group* const> of_one_name, bool wi
 }
 
 std::span<subscription* const> match_result::link_members(std::size_t index) const noexcept {
-  const std::size_t begin = index == 0 ? 0 : group_ends_[index - 1].links_end;
+  const std::size_t begin = index == 0 ? 0 : group_ends_[index - 1].standby_end;
   return std::span(link_members_).subspan(begin, group_ends_[index].links_end - begin);
 }
 
@@ -155,6 +175,12 @@ std::span<subscription* const> match_result::link_members_named(
     std::string_view name) const noexcept {
   const std::size_t index = link_members_.empty() ? groups() : index_of(name);
   return index == groups() ? std::span<subscription* const>() : link_members(index);
+}
+
+std::span<subscription* const> match_result::standby(std::size_t index) const noexcept {
+  if (index == groups()) return {};
+  const group_end& at = group_ends_[index];
+  return std::span(link_members_).subspan(at.links_end, at.standby_end - at.links_end);
 }
 
 group_members match_result::group_named(std::string_view name) const noexcept {

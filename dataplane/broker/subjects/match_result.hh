@@ -79,6 +79,9 @@ class match_result {
   [[nodiscard]] std::span<subscription* const> link_members(std::size_t index) const noexcept;
   [[nodiscard]] std::span<subscription* const> link_members_named(
       std::string_view name) const noexcept;
+  /// The clients, workers and routes on standby in a group. They are not part of group() either.
+  /// The index groups() has none.
+  [[nodiscard]] std::span<subscription* const> standby(std::size_t index) const noexcept;
   /// returns: groups() if there is none of this name. requires: as group_named().
   [[nodiscard]] std::size_t index_of(std::string_view name) const noexcept {
     const bool is_first = groups_ != 0 && protocol::equal_texts(group_ends_.front().name, name);
@@ -153,13 +156,15 @@ class match_result {
     std::uint64_t weight = 0;
     std::size_t routes = 0;
     std::uint64_t route_weight = 0;
-    std::size_t links_end = 0;  ///< in link_members_
-    std::string_view name;      ///< valid until a member is retired
+    std::uint32_t links_end = 0;    ///< in link_members_
+    std::uint32_t standby_end = 0;  ///< likewise; these entries follow the group's link members
+    std::string_view name;          ///< valid until a member is retired
   };
 
   [[nodiscard]] std::size_t search_group(std::string_view name) const noexcept;
   void add_links(std::span<queue_group* const> unnamed, bool with_cluster);
   void add_link_members(std::span<queue_group* const> of_one_name, bool with_cluster);
+  void move_standby(group_end&, std::size_t begin);
   void add_groups(std::span<queue_group* const> of_one_name, bool with_cluster);
 
   // The members that every message reads come first.

@@ -45,6 +45,17 @@ bool serve_one(const group_members& group, random& choices, const Offer& offer) 
   return true;
 }
 
+/// Offers a message to one entry after another, beginning at a random one and whatever their
+/// weights. returns: whether one has taken it.
+template <typename Offer>
+[[gnu::noinline]] bool serve_any(std::span<subscription* const> entries, random& choices,
+                                 const Offer& offer) {
+  const std::size_t first = entries.size() > 1 ? choices.below(entries.size()) : 0;
+  for (std::size_t i = 0; i < entries.size(); ++i)
+    if (offer(*entries[(first + i) % entries.size()])) return true;
+  return false;
+}
+
 /// Chooses one of the entries for which `may(entry)` holds, each with the chance of its weight.
 /// returns: null when there is none.
 template <typename Predicate>

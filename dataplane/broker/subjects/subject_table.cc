@@ -2,6 +2,7 @@
 
 #include "protocol/subject.hh"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -115,7 +116,7 @@ std::uint32_t subject_table::count_clients(const subject_entry& entry) noexcept 
 }
 
 std::uint32_t subject_table::count_clients(const queue_group& group) noexcept {
-  std::uint32_t count = group.members.size();
+  std::uint32_t count = group.members.size() - group.standby;
   for (const subscription* const remote : group.remotes.items())
     if (remote->kind == subscriber_kind::worker) count += remote->weight;
   return count;
@@ -129,6 +130,16 @@ std::uint32_t subject_table::count_clients(std::string_view subject,
   }
   const queue_group* const group = find_group(subject, queue);
   return group == nullptr ? 0 : count_clients(*group);
+}
+
+bool subject_table::has_standby_clients(std::string_view subject,
+                                        std::string_view queue) const noexcept {
+  const queue_group* const group = find_group(subject, queue);
+  if (group == nullptr) return false;
+  return group->standby > 0 ||
+         std::ranges::any_of(group->remotes.items(), [](const subscription* one) {
+           return one->kind == subscriber_kind::worker && one->is_standby();
+         });
 }
 
 std::uint64_t subject_table::count_routed(const subject_entry& entry) noexcept {

@@ -51,7 +51,7 @@ class subject_table {
   [[nodiscard]] subscription* find_remote(std::string_view subject, std::string_view queue,
                                           subscriber_kind, unsigned number) const noexcept;
   /// returns: members of the queue group among the clients of all workers; for plain subscriptions
-  /// 1 for any number.
+  /// 1 for any number. Members on standby do not count.
   [[nodiscard]] std::uint32_t count_clients(std::string_view subject,
                                             std::string_view queue) const noexcept;
   /// The same behind all routes.
@@ -61,6 +61,8 @@ class subject_table {
   [[nodiscard]] static std::uint64_t count_routed(const queue_group&) noexcept;
   [[nodiscard]] static std::uint32_t count_clients(const subject_entry&) noexcept;
   [[nodiscard]] static std::uint32_t count_clients(const queue_group&) noexcept;
+  [[nodiscard]] bool has_standby_clients(std::string_view subject,
+                                         std::string_view queue) const noexcept;
   // Each of these returns null if there is none.
   [[nodiscard]] subject_entry* find_entry(std::string_view subject) const noexcept;
   [[nodiscard]] queue_group* find_group(std::string_view subject,

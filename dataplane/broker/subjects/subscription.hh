@@ -47,6 +47,7 @@ struct queue_group final : with_text<queue_group> {
   pointer_list<subscription> remotes;  ///< one for each route, or other worker, with members
   std::uint64_t hash = 0;              ///< of name and subject
   std::uint32_t position = 0;          ///< in subject->groups
+  std::uint32_t standby = 0;           ///< of `members`
 };
 
 /// One SUB; its text is the sid. The session makes it, the subject table has it until it is
@@ -69,6 +70,8 @@ struct subscription final : with_text<subscription> {
   bool filtered = false;    ///< a message that matches may be refused
   bool retired = false;     ///< no longer in the table; fan-outs that list it skip it
   [[nodiscard]] std::string_view sid() const noexcept { return text(); }
+  /// A queue member on standby is not announced, and gets only what no other member can take.
+  [[nodiscard]] bool is_standby() const noexcept { return weight == 0; }
 };
 
 }  // namespace wirebird::broker

@@ -26,7 +26,8 @@ std::uint32_t& filtered_beside(subscription& one) noexcept {
 }  // namespace
 
 subscriptions::counted subscriptions::count_beside(const subscription& one) noexcept {
-  if (one.group != nullptr) return {one.group->members.size(), one.group->filtered};
+  if (one.group != nullptr)
+    return {one.group->members.size(), one.group->filtered, one.group->standby};
   return {one.subject->plain.size(), one.subject->filtered};
 }
 
@@ -86,14 +87,15 @@ void subscriptions::add(subscription& added, std::string_view subject, std::stri
   const std::uint32_t filtered = added.filtered ? 1 : 0;
   filtered_beside(added) += filtered;
   const counted after = count_beside(added);
-  tell(added, {after.all - 1, after.filtered - filtered}, after);
+  tell(added, {after.all - 1, after.filtered - filtered, after.standby}, after);
 }
 
 void subscriptions::retire(subscription& removed) {
   if (!removed.is_shadow) counts_.subscriptions_removed.add();
   const std::uint32_t filtered = removed.filtered ? 1 : 0;
   const counted before = count_beside(removed);
-  tell(removed, before, {before.all - 1, before.filtered - filtered});
+  const std::uint32_t standby = removed.is_standby() ? --removed.group->standby : before.standby;
+  tell(removed, before, {before.all - 1, before.filtered - filtered, standby});
   filtered_beside(removed) -= filtered;
   take_out(removed);
 }
@@ -106,15 +108,27 @@ void subscriptions::set_filtered(subscription& changed, bool filtered) {
   tell(changed, before, count_beside(changed));
 }
 
+void subscriptions::set_standby(subscription& member, bool is_standby) {
+  if (member.is_standby() == is_standby) return;
+  const counted before = count_beside(member);
+  member.weight = is_standby ? 0 : 1;
+  member.group->standby += is_standby ? 1U : -1U;
+  on_change(*member.subject);
+  tell(member, before, count_beside(member));
+}
+
 /// Tells other workers and the cluster if the interest in this subject, or group, has changed for
 /// them.
 void subscriptions::tell(const subscription& one, const counted& before, const counted& after) {
-  if (cluster_ != nullptr && after.all != before.all) tell_cluster(one, before, after);
+  const bool has_other_count = after.active() != before.active() || after.all == 0;
+  if (cluster_ != nullptr && has_other_count) tell_cluster(one, before, after);
   if (others_ == nullptr) return;
   if (one.group != nullptr) {
     const bool filtered = after.filtered > 0;
-    if (after.all != before.all || filtered != (before.filtered > 0))
-      others_->on_interest({one.subject->text(), one.group->text(), after.all, filtered});
+    const std::uint32_t members =
+        after.all > 0 && after.active() == 0 ? standby_only : after.active();
+    if (has_other_count || filtered != (before.filtered > 0))
+      others_->on_interest({one.subject->text(), one.group->text(), members, filtered});
     return;
   }
   if ((one.subject->workers & own_worker_) != 0) return;  // it stays wanted, without a filter
@@ -128,9 +142,9 @@ void subscriptions::tell_cluster(const subscription& one, const counted& before,
                                  const counted& after) {
   if (one.group != nullptr) {
     const std::uint32_t elsewhere =
-        subject_table::count_clients(*one.group) - one.group->members.size();
+        subject_table::count_clients(*one.group) - count_beside(one).active();
     cluster_->on_share({one.subject->text(), one.group->text(), link_class::none,
-                        elsewhere + before.all, elsewhere + after.all});
+                        elsewhere + before.active(), elsewhere + after.active()});
   } else if (one.subject->workers == 0 && (after.all > 0) != (before.all > 0)) {
     cluster_->on_share({one.subject->text(),
                         {},
@@ -189,7 +203,7 @@ void subscriptions::set_interest(unsigned worker, const interest_change& told) {
   }
   if (cluster_ == nullptr) return;
   const std::uint32_t after = table_.count_clients(told.subject, told.queue);
-  if (after != before)
+  if (after != before || (after == 0 && !told.queue.empty()))
     cluster_->on_share({told.subject, told.queue, link_class::none, before, after});
 }
 
@@ -232,7 +246,7 @@ void subscriptions::set_group(subscriber_kind kind, unsigned number, const inter
     return;
   }
   if (known != nullptr) {
-    known->weight = told.members;
+    known->weight = told.weight();
     known->filtered = told.filtered;
     on_change(*known->subject);
     return;
@@ -240,7 +254,7 @@ void subscriptions::set_group(subscriber_kind kind, unsigned number, const inter
   subscription& made = subscription::make({});
   made.kind = kind;
   made.number = static_cast<std::uint8_t>(number);
-  made.weight = told.members;
+  made.weight = told.weight();
   made.filtered = told.filtered;
   made.delivered = remotes_.size();  // unused otherwise: its place in remotes_
   remotes_.push_back(&made);

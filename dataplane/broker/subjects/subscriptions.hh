@@ -21,6 +21,9 @@
 
 namespace wirebird::broker {
 
+/// As a number of members: the queue group has some, but all of them are on standby.
+inline constexpr std::uint32_t standby_only = UINT32_MAX;
+
 /// A change of what a group of connections subscribes to.
 struct interest_change {
   std::string_view subject;   ///< as the table has it (account.hh)
@@ -28,6 +31,10 @@ struct interest_change {
   std::uint32_t members = 0;  ///< of the queue group, or 1 for plain subscriptions; 0: none is left
   bool filtered = false;      ///< all plain subscriptions, or any member, may refuse a message
   std::optional<std::uint8_t> route{};  ///< whose peer wants it; otherwise clients do
+
+  [[nodiscard]] std::uint32_t weight() const noexcept {
+    return members == standby_only ? 0 : members;
+  }
 };
 
 /// Hears changes of interest, to pass them on to other workers.
@@ -41,7 +48,7 @@ class interest_listener {
 
 /// A change of one share in the interest in a subject or queue group: that of the clients of all
 /// workers together, of all routes together, or of one link_peer. A share of plain interest is 0
-/// or 1.
+/// or 1. The share of clients changes from 0 to 0 when the last member on standby leaves.
 struct share_change {
   std::string_view subject;  ///< as the table has it
   std::string_view queue;
@@ -120,6 +127,8 @@ class subscriptions {
   /// Whether its owner lacks the permission for some messages that match. requires: it is in the
   /// table.
   void set_filtered(subscription&, bool filtered);
+  /// requires: a client's queue member that is in the table.
+  void set_standby(subscription&, bool is_standby);
   /// Applies what on_interest() told on another worker.
   void set_interest(unsigned worker, const interest_change&);
   /// Applies what the peer of a route wants. requires: a subject that SUB accepts.
@@ -189,6 +198,8 @@ class subscriptions {
   struct counted {
     std::uint32_t all = 0;
     std::uint32_t filtered = 0;
+    std::uint32_t standby = 0;
+    [[nodiscard]] std::uint32_t active() const noexcept { return all - standby; }
   };
   [[nodiscard]] static counted count_beside(const subscription&) noexcept;
   void tell(const subscription&, const counted& before, const counted& after);

@@ -1,0 +1,83 @@
+#pragma once
+
+#include "dataplane/base/time.hh"
+#include "dataplane/base/timer_wheel.hh"
+#include "dataplane/broker/summaries.hh"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <vector>
+
+namespace wirebird::broker {
+
+class client_session;
+class links;
+class queue_handover;
+struct client_state;
+
+/// Lame duck mode on one worker, in bounded steps from a timer.
+///
+/// After the grace period the clients get their turns, the newest first and with random gaps, so
+/// that they do not all connect to other servers at once. A client's queue members are handed over
+/// one grace period before its turn, and it is closed at its first quiet moment after the turn.
+/// When no worker has a client left, the peers of the links confirm the last messages.
+class lame_duck final : public timer {
+ public:
+  using session_list = std::vector<std::unique_ptr<client_session>>;
+
+  /// All references outlive it. It finishes at most `length` after the grace period.
+  lame_duck(client_state&, const session_list&, links&, queue_handover&, duration grace,
+            duration length, instant now);
+
+  [[nodiscard]] lame_duck_progress progress() const noexcept;
+
+ private:
+  enum class stage : std::uint8_t { clients, other_workers, links, finished };
+
+  struct due_client {
+    std::uint64_t id = 0;
+    instant since{};  ///< it waits only for a quiet moment since then; `never`: it is closing
+  };
+
+  void on_timer(instant now) override;
+  void list_clients();
+  /// returns: null unless the client is open.
+  [[nodiscard]] client_session* find(std::uint64_t id) const noexcept;
+  void give_turns(instant now);
+  /// Finds the clients whose last input is being processed, and tells the other workers.
+  void watch_ending_input(instant now);
+  void close_quiet_clients(instant now);
+  /// returns: whether the client is closed, or will be after its input.
+  [[nodiscard]] bool try_to_close(client_session&, instant& since, instant now);
+  [[nodiscard]] bool is_quiet(client_session&, duration waited, instant now) const;
+  /// Whether the other workers have taken what was published up to the first call after a reset of
+  /// `mark`. With messages between links, the lanes may never be empty.
+  [[nodiscard]] bool is_passed_on(std::uint64_t& mark) noexcept;
+  void await_receipts(instant now);
+
+  client_state& state_;
+  const session_list& sessions_;
+  links& links_;
+  queue_handover& handover_;
+  duration grace_;
+  instant end_;
+  instant cutoff_;     ///< busy clients are closed, which leaves time for their input and the links
+  instant last_turn_;  ///< leaves time for a quiet moment
+  instant next_turn_;
+  duration interval_{};  ///< between turns
+  stage stage_ = stage::clients;
+  std::vector<std::uint64_t> waiting_;  ///< client ids; the last has the next turn
+  std::size_t not_handed_over_ = 0;     ///< at the front of `waiting_`
+  std::deque<due_client> due_;
+  std::size_t to_watch_ = 0;         ///< one past the next place in `sessions_`
+  std::uint64_t ending_client_ = 0;  ///< one whose end lies behind unread input
+  bool is_search_complete_ = false;  ///< all sessions were checked after the last such client
+  bool has_ending_input_ = false;
+  std::uint64_t ending_mark_ = 0, final_mark_ = 0;
+  instant receipts_requested_at_{};
+  std::size_t missing_receipts_ = 0;
+};
+
+}  // namespace wirebird::broker
