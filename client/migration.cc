@@ -8,12 +8,21 @@ namespace {
 
 // The least pauses of the barriers. The second is the gap of a plain subscription.
 constexpr std::chrono::milliseconds spreading_pause{100}, leaving_pause{10}, holding_pause{50};
+constexpr std::chrono::milliseconds withdrawing_pause{25};
+/// How long the client waits for a pause in its queue messages. Only a handover within a cluster
+/// is sure to bring one, and the messages of the new server wait meanwhile.
+constexpr std::chrono::milliseconds withdrawal_time_max{3000}, remote_withdrawal_time_max{1000},
+    lull_wait_max{100};
 /// A program that does not take its messages must still move within the grace period.
 constexpr std::chrono::seconds answer_time_max{3};
 constexpr std::chrono::milliseconds busy_check_interval{1};
 constexpr std::chrono::milliseconds rare_call_interval{200}, catch_up_time{1500};
 constexpr std::size_t stored_bytes_min = std::size_t{1} << 20;
 constexpr int stored_operations_per_call = 16'384;
+
+bool is_queue(const subscription_table::value_type& entry) noexcept {
+  return entry.second.kind == subscription_kind::queue;
+}
 
 void send_to(connection& link, std::string_view line) {
   link.io().write(line);
@@ -58,7 +67,7 @@ void migration::run(bool may_wait, bool is_idle) {
     if (why.kind == cause::refused && stage_ == stage::subscribing) return;
     // The new server may have taken messages of a queue group with it.
     for (const auto& each : subscriptions_)
-      if (stage_ >= stage::leaving || each.second.kind == subscription_kind::queue) has_gap_ = true;
+      if (stage_ >= stage::leaving || is_queue(each)) has_gap_ = true;
   }
 }
 
@@ -68,6 +77,7 @@ bool migration::poll_stage(bool may_wait, bool is_idle) {
     case stage::subscribing: return is_confirmed();
     // The gap begins only when the caller can read the PONG that may be needed to end it.
     case stage::spreading: return barrier_.poll(old_, clock::now()) && may_wait;
+    case stage::withdrawing: return poll_withdrawing() && may_wait;
     case stage::leaving:
     case stage::holding: return barrier_.poll(old_, clock::now());
     case stage::answering: return may_wait && has_answered(is_idle);
@@ -86,6 +96,12 @@ void migration::enter(stage next) {
       new_ping_ = barrier_.open(old_, *new_);
       break;
     case stage::spreading: barrier_.begin(old_, spreading_pause); break;
+    case stage::withdrawing:
+      if (needs_barrier_ ||
+          (old_.info().has_handover && std::ranges::any_of(subscriptions_, is_queue)))
+        return begin_withdrawing();
+      stage_ = stage::leaving;
+      [[fallthrough]];
     case stage::leaving:
       if (subscriptions_.empty()) {
         stage_ = stage::answering;
@@ -106,6 +122,36 @@ void migration::enter(stage next) {
     case stage::holding: old_ping_ = barrier_.begin(old_, holding_pause); break;
     default: break;
   }
+}
+
+bool migration::take(const operation& received) {
+  if (barrier_.take(received)) return true;
+  if (stage_ != stage::spreading && stage_ != stage::withdrawing) return false;
+  const auto found = subscriptions_.find(received.subscription);
+  if (found != subscriptions_.end() && is_queue(*found)) needs_barrier_ = true;
+  return false;
+}
+
+void migration::begin_withdrawing() {
+  const protocol::server_info& server = old_.info();
+  clock::duration limit = lull_wait_max;
+  if (server.has_handover) {
+    old_.io().write("INFO {\"wirebird_handover\":true}\r\n");
+    const bool is_same_cluster = !server.cluster.empty() && server.cluster == new_->info().cluster;
+    limit = is_same_cluster ? withdrawal_time_max : remote_withdrawal_time_max;
+  }
+  withdrawal_end_ = clock::now() + limit;
+  // One barrier lets the withdrawal reach the other servers, and one lets their messages arrive.
+  needs_barrier_ = server.has_handover;
+  barrier_.begin(old_, withdrawing_pause);
+}
+
+bool migration::poll_withdrawing() {
+  const clock::time_point now = clock::now();
+  if (!barrier_.poll(old_, now)) return false;
+  if (!std::exchange(needs_barrier_, false) || now >= withdrawal_end_) return true;
+  barrier_.begin(old_, withdrawing_pause);
+  return false;
 }
 
 bool migration::overlaps(subscription_kind kind) const noexcept {
@@ -180,7 +226,7 @@ void migration::prepare_wait(wait_set& events, bool is_idle) {
   if (dialer_) return dialer_->prepare_wait(events);
   if (!is_store_full()) new_->prepare_wait(events);
   if (stage_ == stage::answering && is_confirmed()) events.add(answer_end_);
-  if (stage_ == stage::spreading || stage_ == stage::leaving || stage_ == stage::holding)
+  if ((stage_ >= stage::spreading && stage_ <= stage::leaving) || stage_ == stage::holding)
     events.add(barrier_.deadline());
 }
 

@@ -30,7 +30,7 @@ class migration {
   [[nodiscard]] clock::duration take_catch_up_time() noexcept;
   void prepare_wait(wait_set&, bool is_idle);
   /// returns: whether a message or error of the old connection is not for the application.
-  [[nodiscard]] bool take(const operation& received) { return barrier_.take(received); }
+  [[nodiscard]] bool take(const operation& received);
 
   void subscribe(std::string_view line, subscription_kind);
   void unsubscribe(std::string_view line);
@@ -58,6 +58,7 @@ class migration {
     dialing,
     subscribing,  ///< the new server confirms the subscriptions that may overlap
     spreading,    ///< the cluster learns of them, so that no queue group is ever empty
+    withdrawing,  ///< the last queue messages for the old server arrive
     leaving,      ///< the old subscriptions end, and their messages pass the new server
     answering,    ///< `allow_responses` permits a reply only on the connection of its request
     holding,      ///< output waits until the earlier messages have crossed the routes
@@ -69,6 +70,9 @@ class migration {
   /// returns: whether the present stage is over.
   [[nodiscard]] bool poll_stage(bool may_wait, bool is_idle);
   void enter(stage);
+  void begin_withdrawing();
+  /// Repeats the barrier until one has passed without a queue message from the old server.
+  [[nodiscard]] bool poll_withdrawing();
   void read_new_connection();
   void send_subscriptions(bool overlapping);
   [[nodiscard]] bool overlaps(subscription_kind) const noexcept;
@@ -85,8 +89,10 @@ class migration {
   route_barrier barrier_;
   stage stage_ = stage::dialing;
   bool has_failed_ = false, has_gap_ = false, has_caught_up_ = false;
+  bool needs_barrier_ = false;  ///< another one has to follow the present barrier
   std::uint64_t old_ping_ = 0, new_ping_ = 0;
-  clock::time_point answer_end_{}, next_check_ = clock::now(), next_quick_check_{};
+  clock::time_point withdrawal_end_{}, answer_end_{}, next_check_ = clock::now(),
+                                                      next_quick_check_{};
   byte_queue held_, stored_;
 };
 

@@ -16,6 +16,7 @@ from tests.client.traffic import Traffic, client_names
 from tests.control.commands.invoking import finish, start
 from tests.harness import (WIREBIRD, Server, cleanup, cluster, expect, folder, free_port, main,
                            newest, on_both, retry, wait_for)
+from tests.harness.nodes import SYSTEM, operator_of
 
 GRACE = 'lame_duck_grace_period: "100s"\n'
 STAYING = 'watcher', 'publisher2', 'requester2'
@@ -61,20 +62,47 @@ class SlowLine(Mock):
         line.put(None)
 
 
-@on_both
-def test_nothing_is_lost_across_a_slow_route(binary):
-    def node(port, more=''):
-        return Server(binary, config=GRACE + f'''cluster {{
+def slow_pair(first_binary, second_binary, config=''):
+    def node(binary, port, more=''):
+        return Server(binary, config=GRACE + config + f'''cluster {{
             name: c, listen: "127.0.0.1:{port}", pool_size: -1, {more} }}''')
 
-    first = node(port := free_port())
-    second = node(free_port(), f'routes: ["nats://{SlowLine(port).url}"]')
+    first = node(first_binary, port := free_port())
+    second = node(second_binary, free_port(), f'routes: ["nats://{SlowLine(port).url}"]')
     wait_for('the route', lambda: first.routes() and second.routes())
-    bystander = second.client().subscribe('jobs.2')
-    drain_first([first, second])
-    if binary == WIREBIRD:
-        numbers = [int(each.body) for each in bystander.flush().messages]
-        assert numbers and numbers == list(range(len(numbers)))
+    return first, second
+
+
+def expect_each_once(bystander):
+    numbers = [int(each.body) for each in bystander.flush().messages]
+    assert numbers and numbers == list(range(len(numbers)))
+
+
+def test_nothing_is_lost_across_a_slow_route():
+    """The bystander's interest forbids passing a late message back, except with FLOW."""
+    for pair in (WIREBIRD, newest()), (WIREBIRD, WIREBIRD), (newest(), WIREBIRD):
+        first, second = slow_pair(*pair)
+        bystander = second.client().subscribe('jobs.2')
+        drain_first([first, second])
+        if first.is_ours:
+            expect_each_once(bystander)
+        cleanup.close()
+
+
+def test_a_queue_member_that_is_asked_to_move_loses_nothing():
+    servers = first, second = slow_pair(WIREBIRD, newest(), f'''no_auth_user: a
+        accounts {{ {SYSTEM}, A {{ users: [{{user: a, password: a}}] }} }}, system_account: SYS
+        ''')
+    operator, bystander = operator_of(first), second.client().subscribe('jobs.2')
+    traffic = Traffic(lambda name: f'127.0.0.1:{(first if name == "worker" else second).port}')
+    traffic.start(servers)
+    cid, = (each['cid'] for each in first.json_of('/connz')['connections']
+            if each.get('name') == 'worker')
+    operator.ask(f'SERVER.{first.id}.LDM', cid=cid)
+    traffic.await_departure(first)
+    traffic.stop(servers)
+    traffic.check_lossless(['worker'])
+    expect_each_once(bystander)
 
 
 @on_both
