@@ -46,11 +46,11 @@ class ticker {
   std::thread thread_;
 };
 
-/// Asks the service again and again on a thread of its own, and repeats what stays without an
-/// answer.
+/// Asks the service again and again on a thread of its own. It never repeats a request.
 class requester {
  public:
-  explicit requester(const std::string& url) : client_(url), thread_([this] { run(); }) {}
+  requester(const std::string& url, milliseconds limit)
+      : client_(url), limit_(limit), thread_([this] { run(); }) {}
   ~requester() { stop(); }
 
   void stop() {
@@ -58,27 +58,21 @@ class requester {
     if (thread_.joinable()) thread_.join();
   }
   [[nodiscard]] int answered() const { return answered_; }
-  [[nodiscard]] int repeated() const { return repeated_; }
-  /// Requests without an answer however often they were repeated.
   [[nodiscard]] int lost() const { return lost_; }
 
  private:
   void run() {
     while (!ends_) {
-      const bool is_answered = eventually([&] {
-        natsStatus status = NATS_OK;
-        if (client_.request("svc", "?", status, milliseconds(500)) != nullptr) return true;
-        ++repeated_;
-        return false;
-      });
+      natsStatus status = NATS_OK;
+      const bool is_answered = client_.request("svc", "?", status, limit_) != nullptr;
       ++(is_answered ? answered_ : lost_);
       ::poll(nullptr, 0, 5);
     }
   }
 
   nats_client client_;
+  milliseconds limit_;
   std::atomic<int> answered_{0};
-  std::atomic<int> repeated_{0};
   std::atomic<int> lost_{0};
   std::atomic<bool> ends_{false};
   std::thread thread_;
@@ -161,7 +155,7 @@ class replacement : public testing::TestWithParam<transport> {
   }
 
   static constexpr const char* lame_duck =
-      "lame_duck_duration: \"30s\"\nlame_duck_grace_period: \"100ms\"\n";
+      "lame_duck_duration: \"30s\"\nlame_duck_grace_period: \"1s\"\n";
   mesh nodes_;
 };
 
@@ -177,11 +171,17 @@ class replacement_of_all : public replacement {
       clients.push_back(std::make_unique<worker_client>(nodes_.url_of(1 + i % 3)));
     nodes_.settle();
     ticker publisher(nodes_.url_of(0));
-    requester asks(nodes_.url_of(0));
+    // Only a Wirebird in lame duck mode promises an answer to each request.
+    const bool is_lossless = warns && are_nodes_ours_;
+    const worker_client staying(nodes_.url_of(0));
+    requester asks(nodes_.url_of(0), is_lossless ? patience : milliseconds(500));
     for (std::size_t i = 1; i < nodes_.size(); ++i) replace(i, by, warns);
+    are_nodes_ours_ = by != transport::oracle;
+    const int answered = asks.answered();
+    EXPECT_TRUE(eventually([&] { return asks.answered() > answered; }));
     asks.stop();
     const bool is_judged = by != transport::oracle;
-    EXPECT_TRUE(asks.lost() == 0 || !is_judged) << asks.lost() << " requests";
+    EXPECT_TRUE(asks.lost() == 0 || !is_lossless) << asks.lost() << " requests";
     const std::uint64_t last = publisher.stop();
     // What is not judged is waited for only as long as messages may still be under way.
     const bool is_complete = eventually(
@@ -199,10 +199,13 @@ class replacement_of_all : public replacement {
       twice += each->repeated();
     }
     std::cout << "by " << name_of({by, 0}) << ": " << missing << " of " << last * readers
-              << " deliveries missing, " << twice << " from two nodes, " << asks.repeated()
-              << " of " << asks.answered() << " requests repeated\n";
+              << " deliveries missing, " << twice << " from two nodes, " << asks.lost() << " of "
+              << asks.lost() + asks.answered() << " requests unanswered\n";
     return missing;
   }
+
+ private:
+  bool are_nodes_ours_ = false;
 };
 
 // What is missing was published between a client's last read and its new SUB. As a number it says

@@ -23,7 +23,8 @@ foreach name, sources : {
   'workloads': files('clients/probe.cc', 'scenarios/random_run.cc', 'scenarios/random_topology.cc'),
   'checker': files('checker/checker.cc', 'checker/delivery_rules.cc',
     'checker/expected_failures.cc', 'checker/history.cc', 'checker/progress_rules.cc',
-    'clients/nats_client.cc', 'checker/mqtt_rules.cc', 'checker/order_rule.cc'),
+    'clients/nats_client.cc', 'checker/mqtt_rules.cc', 'checker/order_rule.cc',
+    'checker/planned_stop_rule.cc'),
 }
   simulator_libs += static_library('simulator_' + name, sources, cpp_args: simulator_args,
     dependencies: simulator_deps, override_options: in_groups)
@@ -38,6 +39,7 @@ foreach name : [
   'storage',
   'routes',
   'order',
+  'planned_stop',
 ]
   test('simulated_' + name, executable(name + '_test', 'scenarios' / name + '_test.cc',
     cpp_args: test_args, dependencies: simulator_dep), suite: 'unit', timeout: 300)

@@ -22,6 +22,7 @@ checker::checker(simulation& world) : world_(world) {
   add_order_rule(*this);
   add_progress_rules(*this);
   add_mqtt_rules(*this);
+  add_planned_stop_rule(*this);
 }
 
 void checker::add(std::string name, std::unique_ptr<rule> added) {
@@ -63,12 +64,13 @@ void checker::on_client_closed(const client& closed) {
 
 void checker::on_link_fault() {
   world_.record.has_link_fault = true;
+  world_.record.planned_grace.reset();
 }
 
 void checker::on_link_closed(const node& at, std::string_view reason) {
   if (!world_.record.has_link_fault && !links_may_close)
     fail("isolation", "a healthy link of " + at.name + " was closed: " + std::string(reason));
-  on_link_fault();
+  world_.record.has_link_fault = true;
 }
 
 bool checker::is_satisfied() const {
@@ -87,6 +89,7 @@ void checker::begin_period() {
   record.period_start = record.stamp();
   record.first_message = record.messages.size();
   record.has_link_fault = false;
+  record.planned_grace.reset();
   for (const auto& [name, each] : rules_) each->on_new_period(world_);
 }
 

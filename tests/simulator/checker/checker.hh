@@ -62,6 +62,8 @@ void add_order_rule(checker&);
 void add_progress_rules(checker&);
 /// The rules about retained messages and sessions, in mqtt_rules.cc.
 void add_mqtt_rules(checker&);
+/// The rule about requests during lame duck mode, in planned_stop_rule.cc.
+void add_planned_stop_rule(checker&);
 
 /// A known fault of the product.
 struct expected_failure {

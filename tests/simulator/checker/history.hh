@@ -97,6 +97,8 @@ class history {
   std::size_t first_message = 0;  ///< of the period
   /// In this period, a link was missing or has ended, so messages between nodes may be lost.
   bool has_link_fault = false;
+  /// The grace period, if lame duck mode is the only cause of link faults in this period.
+  std::optional<duration> planned_grace;
 
  private:
   const timeline& time_;

@@ -116,7 +116,10 @@ void node::reload(const std::function<void(broker::options&)>& change) {
 
 void node::enter(phase next) {
   if (phase_ == phase::serving) parts_->main_thread.every(5ms, [this] { return continue_stop(); });
-  if (next > phase::lame_duck) world_.checks.on_link_fault();
+  if (next > phase::lame_duck && has_drained_)
+    world_.record.has_link_fault = true;
+  else if (next > phase::lame_duck)
+    world_.checks.on_link_fault();
   phase_ = next;
   phase_began_ = world_.now();
 }
@@ -124,6 +127,8 @@ void node::enter(phase next) {
 void node::enter_lame_duck(duration grace, duration length) {
   if (is_leaving()) return;
   enter(phase::lame_duck);
+  // The server's options allow no time that is too short for a handover.
+  if (grace + length >= 30s && !world_.record.has_link_fault) world_.record.planned_grace = grace;
   worker::snapshot& next = parts_->snapshots.emplace_back(parts_->snapshots.back());
   next.successors = nullptr;
   next.identity.ldm = true;
@@ -166,10 +171,10 @@ bool node::continue_stop() {
     return std::ranges::all_of(machine().cores, holds);
   };
   if (phase_ == phase::lame_duck) {
-    if (all([](core& each) {
-          return each.commands.are_done() && each.commands.clients_left() == 0;
-        }))
-      stop();
+    has_drained_ = all([](core& each) {
+      return each.commands.are_done() && each.commands.leave_progress().is_finished;
+    });
+    if (has_drained_) stop();
   } else if (phase_ == phase::finishing_input) {
     if (all([](core& each) {
           return !each.self.broker.is_finishing_input() && each.self.broker.is_settled();

@@ -31,7 +31,7 @@ class node {
   /// Applies a new snapshot with the simulation's present accounts. Either the clients keep their
   /// logins or they all log in again, as the seed decides.
   void reload(const std::function<void(broker::options&)>& change = {});
-  /// The node stops when its last client has gone.
+  /// The node stops when its workers have finished.
   void enter_lame_duck(duration grace, duration length);
   /// Begins an orderly shutdown.
   void stop();
@@ -84,6 +84,7 @@ class node {
   instant phase_began_{};
   instant frozen_until_{};
   bool has_crashed_ = false;
+  bool has_drained_ = false;  ///< lame duck mode has finished
 };
 
 }  // namespace wirebird::simulator
