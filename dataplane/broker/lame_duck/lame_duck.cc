@@ -82,7 +82,11 @@ bool lame_duck::is_passed_on(std::uint64_t& mark) noexcept {
   return others.is_known(mark);
 }
 
-void lame_duck::on_timer(instant now) {
+void lame_duck::on_timer(instant) {
+  state_.tasks.wake(job_, stream::work_class::background);
+}
+
+void lame_duck::step(instant now) {
   // A handshake that was under way may have brought another client.
   if (waiting_.empty() && due_.empty() && state_.open > 0) list_clients();
   give_turns(now);

@@ -3,6 +3,7 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/summaries.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +18,7 @@ class links;
 class queue_handover;
 struct client_state;
 
-/// Lame duck mode on one worker, in bounded steps from a timer.
+/// Lame duck mode on one worker, in bounded steps in the background.
 ///
 /// After the grace period the clients get their turns, the newest first and with random gaps, so
 /// that they do not all connect to other servers at once. A client's queue members are handed over
@@ -42,6 +43,7 @@ class lame_duck final : public timer {
   };
 
   void on_timer(instant now) override;
+  void step(instant now);
   void list_clients();
   /// returns: null unless the client is open.
   [[nodiscard]] client_session* find(std::uint64_t id) const noexcept;
@@ -78,6 +80,7 @@ class lame_duck final : public timer {
   std::uint64_t ending_mark_ = 0, final_mark_ = 0;
   instant receipts_requested_at_{};
   std::size_t missing_receipts_ = 0;
+  stream::job<lame_duck, &lame_duck::step> job_{*this};
 };
 
 }  // namespace wirebird::broker

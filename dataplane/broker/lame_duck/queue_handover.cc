@@ -13,9 +13,10 @@ namespace wirebird::broker {
 namespace {
 
 constexpr duration handover_walk_pause = 5ms;
-constexpr std::size_t handover_work_per_step = 256;
-constexpr std::uint32_t handover_slots_per_visit = 16;
-/// In this time all servers learn of a successor, and this one learns who else is a lame duck.
+/// Keeps the walks over a large table to a small part of the worker's time.
+constexpr duration handover_pause_per_member = 2us;
+constexpr std::uint32_t handover_slots_per_step = 16;
+/// In this time all servers learn of a successor, and this one learns of other lame ducks.
 constexpr duration handover_delay = 500ms;
 constexpr duration handover_jitter_max = 1s;
 /// The members of a client that has announced its move are active again if it stays for so long.
@@ -81,26 +82,25 @@ bool queue_handover::is_serving(std::uint64_t id) const noexcept {
   return found != clients_.end() && is_recent(found->second.serving_walk);
 }
 
-void queue_handover::on_timer(instant now) {
-  bool is_at_end = false;
-  for (work_ = 0; !is_at_end && work_ < handover_work_per_step; work_ += handover_slots_per_visit)
-    is_at_end = state_.interest.table().visit_some(
-        position_, handover_slots_per_visit, [](const subject_entry&) {},
-        [&](const queue_group& group) { review(group, now); });
-  // A large group is reviewed in one step, and a longer pause pays for that.
-  duration pause = timer_wheel::tick * static_cast<duration::rep>(work_ / handover_work_per_step);
-  if (is_at_end) {
-    ++walk_;
-    pause += handover_walk_pause;
-    standby_members_ = std::exchange(standby_in_walk_, 0);
-    unvisited_groups_.clear();
-    if (now >= ends_at_ && standby_members_ == 0) {
-      groups_.clear();
-      return clients_.clear();
-    }
-    groups_.swap(unvisited_groups_);
+void queue_handover::on_timer(instant) {
+  state_.tasks.wake(job_, stream::work_class::background);
+}
+
+void queue_handover::step(instant now) {
+  const bool is_at_end = state_.interest.table().visit_some(
+      position_, handover_slots_per_step, [](const subject_entry&) {},
+      [&](const queue_group& group) { review(group, now); });
+  if (!is_at_end) return state_.tasks.wake(job_, stream::work_class::background);
+  ++walk_;
+  const auto members = static_cast<duration::rep>(std::exchange(work_, 0));
+  standby_members_ = std::exchange(standby_in_walk_, 0);
+  unvisited_groups_.clear();
+  if (now >= ends_at_ && standby_members_ == 0) {
+    groups_.clear();
+    return clients_.clear();
   }
-  state_.timers.arm(*this, now + pause);
+  groups_.swap(unvisited_groups_);
+  state_.timers.arm(*this, now + handover_walk_pause + members * handover_pause_per_member);
 }
 
 queue_handover::group_state& queue_handover::state_of(const queue_group& group) {

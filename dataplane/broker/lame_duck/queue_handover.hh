@@ -3,6 +3,7 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/subjects/subject_table.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +16,7 @@ struct broker_state;
 
 /// Puts the queue members of leaving clients on standby, so that they can finish their requests,
 /// and makes them active again if their group needs them. One worker. It walks the queue groups
-/// repeatedly from a timer, so the message path does no bookkeeping for it.
+/// repeatedly in the background, so the message path does no bookkeeping for it.
 ///
 /// A *successor* is an active member on a server that stays. A group that has one needs no member
 /// here. In any other group, half of this server's members stay active while the rest leave.
@@ -62,6 +63,7 @@ class queue_handover final : public timer {
   };
 
   void on_timer(instant now) override;
+  void step(instant now);
   void review(const queue_group&, instant now);
   void review_clients(const queue_group&, const group_state&, bool is_shared, instant now);
   void review_leaves(const queue_group&, const group_state&, instant now);
@@ -84,11 +86,12 @@ class queue_handover final : public timer {
   instant leaves_busy_until_{};
   std::size_t standby_members_ = 0;  ///< of the last complete walk
   std::size_t standby_in_walk_ = 0;
-  std::size_t work_ = 0;  ///< slots and members in this step
+  std::size_t work_ = 0;  ///< members in this walk
   std::unordered_map<std::uint64_t, client> clients_;
   /// By queue_group::hash. The walk moves each group that still exists from the second map.
   std::unordered_map<std::uint64_t, group_state> groups_, unvisited_groups_;
   std::vector<subscription*> members_;  ///< for reuse
+  stream::job<queue_handover, &queue_handover::step> job_{*this};
 };
 
 }  // namespace wirebird::broker
