@@ -1,7 +1,7 @@
 #include "control/config/effective.hh"
 
 #include "control/config/file/value.hh"
-#include "control/config/rows/option.hh"
+#include "control/config/rows/row.hh"
 
 #include <algorithm>
 #include <string_view>
@@ -68,7 +68,7 @@ std::string file_text(const value& of, const std::string& indent) {
 
 std::string row_text(const option& row, const options& of, const std::string& indent) {
   const std::string name(row.name());
-  const std::optional<value> content = row.type.current(of);
+  const std::optional<value> content = row.print(&of, defaults_of<options>());
   if (!content) return indent + "# " + name + ": not set\n";
   return indent + name + ": " + file_text(*content, indent) + "\n";
 }

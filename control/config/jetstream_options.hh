@@ -49,11 +49,8 @@ struct jetstream_options {
 };
 
 /// The block `mqtt`.
-struct mqtt_options {
-  std::string host = "0.0.0.0";       ///< listen address, as written
-  std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no listener
+struct mqtt_options : listener_options {
   auth::listener_logins logins;
-  std::optional<tls_block> tls;
   bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
   // Zero stands for the default.
   duration ack_wait{};

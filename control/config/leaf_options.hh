@@ -51,16 +51,13 @@ struct remote_hub {
 };
 
 /// Leaf nodes in both roles; nats-server's defaults.
-struct leaf_options {
-  std::string host = "0.0.0.0";       ///< listen address, as written
-  std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no leaf node is accepted
-  std::string advertise;              ///< host[:port] that leaf nodes dial; empty: ours
+struct leaf_options : listener_options {
+  std::string advertise;  ///< host[:port] that leaf nodes dial; empty: ours
   bool no_advertise = false;
   std::vector<auth::user> users;  ///< empty: leaf nodes log in as clients do
   std::string account;            ///< of leaf nodes that need no login; empty: `$G`
   duration auth_timeout{};        ///< 0: the default, see login_time()
-  std::optional<tls_block> tls;
-  std::string min_version;  ///< empty: any
+  std::string min_version;        ///< empty: any
   bool isolates = false;
   bool allows_mqtt_subjects = false;  ///< all of `$MQTT.>` passes allow lists
   duration reconnect = std::chrono::seconds(1);

@@ -1,14 +1,14 @@
 # The tables of options share names with the readers of files and flags: they have groups of their
 # own.
 config_rows = files('rows/accounts.cc', 'rows/address.cc',
-  'rows/authorization.cc', 'rows/authorization_value.cc', 'rows/cluster.cc', 'rows/commands.cc',
+  'rows/authorization.cc', 'rows/users.cc', 'rows/cluster.cc', 'rows/commands.cc',
   'rows/control.cc', 'rows/dataplane.cc', 'rows/discovery.cc', 'rows/limits.cc',
   'rows/logging.cc', 'rows/logins.cc', 'rows/missing.cc', 'rows/proxy_protocol.cc',
   'rows/gateway.cc', 'rows/leaf_remotes.cc', 'rows/leafnodes.cc', 'rows/link_fields.cc',
-  'rows/flow_rules.cc', 'rows/nested_blocks.cc',
+  'rows/flow_rules.cc',
   'rows/option.cc', 'rows/permissions.cc', 'rows/reading.cc', 'rows/server.cc', 'rows/types.cc',
   'rows/services.cc', 'rows/tls.cc', 'rows/tls_fields.cc', 'rows/websocket.cc',
-  'accounts/account_block.cc', 'accounts/account_value.cc', 'accounts/exports.cc',
+  'accounts/account_block.cc', 'accounts/exports.cc',
   'accounts/fields.cc', 'accounts/import_cycles.cc', 'accounts/imports.cc', 'accounts/linking.cc',
   'accounts/mappings.cc', 'rows/operators.cc',
   'rows/callout.cc',

@@ -1,10 +1,11 @@
 #include "control/config/option_list.hh"
 
-#include "control/config/rows/nested_blocks.hh"
-#include "control/config/rows/option.hh"
+#include "control/config/rows/row.hh"
 
 #include <algorithm>
+#include <map>
 #include <string_view>
+#include <vector>
 
 namespace wirebird::config {
 
@@ -32,31 +33,43 @@ std::string plain(std::string_view text) {
   return result;
 }
 
-std::string default_of(const option& row) {
-  if (row.type.current == nullptr) return "";
-  const auto content = row.type.current(options());
-  // The defaults of a block are listed with its fields.
-  return content && content->as<map>() == nullptr ? code(printed(*content)) : "";
-}
-
-std::string_view reload_of(const option& row) {
-  switch (row.reload.what()) {
+std::string_view reload_of(const reload_rule& rule) {
+  switch (rule.what()) {
     case reload_rule::action::apply: return "changes";
     case reload_rule::action::refuse: return "refused";
-    case reload_rule::action::judge: return row.reload.text();
+    case reload_rule::action::judge: return rule.text();
+    case reload_rule::action::inherit:
     case reload_rule::action::none: break;
   }
   return "";
 }
 
-std::string section_of(const nested_block& block) {
-  std::string text = "\n### " + std::string(block.title) + "\n\n" + std::string(block.place) +
-                     "\n\n| Field | Value | Default | Meaning |\n|---|---|---|---|\n";
-  for (const nested_field& one : block.fields)
-    text += "| " + codes(one.names) + " | " + std::string(one.type) + " | " + code(one.usual) +
-            " | " + plain(one.help) + " |\n";
-  return text;
+/// The columns from Value on.
+std::string cells_of(const option& row, const reload_rule& rule, const void* defaults) {
+  std::string type(row.type.name);
+  if (row.inner != nullptr) type.append("; see ").append(row.inner->title);
+  const std::string usual =
+      row.default_text.empty() ? code(row.printed_default(defaults)) : code(row.default_text);
+  return " | " + type + " | " + usual + " | " + std::string(reload_of(rule)) + " | " +
+         plain(row.help) + " |\n";
 }
+
+/// The nested blocks in the order of their first use, and the options that have each as a value.
+struct block_index {
+  std::vector<const nested_block*> blocks;
+  std::map<const nested_block*, std::string> uses;
+
+  void add(std::string_view title, std::span<const option> rows) {
+    for (const option& row : rows) {
+      if (row.inner == nullptr) continue;
+      const bool is_new = !uses.contains(row.inner);
+      uses[row.inner].append("- " + code(row.name()) + " in ").append(title) += '\n';
+      if (!is_new) continue;
+      blocks.push_back(row.inner);
+      add(row.inner->title, row.inner->rows);
+    }
+  }
+};
 
 }  // namespace
 
@@ -66,21 +79,27 @@ std::string option_list() {
       "regenerate it, run\n`WIREBIRD_WRITE_OPTIONS=1 meson test -C BUILD config`, where `BUILD` is "
       "your build directory.\n\nA reload (SIGHUP) that changes a refused option changes nothing "
       "and says so.\n";
+  block_index index;
   for (const option_table& table : all_options()) {
+    index.add(table.title, table.rows);
     text += "\n## " + std::string(table.title) + "\n";
     if (!table.block.empty()) text += "\nIn the block " + code(table.block) + " of a file.\n";
     text +=
         "\n| In a file | Flag | Value | Default | At a reload | Meaning "
         "|\n|---|---|---|---|---|---|\n";
     for (const option& row : table.rows)
-      text += "| " + codes(row.names) + " | " + codes(row.flags, "-") + " | " +
-              std::string(row.type.name) + " | " + default_of(row) + " | " +
-              std::string(reload_of(row)) + " | " + plain(row.help) + " |\n";
+      text += "| " + codes(row.names) + " | " + codes(row.flags, "-") +
+              cells_of(row, table.rule_of(row), defaults_of<options>());
   }
   text +=
-      "\n## Nested Blocks\n\nA reload treats these fields like the option that holds their "
-      "block.\n";
-  for (const nested_block& block : nested_blocks()) text += section_of(block);
+      "\n## Nested Blocks\n\nA reload treats a field without a rule of its own like the option "
+      "that holds its block.\n";
+  for (const nested_block* const block : index.blocks) {
+    text += "\n### " + std::string(block->title) + "\n\nUsed by:\n\n" + index.uses[block] +
+            "\n| Field | Value | Default | At a reload | Meaning |\n|---|---|---|---|---|\n";
+    for (const option& row : block->rows)
+      text += "| " + codes(row.names) + cells_of(row, row.reload, block->defaults());
+  }
   return text;
 }
 

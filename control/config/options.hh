@@ -79,16 +79,13 @@ struct control_plane {
 };
 
 /// Routes to other servers; nats-server's defaults. Without `port` there is no cluster.
-struct cluster_options {
-  std::string name;                   ///< empty: a random one, which gives way to a configured one
-  std::string host = "0.0.0.0";       ///< listen address for routes, as written
-  std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no cluster
-  std::string advertise;              ///< host[:port] that other servers connect to; empty: ours
-  std::vector<route_url> routes;      ///< explicit routes
-  std::string user;                   ///< that a route needs in CONNECT; empty: none
-  auth::secret password;              ///< clear or bcrypt
+struct cluster_options : listener_options {
+  std::string name;               ///< empty: a random one, which gives way to a configured one
+  std::string advertise;          ///< host[:port] that other servers connect to; empty: ours
+  std::vector<route_url> routes;  ///< explicit routes
+  std::string user;               ///< that a route needs in CONNECT; empty: none
+  auth::secret password;          ///< clear or bcrypt
   duration auth_timeout = std::chrono::seconds(2);
-  std::optional<tls_block> tls;              ///< in both directions
   auth::permission imports;                  ///< subjects whose interest other servers learn
   auth::permission exports;                  ///< subjects whose interest we take from them
   bool no_advertise = false;                 ///< clients learn no URLs of other servers
@@ -114,15 +111,12 @@ struct remote_gateway {
 };
 
 /// Gateways to other clusters; nats-server's defaults.
-struct gateway_options {
+struct gateway_options : listener_options {
   std::string name;                   ///< of this cluster
-  std::string host = "0.0.0.0";       ///< listen address, as written
-  std::optional<std::uint16_t> port;  ///< 0: any free one
   std::string advertise;              ///< host[:port] that other clusters dial; empty: ours
   std::string user;                   ///< that a gateway needs in CONNECT; empty: none
   auth::secret password;              ///< clear or bcrypt
   duration auth_timeout{};            ///< 0: the default, see login_time()
-  std::optional<tls_block> tls;
   std::uint32_t connect_retries = 0;  ///< further attempts for clusters that gossip has named
   duration backoff_max{};             ///< as in cluster_options
   bool rejects_unknown = false;       ///< only the clusters of `remotes` may connect

@@ -16,6 +16,8 @@ struct reload_plan {
 
   /// Adds a line for the log unless it is there.
   void add_change(const std::string& line);
+  /// Refuses the reload, unless it is already refused for another reason.
+  void refuse(std::string reason);
   /// Refuses the reload if the texts differ and nothing else has refused it.
   void refuse_change(const std::string& name, const std::string& now, const std::string& next);
 };

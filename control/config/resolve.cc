@@ -214,7 +214,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
   result.run.ignore_unsupported = ignores_unsupported(file, flags);
   read_block(to, file, "");
   for (const given_flag& one : flags)
-    one.which->type.read(to, {std::string(one.which->name()), one.content});
+    one.which->read(to, {std::string(one.which->name()), one.content}, &to.into);
   if (!to.login_flags.empty())
     read_authorization(to, {"authorization", {std::move(to.login_flags), {}, false}});
   place_accounts(to);

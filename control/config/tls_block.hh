@@ -3,6 +3,7 @@
 #include "control/config/ocsp_options.hh"
 #include "dataplane/tls/settings.hh"
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,6 +34,13 @@ struct tls_block {
   std::optional<ocsp_peer_options> ocsp_peer;
 
   [[nodiscard]] bool checks_revocation() const noexcept { return ocsp_peer && ocsp_peer->verifies; }
+};
+
+/// What the blocks of all optional listeners have in common.
+struct listener_options {
+  std::string host = "0.0.0.0";       ///< listen address, as written
+  std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no listener
+  std::optional<tls_block> tls;
 };
 
 }  // namespace wirebird::config

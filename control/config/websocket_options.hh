@@ -12,11 +12,8 @@
 namespace wirebird::config {
 
 /// The block `websocket`, but for its logins, which are in auth::rules.
-struct websocket_options {
-  std::string host = "0.0.0.0";       ///< listen address, as written
-  std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no listener
-  std::string advertise;              ///< host[:port] that clients are told; empty: ours
-  std::optional<tls_block> tls;
+struct websocket_options : listener_options {
+  std::string advertise;        ///< host[:port] that clients are told; empty: ours
   bool no_tls = false;          ///< the listener may do without TLS
   bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
   bool same_origin = false;

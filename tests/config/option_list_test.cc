@@ -2,16 +2,12 @@
 //   WIREBIRD_WRITE_OPTIONS=1 meson test -C BUILD config
 #include "control/config/option_list.hh"
 
-#include "control/config/file/file_reader.hh"
-#include "control/config/resolve.hh"
-#include "control/config/rows/nested_blocks.hh"
 #include "control/config/rows/option.hh"
 
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
 #include <set>
-#include <sstream>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -34,7 +30,8 @@ TEST(option_list, each_row_is_complete_and_each_name_is_there_once) {
     for (const option& row : table.rows) {
       const std::string name(row.name());
       EXPECT_FALSE(name.empty() || row.help.empty()) << name;
-      const auto rule = row.reload.what();
+      const auto rule = table.rule_of(row).what();
+      EXPECT_NE(rule, reload_rule::action::inherit) << name << " needs a reload rule";
       const bool compares =
           rule == reload_rule::action::apply || rule == reload_rule::action::refuse;
       EXPECT_TRUE(!compares || row.type.current != nullptr)
@@ -50,26 +47,20 @@ TEST(option_list, each_row_is_complete_and_each_name_is_there_once) {
     }
 }
 
-bool is_unknown_field(const nested_block& block, const std::string& name) {
-  std::string text(block.example);
-  text.replace(text.find('@'), 1, name + ": 1");
-  const auto open = [&text](const std::string&) { return sources::file{text, ""}; };
-  const read_result file = read_configuration("f", {open, {}});
-  EXPECT_EQ(file.error, "") << text;
-  for (const std::string& error : resolve(file.content).errors)
-    if (error.find("nknown field") != std::string::npos) return true;
-  return false;
+void expect_distinct_fields(const option& holder) {
+  if (holder.inner == nullptr) return;
+  for (const option& row : holder.inner->rows) {
+    EXPECT_FALSE(row.names.empty() || row.help.empty()) << holder.inner->title;
+    EXPECT_EQ(row.flags, "") << "a nested field cannot have a flag";
+    for (const std::string& name : split(row.names, ' '))
+      EXPECT_EQ(find_row(holder.inner->rows, name), &row) << holder.inner->title << ": " << name;
+    expect_distinct_fields(row);
+  }
 }
 
-TEST(option_list, the_readers_know_each_field_of_a_nested_block) {
-  for (const nested_block& block : nested_blocks()) {
-    EXPECT_TRUE(is_unknown_field(block, "misspelt")) << block.title;
-    for (const nested_field& one : block.fields) {
-      std::istringstream names{std::string(one.names)};
-      for (std::string name; names >> name;)
-        EXPECT_FALSE(is_unknown_field(block, name)) << block.title << ": " << name;
-    }
-  }
+TEST(option_list, each_name_in_a_nested_block_leads_to_its_own_row) {
+  for (const option_table& table : all_options())
+    for (const option& row : table.rows) expect_distinct_fields(row);
 }
 
 TEST(option_list, has_no_value_in_the_notation_of_go) {

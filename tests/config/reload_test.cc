@@ -48,5 +48,17 @@ TEST(reload, changes_the_networks_of_pages_and_refuses_another_way_to_reach_cont
         << line;
 }
 
+TEST(reload, follows_the_rule_in_the_row_of_a_nested_field) {
+  const auto refusal = [](const std::string& field) {
+    const std::string start = "jetstream: true, mqtt {port: 1883\n";
+    return plan_reload(options_of(start + "}"), options_of(start + field + "}")).refusal;
+  };
+  EXPECT_EQ(refusal("proxy_protocol: true"),
+            "config reload not supported for MQTT proxy_protocol: old=false, new=true");
+  EXPECT_EQ(refusal("js_domain: hub"),
+            "config reload not supported for MQTT js_domain: old=, new=hub");
+  EXPECT_EQ(refusal("proxy_protocol: false, ack_wait: 5"), "");
+}
+
 }  // namespace
 }  // namespace wirebird::config

@@ -8,171 +8,201 @@
 
 namespace wirebird::config {
 
+struct export_draft {
+  written_export made{{}, true, {}};  ///< a service, whose defaults the manual shows
+  bool has_subject = false;
+  bool has_response_type = false;
+  bool has_threshold = false;
+};
+
 namespace {
 
-void read_response_type(reading& to, const value& from, accounts::export_rule& into) {
-  const auto* const name =
-      expect_type<std::string>(to, from, "Expected response type to be string");
-  if (name == nullptr || is_named("single singleton", *name)) return;
-  if (is_named("stream", *name))
-    into.responses = accounts::response_type::streamed;
-  else if (is_named("chunk chunked", *name))
-    into.responses = accounts::response_type::chunked;
-  else
-    to.error(from.where, "Unknown response type: " + quoted(*name));
+using accounts::export_rule;
+using accounts::latency_tracking;
+
+/// Reports an option of services in the export of a stream.
+bool is_for_service(reading& to, const entry& one, const export_draft& of,
+                    const std::string& name) {
+  if (of.made.is_service || !of.has_subject) return true;
+  to.error(one.content.where, "Detected " + name + " directive on non-service");
+  return false;
 }
 
-void read_response_threshold(reading& to, const value& from, accounts::export_rule& into) {
+void read_response_type(reading& to, const entry& one, export_draft& into) {
+  if (std::exchange(into.has_response_type, true))
+    return to.error(one.content.where, "Duplicate response type definition");
+  if (!is_for_service(to, one, into, "response")) return;
+  const auto* const name =
+      to.expect<std::string>(one.content, "Expected response type to be string");
+  if (name == nullptr || is_named("single singleton", *name)) return;
+  if (is_named("stream", *name))
+    into.made.rule.responses = accounts::response_type::streamed;
+  else if (is_named("chunk chunked", *name))
+    into.made.rule.responses = accounts::response_type::chunked;
+  else
+    to.error(one.content.where, "Unknown response type: " + quoted(*name));
+}
+
+void read_response_threshold(reading& to, const entry& one, export_draft& into) {
+  if (std::exchange(into.has_threshold, true))
+    return to.error(one.content.where, "Duplicate response threshold detected");
+  if (!is_for_service(to, one, into, "response")) return;
   const std::string expectation = "Expected response threshold to be a parseable time duration";
-  const auto* const text = expect_type<std::string>(to, from, expectation);
+  const auto* const text = to.expect<std::string>(one.content, expectation);
   if (text == nullptr) return;
   const parsed_duration parsed = parse_duration(*text);
   if (!parsed.error.empty())
-    to.error(from.where, expectation + ", got " + quoted(*text));
+    to.error(one.content.where, expectation + ", got " + quoted(*text));
   else if (parsed.value < duration::zero())
-    to.error(from.where, "the response threshold needs to be positive");
+    to.error(one.content.where, "the response threshold needs to be positive");
   else if (parsed.value != duration::zero())
-    into.response_threshold = parsed.value;
+    into.made.rule.response_threshold = parsed.value;
 }
 
-std::uint8_t read_latency_sampling(reading& to, const value& from) {
-  const auto* const text = from.as<std::string>();
+std::uint8_t read_latency_sampling(reading& to, const entry& one) {
+  const auto* const text = one.content.as<std::string>();
   if (text != nullptr && is_named("headers", *text)) return 0;
-  const std::optional<std::int64_t> percent = percentage_of(from);
+  const std::optional<std::int64_t> percent = percentage_of(one.content);
   if (percent && *percent >= 1 && *percent <= 100) return static_cast<std::uint8_t>(*percent);
   if (percent)
-    to.error(from.where, "bad sampling percentage, should be 1-100");
+    to.error(one.content.where, "bad sampling percentage, should be 1-100");
   else if (text != nullptr)
-    to.error(from.where, "Failed to parse latency sample: strconv.Atoi: parsing " + quoted(*text) +
-                             ": invalid syntax");
+    to.error(one.content.where, "Failed to parse latency sample: strconv.Atoi: parsing " +
+                                    quoted(*text) + ": invalid syntax");
   else
-    to.error(from.where, "Expected latency sample to be a string or map/struct, got " +
-                             std::string(type_name(from)));
+    to.error(one.content.where, "Expected latency sample to be a string or map/struct, got " +
+                                    std::string(type_name(one.content)));
   return 0;
 }
 
+std::optional<value> sampling_value(std::uint8_t percent) {
+  return percent == 0 ? as_value(std::string("headers")) : as_value(percent);
+}
+
+/// read_latency() reads the subject, which may also stand in place of the block.
+constexpr auto latency_rows = rows_for<latency_tracking>({
+    {"sampling",
+     custom<read_latency_sampling, sampling_value, &latency_tracking::sampling>(
+         "percentage or headers"),
+     "Requests that are measured"},
+    {"subject", read_by<read_nothing, &latency_tracking::subject>("subject"),
+     "Where the measurements are published"},
+});
+constexpr block_of<latency_tracking> latency_fields("Latency", latency_rows);
+
 /// nats-server ignores unknown fields here.
-std::optional<accounts::latency_tracking> read_latency(reading& to, const value& from) {
-  accounts::latency_tracking made;
-  const value* subject = &from;
-  if (from.as<std::string>() == nullptr) {
+void read_latency(reading& to, const entry& one, export_draft& into) {
+  if (!is_for_service(to, one, into, "latency")) return;
+  latency_tracking made;
+  const value* subject = &one.content;
+  if (subject->as<std::string>() == nullptr) {
     const map* const fields =
-        expect_type<map>(to, from, "Expected latency entry to be a map/struct or string");
-    if (fields == nullptr) return std::nullopt;
-    subject = nullptr;
-    for (const entry& field : *fields) {
-      if (is_named("sampling", field.key)) made.sampling = read_latency_sampling(to, field.content);
-      if (is_named("subject", field.key)) subject = &field.content;
-    }
+        to.expect<map>(one.content, "Expected latency entry to be a map/struct or string");
+    if (fields == nullptr) return;
+    for (const entry& field : *fields) latency_fields.read_field(to, field, made);
+    subject = find_field(one.content, "subject");
   }
-  if (subject == nullptr) {
-    to.error(from.where, "Latency subject required, but missing");
-    return std::nullopt;
-  }
+  if (subject == nullptr)
+    return to.error(one.content.where, "Latency subject required, but missing");
   const auto* const text =
-      expect_type<std::string>(to, *subject, "Expected latency subject to be a string");
-  if (text == nullptr) return std::nullopt;
+      to.expect<std::string>(*subject, "Expected latency subject to be a string");
+  if (text == nullptr) return;
   made.subject = *text;
-  return made;
+  into.made.rule.latency = std::move(made);
 }
 
 /// An empty list restricts nothing, as in nats-server.
-void read_importers(reading& to, const value& from, accounts::export_rule& into) {
-  const auto* const list = from.as<array>();
-  if (list == nullptr) return to.wrong_type(from, {array(), {}, false});
-  std::vector<std::string> names;
-  for (const value& element : *list)
-    if (auto name = to.text(element)) names.push_back(std::move(*name));
-  if (!names.empty()) into.importers = std::move(names);
+void read_importers(reading& to, const entry& one, std::optional<std::vector<std::string>>& into) {
+  if (one.content.as<array>() == nullptr) return to.wrong_type(one.content, {array()});
+  if (auto names = read_texts(to, one); !names.empty()) into = std::move(names);
 }
 
-/// Reads one entry of `exports`.
-class export_reader {
- public:
-  export_reader(reading& to, const position& where) : to_(to), made_{{}, false, where} {}
+void read_export_subject(reading& to, const entry& field, export_draft& into) {
+  const bool is_service = is_named("service", field.key);
+  const std::string kind = is_service ? "service" : "stream";
+  const auto* const subject =
+      to.expect<std::string>(field.content, "Expected " + kind + " name to be string");
+  if (subject == nullptr) return;
+  if (into.has_subject && is_service != into.made.is_service)
+    return to.error(field.content.where, "Detected " + kind + " " + quoted(*subject) +
+                                             " but already saw a " +
+                                             (is_service ? "stream" : "service"));
+  into.has_subject = true;
+  into.made.is_service = is_service;
+  into.made.rule.subject = *subject;
+  into.made.where = field.content.where;
+}
 
-  /// returns: nothing if the entry names neither a stream nor a service.
-  std::optional<written_export> read(const map& fields) && {
-    for (const entry& field : fields)
-      if (is_named("stream service", field.key)) read_subject(field);
-    for (const entry& field : fields)
-      if (!is_named("stream service", field.key)) read_option(field);
-    if (!has_subject_) return std::nullopt;
-    return std::move(made_);
-  }
+std::uint32_t read_token_position(reading& to, const entry& one) {
+  const std::int64_t token = to.integer(one.content).value_or(0);
+  return std::in_range<std::uint32_t>(token) ? static_cast<std::uint32_t>(token) : UINT32_MAX;
+}
 
- private:
-  void read_subject(const entry& field) {
-    const bool is_service = is_named("service", field.key);
-    const std::string kind = is_service ? "service" : "stream";
-    const auto* const subject =
-        expect_type<std::string>(to_, field.content, "Expected " + kind + " name to be string");
-    if (subject == nullptr) return;
-    if (has_subject_ && is_service != made_.is_service)
-      return to_.error(field.content.where, "Detected " + kind + " " + quoted(*subject) +
-                                                " but already saw a " +
-                                                (is_service ? "stream" : "service"));
-    has_subject_ = true;
-    made_.is_service = is_service;
-    made_.rule.subject = *subject;
-    made_.where = field.content.where;
-  }
+void read_export_trace(reading& to, const entry& one, export_draft& into) {
+  if (is_for_service(to, one, into, "allow_trace"))
+    read_boolean(to, one, into.made.rule.allows_trace);
+}
 
-  void read_option(const entry& field) {
-    const value& content = field.content;
-    accounts::export_rule& rule = made_.rule;
-    if (is_named("accounts", field.key)) {
-      read_importers(to_, content, rule);
-    } else if (is_named("account_token_position", field.key)) {
-      const std::int64_t token = to_.integer(content).value_or(0);
-      rule.account_token_position =
-          std::in_range<std::uint32_t>(token) ? static_cast<std::uint32_t>(token) : UINT32_MAX;
-    } else if (is_named("response_type response", field.key)) {
-      if (std::exchange(has_response_type_, true))
-        to_.error(content.where, "Duplicate response type definition");
-      else if (is_for_service(content, "response"))
-        read_response_type(to_, content, rule);
-    } else if (is_named("threshold response_threshold response_max_time response_time",
-                        field.key)) {
-      if (std::exchange(has_threshold_, true))
-        to_.error(content.where, "Duplicate response threshold detected");
-      else if (is_for_service(content, "response"))
-        read_response_threshold(to_, content, rule);
-    } else if (is_named("latency", field.key)) {
-      if (is_for_service(content, "latency")) rule.latency = read_latency(to_, content);
-    } else if (is_named("allow_trace", field.key)) {
-      if (is_for_service(content, "allow_trace"))
-        rule.allows_trace = to_.boolean(content).value_or(false);
-    } else {
-      to_.unknown(field);
-    }
-  }
+/// Prints a member in the exports of one kind only.
+template <bool IsService, auto Member, auto Print = true>
+std::optional<value> export_member(const export_draft& of) {
+  return of.made.is_service == IsService ? print_with<Print>(of.made.rule.*Member) : std::nullopt;
+}
 
-  /// Reports an option of services in the export of a stream.
-  bool is_for_service(const value& option, const std::string& name) {
-    if (made_.is_service || !has_subject_) return true;
-    to_.error(option.where, "Detected " + name + " directive on non-service");
-    return false;
-  }
+value response_type_value(const export_draft& of) {
+  constexpr std::array names{"singleton", "stream", "chunked"};
+  return {std::string(names[static_cast<std::size_t>(of.made.rule.responses)])};
+}
 
-  reading& to_;
-  written_export made_;
-  bool has_subject_ = false;
-  bool has_response_type_ = false;
-  bool has_threshold_ = false;
-};
+constexpr auto export_rows = rows_for<export_draft, &export_draft::made, &written_export::rule>({
+    {"stream", custom<read_export_subject, export_member<false, &export_rule::subject>>("subject"),
+     "Messages that other accounts may import"},
+    {"service", custom<read_export_subject, export_member<true, &export_rule::subject>>("subject"),
+     "A service that other accounts may import"},
+    {"accounts", read_by<read_importers, &export_rule::importers>("list"),
+     "Accounts that may import it (default: all)", omit_default},
+    {"account_token_position",
+     read_by<read_token_position, &export_rule::account_token_position>("number"),
+     "Token of the subject that must be the importer's name", omit_default},
+    {"response_type response",
+     custom<read_response_type, response_type_value>("singleton, stream or chunked"),
+     "Whether a service sends one response or several", omit_default},
+    {"response_threshold threshold response_max_time response_time",
+     custom<read_response_threshold, export_member<true, &export_rule::response_threshold>>(
+         "duration"),
+     "Time for the responses of a service"},
+    {"latency",
+     custom<read_latency, export_member<true, &export_rule::latency, &latency_fields>>(
+         "subject or block"),
+     "Measure the latency of a service", latency_fields},
+    {"allow_trace",
+     custom<read_export_trace, export_member<true, &export_rule::allows_trace>>("boolean"),
+     "Message traces follow requests into this account", omit_default},
+});
 
 }  // namespace
 
-std::vector<written_export> read_exports(reading& to, const value& from) {
+constexpr block_of<export_draft> export_fields("Export", export_rows);
+
+value export_value(const written_export& of) {
+  return export_fields.print({of});
+}
+
+std::vector<written_export> read_exports(reading& to, const entry& one) {
   std::vector<written_export> all;
-  const auto* const list = expect_type<array>(to, from, "Exports should be an array");
+  const auto* const list = to.expect<array>(one.content, "Exports should be an array");
   if (list == nullptr) return all;
   for (const value& element : *list) {
     const map* const fields =
-        expect_type<map>(to, element, "Export Items should be a map with type entry");
+        to.expect<map>(element, "Export Items should be a map with type entry");
     if (fields == nullptr) continue;
-    if (auto made = export_reader(to, element.where).read(*fields)) all.push_back(std::move(*made));
+    export_draft draft{{{}, false, element.where}};
+    // The other fields depend on the kind of the export.
+    for (const bool reads_kind : {true, false})
+      for (const entry& field : *fields)
+        if (is_named("stream service", field.key) == reads_kind)
+          export_fields.read(to, {&field, 1}, draft);
+    if (draft.has_subject) all.push_back(std::move(draft.made));
   }
   return all;
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/config/rows/reading.hh"
+#include "control/config/rows/row.hh"
 #include "dataplane/accounts/account.hh"
 
 #include <vector>
@@ -15,6 +15,8 @@ struct written_export {
 };
 
 /// Entries with errors are reported and left out.
-[[nodiscard]] std::vector<written_export> read_exports(reading&, const value&);
+[[nodiscard]] std::vector<written_export> read_exports(reading&, const entry&);
+[[nodiscard]] value export_value(const written_export&);
+extern const block_of<struct export_draft> export_fields;
 
 }  // namespace wirebird::config

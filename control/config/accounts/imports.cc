@@ -10,15 +10,22 @@
 
 namespace wirebird::config {
 
-namespace {
-
 /// An import as it is written, with the options that decide its local subject.
-struct import_fields {
+struct import_draft {
   written_import made;
   std::string prefix;
   std::string local;  ///< the value of `to`
-  const value* allow_trace = nullptr;
 };
+
+namespace {
+
+using accounts::import_rule;
+
+constexpr auto import_source_rows = rows_for<import_rule>({
+    {"account", as_text<&import_rule::account>, "Account that exports"},
+    {"subject", as_text<&import_rule::subject>, "Subject in that account"},
+});
+constexpr block_of<import_rule> import_source_fields("Import Source", import_source_rows);
 
 /// Reads `stream: {account: A, subject: a}`, or the same for a service.
 void read_import_source(reading& to, const entry& one, written_import& into) {
@@ -27,47 +34,35 @@ void read_import_source(reading& to, const entry& one, written_import& into) {
     return to.error(one.content.where, is_service ? "Detected service but already saw a stream"
                                                   : "Detected stream but already saw a service");
   const std::string kind = is_service ? "Service" : "Stream";
-  const map* const fields =
-      expect_type<map>(to, one.content, kind + " entry should be an account map");
+  const map* const fields = to.expect<map>(one.content, kind + " entry should be an account map");
   if (fields == nullptr) return;
-  std::string account;
-  std::string subject;
-  for (const entry& field : *fields) {
-    if (is_named("account", field.key))
-      account = to.text(field.content).value_or("");
-    else if (is_named("subject", field.key))
-      subject = to.text(field.content).value_or("");
-    else
-      to.unknown(field);
-  }
-  if (account.empty() || subject.empty())
+  import_rule source;
+  import_source_fields.read(to, *fields, source);
+  if (source.account.empty() || source.subject.empty())
     return to.error(one.content.where, "Expect an account name and a subject");
-  into.rule.account = std::move(account);
-  into.rule.subject = std::move(subject);
+  into.rule.account = std::move(source.account);
+  into.rule.subject = std::move(source.subject);
   into.is_service = is_service;
   into.where = one.content.where;
 }
 
-import_fields read_import_fields(reading& to, const map& fields) {
-  import_fields found;
-  for (const entry& field : fields) {
-    if (is_named("stream service", field.key)) {
-      read_import_source(to, field, found.made);
-    } else if (is_named("prefix", field.key)) {
-      found.prefix = to.text(field.content).value_or("");
-    } else if (is_named("to", field.key)) {
-      found.local = to.text(field.content).value_or("");
-    } else if (is_named("share", field.key)) {
-      found.made.rule.shares = to.boolean(field.content).value_or(false);
-    } else if (is_named("allow_trace", field.key)) {
-      found.allow_trace = &field.content;
-      found.made.rule.allows_trace = to.boolean(field.content).value_or(false);
-    } else {
-      to.unknown(field);
-    }
-  }
-  return found;
+template <bool IsService>
+std::optional<value> source_value(const written_import& of) {
+  return of.is_service == IsService ? print_with<&import_source_fields>(of.rule) : std::nullopt;
 }
+
+constexpr auto import_rows = rows_for<import_draft, &import_draft::made, &written_import::rule>({
+    {"stream", custom<read_import_source, source_value<false>, &import_draft::made>("block"),
+     "Messages of another account", import_source_fields},
+    {"service", custom<read_import_source, source_value<true>, &import_draft::made>("block"),
+     "A service of another account", import_source_fields},
+    {"prefix", as_text<&import_draft::prefix>, "Prefix of a stream's local subjects", omit_default},
+    {"to", as_text<&import_draft::local>, "Local subject (default: that of the exporter)"},
+    {"share", as_boolean<&import_rule::shares>,
+     "The service learns details about the clients that call it", omit_default},
+    {"allow_trace", as_boolean<&import_rule::allows_trace>,
+     "Message traces follow a stream into this account", omit_default},
+});
 
 /// For a local pattern whose wildcards, if any, are in the same order as the exporter's.
 std::string rename_in_order(written_import& one, const std::string& local) {
@@ -104,12 +99,16 @@ std::string apply_renaming(written_import& one, const std::string& local) {
   return {};
 }
 
-std::optional<written_import> read_import(reading& to, const map& fields) {
-  import_fields found = read_import_fields(to, fields);
+std::optional<written_import> read_import(reading& to, const value& block) {
+  const map* const fields = to.expect<map>(block, "Import Items should be a map with type entry");
+  if (fields == nullptr) return std::nullopt;
+  import_draft found;
+  import_fields.read(to, *fields, found);
   written_import& made = found.made;
   if (made.rule.subject.empty()) return std::nullopt;
-  if (made.is_service && found.allow_trace != nullptr)
-    to.error(found.allow_trace->where, "Detected allow_trace directive on a non-stream");
+  if (const value* const trace = find_field(block, "allow_trace");
+      made.is_service && trace != nullptr)
+    to.error(trace->where, "Detected allow_trace directive on a non-stream");
   const bool has_prefix = !made.is_service && !found.prefix.empty();
   if (has_prefix && !found.local.empty())
     to.error(made.where, "Stream import can not have a 'prefix' and a 'to' property");
@@ -144,18 +143,27 @@ void refuse_duplicate_imports(reading& to, const std::vector<written_import>& al
   }
 }
 
+/// The value of `to`.
+std::string renaming_text(const accounts::import_rule& rule, bool is_service) {
+  if (!is_service) return rule.to_importer.destination();
+  if (!protocol::has_wildcard(rule.subject)) return rule.local();
+  return rule.to_exporter.reversed().destination();
+}
+
 }  // namespace
 
-std::vector<written_import> read_imports(reading& to, const value& from) {
+constexpr block_of<import_draft> import_fields("Import", import_rows);
+
+value import_value(const written_import& of) {
+  return import_fields.print({of, "", renaming_text(of.rule, of.is_service)});
+}
+
+std::vector<written_import> read_imports(reading& to, const entry& one) {
   std::vector<written_import> all;
-  const auto* const list = expect_type<array>(to, from, "Imports should be an array");
+  const auto* const list = to.expect<array>(one.content, "Imports should be an array");
   if (list == nullptr) return all;
-  for (const value& element : *list) {
-    const map* const fields =
-        expect_type<map>(to, element, "Import Items should be a map with type entry");
-    if (fields == nullptr) continue;
-    if (auto made = read_import(to, *fields)) all.push_back(std::move(*made));
-  }
+  for (const value& element : *list)
+    if (auto made = read_import(to, element)) all.push_back(std::move(*made));
   refuse_duplicate_imports(to, all);
   return all;
 }

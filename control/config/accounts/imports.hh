@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/config/rows/reading.hh"
+#include "control/config/rows/row.hh"
 #include "dataplane/accounts/account.hh"
 
 #include <string>
@@ -16,7 +16,9 @@ struct written_import {
 };
 
 /// Resolves `prefix` and `to`. Entries with errors are reported and left out.
-[[nodiscard]] std::vector<written_import> read_imports(reading&, const value&);
+[[nodiscard]] std::vector<written_import> read_imports(reading&, const entry&);
+[[nodiscard]] value import_value(const written_import&);
+extern const block_of<struct import_draft> import_fields;
 
 /// Reports why an import is refused.
 void refuse_import(reading&, const written_import&, const std::string& reason);

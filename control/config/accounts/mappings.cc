@@ -7,24 +7,24 @@
 
 namespace wirebird::config {
 
-namespace {
-
 struct weighted_destination {
   std::string subject;
   std::optional<std::uint8_t> weight;
   std::string cluster;
 };
 
-std::optional<std::uint8_t> read_weight(reading& to, const value& from) {
-  const std::optional<std::int64_t> weight = percentage_of(from);
+namespace {
+
+std::optional<std::uint8_t> read_weight(reading& to, const entry& one) {
+  const std::optional<std::int64_t> weight = percentage_of(one.content);
   if (weight && *weight >= 0 && *weight <= 100) return static_cast<std::uint8_t>(*weight);
-  const auto* const text = from.as<std::string>();
+  const auto* const text = one.content.as<std::string>();
   if (!weight && text == nullptr) {
-    to.error(from.where, "Unknown entry type for weight of " + printed(from));
+    to.error(one.content.where, "Unknown entry type for weight of " + printed(one.content));
     return std::nullopt;
   }
   const std::string shown = weight ? std::to_string(*weight) : quoted(*text);
-  to.error(from.where, "Invalid weight " + shown + " for mapping destination");
+  to.error(one.content.where, "Invalid weight " + shown + " for mapping destination");
   return std::nullopt;
 }
 
@@ -36,18 +36,12 @@ std::optional<weighted_destination> read_destination(reading& to, const value& f
   }
   weighted_destination made;
   for (const entry& field : *fields) {
-    if (is_named("destination dest", field.key)) {
-      made.subject = to.text(field.content).value_or("");
-    } else if (is_named("cluster", field.key)) {
-      made.cluster = to.text(field.content).value_or("");
-    } else if (is_named("weight", field.key)) {
-      made.weight = read_weight(to, field.content);
-      if (!made.weight) return std::nullopt;
-    } else {
+    if (!destination_fields.read_field(to, field, made)) {
       to.error(field.content.where,
                "Unknown field " + quoted(field.key) + " for mapping destination");
       return std::nullopt;
     }
+    if (is_named("weight", field.key) && !made.weight) return std::nullopt;
   }
   if (made.weight) return made;
   to.error(from.where, "Missing weight for mapping destination " + quoted(made.subject));
@@ -66,17 +60,28 @@ protocol::subject_mapping read_mapping(reading& to, const entry& one) {
     report(" to " + quoted(*subject), made.add(*subject, 100, ""));
     return made;
   }
-  const auto* const list = one.content.as<array>();
-  for (const value& element : list != nullptr ? std::span(*list) : std::span(&one.content, 1))
+  for (const value& element : elements_of(one.content))
     if (const auto found = read_destination(to, element); found && found->weight)
       report("", made.add(found->subject, *found->weight, found->cluster));
   return made;
 }
 
+constexpr auto destination_rows = rows_for<weighted_destination>({
+    {"destination dest", as_text<&weighted_destination::subject>,
+     "Subject to which the key of the mapping leads"},
+    {"weight", read_by<read_weight, &weighted_destination::weight>("percentage"),
+     "Share of the messages"},
+    {"cluster", as_text<&weighted_destination::cluster>,
+     "Cluster in which this destination applies (default: all)", omit_default},
+});
+
 }  // namespace
 
-protocol::subject_mappings read_mappings(reading& to, const value& from) {
-  const map* const entries = to.fields(from);
+constexpr block_of<weighted_destination> destination_fields("Mapping Destination", destination_rows,
+                                                            true);
+
+protocol::subject_mappings read_mappings(reading& to, const entry& block) {
+  const map* const entries = to.fields(block.content);
   if (entries == nullptr) return {};
   std::vector<protocol::subject_mapping> all;
   all.reserve(entries->size());
@@ -87,6 +92,18 @@ protocol::subject_mappings read_mappings(reading& to, const value& from) {
       to.error(one.content.where, "Subject " + quoted(one.key) + " is not a valid subject");
   }
   return protocol::subject_mappings(std::move(all));
+}
+
+value mappings_value(const protocol::subject_mappings& mappings) {
+  map entries;
+  for (const protocol::subject_mapping& mapping : mappings.all()) {
+    array list;
+    for (const protocol::mapping_destination& each : mapping.destinations())
+      list.push_back(
+          destination_fields.print({each.transform.destination(), each.weight, each.cluster}));
+    entries.push_back({mapping.source(), {std::move(list)}});
+  }
+  return {std::move(entries)};
 }
 
 }  // namespace wirebird::config

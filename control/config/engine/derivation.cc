@@ -2,8 +2,8 @@
 
 #include "control/config/effective.hh"
 #include "control/config/engine/fields.hh"
-#include "control/config/rows/authorization.hh"
 #include "control/config/rows/jetstream.hh"
+#include "control/config/rows/permissions.hh"
 #include "control/config/rows/types.hh"
 #include "protocol/percent_encoding.hh"
 
@@ -29,7 +29,7 @@ using engine_users = std::map<std::string, array>;
 
 array list_of(const std::vector<std::string>& texts) {
   array list;
-  for (const std::string& each : texts) list.push_back({each, {}, false});
+  for (const std::string& each : texts) list.push_back({each});
   return list;
 }
 
@@ -49,9 +49,9 @@ value engine_user(std::string name, std::string password, const char* connection
   put(fields, "user", std::move(name));
   put(fields, "password", std::move(password));
   put(fields, "allowed_connection_types", list_of({connection_type}));
-  if (may) fields.push_back({"permissions", permissions_value(*may)});
+  if (may) fields.push_back({"permissions", permission_fields.print(*may)});
   drop_empty_lists(fields);
-  return {std::move(fields), {}, false};
+  return {std::move(fields)};
 }
 
 map account_blocks(const options& run, const engine_terms& terms, engine_users& users) {
@@ -170,7 +170,7 @@ value leaf_remote(const std::string& account, bool is_later, const engine_link_o
     put(fields, "deny_exports", list_of({"$SYS.SERVER.>", "$SYS.ACCOUNT.>", "$SYS.REQ.>"}));
   }
   if (terms.version >= engine_version{2, 10, 0}) put(fields, "compression", std::string("off"));
-  return {std::move(fields), {}, false};
+  return {std::move(fields)};
 }
 
 }  // namespace
@@ -204,7 +204,7 @@ std::string derive_clustered_remotes(const plain_remotes& plain,
     put(fields, "compression", std::string("off"));
     put(fields, "first_info_timeout", std::string("30s"));
     if (migrates) put(fields, "js_cluster_migrate", true);
-    remotes.push_back({std::move(fields), {}, false});
+    remotes.push_back({std::move(fields)});
   };
   for (const std::string& name : plain.accounts) add(name, plain.port, false);
   for (const std::string& name : migrating) add(name, 0, true);

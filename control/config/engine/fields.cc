@@ -8,6 +8,11 @@ namespace wirebird::config {
 
 namespace {
 
+/// The fields of `limits` at any depth, which is the only block that is passed on.
+constexpr std::string_view engine_limit_names =
+    "max_ack_pending max_ha_assets max_request_batch duplicate_window batch "
+    "max_inflight_per_stream max_inflight_total max_msgs timeout";
+
 /// The engine would refuse the definition of a variable as an unknown field. A field that the file
 /// also uses as a variable stays, but must not be printed as a reference to one.
 value without_variables(value of, std::string_view field_names) {
@@ -44,24 +49,22 @@ std::int64_t read_storage_size(reading& to, const entry& one) {
   return -1;
 }
 
-void pass_field(reading& to, const entry& one, std::span<const passed_field> known, map& into) {
-  const auto field = std::ranges::find_if(
-      known, [&one](const passed_field& each) { return is_named(each.names, one.key); });
-  if (field == known.end()) return to.unknown(one);
-  value content = without_variables(one.content, field->inner_names);
-  using enum passed_field::type;
-  switch (field->expected) {
+void pass_field(reading& to, const entry& one, passed_type expected, map& into) {
+  value content =
+      without_variables(one.content, expected == passed_type::block ? engine_limit_names : "");
+  using enum passed_type;
+  switch (expected) {
     case size: content.content = read_storage_size(to, one); break;
     case number: static_cast<void>(to.integer(content)); break;
     case boolean: static_cast<void>(to.boolean(content)); break;
     case text: static_cast<void>(to.text(content)); break;
     case block: static_cast<void>(to.fields(content)); break;
-    case duration:
+    case time:
       if (content.as<std::int64_t>() == nullptr) static_cast<void>(to.length(one));
       break;
     case any: break;
   }
-  const std::string name(field->names.substr(0, field->names.find(' ')));
+  const std::string name(to.option_name);
   std::erase_if(into, [&name](const entry& earlier) { return earlier.key == name; });
   into.push_back({name, std::move(content)});
 }

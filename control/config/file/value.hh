@@ -34,7 +34,7 @@ struct datetime {
 /// A value of a configuration file, or of a flag. Of a map's entry the position is the key's.
 struct value {
   std::variant<bool, std::int64_t, double, std::string, datetime, array, map> content;
-  position where;
+  position where{};
   bool is_variable = false;  ///< of an entry: a `$NAME` stood for it
 
   template <typename T>

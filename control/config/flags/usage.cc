@@ -23,10 +23,10 @@ std::string spellings(const option& of) {
     text.append(is_short ? "-" : "--").append(name);
     rest.remove_prefix(std::min(blank + 1, rest.size()));
   }
-  if (of.value.starts_with('<'))
-    text.append(" ").append(of.value);
-  else if (!of.value.empty())
-    text.append(" <").append(of.value).append(">");
+  if (of.argument.starts_with('<'))
+    text.append(" ").append(of.argument);
+  else if (!of.argument.empty())
+    text.append(" <").append(of.argument).append(">");
   return text;
 }
 

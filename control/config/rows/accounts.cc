@@ -1,12 +1,9 @@
 // The block `accounts` and the top-level `mappings`. The parts of an account are read in accounts/.
 #include "control/config/rows/accounts.hh"
 
-#include "control/config/accounts/account_value.hh"
 #include "control/config/accounts/linking.hh"
 #include "control/config/accounts/mappings.hh"
-#include "control/config/rows/authorization.hh"
 #include "control/config/rows/flow_rules.hh"
-#include "control/config/rows/jetstream.hh"
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
@@ -105,15 +102,17 @@ void read_global_mappings(reading& to, const entry& one) {
   if (is_nothing(one.content)) return;
   accounts::account global = global_account_of(to.into);
   const std::size_t first_error = to.errors.size();
-  global.mappings = read_mappings(to, one.content);
+  global.mappings = read_mappings(to, one);
   if (to.ignore_errors_from(first_error, "ignoring all top-level mappings")) return;
   set_global_account(to.into, std::move(global));
 }
 
 void read_global_flow_option(reading& to, const entry& one) {
-  if (!is_flow_option(one)) return;
   accounts::account global = global_account_of(to.into);
-  read_flow_option(to, one, global.flow);
+  if (to.option_name == "rate_limit")
+    global.flow.rate = read_rate_limit(to, one);
+  else
+    global.flow.slow_consumer = read_slow_consumer(to, one);
   set_global_account(to.into, std::move(global));
 }
 
@@ -159,24 +158,22 @@ void drop_unwanted_system_account(reading& to) {
 }
 
 std::optional<value> accounts_value(const options& of) {
-  std::map<std::string_view, array> users;
+  std::map<std::string_view, numbered_users> users;
   std::size_t number = 0;
   for (const auth::user& one : of.authorization.users) {
     ++number;
-    if (!one.account.empty()) users[one.account].push_back(user_value(one, number));
+    if (!one.account.empty()) users[one.account].emplace_back(&one, number);
   }
   std::map<std::string_view, const jetstream_limits*> storage;
   for (const engine_account& one : of.jetstream.accounts) storage[one.name] = &one.limits;
   map blocks;
   for (const auto& one : of.accounts) {
     if (is_global(one)) continue;
-    value block = account_value(*one, std::move(users[one->name]));
-    if (const auto found = storage.find(one->name); found != storage.end())
-      std::get<map>(block.content).push_back({"jetstream", limits_value(*found->second)});
-    blocks.push_back({one->name, std::move(block)});
+    blocks.push_back(
+        {one->name, account_value(*one, std::move(users[one->name]), storage[one->name])});
   }
   if (blocks.empty()) return std::nullopt;
-  return value{std::move(blocks), {}, false};
+  return value{std::move(blocks)};
 }
 
 std::optional<value> global_mappings_value(const options& of) {
@@ -186,11 +183,11 @@ std::optional<value> global_mappings_value(const options& of) {
 }
 
 std::optional<value> global_rate_limit_value(const options& of) {
-  return rate_limit_value(global_account_of(of).flow);
+  return rate_limit_fields.print(global_account_of(of).flow.rate);
 }
 
 std::optional<value> global_slow_consumer_value(const options& of) {
-  return slow_consumer_value(global_account_of(of).flow);
+  return print_with<&slow_consumer_fields>(global_account_of(of).flow.slow_consumer);
 }
 
 }  // namespace wirebird::config

@@ -41,6 +41,17 @@ void store_optional_port(reading& to, const entry& one, std::int64_t port,
   field = number;
 }
 
+void read_optional_port(reading& to, const entry& one, std::optional<std::uint16_t>& field) {
+  if (const auto port = to.integer(one.content)) store_optional_port(to, one, *port, field);
+}
+
+void read_listen(reading& to, const entry& one, listener_options& into) {
+  const auto address = read_address(to, one);
+  if (!address) return;
+  if (address->host) into.host = *address->host;
+  store_optional_port(to, one, address->port, into.port);
+}
+
 void read_monitor_address(reading& to, const entry& one, std::optional<std::uint16_t>& field) {
   const auto address = read_address(to, one);
   if (!address) return;
@@ -49,7 +60,7 @@ void read_monitor_address(reading& to, const entry& one, std::optional<std::uint
 }
 
 value optional_port_value(std::optional<std::uint16_t> listens) {
-  return value{!listens ? 0 : *listens == 0 ? std::int64_t{-1} : std::int64_t{*listens}, {}, false};
+  return value{!listens ? 0 : *listens == 0 ? std::int64_t{-1} : std::int64_t{*listens}};
 }
 
 std::string join_address(const std::string& host, std::uint16_t port) {

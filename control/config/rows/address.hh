@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/config/rows/reading.hh"
+#include "control/config/rows/row.hh"
 
 #include <cstdint>
 #include <optional>
@@ -28,6 +28,14 @@ void read_monitor_address(reading&, const entry&, std::optional<std::uint16_t>&)
 /// The other way round: a port of 0 becomes -1.
 [[nodiscard]] std::string join_address(const std::string& host, std::uint16_t port);
 [[nodiscard]] value optional_port_value(std::optional<std::uint16_t>);
+
+void read_optional_port(reading&, const entry&, std::optional<std::uint16_t>&);
+void read_listen(reading&, const entry&, listener_options&);
+/// The options `port` and `listen` of a listener that is off by default.
+inline constexpr custom<read_optional_port, optional_port_value, &listener_options::port> as_port(
+    "port; 0: none; -1: any free one");
+template <auto... Path>
+inline constexpr unprinted<read_listen, Path...> as_listen("host:port or port");
 
 /// Reads `ADDRESS:PORT` with a port from 1 on. `name`: of the option, for the complaint.
 void read_endpoint(reading&, const entry&, const std::string& name, std::optional<endpoint>&);

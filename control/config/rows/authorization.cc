@@ -1,10 +1,7 @@
 #include "control/config/rows/authorization.hh"
 
-#include "control/config/duration.hh"
 #include "control/config/rows/callout.hh"
-#include "control/config/rows/flow_rules.hh"
 #include "control/config/rows/permissions.hh"
-#include "control/config/rows/trusted_proxies.hh"
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
@@ -18,86 +15,7 @@ namespace wirebird::config {
 
 namespace {
 
-using auth::permissions;
 using auth::user;
-
-std::uint8_t read_connection_kinds(reading& to, const entry& one) {
-  std::vector<std::string> names;
-  constexpr std::string_view fault = "error parsing allowed connection types: unsupported type ";
-  if (const auto* text = one.content.as<std::string>()) {
-    names.push_back(*text);
-  } else if (const auto* list = one.content.as<array>()) {
-    for (const value& element : *list) {
-      if (const auto* name = element.as<std::string>())
-        names.push_back(*name);
-      else
-        to.error(element.where, std::string(fault) + "in array " + std::string(type_name(element)));
-    }
-  } else {
-    to.error(one.content.where, std::string(fault) + std::string(type_name(one.content)));
-  }
-  std::uint8_t mask = 0;
-  std::string wrong;
-  for (const std::string& name : names) {
-    const auto* known = std::ranges::find_if(
-        connection_kind_names, [&name](const auto& kind) { return is_named(kind.first, name); });
-    if (known != connection_kind_names.end())
-      mask |= known->second;
-    else
-      wrong += (wrong.empty() ? "" : " ") + quoted(upper(name));
-  }
-  if (!wrong.empty()) to.error(one.content.where, "invalid connection types [" + wrong + "]");
-  return mask == 0 ? auth::every_connection_kind : mask;
-}
-
-/// A value in the place of users may be a secret, so only a number is shown. nats-server prints it.
-std::string shown(const value& of) {
-  const bool is_number = of.as<std::int64_t>() != nullptr || of.as<double>() != nullptr;
-  return is_number ? printed(of) : std::string(type_name(of));
-}
-
-void check_user(reading& to, const position& where, const user& one, const std::string& nkey) {
-  if (nkey.empty()) {
-    if (one.name.empty()) to.error(where, "User entry requires a user");
-  } else if (!one.key) {
-    to.error(where, "Not a valid public nkey for a user");
-  } else if (one.name != nkey || !one.password.empty()) {
-    to.error(where, "Nkey users do not take usernames or passwords");
-  }
-}
-
-std::optional<user> read_user(reading& to, const value& from) {
-  const map* const fields = from.as<map>();
-  if (fields == nullptr) {
-    to.error(from.where, "Expected user entry to be a map/struct, got " + shown(from));
-    return std::nullopt;
-  }
-  user made;
-  std::string nkey;
-  for (const entry& one : *fields) {
-    if (is_named("nkey", one.key)) {
-      read_text(to, one, nkey);
-      made.key = auth::read_nkey(auth::key_role::user, nkey);
-    } else if (is_named("user username", one.key)) {
-      read_text(to, one, made.name);
-    } else if (is_named("pass password", one.key)) {
-      if (auto text = to.text(one.content)) made.password = auth::secret(std::move(*text));
-    } else if (is_named("permissions permission authorization", one.key)) {
-      made.may = read_permissions(to, one.content);
-    } else if (is_named("allowed_connection_types connection_types clients", one.key)) {
-      made.connection_kinds = read_connection_kinds(to, one);
-    } else if (is_flow_option(one)) {
-      read_flow_option(to, one, made.flow);
-    } else if (is_named("proxy_required", one.key)) {
-      read_proxy_required(to, one, made.requires_proxy);
-    } else {
-      to.unknown(one);
-    }
-  }
-  if (!nkey.empty() && made.name.empty()) made.name = nkey;
-  check_user(to, from.where, made, nkey);
-  return made;
-}
 
 /// Seconds as a number, or a duration as text. Other types are ignored, as by nats-server.
 duration read_timeout(reading& to, const entry& one) {
@@ -115,12 +33,65 @@ duration read_timeout(reading& to, const entry& one) {
 }
 
 /// `PASS: x` beside a list of users is a variable for a `$PASS` in that list, and no option.
-bool is_only_variable(const entry& one, const map& block) {
-  const bool may_be = is_named("pass password", one.key) ||
-                      (one.content.is_variable && is_named("user username token", one.key));
-  return may_be && std::ranges::any_of(
-                       block, [](const entry& other) { return is_named("users", other.key); });
+template <auto Member>
+void read_credential(reading& to, const entry& one, login_block& into) {
+  const bool may_be_variable = Member == &login_block::password || one.content.is_variable;
+  if (!into.has_user_list || !may_be_variable) into.*Member = to.text(one.content);
 }
+
+template <auto Member>
+std::optional<value> credential_value(const login_block& of) {
+  if (!(of.*Member) || Member == &login_block::name) return as_value(of.*Member);
+  const char* const name = Member == &login_block::token ? "TOKEN" : "PASSWORD";
+  return secret_value(auth::secret(*(of.*Member)), of.variable_prefix + name);
+}
+
+template <auto Member>
+constexpr custom<read_credential<Member>, credential_value<Member>> as_credential("text");
+
+void read_proxy_required(reading& to, const entry& one, login_block& into) {
+  if (!into.is_main) return refuse_guard_unless_variable(to, one);
+  read_boolean_or_variable(to, one, into.requires_proxy);
+}
+
+value proxy_required_value(const login_block& of) {
+  return {of.requires_proxy};
+}
+
+void read_auth_callout(reading& to, const entry& one, login_block& into) {
+  if (!into.is_main) return refuse_guard_unless_variable(to, one);
+  if (one.content.as<map>() != nullptr || !one.content.is_variable)
+    into.callout = read_callout(to, one);
+}
+
+std::optional<value> auth_callout_value(const login_block& of) {
+  return print_with<&callout_fields>(of.callout);
+}
+
+value users_value(const std::vector<user>& users) {
+  array list;
+  for (const user& one : users) list.push_back(user_value(one, list.size() + 1));
+  return {std::move(list)};
+}
+
+constexpr auto authorization_rows = rows_for<login_block>({
+    {"timeout", read_by<read_timeout, &login_block::timeout>("seconds or duration"),
+     "Time to log in; with TLS the default is the TLS timeout plus 1s", omit_default,
+     defaults_to("2s")},
+    {"proxy_required", custom<read_proxy_required, proxy_required_value>("boolean"),
+     "Admit only connections that a trusted proxy has signed", omit_default},
+    {"auth_callout auth_hook", custom<read_auth_callout, auth_callout_value>("block"),
+     "Logins that a service decides", callout_fields},
+    {"token", as_credential<&login_block::token>,
+     "Token in place of a user, in clear or as a bcrypt hash"},
+    {"user username", as_credential<&login_block::name>, "Name of the user"},
+    {"password pass", as_credential<&login_block::password>,
+     "Password, in clear or as a bcrypt hash"},
+    {"permissions default_permissions default_permission", as_permissions<&login_block::usual>,
+     "Permissions of clients that have none of their own"},
+    {"users", custom<read_users, users_value, &login_block::users>("list of blocks"),
+     "Several users, in place of user or token", user_fields, omit_default},
+});
 
 /// Users of a list: each name once. Users without permissions get the default ones.
 void add_users(reading& to, const position& where, login_block& found) {
@@ -150,6 +121,8 @@ void refuse_open_door(reading& to, const position& where, const login_block& fou
 
 }  // namespace
 
+constexpr block_of<login_block> authorization_fields("Authorization", authorization_rows);
+
 /// nats-server ignores what we refuse here, which leaves the listener more open than it looks.
 void read_listener_logins(reading& to, const entry& one, const std::string& block,
                           auth::listener_logins& logins) {
@@ -170,43 +143,12 @@ void read_listener_logins(reading& to, const entry& one, const std::string& bloc
   logins.timeout = found.timeout;
 }
 
-std::vector<user> read_users(reading& to, const entry& one) {
-  std::vector<user> users;
-  const auto* list = one.content.as<array>();
-  if (list == nullptr)
-    to.error(one.content.where, "Expected users field to be an array, got " + shown(one.content));
-  else
-    for (const value& element : *list)
-      if (auto made = read_user(to, element)) users.push_back(std::move(*made));
-  return users;
-}
-
 login_block read_login_block(reading& to, const map& fields, bool is_main) {
   login_block found;
-  for (const entry& one : fields) {
-    if (is_only_variable(one, fields)) continue;
-    if (is_named("user username", one.key))
-      found.name = to.text(one.content);
-    else if (is_named("pass password", one.key))
-      found.password = to.text(one.content);
-    else if (is_named("token", one.key))
-      found.token = to.text(one.content);
-    else if (is_named("timeout", one.key))
-      found.timeout = read_timeout(to, one);
-    else if (is_named("users", one.key))
-      found.users = read_users(to, one);
-    else if (is_named("default_permissions default_permission permissions", one.key))
-      found.usual = read_permissions(to, one.content);
-    else if (is_main && is_named("auth_callout auth_hook", one.key) &&
-             (one.content.as<map>() != nullptr || !one.content.is_variable))
-      found.callout = read_callout(to, one);
-    else if (is_main && is_named("proxy_required", one.key))
-      read_proxy_required(to, one, found.requires_proxy);
-    else if (is_named("auth_callout auth_hook proxy_required", one.key))
-      refuse_guard_unless_variable(to, one);
-    else
-      to.unknown(one);
-  }
+  found.is_main = is_main;
+  found.has_user_list =
+      std::ranges::any_of(fields, [](const entry& one) { return is_named("users", one.key); });
+  authorization_fields.read(to, fields, found);
   return found;
 }
 
@@ -239,6 +181,39 @@ void read_authorization(reading& to, const entry& one) {
   if (single && found.name)
     rules.users.push_back(
         {*found.name, auth::secret(found.password.value_or("")), {}, found.usual});
+}
+
+value login_value(std::string prefix, duration timeout, const std::string& name,
+                  const auth::secret& password, const auth::secret& token) {
+  login_block block;
+  block.variable_prefix = std::move(prefix);
+  block.timeout = timeout;
+  if (!token.empty()) block.token = token.reveal();
+  if (!name.empty() || !password.empty()) {
+    block.name = name;
+    block.password = password.reveal();
+  }
+  return authorization_fields.print(block);
+}
+
+std::optional<value> authorization_value(const options& of) {
+  const auth::rules& rules = of.authorization;
+  if (!rules.mentioned) return std::nullopt;
+  login_block block;
+  block.timeout = rules.timeout;
+  block.requires_proxy = rules.requires_proxy;
+  block.callout = rules.callout;
+  block.usual = rules.token_may;
+  if (!rules.token.empty()) block.token = rules.token.reveal();
+  if (rules.single_user && !rules.users.empty()) {
+    block.name = rules.users.front().name;
+    block.password = rules.users.front().password.reveal();
+    block.usual = rules.users.front().may;
+  } else {
+    std::ranges::copy_if(rules.users, std::back_inserter(block.users.emplace()),
+                         [](const user& one) { return one.account.empty(); });
+  }
+  return authorization_fields.print(block);
 }
 
 }  // namespace wirebird::config

@@ -1,13 +1,10 @@
 #pragma once
 
-#include "control/config/rows/reading.hh"
+#include "control/config/rows/row.hh"
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
-#include <utility>
 #include <vector>
 
 /// Block `authorization`: users, their credentials and their permissions.
@@ -23,7 +20,13 @@ struct login_block {
   duration timeout{};
   std::optional<auth::callout_rules> callout;
   bool requires_proxy = false;
+
+  bool is_main = false;
+  bool has_user_list = false;
+  std::string variable_prefix;  ///< of the variables that are printed in place of secrets
 };
+extern const block_of<login_block> authorization_fields;
+extern const block_of<struct user_draft> user_fields;
 /// `is_main`: only the block at the top of a file may have `auth_callout` and `proxy_required`.
 [[nodiscard]] login_block read_login_block(reading&, const map& fields, bool is_main = false);
 /// Reads `authorization` within the `block` of a listener that has a login of its own.
@@ -37,19 +40,8 @@ void read_authorization(reading&, const entry&);
 [[nodiscard]] std::optional<value> authorization_value(const options&);
 /// One user of a list; `number` tells the variables of passwords apart.
 [[nodiscard]] value user_value(const auth::user&, std::size_t number);
-/// Permissions likewise.
-[[nodiscard]] value permission_value(const auth::permission&);
-[[nodiscard]] value permissions_value(const auth::permissions&);
-/// A secret as the variable `$name`, or an empty text where it is empty.
-[[nodiscard]] value secret_value(const auth::secret&, std::string name);
-
-inline constexpr std::array connection_kind_names{
-    std::pair{std::string_view("standard"), auth::standard},
-    std::pair{std::string_view("websocket"), auth::websocket},
-    std::pair{std::string_view("leafnode"), auth::leafnode},
-    std::pair{std::string_view("leafnode_ws"), auth::leafnode_websocket},
-    std::pair{std::string_view("mqtt"), auth::mqtt},
-    std::pair{std::string_view("mqtt_ws"), auth::mqtt_websocket},
-};
+/// The block `authorization` of a listener. The names of its variables begin with `prefix`.
+[[nodiscard]] value login_value(std::string prefix, duration timeout, const std::string& user,
+                                const auth::secret& password, const auth::secret& token = {});
 
 }  // namespace wirebird::config

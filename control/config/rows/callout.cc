@@ -12,16 +12,9 @@ namespace wirebird::config {
 namespace {
 
 std::vector<std::string> read_callout_names(reading& to, const entry& one) {
-  std::vector<std::string> names;
-  const auto* const list = one.content.as<array>();
-  if (list == nullptr) {
-    to.error(one.content.where, "Expected " + one.key + " field to be an array, got " +
-                                    std::string(type_name(one.content)));
-    return names;
-  }
-  for (const value& element : *list)
-    if (auto name = to.text(element)) names.push_back(std::move(*name));
-  return names;
+  if (to.expect<array>(one.content, "Expected " + one.key + " field to be an array") == nullptr)
+    return {};
+  return read_texts(to, one);
 }
 
 /// The error does not show the value, which may be a seed.
@@ -32,6 +25,36 @@ std::optional<auth::public_key> read_callout_key(reading& to, const entry& one, 
   if (text && !key) to.error(one.content.where, error);
   return key;
 }
+
+void read_issuer(reading& to, const entry& one, std::string& issuer) {
+  if (const auto key =
+          read_callout_key(to, one, auth::key_role::account,
+                           "Expected callout issuer to be a valid public account nkey"))
+    issuer = auth::nkey_text(auth::key_role::account, *key);
+}
+
+std::optional<auth::public_key> read_xkey(reading& to, const entry& one) {
+  return read_callout_key(to, one, auth::key_role::curve,
+                          "Expected callout xkey to be a valid public xkey");
+}
+
+value xkey_value(const auth::public_key& key) {
+  return {auth::nkey_text(auth::key_role::curve, key)};
+}
+
+constexpr auto callout_rows = rows_for<auth::callout_rules>({
+    {"issuer", read_by<read_issuer, &auth::callout_rules::issuer>("text"),
+     "Public account key that signs the service's user tokens"},
+    {"account acc", as_text<&auth::callout_rules::account>,
+     "Account in which the service subscribes", defaults_to(accounts::global_name)},
+    {"auth_users users", read_by<read_callout_names, &auth::callout_rules::auth_users>("list"),
+     "Names or nkeys of users that log in without a callout, such as the service's"},
+    {"allowed_accounts",
+     read_by<read_callout_names, &auth::callout_rules::allowed_accounts>("list"),
+     "Accounts whose configured users the service decides on (default: all)", omit_default},
+    {"xkey key", custom<read_xkey, xkey_value, &auth::callout_rules::xkey>("text"),
+     "Public xkey of the service; requests and responses are then encrypted"},
+});
 
 std::string sentinel_conflict(const auth::rules& rules) {
   if (rules.default_sentinel.empty()) return "";
@@ -64,30 +87,14 @@ std::string callout_conflict(reading& to, const auth::callout_rules& callout) {
 
 }  // namespace
 
+constexpr block_of<auth::callout_rules> callout_fields("Auth Callout", callout_rows);
+
 std::optional<auth::callout_rules> read_callout(reading& to, const entry& block) {
   const map* const fields = to.fields(block.content);
   if (fields == nullptr) return std::nullopt;
   const std::size_t errors_before = to.errors.size();
   auth::callout_rules made;
-  for (const entry& one : *fields) {
-    if (is_named("issuer", one.key)) {
-      if (const auto key =
-              read_callout_key(to, one, auth::key_role::account,
-                               "Expected callout issuer to be a valid public account nkey"))
-        made.issuer = auth::nkey_text(auth::key_role::account, *key);
-    } else if (is_named("account acc", one.key)) {
-      read_text(to, one, made.account);
-    } else if (is_named("auth_users users", one.key)) {
-      made.auth_users = read_callout_names(to, one);
-    } else if (is_named("allowed_accounts", one.key)) {
-      made.allowed_accounts = read_callout_names(to, one);
-    } else if (is_named("xkey key", one.key)) {
-      made.xkey = read_callout_key(to, one, auth::key_role::curve,
-                                   "Expected callout xkey to be a valid public xkey");
-    } else {
-      to.unknown(one);
-    }
-  }
+  callout_fields.read(to, *fields, made);
   if (made.account.empty()) made.account = accounts::global_name;
   if (to.errors.size() > errors_before) return made;
   if (made.issuer.empty())
@@ -96,19 +103,6 @@ std::optional<auth::callout_rules> read_callout(reading& to, const entry& block)
     to.error(block.content.where,
              "Authorization callouts require authorized users to be specified");
   return made;
-}
-
-value callout_value(const auth::callout_rules& of) {
-  map fields;
-  const auto add = [&fields](const char* key, std::optional<value> content) {
-    if (content) fields.push_back({key, std::move(*content)});
-  };
-  add("issuer", as_value(of.issuer));
-  add("account", as_value(of.account));
-  add("auth_users", as_value(of.auth_users));
-  if (!of.allowed_accounts.empty()) add("allowed_accounts", as_value(of.allowed_accounts));
-  if (of.xkey) add("xkey", as_value(auth::nkey_text(auth::key_role::curve, *of.xkey)));
-  return {std::move(fields), {}, false};
 }
 
 std::string settle_token_logins(reading& to) {

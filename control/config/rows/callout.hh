@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/config/rows/reading.hh"
+#include "control/config/rows/row.hh"
 
 #include <optional>
 #include <string>
@@ -9,8 +9,7 @@
 namespace wirebird::config {
 
 [[nodiscard]] std::optional<auth::callout_rules> read_callout(reading&, const entry&);
-/// The block as a file has it.
-[[nodiscard]] value callout_value(const auth::callout_rules&);
+extern const block_of<auth::callout_rules> callout_fields;
 
 /// Prepares the other options for these, once all are read. returns: a conflict, or an empty text.
 [[nodiscard]] std::string settle_token_logins(reading&);

@@ -10,7 +10,6 @@
 #include "control/config/url.hh"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <chrono>
 #include <set>
@@ -19,28 +18,6 @@
 namespace wirebird::config {
 
 namespace {
-
-constexpr reload_rule applied_to_cluster = applied_as("Reloaded: cluster");
-
-void read_host(reading& to, const entry& one) {
-  read_text(to, one, to.into.cluster.host);
-}
-
-void read_port(reading& to, const entry& one) {
-  if (const auto port = to.integer(one.content))
-    store_optional_port(to, one, *port, to.into.cluster.port);
-}
-
-void read_listen(reading& to, const entry& one) {
-  const auto address = read_address(to, one);
-  if (!address) return;
-  if (address->host) to.into.cluster.host = *address->host;
-  store_optional_port(to, one, address->port, to.into.cluster.port);
-}
-
-std::optional<value> port(const options& of) {
-  return optional_port_value(of.cluster.port);
-}
 
 /// `nats://[user:password@]host:port`; an empty text switches the cluster of a file off. A URL
 /// without a user removes the user of a file.
@@ -87,19 +64,16 @@ void read_routes(reading& to, const entry& one) {
       for (const std::string& each : split(*flag, ',')) add(one.content.where, each);
     to.routes_by_flag = !flag->empty();
   } else {
-    to.wrong_type(one.content, {array(), {}, false});
+    to.wrong_type(one.content, {array()});
   }
   to.into.cluster.routes = std::move(routes);
 }
 
-/// A route with a user is a variable, since it may have a password.
 std::optional<value> routes(const options& of) {
   array list;
   for (const route_url& one : of.cluster.routes)
-    list.push_back(one.user.empty() && one.password.empty()
-                       ? value{one.text, {}, false}
-                       : value{"ROUTE_" + std::to_string(list.size() + 1), {}, true});
-  return value{std::move(list), {}, false};
+    list.push_back(link_url_value(one, "ROUTE_" + std::to_string(list.size() + 1)));
+  return value{std::move(list)};
 }
 
 void judge_routes(reload_plan& plan, const options& now, const options& next) {
@@ -115,7 +89,7 @@ void set_permissions(const auth::permissions& given, cluster_options& into) {
 void read_cluster_permissions(reading& to, const entry& one) {
   if (one.content.as<map>() == nullptr)
     return to.error("Expected permissions to be a map/struct, got " + printed(one.content));
-  const auth::permissions given = read_permissions(to, one.content);
+  const auth::permissions given = read_permissions(to, one);
   if (given.responses)
     to.error(one.content.where, "Cluster permissions do not support dynamic responses");
   to.has_cluster_permissions = true;
@@ -127,9 +101,7 @@ std::optional<value> subject_permissions(const options& of) {
   if (cluster.imports == auth::permission() && cluster.exports == auth::permission())
     return std::nullopt;
   return value{map{{"import", permission_value(cluster.imports)},
-                   {"export", permission_value(cluster.exports)}},
-               {},
-               false};
+                   {"export", permission_value(cluster.exports)}}};
 }
 
 void read_cluster_authorization(reading& to, const entry& one) {
@@ -152,14 +124,8 @@ void read_cluster_authorization(reading& to, const entry& one) {
   if (!to.has_cluster_permissions) set_permissions(*found.usual, cluster);
 }
 
-std::optional<value> authorization(const options& of) {
-  const cluster_options& cluster = of.cluster;
-  map fields{{"timeout", *as_value(cluster.auth_timeout)}};
-  if (!cluster.user.empty() || !cluster.password.empty()) {
-    fields.push_back({"user", *as_value(cluster.user)});
-    fields.push_back({"password", secret_value(cluster.password, "CLUSTER_PASSWORD")});
-  }
-  return value{std::move(fields), {}, false};
+value cluster_login(const options& of) {
+  return login_value("CLUSTER_", of.cluster.auth_timeout, of.cluster.user, of.cluster.password);
 }
 
 void judge_cluster_authorization(reload_plan& plan, const options& now, const options& next) {
@@ -167,10 +133,6 @@ void judge_cluster_authorization(reload_plan& plan, const options& now, const op
     return std::tuple(std::string_view(of.user), of.password.reveal(), of.auth_timeout);
   };
   if (all(now.cluster) != all(next.cluster)) plan.add_change("Reloaded: cluster");
-}
-
-void read_backoff(reading& to, const entry& one) {
-  read_link_backoff(to, one, to.into.cluster.backoff_max);
 }
 
 void read_user_timeout(reading& to, const entry& one) {
@@ -192,14 +154,6 @@ void read_connections_per_peer(reading& to, const entry& one) {
     to.into.cluster.connections_per_peer = static_cast<std::uint32_t>(*number);
 }
 
-void read_route_tls(reading& to, const entry& one) {
-  to.into.cluster.tls = read_tls_block(to, one, tls_use::cluster);
-}
-
-std::optional<value> route_tls(const options& of) {
-  return tls_value(of.cluster.tls);
-}
-
 void judge_route_tls(reload_plan& plan, const options& now, const options& next) {
   judge_tls_block(plan, "cluster tls", now.cluster.tls, next.cluster.tls);
 }
@@ -210,138 +164,57 @@ void pass_over(reading& to, const entry& one) {
   to.note("cluster " + one.key + " has no effect: routes to nats-server are not pooled");
 }
 
-void read_route_compression(reading& to, const entry& one) {
-  read_compression(to, one, protocol::compression_mode::fast, to.into.cluster.compression);
-}
-
-std::optional<value> route_compression(const options& of) {
-  return compression_value(of.cluster.compression);
-}
-
-constexpr std::array cluster_table{
-    option{"routes",
-           "routes",
-           "rurl-1, rurl-2",
-           {"list of URLs", flag_kind::text, read_routes, routes},
-           judged_by(judge_routes, "changes"),
-           "Routes to solicit and connect"},
-    option{"",
-           "cluster",
-           "cluster-url",
-           {"URL", flag_kind::text, read_cluster_url},
-           stateless,
-           "Cluster URL for solicited routes"},
-    option{"name", "cluster_name", "string", as_text<&options::cluster, &cluster_options::name>,
-           applied_to_cluster, "Cluster Name, if not set one will be dynamically generated"},
-    option{"no_advertise", "no_advertise", "bool",
-           as_boolean<&options::cluster, &cluster_options::no_advertise>, applied_to_cluster,
-           "Do not advertise known cluster information to clients"},
-    option{"cluster_advertise advertise", "cluster_advertise", "string",
-           as_text<&options::cluster, &cluster_options::advertise>, applied_to_cluster,
-           "Cluster URL to advertise to other servers"},
-    option{"connect_retries", "connect_retries", "number",
-           named("number", as_bound<&options::cluster, &cluster_options::connect_retries>),
-           applied_to_cluster, "For implicit routes, number of connect retries"},
-    option{"",
-           "cluster_listen",
-           "url",
-           {"URL", flag_kind::text, read_cluster_url},
-           stateless,
-           "Cluster url from which members can solicit routes"},
-    option{"host net",
-           "",
-           "",
-           {"text", flag_kind::text, read_host, current<&options::cluster, &cluster_options::host>},
-           refused_as("cluster host"),
-           "Address for routes"},
-    option{"port",
-           "",
-           "",
-           {"port; 0: no cluster; -1: any free one", flag_kind::number, read_port, port},
-           refused_as("cluster port"),
-           "Port for routes"},
-    option{"listen",
-           "",
-           "",
-           {"host:port or port", flag_kind::text, read_listen},
-           stateless,
-           "Host and port in one"},
-    option{"authorization",
-           "",
-           "",
-           {"block: user, password, timeout", flag_kind::text, read_cluster_authorization,
-            authorization},
-           judged_by(judge_cluster_authorization, "changes"),
-           "The user that other servers need for a route"},
-    option{
-        "permissions",
-        "",
-        "",
-        {"block: import, export", flag_kind::text, read_cluster_permissions, subject_permissions},
-        applied_to_cluster,
-        "Subjects that cross routes; requests to servers need $SYS.> and _R_.>"},
-    option{"connect_backoff",
-           "",
-           "",
-           {"duration; true: 30s", flag_kind::text, read_backoff,
-            current<&options::cluster, &cluster_options::backoff_max>},
-           applied_to_cluster,
-           "Pauses between attempts to connect double up to this (0: always 1s)"},
-    option{"connections_per_peer",
-           "",
-           "",
-           {"1 to 64", flag_kind::number, read_connections_per_peer,
-            current<&options::cluster, &cluster_options::connections_per_peer>},
-           applied_to_cluster,
-           "Connections of each new Wirebird route; only 1 keeps the order between publishers"},
-    option{"user_timeout",
-           "",
-           "",
-           {"duration from 1s on", flag_kind::text, read_user_timeout,
-            current<&options::cluster, &cluster_options::user_timeout>},
-           applied_to_cluster,
-           "Close a route that leaves bytes unacknowledged so long (0: as TCP decides)"},
-    option{"ping_interval", "", "",
-           or_default<as_seconds_or_duration<&options::cluster, &cluster_options::ping_interval>>(),
-           applied_to_cluster,
-           "Time between two PINGs on a route (0: as for clients); 30s at most"},
-    option{"ping_max", "", "",
-           named("number", or_default<as_bound<&options::cluster, &cluster_options::ping_max>>()),
-           applied_to_cluster,
-           "PINGs without an answer before a route is closed (0: as for clients)"},
-    option{
-        "write_deadline", "", "",
-        or_default<as_seconds_or_duration<&options::cluster, &cluster_options::write_deadline>>(),
-        applied_to_cluster, "Time for a route to take its output (0: as for clients)"},
-    option{
-        "compression",
-        "",
-        "",
-        {"mode, or block: mode, rtt_thresholds", flag_kind::text, read_route_compression,
-         route_compression},
-        applied_to_cluster,
-        "off, accept, s2_fast (true), s2_better, s2_best or s2_auto; by default none is offered"},
-    option{"write_timeout", "", "",
-           as_write_timeout<&options::cluster, &cluster_options::write_timeout>, applied_to_cluster,
-           write_timeout_help},
-    option{"pool_size accounts",
-           "",
-           "",
-           {"any", flag_kind::text, pass_over},
-           stateless,
-           "Accepted for compatibility; no effect"},
-    option{"tls",
-           "",
-           "",
-           {"block: see --help_tls", flag_kind::text, read_route_tls, route_tls},
-           judged_by(judge_route_tls, "changes"),
-           "TLS on routes"},
-};
+constexpr auto cluster_rows = rows_for<options, &options::cluster>({
+    {"routes", custom<read_routes, routes>("list of URLs"), "Routes to solicit and connect",
+     judged_by(judge_routes, "changes"), with_flag("routes", "rurl-1, rurl-2")},
+    {"", unprinted<read_cluster_url>("URL"), "Cluster URL for solicited routes",
+     with_flag("cluster", "cluster-url")},
+    {"name", as_text<&cluster_options::name>,
+     "Cluster Name, if not set one will be dynamically generated",
+     with_flag("cluster_name", "string")},
+    {"no_advertise", as_boolean<&cluster_options::no_advertise>,
+     "Do not advertise known cluster information to clients", with_flag("no_advertise", "bool")},
+    {"cluster_advertise advertise", as_text<&cluster_options::advertise>,
+     "Cluster URL to advertise to other servers", with_flag("cluster_advertise", "string")},
+    {"connect_retries", named("number", as_bound<&cluster_options::connect_retries>),
+     "For implicit routes, number of connect retries", with_flag("connect_retries", "number")},
+    {"", unprinted<read_cluster_url>("URL"), "Cluster url from which members can solicit routes",
+     with_flag("cluster_listen", "url")},
+    {"host net", as_text<&cluster_options::host>, "Address for routes", refused_as("cluster host")},
+    {"port", as_port, "Port for routes", refused_as("cluster port")},
+    {"listen", as_listen<&options::cluster>, "Host and port in one"},
+    {"authorization",
+     custom<read_cluster_authorization, cluster_login>("block: user, password, timeout"),
+     "The user that other servers need for a route",
+     judged_by(judge_cluster_authorization, "changes"), authorization_fields},
+    {"permissions", custom<read_cluster_permissions, subject_permissions>("block: import, export"),
+     "Subjects that cross routes; requests to servers need $SYS.> and _R_.>", permission_fields},
+    {"connect_backoff", as_backoff<&cluster_options::backoff_max>,
+     "Pauses between attempts to connect double up to this (0: always 1s)"},
+    {"connections_per_peer",
+     read_by<read_connections_per_peer, &cluster_options::connections_per_peer>("1 to 64"),
+     "Connections of each new Wirebird route; only 1 keeps the order between publishers"},
+    {"user_timeout",
+     read_by<read_user_timeout, &cluster_options::user_timeout>("duration from 1s on"),
+     "Close a route that leaves bytes unacknowledged so long (0: as TCP decides)"},
+    {"ping_interval", as_seconds_or_duration<&cluster_options::ping_interval>,
+     "Time between two PINGs on a route (0: as for clients); 30s at most", lenient},
+    {"ping_max", named("number", as_bound<&cluster_options::ping_max>),
+     "PINGs without an answer before a route is closed (0: as for clients)", lenient},
+    {"write_deadline", as_seconds_or_duration<&cluster_options::write_deadline>,
+     "Time for a route to take its output (0: as for clients)", lenient},
+    {"compression", as_compression<protocol::compression_mode::fast, &cluster_options::compression>,
+     "off, accept, s2_fast (true), s2_better, s2_best or s2_auto; by default none is offered",
+     compression_fields, lenient},
+    {"write_timeout", as_write_timeout<&cluster_options::write_timeout>, write_timeout_help},
+    {"pool_size accounts", unprinted<pass_over>("any"), "Accepted for compatibility; no effect"},
+    {"tls", as_tls<tls_use::cluster, &listener_options::tls>, "TLS on routes",
+     judged_by(judge_route_tls, "changes"), tls_fields},
+});
 
 }  // namespace
 
-std::span<const option> cluster_rows() noexcept {
-  return cluster_table;
-}
+constexpr option_table cluster_table{"Cluster Options", "cluster", cluster_rows,
+                                     applied_as("Reloaded: cluster")};
 
 }  // namespace wirebird::config

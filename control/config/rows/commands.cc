@@ -1,22 +1,18 @@
 // What the program does instead of running a server.
 #include "control/config/rows/types.hh"
 
-#include <array>
-
 namespace wirebird::config {
 
 namespace {
 
-constexpr std::array command_table{
-    option{"", "h help", "", command(flag_kind::boolean), stateless, "Show this message"},
-    option{"", "v version", "", command(flag_kind::boolean), stateless, "Show version"},
-    option{"", "help_tls", "", command(flag_kind::boolean), stateless, "TLS help"},
-};
+constexpr auto command_rows = rows_for<options>({
+    {"", command(flag_kind::boolean), "Show this message", with_flag("h help")},
+    {"", command(flag_kind::boolean), "Show version", with_flag("v version")},
+    {"", command(flag_kind::boolean), "TLS help", with_flag("help_tls")},
+});
 
 }  // namespace
 
-std::span<const option> command_rows() noexcept {
-  return command_table;
-}
+constexpr option_table command_table{"Common Options", "", command_rows};
 
 }  // namespace wirebird::config

@@ -8,23 +8,29 @@
 
 namespace wirebird::config {
 
+struct compression_draft {
+  protocol::compression_settings made;
+  protocol::compression_mode when_true{};
+  const entry* thresholds = nullptr;
+};
+
 namespace {
 
 using protocol::compression_mode;
 
-void read_compression_mode(reading& to, const value& written, compression_mode when_true,
-                           compression_mode& into) {
-  if (const auto* const truth = written.as<bool>()) {
-    into = *truth ? when_true : compression_mode::off;
+void read_compression_mode(reading& to, const entry& one, compression_draft& draft) {
+  compression_mode& into = draft.made.mode;
+  if (const auto* const truth = one.content.as<bool>()) {
+    into = *truth ? draft.when_true : compression_mode::off;
     return;
   }
-  std::string name = to.text(written).value_or("");
+  std::string name = to.text(one.content).value_or("");
   if (name.empty()) return;
   const std::string error = "unsupported compression mode " + quoted(name) +
                             ": write off, accept, s2_auto, s2_fast, s2_better or s2_best";
   std::ranges::replace(name, ' ', '_');
   const std::array<std::pair<std::string_view, compression_mode>, 8> spellings{
-      {{"on enabled true", when_true},
+      {{"on enabled true", draft.when_true},
        {"off disabled false", compression_mode::off},
        {"not_supported", compression_mode::not_supported},
        {"accept", compression_mode::accept},
@@ -34,7 +40,7 @@ void read_compression_mode(reading& to, const value& written, compression_mode w
        {"s2_best best", compression_mode::best}}};
   const auto* const found = std::ranges::find_if(
       spellings, [&name](const auto& each) { return is_named(each.first, name); });
-  if (found == spellings.end()) return to.error(written.where, error);
+  if (found == spellings.end()) return to.error(one.content.where, error);
   into = found->second;
 }
 
@@ -59,42 +65,51 @@ void read_rtt_thresholds(reading& to, const entry& one, protocol::compression_se
     to.error(one.content.where, "s2_auto requires at least one RTT threshold above zero");
 }
 
+value compression_mode_value(const compression_draft& of) {
+  return {std::string(compression_name(of.made.mode))};
+}
+
+void keep_thresholds(reading&, const entry& one, compression_draft& into) {
+  into.thresholds = &one;
+}
+
+value thresholds_value(const compression_draft& of) {
+  array list;
+  for (std::size_t i = 0; i < of.made.threshold_count(); ++i)
+    list.push_back(*as_value(of.made.thresholds[i]));
+  return {std::move(list)};
+}
+
+constexpr auto compression_rows = rows_for<compression_draft>({
+    {"mode", custom<read_compression_mode, compression_mode_value>("text or boolean"),
+     "off, accept, s2_fast, s2_better, s2_best or s2_auto"},
+    {"rtt_thresholds thresholds rtts rtt",
+     custom<keep_thresholds, thresholds_value>("list of durations"),
+     "Round-trip times above which s2_auto compresses more (default: 10ms, 50ms, 100ms)"},
+});
+
 }  // namespace
+
+constexpr block_of<compression_draft> compression_fields("Compression", compression_rows);
 
 void read_compression(reading& to, const entry& one, compression_mode when_true,
                       protocol::compression_settings& into) {
   const std::size_t first_error = to.errors.size();
-  protocol::compression_settings made{into.mode};
-  const entry* thresholds = nullptr;
-  if (const map* const fields = one.content.as<map>()) {
-    for (const entry& each : *fields) {
-      if (is_named("mode", each.key))
-        read_compression_mode(to, each.content, when_true, made.mode);
-      else if (is_named("rtt_thresholds thresholds rtts rtt", each.key))
-        thresholds = &each;
-      else
-        to.unknown(each);
-    }
-  } else {
-    read_compression_mode(to, one.content, when_true, made.mode);
-  }
-  if (thresholds != nullptr && made.mode == compression_mode::automatic)
-    read_rtt_thresholds(to, *thresholds, made);
-  else if (thresholds != nullptr)
-    to.without_effect(*thresholds, "the mode of compression is not s2_auto");
-  if (to.errors.size() == first_error) into = made;
-  excuse_errors_from(to, first_error);
+  compression_draft draft{{into.mode}, when_true};
+  if (const map* const fields = one.content.as<map>())
+    compression_fields.read(to, *fields, draft);
+  else
+    read_compression_mode(to, one, draft);
+  if (draft.thresholds != nullptr && draft.made.mode == compression_mode::automatic)
+    read_rtt_thresholds(to, *draft.thresholds, draft.made);
+  else if (draft.thresholds != nullptr)
+    to.without_effect(*draft.thresholds, "the mode of compression is not s2_auto");
+  if (to.errors.size() == first_error) into = draft.made;
 }
 
 value compression_value(const protocol::compression_settings& settings) {
-  value mode = *as_value(std::string(compression_name(settings.mode)));
-  if (settings.mode != compression_mode::automatic) return mode;
-  array thresholds;
-  for (std::size_t i = 0; i < settings.threshold_count(); ++i)
-    thresholds.push_back(*as_value(settings.thresholds[i]));
-  return {map{{"mode", std::move(mode)}, {"rtt_thresholds", {std::move(thresholds), {}, false}}},
-          {},
-          false};
+  if (settings.mode != compression_mode::automatic) return compression_mode_value({settings});
+  return compression_fields.print({settings});
 }
 
 }  // namespace wirebird::config

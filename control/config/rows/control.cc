@@ -2,8 +2,6 @@
 #include "control/config/rows/types.hh"
 #include "control/config/rows/unix_socket.hh"
 
-#include <array>
-
 namespace wirebird::config {
 
 namespace {
@@ -28,61 +26,29 @@ std::optional<value> mode(const options& of) {
   return as_value(std::string(of.control.external ? "external" : "spawn"));
 }
 
-/// An empty list is an error in a file, so no list is not printed as one.
-std::optional<value> monitor_allow(const options& of) {
-  return of.control.allow.empty() ? std::nullopt : as_value(of.control.allow);
-}
-
-void read_link(reading& to, const entry& one) {
-  read_socket_path(to, one, to.into.control.link);
-}
-void read_socket(reading& to, const entry& one) {
-  read_socket_path(to, one, to.into.control.socket);
-}
-
-constexpr std::array control_table{
-    option{"control",
-           "control",
-           "mode",
-           {"spawn or external", flag_kind::text, read_mode, mode},
-           refused,
-           "spawn: we start wirebird-control; external: a service manager does (default: spawn)"},
-    option{"control_link",
-           "control_link",
-           "path",
-           {"path, 107 bytes at most", flag_kind::text, read_link,
-            current<&options::control, &control_plane::link>},
-           refused,
-           "Socket on which an external wirebird-control connects"},
-    option{"control_socket",
-           "control_socket",
-           "path",
-           {"path, 107 bytes at most", flag_kind::text, read_socket,
-            current<&options::control, &control_plane::socket>},
-           refused,
-           "HTTP of wirebird-control for operators of this machine, with commands"},
-    option{"control_listen",
-           "control_listen",
-           "addr:port",
-           {"address:port", flag_kind::text, read_control_listen,
-            current<&options::control, &control_plane::listen>},
-           refused,
-           "HTTP of wirebird-control on the kernel's network"},
-    option{"monitor_allow",
-           "monitor_allow",
-           "networks",
-           {"list of ADDRESS/LENGTH", flag_kind::text, read_monitor_allow, monitor_allow},
-           applied,
-           "Networks that may use monitoring, e.g. 10.0.0.0/8,127.0.0.1 (default: all)"},
-    option{"capture_dir", "capture_dir", "dir",
-           as_text<&options::control, &control_plane::capture_dir>, applied,
-           "Folder for files of captured frames (default: no captures)"},
-};
+constexpr auto control_rows = rows_for<options, &options::control>({
+    {"control", custom<read_mode, mode>("spawn or external"),
+     "spawn: we start wirebird-control; external: a service manager does (default: spawn)", refused,
+     with_flag("control", "mode")},
+    {"control_link", read_by<read_socket_path, &control_plane::link>("path, 107 bytes at most"),
+     "Socket on which an external wirebird-control connects", refused,
+     with_flag("control_link", "path")},
+    {"control_socket", read_by<read_socket_path, &control_plane::socket>("path, 107 bytes at most"),
+     "HTTP of wirebird-control for operators of this machine, with commands", refused,
+     with_flag("control_socket", "path")},
+    {"control_listen", read_by<read_control_listen, &control_plane::listen>("address:port"),
+     "HTTP of wirebird-control on the kernel's network", refused,
+     with_flag("control_listen", "addr:port")},
+    {"monitor_allow", read_by<read_monitor_allow, &control_plane::allow>("list of ADDRESS/LENGTH"),
+     "Networks that may use monitoring, e.g. 10.0.0.0/8,127.0.0.1 (default: all)", applied,
+     omit_default, with_flag("monitor_allow", "networks")},
+    {"capture_dir", as_text<&control_plane::capture_dir>,
+     "Folder for files of captured frames (default: no captures)", applied,
+     with_flag("capture_dir", "dir")},
+});
 
 }  // namespace
 
-std::span<const option> control_rows() noexcept {
-  return control_table;
-}
+constexpr option_table control_table{"Control Options", "", control_rows};
 
 }  // namespace wirebird::config

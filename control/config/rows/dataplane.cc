@@ -2,8 +2,6 @@
 #include "control/config/rows/address.hh"
 #include "control/config/rows/types.hh"
 
-#include <array>
-
 namespace wirebird::config {
 
 namespace {
@@ -14,8 +12,7 @@ std::vector<Address> read_addresses(reading& to, const entry& one,
                                     std::optional<Address> (*parse)(std::string_view),
                                     const char* complaint) {
   std::vector<Address> all;
-  const auto* const list = one.content.as<array>();
-  for (const value& each : list != nullptr ? *list : array{one.content}) {
+  for (const value& each : elements_of(one.content)) {
     const auto text = to.text(each);
     if (!text) continue;
     for (const std::string& word : split(*text, ','))
@@ -35,7 +32,7 @@ std::optional<value> addresses_value(const std::optional<Address>& first,
   array all;
   if (first) all.push_back(*as_value(*first));
   for (const Address& one : more) all.push_back(*as_value(one));
-  return value{std::move(all), {}, false};
+  return value{std::move(all)};
 }
 
 /// An address, or nothing for the word `dhcp`.
@@ -65,7 +62,7 @@ std::optional<value> own_addresses(const options& of) {
   if (!of.dhcp) return addresses_value(of.interface, of.more_addresses);
   array all{*as_value(std::string("dhcp"))};
   for (const interface_address& one : of.more_addresses) all.push_back(*as_value(one));
-  return all.size() == 1 ? all.front() : value{std::move(all), {}, false};
+  return all.size() == 1 ? all.front() : value{std::move(all)};
 }
 
 void read_gateways(reading& to, const entry& one) {
@@ -131,28 +128,17 @@ void read_idle(reading& to, const entry& one) {
     to.error(one.content.where, "idle strategy " + quoted(*text) + " is neither spin nor adaptive");
 }
 
-void read_memory_limit(reading& to, const entry& one) {
-  const auto bytes = to.integer(one.content);
-  if (!bytes) return;
-  if (*bytes < 0)
-    to.error(one.content.where, one.key + " value can not be negative");
-  else
-    to.into.memory_limit = static_cast<std::uint64_t>(*bytes);
-}
-
-template <auto Field>
-void read_dscp(reading& to, const entry& one) {
+void read_dscp(reading& to, const entry& one, std::uint8_t& field) {
   const auto number = to.integer(one.content);
   if (!number) return;
   if (*number < 0 || *number > 63)
     to.error(one.content.where, one.key + " must be a number from 0 to 63");
   else
-    to.into.*Field = static_cast<std::uint8_t>(*number);
+    field = static_cast<std::uint8_t>(*number);
 }
 
 template <auto Field>
-constexpr value_type as_dscp{"number from 0 to 63", flag_kind::number, read_dscp<Field>,
-                             current<Field>};
+constexpr read_by<read_dscp, Field> as_dscp("number from 0 to 63", flag_kind::number);
 
 std::optional<value> workers(const options& of) {
   return of.workers ? as_value(*of.workers) : as_value(std::string("auto"));
@@ -171,71 +157,50 @@ std::optional<value> idle(const options& of) {
   return as_value(std::string(of.idle == idle_strategy::spin ? "spin" : "adaptive"));
 }
 
-constexpr std::array dataplane_table{
-    option{"nic", "nic", "spec", as_text<&options::nic>, refused,
-           "Device for Wirebird's own stack, e.g. tap:wirebird0 (default: kernel sockets)"},
-    option{"ip",
-           "ip",
-           "addr/len",
-           {"list of address/length", flag_kind::text, read_own_addresses, own_addresses},
-           refused,
-           "Our addresses there, e.g. 10.0.0.2/24,fd00::2/64 or dhcp (af_xdp: the interface's)"},
-    option{"gateway",
-           "gateway",
-           "addr",
-           {"list of addresses", flag_kind::text, read_gateways, gateways},
-           refused,
-           "Next hop beyond those prefixes, one for each family (default: IPv6 learns its own)"},
-    option{"virtual_ip",
-           "virtual_ip",
-           "addr",
-           {"list of addresses", flag_kind::text, read_virtual_addresses, virtual_addresses},
-           refused,
-           "Serve these addresses of a load balancer, too, and never announce them"},
-    option{"trust_rx_checksum", "trust-rx-checksum", "",
-           as_boolean<&options::trust_receive_checksums>, refused,
-           "Do not verify received checksums: for local peers that leave them unfinished"},
-    option{"no_huge", "no-huge", "", as_boolean<&options::no_huge>, refused,
-           "Do without huge pages (default: used when there are enough)"},
-    option{"memory_limit",
-           "memory_limit",
-           "size",
-           {"size; 0: what is free", flag_kind::size, read_memory_limit,
-            current<&options::memory_limit>},
-           refused,
-           "Memory for the whole server, e.g. 1G (default: what the machine has free)"},
-    option{"workers",
-           "workers",
-           "count",
-           {"number or auto", flag_kind::text, read_workers, workers},
-           refused,
-           "Worker threads, each with a core of its own, or auto (default: one for each core but "
-           "one, on any core)"},
-    option{"cores",
-           "cores",
-           "list",
-           {"list of CPUs or any", flag_kind::text, read_cores, cores},
-           refused,
-           "CPUs of the workers, e.g. 2,4-7, or any (default: as --topology shows)"},
-    option{"", "topology", "", command(flag_kind::boolean), stateless,
-           "Show which CPUs the workers get and why"},
-    option{"idle",
-           "idle",
-           "strategy",
-           {"spin or adaptive", flag_kind::text, read_idle, idle},
-           refused,
-           "spin: poll always; adaptive: sleep when quiet (default: adaptive; spin with pci:, "
-           "vmbus:)"},
-    option{"client_dscp", "client_dscp", "number", as_dscp<&options::client_dscp>, refused,
-           "DSCP of packets to NATS, WebSocket and MQTT clients"},
-    option{"route_dscp", "route_dscp", "number", as_dscp<&options::route_dscp>, refused,
-           "DSCP of packets on routes, leaf connections and gateways"},
-};
+constexpr auto dataplane_rows = rows_for<options>({
+    {"nic", as_text<&options::nic>,
+     "Device for Wirebird's own stack, e.g. tap:wirebird0 (default: kernel sockets)",
+     with_flag("nic", "spec")},
+    {"ip", custom<read_own_addresses, own_addresses>("list of address/length"),
+     "Our addresses there, e.g. 10.0.0.2/24,fd00::2/64 or dhcp (af_xdp: the interface's)",
+     with_flag("ip", "addr/len")},
+    {"gateway", custom<read_gateways, gateways>("list of addresses"),
+     "Next hop beyond those prefixes, one for each family (default: IPv6 learns its own)",
+     with_flag("gateway", "addr")},
+    {"virtual_ip", custom<read_virtual_addresses, virtual_addresses>("list of addresses"),
+     "Serve these addresses of a load balancer, too, and never announce them",
+     with_flag("virtual_ip", "addr")},
+    {"trust_rx_checksum", as_boolean<&options::trust_receive_checksums>,
+     "Do not verify received checksums: for local peers that leave them unfinished",
+     with_flag("trust-rx-checksum")},
+    {"no_huge", as_boolean<&options::no_huge>,
+     "Do without huge pages (default: used when there are enough)", with_flag("no-huge")},
+    {"memory_limit",
+     read_by<read_number<number_rule{}, std::uint64_t>, &options::memory_limit>(
+         "size; 0: what is free", flag_kind::size),
+     "Memory for the whole server, e.g. 1G (default: what the machine has free)",
+     with_flag("memory_limit", "size")},
+    {"workers", custom<read_workers, workers>("number or auto"),
+     "Worker threads, each with a core of its own, or auto (default: one for each core but "
+     "one, on any core)",
+     with_flag("workers", "count")},
+    {"cores", custom<read_cores, cores>("list of CPUs or any"),
+     "CPUs of the workers, e.g. 2,4-7, or any (default: as --topology shows)",
+     with_flag("cores", "list")},
+    {"", command(flag_kind::boolean), "Show which CPUs the workers get and why",
+     with_flag("topology")},
+    {"idle", custom<read_idle, idle>("spin or adaptive"),
+     "spin: poll always; adaptive: sleep when quiet (default: adaptive; spin with pci:, "
+     "vmbus:)",
+     with_flag("idle", "strategy")},
+    {"client_dscp", as_dscp<&options::client_dscp>,
+     "DSCP of packets to NATS, WebSocket and MQTT clients", with_flag("client_dscp", "number")},
+    {"route_dscp", as_dscp<&options::route_dscp>,
+     "DSCP of packets on routes, leaf connections and gateways", with_flag("route_dscp", "number")},
+});
 
 }  // namespace
 
-std::span<const option> dataplane_rows() noexcept {
-  return dataplane_table;
-}
+constexpr option_table dataplane_table{"Dataplane Options", "dataplane", dataplane_rows, refused};
 
 }  // namespace wirebird::config

@@ -4,15 +4,12 @@
 #include "control/config/rows/types.hh"
 #include "control/config/url.hh"
 
-#include <array>
 #include <charconv>
 #include <chrono>
 
 namespace wirebird::config {
 
 namespace {
-
-constexpr reload_rule applied_to_discovery = applied_as("Reloaded: discovery");
 
 /// Whether the text is `HOST:PORT` with a port from 1 on.
 bool is_host_and_port(std::string_view written) {
@@ -38,44 +35,32 @@ bool is_http_url(const std::string& written) {
 /// A list, or text with commas, as a flag has it. Each part must pass `fits`.
 void read_places(reading& to, const entry& one, std::vector<std::string>& field,
                  bool (*fits)(const std::string&), const std::string& form) {
-  std::vector<std::string> places;
-  if (const auto* list = one.content.as<array>()) {
-    for (const value& each : *list)
-      if (const auto written = to.text(each)) places.push_back(*written);
-  } else if (const auto written = to.text(one.content); written && !written->empty()) {
-    places = split(*written, ',');
-  }
-  for (const std::string& each : places)
+  field = read_texts(to, one);
+  if (const auto* const written = one.content.as<std::string>())
+    field = written->empty() ? std::vector<std::string>() : split(*written, ',');
+  for (const std::string& each : field)
     if (!fits(each))
       to.error(one.content.where,
                "discovery " + one.key + " " + quoted(each) + " is not of the form " + form);
-  field = std::move(places);
 }
 
 void read_dns(reading& to, const entry& one) {
   read_places(to, one, to.into.discovery.dns, is_dns_name, "HOST:PORT or _SERVICE._PROTOCOL.NAME");
 }
-void read_etcd(reading& to, const entry& one) {
-  read_places(to, one, to.into.discovery.etcd, is_http_url,
-              "http://HOST:PORT or https://HOST:PORT");
-}
-void read_consul(reading& to, const entry& one) {
-  read_places(to, one, to.into.discovery.consul, is_http_url,
-              "http://HOST:PORT or https://HOST:PORT");
+void read_registry_urls(reading& to, const entry& one, std::vector<std::string>& field) {
+  read_places(to, one, field, is_http_url, "http://HOST:PORT or https://HOST:PORT");
 }
 
-void read_dns_server(reading& to, const entry& one) {
-  std::string& field = to.into.discovery.dns_server;
+void read_dns_server(reading& to, const entry& one, std::string& field) {
   read_text(to, one, field);
   const auto parts = split_host_port(field);
   if (!field.empty() && (!is_host_and_port(field) || !parse_ip(parts->host)))
     to.error(one.content.where, "dns_server " + quoted(field) + " is not of the form ADDRESS:PORT");
 }
 
-void read_registered_host(reading& to, const entry& one) {
+void read_registered_host(reading& to, const entry& one, std::string& field) {
   constexpr std::string_view allowed =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
-  std::string& field = to.into.discovery.advertise;
   read_text(to, one, field);
   if (!parse_ip(field) && field.find_first_not_of(allowed) != field.npos)
     to.error(one.content.where, "discovery advertise " + quoted(field) +
@@ -83,10 +68,9 @@ void read_registered_host(reading& to, const entry& one) {
 }
 
 /// Part of a key and of a URL.
-void read_service(reading& to, const entry& one) {
+void read_service(reading& to, const entry& one, std::string& field) {
   constexpr std::string_view allowed =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
-  std::string& field = to.into.discovery.service;
   read_text(to, one, field);
   if (field.empty() || field.find_first_not_of(allowed) != field.npos)
     to.error(one.content.where,
@@ -101,87 +85,46 @@ void read_ttl(reading& to, const entry& one) {
     to.error(one.content.where, "discovery ttl needs to be between 3s and 1h");
 }
 
-constexpr std::array discovery_table{
-    option{"dns",
-           "discovery_dns",
-           "names",
-           {"list of HOST:PORT or names of SRV records", flag_kind::text, read_dns,
-            current<&options::discovery, &discovery_options::dns>},
-           applied_to_discovery,
-           "Names whose addresses are other servers: HOST:PORT, or of SRV records"},
-    option{"dns_server",
-           "",
-           "",
-           {"address:port", flag_kind::text, read_dns_server,
-            current<&options::discovery, &discovery_options::dns_server>},
-           applied_to_discovery,
-           "DNS server for these names (default: those of the machine)"},
-    option{"etcd",
-           "discovery_etcd",
-           "urls",
-           {"list of http(s)://HOST:PORT", flag_kind::text, read_etcd,
-            current<&options::discovery, &discovery_options::etcd>},
-           applied_to_discovery,
-           "etcd (version 3) in which servers announce themselves"},
-    option{"etcd_user", "", "", as_text<&options::discovery, &discovery_options::etcd_user>,
-           applied_to_discovery, "User of etcd (default: no login)"},
-    option{"etcd_password_file", "", "",
-           as_text<&options::discovery, &discovery_options::etcd_password_file>,
-           applied_to_discovery, "File with the user's password, which wirebird-control reads"},
-    option{"etcd_ca_file", "", "", as_text<&options::discovery, &discovery_options::etcd_ca_file>,
-           applied_to_discovery,
-           "Authorities for the certificate of etcd (default: those of the machine)"},
-    option{"etcd_cert_file", "", "",
-           as_text<&options::discovery, &discovery_options::etcd_cert_file>, applied_to_discovery,
-           "Client certificate for etcd"},
-    option{"etcd_key_file", "", "", as_text<&options::discovery, &discovery_options::etcd_key_file>,
-           applied_to_discovery, "Key of that certificate (default: in etcd_cert_file)"},
-    option{"consul",
-           "discovery_consul",
-           "urls",
-           {"list of http(s)://HOST:PORT", flag_kind::text, read_consul,
-            current<&options::discovery, &discovery_options::consul>},
-           applied_to_discovery,
-           "Consul agent at which this server announces itself"},
-    option{"consul_token_file", "", "",
-           as_text<&options::discovery, &discovery_options::consul_token_file>,
-           applied_to_discovery, "File with the token for Consul, which wirebird-control reads"},
-    option{"consul_ca_file", "", "",
-           as_text<&options::discovery, &discovery_options::consul_ca_file>, applied_to_discovery,
-           "Authorities for the certificate of Consul (default: those of the machine)"},
-    option{"consul_cert_file", "", "",
-           as_text<&options::discovery, &discovery_options::consul_cert_file>, applied_to_discovery,
-           "Client certificate for Consul"},
-    option{"consul_key_file", "", "",
-           as_text<&options::discovery, &discovery_options::consul_key_file>, applied_to_discovery,
-           "Key of that certificate (default: in consul_cert_file)"},
-    option{"advertise",
-           "",
-           "",
-           {"host", flag_kind::text, read_registered_host,
-            current<&options::discovery, &discovery_options::advertise>},
-           applied_to_discovery,
-           "Host that etcd and Consul get for listeners on 0.0.0.0 (default: an own address)"},
-    option{"service",
-           "discovery_service",
-           "name",
-           {"letters, digits, - and _", flag_kind::text, read_service,
-            current<&options::discovery, &discovery_options::service>},
-           applied_to_discovery,
-           "Name of the servers in etcd and Consul (default: nats)"},
-    option{"ttl",
-           "discovery_ttl",
-           "duration",
-           {"duration from 3s to 1h", flag_kind::text, read_ttl,
-            current<&options::discovery, &discovery_options::ttl>},
-           applied_to_discovery,
-           "Time after which etcd and Consul forget a silent server (default: 10s)"},
-};
+constexpr auto discovery_rows = rows_for<options, &options::discovery>({
+    {"dns", read_by<read_dns, &discovery_options::dns>("list of HOST:PORT or names of SRV records"),
+     "Names whose addresses are other servers: HOST:PORT, or of SRV records",
+     with_flag("discovery_dns", "names")},
+    {"dns_server", read_by<read_dns_server, &discovery_options::dns_server>("address:port"),
+     "DNS server for these names (default: those of the machine)"},
+    {"etcd", read_by<read_registry_urls, &discovery_options::etcd>("list of http(s)://HOST:PORT"),
+     "etcd (version 3) in which servers announce themselves", with_flag("discovery_etcd", "urls")},
+    {"etcd_user", as_text<&discovery_options::etcd_user>, "User of etcd (default: no login)"},
+    {"etcd_password_file", as_text<&discovery_options::etcd_password_file>,
+     "File with the user's password, which wirebird-control reads"},
+    {"etcd_ca_file", as_text<&discovery_options::etcd_ca_file>,
+     "Authorities for the certificate of etcd (default: those of the machine)"},
+    {"etcd_cert_file", as_text<&discovery_options::etcd_cert_file>, "Client certificate for etcd"},
+    {"etcd_key_file", as_text<&discovery_options::etcd_key_file>,
+     "Key of that certificate (default: in etcd_cert_file)"},
+    {"consul",
+     read_by<read_registry_urls, &discovery_options::consul>("list of http(s)://HOST:PORT"),
+     "Consul agent at which this server announces itself", with_flag("discovery_consul", "urls")},
+    {"consul_token_file", as_text<&discovery_options::consul_token_file>,
+     "File with the token for Consul, which wirebird-control reads"},
+    {"consul_ca_file", as_text<&discovery_options::consul_ca_file>,
+     "Authorities for the certificate of Consul (default: those of the machine)"},
+    {"consul_cert_file", as_text<&discovery_options::consul_cert_file>,
+     "Client certificate for Consul"},
+    {"consul_key_file", as_text<&discovery_options::consul_key_file>,
+     "Key of that certificate (default: in consul_cert_file)"},
+    {"advertise", read_by<read_registered_host, &discovery_options::advertise>("host"),
+     "Host that etcd and Consul get for listeners on 0.0.0.0 (default: an own address)"},
+    {"service", read_by<read_service, &discovery_options::service>("letters, digits, - and _"),
+     "Name of the servers in etcd and Consul (default: nats)",
+     with_flag("discovery_service", "name")},
+    {"ttl", read_by<read_ttl, &discovery_options::ttl>("duration from 3s to 1h"),
+     "Time after which etcd and Consul forget a silent server (default: 10s)",
+     with_flag("discovery_ttl", "duration")},
+});
 
 }  // namespace
 
-std::span<const option> discovery_rows() noexcept {
-  return discovery_table;
-}
+constexpr option_table discovery_table{"Discovery Options", "discovery", discovery_rows,
+                                       applied_as("Reloaded: discovery")};
 
 }  // namespace wirebird::config

@@ -1,5 +1,7 @@
 #include "control/config/rows/flow_rules.hh"
 
+#include "control/config/rows/types.hh"
+
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -25,24 +27,6 @@ std::shared_ptr<auth::rate_bucket> read_rate(reading& to, const entry& one) {
   return per_second == 0 ? nullptr : std::make_shared<auth::rate_bucket>(per_second);
 }
 
-auth::rate_limit read_rate_limit(reading& to, const value& from) {
-  auth::rate_limit made;
-  const map* const fields = from.as<map>();
-  if (fields == nullptr) {
-    to.error(from.where, "rate_limit needs to be a block with msgs_per_sec, bytes_per_sec or both");
-    return made;
-  }
-  for (const entry& field : *fields) {
-    if (is_named("msgs_per_sec", field.key))
-      made.messages = read_rate(to, field);
-    else if (is_named("bytes_per_sec", field.key))
-      made.bytes = read_rate(to, field);
-    else
-      to.unknown(field);
-  }
-  return made;
-}
-
 /// returns: nothing after an error.
 std::optional<slow_consumer_policy> read_policy_name(reading& to, const value& from) {
   const auto* const name = from.as<std::string>();
@@ -55,61 +39,58 @@ std::optional<slow_consumer_policy> read_policy_name(reading& to, const value& f
   return std::nullopt;
 }
 
-auth::slow_consumer_rule read_slow_consumer(reading& to, const value& from) {
-  auth::slow_consumer_rule made;
-  const value* name = &from;
-  if (const map* const fields = from.as<map>()) {
-    for (const entry& field : *fields) {
-      if (is_named("policy", field.key))
-        name = &field.content;
-      else if (is_named("max_pending", field.key))
-        made.max_pending = read_positive_amount(to, field);
-      else
-        to.unknown(field);
-    }
-  }
-  const std::optional<slow_consumer_policy> policy = read_policy_name(to, *name);
-  if (policy == slow_consumer_policy::disconnect && made.max_pending != 0)
-    to.error(from.where, "the policy disconnect takes no max_pending: that of the server applies");
-  made.policy = policy.value_or(slow_consumer_policy::disconnect);
-  return made;
+std::optional<value> rate_value(const auth::rate_bucket& of) {
+  return as_value(of.per_second());
 }
 
-void add_amount(map& fields, const char* key, std::uint64_t amount) {
-  if (amount != 0) fields.push_back({key, {static_cast<std::int64_t>(amount), {}, false}});
+value policy_value(slow_consumer_policy of) {
+  return {std::string(policy_name(of))};
 }
+
+constexpr auto rate_limit_rows = rows_for<auth::rate_limit>({
+    {"msgs_per_sec", custom<read_rate, rate_value, &auth::rate_limit::messages>("number"),
+     "Messages a second (default: no limit)"},
+    {"bytes_per_sec", custom<read_rate, rate_value, &auth::rate_limit::bytes>("size"),
+     "Bytes of headers and payloads a second (default: no limit)"},
+});
+
+/// read_slow_consumer() reads the policy, which may also stand in place of the block.
+constexpr auto slow_consumer_rows = rows_for<auth::slow_consumer_rule>({
+    {"policy",
+     custom<read_nothing, policy_value, &auth::slow_consumer_rule::policy>(
+         "disconnect, drop_newest, drop_oldest or keep_last"),
+     "Whether the client is closed, or which of its messages are dropped"},
+    {"max_pending", read_by<read_positive_amount, &auth::slow_consumer_rule::max_pending>("size"),
+     "Memory for the messages that wait for one client (default: the server's max_pending)",
+     omit_default},
+});
 
 }  // namespace
 
-bool is_flow_option(const entry& one) noexcept {
-  return !one.content.is_variable && is_named("rate_limit slow_consumer", one.key);
-}
+constexpr block_of<auth::rate_limit> rate_limit_fields("Rate Limit", rate_limit_rows);
+constexpr block_of<auth::slow_consumer_rule> slow_consumer_fields("Slow Consumer",
+                                                                  slow_consumer_rows);
 
-void read_flow_option(reading& to, const entry& one, auth::flow_rules& into) {
-  if (is_named("rate_limit", one.key))
-    into.rate = read_rate_limit(to, one.content);
+auth::rate_limit read_rate_limit(reading& to, const entry& one) {
+  auth::rate_limit made;
+  if (const map* const fields = one.content.as<map>())
+    rate_limit_fields.read(to, *fields, made);
   else
-    into.slow_consumer = read_slow_consumer(to, one.content);
+    to.error(one.content.where,
+             "rate_limit needs to be a block with msgs_per_sec, bytes_per_sec or both");
+  return made;
 }
 
-std::optional<value> rate_limit_value(const auth::flow_rules& of) {
-  if (!of.rate.is_set()) return std::nullopt;
-  map fields;
-  add_amount(fields, "msgs_per_sec", of.rate.messages_per_second());
-  add_amount(fields, "bytes_per_sec", of.rate.bytes_per_second());
-  return value{std::move(fields), {}, false};
-}
-
-std::optional<value> slow_consumer_value(const auth::flow_rules& of) {
-  if (!of.slow_consumer) return std::nullopt;
-  map fields{{"policy", {std::string(policy_name(of.slow_consumer->policy)), {}, false}}};
-  add_amount(fields, "max_pending", of.slow_consumer->max_pending);
-  return value{std::move(fields), {}, false};
-}
-
-void add_flow_fields(map& fields, const auth::flow_rules& of) {
-  if (auto rate = rate_limit_value(of)) fields.push_back({"rate_limit", std::move(*rate)});
-  if (auto rule = slow_consumer_value(of)) fields.push_back({"slow_consumer", std::move(*rule)});
+auth::slow_consumer_rule read_slow_consumer(reading& to, const entry& one) {
+  auth::slow_consumer_rule made;
+  if (const map* const fields = one.content.as<map>()) slow_consumer_fields.read(to, *fields, made);
+  const value* const name = find_field(one.content, "policy");
+  const auto policy = read_policy_name(to, name != nullptr ? *name : one.content);
+  if (policy == slow_consumer_policy::disconnect && made.max_pending != 0)
+    to.error(one.content.where,
+             "the policy disconnect takes no max_pending: that of the server applies");
+  made.policy = policy.value_or(slow_consumer_policy::disconnect);
+  return made;
 }
 
 }  // namespace wirebird::config

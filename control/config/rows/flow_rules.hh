@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/config/rows/reading.hh"
+#include "control/config/rows/row.hh"
 #include "dataplane/auth/flow_rules.hh"
 
 #include <optional>
@@ -8,15 +8,18 @@
 /// `rate_limit` and `slow_consumer`, of a user, of an account, or at the top level for `$G`.
 namespace wirebird::config {
 
-/// A variable of such a name is no option: it may be meant for some users only.
-[[nodiscard]] bool is_flow_option(const entry&) noexcept;
-/// requires: is_flow_option().
-void read_flow_option(reading&, const entry&, auth::flow_rules& into);
+[[nodiscard]] auth::rate_limit read_rate_limit(reading&, const entry&);
+[[nodiscard]] auth::slow_consumer_rule read_slow_consumer(reading&, const entry&);
+extern const block_of<auth::rate_limit> rate_limit_fields;
+extern const block_of<auth::slow_consumer_rule> slow_consumer_fields;
 
-/// returns: nothing if it is not set.
-[[nodiscard]] std::optional<value> rate_limit_value(const auth::flow_rules&);
-[[nodiscard]] std::optional<value> slow_consumer_value(const auth::flow_rules&);
-/// Appends those of the two that are set.
-void add_flow_fields(map& fields, const auth::flow_rules&);
+// Their rows have `unless_variable`, because such a variable may be meant for some users only.
+template <auto Flow>
+inline constexpr custom<read_rate_limit, &rate_limit_fields, Flow, &auth::flow_rules::rate>
+    as_rate_limit("block");
+template <auto Flow>
+inline constexpr custom<read_slow_consumer, &slow_consumer_fields, Flow,
+                        &auth::flow_rules::slow_consumer>
+    as_slow_consumer("policy or block");
 
 }  // namespace wirebird::config

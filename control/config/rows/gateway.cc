@@ -9,40 +9,17 @@
 #include "protocol/route/gateway.hh"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 namespace wirebird::config {
 
 namespace {
 
-constexpr reload_rule applied_to_gateways = applied_as("Reloaded: gateway");
-
 void read_gateway_name(reading& to, const entry& one, std::string& name) {
   read_text(to, one, name);
   if (!name.empty() && !protocol::is_gateway_name(name))
     to.error(one.content.where, "gateway name cannot contain spaces or exceed " +
                                     std::to_string(protocol::gateway_name_bytes_max) + " bytes");
-}
-
-void read_own_gateway_name(reading& to, const entry& one) {
-  read_gateway_name(to, one, to.into.gateways.name);
-}
-
-void read_gateway_port(reading& to, const entry& one) {
-  if (const auto number = to.integer(one.content))
-    store_optional_port(to, one, *number, to.into.gateways.port);
-}
-
-void read_gateway_listen(reading& to, const entry& one) {
-  const auto address = read_address(to, one);
-  if (!address) return;
-  if (address->host) to.into.gateways.host = *address->host;
-  store_optional_port(to, one, address->port, to.into.gateways.port);
-}
-
-std::optional<value> gateway_port(const options& of) {
-  return optional_port_value(of.gateways.port);
 }
 
 void read_gateway_login(reading& to, const entry& one) {
@@ -62,79 +39,60 @@ void read_gateway_login(reading& to, const entry& one) {
 
 std::optional<value> gateway_login(const options& of) {
   const gateway_options& from = of.gateways;
-  map fields{{"timeout", *as_value(from.login_time())}};
-  if (!from.user.empty()) {
-    fields.push_back({"user", *as_value(from.user)});
-    fields.push_back({"password", secret_value(from.password, "GATEWAY_PASSWORD")});
-  }
-  return value{std::move(fields), {}, false};
+  return login_value("GATEWAY_", from.login_time(), from.user,
+                     from.user.empty() ? auth::secret() : from.password);
 }
 
 void judge_gateway_login(reload_plan& plan, const options& now, const options& next) {
   const gateway_options& before = now.gateways;
   const gateway_options& after = next.gateways;
-  if (!before.user.empty() && after.user.empty() && plan.refusal.empty())
-    plan.refusal =
+  if (!before.user.empty() && after.user.empty())
+    plan.refuse(
         "gateways would need no login any more, because their authorization is missing: is an "
-        "included file empty? To admit every gateway, restart the server";
+        "included file empty? To admit every gateway, restart the server");
   if (before.user != after.user || before.password.reveal() != after.password.reveal() ||
       before.login_time() != after.login_time())
     plan.add_change("Reloaded: gateway");
-}
-
-void read_gateway_tls(reading& to, const entry& one) {
-  to.into.gateways.tls = read_tls_block(to, one, tls_use::cluster);
-}
-
-std::optional<value> gateway_tls(const options& of) {
-  return tls_value(of.gateways.tls);
 }
 
 void judge_gateway_tls(reload_plan& plan, const options& now, const options& next) {
   judge_tls_block(plan, "gateway tls", now.gateways.tls, next.gateways.tls);
 }
 
-void read_gateway_backoff(reading& to, const entry& one) {
-  read_link_backoff(to, one, to.into.gateways.backoff_max);
-}
-
-void read_gateway_url(reading& to, const value& written, remote_gateway& into) {
-  const auto text = to.text(written);
-  auto made = text ? read_link_url(to, written.where, *text, "gateway") : std::nullopt;
-  if (!made) return;
-  if (made->port == 0) to.note("gateway URL " + made->text + " is not dialled: it has no port");
-  into.urls.push_back(std::move(*made));
-}
-
-remote_gateway read_remote_gateway(reading& to, const map& fields) {
-  remote_gateway made;
-  for (const entry& each : fields) {
-    const auto* const list = each.content.as<array>();
-    if (is_named("name", each.key))
-      read_gateway_name(to, each, made.name);
-    else if (is_named("tls", each.key))
-      made.tls = read_tls_block(to, each, tls_use::remote_gateway);
-    else if (!is_named("url urls", each.key))
-      to.unknown(each);
-    else if (list == nullptr)
-      read_gateway_url(to, each.content, made);
-    else
-      for (const value& one : *list) read_gateway_url(to, one, made);
+void read_gateway_urls(reading& to, const entry& one, std::vector<route_url>& into) {
+  for (const value& each : elements_of(one.content)) {
+    const auto text = to.text(each);
+    auto made = text ? read_link_url(to, each.where, *text, "gateway") : std::nullopt;
+    if (!made) continue;
+    if (made->port == 0) to.note("gateway URL " + made->text + " is not dialled: it has no port");
+    into.push_back(std::move(*made));
   }
-  return made;
 }
+
+value gateway_url_value(const route_url& of) {
+  return link_url_value(of, "GATEWAY_URL_");
+}
+
+constexpr auto remote_gateway_rows = rows_for<remote_gateway>({
+    {"name", read_by<read_gateway_name, &remote_gateway::name>("text"),
+     "Name of the other cluster"},
+    {"urls url", custom<read_gateway_urls, gateway_url_value, &remote_gateway::urls>("URL or list"),
+     "Gateway listeners of its servers, as nats://[user:password@]host:port"},
+    {"tls", as_tls<tls_use::remote_gateway, &remote_gateway::tls>,
+     "TLS for connections to it (default: that of the block gateway)", tls_fields},
+});
+constexpr block_of<remote_gateway> remote_gateway_fields("Remote Gateway", remote_gateway_rows);
 
 void read_remote_gateways(reading& to, const entry& one) {
-  const auto* const list = one.content.as<array>();
-  if (list == nullptr)
-    return to.error(one.content.where, "Expected gateways field to be an array, got " +
-                                           std::string(type_name(one.content)));
+  const auto* const list = to.expect<array>(one.content, "Expected gateways field to be an array");
+  if (list == nullptr) return;
   std::vector<remote_gateway>& remotes = to.into.gateways.remotes;
   remotes.clear();
   for (const value& each : *list) {
     const map* const fields = to.fields(each);
     if (fields == nullptr) continue;
-    remote_gateway made = read_remote_gateway(to, *fields);
+    remote_gateway made;
+    remote_gateway_fields.read(to, *fields, made);
     if (made.name.empty())
       to.error(each.where,
                "gateway in the list " + std::to_string(remotes.size()) + " has no name");
@@ -149,21 +107,8 @@ void read_remote_gateways(reading& to, const entry& one) {
              "more than " + std::to_string(protocol::gateways_max) + " gateways are listed");
 }
 
-/// A URL with a user is a variable, since it may have a password.
-std::optional<value> remote_gateways(const options& of) {
-  array list;
-  std::size_t secrets = 0;
-  for (const remote_gateway& each : of.gateways.remotes) {
-    array urls;
-    for (const route_url& one : each.urls)
-      urls.push_back(one.user.empty() && one.password.empty()
-                         ? value{one.text, {}, false}
-                         : value{"GATEWAY_URL_" + std::to_string(++secrets), {}, true});
-    map fields{{"name", {each.name, {}, false}}, {"urls", {std::move(urls), {}, false}}};
-    if (each.tls) fields.push_back({"tls", *tls_value(each.tls)});
-    list.push_back({std::move(fields), {}, false});
-  }
-  return value{std::move(list), {}, false};
+value remote_gateways(const options& of) {
+  return with_numbered_secrets(*print_with<&remote_gateway_fields>(of.gateways.remotes));
 }
 
 void judge_remote_gateways(reload_plan& plan, const options& now, const options& next) {
@@ -180,70 +125,33 @@ void judge_remote_gateways(reload_plan& plan, const options& now, const options&
   }
 }
 
-constexpr std::array gateway_table{
-    option{"name",
-           "",
-           "",
-           {"text", flag_kind::text, read_own_gateway_name,
-            current<&options::gateways, &gateway_options::name>},
-           refused_as("gateway name"),
-           "Name of this cluster"},
-    option{"host net", "", "", as_text<&options::gateways, &gateway_options::host>,
-           refused_as("gateway host"), "Address for gateways"},
-    option{"port",
-           "",
-           "",
-           {"port; -1: any free one", flag_kind::number, read_gateway_port, gateway_port},
-           refused_as("gateway port"),
-           "Port for gateways"},
-    option{"listen",
-           "",
-           "",
-           {"host:port or port", flag_kind::text, read_gateway_listen},
-           stateless,
-           "Host and port in one"},
-    option{"advertise", "", "", as_text<&options::gateways, &gateway_options::advertise>,
-           applied_to_gateways, "host[:port] that other clusters dial"},
-    option{"authorization",
-           "",
-           "",
-           {"block: user, password, timeout", flag_kind::text, read_gateway_login, gateway_login},
-           judged_by(judge_gateway_login, "changes"),
-           "The user that other clusters need; also sent where a URL has none"},
-    option{"tls",
-           "",
-           "",
-           {"block: see --help_tls", flag_kind::text, read_gateway_tls, gateway_tls},
-           judged_by(judge_gateway_tls, "changes"),
-           "TLS on gateways, with certificates on both sides"},
-    option{"gateways",
-           "",
-           "",
-           {"list of blocks: see Remote Gateway", flag_kind::text, read_remote_gateways,
-            remote_gateways},
-           judged_by(judge_remote_gateways, "changes"),
-           "Other clusters to connect to"},
-    option{"reject_unknown_cluster reject_unknown", "", "",
-           as_boolean<&options::gateways, &gateway_options::rejects_unknown>, applied_to_gateways,
-           "Connect only with the clusters in that list"},
-    option{"connect_retries", "", "",
-           named("number", as_bound<&options::gateways, &gateway_options::connect_retries>),
-           applied_to_gateways, "Further attempts for a cluster that is known only by gossip"},
-    option{"connect_backoff",
-           "",
-           "",
-           {"duration; true: 30s", flag_kind::text, read_gateway_backoff,
-            current<&options::gateways, &gateway_options::backoff_max>},
-           applied_to_gateways,
-           "Pauses between attempts to connect double up to this (0: always 1s)"},
-    option{
-        "write_deadline", "", "",
-        or_default<as_seconds_or_duration<&options::gateways, &gateway_options::write_deadline>>(),
-        applied_to_gateways, "Time for a gateway to take its output (0: as for clients)"},
-    option{"write_timeout", "", "",
-           as_write_timeout<&options::gateways, &gateway_options::write_timeout>,
-           applied_to_gateways, write_timeout_help},
-};
+constexpr auto gateway_rows = rows_for<options, &options::gateways>({
+    {"name", read_by<read_gateway_name, &gateway_options::name>("text"), "Name of this cluster",
+     refused_as("gateway name")},
+    {"host net", as_text<&gateway_options::host>, "Address for gateways",
+     refused_as("gateway host")},
+    {"port", as_port, "Port for gateways", refused_as("gateway port")},
+    {"listen", as_listen<&options::gateways>, "Host and port in one"},
+    {"advertise", as_text<&gateway_options::advertise>, "host[:port] that other clusters dial"},
+    {"authorization", custom<read_gateway_login, gateway_login>("block: user, password, timeout"),
+     "The user that other clusters need; also sent where a URL has none",
+     judged_by(judge_gateway_login, "changes"), authorization_fields},
+    {"tls", as_tls<tls_use::cluster, &listener_options::tls>,
+     "TLS on gateways, with certificates on both sides", judged_by(judge_gateway_tls, "changes"),
+     tls_fields},
+    {"gateways", custom<read_remote_gateways, remote_gateways>("list of blocks"),
+     "Other clusters to connect to", judged_by(judge_remote_gateways, "changes"),
+     remote_gateway_fields},
+    {"reject_unknown_cluster reject_unknown", as_boolean<&gateway_options::rejects_unknown>,
+     "Connect only with the clusters in that list"},
+    {"connect_retries", named("number", as_bound<&gateway_options::connect_retries>),
+     "Further attempts for a cluster that is known only by gossip"},
+    {"connect_backoff", as_backoff<&gateway_options::backoff_max>,
+     "Pauses between attempts to connect double up to this (0: always 1s)"},
+    {"write_deadline", as_seconds_or_duration<&gateway_options::write_deadline>,
+     "Time for a gateway to take its output (0: as for clients)", lenient},
+    {"write_timeout", as_write_timeout<&gateway_options::write_timeout>, write_timeout_help},
+});
 
 std::string supercluster_conflict(const options& run) {
   const gateway_options& asked = run.gateways;
@@ -279,25 +187,8 @@ void settle_gateway_tls(options& run) {
 
 }  // namespace
 
-std::span<const option> gateway_rows() noexcept {
-  return gateway_table;
-}
-
-void read_gateway_block(reading& to, const entry& one) {
-  const map* const fields = one.content.as<map>();
-  if (fields == nullptr) {
-    if (!is_nothing(one.content)) to.unsupported(one);
-    return;
-  }
-  std::swap(to.errors, to.gateway_errors);
-  read_block(to, *fields, "gateway");
-  std::swap(to.errors, to.gateway_errors);
-  const auto asks = [](const entry& field) {
-    return is_named("name port listen", field.key) && !is_nothing(field.content);
-  };
-  // Without these, nats-server opens no port and no connection, whatever else the block says.
-  if (std::ranges::none_of(*fields, asks)) to.gateway_errors.clear();
-}
+constexpr option_table gateway_table{"Gateway Options", "gateway", gateway_rows,
+                                     applied_as("Reloaded: gateway")};
 
 bool drop_faulty_gateways(options& run, const std::string& error) {
   if (!run.ignore_unsupported) return false;

@@ -9,9 +9,6 @@
 /// Block `gateway`: connections to other clusters.
 namespace wirebird::config {
 
-[[nodiscard]] std::span<const option> gateway_rows() noexcept;
-/// Reads the block, and keeps its errors for settle_gateways().
-void read_gateway_block(reading&, const entry&);
 /// Once file and flags are read: reports the errors of the block, and gives the cluster its name.
 /// returns: a conflict between options, or an empty text.
 [[nodiscard]] std::string settle_gateways(reading&);

@@ -5,7 +5,6 @@
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <utility>
 
@@ -13,44 +12,89 @@ namespace wirebird::config {
 
 namespace {
 
-constexpr std::array passed_jetstream_fields{
-    passed_field{"max_memory_store max_mem_store max_mem", passed_field::type::size},
-    passed_field{"max_file_store max_file", passed_field::type::size},
-    passed_field{"key ek encryption_key", passed_field::type::text},
-    passed_field{"prev_key prev_ek prev_encryption_key", passed_field::type::text},
-    passed_field{"cipher", passed_field::type::text},
-    passed_field{"sync_interval sync", passed_field::type::any},
-    passed_field{"strict", passed_field::type::boolean},
-    passed_field{"unique_tag", passed_field::type::text},
-    passed_field{"limits", passed_field::type::block,
-                 "max_ack_pending max_ha_assets max_request_batch duplicate_window batch "
-                 "max_inflight_per_stream max_inflight_total max_msgs timeout"},
-    passed_field{"max_outstanding_catchup", passed_field::type::size},
-    passed_field{"max_buffered_size", passed_field::type::size},
-    passed_field{"max_buffered_msgs", passed_field::type::number},
-    passed_field{"request_queue_limit", passed_field::type::number},
-    passed_field{"info_queue_limit", passed_field::type::number},
-    passed_field{"meta_compact", passed_field::type::number},
-    passed_field{"meta_compact_size", passed_field::type::size},
-    passed_field{"meta_compact_sync", passed_field::type::boolean},
-    passed_field{"max_concurrent_io", passed_field::type::number},
-};
+template <passed_type Type>
+void read_passed(reading& to, const entry& one, jetstream_options& into) {
+  pass_field(to, one, Type, into.passed);
+}
+constexpr unprinted<read_passed<passed_type::size>> passed_size("bytes");
+constexpr unprinted<read_passed<passed_type::number>> passed_number("number");
+constexpr unprinted<read_passed<passed_type::boolean>> passed_boolean("boolean");
+constexpr unprinted<read_passed<passed_type::text>> passed_text("text");
+/// judge_jetstream() refuses a change of any other field that is passed to the engine.
+constexpr reload_rule applied_by_engine = judged_by(nullptr, "changes");
 
-struct account_limit_field {
-  std::string_view names;
-  std::int64_t jetstream_limits::*field;
-};
-constexpr std::array account_limit_fields{
-    account_limit_field{"max_memory max_mem mem memory", &jetstream_limits::max_memory},
-    account_limit_field{"max_file max_store max_disk store disk", &jetstream_limits::max_file},
-    account_limit_field{"max_streams streams", &jetstream_limits::max_streams},
-    account_limit_field{"max_consumers consumers", &jetstream_limits::max_consumers},
-    account_limit_field{"max_ack_pending", &jetstream_limits::max_ack_pending},
-    account_limit_field{"memory_max_stream_bytes mem_max_stream_bytes",
-                        &jetstream_limits::memory_max_stream_bytes},
-    account_limit_field{"disk_max_stream_bytes store_max_stream_bytes",
-                        &jetstream_limits::disk_max_stream_bytes},
-};
+void read_extension_hint(reading& to, const entry& one) {
+  if (!is_named("no_extend", to.text(one.content).value_or("no_extend")))
+    to.error(one.content.where,
+             "a JetStream domain cannot be extended over a leaf node: give this server a domain of "
+             "its own");
+}
+
+std::optional<value> only_if_false(bool truth) {
+  return truth ? std::nullopt : as_value(false);
+}
+
+constexpr auto engine_rows = rows_for<jetstream_options>({
+    {"enabled enable", custom<read_nothing, only_if_false, &jetstream_options::is_on>("boolean"),
+     "Whether the block counts", defaults_to("true")},
+    {"store_dir store storedir", named("path", as_text<&jetstream_options::store_dir>),
+     "The streams are in `jetstream` below it", omit_default,
+     defaults_to("nats in the temporary directory")},
+    {"domain", as_text<&jetstream_options::domain>,
+     "Name under which other sites reach this JetStream", omit_default},
+    {"max_memory_store max_mem_store max_mem", passed_size, "Limit of all memory streams",
+     applied_by_engine, defaults_to("75% of the memory")},
+    {"max_file_store max_file", passed_size, "Limit of all file streams", applied_by_engine,
+     defaults_to("75% of the free space")},
+    {"key ek encryption_key", passed_text, "Key that encrypts the store"},
+    {"prev_key prev_ek prev_encryption_key", passed_text, "The previous key, while it is replaced"},
+    {"cipher", passed_text, "Cipher of the store: chacha or aes"},
+    {"sync_interval sync", unprinted<read_passed<passed_type::any>>("duration or always"),
+     "Time between flushes to the disk; needs an engine from 2.10 on", defaults_to("2m")},
+    {"strict", passed_boolean, "Refuse API requests with unknown fields"},
+    {"unique_tag", passed_text, "Prefix of a server tag in which replicas must differ"},
+    {"limits", unprinted<read_passed<passed_type::block>>("block"), "Limits, as in nats-server"},
+    {"max_outstanding_catchup", passed_size, "Data in flight to replicas that catch up"},
+    {"max_buffered_size", passed_size, "Data that may wait to be stored in one stream"},
+    {"max_buffered_msgs", passed_number, "Messages that may wait to be stored in one stream"},
+    {"request_queue_limit", passed_number, "API requests that may wait"},
+    {"info_queue_limit", passed_number, "API requests for information that may wait"},
+    {"meta_compact", passed_number, "Entries at which the meta log is compacted",
+     applied_by_engine},
+    {"meta_compact_size", passed_size, "Size at which it is compacted", applied_by_engine},
+    {"meta_compact_sync", passed_boolean, "Compact it synchronously", applied_by_engine},
+    {"max_concurrent_io", passed_number, "Disk operations at the same time"},
+    {"extension_hint", unprinted<read_extension_hint>("no_extend"),
+     "A domain cannot be extended over a leaf node"},
+});
+constexpr block_of<jetstream_options> engine_fields("JetStream", engine_rows);
+
+template <auto Member>
+constexpr read_by<read_storage_size, Member> as_quota("number; -1: no limit");
+
+constexpr auto account_storage_rows = rows_for<jetstream_limits>({
+    {"max_memory max_mem mem memory", as_quota<&jetstream_limits::max_memory>,
+     "Limit of its memory streams", omit_default},
+    {"max_file max_store max_disk store disk", as_quota<&jetstream_limits::max_file>,
+     "Limit of its file streams", omit_default},
+    {"max_streams streams", as_quota<&jetstream_limits::max_streams>, "Limit of streams",
+     omit_default},
+    {"max_consumers consumers", as_quota<&jetstream_limits::max_consumers>,
+     "Limit of consumers of one stream", omit_default},
+    {"max_ack_pending", as_quota<&jetstream_limits::max_ack_pending>,
+     "Limit of a consumer's unacknowledged messages", omit_default},
+    {"memory_max_stream_bytes mem_max_stream_bytes",
+     as_quota<&jetstream_limits::memory_max_stream_bytes>, "Limit of one memory stream",
+     omit_default},
+    {"disk_max_stream_bytes store_max_stream_bytes",
+     as_quota<&jetstream_limits::disk_max_stream_bytes>, "Limit of one file stream", omit_default},
+    {"max_bytes_required max_stream_bytes max_bytes",
+     as_boolean<&jetstream_limits::max_bytes_required>, "Each stream must set max_bytes",
+     omit_default},
+    {"cluster_traffic", named("system or owner", as_text<&jetstream_limits::cluster_traffic>),
+     "The account that carries the replication of its streams", omit_default,
+     defaults_to("system")},
+});
 
 /// A block enables JetStream, even an empty one, unless it says `enabled: false`.
 bool enables_jetstream(const value& of) {
@@ -74,23 +118,8 @@ const map* fields_of_switch(reading& to, const value& of) {
 }
 
 void read_jetstream_block(reading& to, const entry& one) {
-  const map* const fields = fields_of_switch(to, one.content);
-  if (fields == nullptr) return;
-  jetstream_options& into = to.into.jetstream;
-  for (const entry& field : *fields) {
-    if (is_named("store_dir store storedir", field.key)) {
-      read_text(to, field, into.store_dir);
-    } else if (is_named("domain", field.key)) {
-      read_text(to, field, into.domain);
-    } else if (is_named("extension_hint", field.key)) {
-      if (!is_named("no_extend", to.text(field.content).value_or("no_extend")))
-        to.error(field.content.where,
-                 "a JetStream domain cannot be extended over a leaf node: give this server a "
-                 "domain of its own");
-    } else if (!is_named("enabled enable", field.key)) {
-      pass_field(to, field, passed_jetstream_fields, into.passed);
-    }
-  }
+  if (const map* const fields = fields_of_switch(to, one.content))
+    engine_fields.read(to, *fields, to.into.jetstream);
 }
 
 void read_account_jetstream(reading& to, const entry& one) {
@@ -98,21 +127,8 @@ void read_account_jetstream(reading& to, const entry& one) {
   if (one.key == to.into.system_account)
     return to.error(one.content.where, "Not allowed to enable JetStream on the system account");
   jetstream_limits& into = to.into.jetstream.accounts.emplace_back(engine_account{one.key}).limits;
-  const map* const fields = fields_of_switch(to, one.content);
-  if (fields == nullptr) return;
-  for (const entry& field : *fields) {
-    const auto limit = std::ranges::find_if(account_limit_fields, [&field](const auto& each) {
-      return is_named(each.names, field.key);
-    });
-    if (limit != account_limit_fields.end())
-      into.*limit->field = read_storage_size(to, field);
-    else if (is_named("max_bytes_required max_stream_bytes max_bytes", field.key))
-      read_boolean(to, field, into.max_bytes_required);
-    else if (is_named("cluster_traffic", field.key))
-      read_text(to, field, into.cluster_traffic);
-    else
-      to.unknown(field);
-  }
+  if (const map* const fields = fields_of_switch(to, one.content))
+    account_storage_fields.read(to, *fields, into);
 }
 
 bool is_domain_name(std::string_view name) noexcept {
@@ -152,7 +168,7 @@ void read_feature_flags(reading& to, const entry& one) {
 
 std::optional<value> feature_flags_value(const options& of) {
   if (of.jetstream.feature_flags.empty()) return std::nullopt;
-  return value{of.jetstream.feature_flags, {}, false};
+  return value{of.jetstream.feature_flags};
 }
 
 std::string jetstream_conflict(const options& run) {
@@ -211,29 +227,19 @@ bool is_encryption_key(const entry& field) {
 
 std::optional<value> jetstream_value(const options& of) {
   if (!of.jetstream.is_on && of.jetstream.domain.empty()) return std::nullopt;
-  map fields;
-  if (!of.jetstream.is_on) put(fields, "enabled", false);
-  if (!of.jetstream.store_dir.empty()) put(fields, "store_dir", of.jetstream.store_dir);
-  if (!of.jetstream.domain.empty()) put(fields, "domain", of.jetstream.domain);
+  map fields = std::get<map>(engine_fields.print(of.jetstream).content);
   for (entry field : of.jetstream.passed) {
     if (is_encryption_key(field))
       field.content = {std::string(field.key == "key" ? "JS_KEY" : "JS_PREV_KEY"), {}, true};
     fields.push_back(std::move(field));
   }
-  return value{std::move(fields), {}, false};
-}
-
-std::optional<value> default_domains_value(const options& of) {
-  map fields;
-  for (const auto& [account, domain] : of.jetstream.default_domains) put(fields, account, domain);
-  if (fields.empty()) return std::nullopt;
-  return value{std::move(fields), {}, false};
+  return value{std::move(fields)};
 }
 
 void judge_feature_flags(reload_plan& plan, const options& now, const options& next) {
   if (now.jetstream.is_on && next.jetstream.is_on)
-    plan.refuse_change("FeatureFlags", printed({now.jetstream.feature_flags, {}, false}),
-                       printed({next.jetstream.feature_flags, {}, false}));
+    plan.refuse_change("FeatureFlags", printed({now.jetstream.feature_flags}),
+                       printed({next.jetstream.feature_flags}));
 }
 
 void judge_jetstream(reload_plan& plan, const options& now, const options& next) {
@@ -244,17 +250,17 @@ void judge_jetstream(reload_plan& plan, const options& now, const options& next)
     return plan.add_change(std::string("Reloaded: jetstream = ") +
                            (after.is_on ? "true" : "false"));
   plan.refuse_change("JetStream store_dir", before.store_dir, after.store_dir);
-  for (const passed_field& field : passed_jetstream_fields) {
-    const std::string name(field.names.substr(0, field.names.find(' ')));
+  for (const option& field : engine_rows) {
+    const std::string name(field.name());
     const auto text = [&name](const map& fields) {
       const auto found = std::ranges::find(fields, name, &entry::key);
       return found == fields.end() ? "" : printed(found->content);
     };
     if (text(before.passed) == text(after.passed)) continue;
-    if (name == "max_memory_store" || name == "max_file_store" || name.starts_with("meta_compact"))
+    if (field.reload.what() == applied_by_engine.what())
       plan.add_change("Reloaded: jetstream " + name + " = " + text(after.passed));
-    else if (plan.refusal.empty())  // without the values, since some are keys
-      plan.refusal = "config reload not supported for JetStream: its " + name + " has changed";
+    else  // without the values, since some are keys
+      plan.refuse("config reload not supported for JetStream: its " + name + " has changed");
   }
 }
 
@@ -272,53 +278,39 @@ void defer(reading& to, const entry& one) {
 
 using deferred = reading::engine_entries;
 
-constexpr std::array jetstream_table{
-    option{
-        "jetstream",
-        "js jetstream",
-        "",
-        {"boolean, or block: see JetStream", flag_kind::boolean, defer<&deferred::jetstream>,
-         jetstream_value},
-        judged_by(
-            judge_jetstream,
-            "added or removed; otherwise only the storage limits and meta_compact fields change"),
-        "Enable JetStream functionality"},
-    option{"store_dir storedir",
-           "sd store_dir",
-           "dir",
-           {"path", flag_kind::text, defer<&deferred::store_dirs>},
-           stateless,
-           "Set the storage directory"},
-    option{"jetstream_engine", "jetstream_engine", "program",
-           named("path", as_text<&options::jetstream, &jetstream_options::engine>),
-           judged_by(judge_engine_program, "refused while JetStream stays enabled"),
-           "The nats-server that stores streams (default: the installed one)"},
-    option{"default_js_domain",
-           "",
-           "",
-           {"block of texts", flag_kind::text, read_default_domains, default_domains_value},
-           applied,
-           "For accounts without JetStream, the domain that serves their API calls"},
-    option{"feature_flags",
-           "",
-           "",
-           {"block of booleans", flag_kind::text, defer<&deferred::feature_flags>,
-            feature_flags_value},
-           judged_by(judge_feature_flags, "refused"),
-           "Feature flags of the storage engine, from its release 2.14 on"},
-    option{"mqtt",
-           "",
-           "",
-           {"block: see MQTT", flag_kind::text, defer<&deferred::mqtt>, mqtt_value},
-           judged_by(judge_mqtt, "all but the listener and its logins"),
-           "Listener for MQTT clients; needs JetStream here or on a linked server"},
-};
+constexpr auto jetstream_rows = rows_for<options, &options::jetstream>({
+    {"jetstream",
+     custom<defer<&deferred::jetstream>, jetstream_value>("boolean, or block", flag_kind::boolean),
+     "Enable JetStream functionality",
+     judged_by(
+         judge_jetstream,
+         "added or removed; otherwise only the storage limits and meta_compact fields change"),
+     engine_fields, with_flag("js jetstream")},
+    {"store_dir storedir", unprinted<defer<&deferred::store_dirs>>("path"),
+     "Set the storage directory", with_flag("sd store_dir", "dir")},
+    {"jetstream_engine", named("path", as_text<&jetstream_options::engine>),
+     "The nats-server that stores streams (default: the installed one)",
+     judged_by(judge_engine_program, "refused while JetStream stays enabled"),
+     with_flag("jetstream_engine", "program")},
+    {"default_js_domain",
+     read_by<read_default_domains, &jetstream_options::default_domains>("block of texts"),
+     "For accounts without JetStream, the domain that serves their API calls", applied,
+     omit_default},
+    {"feature_flags",
+     custom<defer<&deferred::feature_flags>, feature_flags_value>("block of booleans"),
+     "Feature flags of the storage engine, from its release 2.14 on",
+     judged_by(judge_feature_flags, "refused")},
+    {"mqtt", custom<defer<&deferred::mqtt>, mqtt_value>("block"),
+     "Listener for MQTT clients; needs JetStream here or on a linked server",
+     judged_by(judge_mqtt, "all but the listener and its logins"), mqtt_fields},
+});
 
 }  // namespace
 
-std::span<const option> jetstream_rows() noexcept {
-  return jetstream_table;
-}
+constexpr block_of<jetstream_limits> account_storage_fields("Account JetStream",
+                                                            account_storage_rows);
+
+constexpr option_table jetstream_table{"JetStream Options", "", jetstream_rows};
 
 void settle_jetstream(reading& to) {
   options& run = to.into;
@@ -360,14 +352,7 @@ bool has_clustered_engine(const options& run) noexcept {
 }
 
 value limits_value(const jetstream_limits& limits) {
-  map fields;
-  for (const auto& [names, field] : account_limit_fields)
-    if (limits.*field != -1)
-      put(fields, std::string(names.substr(0, names.find(' '))), limits.*field);
-  if (limits.max_bytes_required) put(fields, "max_bytes_required", true);
-  if (!limits.cluster_traffic.empty()) put(fields, "cluster_traffic", limits.cluster_traffic);
-  if (fields.empty()) return {true, {}, false};
-  return {std::move(fields), {}, false};
+  return limits == jetstream_limits() ? value{true} : account_storage_fields.print(limits);
 }
 
 }  // namespace wirebird::config

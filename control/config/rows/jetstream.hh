@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/config/rows/option.hh"
+#include "control/config/rows/row.hh"
 
 #include <optional>
 #include <span>
@@ -9,8 +9,6 @@
 
 /// The options that the storage engine serves: `jetstream`, `mqtt`, and `jetstream` in an account.
 namespace wirebird::config {
-
-[[nodiscard]] std::span<const option> jetstream_rows() noexcept;
 
 /// Once file and flags are read: interprets these options. They are checked only if JetStream is
 /// on, and with `ignore_unsupported` an error turns it off, because earlier releases ignored them.
@@ -22,5 +20,6 @@ void settle_jetstream(reading&);
 
 /// The value of `jetstream` in the block of an account.
 [[nodiscard]] value limits_value(const jetstream_limits&);
+extern const block_of<jetstream_limits> account_storage_fields;
 
 }  // namespace wirebird::config

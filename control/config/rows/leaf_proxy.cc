@@ -1,6 +1,5 @@
 // The block `proxy` of a leaf remote.
 #include "control/config/host_port.hh"
-#include "control/config/rows/authorization.hh"
 #include "control/config/rows/leafnodes.hh"
 #include "control/config/rows/link_fields.hh"
 #include "control/config/rows/types.hh"
@@ -10,29 +9,55 @@
 
 namespace wirebird::config {
 
+struct proxy_draft {
+  http_proxy made;
+  std::optional<route_url> url;  ///< its login applies if the block has none
+};
+
 namespace {
 
 /// No error repeats the text, which may contain a password.
-std::optional<route_url> read_proxy_url(reading& to, const value& written) {
-  const std::string text = to.text(written).value_or("");
+std::optional<route_url> read_proxy_url(reading& to, const entry& one) {
+  const std::string text = to.text(one.content).value_or("");
   if (text.empty()) return std::nullopt;
   const url parts = parse_url(text);
   const auto address = split_host_port(parts.host);
   const bool is_https = parts.scheme == "https";
   if (!parts.error.empty() || (parts.scheme != "http" && !is_https) || !address ||
       address->host.empty()) {
-    to.error(written.where, "invalid proxy URL: write http://HOST:PORT");
+    to.error(one.content.where, "invalid proxy URL: write http://HOST:PORT");
     return std::nullopt;
   }
-  std::optional<route_url> made = read_link_url(to, written.where, text, "proxy");
+  std::optional<route_url> made = read_link_url(to, one.content.where, text, "proxy");
   if (!made) return std::nullopt;
   if (address->port.value_or("").empty()) made->port = is_https ? 443 : 80;
-  if (made->port == 0) to.error(written.where, "proxy URL has an invalid port");
+  if (made->port == 0) to.error(one.content.where, "proxy URL has an invalid port");
   if (is_https) to.note("the proxy " + made->text + " is dialled without TLS, as by nats-server");
   return made;
 }
 
+value proxy_url_value(const route_url& of) {
+  return {of.text};
+}
+
+value proxy_password_value(const auth::secret& of) {
+  return secret_value(of, "LEAF_PROXY_PASSWORD_");
+}
+
+constexpr auto leaf_proxy_rows = rows_for<proxy_draft, &proxy_draft::made>({
+    {"url", custom<read_proxy_url, proxy_url_value, &proxy_draft::url>("URL"),
+     "The proxy, as http://host[:port]"},
+    {"username", as_text<&http_proxy::address, &route_url::user>, "User for Basic authentication"},
+    {"password",
+     custom<read_secret, proxy_password_value, &http_proxy::address, &route_url::password>("text"),
+     "Password of that user"},
+    {"timeout", as_deadline<&http_proxy::timeout>,
+     "Time to connect to the proxy, and for its response"},
+});
+
 }  // namespace
+
+constexpr block_of<proxy_draft> leaf_proxy_fields("Leaf Proxy", leaf_proxy_rows);
 
 std::optional<http_proxy> read_leaf_proxy(reading& to, const entry& one) {
   const map* const fields = one.content.as<map>();
@@ -41,43 +66,26 @@ std::optional<http_proxy> read_leaf_proxy(reading& to, const entry& one) {
       to.error(one.content.where, "proxy must be a block: write { url: \"http://HOST:PORT\" }");
     return std::nullopt;
   }
-  http_proxy made;
-  std::optional<route_url> address;
-  std::string user, password;
-  for (const entry& each : *fields) {
-    if (is_named("url", each.key))
-      address = read_proxy_url(to, each.content);
-    else if (is_named("username", each.key))
-      read_text(to, each, user);
-    else if (is_named("password", each.key))
-      read_text(to, each, password);
-    else if (is_named("timeout", each.key))
-      read_deadline(to, each, made.timeout, http_proxy().timeout);
-    else
-      to.unknown(each);
-  }
+  proxy_draft draft;
+  leaf_proxy_fields.read(to, *fields, draft);
+  auto& [made, address] = draft;
   if (!address) {
     to.without_effect(one, "it has no url, so the hub is dialled directly");
     return std::nullopt;
   }
-  made.address = std::move(*address);
-  if (!user.empty() || !password.empty()) {
-    made.address.user = std::move(user);
-    made.address.password = auth::secret(std::move(password));
+  if (!made.address.user.empty() || !made.address.password.empty()) {
+    address->user = made.address.user;
+    address->password = made.address.password;
   }
+  made.address = std::move(*address);
   if (made.address.user.empty() != made.address.password.empty())
     to.error(one.content.where,
              "proxy username and password must both be specified or both be empty");
   return made;
 }
 
-value leaf_proxy_value(const http_proxy& proxy, std::string password_variable) {
-  return {map{{"url", *as_value(proxy.address.text)},
-              {"username", *as_value(proxy.address.user)},
-              {"password", secret_value(proxy.address.password, std::move(password_variable))},
-              {"timeout", *as_value(proxy.timeout)}},
-          {},
-          false};
+value leaf_proxy_value(const http_proxy& proxy) {
+  return leaf_proxy_fields.print({proxy, proxy.address});
 }
 
 }  // namespace wirebird::config

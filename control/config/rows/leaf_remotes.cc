@@ -1,6 +1,5 @@
 // The list `remotes` in the block `leafnodes`.
 #include "control/config/host_port.hh"
-#include "control/config/rows/authorization.hh"
 #include "control/config/rows/compression.hh"
 #include "control/config/rows/leafnodes.hh"
 #include "control/config/rows/link_fields.hh"
@@ -13,7 +12,6 @@
 #include "protocol/subject.hh"
 
 #include <algorithm>
-#include <array>
 #include <functional>
 #include <map>
 #include <utility>
@@ -24,28 +22,6 @@ namespace {
 
 /// So that the settings fit the memory that wirebird-control reads.
 constexpr std::size_t leaf_remotes_max = 1024;
-
-struct remote_switch {
-  std::string_view names;
-  bool remote_hub::*field;
-};
-constexpr std::array remote_switches{
-    remote_switch{"hub", &remote_hub::is_hub},
-    remote_switch{"no_randomize dont_randomize", &remote_hub::is_ordered},
-    remote_switch{"ignore_discovered_servers", &remote_hub::ignores_gossip},
-    remote_switch{"ws_no_masking websocket_no_masking", &remote_hub::asks_for_no_masking},
-    remote_switch{"isolate_leafnode_interest isolate", &remote_hub::is_isolated},
-    remote_switch{"request_isolation", &remote_hub::asks_for_isolation},
-    remote_switch{"disabled", &remote_hub::is_disabled},
-};
-
-/// Calls `read` for a text, or for each element of a list.
-void for_each_text(reading& to, const value& written,
-                   const std::function<void(const position&, std::string)>& read) {
-  const auto* const list = written.as<array>();
-  for (const value& each : list == nullptr ? std::span(&written, 1) : std::span(*list))
-    if (auto text = to.text(each)) read(each.where, std::move(*text));
-}
 
 std::string path_of_url(std::string_view text) {
   const std::size_t authority = text.find("//");
@@ -80,12 +56,23 @@ void read_remote_url(reading& to, const position& where, const std::string& text
   into.paths.push_back(path);
 }
 
+void read_remote_urls(reading& to, const entry& one, remote_hub& into) {
+  for (const value& each : elements_of(one.content))
+    if (const auto text = to.text(each)) read_remote_url(to, each.where, *text, into);
+}
+
+value remote_urls_value(const remote_hub& of) {
+  array urls;
+  for (const route_url& each : of.urls) urls.push_back(link_url_value(each, "LEAF_URL_"));
+  return {std::move(urls)};
+}
+
 void read_denied(reading& to, const entry& one, std::vector<std::string>& into) {
-  for_each_text(to, one.content, [&](const position& where, std::string subject) {
-    if (!protocol::is_valid_subscription(subject))
-      to.error(where, "subject " + quoted(subject) + " is not a valid subject");
-    into.push_back(std::move(subject));
-  });
+  for (const value& each : elements_of(one.content)) {
+    const auto subject = to.text(each);
+    if (subject && !protocol::is_valid_subscription(into.emplace_back(*subject)))
+      to.error(each.where, "subject " + quoted(*subject) + " is not a valid subject");
+  }
 }
 
 void read_remote_seed(reading& to, const entry& one, remote_hub& into) {
@@ -95,69 +82,78 @@ void read_remote_seed(reading& to, const entry& one, remote_hub& into) {
   into.seed = auth::secret(std::move(seed));
 }
 
-/// Earlier releases accepted any value.
-void read_remote_deflate(reading& to, const entry& one, remote_hub& into) {
-  const std::size_t first_error = to.errors.size();
-  read_boolean(to, one, into.asks_for_deflate);
-  excuse_errors_from(to, first_error);
+value remote_seed_value(const remote_hub& of) {
+  return secret_value(of.seed, "LEAF_SEED_");
 }
 
-/// Earlier releases accepted any value.
-void read_remote_migration(reading& to, const entry& one, remote_hub& into) {
-  const std::size_t first_error = to.errors.size();
-  const map* const fields = one.content.as<map>();
-  bool migrates = fields != nullptr;
-  duration delay{};
-  if (fields == nullptr) {
-    read_boolean(to, one, migrates);
-  } else {
-    for (const entry& field : *fields) {
-      if (is_named("leader_migrate_delay", field.key))
-        read_seconds_or_duration(to, field, delay);
-      else
+constexpr auto migration_rows = rows_for<duration>({
+    {"leader_migrate_delay", as_seconds_or_duration<>, "Time that the remote may be down"},
+});
+constexpr block_of<duration> migration_fields("Leader Migration", migration_rows);
+
+void read_migration(reading& to, const entry& one, std::optional<duration>& delay) {
+  delay.emplace();
+  if (const map* const fields = one.content.as<map>()) {
+    for (const entry& field : *fields)
+      if (!migration_fields.read_field(to, field, *delay))
         to.without_effect(field, "the only field is leader_migrate_delay");
-    }
+  } else if (to.boolean(one.content) != true) {
+    delay.reset();
   }
-  into.migrate_delay = migrates ? std::optional(delay) : std::nullopt;
-  excuse_errors_from(to, first_error);
 }
 
-void read_remote_field(reading& to, const entry& one, remote_hub& into) {
-  const auto is = [&one](std::string_view names) { return is_named(names, one.key); };
-  if (const auto* const known = std::ranges::find_if(remote_switches, is, &remote_switch::names);
-      known != remote_switches.end())
-    read_boolean(to, one, into.*known->field);
-  else if (is("url urls"))
-    for_each_text(to, one.content, [&](const position& where, const std::string& text) {
-      read_remote_url(to, where, text, into);
-    });
-  else if (is("account local"))
-    read_text(to, one, into.account);
-  else if (is("creds credentials"))
-    read_text(to, one, into.credentials);
-  else if (is("nkey seed"))
-    read_remote_seed(to, one, into);
-  else if (is("tls"))
-    into.tls = read_tls_block(to, one, tls_use::client);
-  else if (is("deny_imports deny_import"))
-    read_denied(to, one, into.denied_imports);
-  else if (is("deny_exports deny_export"))
-    read_denied(to, one, into.denied_exports);
-  else if (is("first_info_timeout"))
-    read_deadline(to, one, into.first_info_timeout, remote_hub().first_info_timeout);
-  else if (is("dial_timeout"))
-    read_seconds_or_duration(to, one, into.dial_timeout);
-  else if (is("compression"))
-    read_compression(to, one, protocol::compression_mode::automatic, into.compression);
-  else if (is("ws_compress ws_compression websocket_compress websocket_compression"))
-    read_remote_deflate(to, one, into);
-  else if (is("jetstream_cluster_migrate js_cluster_migrate"))
-    read_remote_migration(to, one, into);
-  else if (is("proxy"))
-    into.proxy = read_leaf_proxy(to, one);
-  else
-    to.unknown(one);
+std::optional<value> remote_compression(const protocol::compression_settings& of) {
+  return is_on(of.mode) ? std::optional(compression_value(of)) : std::nullopt;
 }
+
+constexpr auto leaf_remote_rows = rows_for<remote_hub>({
+    {"urls url", custom<read_remote_urls, remote_urls_value>("URL or list"),
+     "Servers of one hub, as SCHEME://[user:password@]host[:port] with nats, tls, ws or wss"},
+    {"account local", as_text<&remote_hub::account>, "Account of this server that is connected",
+     defaults_to(accounts::global_name)},
+    {"first_info_timeout", as_deadline<&remote_hub::first_info_timeout>,
+     "Time for the hub's first INFO"},
+    {"credentials creds", named("path", as_text<&remote_hub::credentials>),
+     "File with a user token and its seed", omit_default},
+    {"deny_imports deny_import",
+     read_by<read_denied, &remote_hub::denied_imports>("subject or list"),
+     "Subjects whose messages the hub does not send", omit_default},
+    {"deny_exports deny_export",
+     read_by<read_denied, &remote_hub::denied_exports>("subject or list"),
+     "Subjects whose messages the hub does not get", omit_default},
+    {"nkey seed", custom<read_remote_seed, remote_seed_value>("text"), "Seed of a user's nkey",
+     omit_default},
+    {"dial_timeout", as_seconds_or_duration<&remote_hub::dial_timeout>,
+     "Time for the TCP connection (default: as in the block leafnodes)", omit_default},
+    {"js_cluster_migrate jetstream_cluster_migrate",
+     custom<read_migration, &migration_fields, &remote_hub::migrate_delay>("boolean or block"),
+     "Lead no stream or consumer of the account while this remote is down", lenient},
+    {"tls", as_tls<tls_use::client, &remote_hub::tls>,
+     "Certificates for the connection; the hub then has to use TLS", tls_fields},
+    {"compression",
+     custom<read_compression_as<protocol::compression_mode::automatic>, remote_compression,
+            &remote_hub::compression>("mode or block"),
+     "off, accept, s2_fast, s2_better, s2_best or s2_auto (true)", compression_fields, lenient,
+     defaults_to("off")},
+    {"ws_compression ws_compress websocket_compression websocket_compress",
+     as_boolean<&remote_hub::asks_for_deflate>, "Ask a WebSocket hub for permessage-deflate",
+     lenient, omit_default},
+    {"proxy", custom<read_leaf_proxy, leaf_proxy_value, &remote_hub::proxy>("block"),
+     "HTTP proxy through which the hub is dialled", leaf_proxy_fields},
+    {"hub", as_boolean<&remote_hub::is_hub>, "This server is the hub, although it dials",
+     omit_default},
+    {"no_randomize dont_randomize", as_boolean<&remote_hub::is_ordered>,
+     "Try the URLs in their order", omit_default},
+    {"ignore_discovered_servers", as_boolean<&remote_hub::ignores_gossip>,
+     "Dial no servers that the hub announces", omit_default},
+    {"ws_no_masking websocket_no_masking", as_boolean<&remote_hub::asks_for_no_masking>,
+     "Send WebSocket frames without a mask if the hub agrees", omit_default},
+    {"isolate_leafnode_interest isolate", as_boolean<&remote_hub::is_isolated>,
+     "The hub does not learn the subscriptions of this server's leaf nodes", omit_default},
+    {"request_isolation", as_boolean<&remote_hub::asks_for_isolation>,
+     "Ask the hub not to send the subscriptions of its other leaf nodes", omit_default},
+    {"disabled", as_boolean<&remote_hub::is_disabled>, "Do not connect", omit_default},
+});
 
 /// Passwords are left out, because wirebird-control sees the key.
 std::string identity_of(const remote_hub& one) {
@@ -168,49 +164,13 @@ std::string identity_of(const remote_hub& one) {
   return std::to_string(std::hash<std::string>()(text));
 }
 
-value remote_value(const remote_hub& one, std::size_t& secrets) {
-  array urls;
-  for (const route_url& each : one.urls)
-    urls.push_back(each.user.empty() && each.password.empty()
-                       ? value{each.text, {}, false}
-                       : value{"LEAF_URL_" + std::to_string(++secrets), {}, true});
-  map fields{{"urls", {std::move(urls), {}, false}},
-             {"account", *as_value(one.account)},
-             {"first_info_timeout", *as_value(one.first_info_timeout)}};
-  const auto add_unless_empty = [&fields](const char* name, const auto& content) {
-    if (!content.empty()) fields.push_back({name, *as_value(content)});
-  };
-  add_unless_empty("credentials", one.credentials);
-  add_unless_empty("deny_imports", one.denied_imports);
-  add_unless_empty("deny_exports", one.denied_exports);
-  if (!one.seed.empty())
-    fields.push_back({"nkey", secret_value(one.seed, "LEAF_SEED_" + std::to_string(++secrets))});
-  if (one.dial_timeout != duration::zero())
-    fields.push_back({"dial_timeout", *as_value(one.dial_timeout)});
-  if (one.migrate_delay) {
-    map migration{{"leader_migrate_delay", *as_value(*one.migrate_delay)}};
-    fields.push_back({"js_cluster_migrate", {std::move(migration), {}, false}});
-  }
-  if (one.tls) fields.push_back({"tls", *tls_value(one.tls)});
-  if (is_on(one.compression.mode))
-    fields.push_back({"compression", compression_value(one.compression)});
-  if (one.asks_for_deflate) fields.push_back({"ws_compression", *as_value(true)});
-  if (one.proxy)
-    fields.push_back({"proxy", leaf_proxy_value(*one.proxy, "LEAF_PROXY_PASSWORD_" +
-                                                                std::to_string(++secrets))});
-  for (const auto& [names, field] : remote_switches)
-    if (one.*field)
-      fields.push_back({std::string(names.substr(0, names.find(' '))), *as_value(true)});
-  return {std::move(fields), {}, false};
-}
-
 }  // namespace
 
+constexpr block_of<remote_hub> leaf_remote_fields("Leaf Remote", leaf_remote_rows);
+
 void read_leaf_remotes(reading& to, const entry& one) {
-  const auto* const list = one.content.as<array>();
-  if (list == nullptr)
-    return to.error(one.content.where, "Expected remotes field to be an array, got " +
-                                           std::string(type_name(one.content)));
+  const auto* const list = to.expect<array>(one.content, "Expected remotes field to be an array");
+  if (list == nullptr) return;
   if (list->size() > leaf_remotes_max)
     return to.error(one.content.where,
                     "more than " + std::to_string(leaf_remotes_max) + " remotes are listed");
@@ -225,7 +185,7 @@ void read_leaf_remotes(reading& to, const entry& one) {
     }
     remote_hub& made = remotes.emplace_back();
     const std::size_t errors = to.errors.size();
-    for (const entry& field : *fields) read_remote_field(to, field, made);
+    leaf_remote_fields.read(to, *fields, made);
     if (made.urls.empty() && errors == to.errors.size())
       to.error(each.where, "remote leaf node has no url");
     if (made.account.empty()) made.account = accounts::global_name;
@@ -235,10 +195,7 @@ void read_leaf_remotes(reading& to, const entry& one) {
 }
 
 std::optional<value> leaf_remotes_value(const options& of) {
-  array list;
-  std::size_t secrets = 0;
-  for (const remote_hub& each : of.leaf.remotes) list.push_back(remote_value(each, secrets));
-  return value{std::move(list), {}, false};
+  return with_numbered_secrets(*print_with<&leaf_remote_fields>(of.leaf.remotes));
 }
 
 void judge_leaf_remotes(reload_plan& plan, const options& now, const options& next) {

@@ -5,7 +5,6 @@
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/compression.hh"
 #include "control/config/rows/tls.hh"
-#include "control/config/rows/trusted_proxies.hh"
 #include "control/config/rows/types.hh"
 #include "dataplane/accounts/account.hh"
 #include "protocol/route/leaf.hh"
@@ -19,24 +18,6 @@
 namespace wirebird::config {
 
 namespace {
-
-constexpr reload_rule applied_to_leaves = applied_as("Reloaded: LeafNode");
-
-void read_leaf_port(reading& to, const entry& one) {
-  if (const auto number = to.integer(one.content))
-    store_optional_port(to, one, *number, to.into.leaf.port);
-}
-
-void read_leaf_listen(reading& to, const entry& one) {
-  const auto address = read_address(to, one);
-  if (!address) return;
-  if (address->host) to.into.leaf.host = *address->host;
-  store_optional_port(to, one, address->port, to.into.leaf.port);
-}
-
-std::optional<value> leaf_port(const options& of) {
-  return optional_port_value(of.leaf.port);
-}
 
 /// Takes the entries with these names out of `fields`.
 map take_fields(map& fields, std::string_view names) {
@@ -71,6 +52,37 @@ void read_leaf_users(reading& to, const entry& one) {
                "duplicate user " + quoted(each.name) + " detected in leafnode authorization");
 }
 
+std::optional<value> leaf_login_time(const leaf_options& of) {
+  return as_value(of.login_time());
+}
+
+value leaf_users_value(const leaf_options& of) {
+  constexpr std::size_t first_number = 1'000'001;  // behind the passwords of clients
+  array users;
+  for (const auth::user& one : of.users) {
+    users.push_back(user_value(one, first_number + users.size()));
+    std::get<map>(users.back().content).push_back({"account", {one.account}});
+  }
+  return {std::move(users)};
+}
+
+/// read_leaf_login() passes the fields with `read_nothing` to the rows of the logins of clients.
+constexpr auto leaf_login_rows = rows_for<leaf_options>({
+    {"timeout", custom<read_nothing, leaf_login_time>("seconds or duration"),
+     "Time to log in; with TLS the default is the TLS timeout plus 1s"},
+    {"account", as_text<&leaf_options::account>, "Account that the leaf nodes join", omit_default,
+     defaults_to(accounts::global_name)},
+    {"users", custom<read_nothing, leaf_users_value>("list of blocks"),
+     "Several users; each may have a field account", user_fields, omit_default},
+    {"user username", unprinted<read_nothing>("text"), "Name of the user"},
+    {"password pass", unprinted<read_nothing>("text"), "Password, in clear or as a bcrypt hash"},
+    {"nkey", unprinted<read_nothing>("text"),
+     "Public key of the user, in place of name and password"},
+    {"proxy_required", unprinted<read_nothing>("boolean"),
+     "Admit only connections that a trusted proxy has signed"},
+});
+constexpr block_of<leaf_options> leaf_login_fields("Leaf Authorization", leaf_login_rows);
+
 void read_leaf_login(reading& to, const entry& one) {
   const map* const given = to.fields(one.content);
   if (given == nullptr) return;
@@ -81,13 +93,13 @@ void read_leaf_login(reading& to, const entry& one) {
   const map lists = take_fields(fields, "users");
   map single = take_fields(fields, "user username pass password nkey");
   const map account = take_fields(fields, "account");
-  for (const entry& each : account) read_text(to, each, into.account);
+  leaf_login_fields.read(to, account, into);
   bool requires_proxy = false;
   if (!lists.empty() || !single.empty())
     for (const entry& each : take_fields(fields, "proxy_required"))
-      read_proxy_required(to, each, requires_proxy);
+      read_boolean_or_variable(to, each, requires_proxy);
   into.auth_timeout = read_login_block(to, take_fields(fields, "timeout proxy_required")).timeout;
-  for (const entry& each : fields) to.unknown(each);
+  leaf_login_fields.read(to, fields, into);
   if (!lists.empty())
     std::erase_if(single, [](const entry& each) { return each.content.is_variable; });
   if (!lists.empty() && !single.empty())
@@ -100,30 +112,15 @@ void read_leaf_login(reading& to, const entry& one) {
   for (auth::user& each : into.users) each.requires_proxy = each.requires_proxy || requires_proxy;
 }
 
-std::optional<value> leaf_login(const options& of) {
-  const leaf_options& from = of.leaf;
-  map fields{{"timeout", *as_value(from.login_time())}};
-  if (!from.account.empty()) fields.push_back({"account", *as_value(from.account)});
-  array users;
-  for (const auth::user& one : from.users) {
-    constexpr std::size_t first_number = 1'000'001;  // behind the passwords of clients
-    map said = *user_value(one, first_number + users.size()).as<map>();
-    said.push_back({"account", *as_value(one.account)});
-    users.push_back({std::move(said), {}, false});
-  }
-  if (!users.empty()) fields.push_back({"users", {std::move(users), {}, false}});
-  return value{std::move(fields), {}, false};
-}
-
 void judge_leaf_login(reload_plan& plan, const options& now, const options& next) {
-  if (!now.leaf.users.empty() && next.leaf.users.empty() && plan.refusal.empty())
-    plan.refusal =
+  if (!now.leaf.users.empty() && next.leaf.users.empty())
+    plan.refuse(
         "leaf nodes would have no users of their own any more: is an included file empty? If you "
-        "mean that, restart the server";
+        "mean that, restart the server");
   const auto has_same_password = [](const auth::user& one, const auth::user& other) {
     return one.password.reveal() == other.password.reveal();
   };
-  if (printed(*leaf_login(now)) == printed(*leaf_login(next)) &&
+  if (printed(leaf_login_fields.print(now.leaf)) == printed(leaf_login_fields.print(next.leaf)) &&
       std::ranges::equal(now.leaf.users, next.leaf.users, has_same_password))
     return;
   plan.add_change("Reloaded: LeafNode authorization");
@@ -136,18 +133,13 @@ void read_leaf_tls(reading& to, const entry& one) {
     to.error(one.content.where, "tls of leafnodes needs cert_file and key_file");
 }
 
-std::optional<value> leaf_tls(const options& of) {
-  return tls_value(of.leaf.tls);
-}
-
 void judge_leaf_tls(reload_plan& plan, const options& now, const options& next) {
   judge_tls_block(plan, "LeafNode TLS", now.leaf.tls, next.leaf.tls);
   if (next.leaf.tls && (!now.leaf.tls || now.leaf.tls->maps_users != next.leaf.tls->maps_users))
     plan.logins_change = true;
 }
 
-void read_leaf_version(reading& to, const entry& one) {
-  std::string& text = to.into.leaf.min_version;
+void read_leaf_version(reading& to, const entry& one, std::string& text) {
   read_text(to, one, text);
   const auto version = protocol::read_version(text);
   if (!text.empty() && !version)
@@ -156,100 +148,53 @@ void read_leaf_version(reading& to, const entry& one) {
     to.error(one.content.where, "the minimum version should be at least 2.8.0");
 }
 
-void read_leaf_reconnect(reading& to, const entry& one) {
-  duration& pause = to.into.leaf.reconnect;
+void read_leaf_reconnect(reading& to, const entry& one, duration& pause) {
   if (const auto* const seconds = one.content.as<std::int64_t>(); seconds && *seconds >= 0)
     pause = std::chrono::seconds(std::clamp<std::int64_t>(*seconds, 1, 1'000'000));
   else
     read_deadline(to, one, pause, leaf_options().reconnect);
 }
 
-void read_leaf_compression(reading& to, const entry& one) {
-  read_compression(to, one, protocol::compression_mode::automatic, to.into.leaf.compression);
-}
-
-std::optional<value> leaf_compression(const options& of) {
-  return compression_value(of.leaf.compression);
-}
-
-constexpr std::array leaf_table{
-    option{"host net", "", "", as_text<&options::leaf, &leaf_options::host>,
-           refused_as("LeafNode host"), "Address for leaf nodes"},
-    option{"port",
-           "",
-           "",
-           {"port; -1: any free one", flag_kind::number, read_leaf_port, leaf_port},
-           refused_as("LeafNode port"),
-           "Port for leaf nodes, usually 7422; the WebSocket listener then accepts them too"},
-    option{"listen",
-           "",
-           "",
-           {"host:port or port", flag_kind::text, read_leaf_listen},
-           stateless,
-           "Host and port in one"},
-    option{"advertise leafnode_advertise", "", "",
-           as_text<&options::leaf, &leaf_options::advertise>, applied_to_leaves,
-           "host[:port] that leaf nodes dial"},
-    option{"no_advertise", "", "", as_boolean<&options::leaf, &leaf_options::no_advertise>,
-           applied_to_leaves, "Do not tell leaf nodes of the other servers of the cluster"},
-    option{"authorization authentication",
-           "",
-           "",
-           {"block: see Leaf Authorization", flag_kind::text, read_leaf_login, leaf_login},
-           judged_by(judge_leaf_login, "changes"),
-           "Users of leaf nodes (default: those of clients)"},
-    option{"allow_no_auth_user", "", "",
-           as_boolean<&options::authorization, &auth::rules::allows_leaf_no_auth_user>, refused,
-           "A leaf node without credentials logs in as no_auth_user"},
-    option{"allow_mqtt_subjects", "", "",
-           as_boolean<&options::leaf, &leaf_options::allows_mqtt_subjects>, refused,
-           "All $MQTT subjects pass the allow lists of leaf connections"},
-    option{"tls",
-           "",
-           "",
-           {"block: see --help_tls", flag_kind::text, read_leaf_tls, leaf_tls},
-           judged_by(judge_leaf_tls, "changes"),
-           "TLS on the port for leaf nodes"},
-    option{"min_version minimum_version",
-           "",
-           "",
-           {"text", flag_kind::text, read_leaf_version,
-            current<&options::leaf, &leaf_options::min_version>},
-           applied_to_leaves,
-           "Oldest nats-server release that may connect"},
-    option{"isolate_leafnode_interest isolate", "", "",
-           as_boolean<&options::leaf, &leaf_options::isolates>, applied_to_leaves,
-           "Leaf nodes that connect do not learn each other's subscriptions"},
-    option{
-        "remotes",
-        "",
-        "",
-        {"list of blocks: see Leaf Remote", flag_kind::text, read_leaf_remotes, leaf_remotes_value},
-        judged_by(judge_leaf_remotes, "changes"),
-        "Hubs to connect to"},
-    option{"reconnect reconnect_delay reconnect_interval",
-           "",
-           "",
-           {"seconds or duration", flag_kind::text, read_leaf_reconnect,
-            current<&options::leaf, &leaf_options::reconnect>},
-           applied_to_leaves,
-           "Pause between attempts to connect to a remote"},
-    option{"compression",
-           "",
-           "",
-           {"mode, or block: mode, rtt_thresholds", flag_kind::text, read_leaf_compression,
-            leaf_compression},
-           applied_to_leaves,
-           "Of accepted connections: off, accept, s2_fast, s2_better, s2_best or s2_auto (true)"},
-    option{"write_deadline", "", "",
-           or_default<as_seconds_or_duration<&options::leaf, &leaf_options::write_deadline>>(),
-           applied_to_leaves, "Time for a leaf connection to take its output (0: as for clients)"},
-    option{"write_timeout", "", "", as_write_timeout<&options::leaf, &leaf_options::write_timeout>,
-           applied_to_leaves, write_timeout_help},
-    option{"dial_timeout", "", "",
-           or_default<as_seconds_or_duration<&options::leaf, &leaf_options::dial_timeout>>(),
-           applied_to_leaves, "Time for the TCP connection to a remote (0: 1s); 1m at most"},
-};
+constexpr auto leaf_rows = rows_for<options, &options::leaf>({
+    {"host net", as_text<&leaf_options::host>, "Address for leaf nodes",
+     refused_as("LeafNode host")},
+    {"port", as_port,
+     "Port for leaf nodes, usually 7422; the WebSocket listener then accepts them too",
+     refused_as("LeafNode port")},
+    {"listen", as_listen<&options::leaf>, "Host and port in one"},
+    {"advertise leafnode_advertise", as_text<&leaf_options::advertise>,
+     "host[:port] that leaf nodes dial"},
+    {"no_advertise", as_boolean<&leaf_options::no_advertise>,
+     "Do not tell leaf nodes of the other servers of the cluster"},
+    {"authorization authentication",
+     custom<read_leaf_login, &leaf_login_fields, &options::leaf>("block"),
+     "Users of leaf nodes (default: those of clients)", judged_by(judge_leaf_login, "changes")},
+    {"allow_no_auth_user",
+     as_boolean<&options::authorization, &auth::rules::allows_leaf_no_auth_user>,
+     "A leaf node without credentials logs in as no_auth_user", refused},
+    {"allow_mqtt_subjects", as_boolean<&leaf_options::allows_mqtt_subjects>,
+     "All $MQTT subjects pass the allow lists of leaf connections", refused},
+    {"tls", custom<read_leaf_tls, tls_value, &leaf_options::tls>("block"),
+     "TLS on the port for leaf nodes", judged_by(judge_leaf_tls, "changes"), tls_fields},
+    {"min_version minimum_version", read_by<read_leaf_version, &leaf_options::min_version>("text"),
+     "Oldest nats-server release that may connect"},
+    {"isolate_leafnode_interest isolate", as_boolean<&leaf_options::isolates>,
+     "Leaf nodes that connect do not learn each other's subscriptions"},
+    {"remotes", custom<read_leaf_remotes, leaf_remotes_value>("list of blocks"),
+     "Hubs to connect to", judged_by(judge_leaf_remotes, "changes"), leaf_remote_fields},
+    {"reconnect reconnect_delay reconnect_interval",
+     read_by<read_leaf_reconnect, &leaf_options::reconnect>("seconds or duration"),
+     "Pause between attempts to connect to a remote"},
+    {"compression",
+     as_compression<protocol::compression_mode::automatic, &leaf_options::compression>,
+     "Of accepted connections: off, accept, s2_fast, s2_better, s2_best or s2_auto (true)",
+     compression_fields, lenient},
+    {"write_deadline", as_seconds_or_duration<&leaf_options::write_deadline>,
+     "Time for a leaf connection to take its output (0: as for clients)", lenient},
+    {"write_timeout", as_write_timeout<&leaf_options::write_timeout>, write_timeout_help},
+    {"dial_timeout", as_seconds_or_duration<&leaf_options::dial_timeout>,
+     "Time for the TCP connection to a remote (0: 1s); 1m at most", lenient},
+});
 
 /// With operators, accounts arrive later.
 std::string leaf_account_conflict(const options& run) {
@@ -303,25 +248,8 @@ void settle_leaf_logins(options& run) {
 
 }  // namespace
 
-std::span<const option> leaf_rows() noexcept {
-  return leaf_table;
-}
-
-void read_leaf_block(reading& to, const entry& one) {
-  const map* const fields = one.content.as<map>();
-  if (fields == nullptr) {
-    if (!is_nothing(one.content)) to.unsupported(one);
-    return;
-  }
-  std::swap(to.errors, to.leaf_errors);
-  read_block(to, *fields, "leafnodes");
-  std::swap(to.errors, to.leaf_errors);
-  const auto asks = [](const entry& field) {
-    return is_named("remotes port listen", field.key) && !is_nothing(field.content);
-  };
-  // Without these, nats-server opens no port and no connection, whatever else the block says.
-  if (std::ranges::none_of(*fields, asks)) to.leaf_errors.clear();
-}
+constexpr option_table leaf_table{"Leaf Node Options", "leafnodes", leaf_rows,
+                                  applied_as("Reloaded: LeafNode"), "leaf"};
 
 bool drop_faulty_leaf_nodes(options& run, const std::string& error) {
   if (!run.ignore_unsupported) return false;

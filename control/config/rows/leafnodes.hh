@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/config/rows/option.hh"
+#include "control/config/rows/row.hh"
 
 #include <optional>
 #include <span>
@@ -9,8 +9,6 @@
 /// Block `leafnodes`: the listener for leaf nodes, and the hubs that this server dials.
 namespace wirebird::config {
 
-[[nodiscard]] std::span<const option> leaf_rows() noexcept;
-void read_leaf_block(reading&, const entry&);
 /// Once all is read. returns: why the block does not fit the other options, or an empty text.
 [[nodiscard]] std::string settle_leaf_nodes(reading&);
 /// Earlier releases ignored the block under `ignore_unsupported`, so its errors must not stop the
@@ -18,12 +16,14 @@ void read_leaf_block(reading&, const entry&);
 [[nodiscard]] bool drop_faulty_leaf_nodes(options&, const std::string& error);
 
 // leaf_remotes.cc
+extern const block_of<remote_hub> leaf_remote_fields;
 void read_leaf_remotes(reading&, const entry&);
 [[nodiscard]] std::optional<value> leaf_remotes_value(const options&);
 void judge_leaf_remotes(reload_plan&, const options& now, const options& next);
 
 // leaf_proxy.cc
 [[nodiscard]] std::optional<http_proxy> read_leaf_proxy(reading&, const entry&);
-[[nodiscard]] value leaf_proxy_value(const http_proxy&, std::string password_variable);
+[[nodiscard]] value leaf_proxy_value(const http_proxy&);
+extern const block_of<struct proxy_draft> leaf_proxy_fields;
 
 }  // namespace wirebird::config

@@ -1,7 +1,6 @@
 // What clients may use, with nats-server's defaults.
 #include "control/config/rows/types.hh"
 
-#include <array>
 #include <limits>
 
 namespace wirebird::config {
@@ -12,11 +11,9 @@ constexpr std::int64_t int32_most = std::numeric_limits<std::int32_t>::max();
 constexpr number_rule usual_if_zero{unusual::zero_is_default};
 constexpr number_rule unlimited_below_zero{unusual::negative_has_no_limit};
 
-constexpr value_type connection_count =
-    as_number<unlimited_below_zero, &options::limits, &client_limits::max_connections>;
-
-void read_max_connections(reading& to, const entry& one) {
-  connection_count.read(to, one);
+void read_max_connections(reading& to, const entry& one, std::uint32_t& field,
+                          std::uint32_t usual) {
+  read_number<unlimited_below_zero>(to, one, field, usual);
   const auto* const number = one.content.as<std::int64_t>();
   to.limits_connections = number != nullptr && *number > 0;
   if (number != nullptr && *number <= 0)
@@ -25,15 +22,14 @@ void read_max_connections(reading& to, const entry& one) {
             " here, whereas nats-server 2.15 admits no client with it");
 }
 
-constexpr value_type closed_count =
-    or_default<as_number<usual_if_zero, &options::limits, &client_limits::max_closed_clients>>();
-
 /// Each worker keeps so many rows of about 1 KiB.
-void read_max_closed(reading& to, const entry& one) {
+void read_max_closed(reading& to, const entry& one, std::uint32_t& field, std::uint32_t usual) {
   constexpr std::uint32_t most = 100'000;
-  closed_count.read(to, one);
-  if (to.into.limits.max_closed_clients <= most) return;
-  to.into.limits.max_closed_clients = most;
+  const std::size_t first_error = to.errors.size();
+  read_number<usual_if_zero>(to, one, field, usual);
+  to.excuse_errors_from(first_error);
+  if (field <= most) return;
+  field = most;
   to.note("max_closed_clients is lowered to " + std::to_string(most));
 }
 
@@ -47,11 +43,6 @@ void read_max_sub_tokens(reading& to, const entry& one) {
     to.error(one.content.where, one.key + " value can not be negative");
   else
     to.into.limits.max_sub_tokens = static_cast<std::uint32_t>(*number);
-}
-
-std::optional<value> max_sub_tokens(const options& of) {
-  if (of.limits.max_sub_tokens == 0) return std::nullopt;
-  return as_value(of.limits.max_sub_tokens);
 }
 
 void read_no_headers(reading& to, const entry& one) {
@@ -68,66 +59,47 @@ void judge_max_sub_tokens(reload_plan& plan, const options& now, const options& 
                      std::to_string(next.limits.max_sub_tokens));
 }
 
-constexpr std::array limit_table{
-    option{
-        "max_connections max_conn",
-        "",
-        "",
-        {connection_count.name, flag_kind::number, read_max_connections, connection_count.current},
-        applied,
-        "Clients at the same time"},
-    option{"max_subscriptions max_subs", "", "",
-           as_number<number_rule{unusual::both_have_no_limit}, &options::limits,
-                     &client_limits::max_subscriptions>,
-           refused_as("MaxSubs"), "Subscriptions of one client"},
-    option{"max_sub_tokens max_subscription_tokens",
-           "",
-           "",
-           {"1 to 255", flag_kind::number, read_max_sub_tokens, max_sub_tokens},
-           judged_by(judge_max_sub_tokens, "refused"),
-           "Tokens in the subject of a subscription"},
-    option{"max_control_line", "", "",
-           as_number<number_rule{unusual::zero_is_default, int32_most}, &options::limits,
-                     &client_limits::max_control_line>,
-           applied, "Bytes of one protocol line of a client"},
-    option{"max_payload", "", "",
-           as_number<number_rule{unusual::negative_has_no_limit, int32_most}, &options::limits,
-                     &client_limits::max_payload>,
-           applied, "Bytes of one message; max_pending at most"},
-    option{"max_pending", "", "",
-           as_number<usual_if_zero, &options::limits, &client_limits::max_pending>,
-           refused_as("MaxPending"), "Bytes that may wait for one client before it is closed"},
-    option{"ping_interval", "", "", as_deadline<&options::limits, &client_limits::ping_interval>,
-           applied, "Time between two PINGs to a quiet client"},
-    option{"ping_max", "", "", as_number<usual_if_zero, &options::limits, &client_limits::ping_max>,
-           applied, "PINGs without an answer before a client is closed"},
-    option{"write_deadline", "", "", as_deadline<&options::limits, &client_limits::write_deadline>,
-           applied, "Time for a client to take its output before it is closed"},
-    option{"write_timeout", "", "",
-           as_write_timeout<&options::limits, &client_limits::write_timeout>, applied,
-           write_timeout_help},
-    option{"no_fast_producer_stall", "", "",
-           or_default<as_boolean<&options::limits, &client_limits::no_fast_producer_stall>>(),
-           applied, "Drop messages for a client that lags, instead of slowing down its publishers"},
-    option{"max_closed_clients",
-           "",
-           "",
-           {"number up to 100000; 0: the default", flag_kind::number, read_max_closed,
-            closed_count.current},
-           refused_as("MaxClosedClients"),
-           "Closed connections that /connz keeps"},
-    option{"no_header_support",
-           "",
-           "",
-           {"boolean", flag_kind::boolean, read_no_headers, no_headers},
-           refused_as("NoHeaderSupport"),
-           "Refuse messages with headers"},
-};
+constexpr auto limit_rows = rows_for<options, &options::limits>({
+    {"max_connections max_conn",
+     custom<read_max_connections, number_value<unusual::negative_has_no_limit, std::uint32_t>,
+            &client_limits::max_connections>(name_of(unusual::negative_has_no_limit)),
+     "Clients at the same time", applied},
+    {"max_subscriptions max_subs",
+     as_number<number_rule{unusual::both_have_no_limit}, &client_limits::max_subscriptions>,
+     "Subscriptions of one client", refused_as("MaxSubs")},
+    {"max_sub_tokens max_subscription_tokens",
+     read_by<read_max_sub_tokens, &client_limits::max_sub_tokens>("1 to 255"),
+     "Tokens in the subject of a subscription", judged_by(judge_max_sub_tokens, "refused"),
+     omit_default},
+    {"max_control_line",
+     as_number<number_rule{unusual::zero_is_default, int32_most}, &client_limits::max_control_line>,
+     "Bytes of one protocol line of a client", applied},
+    {"max_payload",
+     as_number<number_rule{unusual::negative_has_no_limit, int32_most},
+               &client_limits::max_payload>,
+     "Bytes of one message; max_pending at most", applied},
+    {"max_pending", as_number<usual_if_zero, &client_limits::max_pending>,
+     "Bytes that may wait for one client before it is closed", refused_as("MaxPending")},
+    {"ping_interval", as_deadline<&client_limits::ping_interval>,
+     "Time between two PINGs to a quiet client", applied},
+    {"ping_max", as_number<usual_if_zero, &client_limits::ping_max>,
+     "PINGs without an answer before a client is closed", applied},
+    {"write_deadline", as_deadline<&client_limits::write_deadline>,
+     "Time for a client to take its output before it is closed", applied},
+    {"write_timeout", as_write_timeout<&client_limits::write_timeout>, write_timeout_help, applied},
+    {"no_fast_producer_stall", as_boolean<&client_limits::no_fast_producer_stall>,
+     "Drop messages for a client that lags, instead of slowing down its publishers", applied,
+     lenient},
+    {"max_closed_clients",
+     read_by<read_max_closed, &client_limits::max_closed_clients>(
+         "number up to 100000; 0: the default"),
+     "Closed connections that /connz keeps", refused_as("MaxClosedClients")},
+    {"no_header_support", custom<read_no_headers, no_headers>("boolean"),
+     "Refuse messages with headers", refused_as("NoHeaderSupport")},
+});
 
 }  // namespace
 
-std::span<const option> limit_rows() noexcept {
-  return limit_table;
-}
+constexpr option_table limit_table{"Client Limits", "", limit_rows};
 
 }  // namespace wirebird::config

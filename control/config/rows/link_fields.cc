@@ -34,6 +34,11 @@ std::optional<route_url> read_link_url(reading& to, const position& where, std::
   return made;
 }
 
+value link_url_value(const route_url& of, std::string variable) {
+  if (of.user.empty() && of.password.empty()) return {of.text};
+  return {std::move(variable), {}, true};
+}
+
 bool is_same_url(const route_url& one, const route_url& other) {
   return one.text == other.text && one.user == other.user &&
          one.password.reveal() == other.password.reveal();

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/config/rows/reading.hh"
+#include "control/config/rows/row.hh"
 
 #include <optional>
 #include <string>
@@ -12,8 +12,12 @@ namespace wirebird::config {
 /// `kind`: what the error calls the URL, such as `route`. returns: nothing after an error.
 [[nodiscard]] std::optional<route_url> read_link_url(reading&, const position&, std::string written,
                                                      std::string_view kind);
+/// A URL with a user is printed as the `variable`, since it may have a password.
+[[nodiscard]] value link_url_value(const route_url&, std::string variable);
 [[nodiscard]] bool is_same_url(const route_url&, const route_url&);
 /// Reads `connect_backoff`: a duration, or `true`, which is nats-server's 30 seconds.
 void read_link_backoff(reading&, const entry&, duration& longest);
+template <auto... Path>
+inline constexpr read_by<read_link_backoff, Path...> as_backoff("duration; true: 30s");
 
 }  // namespace wirebird::config

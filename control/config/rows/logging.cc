@@ -1,7 +1,5 @@
 #include "control/config/rows/types.hh"
 
-#include <array>
-
 namespace wirebird::config {
 
 namespace {
@@ -12,12 +10,6 @@ void read_debug_trace(reading& to, const entry& one) {
 }
 void read_debug_verbose_trace(reading& to, const entry& one) {
   if (to.boolean(one.content) == true) to.into.log.debug = to.into.log.trace_verbose = true;
-}
-
-/// A file may use this name for a variable of another type.
-void read_utc(reading& to, const entry& one) {
-  if (one.content.is_variable && one.content.as<bool>() == nullptr) return;
-  read_boolean(to, one, to.into.log.times_in_utc);
 }
 
 /// A file may use this name for a variable, too.
@@ -33,59 +25,42 @@ std::optional<value> log_format(const options& of) {
   return as_value(std::string(of.log.is_json ? "json" : "text"));
 }
 
-constexpr std::array logging_table{
-    option{"log_file logfile", "l log", "file", as_text<&options::log, &logging::file>, applied,
-           "File to redirect log output"},
-    option{"logtime", "T logtime", "", as_boolean<&options::log, &logging::times>, applied,
-           "Timestamp log entries (default: true)"},
-    option{
-        "logtime_utc",
-        "logtime_utc",
-        "",
-        {"boolean", flag_kind::boolean, read_utc, current<&options::log, &logging::times_in_utc>},
-        applied,
-        "Timestamps in UTC instead of local time"},
-    option{"log_format",
-           "log_format",
-           "format",
-           {"text or json", flag_kind::text, read_log_format, log_format},
-           refused,
-           "Format of log lines: text or json (default: text)"},
-    option{"syslog", "s syslog", "", as_boolean<&options::log, &logging::syslog>, applied,
-           "Log to syslog"},
-    option{"remote_syslog", "r remote_syslog", "addr",
-           as_text<&options::log, &logging::remote_syslog>, applied,
-           "Syslog server addr (udp://localhost:514)"},
-    option{"debug", "D debug", "", as_boolean<&options::log, &logging::debug>, applied,
-           "Enable debugging output"},
-    option{"trace", "V trace", "", as_boolean<&options::log, &logging::trace>, applied,
-           "Trace the raw protocol"},
-    option{"trace_verbose", "VV", "", as_boolean<&options::log, &logging::trace_verbose>, applied,
-           "Verbose trace"},
-    option{"trace_headers", "", "",
-           or_default<as_boolean<&options::log, &logging::trace_headers>>(), applied,
-           "Trace the protocol with the headers of messages, without payloads"},
-    option{"", "DV", "", {"", flag_kind::boolean, read_debug_trace}, stateless, "Debug and trace"},
-    option{"",
-           "DVV",
-           "",
-           {"", flag_kind::boolean, read_debug_verbose_trace},
-           stateless,
-           "Debug and verbose trace"},
-    option{"log_size_limit logfile_size_limit", "log_size_limit", "limit",
-           as_bound<&options::log, &logging::size_limit>, refused_as("LogSizeLimit"),
-           "Logfile size limit (default: none)"},
-    option{"logfile_max_num log_max_num", "", "", as_bound<&options::log, &logging::files_max>,
-           refused_as("LogMaxFiles"), "Log files to keep, with the one that is written"},
-    option{"max_traced_msg_len", "max_traced_msg_len", "len",
-           as_bound<&options::log, &logging::traced_bytes_max>, applied,
-           "Maximum length of traced messages (default: all)"},
-};
+constexpr auto logging_rows = rows_for<options, &options::log>({
+    {"log_file logfile", as_text<&logging::file>, "File to redirect log output", applied,
+     with_flag("l log", "file")},
+    {"logtime", as_boolean<&logging::times>, "Timestamp log entries (default: true)", applied,
+     with_flag("T logtime")},
+    {"logtime_utc",
+     read_by<read_boolean_or_variable, &logging::times_in_utc>("boolean", flag_kind::boolean),
+     "Timestamps in UTC instead of local time", applied, with_flag("logtime_utc")},
+    {"log_format", custom<read_log_format, log_format>("text or json"),
+     "Format of log lines: text or json (default: text)", refused,
+     with_flag("log_format", "format")},
+    {"syslog", as_boolean<&logging::syslog>, "Log to syslog", applied, with_flag("s syslog")},
+    {"remote_syslog", as_text<&logging::remote_syslog>, "Syslog server addr (udp://localhost:514)",
+     applied, with_flag("r remote_syslog", "addr")},
+    {"debug", as_boolean<&logging::debug>, "Enable debugging output", applied,
+     with_flag("D debug")},
+    {"trace", as_boolean<&logging::trace>, "Trace the raw protocol", applied, with_flag("V trace")},
+    {"trace_verbose", as_boolean<&logging::trace_verbose>, "Verbose trace", applied,
+     with_flag("VV")},
+    {"trace_headers", as_boolean<&logging::trace_headers>,
+     "Trace the protocol with the headers of messages, without payloads", applied, lenient},
+    {"", unprinted<read_debug_trace>("", flag_kind::boolean), "Debug and trace", with_flag("DV")},
+    {"", unprinted<read_debug_verbose_trace>("", flag_kind::boolean), "Debug and verbose trace",
+     with_flag("DVV")},
+    {"log_size_limit logfile_size_limit", as_bound<&logging::size_limit>,
+     "Logfile size limit (default: none)", refused_as("LogSizeLimit"),
+     with_flag("log_size_limit", "limit")},
+    {"logfile_max_num log_max_num", as_bound<&logging::files_max>,
+     "Log files to keep, with the one that is written", refused_as("LogMaxFiles")},
+    {"max_traced_msg_len", as_bound<&logging::traced_bytes_max>,
+     "Maximum length of traced messages (default: all)", applied,
+     with_flag("max_traced_msg_len", "len")},
+});
 
 }  // namespace
 
-std::span<const option> logging_rows() noexcept {
-  return logging_table;
-}
+constexpr option_table logging_table{"Logging Options", "", logging_rows};
 
 }  // namespace wirebird::config

@@ -1,11 +1,13 @@
 // Logins: the block `authorization`, what stands beside it, and what a reload says about it.
+#include "control/config/accounts/account_block.hh"
+#include "control/config/accounts/mappings.hh"
 #include "control/config/rows/accounts.hh"
 #include "control/config/rows/authorization.hh"
+#include "control/config/rows/flow_rules.hh"
 #include "control/config/rows/trusted_proxies.hh"
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <chrono>
 #include <string_view>
@@ -67,8 +69,7 @@ void judge_no_auth_user(reload_plan& plan, const options& now, const options& ne
 void judge_authorization(reload_plan& plan, const options& before, const options& after) {
   const auth::rules& now = before.authorization;
   const auth::rules& next = after.authorization;
-  if (now.callout != next.callout && plan.refusal.empty())
-    plan.refusal = "config reload not supported for AuthCallout";
+  if (now.callout != next.callout) plan.refuse("config reload not supported for AuthCallout");
   const auth::user* const one = single_user(now);
   const auth::user* const other = single_user(next);
   const auto say_if = [&plan](bool changed, const char* what) {
@@ -88,12 +89,8 @@ void judge_authorization(reload_plan& plan, const options& before, const options
   say_if(!same_users(now, next, true), "nkey users");
 }
 
-void read_sentinel(reading& to, const entry& one) {
-  to.into.authorization.default_sentinel = auth::secret(to.text(one.content).value_or(""));
-}
-std::optional<value> sentinel_value(const options& of) {
-  const auth::secret& token = of.authorization.default_sentinel;
-  return token.empty() ? std::nullopt : std::optional(secret_value(token, "SENTINEL"));
+value sentinel_value(const auth::secret& token) {
+  return secret_value(token, "SENTINEL");
 }
 void judge_sentinel(reload_plan& plan, const options& now, const options& next) {
   if (now.authorization.default_sentinel.reveal() == next.authorization.default_sentinel.reveal())
@@ -103,13 +100,8 @@ void judge_sentinel(reload_plan& plan, const options& now, const options& next) 
 }
 
 /// nats-server shows its default as an empty text.
-std::optional<value> system_account(const options& of) {
-  if (of.system_account.empty() || of.system_account == options().system_account)
-    return std::nullopt;
-  return as_value(of.system_account);
-}
-void read_system_account(reading& to, const entry& one) {
-  read_text(to, one, to.into.system_account);
+std::optional<value> system_account(const std::string& name) {
+  return name.empty() ? std::nullopt : as_value(name);
 }
 
 std::optional<value> no_system_account(const options& of) {
@@ -126,109 +118,57 @@ void judge_accounts(reload_plan& plan, const options& now, const options& next) 
 }
 
 /// The flags make one block, which replaces the file's.
-void add_to_block(reading& to, const entry& one, const char* key) {
-  to.login_flags.push_back({key, one.content});
-}
-void read_user_flag(reading& to, const entry& one) {
-  add_to_block(to, one, "user");
-}
-void read_password_flag(reading& to, const entry& one) {
-  add_to_block(to, one, "password");
-}
-void read_token_flag(reading& to, const entry& one) {
-  add_to_block(to, one, "token");
+void read_login_flag(reading& to, const entry& one) {
+  to.login_flags.push_back({one.key == "auth" ? "token" : one.key, one.content});
 }
 
-constexpr std::array login_table{
-    option{
-        "authorization",
-        "",
-        "",
-        {"block", flag_kind::text, read_authorization, authorization_value},
-        judged_by(judge_authorization, "changes"),
-        "Users, passwords, nkeys, a token, and what each client may do (default: all may do all)"},
-    option{"no_auth_user", "", "", as_text<&options::authorization, &auth::rules::no_auth_user>,
-           judged_by(judge_no_auth_user, "may vanish with its user; else refused"),
-           "User of clients without credentials"},
-    option{"allow_users_without_password", "", "",
-           as_boolean<&options::authorization, &auth::rules::allows_users_without_password>,
-           refused, "A user without a password logs in by its name alone"},
-    option{"allow_unencrypted_callout_responses", "", "",
-           as_boolean<&options::authorization, &auth::rules::allows_unencrypted_callout_responses>,
-           refused, "An auth callout service with an xkey may respond in clear"},
-    option{"default_sentinel",
-           "",
-           "",
-           {"text", flag_kind::text, read_sentinel, sentinel_value},
-           judged_by(judge_sentinel, "changes"),
-           "In operator mode, the bearer token of clients that send no user token"},
-    option{"proxies",
-           "",
-           "",
-           {"block: trusted, a list of blocks with a key", flag_kind::text, read_trusted_proxies,
-            trusted_proxies_value},
-           applied_as("Reloaded: proxies trusted keys"),
-           "Public nkeys of the proxies that may sign connections"},
-    option{"accounts",
-           "",
-           "",
-           {"block", flag_kind::text, read_accounts, accounts_value},
-           judged_by(judge_accounts, "changes"),
-           "Accounts with their users, exports, imports, mappings and limits"},
-    option{"mappings maps",
-           "",
-           "",
-           {"block", flag_kind::text, read_global_mappings, global_mappings_value},
-           judged_by(judge_accounts, "changes"),
-           "Subject mappings of the account $G"},
-    option{"rate_limit",
-           "",
-           "",
-           {"block", flag_kind::text, read_global_flow_option, global_rate_limit_value},
-           judged_by(judge_accounts, "changes"),
-           "Messages and bytes a second that all clients of the account $G may publish"},
-    option{"slow_consumer",
-           "",
-           "",
-           {"block", flag_kind::text, read_global_flow_option, global_slow_consumer_value},
-           judged_by(judge_accounts, "changes"),
-           "Slow-consumer policy of the account $G"},
-    option{"system_account system",
-           "",
-           "",
-           {"text", flag_kind::text, read_system_account, system_account},
-           refused_as("SystemAccount"),
-           "Account for requests to servers and their events (default: $SYS)"},
-    option{"no_system_account no_system no_sys_acc",
-           "",
-           "",
-           {"boolean", flag_kind::boolean, read_no_system_account, no_system_account},
-           refused_as("NoSystemAccount"),
-           "Have no system account, unless system_account or accounts names one"},
-    option{"",
-           "user",
-           "user",
-           {"text", flag_kind::text, read_user_flag},
-           stateless,
-           "User required for connections"},
-    option{"",
-           "pass",
-           "password",
-           {"text", flag_kind::text, read_password_flag},
-           stateless,
-           "Password required for connections"},
-    option{"",
-           "auth",
-           "token",
-           {"text", flag_kind::text, read_token_flag},
-           stateless,
-           "Authorization token required for connections"},
-};
+constexpr auto login_rows = rows_for<options, &options::authorization>({
+    {"authorization", custom<read_authorization, authorization_value>("block"),
+     "Users, passwords, nkeys, a token, and what each client may do (default: all may do all)",
+     judged_by(judge_authorization, "changes"), authorization_fields},
+    {"no_auth_user", as_text<&auth::rules::no_auth_user>, "User of clients without credentials",
+     judged_by(judge_no_auth_user, "may vanish with its user; else refused")},
+    {"allow_users_without_password", as_boolean<&auth::rules::allows_users_without_password>,
+     "A user without a password logs in by its name alone", refused},
+    {"allow_unencrypted_callout_responses",
+     as_boolean<&auth::rules::allows_unencrypted_callout_responses>,
+     "An auth callout service with an xkey may respond in clear", refused},
+    {"default_sentinel",
+     custom<read_secret, sentinel_value, &auth::rules::default_sentinel>("text"),
+     "In operator mode, the bearer token of clients that send no user token",
+     judged_by(judge_sentinel, "changes"), omit_default},
+    {"proxies", custom<read_trusted_proxies, &proxies_fields, &options::authorization>("block"),
+     "Public nkeys of the proxies that may sign connections",
+     applied_as("Reloaded: proxies trusted keys"), omit_default, unless_variable},
+    {"accounts", custom<read_accounts, accounts_value>("block"),
+     "Accounts with their users, exports, imports, mappings and limits",
+     judged_by(judge_accounts, "changes"), account_fields},
+    {"mappings maps", custom<read_global_mappings, global_mappings_value>("block"),
+     "Subject mappings of the account $G", judged_by(judge_accounts, "changes"),
+     destination_fields},
+    {"rate_limit", custom<read_global_flow_option, global_rate_limit_value>("block"),
+     "Messages and bytes a second that all clients of the account $G may publish",
+     judged_by(judge_accounts, "changes"), rate_limit_fields, omit_default, unless_variable},
+    {"slow_consumer", custom<read_global_flow_option, global_slow_consumer_value>("block"),
+     "Slow-consumer policy of the account $G", judged_by(judge_accounts, "changes"),
+     slow_consumer_fields, unless_variable},
+    {"system_account system", custom<read_text, system_account, &options::system_account>("text"),
+     "Account for requests to servers and their events (default: $SYS)",
+     refused_as("SystemAccount"), omit_default},
+    {"no_system_account no_system no_sys_acc",
+     custom<read_no_system_account, no_system_account>("boolean"),
+     "Have no system account, unless system_account or accounts names one",
+     refused_as("NoSystemAccount")},
+    {"", unprinted<read_login_flag>("text"), "User required for connections",
+     with_flag("user", "user")},
+    {"", unprinted<read_login_flag>("text"), "Password required for connections",
+     with_flag("pass", "password")},
+    {"", unprinted<read_login_flag>("text"), "Authorization token required for connections",
+     with_flag("auth", "token")},
+});
 
 }  // namespace
 
-std::span<const option> login_rows() noexcept {
-  return login_table;
-}
+constexpr option_table login_table{"Authorization Options", "", login_rows};
 
 }  // namespace wirebird::config

@@ -1,7 +1,5 @@
 // Options of features that we lack.
-#include "control/config/rows/option.hh"
-
-#include <array>
+#include "control/config/rows/row.hh"
 
 namespace wirebird::config {
 
@@ -17,20 +15,12 @@ void read_block_rate(reading& to, const entry& one) {
   to.without_effect(one, "there is no Go profiler");
 }
 
-constexpr std::array profiling_table{
-    option{"prof_port",
-           "profile",
-           "port",
-           {"port; no effect", flag_kind::number, read_profiling},
-           stateless,
-           "Profiling HTTP port"},
-    option{"prof_block_rate",
-           "",
-           "",
-           {"any; no effect", flag_kind::text, read_block_rate},
-           stateless,
-           "Sampling rate of Go's block profiler"},
-};
+constexpr auto profiling_rows = rows_for<options>({
+    {"prof_port", unprinted<read_profiling>("port; no effect", flag_kind::number),
+     "Profiling HTTP port", with_flag("profile", "port")},
+    {"prof_block_rate", unprinted<read_block_rate>("any; no effect"),
+     "Sampling rate of Go's block profiler"},
+});
 
 }  // namespace
 
@@ -52,8 +42,6 @@ void refuse_guard_unless_variable(reading& to, const entry& one) {
   if (!one.content.is_variable) refuse_guard(to, one);
 }
 
-std::span<const option> profiling_rows() noexcept {
-  return profiling_table;
-}
+constexpr option_table profiling_table{"Profiling Options", "", profiling_rows};
 
 }  // namespace wirebird::config

@@ -7,57 +7,118 @@
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
-#include <array>
 #include <tuple>
 
 namespace wirebird::config {
 
 namespace {
 
-constexpr std::array mqtt_storage_fields{
-    passed_field{"ack_wait ackwait", passed_field::type::duration},
-    passed_field{"js_api_timeout api_timeout", passed_field::type::duration},
-    passed_field{"max_ack_pending max_pending max_inflight", passed_field::type::number},
-    passed_field{"js_domain", passed_field::type::text},
-    passed_field{"stream_replicas", passed_field::type::number},
-    passed_field{"consumer_replicas", passed_field::type::number},
-    passed_field{"consumer_memory_storage", passed_field::type::boolean},
-    passed_field{"consumer_inactive_threshold consumer_auto_cleanup", passed_field::type::duration},
-    passed_field{"reject_qos2_publish", passed_field::type::boolean},
-    passed_field{"downgrade_qos2_subscribe", passed_field::type::boolean},
-};
-
-/// `consumer_replicas` has no effect, as in nats-server: consumers have the replicas of their
-/// stream.
-void read_mqtt_storage_field(reading& to, const entry& given) {
-  mqtt_options& into = to.into.mqtt;
+/// For the fields that `--effective` prints as the file has them, and in its order.
+template <passed_type Type, auto Read, auto Member>
+void read_verbatim(reading& to, const entry& one, mqtt_options& into) {
   const std::size_t errors = to.errors.size();
-  pass_field(to, given, mqtt_storage_fields, into.written);
-  if (to.errors.size() != errors || into.written.empty()) return;
-  const entry& one = into.written.back();
-  if (one.key == "ack_wait") read_seconds_or_duration(to, one, into.ack_wait);
-  if (one.key == "js_api_timeout") read_seconds_or_duration(to, one, into.api_timeout);
-  if (one.key == "consumer_memory_storage") read_boolean(to, one, into.has_memory_consumers);
-  if (one.key == "reject_qos2_publish") read_boolean(to, one, into.rejects_qos2);
-  if (one.key == "downgrade_qos2_subscribe") read_boolean(to, one, into.downgrades_qos2);
-  if (one.key == "stream_replicas") into.stream_replicas = to.integer(one.content).value_or(0);
-  if (one.key == "js_domain") {
-    read_text(to, one, into.js_domain);
-    if (into.js_domain.find_first_of(" \t\r\n*>") != std::string::npos)
-      to.error(one.content.where, "mqtt js_domain may not contain *, > or white space");
-  } else if (one.key == "consumer_inactive_threshold") {
-    read_seconds_or_duration(to, one, into.consumer_inactive_threshold);
-    to.errors.resize(errors);  // a negative one means none
-  } else if (one.key == "max_ack_pending") {
-    const std::int64_t number = to.integer(one.content).value_or(0);
-    if (number < 0 || number > UINT16_MAX)
-      to.error(one.content.where, "invalid value " + std::to_string(number) +
-                                      " of max_ack_pending, should be in [0..65535] range");
-    into.max_ack_pending = static_cast<std::uint16_t>(number);
-  }
+  pass_field(to, one, Type, into.written);
+  if (to.errors.size() == errors) Read(to, into.written.back(), into.*Member);
+}
+template <passed_type Type, auto Read, auto Member>
+using verbatim = unprinted<read_verbatim<Type, Read, Member>>;
+template <auto Member, auto Read = read_seconds_or_duration>
+constexpr verbatim<passed_type::time, Read, Member> verbatim_time("duration");
+template <auto Member>
+constexpr verbatim<passed_type::boolean, read_boolean, Member> verbatim_boolean("boolean");
+
+void read_mqtt_domain(reading& to, const entry& one, std::string& domain) {
+  read_text(to, one, domain);
+  if (domain.find_first_of(" \t\r\n*>") != std::string::npos)
+    to.error(one.content.where, "mqtt js_domain may not contain *, > or white space");
 }
 
+void read_inactive_threshold(reading& to, const entry& one, duration& length) {
+  const std::size_t errors = to.errors.size();
+  read_seconds_or_duration(to, one, length);
+  to.errors.resize(errors);  // a negative one means none
+}
+
+void read_max_ack_pending(reading& to, const entry& one, std::uint16_t& field) {
+  const std::int64_t number = to.integer(one.content).value_or(0);
+  if (number < 0 || number > UINT16_MAX)
+    to.error(one.content.where, "invalid value " + std::to_string(number) +
+                                    " of max_ack_pending, should be in [0..65535] range");
+  field = static_cast<std::uint16_t>(number);
+}
+
+void read_stream_replicas(reading& to, const entry& one, std::int64_t& field) {
+  field = to.integer(one.content).value_or(0);
+}
+
+void read_consumer_replicas(reading& to, const entry& one, mqtt_options& into) {
+  pass_field(to, one, passed_type::number, into.written);
+}
+
+void read_mqtt_login(reading& to, const entry& one, auth::listener_logins& into) {
+  read_listener_logins(to, one, "mqtt", into);
+}
+
+value mqtt_login(const auth::listener_logins& of) {
+  return login_value("MQTT_", of.timeout, of.holder.name, of.holder.password, of.token);
+}
+
+std::optional<value> mqtt_address(const mqtt_options& of) {
+  return of.port ? as_value(join_address(of.host, *of.port)) : std::nullopt;
+}
+
+void judge_mqtt_listener(reload_plan& plan, const options& now, const options& next) {
+  const auto listener = [](const mqtt_options& of) {
+    return of.port ? (of.tls ? "tls://" : "mqtt://") + join_address(of.host, *of.port) : "off";
+  };
+  plan.refuse_change("MQTT", listener(now.mqtt), listener(next.mqtt));
+}
+
+constexpr auto mqtt_rows = rows_for<mqtt_options>({
+    {"host net", unprinted<read_text, &mqtt_options::host>("text"), "Address for MQTT clients",
+     defaults_to("0.0.0.0")},
+    {"port", unprinted<read_optional_port, &mqtt_options::port>("port; 0: none; -1: any free one"),
+     "Port for MQTT clients"},
+    {"listen", custom<read_listen, mqtt_address>("host:port or port"), "Host and port in one",
+     judged_by(judge_mqtt_listener, "refused")},
+    {"js_domain", verbatim<passed_type::text, read_mqtt_domain, &mqtt_options::js_domain>("text"),
+     "JetStream domain that stores sessions and messages", refused_as("MQTT js_domain")},
+    {"no_auth_user", as_text<&mqtt_options::logins, &auth::listener_logins::no_auth_user>,
+     "User of MQTT clients without credentials", omit_default},
+    {"authorization authentication",
+     custom<read_mqtt_login, mqtt_login, &mqtt_options::logins>(
+         "block: user, password, token, timeout"),
+     "The login on this port (default: as for other clients)", authorization_fields, omit_default},
+    {"proxy_protocol", as_boolean<&mqtt_options::proxy_protocol>,
+     "Expect a PROXY protocol header from proxy_protocol_trusted on this port",
+     refused_as("MQTT proxy_protocol"), omit_default},
+    {"tls", as_tls<tls_use::websocket, &listener_options::tls>, "TLS on this port", tls_fields},
+    {"ack_wait ackwait", verbatim_time<&mqtt_options::ack_wait>,
+     "Time until a message is sent again", defaults_to("30s")},
+    {"max_ack_pending max_pending max_inflight",
+     verbatim<passed_type::number, read_max_ack_pending, &mqtt_options::max_ack_pending>("number"),
+     "Unacknowledged messages of one subscription", defaults_to("1024")},
+    {"js_api_timeout api_timeout", verbatim_time<&mqtt_options::api_timeout>,
+     "Time for a response of JetStream", defaults_to("5s")},
+    {"stream_replicas",
+     verbatim<passed_type::number, read_stream_replicas, &mqtt_options::stream_replicas>("number"),
+     "Replicas of new streams (default: 1; in a JetStream cluster, up to 3)"},
+    {"consumer_replicas", unprinted<read_consumer_replicas>("number"),
+     "No effect, as in nats-server"},
+    {"consumer_memory_storage", verbatim_boolean<&mqtt_options::has_memory_consumers>,
+     "Keep new consumers in memory", defaults_to("false")},
+    {"consumer_inactive_threshold consumer_auto_cleanup",
+     verbatim_time<&mqtt_options::consumer_inactive_threshold, read_inactive_threshold>,
+     "Time after which an absent client's messages are no longer kept"},
+    {"reject_qos2_publish", verbatim_boolean<&mqtt_options::rejects_qos2>,
+     "Close a client that publishes with QoS 2", defaults_to("false")},
+    {"downgrade_qos2_subscribe", verbatim_boolean<&mqtt_options::downgrades_qos2>,
+     "Grant QoS 1 to subscriptions that ask for QoS 2", defaults_to("false")},
+});
+
 }  // namespace
+
+constexpr block_of<mqtt_options> mqtt_fields("MQTT", mqtt_rows);
 
 bool asks_for_mqtt(const entry& one) {
   const map* const fields = one.content.as<map>();
@@ -73,28 +134,7 @@ void read_mqtt_block(reading& to, const entry& one) {
   const map* const fields = to.fields(one.content);
   if (fields == nullptr) return;
   mqtt_options& into = to.into.mqtt;
-  for (const entry& field : *fields) {
-    if (is_named("host net", field.key)) {
-      read_text(to, field, into.host);
-    } else if (is_named("port", field.key)) {
-      if (const auto number = to.integer(field.content))
-        store_optional_port(to, field, *number, into.port);
-    } else if (is_named("listen", field.key)) {
-      const auto address = read_address(to, field);
-      if (address && address->host) into.host = *address->host;
-      if (address) store_optional_port(to, field, address->port, into.port);
-    } else if (is_named("authorization authentication", field.key)) {
-      read_listener_logins(to, field, "mqtt", to.into.mqtt.logins);
-    } else if (is_named("no_auth_user", field.key)) {
-      read_text(to, field, into.logins.no_auth_user);
-    } else if (is_named("proxy_protocol", field.key)) {
-      read_boolean(to, field, into.proxy_protocol);
-    } else if (is_named("tls", field.key)) {
-      into.tls = read_tls_block(to, field, tls_use::websocket);
-    } else {
-      read_mqtt_storage_field(to, field);
-    }
-  }
+  mqtt_fields.read(to, *fields, into);
   if (into.host.empty()) into.host = mqtt_options().host;
 }
 
@@ -119,41 +159,21 @@ std::string mqtt_conflict(const options& run) {
 
 std::optional<value> mqtt_value(const options& of) {
   if (!of.mqtt.port) return std::nullopt;
-  map fields;
-  put(fields, "listen", join_address(of.mqtt.host, *of.mqtt.port));
-  const auth::listener_logins& logins = of.mqtt.logins;
-  if (!logins.no_auth_user.empty()) put(fields, "no_auth_user", logins.no_auth_user);
-  map login;
-  if (logins.timeout != duration::zero()) login.push_back({"timeout", *as_value(logins.timeout)});
-  if (!logins.token.empty()) login.push_back({"token", secret_value(logins.token, "MQTT_TOKEN")});
-  if (!logins.holder.name.empty()) {
-    put(login, "user", logins.holder.name);
-    login.push_back({"password", secret_value(logins.holder.password, "MQTT_PASSWORD")});
-  }
-  if (!login.empty()) put(fields, "authorization", std::move(login));
-  if (of.mqtt.proxy_protocol) put(fields, "proxy_protocol", true);
-  if (of.mqtt.tls) fields.push_back({"tls", *tls_value(of.mqtt.tls)});
+  map fields = std::get<map>(mqtt_fields.print(of.mqtt).content);
   fields.insert(fields.end(), of.mqtt.written.begin(), of.mqtt.written.end());
-  return value{std::move(fields), {}, false};
+  return value{std::move(fields)};
 }
 
 void judge_mqtt(reload_plan& plan, const options& now, const options& next) {
-  const auto listener = [](const mqtt_options& of) {
-    return of.port ? (of.tls ? "tls://" : "mqtt://") + join_address(of.host, *of.port) : "off";
-  };
   const auto logins = [](const mqtt_options& of) {
     return std::tuple(of.logins.holder.name, of.logins.holder.password.reveal(),
                       of.logins.token.reveal(), of.logins.no_auth_user,
                       of.tls && of.tls->maps_users);
   };
-  plan.refuse_change("MQTT", listener(now.mqtt), listener(next.mqtt));
-  plan.refuse_change("MQTT js_domain", now.mqtt.js_domain, next.mqtt.js_domain);
-  plan.refuse_change("MQTT proxy_protocol", now.mqtt.proxy_protocol ? "true" : "false",
-                     next.mqtt.proxy_protocol ? "true" : "false");
   judge_tls_block(plan, "mqtt tls", now.mqtt.tls, next.mqtt.tls);
-  if (logins(now.mqtt) != logins(next.mqtt) && plan.refusal.empty())
-    plan.refusal = "config reload not supported for MQTT: its authorization has changed";
-  if (printed({now.mqtt.written, {}, false}) != printed({next.mqtt.written, {}, false}))
+  if (logins(now.mqtt) != logins(next.mqtt))
+    plan.refuse("config reload not supported for MQTT: its authorization has changed");
+  if (printed({now.mqtt.written}) != printed({next.mqtt.written}))
     plan.add_change("Reloaded: mqtt");
 }
 

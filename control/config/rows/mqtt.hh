@@ -1,11 +1,13 @@
 #pragma once
 
-#include "control/config/rows/option.hh"
+#include "control/config/rows/row.hh"
 
 #include <optional>
 #include <string>
 
 namespace wirebird::config {
+
+extern const block_of<mqtt_options> mqtt_fields;
 
 /// Whether the block names a port. Without one nats-server ignores it.
 [[nodiscard]] bool asks_for_mqtt(const entry&);

@@ -1,7 +1,6 @@
 // The options `ocsp`, `ocsp_cache` and `ocsp_peer`.
 #include "control/config/rows/ocsp.hh"
 
-#include "control/config/engine/fields.hh"
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
@@ -29,15 +28,16 @@ std::span<const entry> ocsp_fields(reading& to, const entry& one, bool& is_on) {
 void read_ocsp_time(reading& to, const entry& one, duration& into) {
   using seconds = std::chrono::duration<double>;
   seconds length(-1);
-  if (const auto* whole = one.content.as<std::int64_t>())
-    length = seconds(static_cast<double>(*whole));
-  else if (const auto* number = one.content.as<double>())
-    length = seconds(*number);
+  if (const auto number = seconds_in(one.content))
+    length = *number;
   else if (const auto written = to.length(one))
     length = *written;
   if (length >= seconds::zero())
     into = std::chrono::round<duration>(std::min<seconds>(length, std::chrono::days(365)));
 }
+
+template <auto Member>
+constexpr read_by<read_ocsp_time, Member> as_ocsp_time("seconds or duration");
 
 void read_ocsp_mode(reading& to, const entry& one) {
   const auto name = to.text(one.content);
@@ -52,8 +52,7 @@ void read_ocsp_mode(reading& to, const entry& one) {
 }
 
 void read_ocsp_urls(reading& to, const entry& one) {
-  const array* const list = one.content.as<array>();
-  for (const value& each : list != nullptr ? *list : array{one.content}) {
+  for (const value& each : elements_of(one.content)) {
     const auto url = to.text(each);
     if (!url || url->empty()) continue;
     if (!is_named("http:// https://", url->substr(0, url->find("://") + 3)))
@@ -62,36 +61,39 @@ void read_ocsp_urls(reading& to, const entry& one) {
   }
 }
 
+value ocsp_mode_value(ocsp_mode mode) {
+  return {std::string(ocsp_mode_names[static_cast<std::size_t>(mode)])};
+}
+
+std::optional<value> one_responder(const ocsp_options& of) {
+  return of.urls.size() == 1 ? as_value(of.urls.front()) : std::nullopt;
+}
+
+std::optional<value> several_responders(const ocsp_options& of) {
+  return of.urls.size() > 1 ? as_value(of.urls) : std::nullopt;
+}
+
+constexpr auto stapling_rows = rows_for<ocsp_options>({
+    {"mode",
+     custom<read_ocsp_mode, ocsp_mode_value, &ocsp_options::mode>("auto, must, always or never"),
+     "Which certificates get a staple, and whether a revocation ends the server",
+     defaults_to("auto")},
+    {"url", custom<read_ocsp_urls, one_responder>("URL"),
+     "Responder to ask (default: those that the certificate names)"},
+    {"urls", custom<read_ocsp_urls, several_responders>("list of URLs"), "Several responders"},
+});
+constexpr block_of<ocsp_options> stapling_fields("OCSP Stapling", stapling_rows);
+
 void read_ocsp(reading& to, const entry& one) {
   const std::size_t first_error = to.errors.size();
   ocsp_options& into = to.into.ocsp;
   into.mode = ocsp_mode::automatic;
   bool is_on = true;
-  for (const entry& each : ocsp_fields(to, one, is_on)) {
-    if (is_named("mode", each.key))
-      read_ocsp_mode(to, each);
-    else if (is_named("url urls", each.key))
-      read_ocsp_urls(to, each);
-    else
-      to.unknown(each);
-  }
+  stapling_fields.read(to, ocsp_fields(to, one, is_on), into);
   if (to.ignore_errors_from(first_error, "ocsp is ignored") || !is_on) {
     into.mode = ocsp_mode::off;
     into.urls.clear();
   }
-}
-
-value stapling_value(ocsp_mode mode, const std::vector<std::string>& urls) {
-  map fields;
-  put(fields, "mode", std::string(ocsp_mode_names[static_cast<std::size_t>(mode)]));
-  if (urls.size() == 1) put(fields, "url", urls.front());
-  if (urls.size() > 1) fields.push_back({"urls", *as_value(urls)});
-  return {std::move(fields), {}, false};
-}
-
-std::optional<value> current_ocsp(const options& of) {
-  if (!of.ocsp.mode) return std::nullopt;
-  return stapling_value(*of.ocsp.mode, of.ocsp.urls);
 }
 
 bool asks_for_staples(const options& of) {
@@ -102,10 +104,10 @@ void judge_ocsp(reload_plan& plan, const options& now, const options& next) {
   if (now.ocsp.mode != next.ocsp.mode || now.ocsp.urls != next.ocsp.urls)
     plan.add_change("Reloaded: OCSP");
   const bool checks_links = asks_for_staples(now) && (now.cluster.tls || now.gateways.tls);
-  if (checks_links && !next.ocsp.mode && plan.refusal.empty())
-    plan.refusal =
+  if (checks_links && !next.ocsp.mode)
+    plan.refuse(
         "revoked servers could connect, because ocsp is missing: is an included file empty? If "
-        "you mean that, say ocsp: false";
+        "you mean that, say ocsp: false");
 }
 
 void read_ocsp_cache_type(reading& to, const entry& one, bool& is_on) {
@@ -115,57 +117,62 @@ void read_ocsp_cache_type(reading& to, const entry& one, bool& is_on) {
     to.error(one.content.where, "unknown ocsp_cache type " + quoted(type) + ": use local or none");
 }
 
+value ocsp_cache_type(bool is_on) {
+  return {std::string(is_on ? "local" : "none")};
+}
+
+constexpr auto ocsp_cache_rows = rows_for<ocsp_cache_options>({
+    {"type",
+     custom<read_ocsp_cache_type, ocsp_cache_type, &ocsp_cache_options::is_on>("local or none"),
+     "With none, each handshake asks the responder"},
+    {"local_store", named("path", as_text<&ocsp_cache_options::directory>),
+     "Directory of the cache file"},
+    {"preserve_revoked", as_boolean<&ocsp_cache_options::preserves_revoked>,
+     "Keep revocations that have expired"},
+    {"save_interval", as_ocsp_time<&ocsp_cache_options::save_interval>,
+     "Time between saves; at least 1s"},
+});
+constexpr block_of<ocsp_cache_options> ocsp_cache_fields("OCSP Cache", ocsp_cache_rows);
+
 void read_ocsp_cache(reading& to, const entry& one) {
   const std::size_t first_error = to.errors.size();
   ocsp_cache_options made;
-  for (const entry& each : ocsp_fields(to, one, made.is_on)) {
-    if (is_named("type", each.key))
-      read_ocsp_cache_type(to, each, made.is_on);
-    else if (is_named("local_store", each.key))
-      read_text(to, each, made.directory);
-    else if (is_named("preserve_revoked", each.key))
-      read_boolean(to, each, made.preserves_revoked);
-    else if (is_named("save_interval", each.key))
-      read_ocsp_time(to, each, made.save_interval);
-    else
-      to.unknown(each);
-  }
+  ocsp_cache_fields.read(to, ocsp_fields(to, one, made.is_on), made);
   if (made.directory.empty()) made.directory = ocsp_cache_options().directory;
   made.save_interval = std::max<duration>(made.save_interval, std::chrono::seconds(1));
   if (!to.ignore_errors_from(first_error, "ocsp_cache is ignored")) to.into.ocsp.cache = made;
 }
 
-std::optional<value> current_ocsp_cache(const options& of) {
-  if (!of.ocsp.cache) return std::nullopt;
-  map fields;
-  put(fields, "type", std::string(of.ocsp.cache->is_on ? "local" : "none"));
-  put(fields, "local_store", of.ocsp.cache->directory);
-  put(fields, "preserve_revoked", of.ocsp.cache->preserves_revoked);
-  fields.push_back({"save_interval", *as_value(of.ocsp.cache->save_interval)});
-  return value{std::move(fields), {}, false};
-}
+constexpr auto ocsp_rows = rows_for<options, &options::ocsp>({
+    {"ocsp", custom<read_ocsp, &stapling_fields, &options::ocsp>("boolean or block"),
+     "Staple the status of our certificates, and check that of routes and gateways",
+     judged_by(judge_ocsp, "changes"), omit_default},
+    {"ocsp_cache",
+     custom<read_ocsp_cache, &ocsp_cache_fields, &ocsp_options::cache>("boolean or block"),
+     "Keep the responses about peers' certificates (default: true)",
+     applied_as("Reloaded OCSP peer cache")},
+});
 
-constexpr std::array ocsp_table{
-    option{"ocsp",
-           "",
-           "",
-           {"boolean or block: see OCSP Stapling", flag_kind::text, read_ocsp, current_ocsp},
-           judged_by(judge_ocsp, "changes"),
-           "Staple the status of our certificates, and check that of routes and gateways"},
-    option{
-        "ocsp_cache",
-        "",
-        "",
-        {"boolean or block: see OCSP Cache", flag_kind::text, read_ocsp_cache, current_ocsp_cache},
-        applied_as("Reloaded OCSP peer cache"),
-        "Keep the responses about peers' certificates (default: true)"},
-};
+constexpr auto ocsp_peer_rows = rows_for<ocsp_peer_options>({
+    {"verify", as_boolean<&ocsp_peer_options::verifies>, "Check the certificates of peers"},
+    {"warn_only", as_boolean<&ocsp_peer_options::only_warns>,
+     "Log a failed check and admit the peer"},
+    {"unknown_is_good", as_boolean<&ocsp_peer_options::unknown_is_good>,
+     "Accept the status unknown"},
+    {"allow_when_ca_unreachable", as_boolean<&ocsp_peer_options::allows_unreachable>,
+     "Admit the peer if no responder answers and no revocation is cached"},
+    {"ca_timeout", as_ocsp_time<&ocsp_peer_options::timeout>, "Time that each responder has"},
+    {"allowed_clockskew", as_ocsp_time<&ocsp_peer_options::clock_skew>,
+     "Tolerance for the times in a response"},
+    {"cache_ttl_when_next_update_unset", as_ocsp_time<&ocsp_peer_options::default_lifetime>,
+     "Lifetime of a response that names none"},
+});
 
 }  // namespace
 
-std::span<const option> ocsp_rows() noexcept {
-  return ocsp_table;
-}
+constexpr block_of<ocsp_peer_options> ocsp_peer_fields("OCSP Peer", ocsp_peer_rows);
+
+constexpr option_table ocsp_table{"OCSP Options", "", ocsp_rows};
 
 ocsp_peer_options read_ocsp_peer(reading& to, const entry& one) {
   ocsp_peer_options made;
@@ -174,42 +181,11 @@ ocsp_peer_options read_ocsp_peer(reading& to, const entry& one) {
     to.error(one.content.where, one.key + " must be a boolean or a block");
     return made;
   }
-  bool mentions_verify = one.content.as<bool>() != nullptr;
-  for (const entry& each : ocsp_fields(to, one, made.verifies)) {
-    const auto is = [&each](std::string_view name) { return is_named(name, each.key); };
-    mentions_verify = mentions_verify || is("verify");
-    if (is("verify"))
-      read_boolean(to, each, made.verifies);
-    else if (is("warn_only"))
-      read_boolean(to, each, made.only_warns);
-    else if (is("unknown_is_good"))
-      read_boolean(to, each, made.unknown_is_good);
-    else if (is("allow_when_ca_unreachable"))
-      read_boolean(to, each, made.allows_unreachable);
-    else if (is("ca_timeout"))
-      read_ocsp_time(to, each, made.timeout);
-    else if (is("allowed_clockskew"))
-      read_ocsp_time(to, each, made.clock_skew);
-    else if (is("cache_ttl_when_next_update_unset"))
-      read_ocsp_time(to, each, made.default_lifetime);
-    else
-      to.unknown(each);
-  }
-  if (!mentions_verify) to.without_effect(one, "the block lacks verify: true");
+  ocsp_peer_fields.read(to, ocsp_fields(to, one, made.verifies), made);
+  if (one.content.as<map>() != nullptr && find_field(one.content, "verify") == nullptr)
+    to.without_effect(one, "the block lacks verify: true");
   if (made.timeout == duration::zero()) made.timeout = ocsp_peer_options().timeout;
   return made;
-}
-
-value ocsp_peer_value(const ocsp_peer_options& of) {
-  map fields;
-  put(fields, "verify", of.verifies);
-  put(fields, "warn_only", of.only_warns);
-  put(fields, "unknown_is_good", of.unknown_is_good);
-  put(fields, "allow_when_ca_unreachable", of.allows_unreachable);
-  fields.push_back({"ca_timeout", *as_value(of.timeout)});
-  fields.push_back({"allowed_clockskew", *as_value(of.clock_skew)});
-  fields.push_back({"cache_ttl_when_next_update_unset", *as_value(of.default_lifetime)});
-  return {std::move(fields), {}, false};
 }
 
 void settle_ocsp(reading& to) {

@@ -9,7 +9,6 @@
 #include "protocol/credentials/nkey.hh"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 namespace wirebird::config {
@@ -24,15 +23,10 @@ bool is_switched_off(const entry& one) {
 /// One text or a list of texts. An empty one is an error, because it may have lost its content and
 /// would leave the server more open than intended.
 std::vector<std::string> read_guard_texts(reading& to, const entry& one) {
-  std::vector<std::string> texts;
-  if (is_switched_off(one)) return texts;
-  const auto* const list = one.content.as<array>();
-  if (is_nothing(one.content))
+  if (!is_nothing(one.content)) return read_texts(to, one);
+  if (!is_switched_off(one))
     to.error(one.content.where, one.key + " is empty: leave it out if it is not wanted");
-  else
-    for (const value& each : list != nullptr ? std::span(*list) : std::span(&one.content, 1))
-      if (auto text = to.text(each)) texts.push_back(std::move(*text));
-  return texts;
+  return {};
 }
 
 std::vector<std::string> read_public_keys(reading& to, const entry& one, auth::key_role role) {
@@ -101,34 +95,46 @@ void read_resolver_duration(reading& to, const entry& field, duration& into) {
     into = std::min<duration>(parsed.value, std::chrono::years(10));
 }
 
-void read_resolver_field(reading& to, const entry& field) {
-  resolver_options& made = to.into.operators.resolver;
-  if (is_named("type", field.key)) {
-    const std::string type = to.text(field.content).value_or("");
-    made.kind = is_named("full", type)         ? resolver_kind::full
-                : is_named("cache", type)      ? resolver_kind::cache
-                : is_named("mem memory", type) ? resolver_kind::memory
-                                               : resolver_kind::none;
-  } else if (is_named("dir", field.key)) {
-    read_text(to, field, made.directory);
-  } else if (is_named("allow_delete", field.key)) {
-    read_boolean(to, field, made.allows_delete);
-  } else if (is_named("hard_delete", field.key)) {
-    read_boolean(to, field, made.deletes_files);
-  } else if (is_named("limit", field.key)) {
-    made.limit = static_cast<std::uint64_t>(
-        std::max<std::int64_t>(to.integer(field.content).value_or(0), 0));
-  } else if (is_named("interval", field.key)) {
-    read_resolver_duration(to, field, made.interval);
-  } else if (is_named("ttl", field.key)) {
-    read_resolver_duration(to, field, made.ttl);
-  } else if (is_named("timeout", field.key)) {
-    read_resolver_duration(to, field, made.timeout);
-  } else if (!field.content.is_variable) {
-    // nats-server accepts any field here.
-    to.note(placed(field.content.where, "resolver: unknown field " + quoted(field.key)));
-  }
+resolver_kind read_resolver_type(reading& to, const entry& one) {
+  const std::string type = to.text(one.content).value_or("");
+  return is_named("full", type)         ? resolver_kind::full
+         : is_named("cache", type)      ? resolver_kind::cache
+         : is_named("mem memory", type) ? resolver_kind::memory
+                                        : resolver_kind::none;
 }
+
+value resolver_type_value(resolver_kind kind) {
+  return {std::string(kind == resolver_kind::full    ? "full"
+                      : kind == resolver_kind::cache ? "cache"
+                                                     : "")};
+}
+
+void read_sync_interval(reading& to, const entry& one, resolver_options& into) {
+  read_resolver_duration(to, one, into.interval);
+}
+
+std::optional<value> sync_interval_value(const resolver_options& of) {
+  return of.kind == resolver_kind::cache ? std::nullopt : as_value(of.interval);
+}
+
+constexpr auto resolver_rows = rows_for<resolver_options>({
+    {"type", custom<read_resolver_type, resolver_type_value, &resolver_options::kind>("text"),
+     "full, cache or memory"},
+    {"dir", as_text<&resolver_options::directory>, "Directory of the account tokens"},
+    {"allow_delete", as_boolean<&resolver_options::allows_delete>,
+     "A full resolver accepts requests to delete accounts", omit_default},
+    {"hard_delete", as_boolean<&resolver_options::deletes_files>,
+     "Remove the files of deleted accounts instead of renaming them", omit_default},
+    {"limit", named("number; 0: the default", as_bound<&resolver_options::limit>),
+     "Tokens that are stored", omit_default},
+    {"interval", custom<read_sync_interval, sync_interval_value>("duration"),
+     "Time between comparisons of a full resolver with a peer"},
+    {"ttl", read_by<read_resolver_duration, &resolver_options::ttl>("duration; 0: no limit"),
+     "Time for which a cache keeps a token", omit_default},
+    {"timeout", read_by<read_resolver_duration, &resolver_options::timeout>("duration"),
+     "Time for one lookup"},
+});
+constexpr block_of<resolver_options> resolver_fields("Resolver", resolver_rows);
 
 std::string_view resolver_block_error(const resolver_options& of) {
   if (!of.has_directory()) return "";
@@ -148,7 +154,9 @@ void read_resolver(reading& to, const entry& one) {
   if (const auto* const text = one.content.as<std::string>())
     read_resolver_text(to, one.content, *text);
   if (const auto* const fields = one.content.as<map>())
-    for (const entry& field : *fields) read_resolver_field(to, field);
+    for (const entry& field : *fields)  // nats-server accepts any field here
+      if (!resolver_fields.read_field(to, field, made) && !field.content.is_variable)
+        to.note(placed(field.content.where, "resolver: unknown field " + quoted(field.key)));
   if (made.kind == resolver_kind::none)
     to.error(one.content.where,
              "error parsing account resolver, should be MEM or URL(\"url\") or a map containing "
@@ -198,29 +206,13 @@ void add_if_set(map& block, const char* key, std::optional<value> content) {
   if (content && !is_nothing(*content)) block.push_back({key, std::move(*content)});
 }
 
-/// An empty list is not printed, because it could not be read again.
-template <auto List>
-std::optional<value> operator_list(const options& of) {
-  return (of.operators.*List).empty() ? std::nullopt : as_value(of.operators.*List);
-}
-
 std::optional<value> resolver_value(const options& of) {
   const resolver_options& resolver = of.operators.resolver;
   if (resolver.kind == resolver_kind::none) return std::nullopt;
   if (resolver.kind == resolver_kind::memory) return as_value(std::string("MEMORY"));
   if (resolver.kind == resolver_kind::url)
     return as_value("URL(" + without_credentials(resolver.url) + ")");
-  const bool is_full = resolver.kind == resolver_kind::full;
-  map block;
-  add_if_set(block, "type", as_value(std::string(is_full ? "full" : "cache")));
-  add_if_set(block, "dir", as_value(resolver.directory));
-  add_if_set(block, "allow_delete", as_value(resolver.allows_delete));
-  add_if_set(block, "hard_delete", as_value(resolver.deletes_files));
-  add_if_set(block, "limit", as_value(resolver.limit));
-  if (is_full) add_if_set(block, "interval", as_value(resolver.interval));
-  if (resolver.ttl != duration::zero()) add_if_set(block, "ttl", as_value(resolver.ttl));
-  add_if_set(block, "timeout", as_value(resolver.timeout));
-  return value{std::move(block), {}, false};
+  return resolver_fields.print(resolver);
 }
 
 std::optional<value> resolver_tls_value(const options& of) {
@@ -231,21 +223,20 @@ std::optional<value> resolver_tls_value(const options& of) {
   add_if_set(block, "key_file", as_value(files.key_file));
   add_if_set(block, "insecure", as_value(files.is_insecure));
   if (block.empty()) return std::nullopt;
-  return value{std::move(block), {}, false};
+  return value{std::move(block)};
 }
 
 std::optional<value> preload_value(const options& of) {
   if (of.operators.preloaded == nullptr) return std::nullopt;
   map block;
   for (const preloaded_token& each : *of.operators.preloaded)
-    block.push_back({each.key, {*each.token, {}, false}});
-  return value{std::move(block), {}, false};
+    block.push_back({each.key, {*each.token}});
+  return value{std::move(block)};
 }
 
 void judge_operators(reload_plan& plan, const options& now, const options& next) {
-  if (!std::ranges::is_permutation(now.operators.trusted, next.operators.trusted) &&
-      plan.refusal.empty())
-    plan.refusal = "config reload not supported for TrustedOperators: restart the server";
+  if (!std::ranges::is_permutation(now.operators.trusted, next.operators.trusted))
+    plan.refuse("config reload not supported for TrustedOperators: restart the server");
 }
 
 /// Another store would not know which tokens are outdated, so revoked users could return.
@@ -254,8 +245,8 @@ void judge_resolver(reload_plan& plan, const options& now, const options& next) 
   const resolver_options& after = next.operators.resolver;
   if (before == after) return;
   plan.add_change("Reloaded: resolver");
-  if ((before.kind != after.kind || before.directory != after.directory) && plan.refusal.empty())
-    plan.refusal = "config reload not supported for resolver: its type or dir has changed";
+  if ((before.kind != after.kind || before.directory != after.directory))
+    plan.refuse("config reload not supported for resolver: its type or dir has changed");
 }
 
 void judge_resolver_tls(reload_plan& plan, const options& now, const options& next) {
@@ -280,52 +271,31 @@ void judge_preload(reload_plan& plan, const options& now, const options& next) {
     plan.add_change("Reloaded: resolver_preload");
 }
 
-constexpr std::array operator_table{
-    option{"operator operators root roots root_operator root_operators",
-           "",
-           "",
-           {"file or token, or a list of them", flag_kind::text, read_operators,
-            operator_list<&operator_options::sources>},
-           judged_by(judge_operators, "refused"),
-           "Operators whose keys sign accounts; turns operator mode on"},
-    option{"trusted trusted_keys",
-           "",
-           "",
-           {"key, or a list of keys", flag_kind::text, read_trusted_keys,
-            operator_list<&operator_options::trusted_keys>},
-           refused_as("TrustedKeys"),
-           "Public keys that sign accounts, in place of operator tokens"},
-    option{"resolver account_resolver accounts_resolver",
-           "",
-           "",
-           {"MEMORY, URL(address) or a block", flag_kind::text, read_resolver, resolver_value},
-           judged_by(judge_resolver, "changes, except type and dir"),
-           "Where account tokens come from (default: the operator's account_server_url)"},
-    option{"resolver_preload",
-           "",
-           "",
-           {"block of keys and tokens", flag_kind::text, read_preload, preload_value},
-           judged_by(judge_preload, "changes"),
-           "Account tokens that the resolver has from the start"},
-    option{"resolver_tls",
-           "",
-           "",
-           {"block", flag_kind::text, read_resolver_tls, resolver_tls_value},
-           judged_by(judge_resolver_tls, "changes"),
-           "ca_file, cert_file, key_file and insecure for a resolver with an https URL"},
-    option{"resolver_pinned_accounts",
-           "",
-           "",
-           {"key, or a list of keys", flag_kind::text, read_pinned_accounts,
-            operator_list<&operator_options::pinned_accounts>},
-           applied,
-           "The only accounts whose users may log in, besides the system account"},
-};
+constexpr auto operator_rows = rows_for<options, &options::operators>({
+    {"operator operators root roots root_operator root_operators",
+     read_by<read_operators, &operator_options::sources>("file or token, or a list of them"),
+     "Operators whose keys sign accounts; turns operator mode on",
+     judged_by(judge_operators, "refused"), omit_default},
+    {"trusted trusted_keys",
+     read_by<read_trusted_keys, &operator_options::trusted_keys>("key, or a list of keys"),
+     "Public keys that sign accounts, in place of operator tokens", refused_as("TrustedKeys"),
+     omit_default},
+    {"resolver account_resolver accounts_resolver",
+     custom<read_resolver, resolver_value>("MEMORY, URL(address) or a block"),
+     "Where account tokens come from (default: the operator's account_server_url)",
+     judged_by(judge_resolver, "changes, except type and dir"), resolver_fields},
+    {"resolver_preload", custom<read_preload, preload_value>("block of keys and tokens"),
+     "Account tokens that the resolver has from the start", judged_by(judge_preload, "changes")},
+    {"resolver_tls", custom<read_resolver_tls, resolver_tls_value>("block"),
+     "ca_file, cert_file, key_file and insecure for a resolver with an https URL",
+     judged_by(judge_resolver_tls, "changes"), tls_fields},
+    {"resolver_pinned_accounts",
+     read_by<read_pinned_accounts, &operator_options::pinned_accounts>("key, or a list of keys"),
+     "The only accounts whose users may log in, besides the system account", applied, omit_default},
+});
 
 }  // namespace
 
-std::span<const option> operator_rows() noexcept {
-  return operator_table;
-}
+constexpr option_table operator_table{"Operator Mode Options", "", operator_rows};
 
 }  // namespace wirebird::config

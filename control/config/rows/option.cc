@@ -1,39 +1,17 @@
 #include "control/config/rows/option.hh"
 
-#include "control/config/rows/gateway.hh"
-#include "control/config/rows/jetstream.hh"
-#include "control/config/rows/leafnodes.hh"
-#include "control/config/rows/ocsp.hh"
-#include "control/config/rows/unix_socket.hh"
-#include "control/config/rows/websocket.hh"
-
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace wirebird::config {
 
 std::span<const option_table> all_options() noexcept {
   static const std::array tables{
-      option_table{"Server Options", "", server_rows()},
-      option_table{"Control Options", "", control_rows()},
-      option_table{"Dataplane Options", "dataplane", dataplane_rows()},
-      option_table{"Client Limits", "", limit_rows()},
-      option_table{"Logging Options", "", logging_rows()},
-      option_table{"JetStream Options", "", jetstream_rows()},
-      option_table{"Authorization Options", "", login_rows()},
-      option_table{"Operator Mode Options", "", operator_rows()},
-      option_table{"TLS Options", "", tls_rows()},
-      option_table{"OCSP Options", "", ocsp_rows()},
-      option_table{"Cluster Options", "cluster", cluster_rows()},
-      option_table{"Gateway Options", "gateway", gateway_rows()},
-      option_table{"Leaf Node Options", "leafnodes", leaf_rows(), "leaf"},
-      option_table{"Discovery Options", "discovery", discovery_rows()},
-      option_table{"Service Options", "services", services_rows()},
-      option_table{"WebSocket Options", "websocket", websocket_rows(), "ws"},
-      option_table{"Unix Socket Options", "unix_socket", unix_socket_rows()},
-      option_table{"Profiling Options", "", profiling_rows()},
-      option_table{"Common Options", "", command_rows()},
-  };
+      server_table,    control_table,     dataplane_table, limit_table,     logging_table,
+      jetstream_table, login_table,       operator_table,  tls_table,       ocsp_table,
+      cluster_table,   gateway_table,     leaf_table,      discovery_table, services_table,
+      websocket_table, unix_socket_table, profiling_table, command_table};
   return tables;
 }
 
@@ -43,13 +21,70 @@ std::string_view option::name() const noexcept {
   return blank == std::string_view::npos ? flags : flags.substr(blank + 1);
 }
 
+void option::read(reading& to, const entry& one, void* block) const {
+  if ((traits & unless_variable) != 0 && one.content.is_variable) return;
+  const std::size_t first_error = to.errors.size();
+  const std::string_view enclosing = std::exchange(to.option_name, name());
+  type.read(to, one, block);
+  to.option_name = enclosing;
+  if ((traits & lenient) != 0) to.excuse_errors_from(first_error);
+}
+
+std::optional<value> option::print(const void* block, const void* defaults) const {
+  std::optional<value> content = type.current == nullptr ? std::nullopt : type.current(block);
+  if (!content || (traits & omit_default) == 0) return content;
+  const bool is_scalar = content->as<map>() == nullptr && content->as<array>() == nullptr;
+  if (is_scalar ? printed(*content) == printed_default(defaults) : is_nothing(*content))
+    content.reset();
+  return content;
+}
+
+std::string option::printed_default(const void* defaults) const {
+  const auto content = type.current == nullptr ? std::nullopt : type.current(defaults);
+  const bool is_scalar =
+      content && content->as<map>() == nullptr && content->as<array>() == nullptr;
+  return is_scalar ? printed(*content) : "";
+}
+
+const option* find_row(std::span<const option> rows, std::string_view name) noexcept {
+  for (const option& row : rows)
+    if (!row.names.empty() && is_named(row.names, name)) return &row;
+  return nullptr;
+}
+
+value print_fields(const nested_block& fields, const void* block) {
+  map entries;
+  for (const option& row : fields.rows)
+    if (auto content = row.print(block, fields.defaults()))
+      entries.push_back({std::string(row.name()), std::move(*content)});
+  return {std::move(entries)};
+}
+
 namespace {
 
-const option* find_row(std::string_view block, std::string_view name) noexcept {
+const option* find_in_tables(std::string_view block, std::string_view name) noexcept {
   for (const option_table& table : all_options())
-    for (const option& row : table.rows)
-      if (table.block == block && !row.names.empty() && is_named(row.names, name)) return &row;
+    if (const option* const row = table.block == block ? find_row(table.rows, name) : nullptr)
+      return row;
   return nullptr;
+}
+
+/// Reads `gateway` or `leafnodes`, and keeps the errors apart in `errors`. Without one of the
+/// `enabling` fields, nats-server opens no port and no connection, whatever else the block says.
+void read_link_block(reading& to, const entry& one, std::string_view block,
+                     std::string_view enabling, std::vector<std::string>& errors) {
+  const map* const fields = one.content.as<map>();
+  if (fields == nullptr) {
+    if (!is_nothing(one.content)) to.unsupported(one);
+    return;
+  }
+  std::swap(to.errors, errors);
+  read_block(to, *fields, block);
+  std::swap(to.errors, errors);
+  const auto enables = [enabling](const entry& field) {
+    return is_named(enabling, field.key) && !is_nothing(field.content);
+  };
+  if (std::ranges::none_of(*fields, enables)) errors.clear();
 }
 
 /// returns: whether the entry is a block with a table of its own.
@@ -71,7 +106,8 @@ bool read_inner_block(reading& to, const entry& one) {
 
 /// Flags such as --workers suggest that their options belong at the top level of the file.
 void refuse_unknown(reading& to, const entry& one, std::string_view block) {
-  if (!block.empty() || one.content.is_variable || find_row("dataplane", one.key) == nullptr)
+  if (!block.empty() || one.content.is_variable ||
+      find_row(dataplane_table.rows, one.key) == nullptr)
     return to.unknown(one);
   to.error(one.content.where,
            "unknown field " + quoted(one.key) + "; hint: write dataplane { " + one.key + ": ... }");
@@ -81,12 +117,12 @@ void refuse_unknown(reading& to, const entry& one, std::string_view block) {
 
 void read_block(reading& to, const map& from, std::string_view block) {
   for (const entry& one : from) {
-    if (const option* const row = find_row(block, one.key))
-      row->type.read(to, one);
+    if (const option* const row = find_in_tables(block, one.key))
+      row->read(to, one, &to.into);
     else if (block.empty() && is_named("gateway", one.key))
-      read_gateway_block(to, one);
+      read_link_block(to, one, "gateway", "name port listen", to.gateway_errors);
     else if (block.empty() && is_named("leafnodes leaf", one.key))
-      read_leaf_block(to, one);
+      read_link_block(to, one, "leafnodes", "remotes port listen", to.leaf_errors);
     else if (!block.empty() || !read_inner_block(to, one))
       refuse_unknown(to, one, block);
   }

@@ -15,21 +15,22 @@ namespace wirebird::config {
 struct value_type {
   std::string_view name;  ///< for the documentation, with its limits
   flag_kind flag;
-  /// Stores the value or complains.
-  void (*read)(reading&, const entry&);
+  /// Stores the value in the struct of its block, or reports an error.
+  void (*read)(reading&, const entry&, void* block);
   /// The value as a file has it, so that it can be read again. Nothing: it is not set. Null:
   /// another row prints what this one stores.
-  std::optional<value> (*current)(const options&) = nullptr;
+  std::optional<value> (*current)(const void* block) = nullptr;
 };
 
-/// What SIGHUP does with an option that has another value. There is no default: each row says it.
+/// What SIGHUP does with an option that has another value.
 class reload_rule {
  public:
   enum class action : std::uint8_t {
-    apply,   ///< the new value counts from now on
-    refuse,  ///< the whole reload is refused
-    judge,   ///< a function decides
-    none,    ///< the option has no state of its own: another row has it, or only the start uses it
+    inherit,  ///< the rule of the enclosing block applies
+    apply,    ///< the new value counts from now on
+    refuse,   ///< the whole reload is refused
+    judge,    ///< a function decides
+    none,     ///< the option has no state of its own: another row has it, or only the start uses it
   };
   using judgement = void (*)(reload_plan&, const options& now, const options& next);
 
@@ -47,6 +48,7 @@ class reload_rule {
   judgement by_;
 };
 
+inline constexpr reload_rule inherited{reload_rule::action::inherit, {}, nullptr};
 inline constexpr reload_rule applied{reload_rule::action::apply, {}, nullptr};
 /// `line`: what the log says instead, once for all options that have it.
 constexpr reload_rule applied_as(std::string_view line) noexcept {
@@ -57,29 +59,62 @@ inline constexpr reload_rule stateless{reload_rule::action::none, {}, nullptr};
 constexpr reload_rule refused_as(std::string_view name) noexcept {
   return {reload_rule::action::refuse, name, nullptr};
 }
+/// `by` is null for a field that the function of the enclosing option compares.
 constexpr reload_rule judged_by(reload_rule::judgement by, std::string_view text) noexcept {
   return {reload_rule::action::judge, text, by};
 }
 
-/// One option: everything that the program knows of it.
+enum option_trait : std::uint8_t {
+  omit_default = 1,  ///< `--effective` leaves out the default value and an empty list or block
+  lenient = 2,  ///< an invalid value only causes a warning, because a release accepted any value
+  unless_variable = 4,  ///< an entry that the file uses as a variable does not set the option
+};
+
+struct nested_block;
+
+/// One option at any depth, without the type of the struct that it fills. See row.hh.
 struct option {
   std::string_view names;  ///< in a file: lower case, separated by blanks; empty: only a flag
-  std::string_view flags;  ///< on the command line, in the order of --help; empty: only in a file
-  std::string_view value;  ///< what --help calls the value of the flag
   value_type type;
-  reload_rule reload;
   std::string_view help;
+  std::string_view flags{};         ///< in the order of --help; empty: only in a file
+  std::string_view argument{};      ///< what --help calls the value of the flag
+  std::string_view default_text{};  ///< for the manual, if the member does not hold the default
+  reload_rule reload = inherited;
+  const nested_block* inner = nullptr;  ///< the fields of its value
+  unsigned traits = 0;
 
-  /// What complaints call it.
+  /// The name in messages and in `--effective`.
   [[nodiscard]] std::string_view name() const noexcept;
+  void read(reading&, const entry&, void* block) const;
+  /// `defaults`: a struct of the same type as `block`. returns: nothing if it is not printed.
+  [[nodiscard]] std::optional<value> print(const void* block, const void* defaults) const;
+  [[nodiscard]] std::string printed_default(const void* defaults) const;
 };
+
+/// The fields of a block that is the value of an option, or an element of that value.
+struct nested_block {
+  std::string_view title;  ///< of its section in the manual
+  std::span<const option> rows;
+  const void* (*defaults)();
+  bool is_keyed;  ///< the value has such blocks under arbitrary keys, as `accounts` has
+};
+
+[[nodiscard]] const option* find_row(std::span<const option>, std::string_view name) noexcept;
+[[nodiscard]] value print_fields(const nested_block&, const void* block);
 
 /// Options under one heading of --help and of the documentation.
 struct option_table {
   std::string_view title;
   std::string_view block;  ///< of a file, in which they stand; empty: outside every block
   std::span<const option> rows;
-  std::string_view alias{};  ///< another name of the block
+  reload_rule reload = inherited;  ///< of the rows that have no rule of their own
+  std::string_view alias{};        ///< another name of the block
+
+  [[nodiscard]] reload_rule rule_of(const option& row) const noexcept {
+    if (row.reload.what() != reload_rule::action::inherit) return row.reload;
+    return row.type.current == nullptr ? stateless : reload;
+  }
 };
 
 /// In the order of nats-server's --help, with ours between.
@@ -89,19 +124,10 @@ struct option_table {
 void read_block(reading&, const map&, std::string_view block);
 
 // The tables, one file each.
-[[nodiscard]] std::span<const option> server_rows() noexcept;
-[[nodiscard]] std::span<const option> limit_rows() noexcept;
-[[nodiscard]] std::span<const option> control_rows() noexcept;
-[[nodiscard]] std::span<const option> dataplane_rows() noexcept;
-[[nodiscard]] std::span<const option> logging_rows() noexcept;
-[[nodiscard]] std::span<const option> login_rows() noexcept;
-[[nodiscard]] std::span<const option> operator_rows() noexcept;
-[[nodiscard]] std::span<const option> tls_rows() noexcept;
-[[nodiscard]] std::span<const option> cluster_rows() noexcept;
-[[nodiscard]] std::span<const option> discovery_rows() noexcept;
-[[nodiscard]] std::span<const option> services_rows() noexcept;
-[[nodiscard]] std::span<const option> profiling_rows() noexcept;
-[[nodiscard]] std::span<const option> command_rows() noexcept;
+extern const option_table server_table, control_table, dataplane_table, limit_table, logging_table,
+    jetstream_table, login_table, operator_table, tls_table, ocsp_table, cluster_table,
+    gateway_table, leaf_table, discovery_table, services_table, websocket_table, unix_socket_table,
+    profiling_table, command_table;
 
 /// `false`, an empty text, an empty list or block, port 0.
 [[nodiscard]] bool is_nothing(const value&) noexcept;

@@ -1,6 +1,5 @@
 #include "control/config/rows/permissions.hh"
 
-#include "control/config/duration.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -65,24 +64,47 @@ void read_subjects(reading& to, place where, const value& from, direction of,
   }
 }
 
-permission read_direction(reading& to, const value& from, direction of) {
-  permission read;
-  const map* const fields = from.as<map>();
-  if (fields == nullptr) {
-    read_subjects(to, nullptr, from, of, read.allow);
-    return read;
+struct subjects_draft {
+  permission made;
+  direction of{};
+};
+
+template <auto List>
+void read_rules(reading& to, const entry& one, subjects_draft& into) {
+  read_subjects(to, &one.content.where, one.content, into.of, into.made.*List);
+}
+
+template <auto List>
+value rules_value(const subjects_draft& of) {
+  array texts;
+  for (const subject_rule& one : of.made.*List)
+    texts.push_back({one.queue.empty() ? one.subject : one.subject + " " + one.queue});
+  return {std::move(texts)};
+}
+
+template <auto List>
+constexpr custom<read_rules<List>, rules_value<List>> as_subjects("subject or list");
+
+constexpr auto subject_rows = rows_for<subjects_draft>({
+    {"allow", as_subjects<&permission::allow>,
+     "Allowed subjects (default: all); \"SUBJECT QUEUE\" names a queue group"},
+    {"deny", as_subjects<&permission::deny>, "Denied subjects, even if allow covers them"},
+});
+constexpr block_of<subjects_draft> subject_fields("Subjects", subject_rows);
+
+template <direction Of>
+permission read_direction(reading& to, const entry& block) {
+  subjects_draft draft{{}, Of};
+  if (const map* const fields = block.content.as<map>()) {
+    for (const entry& one : *fields)
+      if (!subject_fields.read_field(to, one, draft) && !one.content.is_variable)
+        to.error(one.content.where,
+                 "Unknown field name " + quoted(one.key) +
+                     " parsing subject permissions, only 'allow' or 'deny' are permitted");
+  } else {
+    read_subjects(to, nullptr, block.content, Of, draft.made.allow);
   }
-  for (const entry& one : *fields) {
-    const position& where = one.content.where;
-    if (is_named("allow", one.key))
-      read_subjects(to, &where, one.content, of, read.allow);
-    else if (is_named("deny", one.key))
-      read_subjects(to, &where, one.content, of, read.deny);
-    else if (!one.content.is_variable)
-      to.error(where, "Unknown field name " + quoted(one.key) +
-                          " parsing subject permissions, only 'allow' or 'deny' are permitted");
-  }
-  return read;
+  return std::move(draft.made);
 }
 
 void unknown_permission(reading& to, const entry& one) {
@@ -90,40 +112,66 @@ void unknown_permission(reading& to, const entry& one) {
     to.error(one.content.where, "Unknown field " + quoted(one.key) + " parsing permissions");
 }
 
-void read_response(reading& to, const entry& one, auth::response_permission& into) {
-  if (is_named("max max_msgs max_messages max_responses", one.key)) {
-    const auto number = to.integer(one.content);
-    if (number && *number != 0) into.max = *number;
-  } else if (is_named("expires expiration ttl", one.key)) {
-    const auto* text = one.content.as<std::string>();
-    if (text == nullptr) {
-      to.error(one.content.where, "error parsing expires, not a duration string");
-      return;
-    }
-    const parsed_duration parsed = parse_duration(*text);
-    if (!parsed.error.empty())
-      to.error(one.content.where, "error parsing expires: " + parsed.error);
-    else if (parsed.value != duration::zero())
-      into.expires = parsed.value;
-  } else {
-    unknown_permission(to, one);
-  }
+void read_response_count(reading& to, const entry& one, std::int64_t& count) {
+  if (const auto number = to.integer(one.content); number && *number != 0) count = *number;
 }
 
-std::optional<auth::response_permission> read_responses(reading& to, const value& from) {
-  if (const auto* truth = from.as<bool>())
+void read_response_time(reading& to, const entry& one, duration& length) {
+  if (one.content.as<std::string>() == nullptr)
+    return to.error(one.content.where, "error parsing expires, not a duration string");
+  const auto given = to.length({"expires", one.content});
+  if (given && *given != duration::zero()) length = *given;
+}
+
+constexpr auto response_rows = rows_for<auth::response_permission>({
+    {"max max_msgs max_messages max_responses",
+     read_by<read_response_count, &auth::response_permission::max>("number; negative: no limit"),
+     "Replies to one request"},
+    {"expires expiration ttl",
+     read_by<read_response_time, &auth::response_permission::expires>(
+         "duration; negative: no limit"),
+     "Time for these replies"},
+});
+constexpr block_of<auth::response_permission> response_fields("Responses", response_rows);
+
+std::optional<auth::response_permission> read_responses(reading& to, const entry& one) {
+  if (const auto* truth = one.content.as<bool>())
     return *truth ? std::optional(auth::response_permission{}) : std::nullopt;
-  const map* const fields = from.as<map>();
+  const map* const fields = one.content.as<map>();
   if (fields == nullptr) {
-    to.error(from.where, "error parsing response permissions, expected a boolean or a map");
+    to.error(one.content.where, "error parsing response permissions, expected a boolean or a map");
     return std::nullopt;
   }
   auth::response_permission read;
-  for (const entry& one : *fields) read_response(to, one, read);
+  for (const entry& field : *fields)
+    if (!response_fields.read_field(to, field, read)) unknown_permission(to, field);
   return read;
 }
 
+constexpr auto permission_rows = rows_for<auth::permissions>({
+    {"publish pub import",
+     custom<read_direction<direction::publish>, permission_value, &auth::permissions::publish>(
+         "subject, list, or block"),
+     "Subjects to publish to; of a cluster: subjects that it imports (default: all)",
+     subject_fields},
+    {"subscribe sub export",
+     custom<read_direction<direction::subscribe>, permission_value, &auth::permissions::subscribe>(
+         "subject, list, or block"),
+     "Subjects to subscribe to; of a cluster: subjects that it exports (default: all)",
+     subject_fields},
+    {"allow_responses publish_allow_responses",
+     custom<read_responses, &response_fields, &auth::permissions::responses>("boolean, or block"),
+     "Allow replies to received requests; without an allow list for publish, nothing else. Not for "
+     "a cluster"},
+});
+
 }  // namespace
+
+constexpr block_of<auth::permissions> permission_fields("Permissions", permission_rows);
+
+value permission_value(const permission& of) {
+  return subject_fields.print({of});
+}
 
 std::string upper(std::string text) {
   for (char& one : text)
@@ -131,23 +179,16 @@ std::string upper(std::string text) {
   return text;
 }
 
-auth::permissions read_permissions(reading& to, const value& from) {
+auth::permissions read_permissions(reading& to, const entry& one) {
   auth::permissions read;
-  const map* const fields = from.as<map>();
+  const map* const fields = one.content.as<map>();
   if (fields == nullptr) {
-    to.error(from.where, "Expected permissions to be a map/struct, got " + printed(from));
+    to.error(one.content.where,
+             "Expected permissions to be a map/struct, got " + printed(one.content));
     return read;
   }
-  for (const entry& one : *fields) {
-    if (is_named("publish pub import", one.key))
-      read.publish = read_direction(to, one.content, direction::publish);
-    else if (is_named("subscribe sub export", one.key))
-      read.subscribe = read_direction(to, one.content, direction::subscribe);
-    else if (is_named("allow_responses publish_allow_responses", one.key))
-      read.responses = read_responses(to, one.content);
-    else
-      unknown_permission(to, one);
-  }
+  for (const entry& field : *fields)
+    if (!permission_fields.read_field(to, field, read)) unknown_permission(to, field);
   return read;
 }
 

@@ -22,11 +22,6 @@ void read_trusted_senders(reading& to, const entry& one) {
       read_networks(to, one, "proxy_protocol_trusted", "send PROXY headers to the client port");
 }
 
-std::optional<value> trusted_senders_value(const options& of) {
-  // An empty list is an error in a file.
-  return of.proxy_protocol_trusted.empty() ? std::nullopt : as_value(of.proxy_protocol_trusted);
-}
-
 std::string proxy_protocol_conflict(const options& run) {
   for (const auto& [name, is_on] :
        {std::pair{"monitor_proxy_protocol", run.monitor.proxy_protocol},

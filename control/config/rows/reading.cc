@@ -50,9 +50,9 @@ const char* describe_type(const value& example) noexcept {
 }
 
 template <typename T>
-const T* expect(reading& to, const value& from) {
+const T* of_type(reading& to, const value& from) {
   const T* const found = from.as<T>();
-  if (found == nullptr) to.wrong_type(from, {T{}, {}, false});
+  if (found == nullptr) to.wrong_type(from, {T{}});
   return found;
 }
 
@@ -110,6 +110,11 @@ bool reading::ignore_errors_from(std::size_t first, std::string_view consequence
   return true;
 }
 
+void reading::excuse_errors_from(std::size_t first) {
+  for (std::size_t i = first; i < errors.size(); ++i) note(errors[i] + "; using the default");
+  errors.resize(first);
+}
+
 void reading::without_effect(const entry& one, std::string_view reason) {
   if (!one.content.is_variable) note(one.key + " has no effect: " + std::string(reason));
 }
@@ -125,19 +130,19 @@ void reading::judge_unsupported() {
 }
 
 std::optional<std::string> reading::text(const value& from) {
-  return copy_of(expect<std::string>(*this, from));
+  return copy_of(of_type<std::string>(*this, from));
 }
 
 std::optional<std::int64_t> reading::integer(const value& from) {
-  return copy_of(expect<std::int64_t>(*this, from));
+  return copy_of(of_type<std::int64_t>(*this, from));
 }
 
 std::optional<bool> reading::boolean(const value& from) {
-  return copy_of(expect<bool>(*this, from));
+  return copy_of(of_type<bool>(*this, from));
 }
 
 const map* reading::fields(const value& from) {
-  return expect<map>(*this, from);
+  return of_type<map>(*this, from);
 }
 
 std::optional<duration> reading::length(const entry& one) {

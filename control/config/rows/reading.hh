@@ -46,6 +46,8 @@ class reading {
   /// the `consequence`. It is for options that a release ignored unread.
   /// returns: whether there were any.
   bool ignore_errors_from(std::size_t first, std::string_view consequence);
+  /// Turns the errors from index `first` on into notes which say that the default applies.
+  void excuse_errors_from(std::size_t first);
   /// Logs that an option of nats-server changes nothing here, and why.
   void without_effect(const entry&, std::string_view reason);
   void note(std::string text) { into.notes.push_back(std::move(text)); }
@@ -55,10 +57,19 @@ class reading {
   [[nodiscard]] std::optional<std::int64_t> integer(const value&);
   [[nodiscard]] std::optional<bool> boolean(const value&);
   [[nodiscard]] const map* fields(const value&);
+  /// Reports `expectation` and the actual type, if the value is not a `Type`.
+  template <typename Type>
+  [[nodiscard]] const Type* expect(const value& from, std::string_view expectation) {
+    const Type* const found = from.as<Type>();
+    if (found == nullptr)
+      error(from.where, std::string(expectation) + ", got " + std::string(type_name(from)));
+    return found;
+  }
   [[nodiscard]] std::optional<duration> length(const entry&);
 
   options& into;
   const map& file;
+  std::string_view option_name;  ///< the first name of the option that is being read
   std::vector<std::string> errors;
   std::vector<std::string> warnings;
   std::optional<unsigned> asked_workers;  ///< a count that was given

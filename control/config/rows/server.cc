@@ -1,11 +1,9 @@
 // How the server is reached, and what belongs to its process.
 #include "control/config/rows/address.hh"
-#include "control/config/rows/option.hh"
 #include "control/config/rows/proxy_protocol.hh"
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <map>
 #include <utility>
@@ -26,27 +24,20 @@ void read_client_port(reading& to, const entry& one) {
   if (port) store_port(to, one, *port == 0 ? 4222 : *port, to.into.port);
 }
 
-std::optional<value> client_port(const options& of) {
-  return value{of.port == 0 ? std::int64_t{-1} : std::int64_t{of.port}, {}, false};
-}
-
 void read_http(reading& to, const entry& one) {
   read_monitor_address(to, one, to.into.monitor.http_port);
 }
+
 void read_https(reading& to, const entry& one) {
   read_monitor_address(to, one, to.https_port);
 }
-void read_http_port(reading& to, const entry& one) {
-  if (const auto port = to.integer(one.content))
-    store_optional_port(to, one, *port, to.into.monitor.http_port);
-}
 void read_https_port(reading& to, const entry& one) {
-  if (const auto port = to.integer(one.content)) store_optional_port(to, one, *port, to.https_port);
+  read_optional_port(to, one, to.https_port);
 }
 template <bool HasTls>
 std::optional<value> http_address(const options& of) {
   if (!of.monitor.http_port || of.monitor.tls.has_value() != HasTls) return std::nullopt;
-  return value{join_address(of.monitor.host, *of.monitor.http_port), {}, false};
+  return value{join_address(of.monitor.host, *of.monitor.http_port)};
 }
 
 void judge_monitor_address(reload_plan& plan, const options& now, const options& next) {
@@ -61,7 +52,7 @@ void judge_monitor_address(reload_plan& plan, const options& now, const options&
 }
 
 /// A name, or a number without quotes.
-void read_user(reading& to, const entry& one) {
+void read_system_user(reading& to, const entry& one) {
   if (one.content.as<std::int64_t>() != nullptr)
     to.into.user = printed(one.content);
   else
@@ -110,8 +101,8 @@ std::optional<value> current_server_metadata(const options& of) {
   if (of.server_metadata.empty()) return std::nullopt;
   map fields;
   for (std::size_t i = 0; i + 1 < of.server_metadata.size(); i += 2)
-    fields.push_back({of.server_metadata[i], {of.server_metadata[i + 1], {}, false}});
-  return value{std::move(fields), {}, false};
+    fields.push_back({of.server_metadata[i], {of.server_metadata[i + 1]}});
+  return value{std::move(fields)};
 }
 
 /// Client libraries fail on a version that is not three numbers.
@@ -162,143 +153,93 @@ void read_lame_duck_grace(reading& to, const entry& one) {
 }
 
 /// A number that is not positive is the default.
+void read_report_number(reading& to, const entry& one, std::uint32_t& field, std::uint32_t usual) {
+  if (const auto number = to.integer(one.content))
+    field = *number > 0 && *number <= UINT32_MAX ? static_cast<std::uint32_t>(*number) : usual;
+}
 template <auto Field>
-inline constexpr value_type as_report_number{"number from 1 on", flag_kind::number,
-                                             [](reading& to, const entry& one) {
-                                               if (const auto number = to.integer(one.content))
-                                                 to.into.cluster.*Field =
-                                                     *number > 0 && *number <= UINT32_MAX
-                                                         ? static_cast<std::uint32_t>(*number)
-                                                         : cluster_options().*Field;
-                                             },
-                                             current<&options::cluster, Field>};
+constexpr read_by<read_report_number, &options::cluster, Field> as_report_number(
+    "number from 1 on");
 
-constexpr std::array server_table{
-    option{"host net", "a addr net", "host", as_text<&options::host>, refused_as("Host"),
-           "Bind to host address (default: 0.0.0.0)"},
-    option{"port",
-           "p port",
-           "port",
-           {"port; -1: any free one", flag_kind::number, read_client_port, client_port},
-           refused_as("Port"),
-           "Use port for clients (default: 4222; -1: any free one)"},
-    option{"listen",
-           "",
-           "",
-           {"host:port or port", flag_kind::text, read_client_listen},
-           stateless,
-           "Host and port in one"},
-    option{"server_name", "n name server_name", "server_name", as_text<&options::server_name>,
-           refused_as("ServerName"), "Server name (default: the server id)"},
-    option{"pid_file pidfile", "P pid", "file", as_text<&options::pid_file>, applied,
-           "File to store PID"},
-    option{"http",
-           "",
-           "",
-           {"host:port or port", flag_kind::text, read_http, http_address<false>},
-           judged_by(judge_monitor_address, "refused"),
-           "Serve monitoring over HTTP (default: off)"},
-    option{"http_port monitor_port",
-           "m http_port",
-           "port",
-           {"port; 0: off; -1: any free one", flag_kind::number, read_http_port},
-           stateless,
-           "Use port for http monitoring"},
-    option{"https",
-           "",
-           "",
-           {"host:port or port", flag_kind::text, read_https, http_address<true>},
-           judged_by(judge_monitor_address, "refused"),
-           "Serve monitoring over HTTPS"},
-    option{"https_port",
-           "ms https_port",
-           "port",
-           {"port; 0: off; -1: any free one", flag_kind::number, read_https_port},
-           stateless,
-           "Use port for https monitoring"},
-    option{"http_base_path", "", "", as_text<&options::monitor, &monitoring::base_path>,
-           refused_as("HTTPBasePath"), "Path prefix of the monitoring endpoints"},
-    option{"", "c config", "file", command(flag_kind::text), stateless, "Configuration file"},
-    option{"", "t", "", command(flag_kind::boolean), stateless, "Test configuration and exit"},
-    option{"", "effective", "", command(flag_kind::boolean), stateless,
-           "Print file and flags as one configuration file, and exit"},
-    option{"", "sl signal", "<signal>[=<pid>]", command(flag_kind::text), stateless,
-           "Send signal to a running server and exit (ldm, stop, quit, term, reopen, reload); "
-           "<pid>: a PID or a file with one"},
-    option{"client_advertise", "client_advertise", "string", as_text<&options::client_advertise>,
-           judged_by(judge_client_advertise, "changes"),
-           "Client URL to advertise to other servers"},
-    option{"ports_file_dir", "ports_file_dir", "dir", as_text<&options::ports_file_dir>, applied,
-           "Create a ports file in this directory (<executable_name>_<pid>.ports)"},
-    option{"server_tags",
-           "",
-           "",
-           {"list", flag_kind::text, read_server_tags, current<&options::server_tags>},
-           applied_as("Reloaded: tags"),
-           "Tags that /varz shows"},
-    option{"server_metadata",
-           "",
-           "",
-           {"block of texts", flag_kind::text, read_server_metadata, current_server_metadata},
-           applied_as("Reloaded: metadata"),
-           "Keys and values that /varz and $SYS messages show"},
-    option{"reported_version",
-           "reported_version",
-           "version",
-           {"MAJOR.MINOR.PATCH", flag_kind::text, read_reported_version,
-            current<&options::reported_version>},
-           refused,
-           "Version of nats-server to report to clients and peers (default: as --version prints)"},
-    option{"proxy_protocol", "proxy_protocol", "", as_boolean<&options::proxy_protocol>,
-           refused_as("ProxyProtocol"),
-           "Expect a PROXY protocol header on every client connection: for load balancers"},
-    option{"monitor_proxy_protocol", "monitor_proxy_protocol", "",
-           as_boolean<&options::monitor, &monitoring::proxy_protocol>, refused,
-           "Expect a PROXY protocol header from proxy_protocol_trusted on the monitoring port"},
-    option{"proxy_protocol_trusted",
-           "proxy_protocol_trusted",
-           "networks",
-           {"list of ADDRESS/LENGTH", flag_kind::text, read_trusted_senders, trusted_senders_value},
-           refused,
-           "Load balancers that send PROXY protocol headers; other addresses connect without one"},
-    option{"user",
-           "run_as",
-           "user",
-           {"text or number", flag_kind::text, read_user, current<&options::user>},
-           refused,
-           "Become this user of the system after a start as root"},
-    option{"lame_duck_duration",
-           "",
-           "",
-           {"duration from 30s on", flag_kind::text, read_lame_duck_duration,
-            current<&options::leave, &lame_duck::length>},
-           refused_as("LameDuckDuration"),
-           "Time in which lame duck mode closes all clients"},
-    option{"lame_duck_grace_period",
-           "",
-           "",
-           {"duration below lame_duck_duration", flag_kind::text, read_lame_duck_grace,
-            current<&options::leave, &lame_duck::grace>},
-           refused_as("LameDuckGracePeriod"),
-           "Time before lame duck mode closes the first client"},
-    option{"ignore_unsupported", "ignore_unsupported", "", as_boolean<&options::ignore_unsupported>,
-           stateless, "Start although options ask for what is not supported"},
-    option{"disable_sublist_cache no_sublist_cache",
-           "",
-           "",
-           {"boolean; no effect", flag_kind::boolean, read_no_cache},
-           stateless,
-           "The cache of subject matches has a fixed size and is always on"},
-    option{"connect_error_reports", "", "", as_report_number<&cluster_options::connect_reports>,
-           applied, "Log each Nth failure to connect to a route"},
-    option{"reconnect_error_reports", "", "", as_report_number<&cluster_options::reconnect_reports>,
-           applied, "Log each Nth failure to connect again to a route"},
-};
+constexpr auto server_rows = rows_for<options>({
+    {"host net", as_text<&options::host>, "Bind to host address (default: 0.0.0.0)",
+     refused_as("Host"), with_flag("a addr net", "host")},
+    {"port",
+     custom<read_client_port, optional_port_value, &options::port>("port; -1: any free one",
+                                                                   flag_kind::number),
+     "Use port for clients (default: 4222; -1: any free one)", refused_as("Port"),
+     with_flag("p port", "port")},
+    {"listen", unprinted<read_client_listen>("host:port or port"), "Host and port in one"},
+    {"server_name", as_text<&options::server_name>, "Server name (default: the server id)",
+     refused_as("ServerName"), with_flag("n name server_name", "server_name")},
+    {"pid_file pidfile", as_text<&options::pid_file>, "File to store PID", applied,
+     with_flag("P pid", "file")},
+    {"http", custom<read_http, http_address<false>>("host:port or port"),
+     "Serve monitoring over HTTP (default: off)", judged_by(judge_monitor_address, "refused")},
+    {"http_port monitor_port",
+     unprinted<read_optional_port, &options::monitor, &monitoring::http_port>(
+         "port; 0: off; -1: any free one", flag_kind::number),
+     "Use port for http monitoring", with_flag("m http_port", "port")},
+    {"https", custom<read_https, http_address<true>>("host:port or port"),
+     "Serve monitoring over HTTPS", judged_by(judge_monitor_address, "refused")},
+    {"https_port", unprinted<read_https_port>("port; 0: off; -1: any free one", flag_kind::number),
+     "Use port for https monitoring", with_flag("ms https_port", "port")},
+    {"http_base_path", as_text<&options::monitor, &monitoring::base_path>,
+     "Path prefix of the monitoring endpoints", refused_as("HTTPBasePath")},
+    {"", command(flag_kind::text), "Configuration file", with_flag("c config", "file")},
+    {"", command(flag_kind::boolean), "Test configuration and exit", with_flag("t")},
+    {"", command(flag_kind::boolean), "Print file and flags as one configuration file, and exit",
+     with_flag("effective")},
+    {"", command(flag_kind::text),
+     "Send signal to a running server and exit (ldm, stop, quit, term, reopen, reload); "
+     "<pid>: a PID or a file with one",
+     with_flag("sl signal", "<signal>[=<pid>]")},
+    {"client_advertise", as_text<&options::client_advertise>,
+     "Client URL to advertise to other servers", judged_by(judge_client_advertise, "changes"),
+     with_flag("client_advertise", "string")},
+    {"ports_file_dir", as_text<&options::ports_file_dir>,
+     "Create a ports file in this directory (<executable_name>_<pid>.ports)", applied,
+     with_flag("ports_file_dir", "dir")},
+    {"server_tags", read_by<read_server_tags, &options::server_tags>("list"),
+     "Tags that /varz shows", applied_as("Reloaded: tags")},
+    {"server_metadata", custom<read_server_metadata, current_server_metadata>("block of texts"),
+     "Keys and values that /varz and $SYS messages show", applied_as("Reloaded: metadata")},
+    {"reported_version",
+     read_by<read_reported_version, &options::reported_version>("MAJOR.MINOR.PATCH"),
+     "Version of nats-server to report to clients and peers (default: as --version prints)",
+     refused, with_flag("reported_version", "version")},
+    {"proxy_protocol", as_boolean<&options::proxy_protocol>,
+     "Expect a PROXY protocol header on every client connection: for load balancers",
+     refused_as("ProxyProtocol"), with_flag("proxy_protocol")},
+    {"monitor_proxy_protocol", as_boolean<&options::monitor, &monitoring::proxy_protocol>,
+     "Expect a PROXY protocol header from proxy_protocol_trusted on the monitoring port", refused,
+     with_flag("monitor_proxy_protocol")},
+    {"proxy_protocol_trusted",
+     read_by<read_trusted_senders, &options::proxy_protocol_trusted>("list of ADDRESS/LENGTH"),
+     "Load balancers that send PROXY protocol headers; other addresses connect without one",
+     refused, omit_default, with_flag("proxy_protocol_trusted", "networks")},
+    {"user", read_by<read_system_user, &options::user>("text or number"),
+     "Become this user of the system after a start as root", refused, with_flag("run_as", "user")},
+    {"lame_duck_duration",
+     read_by<read_lame_duck_duration, &options::leave, &lame_duck::length>("duration from 30s on"),
+     "Time in which lame duck mode closes all clients", refused_as("LameDuckDuration")},
+    {"lame_duck_grace_period",
+     read_by<read_lame_duck_grace, &options::leave, &lame_duck::grace>(
+         "duration below lame_duck_duration"),
+     "Time before lame duck mode closes the first client", refused_as("LameDuckGracePeriod")},
+    {"ignore_unsupported", as_boolean<&options::ignore_unsupported>,
+     "Start although options ask for what is not supported", stateless,
+     with_flag("ignore_unsupported")},
+    {"disable_sublist_cache no_sublist_cache", unprinted<read_no_cache>("boolean; no effect"),
+     "The cache of subject matches has a fixed size and is always on"},
+    {"connect_error_reports", as_report_number<&cluster_options::connect_reports>,
+     "Log each Nth failure to connect to a route", applied},
+    {"reconnect_error_reports", as_report_number<&cluster_options::reconnect_reports>,
+     "Log each Nth failure to connect again to a route", applied},
+});
 
 }  // namespace
 
-std::span<const option> server_rows() noexcept {
-  return server_table;
-}
+constexpr option_table server_table{"Server Options", "", server_rows};
 
 }  // namespace wirebird::config

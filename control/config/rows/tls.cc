@@ -4,7 +4,6 @@
 #include "control/config/rows/types.hh"
 #include "dataplane/tls/names.hh"
 
-#include <array>
 #include <chrono>
 
 namespace wirebird::config {
@@ -43,49 +42,26 @@ void read_verify_flag(reading& to, const entry& one) {
   read_boolean(to, one, flagged_block(to).rules.verifies_clients);
 }
 
-std::optional<value> client_tls(const options& of) {
-  return tls_value(of.tls);
-}
-
 void judge_client_tls(reload_plan& plan, const options& now, const options& next) {
   judge_tls_block(plan, "tls", now.tls, next.tls);
   if (next.tls && (!now.tls || now.tls->rules != next.tls->rules)) plan.logins_change = true;
 }
 
-constexpr std::array tls_table{
-    option{"tls",
-           "tls",
-           "",
-           {"block: see --help_tls", flag_kind::boolean, read_client_tls, client_tls},
-           judged_by(judge_client_tls, "changes"),
-           "Enable TLS, do not verify clients"},
-    option{"",
-           "tlscert",
-           "file",
-           {"text", flag_kind::text, read_pair_flag<&tls_block::key_pair::cert_file>},
-           stateless,
-           "Server certificate file"},
-    option{"",
-           "tlskey",
-           "file",
-           {"text", flag_kind::text, read_pair_flag<&tls_block::key_pair::key_file>},
-           stateless,
-           "Private key for server certificate"},
-    option{"",
-           "tlsverify",
-           "",
-           {"boolean", flag_kind::boolean, read_verify_flag},
-           stateless,
-           "Enable TLS, verify client certificates"},
-    option{"",
-           "tlscacert",
-           "file",
-           {"text", flag_kind::text, read_authority_flag},
-           stateless,
-           "Client certificate CA for verification"},
-    option{"allow_non_tls", "", "", as_boolean<&options::allow_non_tls>, refused_as("AllowNonTLS"),
-           "Accept clients without TLS"},
-};
+constexpr auto tls_rows = rows_for<options>({
+    {"tls", custom<read_client_tls, tls_value, &options::tls>("block", flag_kind::boolean),
+     "Enable TLS, do not verify clients", judged_by(judge_client_tls, "changes"), tls_fields,
+     with_flag("tls")},
+    {"", unprinted<read_pair_flag<&tls_block::key_pair::cert_file>>("text"),
+     "Server certificate file", with_flag("tlscert", "file")},
+    {"", unprinted<read_pair_flag<&tls_block::key_pair::key_file>>("text"),
+     "Private key for server certificate", with_flag("tlskey", "file")},
+    {"", unprinted<read_verify_flag>("boolean", flag_kind::boolean),
+     "Enable TLS, verify client certificates", with_flag("tlsverify")},
+    {"", unprinted<read_authority_flag>("text"), "Client certificate CA for verification",
+     with_flag("tlscacert", "file")},
+    {"allow_non_tls", as_boolean<&options::allow_non_tls>, "Accept clients without TLS",
+     refused_as("AllowNonTLS")},
+});
 
 /// nats-server's default: a second more than the handshake has.
 duration login_time_after(const tls_block& block) {
@@ -146,9 +122,7 @@ const char* way_to_open(const tls_block& now, const tls_block& next) {
 
 }  // namespace
 
-std::span<const option> tls_rows() noexcept {
-  return tls_table;
-}
+constexpr option_table tls_table{"TLS Options", "", tls_rows};
 
 std::string settle_tls(reading& to) {
   options& run = to.into;

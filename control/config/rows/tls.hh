@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/config/reload.hh"
-#include "control/config/rows/reading.hh"
+#include "control/config/rows/row.hh"
 #include "control/config/tls_block.hh"
 
 #include <cstdint>
@@ -18,6 +18,15 @@ enum class tls_use : std::uint8_t { client, cluster, remote_gateway, websocket }
 [[nodiscard]] std::optional<tls_block> read_tls_block(reading&, const entry&, tls_use);
 /// The block as a file has it.
 [[nodiscard]] std::optional<value> tls_value(const std::optional<tls_block>&);
+extern const block_of<struct tls_draft> tls_fields;
+
+template <tls_use Use>
+std::optional<tls_block> read_tls_for(reading& to, const entry& one) {
+  return read_tls_block(to, one, Use);
+}
+template <tls_use Use, auto Member>
+inline constexpr custom<read_tls_for<Use>, tls_value, Member> as_tls("block");
+
 /// Notes the change, or refuses one that admits more peers only because something is missing.
 void judge_tls_block(reload_plan&, const std::string& name, const std::optional<tls_block>& now,
                      const std::optional<tls_block>& next);

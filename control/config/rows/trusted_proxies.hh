@@ -1,14 +1,11 @@
 #pragma once
 
-#include "control/config/rows/reading.hh"
+#include "control/config/rows/row.hh"
 
-#include <optional>
-
-/// The block `proxies`, and the field `proxy_required` of logins.
+/// The block `proxies`.
 namespace wirebird::config {
 
 void read_trusted_proxies(reading&, const entry&);
-[[nodiscard]] std::optional<value> trusted_proxies_value(const options&);
-void read_proxy_required(reading&, const entry&, bool& is_required);
+extern const block_of<auth::rules> proxies_fields;
 
 }  // namespace wirebird::config

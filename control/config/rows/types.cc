@@ -6,34 +6,89 @@ namespace wirebird::config {
 
 namespace {
 
-std::optional<value> text(std::string content) {
-  return value{std::move(content), {}, false};
+void number_secrets(value& in, std::size_t& last) {
+  if (in.is_variable) std::get<std::string>(in.content) += std::to_string(++last);
+  if (auto* const list = std::get_if<array>(&in.content))
+    for (value& each : *list) number_secrets(each, last);
+  if (auto* const fields = std::get_if<map>(&in.content))
+    for (entry& each : *fields) {
+      if (each.key == "password" && !each.content.is_variable) ++last;
+      number_secrets(each.content, last);
+    }
 }
 
 }  // namespace
 
 std::optional<value> as_value(const std::string& content) {
-  return text(content);
+  return value{content};
 }
 std::optional<value> as_value(const std::vector<std::string>& texts) {
   array list;
-  for (const std::string& one : texts) list.push_back({one, {}, false});
-  return value{std::move(list), {}, false};
+  for (const std::string& one : texts) list.push_back({one});
+  return value{std::move(list)};
 }
 std::optional<value> as_value(bool content) {
-  return value{content, {}, false};
+  return value{content};
 }
 std::optional<value> as_value(duration length) {
-  return text(to_text(length));
+  return value{to_text(length)};
 }
 std::optional<value> as_value(const endpoint& address) {
-  return text(to_string(address));
+  return value{to_string(address)};
 }
 std::optional<value> as_value(const ip_address& address) {
-  return text(to_string(address));
+  return value{to_string(address)};
 }
 std::optional<value> as_value(const interface_address& address) {
-  return text(to_string(address.address) + "/" + std::to_string(address.prefix_length));
+  return value{to_string(address.address) + "/" + std::to_string(address.prefix_length)};
+}
+
+std::optional<value> as_value(const std::vector<std::pair<std::string, std::string>>& pairs) {
+  map fields;
+  fields.reserve(pairs.size());
+  for (const auto& [key, text] : pairs) fields.push_back({key, {text}});
+  return value{std::move(fields)};
+}
+
+std::span<const value> elements_of(const value& of) noexcept {
+  const array* const list = of.as<array>();
+  return list == nullptr ? std::span(&of, 1) : std::span(*list);
+}
+
+std::vector<std::string> read_texts(reading& to, const entry& one) {
+  std::vector<std::string> texts;
+  for (const value& each : elements_of(one.content))
+    if (auto text = to.text(each)) texts.push_back(std::move(*text));
+  return texts;
+}
+
+std::optional<std::chrono::duration<double>> seconds_in(const value& of) noexcept {
+  using seconds = std::chrono::duration<double>;
+  if (const auto* const whole = of.as<std::int64_t>()) return seconds(static_cast<double>(*whole));
+  if (const auto* const number = of.as<double>()) return seconds(*number);
+  return std::nullopt;
+}
+
+const value* find_field(const value& block, std::string_view name) noexcept {
+  const value* found = nullptr;
+  if (const map* const fields = block.as<map>())
+    for (const entry& each : *fields)
+      if (is_named(name, each.key)) found = &each.content;
+  return found;
+}
+
+value secret_value(const auth::secret& content, std::string name) {
+  if (content.empty()) return *as_value(std::string());
+  return {std::move(name), {}, true};
+}
+
+value with_numbered_secrets(value in, std::size_t last) {
+  number_secrets(in, last);
+  return in;
+}
+
+void read_secret(reading& to, const entry& one, auth::secret& field) {
+  if (auto content = to.text(one.content)) field = auth::secret(std::move(*content));
 }
 
 void read_text(reading& to, const entry& one, std::string& field) {
@@ -42,6 +97,10 @@ void read_text(reading& to, const entry& one, std::string& field) {
 
 void read_boolean(reading& to, const entry& one, bool& field) {
   if (const auto truth = to.boolean(one.content)) field = *truth;
+}
+
+void read_boolean_or_variable(reading& to, const entry& one, bool& field) {
+  if (!one.content.is_variable || one.content.as<bool>() != nullptr) read_boolean(to, one, field);
 }
 
 void store_port(reading& to, const entry& one, std::int64_t port, std::uint16_t& field) {
@@ -60,12 +119,6 @@ void read_seconds_or_duration(reading& to, const entry& one, duration& length) {
   if (length >= duration::zero()) return;
   to.error(one.content.where, one.key + " needs to be positive");
   length = {};
-}
-
-void excuse_errors_from(reading& to, std::size_t first) {
-  for (std::size_t i = first; i < to.errors.size(); ++i)
-    to.note(to.errors[i] + "; using the default");
-  to.errors.resize(first);
 }
 
 void read_write_timeout(reading& to, const entry& one, std::string& policy) {

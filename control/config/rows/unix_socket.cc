@@ -4,7 +4,6 @@
 #include "protocol/shm/ring.hh"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 
 namespace wirebird::config {
@@ -16,8 +15,7 @@ std::optional<std::string> text_or_digits(reading& to, const value& given) {
   return to.text(given);
 }
 
-void read_unix_path(reading& to, const entry& one) {
-  std::string& path = to.into.unix_socket.path;
+void read_unix_path(reading& to, const entry& one, std::string& path) {
   read_socket_path(to, one, path);
   if (path.find('\0') != std::string::npos)
     to.error(one.content.where, "unix_socket path has a NUL byte");
@@ -69,47 +67,26 @@ void read_shm_ring_size(reading& to, const entry& one) {
   to.into.unix_socket.ring_size = static_cast<std::uint32_t>(*bytes);
 }
 
-constexpr std::array unix_socket_table{
-    option{"path",
-           "unix_socket",
-           "path",
-           {"path, 107 bytes at most", flag_kind::text, read_unix_path,
-            current<&options::unix_socket, &unix_socket_options::path>},
-           refused_as("unix_socket path"),
-           "Unix socket for clients on this machine (default: none)"},
-    option{"mode",
-           "",
-           "",
-           {"octal digits", flag_kind::text, read_unix_mode, unix_mode},
-           refused_as("unix_socket mode"),
-           "Permissions of the socket; a client needs write access"},
-    option{"group",
-           "",
-           "",
-           {"name or number", flag_kind::text, read_unix_group,
-            current<&options::unix_socket, &unix_socket_options::group>},
-           refused_as("unix_socket group"),
-           "Group of the socket (default: that of the server)"},
-    option{"user", "", "", as_text<&options::unix_socket, &unix_socket_options::user>,
-           applied_as("Reloaded: unix_socket user"),
-           "NATS user of its clients that send no credentials"},
-    option{"shared_memory", "", "",
-           as_boolean<&options::unix_socket, &unix_socket_options::shared_memory>,
-           refused_as("unix_socket shared_memory"), "Its clients may switch to shared memory"},
-    option{"ring_size",
-           "",
-           "",
-           {"power of two from 64KB to 64MB", flag_kind::number, read_shm_ring_size,
-            current<&options::unix_socket, &unix_socket_options::ring_size>},
-           refused_as("unix_socket ring_size"),
-           "Bytes of shared memory for each client and direction"},
-};
+constexpr auto unix_socket_rows = rows_for<options, &options::unix_socket>({
+    {"path", read_by<read_unix_path, &unix_socket_options::path>("path, 107 bytes at most"),
+     "Unix socket for clients on this machine (default: none)", refused_as("unix_socket path"),
+     with_flag("unix_socket", "path")},
+    {"mode", custom<read_unix_mode, unix_mode>("octal digits"),
+     "Permissions of the socket; a client needs write access", refused_as("unix_socket mode")},
+    {"group", read_by<read_unix_group, &unix_socket_options::group>("name or number"),
+     "Group of the socket (default: that of the server)", refused_as("unix_socket group")},
+    {"user", as_text<&unix_socket_options::user>,
+     "NATS user of its clients that send no credentials", applied_as("Reloaded: unix_socket user")},
+    {"shared_memory", as_boolean<&unix_socket_options::shared_memory>,
+     "Its clients may switch to shared memory", refused_as("unix_socket shared_memory")},
+    {"ring_size",
+     read_by<read_shm_ring_size, &unix_socket_options::ring_size>("power of two from 64KB to 64MB"),
+     "Bytes of shared memory for each client and direction", refused_as("unix_socket ring_size")},
+});
 
 }  // namespace
 
-std::span<const option> unix_socket_rows() noexcept {
-  return unix_socket_table;
-}
+constexpr option_table unix_socket_table{"Unix Socket Options", "unix_socket", unix_socket_rows};
 
 void read_socket_path(reading& to, const entry& one, std::string& field) {
   constexpr std::size_t path_bytes_max = 107;

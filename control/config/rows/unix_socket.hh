@@ -7,8 +7,6 @@
 
 namespace wirebird::config {
 
-[[nodiscard]] std::span<const option> unix_socket_rows() noexcept;
-
 /// Reads a path that must fit into the address of a Unix socket.
 void read_socket_path(reading&, const entry&, std::string& field);
 

@@ -8,7 +8,6 @@
 /// Block `websocket`: the listener for clients over WebSocket.
 namespace wirebird::config {
 
-[[nodiscard]] std::span<const option> websocket_rows() noexcept;
 /// returns: why the block does not fit itself or the other options, or an empty text.
 [[nodiscard]] std::string websocket_conflict(const options&);
 
