@@ -28,7 +28,6 @@ std::vector<control::http_endpoint> registry_endpoints(const std::string& name,
 }  // namespace
 
 void registry_options::add_to(command_line& line) {
-  others_.service = "nats";
   line.add("etcd", value_of(etcd_, "URL")->composing(), "a member of the tier's etcd");
   line.add("consul", value_of(consul_, "URL")->composing(), "an agent of the tier's Consul");
   line.add("service", value_of(others_.service, "NAME"),

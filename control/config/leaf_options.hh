@@ -4,6 +4,7 @@
 #include "control/config/tls_block.hh"
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/time.hh"
+#include "protocol/plane/shared_options.hh"
 #include "protocol/route/compression.hh"
 
 #include <algorithm>
@@ -51,7 +52,7 @@ struct remote_hub {
 };
 
 /// Leaf nodes in both roles; nats-server's defaults.
-struct leaf_options : listener_options {
+struct leaf_options : listener_options, protocol::plane::leaf_block {
   std::string advertise;  ///< host[:port] that leaf nodes dial; empty: ours
   bool no_advertise = false;
   std::vector<auth::user> users;  ///< empty: leaf nodes log in as clients do
@@ -59,8 +60,7 @@ struct leaf_options : listener_options {
   duration auth_timeout{};        ///< 0: the default, see login_time()
   std::string min_version;        ///< empty: any
   bool isolates = false;
-  bool allows_mqtt_subjects = false;  ///< all of `$MQTT.>` passes allow lists
-  duration reconnect = std::chrono::seconds(1);
+  bool allows_mqtt_subjects = false;           ///< all of `$MQTT.>` passes allow lists
   duration write_deadline{};                   ///< 0: as for clients
   protocol::compression_settings compression;  ///< of accepted connections
   std::string write_timeout;                   ///< as in client_limits

@@ -10,6 +10,7 @@
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/address.hh"
 #include "dataplane/base/time.hh"
+#include "protocol/plane/shared_options.hh"
 
 #include <chrono>
 #include <cstdint>
@@ -79,20 +80,13 @@ struct control_plane {
 };
 
 /// Routes to other servers; nats-server's defaults. Without `port` there is no cluster.
-struct cluster_options : listener_options {
-  std::string name;               ///< empty: a random one, which gives way to a configured one
-  std::string advertise;          ///< host[:port] that other servers connect to; empty: ours
+struct cluster_options : listener_options, protocol::plane::cluster_block {
   std::vector<route_url> routes;  ///< explicit routes
   std::string user;               ///< that a route needs in CONNECT; empty: none
   auth::secret password;          ///< clear or bcrypt
   duration auth_timeout = std::chrono::seconds(2);
   auth::permission imports;                  ///< subjects whose interest other servers learn
   auth::permission exports;                  ///< subjects whose interest we take from them
-  bool no_advertise = false;                 ///< clients learn no URLs of other servers
-  std::uint32_t connect_retries = 0;         ///< further attempts for implicit routes
-  std::uint32_t connect_reports = 3600;      ///< log each Nth failure before the first connection
-  std::uint32_t reconnect_reports = 1;       ///< likewise after a connection
-  duration backoff_max = duration::zero();   ///< pauses between attempts double up to this; 0: 1 s
   duration user_timeout = duration::zero();  ///< closes a route that leaves bytes unacknowledged so
                                              ///< long; 0: TCP's own limit
   std::uint32_t connections_per_peer = 1;    ///< the route and its data connections
@@ -111,15 +105,10 @@ struct remote_gateway {
 };
 
 /// Gateways to other clusters; nats-server's defaults.
-struct gateway_options : listener_options {
-  std::string name;                   ///< of this cluster
-  std::string advertise;              ///< host[:port] that other clusters dial; empty: ours
-  std::string user;                   ///< that a gateway needs in CONNECT; empty: none
-  auth::secret password;              ///< clear or bcrypt
-  duration auth_timeout{};            ///< 0: the default, see login_time()
-  std::uint32_t connect_retries = 0;  ///< further attempts for clusters that gossip has named
-  duration backoff_max{};             ///< as in cluster_options
-  bool rejects_unknown = false;       ///< only the clusters of `remotes` may connect
+struct gateway_options : listener_options, protocol::plane::gateway_block {
+  std::string user;         ///< that a gateway needs in CONNECT; empty: none
+  auth::secret password;    ///< clear or bcrypt
+  duration auth_timeout{};  ///< 0: the default, see login_time()
   std::vector<remote_gateway> remotes;
   duration write_deadline{};  ///< 0: as for clients
   std::string write_timeout;  ///< as in client_limits
@@ -132,46 +121,19 @@ struct gateway_options : listener_options {
 };
 
 /// How servers of the cluster find each other besides `cluster.routes`.
-struct discovery_options {
-  std::vector<std::string> dns;     ///< `HOST:PORT` of routes, or names of SRV records
-  std::string dns_server;           ///< `ADDRESS:PORT`; empty: those of the machine
-  std::vector<std::string> etcd;    ///< `http://HOST:PORT` of equal servers
-  std::string etcd_user;            ///< empty: no login
-  std::string etcd_password_file;   ///< read by wirebird-control, as the next
-  std::vector<std::string> consul;  ///< `http://HOST:PORT` of the agent
-  std::string consul_token_file;
-  std::string service = "nats";             ///< what registries call the servers
-  duration ttl = std::chrono::seconds(10);  ///< after which registries forget a silent server
+struct discovery_options : protocol::plane::discovery_block {
   std::string advertise;  ///< host that registries get for listeners on every address
-  /// PEM files for `https://` URLs, which wirebird-control reads.
-  std::string etcd_ca_file, etcd_cert_file, etcd_key_file;
-  std::string consul_ca_file, consul_cert_file, consul_key_file;
 
-  [[nodiscard]] bool is_on() const { return !dns.empty() || !etcd.empty() || !consul.empty(); }
+  [[nodiscard]] bool is_on() const {
+    return !dns.empty() || !etcd_urls.empty() || !consul_urls.empty();
+  }
 };
 
 /// The catalogue of services and the HTTP gateway.
-struct services_options {
+struct services_options : protocol::plane::services_block {
   bool catalogue = false;
   std::optional<endpoint> gateway;  ///< on the kernel's network; none: no gateway
-  std::string user;                 ///< empty: no login, or one by token
-  std::string password_file;        ///< read by wirebird-control, as the next
-  std::string token_file;
-  duration timeout = std::chrono::seconds(5);  ///< until the response of a service begins
-  std::uint32_t max_body = 1024 * 1024;        ///< bytes of a request
-  std::uint32_t max_connections = 4096;
-  std::uint32_t max_requests = 1024;            ///< that wait for one service
-  std::uint64_t max_memory = 64 * 1024 * 1024;  ///< bytes of all requests and responses
-  std::vector<std::string> proxy_allow;         ///< networks of plain HTTP services; empty: any
-  std::vector<std::string> cors_origins;        ///< whose web pages may call subjects; `*`: all
-  std::string prefix = "$SRV";                  ///< of the discovery subjects (NATS ADR-32)
-  std::string header_names = "both";            ///< or `canonical`, or `original`
-  bool utf8_headers = false;
-  bool route_prereleases = false;
-  bool keep_cookie_paths = false;
-  bool keep_redirect_urls = false;
-  bool no_via = false;
-  bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
+  bool proxy_protocol = false;      ///< trusted senders begin with a PROXY header
 
   [[nodiscard]] bool is_on() const { return catalogue || gateway; }
 };
@@ -195,7 +157,7 @@ struct lame_duck {
 
 /// All options: flags override the file, and the file overrides the defaults. Immutable once made;
 /// any thread reads them.
-struct options {
+struct options : protocol::plane::server_block {
   std::uint64_t generation = 1;     ///< counts the snapshots of this process
   std::string config_file;          ///< empty: none
   std::string commit;               ///< of the sources of this program; empty: unknown
@@ -205,12 +167,9 @@ struct options {
   std::string host = "0.0.0.0";  ///< client listen address, as written
   std::uint16_t port = 4222;     ///< 0: any free one
   std::string server_name;       ///< empty: the server id
-  std::string client_advertise;  ///< host[:port] that INFO shows; empty: host and port
   bool proxy_protocol = false;   ///< clients come through load balancers that send PROXY headers
   std::vector<std::string> proxy_protocol_trusted;  ///< networks of those senders; empty: all
-  std::vector<std::string> server_tags;
-  std::vector<std::string> server_metadata;  ///< keys and values in turns, sorted by key
-  std::string reported_version;              ///< of nats-server, in INFO; empty: the default
+  std::string reported_version;                     ///< of nats-server, in INFO; empty: the default
   std::string user;  ///< of the system: a server that root starts becomes this one
   std::string pid_file;
   std::string ports_file_dir;
@@ -221,7 +180,6 @@ struct options {
 
   client_limits limits;
   auth::rules authorization;
-  std::string system_account = "$SYS";
   accounts::account_list accounts;
   operator_options operators;
   logging log;

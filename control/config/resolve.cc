@@ -94,8 +94,8 @@ std::string registry_conflict(const std::string& name, const std::vector<std::st
 
 std::string discovery_conflict(const discovery_options& of) {
   const std::string conflict =
-      registry_conflict("etcd", of.etcd, of.etcd_ca_file, of.etcd_cert_file, of.etcd_key_file);
-  return conflict.empty() ? registry_conflict("consul", of.consul, of.consul_ca_file,
+      registry_conflict("etcd", of.etcd_urls, of.etcd_ca_file, of.etcd_cert_file, of.etcd_key_file);
+  return conflict.empty() ? registry_conflict("consul", of.consul_urls, of.consul_ca_file,
                                               of.consul_cert_file, of.consul_key_file)
                           : conflict;
 }

@@ -2,6 +2,7 @@
 
 #include "control/config/tls_block.hh"
 #include "dataplane/base/time.hh"
+#include "protocol/plane/shared_options.hh"
 
 #include <cstdint>
 #include <optional>
@@ -12,16 +13,10 @@
 namespace wirebird::config {
 
 /// The block `websocket`, but for its logins, which are in auth::rules.
-struct websocket_options : listener_options {
-  std::string advertise;        ///< host[:port] that clients are told; empty: ours
-  bool no_tls = false;          ///< the listener may do without TLS
+struct websocket_options : listener_options, protocol::plane::websocket_block {
   bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
-  bool same_origin = false;
-  std::vector<std::string> allowed_origins;  ///< URLs; empty: all
-  bool compression = false;
-  duration handshake_timeout{};  ///< 0: the listener's default
-  duration ping_interval{};      ///< 0: as for other clients
-  std::string user_cookie;       ///< names of cookies with credentials; empty: none
+  duration ping_interval{};     ///< 0: as for other clients
+  std::string user_cookie;      ///< names of cookies with credentials; empty: none
   std::string pass_cookie;
   std::string token_cookie;
   std::string jwt_cookie;

@@ -116,7 +116,7 @@ server_access service::access() {
                      .peers = {},
                      .send = [this](std::string_view packet) { return link_.send(packet); }};
   // A reload may add an engine.
-  made.engine = [this] { return engine_settings::parse(memory_->settings()); };
+  made.engine = [this] { return settings::parse(memory_->settings()).engine; };
   if (cluster_ && memory_->has_accounts())
     made.peers = [this] {
       std::vector<std::string> ids;
@@ -182,8 +182,8 @@ void service::start_services() {
 void service::start_stream_watch() {
   const auto engine = [this] {
     engine_requests* const requests = system_ ? system_->engine() : nullptr;
-    return requests != nullptr && engine_settings::parse(memory_->settings()).is_on ? requests
-                                                                                    : nullptr;
+    return requests != nullptr && settings::parse(memory_->settings()).engine.is_on() ? requests
+                                                                                      : nullptr;
   };
   streams_.emplace(
       loop_,

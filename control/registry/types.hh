@@ -2,6 +2,7 @@
 
 #include "control/common/http_client.hh"
 #include "control/registry/cluster_types.hh"
+#include "protocol/plane/settings.hh"
 
 #include <chrono>
 #include <map>
@@ -33,17 +34,11 @@ struct server_entry {
 using found_routes = std::map<host_port, std::string>;
 
 /// Options of discovery, and what this server says about itself.
-struct discovery_settings {
-  std::vector<std::string> dns;  ///< `host:port`, or names of SRV records, which begin with `_`
-  std::string dns_server;        ///< `address:port`; empty: those of the machine
+struct discovery_settings : protocol::plane::discovery_block {
   std::vector<http_endpoint> etcd;
   tls_files etcd_tls;
-  std::string etcd_user;
-  std::string etcd_password_file;
   std::vector<http_endpoint> consul;
   tls_files consul_tls;
-  std::string consul_token_file;
-  std::string service;          ///< what registries call the servers
   std::chrono::seconds ttl{};   ///< after which registries forget a silent server
   bool with_instances = false;  ///< views have the instances of HTTP services, too
 

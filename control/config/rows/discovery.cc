@@ -80,7 +80,7 @@ void read_service(reading& to, const entry& one, std::string& field) {
 void read_ttl(reading& to, const entry& one) {
   const auto length = to.length(one);
   if (!length) return;
-  to.into.discovery.ttl = *length;
+  to.into.discovery.lease_time = *length;
   if (*length < std::chrono::seconds(3) || *length > std::chrono::hours(1))
     to.error(one.content.where, "discovery ttl needs to be between 3s and 1h");
 }
@@ -91,7 +91,8 @@ constexpr auto discovery_rows = rows_for<options, &options::discovery>({
      with_flag("discovery_dns", "names")},
     {"dns_server", read_by<read_dns_server, &discovery_options::dns_server>("address:port"),
      "DNS server for these names (default: those of the machine)"},
-    {"etcd", read_by<read_registry_urls, &discovery_options::etcd>("list of http(s)://HOST:PORT"),
+    {"etcd",
+     read_by<read_registry_urls, &discovery_options::etcd_urls>("list of http(s)://HOST:PORT"),
      "etcd (version 3) in which servers announce themselves", with_flag("discovery_etcd", "urls")},
     {"etcd_user", as_text<&discovery_options::etcd_user>, "User of etcd (default: no login)"},
     {"etcd_password_file", as_text<&discovery_options::etcd_password_file>,
@@ -102,7 +103,7 @@ constexpr auto discovery_rows = rows_for<options, &options::discovery>({
     {"etcd_key_file", as_text<&discovery_options::etcd_key_file>,
      "Key of that certificate (default: in etcd_cert_file)"},
     {"consul",
-     read_by<read_registry_urls, &discovery_options::consul>("list of http(s)://HOST:PORT"),
+     read_by<read_registry_urls, &discovery_options::consul_urls>("list of http(s)://HOST:PORT"),
      "Consul agent at which this server announces itself", with_flag("discovery_consul", "urls")},
     {"consul_token_file", as_text<&discovery_options::consul_token_file>,
      "File with the token for Consul, which wirebird-control reads"},
@@ -117,7 +118,7 @@ constexpr auto discovery_rows = rows_for<options, &options::discovery>({
     {"service", read_by<read_service, &discovery_options::service>("letters, digits, - and _"),
      "Name of the servers in etcd and Consul (default: nats)",
      with_flag("discovery_service", "name")},
-    {"ttl", read_by<read_ttl, &discovery_options::ttl>("duration from 3s to 1h"),
+    {"ttl", read_by<read_ttl, &discovery_options::lease_time>("duration from 3s to 1h"),
      "Time after which etcd and Consul forget a silent server (default: 10s)",
      with_flag("discovery_ttl", "duration")},
 });

@@ -74,12 +74,13 @@ void gateways::plan(const std::string& cluster, instant now, bool was_connected)
   connect.gateway = settings_.name;
   remote_settings made{.connect = protocol::to_json(connect),
                        .label = "gateway " + cluster_label(cluster),
-                       .backoff_max = std::chrono::nanoseconds(settings_.backoff_max),
+                       .backoff_max = settings_.backoff_max,
                        .reconnect_reports = is_configured ? 1U : 60U};
   if (is_configured)
     made.urls = configured->second;
   else if (!has_connection(cluster, false))
-    made.attempts_max = settings_.connect_retries + (was_connected ? attempts_after_loss : 1);
+    made.attempts_max =
+        std::uint64_t{settings_.connect_retries} + (was_connected ? attempts_after_loss : 1);
   dialer_.configure(cluster, std::move(made), now);
 }
 

@@ -18,7 +18,7 @@ void leaf_nodes::configure(const std::string& settings, instant now) {
     remote_settings made{.connect = "{}",
                          .label = "the leafnode remote of account \"" + each.account + "\"",
                          .randomize = std::ranges::count(each.flags, "no_randomize") == 0,
-                         .pause = std::chrono::nanoseconds(settings_.reconnect),
+                         .pause = settings_.reconnect,
                          .connect_reports = server.connect_reports,
                          .reconnect_reports = server.reconnect_reports};
     for (const std::string& url : each.urls) made.urls.push_back(host_port::parse(url));

@@ -25,8 +25,8 @@ struct remote_settings {
   duration backoff_max{};                 ///< ...which doubles up to this
   /// Each address is tried so often in a row, then the remote is removed; nothing: for ever.
   std::optional<std::uint64_t> attempts_max{};
-  std::uint64_t connect_reports = 3600;  ///< as in cluster_settings, like the next
-  std::uint64_t reconnect_reports = 1;
+  std::uint32_t connect_reports = 3600;  ///< as in cluster_settings, like the next
+  std::uint32_t reconnect_reports = 1;
   /// Only this HTTP proxy is resolved and dialled. It is asked for the URLs in turn.
   std::optional<host_port> proxy{};
 };

@@ -73,7 +73,7 @@ void client::take(std::string_view bytes) {
       break;
     case progress::in_body: await_body(); break;
     case progress::done:
-      enter(phase::calling, std::chrono::nanoseconds(server_.settings().timeout_ns));
+      enter(phase::calling, server_.settings().timeout);
       call_ = server_.dispatch(*this);
       break;
     case progress::malformed: return reject(result::malformed);

@@ -166,8 +166,8 @@ std::uint64_t memory_with_engine(const snapshot& from, const engine_query& varz)
 }
 
 void add_engine_state(json_text& out, const snapshot& from) {
-  const engine_settings& engine = from.server.engine;
-  if (!engine.is_on) return;
+  const protocol::plane::engine_settings& engine = from.server.engine;
+  if (!engine.is_on()) return;
   out.begin_object("engine");
   out.add("version", engine.version);
   out.add("ready", !engine.id.empty());
@@ -179,8 +179,8 @@ void add_engine_state(json_text& out, const snapshot& from) {
 }
 
 void add_engine_metrics(metrics_text& out, const snapshot& from, const engine_query& varz) {
-  const engine_settings& engine = from.server.engine;
-  if (!engine.is_on) return;
+  const protocol::plane::engine_settings& engine = from.server.engine;
+  if (!engine.is_on()) return;
   const auto add = [&out](const char* name, metric_type type, const char* help,
                           std::uint64_t value) {
     out.begin(name, type, help);
@@ -242,7 +242,7 @@ std::shared_ptr<engine_query> engine_healthz_query(const query& asked) {
 
 std::optional<page> engine_failure(const snapshot& from, const engine_query& asked,
                                    health_format format) {
-  if (!from.server.engine.is_on) return std::nullopt;
+  if (!from.server.engine.is_on()) return std::nullopt;
   boost::json::object health = engine_response(asked);
   if (health.empty()) health = {{"status", "unavailable"}, {"error", engine_silence(from)}};
   if (health["status"] == "ok") return std::nullopt;

@@ -155,13 +155,12 @@ page_plan plan_gatewayz(const query& asked) {
 }
 
 void add_gateway_options(json_text& out, const gateway_settings& from) {
-  constexpr double second = 1e9;
   if (from.name.empty()) return;
   out.add("name", from.name);
   out.add("host", from.host);
   out.add("port", from.port);
-  out.add("auth_timeout", static_cast<double>(from.auth_timeout) / second);
-  out.add("tls_timeout", static_cast<double>(from.tls_timeout) / second);
+  out.add("auth_timeout", seconds_of(from.auth_timeout));
+  out.add("tls_timeout", seconds_of(from.tls_timeout));
   if (from.has_tls) {
     out.add("tls_required", true);
     out.add("tls_verify", true);

@@ -87,8 +87,8 @@ void add_leaf_options(json_text& out, const leaf_settings& of) {
   if (of.port != 0) {
     out.add("host", of.host);
     out.add("port", of.port);
-    out.add("auth_timeout", static_cast<double>(of.auth_timeout) / 1e9);
-    out.add("tls_timeout", static_cast<double>(of.tls_timeout) / 1e9);
+    out.add("auth_timeout", seconds_of(of.auth_timeout));
+    out.add("tls_timeout", seconds_of(of.tls_timeout));
   }
   if (of.has_tls) out.add("tls_required", true);
   if (of.tls_verifies) out.add("tls_verify", true);

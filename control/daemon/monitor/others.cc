@@ -120,7 +120,7 @@ page_plan plan_disabled_jsz(const query& asked) {
 page_plan plan_jsz(const query& asked) {
   const auto engine = engine_jsz_query(asked);
   const auto render = [engine, disabled = plan_disabled_jsz(asked).render](const snapshot& from) {
-    return from.server.engine.is_on ? render_engine_jsz(from, *engine) : disabled(from);
+    return from.server.engine.is_on() ? render_engine_jsz(from, *engine) : disabled(from);
   };
   return {{}, render, false, engine};
 }

@@ -52,7 +52,7 @@ std::string word(std::string_view name, const snapshot& from) {
   if (name == "version") return html_text(from.server.wirebird);
   if (name == "dialect") return html_text(from.server.version);
   if (name == "uptime") return uptime(from.now_ns - from.start_ns());
-  const websocket_settings& web = from.server.websocket;
+  const protocol::plane::websocket_settings& web = from.server.websocket;
   if (name == "ws_scheme") return web.is_secure ? "wss" : "ws";
   if (name == "ws_host") return web.advertise.empty() ? "" : html_text(web.told_host);
   if (name == "ws_port") return std::to_string(web.told_port);

@@ -51,13 +51,13 @@ void add_identity(json_text& out, const settings& server, const cluster_view& cl
 void add_limits(json_text& out, const settings& server) {
   out.add("max_connections", server.max_connections);
   out.add_unless_zero("max_subscriptions", server.max_subscriptions);
-  out.add("ping_interval", server.ping_interval);
+  out.add("ping_interval", server.ping_interval.count());
   out.add("ping_max", server.ping_max);
   out.add("http_host", server.http_host);
   out.add("http_port", server.http_port);
   out.add("http_base_path", server.http_base_path);
   out.add("https_port", server.tls.https_port);
-  out.add("auth_timeout", static_cast<double>(server.auth_timeout) / 1e9);
+  out.add("auth_timeout", seconds_of(server.auth_timeout));
   out.add("max_control_line", server.max_control_line);
   out.add("max_payload", server.max_payload);
   out.add("max_pending", server.max_pending);
@@ -104,9 +104,9 @@ void add_cluster(json_text& out, const snapshot& from) {
   if (from.cluster.is_on) {
     out.add("addr", from.cluster.host);
     out.add("cluster_port", from.cluster.port);
-    out.add("auth_timeout", static_cast<double>(from.server.cluster_auth_timeout) / 1e9);
+    out.add("auth_timeout", seconds_of(from.server.cluster_auth_timeout));
     add_list(out, "urls", from.cluster.urls);
-    out.add("tls_timeout", static_cast<double>(from.server.tls.route_timeout) / 1e9);
+    out.add("tls_timeout", seconds_of(from.server.tls.route_timeout));
     if (from.server.tls.is_on_routes) {
       out.add("tls_required", true);
       out.add("tls_verify", true);
@@ -122,13 +122,13 @@ void add_mqtt(json_text& out, const settings& server) {
     out.add_json(key, json);
 }
 
-void add_websocket(json_text& out, const websocket_settings& from) {
+void add_websocket(json_text& out, const protocol::plane::websocket_settings& from) {
   out.add_unless_empty("host", from.host);
   out.add_unless_zero("port", from.port);
   out.add_unless_empty("advertise", from.advertise);
   out.add_unless_empty("no_auth_user", from.no_auth_user);
-  out.add_unless_zero("handshake_timeout", from.handshake_timeout);
-  if (from.auth_timeout != 0) out.add("auth_timeout", static_cast<double>(from.auth_timeout) / 1e9);
+  out.add_unless_zero("handshake_timeout", from.handshake_timeout.count());
+  if (from.auth_timeout.count() != 0) out.add("auth_timeout", seconds_of(from.auth_timeout));
   if (from.no_tls) out.add("no_tls", true);
   if (from.tls_map) out.add("tls_map", true);
   add_list(out, "tls_pinned_certs", from.pins);
@@ -137,7 +137,8 @@ void add_websocket(json_text& out, const websocket_settings& from) {
   if (from.compression) out.add("compression", true);
 }
 
-void add_certificate_facts(json_text& out, const tls_settings& tls, std::string_view use) {
+void add_certificate_facts(json_text& out, const protocol::plane::tls_settings& tls,
+                           std::string_view use) {
   for (const std::string& each : tls.ocsp_peer_uses)
     if (each == use) out.add("tls_ocsp_peer_verify", true);
   add_certificate_expiry(out, tls, use);
@@ -184,8 +185,8 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   add_limits(out, from.server);
   add_listeners(out, from);
   add_engine_object(out, "jetstream", engine);
-  out.add("tls_timeout", static_cast<double>(from.server.tls.timeout) / 1e9);
-  out.add("write_deadline", from.server.write_deadline);
+  out.add("tls_timeout", seconds_of(from.server.tls.timeout));
+  out.add("write_deadline", from.server.write_deadline.count());
   add_write_timeout(out, from.server, "client");
   add_usage(out, from, engine);
   out.begin_object("http_req_stats");
@@ -193,7 +194,7 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   out.end_object();
   out.add("config_load_time", go_time(from.load_ns()));
   out.add_unless_empty("config_digest", from.server.config_digest);
-  protocol::add_labels(out, from.server.tags, from.server.metadata);
+  protocol::add_labels(out, from.server.server_tags, from.server.server_metadata);
   add_operators(out, from.server.operator_tokens);
   out.add_unless_empty("system_account", from.server.system_account);
   add_slow_consumer_stats(out, from, false);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/common/host_port.hh"
+#include "protocol/plane/settings.hh"
 
 #include <cstdint>
 #include <map>
@@ -9,21 +10,9 @@
 
 namespace wirebird::control {
 
-/// The block `gateway` of wirebird's configuration. Durations are in nanoseconds.
-struct gateway_settings {
-  std::string name;  ///< of this cluster; empty: the server has no gateways
-  std::string host;
-  std::uint64_t port = 0;
-  std::string advertise;
-  std::string url;  ///< `host:port` that other clusters dial
+/// The block `gateway` of wirebird's configuration.
+struct gateway_settings : protocol::plane::gateway_settings {
   std::map<std::string, std::vector<host_port>> remotes;
-  bool auth_required = false;
-  bool has_tls = false;
-  bool rejects_unknown = false;
-  std::uint64_t auth_timeout = 0;
-  std::uint64_t tls_timeout = 2'000'000'000;
-  std::uint64_t connect_retries = 0;
-  std::uint64_t backoff_max = 0;
 
   [[nodiscard]] static gateway_settings parse(const std::string& json);
 };

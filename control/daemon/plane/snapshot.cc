@@ -2,7 +2,6 @@
 
 #include "control/daemon/plane/older_accounts.hh"
 #include "control/daemon/plane/route_rows.hh"
-#include "protocol/plane/settings.hh"
 
 #include <algorithm>
 #include <charconv>
@@ -126,81 +125,10 @@ subscription_lists in_order(std::vector<std::string> texts) {
   return made;
 }
 
-tls_settings parse_tls(const std::string& json) {
-  tls_settings made;
-  namespace keys = protocol::plane::keys;
-  const auto wanted = {
-      keys::tls_required.into(made.is_required),
-      keys::tls_verify.into(made.verifies),
-      keys::tls_timeout.into(made.timeout),
-      keys::https_port.into(made.https_port),
-      keys::cluster_tls.into(made.is_on_routes),
-      keys::cluster_tls_timeout.into(made.route_timeout),
-      keys::certificate_expiries.into(made.expiries),
-      keys::ocsp_peer_uses.into(made.ocsp_peer_uses),
-      keys::ocsp_peer_cache.into(made.ocsp_peer_cache),
-  };
-  protocol::plane::read_settings(json, wanted);
-  return made;
-}
-
 }  // namespace
 
 settings settings::parse(const std::string& json) {
-  settings made;
-  namespace keys = protocol::plane::keys;
-  const auto wanted = {
-      keys::server_id.into(made.server_id),
-      keys::server_name.into(made.server_name),
-      keys::version.into(made.version),
-      keys::wirebird.into(made.wirebird),
-      keys::go.into(made.go),
-      keys::host.into(made.host),
-      keys::http_host.into(made.http_host),
-      keys::http_base_path.into(made.http_base_path),
-      keys::transport.into(made.transport),
-      keys::account.into(made.account),
-      keys::system_account.into(made.system_account),
-      keys::services_account.into(made.services_account),
-      keys::proto.into(made.proto),
-      keys::port.into(made.port),
-      keys::http_port.into(made.http_port),
-      keys::workers.into(made.workers),
-      keys::pid.into(made.pid),
-      keys::start_ns.into(made.start_ns),
-      keys::start_wall_ns.into(made.start_wall_ns),
-      keys::load_ns.into(made.load_ns),
-      keys::max_connections.into(made.max_connections),
-      keys::max_subscriptions.into(made.max_subscriptions),
-      keys::mqtt_host.into(made.mqtt_host),
-      keys::mqtt_port.into(made.mqtt_port),
-      keys::mqtt_options.into(made.mqtt_options),
-      keys::ping_interval.into(made.ping_interval),
-      keys::ping_max.into(made.ping_max),
-      keys::max_control_line.into(made.max_control_line),
-      keys::max_payload.into(made.max_payload),
-      keys::max_pending.into(made.max_pending),
-      keys::write_deadline.into(made.write_deadline),
-      keys::auth_required.into(made.auth_required),
-      keys::auth_timeout.into(made.auth_timeout),
-      keys::cluster_auth_timeout.into(made.cluster_auth_timeout),
-      keys::lame_duck.into(made.lame_duck),
-      keys::connect_urls.into(made.connect_urls),
-      keys::monitor_allow.into(made.monitor_allow),
-      keys::tags.into(made.tags),
-      keys::metadata.into(made.metadata),
-      keys::config_digest.into(made.config_digest),
-      keys::write_timeouts.into(made.write_timeouts),
-      keys::trusted_proxies.into(made.trusted_proxies),
-      keys::git_commit.into(made.git_commit),
-      keys::max_closed_clients.into(made.max_closed_clients),
-      keys::operator_tokens.into(made.operator_tokens),
-  };
-  protocol::plane::read_settings(json, wanted);
-  made.tls = parse_tls(json);
-  made.websocket = websocket_settings::parse(json);
-  made.engine = engine_settings::parse(json);
-  return made;
+  return protocol::plane::read_settings<settings>(json);
 }
 
 std::int64_t snapshot::wall_ns(std::int64_t monotonic_ns) const noexcept {

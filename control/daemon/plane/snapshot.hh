@@ -3,13 +3,12 @@
 #include "control/daemon/plane/account_directory.hh"
 #include "control/daemon/plane/cluster_view.hh"
 #include "control/daemon/plane/discovery_view.hh"
-#include "control/daemon/plane/engine_settings.hh"
 #include "control/daemon/plane/events.hh"
 #include "control/daemon/plane/latency.hh"
 #include "control/daemon/plane/memory_view.hh"
 #include "control/daemon/plane/rows_wanted.hh"
-#include "control/daemon/plane/websocket_settings.hh"
 #include "protocol/plane/memory_layout.hh"
+#include "protocol/plane/settings.hh"
 #include "protocol/plane/traffic_layout.hh"
 
 #include <cstdint>
@@ -38,50 +37,12 @@ struct sample;
   return row.speaks == protocol::plane::client_protocol::websocket ? "websocket" : "nats";
 }
 
-/// Times in ns.
-struct tls_settings {
-  bool is_required = false, verifies = false, is_on_routes = false;
-  std::uint64_t https_port = 0, timeout = 2'000'000'000, route_timeout = 2'000'000'000;
-  std::vector<std::string> expiries;  ///< as keys::certificate_expiries says
-  std::vector<std::string> ocsp_peer_uses;
-  std::string ocsp_peer_cache;
-};
+[[nodiscard]] inline double seconds_of(std::chrono::duration<double> length) noexcept {
+  return length.count();
+}
 
-/// The server's identity and options; see control/server/control_link/settings_text.
-struct settings {
-  std::string server_id, server_name, version, wirebird, go, host, http_host, http_base_path,
-      transport;
-  std::string account = "$G";  ///< see older_accounts.hh
-  std::string system_account = "$SYS";
-  std::string services_account;  ///< of the catalogue and the HTTP gateway; empty: they are off
-  std::int64_t proto = 1;
-  std::uint64_t port = 0, http_port = 0, workers = 1, pid = 0, start_ns = 0, start_wall_ns = 0,
-                load_ns = 0;
-  std::uint64_t max_connections = 0, max_subscriptions = 0, ping_interval = 0, ping_max = 0,
-                max_control_line = 0, max_payload = 0, max_pending = 0, write_deadline = 0,
-                auth_timeout = 0, cluster_auth_timeout = 2'000'000'000;
-  bool auth_required = false;
-  tls_settings tls;
-  bool lame_duck = false;  ///< accepts no clients and closes the existing ones
-  std::vector<std::string> connect_urls;
-  websocket_settings websocket;
-  std::string mqtt_host, mqtt_options;
-  std::uint64_t mqtt_port = 0;
-  engine_settings engine;
-  std::vector<std::string> monitor_allow;
-  std::vector<std::string> tags;
-  std::vector<std::string> metadata;  ///< keys and values in turns
-  std::string config_digest;
-  std::vector<std::string> operator_tokens;
-  std::vector<std::string> write_timeouts;  ///< as keys::write_timeouts says
-  std::vector<std::string> trusted_proxies;
-  std::string git_commit;
-  std::uint64_t max_closed_clients = 10'000;  ///< of all workers together
-
-  /// The name on routes and in the system account.
-  [[nodiscard]] const std::string& peer_name() const noexcept {
-    return engine.peer_name.empty() ? server_name : engine.peer_name;
-  }
+/// The server's identity and options.
+struct settings : protocol::plane::server_settings {
   /// Members that are missing or malformed keep their defaults.
   [[nodiscard]] static settings parse(const std::string& json);
 };
@@ -166,7 +127,7 @@ struct snapshot {
   bool is_engine_silent = false;
 
   [[nodiscard]] bool is_engine_down() const noexcept {
-    return server.engine.is_on && (server.engine.id.empty() || is_engine_silent);
+    return server.engine.is_on() && (server.engine.id.empty() || is_engine_silent);
   }
 
   /// `on_progress`: called after each worker's rows, because copying many takes time.

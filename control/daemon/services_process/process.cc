@@ -33,8 +33,8 @@ namespace {
 
 services_settings within_open_files(services_settings wanted) {
   constexpr std::size_t files_per_client = 3;  // its own, one to a service, and an unused one
-  wanted.max_connections =
-      std::min(wanted.max_connections, connections_each(files_per_client, SIZE_MAX));
+  wanted.max_connections = static_cast<std::uint32_t>(
+      std::min<std::size_t>(wanted.max_connections, connections_each(files_per_client, SIZE_MAX)));
   return wanted;
 }
 

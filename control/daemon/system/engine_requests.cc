@@ -6,7 +6,8 @@
 namespace wirebird::control {
 
 engine_requests::engine_requests(boost::asio::io_context& loop, const std::string& server_id,
-                                 std::function<engine_settings()> engine, system_publisher publish)
+                                 std::function<protocol::plane::engine_settings()> engine,
+                                 system_publisher publish)
     : loop_(loop),
       inbox_("_INBOX." + server_id + ".engine."),
       own_jsz_subject_("$SYS.REQ.SERVER." + server_id + ".JSZ"),
@@ -18,7 +19,7 @@ engine_requests::engine_requests(boost::asio::io_context& loop, const std::strin
 }
 
 void engine_requests::ask(std::shared_ptr<engine_query> asked, std::function<void()> done) {
-  const engine_settings engine = engine_();
+  const protocol::plane::engine_settings engine = engine_();
   if (asked->is_optional && is_silent()) return done();
   const std::string& id = engine.id;
   const std::string inbox = inbox_ + std::to_string(next_number_++);
@@ -51,7 +52,7 @@ bool engine_requests::on_message(const broker_client::message& one) {
   }
   if (!one.subject.ends_with(".JSZ") || one.body.size() > broker_client::request_bytes_max)
     return false;
-  if (one.subject != own_jsz_subject_) return engine_().is_on;  // the engine has got it, too
+  if (one.subject != own_jsz_subject_) return engine_().is_on();  // the engine has got it, too
   const std::string id = engine_().id;
   return !id.empty() && publish_("$SYS.REQ.SERVER." + id + ".JSZ", one.body, one.reply);
 }

@@ -21,7 +21,7 @@ namespace wirebird::control {
 class engine_requests {
  public:
   engine_requests(boost::asio::io_context&, const std::string& server_id,
-                  std::function<engine_settings()>, system_publisher);
+                  std::function<protocol::plane::engine_settings()>, system_publisher);
 
   /// The pattern of its inboxes.
   [[nodiscard]] std::string subject() const { return inbox_ + "*"; }
@@ -49,7 +49,7 @@ class engine_requests {
   boost::asio::io_context& loop_;
   std::string inbox_;
   std::string own_jsz_subject_;
-  std::function<engine_settings()> engine_;
+  std::function<protocol::plane::engine_settings()> engine_;
   system_publisher publish_;
   std::map<std::string, waiting> waiting_;  ///< by inbox
   std::uint64_t next_number_;

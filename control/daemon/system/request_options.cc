@@ -147,7 +147,7 @@ std::string request_options::read(std::string_view kind, std::string_view body) 
 
 bool request_options::names(const snapshot& server) const {
   const auto has_tag = [&server](const std::string& tag) {
-    return std::ranges::count(server.server.tags, normalised_tag(tag), normalised_tag) > 0;
+    return std::ranges::count(server.server.server_tags, normalised_tag(tag), normalised_tag) > 0;
   };
   const auto matches = [this](const std::string& own, const std::string& wanted) {
     return wanted.empty() || (is_exact_ ? own == wanted : own.find(wanted) != std::string::npos);

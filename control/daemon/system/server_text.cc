@@ -42,8 +42,8 @@ void add_route_figures(json_text& out, const snapshot& from) {
 }
 
 bool shows_jetstream(const snapshot& from, audience to) {
-  const engine_settings& engine = from.server.engine;
-  return engine.is_on &&
+  const protocol::plane::engine_settings& engine = from.server.engine;
+  return engine.is_on() &&
          (to != audience::servers_with_and_without_storage || engine.peer_name.empty());
 }
 
@@ -52,7 +52,7 @@ bool shows_jetstream(const snapshot& from, audience to) {
 /// enough in the second case, because they might be half of a cluster.
 bool expects_one_too_many(const snapshot& from) {
   const cluster_view& cluster = from.cluster;
-  if (!from.server.engine.is_on || !cluster.is_complete) return false;
+  if (!from.server.engine.is_on() || !cluster.is_complete) return false;
   const std::size_t servers = cluster.routes.size() + 1;
   if (servers > 2) return cluster.urls.size() == servers + 1;
   return servers == 2 && !from.discovery.empty() && cluster.urls.size() <= servers &&
@@ -83,8 +83,8 @@ std::string server_message(const snapshot& from, std::uint64_t number, audience 
                                   .cluster = from.cluster.name,
                                   .domain = own.engine.domain,
                                   .version = own.version,
-                                  .tags = own.tags,
-                                  .metadata = own.metadata,
+                                  .tags = own.server_tags,
+                                  .metadata = own.server_metadata,
                                   .has_jetstream = shows_jetstream(from, to)},
                                  go_time(from.now_ns), number);
 }
@@ -138,7 +138,7 @@ std::string statsz_message(const snapshot& from, std::uint64_t number, std::size
   add_route_figures(out, from);
   add_gateway_statistics(out, from);
   out.add("active_servers", servers);
-  if (from.server.engine.is_on && (to == audience::requester || !is_broker))
+  if (from.server.engine.is_on() && (to == audience::requester || !is_broker))
     add_engine_statistics(out, varz);
   out.add("gomaxprocs", from.server.workers);
   out.end_object();

@@ -29,7 +29,7 @@ struct server_access {
   std::function<std::vector<std::string>()> peers;
   bool has_gateways = false;  ///< so servers count that are no peers
   /// Not set without a storage engine.
-  std::function<engine_settings()> engine{};
+  std::function<protocol::plane::engine_settings()> engine{};
   /// Sends a packet to wirebird. returns: false if the link is full.
   std::function<bool(std::string_view packet)> send;
 };

@@ -27,28 +27,22 @@ std::string routed_reply_prefix(const config::options& options, std::string_view
          routed_reply_hash(server_id) + ".";
 }
 
-void add_gateway_settings(protocol::plane::settings_writer& text, const config::options& options,
-                          std::uint16_t port) {
-  namespace names = protocol::plane::keys;
-  const auto ns = [](duration value) { return static_cast<std::uint64_t>(value.count()); };
+protocol::plane::gateway_settings gateway_settings_of(const config::options& options,
+                                                      std::uint16_t port) {
   const config::gateway_options& from = options.gateways;
-  std::vector<std::string> remotes;
+  protocol::plane::gateway_settings made{static_cast<const protocol::plane::gateway_block&>(from)};
   for (const config::remote_gateway& each : from.remotes)
     for (const config::route_url& one : each.urls)
-      remotes.insert(remotes.end(), {each.name, config::join_host_port(one.host, one.port)});
-  text.set(names::gateway_name, from.name);
-  text.set(names::gateway_host, from.host);
-  text.set(names::gateway_port, std::uint64_t{port});
-  text.set(names::gateway_advertise, from.advertise);
-  text.set(names::gateway_url, own_gateway_url(options, port));
-  text.set(names::gateway_remotes, remotes);
-  text.set(names::gateway_auth_required, !from.user.empty());
-  text.set(names::gateway_auth_timeout, ns(from.login_time()));
-  text.set(names::gateway_tls, from.tls.has_value());
-  if (from.tls) text.set(names::gateway_tls_timeout, ns(from.tls->rules.timeout));
-  text.set(names::gateway_rejects_unknown, from.rejects_unknown);
-  text.set(names::gateway_connect_retries, std::uint64_t{from.connect_retries});
-  text.set(names::gateway_backoff_max, ns(from.backoff_max));
+      made.remote_urls.insert(made.remote_urls.end(),
+                              {each.name, config::join_host_port(one.host, one.port)});
+  made.host = from.host;
+  made.port = port;
+  made.url = own_gateway_url(options, port);
+  made.auth_required = !from.user.empty();
+  made.auth_timeout = from.login_time();
+  made.has_tls = from.tls.has_value();
+  if (from.tls) made.tls_timeout = from.tls->rules.timeout;
+  return made;
 }
 
 void gateway_policy::use(const config::gateway_options& next) {

@@ -18,8 +18,8 @@ namespace wirebird::agent {
 /// returns: `_GR_.CLUSTER.SERVER.` of this server; empty without gateways.
 [[nodiscard]] std::string routed_reply_prefix(const config::options&, std::string_view server_id);
 /// For wirebird-control. `port`: of the listener.
-void add_gateway_settings(protocol::plane::settings_writer&, const config::options&,
-                          std::uint16_t port);
+[[nodiscard]] protocol::plane::gateway_settings gateway_settings_of(const config::options&,
+                                                                    std::uint16_t port);
 
 /// The logins and limits of gateways. Main thread.
 class gateway_policy final : public link_policy {

@@ -93,46 +93,37 @@ std::shared_ptr<const broker::leaf_rules> leaf_rules_of(const config::options& o
   return made;
 }
 
-void add_leaf_settings(protocol::plane::settings_writer& text, const config::options& options,
-                       std::uint16_t port) {
-  namespace names = protocol::plane::keys;
-  const auto ns = [](duration value) { return static_cast<std::uint64_t>(value.count()); };
+protocol::plane::leaf_settings leaf_settings_of(const config::options& options,
+                                                std::uint16_t port) {
   const config::leaf_options& from = options.leaf;
-  text.set(names::leaf_is_on, true);
-  text.set(names::leaf_reconnect, ns(from.reconnect));
+  protocol::plane::leaf_settings made{static_cast<const protocol::plane::leaf_block&>(from)};
+  made.is_on = true;
   if (port != 0) {
-    text.set(names::leaf_host, from.host);
-    text.set(names::leaf_port, std::uint64_t{port});
-    text.set(names::leaf_auth_timeout, ns(from.login_time()));
-    text.set(names::leaf_tls_timeout,
-             ns(from.tls ? from.tls->rules.timeout : tls::default_timeout));
-    text.set(names::leaf_tls, from.tls.has_value());
-    text.set(names::leaf_tls_verify, from.tls && from.tls->rules.verifies_clients);
-    if (!from.no_advertise)
-      text.set(names::leafnode_urls, std::vector{own_leaf_url(options, port)});
+    made.host = from.host;
+    made.port = port;
+    made.auth_timeout = from.login_time();
+    made.tls_timeout = from.tls ? from.tls->rules.timeout : tls::default_timeout;
+    made.has_tls = from.tls.has_value();
+    made.tls_verifies = from.tls && from.tls->rules.verifies_clients;
+    if (!from.no_advertise) made.urls = std::vector{own_leaf_url(options, port)};
   }
-  std::vector<std::string> accounts, urls, imports, exports, flags, proxies;
   for (const config::remote_hub& each : from.remotes) {
     if (each.is_disabled) continue;
     const auto add = [&each](std::vector<std::string>& to, const std::string& value) {
       to.insert(to.end(), {each.key, value});
     };
-    add(accounts, each.account);
+    add(made.remote_accounts, each.account);
     for (const config::route_url& one : each.urls)
-      add(urls, config::join_host_port(one.host, one.port));
-    for (const std::string& one : each.denied_imports) add(imports, one);
-    for (const std::string& one : each.denied_exports) add(exports, one);
-    if (each.is_ordered) add(flags, "no_randomize");
-    if (each.ignores_gossip) add(flags, "ignore_discovered_servers");
+      add(made.remote_urls, config::join_host_port(one.host, one.port));
+    for (const std::string& one : each.denied_imports) add(made.denied_imports, one);
+    for (const std::string& one : each.denied_exports) add(made.denied_exports, one);
+    if (each.is_ordered) add(made.remote_flags, "no_randomize");
+    if (each.ignores_gossip) add(made.remote_flags, "ignore_discovered_servers");
     if (each.proxy)
-      add(proxies, config::join_host_port(each.proxy->address.host, each.proxy->address.port));
+      add(made.remote_proxies,
+          config::join_host_port(each.proxy->address.host, each.proxy->address.port));
   }
-  text.set(names::leaf_remote_accounts, accounts);
-  text.set(names::leaf_remote_urls, urls);
-  text.set(names::leaf_denied_imports, imports);
-  text.set(names::leaf_denied_exports, exports);
-  text.set(names::leaf_remote_flags, flags);
-  text.set(names::leaf_remote_proxies, proxies);
+  return made;
 }
 
 /// A URL from gossip has the login of the first configured URL that has one.

@@ -18,8 +18,8 @@ namespace wirebird::agent {
 [[nodiscard]] std::shared_ptr<const broker::leaf_rules> leaf_rules_of(
     const config::options&, const broker::login_rules& of_clients);
 /// For wirebird-control. `port`: of the listener; 0 without one.
-void add_leaf_settings(protocol::plane::settings_writer&, const config::options&,
-                       std::uint16_t port);
+[[nodiscard]] protocol::plane::leaf_settings leaf_settings_of(const config::options&,
+                                                              std::uint16_t port);
 
 /// The secrets of dialled leaf connections. Accepted ones never reach the registry. Main thread.
 class leaf_policy final : public link_policy {

@@ -8,6 +8,7 @@
 #include "control/server/network/mqtt_listener.hh"
 #include "control/server/network/sha256.hh"
 #include "dataplane/tls/crypto/context.hh"
+#include "protocol/json_writer.hh"
 #include "protocol/plane/settings.hh"
 
 #include <algorithm>
@@ -25,7 +26,13 @@ namespace wirebird::agent {
 
 namespace {
 
-namespace keys = protocol::plane::keys;
+namespace plane = protocol::plane;
+
+/// The part of a block of options that wirebird-control gets unchanged.
+template <typename Block>
+const Block& shared(const Block& of) noexcept {
+  return of;
+}
 
 std::vector<std::string> subjects_of(const std::vector<auth::subject_rule>& rules) {
   std::vector<std::string> subjects;
@@ -78,15 +85,11 @@ std::vector<std::string> certificate_expiries_of(const config::options& options)
   return texts;
 }
 
-void add_ocsp_settings(protocol::plane::settings_writer& text, const config::options& options,
-                       const std::string& cache) {
-  std::vector<std::string> uses;
+void add_ocsp_settings(plane::server_settings& made, const config::options& options) {
   for (const auto& [use, block] :
        {std::pair{"client", &options.tls}, std::pair{"leaf", &options.leaf.tls},
         std::pair{"websocket", &options.websocket.tls}, std::pair{"mqtt", &options.mqtt.tls}})
-    if (*block && (*block)->checks_revocation()) uses.emplace_back(use);
-  if (!uses.empty()) text.set(keys::ocsp_peer_uses, uses);
-  if (!cache.empty()) text.set(keys::ocsp_peer_cache, cache);
+    if (*block && (*block)->checks_revocation()) made.tls.ocsp_peer_uses.emplace_back(use);
 }
 
 /// The account that the catalogue's login leads to.
@@ -100,151 +103,85 @@ std::string services_account(const config::options& options) {
 }
 
 /// No secrets: the agent adds the password of a route.
-void add_cluster(protocol::plane::settings_writer& text, const config::cluster_options& from,
-                 const other_listeners& listens) {
-  const auto ns = [](duration value) { return static_cast<std::uint64_t>(value.count()); };
-  std::vector<std::string> routes;
+plane::cluster_settings cluster_settings_of(const config::cluster_options& from,
+                                            const other_listeners& listens) {
+  plane::cluster_settings made{shared<plane::cluster_block>(from)};
   for (const config::route_url& each : from.routes)
-    routes.push_back(config::join_host_port(each.host, each.port));
-  const bool is_drawn = from.name.empty();
-  text.set(keys::cluster_name, is_drawn ? listens.drawn_cluster_name : from.name);
-  text.set(keys::cluster_dynamic, is_drawn);
-  text.set(keys::cluster_host, from.host);
-  text.set(keys::cluster_port, std::uint64_t{listens.port_of(protocol::link_kind::route)});
-  text.set(keys::cluster_advertise, from.advertise);
-  text.set(keys::cluster_routes, routes);
-  text.set(keys::cluster_auth_required, !from.user.empty());
-  text.set(keys::cluster_auth_timeout, ns(from.auth_timeout));
-  text.set(keys::cluster_tls, from.tls.has_value());
-  if (from.tls) text.set(keys::cluster_tls_timeout, ns(from.tls->rules.timeout));
-  text.set(keys::cluster_import_allow, subjects_of(from.imports.allow));
-  text.set(keys::cluster_import_deny, subjects_of(from.imports.deny));
-  text.set(keys::cluster_export_allow, subjects_of(from.exports.allow));
-  text.set(keys::cluster_export_deny, subjects_of(from.exports.deny));
-  text.set(keys::cluster_no_advertise, from.no_advertise);
-  text.set(keys::cluster_leaf_origins, true);
-  text.set(keys::cluster_connect_retries, std::uint64_t{from.connect_retries});
-  text.set(keys::cluster_backoff_max, ns(from.backoff_max));
+    made.route_urls.push_back(config::join_host_port(each.host, each.port));
+  made.is_dynamic = from.name.empty();
+  if (made.is_dynamic) made.name = listens.drawn_cluster_name;
+  made.host = from.host;
+  made.port = listens.port_of(protocol::link_kind::route);
+  made.auth_required = !from.user.empty();
+  made.import_allow = subjects_of(from.imports.allow);
+  made.import_deny = subjects_of(from.imports.deny);
+  made.export_allow = subjects_of(from.exports.allow);
+  made.export_deny = subjects_of(from.exports.deny);
+  made.has_leaf_origins = true;
+  return made;
 }
 
-void add_websocket(protocol::plane::settings_writer& text, const config::options& options,
+void add_websocket(plane::websocket_settings& made, const config::options& options,
                    const protocol::websocket_info& told) {
-  const auto ns = [](duration value) { return static_cast<std::uint64_t>(value.count()); };
   const config::websocket_options& from = options.websocket;
   const auth::listener_logins& logins = options.authorization.over_websocket;
-  text.set(keys::websocket_host, from.host);
-  text.set(keys::websocket_port, std::uint64_t{told.listen_port});
-  text.set(keys::websocket_advertise, from.advertise);
-  text.set(keys::websocket_told_host, told.host);
-  text.set(keys::websocket_told_port, std::uint64_t{told.port});
-  text.set(keys::websocket_urls, own_websocket_urls(options, told));
-  text.set(keys::websocket_no_auth_user, logins.no_auth_user);
-  text.set(keys::websocket_handshake_timeout, ns(from.handshake_timeout));
-  text.set(keys::websocket_auth_timeout, ns(logins.timeout));
-  text.set(keys::websocket_is_secure, told.is_secure);
-  text.set(keys::websocket_no_tls, from.no_tls);
-  text.set(keys::websocket_same_origin, from.same_origin);
-  text.set(keys::websocket_allowed_origins, from.allowed_origins);
-  text.set(keys::websocket_compression, from.compression);
+  made = {shared<plane::websocket_block>(from)};
+  made.host = from.host;
+  made.port = told.listen_port;
+  made.told_host = told.host;
+  made.told_port = told.port;
+  made.urls = own_websocket_urls(options, told);
+  made.no_auth_user = logins.no_auth_user;
+  made.auth_timeout = logins.timeout;
+  made.is_secure = told.is_secure;
   if (!from.tls) return;
-  text.set(keys::websocket_tls_map, from.tls->maps_users);
-  text.set(keys::websocket_pins, from.tls->rules.pins);
-}
-
-void add_discovery(protocol::plane::settings_writer& text, const config::discovery_options& from) {
-  text.set(keys::discovery_dns, from.dns);
-  text.set(keys::discovery_dns_server, from.dns_server);
-  text.set(keys::discovery_etcd, from.etcd);
-  text.set(keys::discovery_etcd_user, from.etcd_user);
-  text.set(keys::discovery_etcd_password_file, from.etcd_password_file);
-  text.set(keys::discovery_consul, from.consul);
-  text.set(keys::discovery_consul_token_file, from.consul_token_file);
-  text.set(keys::discovery_etcd_ca_file, from.etcd_ca_file);
-  text.set(keys::discovery_etcd_cert_file, from.etcd_cert_file);
-  text.set(keys::discovery_etcd_key_file, from.etcd_key_file);
-  text.set(keys::discovery_consul_ca_file, from.consul_ca_file);
-  text.set(keys::discovery_consul_cert_file, from.consul_cert_file);
-  text.set(keys::discovery_consul_key_file, from.consul_key_file);
-  text.set(keys::discovery_service, from.service);
-  text.set(keys::discovery_ttl, static_cast<std::uint64_t>(from.ttl.count()));
-}
-
-void add_services(protocol::plane::settings_writer& text, const config::options& options) {
-  const config::services_options& from = options.services;
-  text.set(keys::services_account, services_account(options));
-  text.set(keys::services, true);
-  text.set(keys::services_gateway, from.gateway.has_value());
-  text.set(keys::services_user, from.user);
-  text.set(keys::services_password_file, from.password_file);
-  text.set(keys::services_token_file, from.token_file);
-  text.set(keys::services_timeout, static_cast<std::uint64_t>(from.timeout.count()));
-  text.set(keys::services_max_body, std::uint64_t{from.max_body});
-  text.set(keys::services_max_connections, std::uint64_t{from.max_connections});
-  text.set(keys::services_max_requests, std::uint64_t{from.max_requests});
-  text.set(keys::services_max_memory, from.max_memory);
-  text.set(keys::services_proxy_allow, from.proxy_allow);
-  text.set(keys::services_cors_origins, from.cors_origins);
-  text.set(keys::services_prefix, from.prefix);
-  text.set(keys::services_header_names, from.header_names);
-  text.set(keys::services_utf8_headers, from.utf8_headers);
-  text.set(keys::services_route_prereleases, from.route_prereleases);
-  text.set(keys::services_keep_cookie_paths, from.keep_cookie_paths);
-  text.set(keys::services_keep_redirect_urls, from.keep_redirect_urls);
-  text.set(keys::services_no_via, from.no_via);
-}
-
-void add_mqtt(protocol::plane::settings_writer& text, const config::options& options,
-              const protocol::server_info& identity) {
-  text.set(keys::mqtt_host, identity.mqtt_host);
-  text.set(keys::mqtt_port, std::uint64_t{identity.mqtt_port});
-  text.set(keys::mqtt_options, mqtt_options_json(options.mqtt));
-}
-
-void add_engine(protocol::plane::settings_writer& text, const engine_status& engine) {
-  text.set(keys::engine_version, engine.version);
-  text.set(keys::engine_id, engine.id);
-  text.set(keys::engine_restarts, engine.restarts);
-  text.set(keys::engine_disk_full, engine.is_disk_full);
-  if (!engine.peer_name.empty()) text.set(keys::peer_name, engine.peer_name);
+  made.tls_map = from.tls->maps_users;
+  made.pins = from.tls->rules.pins;
 }
 
 /// What only monitoring reads.
-void add_shown_options(protocol::plane::settings_writer& text, const config::options& options) {
-  text.set(keys::git_commit, options.commit);
-  text.set(keys::max_closed_clients, std::uint64_t{options.limits.max_closed_clients});
-  text.set(keys::write_timeouts, std::vector<std::string>{"client", options.limits.write_timeout,
-                                                          "cluster", options.cluster.write_timeout,
-                                                          "gateway", options.gateways.write_timeout,
-                                                          "leaf", options.leaf.write_timeout});
-  std::vector<std::string> proxies;
-  proxies.reserve(options.authorization.proxies.size());
-  for (const auto& each : options.authorization.proxies) proxies.push_back(each->text);
-  text.set(keys::trusted_proxies, proxies);
-  text.set(keys::operator_tokens, operator_tokens_of(options.operators));
+void add_shown_options(plane::server_settings& made, const config::options& options) {
+  made.git_commit = options.commit;
+  made.max_closed_clients = options.limits.max_closed_clients;
+  made.write_timeouts = std::vector<std::string>{
+      "client",  options.limits.write_timeout,   "cluster", options.cluster.write_timeout,
+      "gateway", options.gateways.write_timeout, "leaf",    options.leaf.write_timeout};
+  for (const auto& each : options.authorization.proxies) made.trusted_proxies.push_back(each->text);
+  made.cluster_auth_timeout = options.cluster.auth_timeout;
+  made.tls.is_on_routes = options.cluster.port && options.cluster.tls;
+  if (options.cluster.tls) made.tls.route_timeout = options.cluster.tls->rules.timeout;
+  made.operator_tokens = operator_tokens_of(options.operators);
 }
 
-void add_links(protocol::plane::settings_writer& text, const config::options& options,
+void add_links(protocol::json_text& text, const config::options& options,
                const protocol::server_info& identity, const other_listeners& listens) {
-  if (listens.port_of(protocol::link_kind::route) != 0 || options.leaf.is_on()) {
-    text.set(keys::cluster_connect_reports, std::uint64_t{options.cluster.connect_reports});
-    text.set(keys::cluster_reconnect_reports, std::uint64_t{options.cluster.reconnect_reports});
-  }
+  plane::cluster_settings cluster;
   if (listens.port_of(protocol::link_kind::route) != 0) {
-    add_cluster(text, options.cluster, listens);
-    text.set(keys::client_urls, own_client_urls(options, identity));
-    if (options.discovery.is_on()) {
-      add_discovery(text, options.discovery);
-      // Not what clients are told: that may be the address of a load balancer.
-      text.set(keys::discovery_hosts, registered_hosts(options, identity));
-      text.set(keys::discovery_client_host, options.host);
-      text.set(keys::discovery_client_port,
-               std::uint64_t{options.port == 0 ? identity.port : options.port});
-    }
+    cluster = cluster_settings_of(options.cluster, listens);
+    cluster.client_urls = own_client_urls(options, identity);
+  } else if (options.leaf.is_on()) {
+    cluster.connect_reports = options.cluster.connect_reports;
+    cluster.reconnect_reports = options.cluster.reconnect_reports;
+  }
+  write_settings(text, cluster);
+  if (cluster.port != 0 && options.discovery.is_on()) {
+    write_settings(text, shared<plane::discovery_block>(options.discovery));
+    // Not the advertised address, which may be that of a load balancer.
+    write_settings(text,
+                   plane::discovery_addresses{registered_hosts(options, identity), options.host,
+                                              options.port == 0 ? identity.port : options.port});
   }
   if (options.gateways.is_on())
-    add_gateway_settings(text, options, listens.port_of(protocol::link_kind::gateway));
+    write_settings(text,
+                   gateway_settings_of(options, listens.port_of(protocol::link_kind::gateway)));
   if (options.leaf.is_on())
-    add_leaf_settings(text, options, listens.port_of(protocol::link_kind::leaf));
+    write_settings(text, leaf_settings_of(options, listens.port_of(protocol::link_kind::leaf)));
+}
+
+plane::services_settings services_settings_of(const config::options& options) {
+  const config::services_options& from = options.services;
+  return {shared<plane::services_block>(from), true, from.gateway.has_value(),
+          from.proxy_protocol ? options.proxy_protocol_trusted : plane::text_list()};
 }
 
 }  // namespace
@@ -252,65 +189,67 @@ void add_links(protocol::plane::settings_writer& text, const config::options& op
 std::string settings_text(const config::options& options, const protocol::server_info& identity,
                           const broker::options& rules, const other_listeners& listens,
                           const server_times& times, std::size_t workers) {
-  const auto number = [](auto value) { return static_cast<std::uint64_t>(value); };
-  protocol::plane::settings_writer text;
-  text.set(keys::server_id, identity.server_id);
-  text.set(keys::server_name, identity.server_name);
-  text.set(keys::version, identity.version);
-  text.set(keys::wirebird, identity.wirebird_version);
-  text.set(keys::proto, std::int64_t{identity.proto});
-  text.set(keys::go, identity.go);
-  text.set(keys::host, identity.host);
-  text.set(keys::port, number(identity.port));
-  std::string account(accounts::global_name);
+  plane::server_settings made{shared<plane::server_block>(options)};
+  made.server_id = identity.server_id;
+  made.server_name = identity.server_name;
+  made.version = identity.version;
+  made.wirebird = identity.wirebird_version;
+  made.proto = identity.proto;
+  made.go = identity.go;
+  made.host = identity.host;
+  made.port = identity.port;
   for (const auth::user& each : options.authorization.users)
-    if (!each.account.empty() && each.account != options.system_account) account = each.account;
-  text.set(keys::account, account);
-  text.set(keys::system_account, options.system_account);
-  text.set(keys::auth_required, identity.auth_required);
-  text.set(keys::auth_timeout, number(rules.login.timeout.count()));
-  text.set(keys::tls_required, identity.tls_required);
-  text.set(keys::tls_verify, identity.tls_verify);
-  if (options.tls) text.set(keys::tls_timeout, number(options.tls->rules.timeout.count()));
-  text.set(keys::certificate_expiries, certificate_expiries_of(options));
-  add_ocsp_settings(text, options, listens.ocsp_cache);
-  text.set(keys::lame_duck, identity.ldm);
-  text.set(keys::connect_urls, identity.connect_urls);
-  if (options.websocket.port) add_websocket(text, options, identity.websocket);
-  if (identity.mqtt_port != 0) add_mqtt(text, options, identity);
-  text.set(keys::max_connections, number(rules.max_connections));
+    if (!each.account.empty() && each.account != options.system_account)
+      made.account = each.account;
+  made.auth_required = identity.auth_required;
+  made.auth_timeout = rules.login.timeout;
+  made.tls.is_required = identity.tls_required;
+  made.tls.verifies = identity.tls_verify;
+  if (options.tls) made.tls.timeout = options.tls->rules.timeout;
+  made.tls.expiries = certificate_expiries_of(options);
+  add_ocsp_settings(made, options);
+  made.tls.ocsp_peer_cache = listens.ocsp_cache;
+  made.lame_duck = identity.ldm;
+  made.connect_urls = identity.connect_urls;
+  if (options.websocket.port) add_websocket(made.websocket, options, identity.websocket);
+  if (identity.mqtt_port != 0) {
+    made.mqtt_host = identity.mqtt_host;
+    made.mqtt_port = identity.mqtt_port;
+    made.mqtt_options = mqtt_options_json(options.mqtt);
+  }
+  made.max_connections = rules.max_connections;
   const bool limits_subscriptions = rules.max_subscriptions != UINT32_MAX;
-  text.set(keys::max_subscriptions, number(limits_subscriptions ? rules.max_subscriptions : 0));
-  text.set(keys::ping_interval, number(rules.ping_interval.count()));
-  text.set(keys::ping_max, number(rules.ping_max));
-  text.set(keys::http_host, listens.http_host);
-  text.set(options.monitor.tls ? keys::https_port : keys::http_port, number(listens.http_port));
+  made.max_subscriptions = limits_subscriptions ? rules.max_subscriptions : 0;
+  made.ping_interval = rules.ping_interval;
+  made.ping_max = rules.ping_max;
+  made.http_host = listens.http_host;
+  (options.monitor.tls ? made.tls.https_port : made.http_port) = listens.http_port;
   const std::string& base = options.monitor.base_path;
-  text.set(keys::http_base_path, base == "/" ? "" : base);
-  text.set(keys::max_control_line, number(rules.limits.max_control_line));
-  text.set(keys::max_payload, number(rules.limits.max_payload));
-  text.set(keys::max_pending, rules.max_pending);
-  text.set(keys::write_deadline, number(rules.write_deadline.count()));
-  text.set(keys::start_ns, times.start_ns);
-  text.set(keys::start_wall_ns, times.start_wall_ns);
-  text.set(keys::load_ns, times.load_ns);
-  text.set(keys::client_advertise, options.client_advertise);
-  text.set(keys::headers, rules.headers);
-  text.set(keys::tags, options.server_tags);
-  text.set(keys::metadata, options.server_metadata);
-  if (!options.config_file.empty()) text.set(keys::config_digest, digest_of(options));
-  add_shown_options(text, options);
-  text.set(keys::pid, number(getpid()));
-  text.set(keys::workers, number(workers));
-  text.set(keys::monitor_allow, options.control.allow);
-  if (options.services.proxy_protocol)
-    text.set(keys::services_proxy_senders, options.proxy_protocol_trusted);
-  text.set(keys::transport, options.nic.empty() ? "kernel" : "dpdk");
+  made.http_base_path = base == "/" ? "" : base;
+  made.max_control_line = rules.limits.max_control_line;
+  made.max_payload = rules.limits.max_payload;
+  made.max_pending = rules.max_pending;
+  made.write_deadline = rules.write_deadline;
+  made.start_ns = times.start_ns;
+  made.start_wall_ns = times.start_wall_ns;
+  made.load_ns = times.load_ns;
+  made.headers = rules.headers;
+  if (!options.config_file.empty()) made.config_digest = digest_of(options);
+  add_shown_options(made, options);
+  made.pid = static_cast<std::uint64_t>(getpid());
+  made.workers = workers;
+  made.monitor_allow = options.control.allow;
+  made.transport = options.nic.empty() ? "kernel" : "dpdk";
+  if (const engine_status& engine = listens.engine; !engine.version.empty())
+    made.engine = {engine.version,  engine.id,           "",
+                   engine.restarts, engine.is_disk_full, engine.peer_name};
+  made.engine.domain = identity.domain;
+  if (options.services.is_on()) made.services_account = services_account(options);
+
+  protocol::json_object_writer text;
+  write_settings(text, made);
   add_links(text, options, identity, listens);
-  if (!listens.engine.version.empty()) add_engine(text, listens.engine);
-  // A server without an engine may have a domain too.
-  if (!identity.domain.empty()) text.set(keys::engine_domain, identity.domain);
-  if (options.services.is_on()) add_services(text, options);
+  if (options.services.is_on()) write_settings(text, services_settings_of(options));
   return std::move(text).finish();
 }
 

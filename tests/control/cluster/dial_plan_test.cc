@@ -14,7 +14,7 @@ using std::chrono::seconds;
 /// A plan whose attempts all fail at once, unless the test says otherwise.
 class dialling : public testing::Test {
  protected:
-  void configure(std::vector<host_port> routes, std::uint64_t retries = 0, duration backoff = {}) {
+  void configure(std::vector<host_port> routes, std::uint32_t retries = 0, duration backoff = {}) {
     cluster_settings settings;
     settings.server_id = "us";
     settings.listen = {"10.0.0.3", 6222};

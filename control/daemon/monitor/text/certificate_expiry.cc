@@ -19,7 +19,7 @@ struct certificate_expiry {
   std::time_t earliest = 0;
 };
 
-std::vector<certificate_expiry> expiries_in(const tls_settings& tls) {
+std::vector<certificate_expiry> expiries_in(const protocol::plane::tls_settings& tls) {
   const auto time_at = [&tls](std::size_t index) -> std::time_t {
     return std::strtol(tls.expiries[index].c_str(), nullptr, 10);
   };
@@ -31,7 +31,8 @@ std::vector<certificate_expiry> expiries_in(const tls_settings& tls) {
 
 }  // namespace
 
-void add_certificate_expiry(json_text& out, const tls_settings& tls, std::string_view use) {
+void add_certificate_expiry(json_text& out, const protocol::plane::tls_settings& tls,
+                            std::string_view use) {
   for (const certificate_expiry& each : expiries_in(tls)) {
     std::tm fields{};
     if (each.use != use || gmtime_r(&each.first, &fields) == nullptr) continue;
@@ -41,7 +42,7 @@ void add_certificate_expiry(json_text& out, const tls_settings& tls, std::string
   }
 }
 
-void add_certificate_metrics(metrics_text& out, const tls_settings& tls) {
+void add_certificate_metrics(metrics_text& out, const protocol::plane::tls_settings& tls) {
   std::vector<certificate_expiry> all = expiries_in(tls);
   if (all.empty()) return;
   out.begin("tls_cert_not_after_seconds", metric_type::gauge,

@@ -12,8 +12,8 @@ namespace wirebird::control {
 
 /// Adds `tls_cert_not_after` if this use of TLS has a certificate. As in nats-server, it describes
 /// the first of several.
-void add_certificate_expiry(json_text&, const tls_settings&, std::string_view use);
+void add_certificate_expiry(json_text&, const protocol::plane::tls_settings&, std::string_view use);
 /// Adds the earliest expiry of each use.
-void add_certificate_metrics(metrics_text&, const tls_settings&);
+void add_certificate_metrics(metrics_text&, const protocol::plane::tls_settings&);
 
 }  // namespace wirebird::control
