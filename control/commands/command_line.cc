@@ -48,10 +48,10 @@ double seconds_in(const std::string& text, const std::string& source) {
   char* end = nullptr;
   const double seconds = std::strtod(text.c_str(), &end);
   if (!text.empty() && *end == '\0' && !std::isnan(seconds)) return seconds;
-  const config::parsed_duration read = config::parse_duration(text);
-  if (!read.error.empty())
+  const auto read = config::parse_duration(text);
+  if (!read)
     throw wrong_value(source + " takes seconds, or a duration such as 500ms, 2s or 1m30s", text);
-  return std::chrono::duration<double>(read.value).count();
+  return std::chrono::duration<double>(*read).count();
 }
 
 std::string environment_text(const char* name) {

@@ -89,26 +89,22 @@ std::string go_number(double value) {
 }
 
 std::string go_quoted(std::string_view text) {
-  std::string made = "\"";
-  for (const char letter : text) {
-    const auto code = static_cast<unsigned char>(letter);
-    if (letter == '"' || letter == '\\') {
-      (made += '\\') += letter;
-    } else if (code >= 0x20 && code != 0x7f) {
-      made += letter;
-    } else if (letter == '\n') {
-      made += "\\n";
-    } else if (letter == '\r') {
-      made += "\\r";
-    } else if (letter == '\t') {
-      made += "\\t";
+  constexpr std::string_view digits = "0123456789abcdef";
+  constexpr std::string_view named = "\a\b\t\n\v\f\r\"\\";
+  constexpr std::string_view letters = "abtnvfr\"\\";
+  std::string result = "\"";
+  for (const char one : text) {
+    const auto code = static_cast<unsigned char>(one);
+    if (const auto known = named.find(one); known != std::string_view::npos) {
+      result += {'\\', letters[known]};
+    } else if (code < 0x20 || code == 0x7f) {
+      result += "\\x";
+      result += {digits[code >> 4], digits[code & 15]};
     } else {
-      std::array<char, 8> escape{};
-      std::snprintf(escape.data(), escape.size(), "\\x%02x", static_cast<unsigned>(code));
-      made += escape.data();
+      result += one;
     }
   }
-  return made + "\"";
+  return result + "\"";
 }
 
 }  // namespace wirebird::control

@@ -23,9 +23,11 @@ host_port host_port::parse(std::string_view text) {
   return made;
 }
 
-std::string host_port::text() const {
-  const bool is_v6 = host.find(':') != host.npos;
-  return (is_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
+std::string join_host_port(std::string_view host, std::uint16_t port) {
+  const bool has_colons = host.find(':') != host.npos && !host.starts_with('[');
+  std::string text = has_colons ? "[" : "";
+  text.append(host).append(has_colons ? "]:" : ":");
+  return text + std::to_string(port);
 }
 
 bool host_port::is_address() const {

@@ -74,14 +74,14 @@ std::string_view take_unit(std::string_view& rest) noexcept {
 
 }  // namespace
 
-parsed_duration parse_duration(std::string_view text) {
-  const auto fault = [text](std::string what) -> parsed_duration {
-    return {{}, "time: " + std::move(what) + " " + quoted(text)};
+result<duration> parse_duration(std::string_view text) {
+  const auto fault = [text](std::string what) {
+    return error_result("time: " + std::move(what) + " " + quoted(text));
   };
   std::string_view rest = text;
   const bool negative = rest.starts_with('-');
   if (negative || rest.starts_with('+')) rest.remove_prefix(1);
-  if (rest == "0") return {};
+  if (rest == "0") return {duration::zero()};
   if (rest.empty()) return fault("invalid duration");
 
   std::uint64_t sum = 0;
@@ -101,40 +101,11 @@ parsed_duration parse_duration(std::string_view text) {
     sum += part;
   }
   const auto nanoseconds = static_cast<std::int64_t>(sum);
-  return {std::chrono::nanoseconds(negative ? -nanoseconds : nanoseconds), ""};
+  return {std::chrono::nanoseconds(negative ? -nanoseconds : nanoseconds)};
 }
-
-namespace {
-
-/// `whole.fraction` with `digits` digits after the point at most, without trailing zeros.
-std::string with_fraction(std::uint64_t value, std::uint64_t scale) {
-  std::string text = std::to_string(value / scale);
-  std::uint64_t rest = value % scale;
-  if (rest == 0) return text;
-  text += '.';
-  for (std::uint64_t worth = scale / 10; rest > 0; worth /= 10) {
-    text += static_cast<char>('0' + rest / worth);
-    rest %= worth;
-  }
-  return text;
-}
-
-}  // namespace
 
 std::string to_text(duration length) {
-  const std::int64_t signed_count = std::chrono::nanoseconds(length).count();
-  if (signed_count == 0) return "0s";
-  const std::string sign = signed_count < 0 ? "-" : "";
-  const auto count = signed_count < 0 ? std::uint64_t{0} - static_cast<std::uint64_t>(signed_count)
-                                      : static_cast<std::uint64_t>(signed_count);
-  if (count < 1'000) return sign + std::to_string(count) + "ns";
-  if (count < 1'000'000) return sign + with_fraction(count, 1'000) + "\u00b5s";
-  if (count < 1'000'000'000) return sign + with_fraction(count, 1'000'000) + "ms";
-  const std::uint64_t minutes = count / 60'000'000'000;
-  std::string text = with_fraction(count % 60'000'000'000, 1'000'000'000) + "s";
-  if (minutes == 0) return sign + text;
-  text = std::to_string(minutes % 60) + "m" + text;
-  return sign + (minutes < 60 ? text : std::to_string(minutes / 60) + "h" + text);
+  return control::go_duration(length.count());
 }
 
 }  // namespace wirebird::config

@@ -18,11 +18,9 @@ std::string code(std::string_view text) {
 /// Names in a file, each as code.
 std::string codes(std::string_view names, std::string_view before = "") {
   std::string text;
-  while (!names.empty()) {
-    const auto blank = std::min(names.find(' '), names.size());
-    text += (text.empty() ? "" : " ") + code(std::string(before).append(names.substr(0, blank)));
-    names.remove_prefix(std::min(blank + 1, names.size()));
-  }
+  if (names.empty()) return text;
+  for (const std::string& name : split(names, ' '))
+    text += (text.empty() ? "" : " ") + code(std::string(before) + name);
   return text;
 }
 

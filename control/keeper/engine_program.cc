@@ -1,6 +1,6 @@
 #include "control/keeper/engine_program.hh"
 
-#include "control/config/rows/address.hh"
+#include "control/config/letters.hh"
 #include "control/keeper/engine_process.hh"
 #include "control/keeper/keeper.hh"
 #include "control/keeper/store_access.hh"

@@ -1,7 +1,8 @@
 #include "control/commands/host/cpu_set.hh"
 
+#include "control/config/cpu_list.hh"
+
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <iomanip>
 #include <iterator>
@@ -12,20 +13,9 @@ namespace wirebird::commands::host {
 
 cpu_set parse_cpus(std::string_view list) {
   constexpr unsigned cpus_max = 8192;  // the largest NR_CPUS of x86-64
-  cpu_set cpus;
-  const char* const end = list.data() + list.size();
-  for (const char* at = list.data();;) {
-    unsigned first = 0;
-    auto parsed = std::from_chars(at, end, first);
-    unsigned last = first;
-    if (parsed.ec == std::errc{} && parsed.ptr != end && *parsed.ptr == '-')
-      parsed = std::from_chars(parsed.ptr + 1, end, last);
-    if (parsed.ec != std::errc{} || last < first || last >= cpus_max) return {};
-    for (unsigned cpu = first; cpu <= last; ++cpu) cpus.insert(cpu);
-    if (parsed.ptr == end) return cpus;
-    if (*parsed.ptr != ',') return {};
-    at = parsed.ptr + 1;
-  }
+  const auto cpus = config::parse_cpu_list(list, cpus_max);
+  if (!cpus || std::ranges::max(*cpus) >= cpus_max) return {};
+  return {cpus->begin(), cpus->end()};
 }
 
 std::string list_of(const cpu_set& cpus) {

@@ -50,13 +50,13 @@ void read_response_threshold(reading& to, const entry& one, export_draft& into) 
   const std::string expectation = "Expected response threshold to be a parseable time duration";
   const auto* const text = to.expect<std::string>(one.content, expectation);
   if (text == nullptr) return;
-  const parsed_duration parsed = parse_duration(*text);
-  if (!parsed.error.empty())
+  const auto parsed = parse_duration(*text);
+  if (!parsed)
     to.error(one.content.where, expectation + ", got " + quoted(*text));
-  else if (parsed.value < duration::zero())
+  else if (*parsed < duration::zero())
     to.error(one.content.where, "the response threshold needs to be positive");
-  else if (parsed.value != duration::zero())
-    into.made.rule.response_threshold = parsed.value;
+  else if (*parsed != duration::zero())
+    into.made.rule.response_threshold = *parsed;
 }
 
 std::uint8_t read_latency_sampling(reading& to, const entry& one) {

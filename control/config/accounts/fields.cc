@@ -14,11 +14,7 @@ std::optional<std::int64_t> percentage_of(const value& from) {
   std::string_view digits = *written;
   if (digits.ends_with('%')) digits.remove_suffix(1);
   if (digits.starts_with('+')) digits.remove_prefix(1);
-  std::int64_t number = 0;
-  const char* const end = digits.data() + digits.size();
-  const auto [stop, error] = std::from_chars(digits.data(), end, number);
-  if (error != std::errc() || stop != end) return std::nullopt;
-  return number;
+  return parse_number<std::int64_t>(digits);
 }
 
 bool is_publish_subject(std::string_view subject) noexcept {

@@ -39,11 +39,8 @@ std::int64_t read_storage_size(reading& to, const entry& one) {
   if (const std::size_t unit = text == nullptr ? units.npos : units.find(text->back());
       unit != units.npos) {
     const std::size_t shift = 10 * (unit + 1);
-    const char* const end = &text->back();
-    std::int64_t count = 0;
-    const auto parsed = std::from_chars(text->data(), end, count);
-    if (parsed.ec == std::errc{} && parsed.ptr == end && count >= 0 && count <= INT64_MAX >> shift)
-      return count << shift;
+    const auto count = parse_number<std::int64_t>(text->substr(0, text->size() - 1)).value_or(-1);
+    if (count >= 0 && count <= INT64_MAX >> shift) return count << shift;
   }
   to.error(one.content.where, one.key + " must be a number of bytes, such as 10GB or \"10G\"");
   return -1;

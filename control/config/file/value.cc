@@ -62,23 +62,4 @@ std::string printed(const value& of) {
   return std::visit(printer{}, of.content);
 }
 
-std::string quote_like_go(std::string_view text) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  constexpr std::string_view named = "\a\b\t\n\v\f\r\"\\";
-  constexpr std::string_view letters = "abtnvfr\"\\";
-  std::string result = "\"";
-  for (const char one : text) {
-    const auto code = static_cast<unsigned char>(one);
-    if (const auto known = named.find(one); known != std::string_view::npos) {
-      result += {'\\', letters[known]};
-    } else if (code < 0x20 || code == 0x7f) {
-      result += "\\x";
-      result += {digits[code >> 4], digits[code & 15]};
-    } else {
-      result += one;
-    }
-  }
-  return result + "\"";
-}
-
 }  // namespace wirebird::config

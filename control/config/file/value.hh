@@ -1,5 +1,7 @@
 #pragma once
 
+#include "control/common/go_text.hh"
+
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -52,9 +54,7 @@ struct entry {
 [[nodiscard]] std::string_view type_name(const value&) noexcept;
 /// As Go's `%v` prints it.
 [[nodiscard]] std::string printed(const value&);
-/// As Go's `%q` prints text.
-[[nodiscard]] std::string quote_like_go(std::string_view text);
 /// A reference, because a call of a function with this name could choose std::quoted.
-inline constexpr auto& quoted = quote_like_go;
+inline constexpr auto& quoted = control::go_quoted;
 
 }  // namespace wirebird::config

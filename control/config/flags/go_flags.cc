@@ -16,12 +16,7 @@ namespace {
 
 /// Go tells `-v` from `-V`, so letter case counts.
 bool has_spelling(std::string_view flags, std::string_view spelling) noexcept {
-  while (!flags.empty()) {
-    const auto blank = std::min(flags.find(' '), flags.size());
-    if (flags.substr(0, blank) == spelling) return true;
-    flags.remove_prefix(std::min(blank + 1, flags.size()));
-  }
-  return false;
+  return !flags.empty() && std::ranges::count(split(flags, ' '), spelling) > 0;
 }
 
 const option* find_flag(std::string_view spelling) {

@@ -21,15 +21,12 @@ std::optional<listen_at> read_address(reading& to, const entry& one) {
     to.error(where, "could not parse address string " + quoted(*text));
     return std::nullopt;
   }
-  const std::string& port_text = *said->port;
-  std::int64_t port = 0;
-  const char* const end = port_text.data() + port_text.size();
-  const auto parsed = std::from_chars(port_text.data(), end, port);
-  if (parsed.ec != std::errc{} || parsed.ptr != end) {
-    to.error(where, "could not parse port " + quoted(port_text));
+  const auto port = parse_number<std::int64_t>(*said->port);
+  if (!port) {
+    to.error(where, "could not parse port " + quoted(*said->port));
     return std::nullopt;
   }
-  return listen_at{said->host, port};
+  return listen_at{said->host, *port};
 }
 
 void store_optional_port(reading& to, const entry& one, std::int64_t port,
@@ -75,12 +72,9 @@ void read_endpoint(reading& to, const entry& one, const std::string& name,
   if (!text) return;
   const auto said = split_host_port(*text);
   const auto address = said ? parse_ip(said->host.empty() ? "0.0.0.0" : said->host) : std::nullopt;
-  const std::string digits = said ? said->port.value_or("") : "";
-  std::uint16_t port = 0;
-  const char* const end = digits.data() + digits.size();
-  const auto parsed = std::from_chars(digits.data(), end, port);
-  if (address && parsed.ec == std::errc{} && parsed.ptr == end && port != 0)
-    into = endpoint{*address, port};
+  const auto port = said ? parse_number<std::uint16_t>(said->port.value_or("")) : std::nullopt;
+  if (address && port > 0)
+    into = endpoint{*address, *port};
   else
     to.error(one.content.where, name + " " + quoted(*text) + " is not of the form ADDRESS:PORT");
 }
@@ -103,16 +97,6 @@ std::vector<std::string> read_networks(reading& to, const entry& one, const std:
     for (const std::string& each : split(*text, ',')) add(one.content.where, each);
   }
   return networks;
-}
-
-std::vector<std::string> split(std::string_view text, char separator) {
-  std::vector<std::string> parts;
-  for (std::size_t start = 0; start <= text.size();) {
-    const auto end = std::min(text.find(separator, start), text.size());
-    parts.emplace_back(text.substr(start, end - start));
-    start = end + 1;
-  }
-  return parts;
 }
 
 }  // namespace wirebird::config

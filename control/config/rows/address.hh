@@ -45,7 +45,4 @@ void read_endpoint(reading&, const entry&, const std::string& name, std::optiona
                                                      const std::string& name,
                                                      const std::string& right);
 
-/// The parts between separators, empty ones as well.
-[[nodiscard]] std::vector<std::string> split(std::string_view text, char separator);
-
 }  // namespace wirebird::config

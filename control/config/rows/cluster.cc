@@ -33,9 +33,7 @@ void read_cluster_url(reading& to, const entry& one) {
   if (std::string fault = address_fault(read.host); !fault.empty()) return to.error(fault);
   if (read.has_user && !read.password) return to.error("expected cluster password to be set");
   const auto parts = split_host_port(read.host);
-  std::int64_t port_number = 0;
-  const std::string digits = parts->port.value_or("");
-  std::from_chars(digits.data(), digits.data() + digits.size(), port_number);
+  const auto port_number = parse_number<std::int64_t>(parts->port.value_or("")).value_or(0);
   cluster.host = parts->host;
   cluster.user = read.user;
   cluster.password = auth::secret(read.password.value_or(""));

@@ -15,10 +15,7 @@ namespace {
 bool is_host_and_port(std::string_view written) {
   const auto parts = split_host_port(written);
   if (!parts || parts->host.empty() || !parts->port) return false;
-  std::uint16_t port = 0;
-  const char* const end = parts->port->data() + parts->port->size();
-  const auto parsed = std::from_chars(parts->port->data(), end, port);
-  return parsed.ec == std::errc{} && parsed.ptr == end && port != 0;
+  return parse_number<std::uint16_t>(*parts->port) > 0;
 }
 
 bool is_dns_name(const std::string& written) {

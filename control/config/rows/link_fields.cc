@@ -28,9 +28,7 @@ std::optional<route_url> read_link_url(reading& to, const position& where, std::
   const auto parts = split_host_port(read.host);
   if (!parts) return made;
   made.host = parts->host;
-  const std::string digits = parts->port.value_or("");
-  const char* const end = digits.data() + digits.size();
-  if (std::from_chars(digits.data(), end, made.port).ec != std::errc{}) made.port = 0;
+  made.port = parse_number<std::uint16_t>(parts->port.value_or("")).value_or(0);
   return made;
 }
 

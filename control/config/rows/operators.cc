@@ -86,13 +86,13 @@ void read_resolver_text(reading& to, const value& from, const std::string& text)
 void read_resolver_duration(reading& to, const entry& field, duration& into) {
   const auto text = to.text(field.content);
   if (!text) return;
-  const parsed_duration parsed = parse_duration(*text);
-  if (!parsed.error.empty())
+  const auto parsed = parse_duration(*text);
+  if (!parsed)
     to.error(field.content.where, parsed.error);
-  else if (parsed.value < duration::zero())
+  else if (*parsed < duration::zero())
     to.error(field.content.where, "resolver " + field.key + " can not be negative");
-  else if (parsed.value > duration::zero())
-    into = std::min<duration>(parsed.value, std::chrono::years(10));
+  else if (*parsed > duration::zero())
+    into = std::min<duration>(*parsed, std::chrono::years(10));
 }
 
 resolver_kind read_resolver_type(reading& to, const entry& one) {

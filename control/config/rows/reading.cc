@@ -148,8 +148,8 @@ const map* reading::fields(const value& from) {
 std::optional<duration> reading::length(const entry& one) {
   const auto written = text(one.content);
   if (!written) return std::nullopt;
-  const parsed_duration parsed = parse_duration(*written);
-  if (parsed.error.empty()) return parsed.value;
+  const auto parsed = parse_duration(*written);
+  if (parsed) return *parsed;
   error(one.content.where, "error parsing " + one.key + ": " + parsed.error);
   return std::nullopt;
 }

@@ -1,7 +1,9 @@
 #pragma once
 
 #include "control/config/file/value.hh"
+#include "control/config/letters.hh"
 #include "control/config/options.hh"
+#include "dataplane/base/result.hh"
 #include "dataplane/base/time.hh"
 
 #include <cstddef>

@@ -152,9 +152,9 @@ void read_time_limit(reading& to, const entry& one, duration& timeout) {
   if (const auto number = seconds_in(one.content)) {
     length = *number;
   } else if (const auto* text = one.content.as<std::string>()) {
-    const parsed_duration parsed = parse_duration(*text);
-    if (!parsed.error.empty()) return tls_error(to, one.content, "'timeout' " + parsed.error);
-    length = parsed.value;
+    const auto parsed = parse_duration(*text);
+    if (!parsed) return tls_error(to, one.content, "'timeout' " + parsed.error);
+    length = *parsed;
   } else {
     return tls_error(to, one.content, "'timeout' wrong type");
   }
@@ -198,8 +198,8 @@ void read_first(reading& to, const entry& one, duration& delay) {
     delay = duration::zero();
   else if (is_named("auto auto_fallback", word))
     delay = std::chrono::milliseconds(50);
-  else if (const parsed_duration parsed = parse_duration(word); parsed.error.empty())
-    delay = parsed.value > duration::zero() ? std::min(parsed.value, wait_max) : duration::max();
+  else if (const auto parsed = parse_duration(word))
+    delay = *parsed > duration::zero() ? std::min(*parsed, wait_max) : duration::max();
   else
     to.error(one.content.where, name + "'s value " + quoted(word) + " is invalid");
 }

@@ -33,9 +33,8 @@ void read_unix_mode(reading& to, const entry& one) {
   const auto text = text_or_digits(to, one.content);
   if (!text) return;
   std::uint32_t& bits = to.into.unix_socket.mode;
-  const char* const end = text->data() + text->size();
-  const auto [stop, error] = std::from_chars(text->data(), end, bits, 8);
-  const bool is_octal = error == std::errc{} && stop == end && bits <= 0777;
+  bits = parse_number<std::uint32_t>(*text, 8).value_or(UINT32_MAX);
+  const bool is_octal = bits <= 0777;
   const auto* const number = one.content.as<std::int64_t>();
   if (is_octal && (number == nullptr || (bits & 0600) == 0600)) return;
   std::string reason = "unix_socket mode " + quoted(*text) + " is not an octal mode up to 0777";
