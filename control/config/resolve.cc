@@ -1,13 +1,13 @@
 #include "control/config/resolve.hh"
 
 #include "control/config/duration.hh"
-#include "control/config/host_port.hh"
 #include "control/config/rows/accounts.hh"
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/callout.hh"
 #include "control/config/rows/gateway.hh"
 #include "control/config/rows/jetstream.hh"
 #include "control/config/rows/leafnodes.hh"
+#include "control/config/rows/link_fields.hh"
 #include "control/config/rows/ocsp.hh"
 #include "control/config/rows/option.hh"
 #include "control/config/rows/proxy_protocol.hh"
@@ -22,40 +22,43 @@ namespace wirebird::config {
 
 namespace {
 
-std::string no_auth_user_conflict(const auth::rules& rules, const std::string& name) {
-  if (name.empty()) return "";
+result<> check_no_auth_user(const auth::rules& rules, const std::string& name) {
+  if (name.empty()) return {};
   const std::string option = "no_auth_user: " + quoted(name) + " ";
   if (rules.users.empty() || rules.single_user)
-    return option + "present, but users are not defined";
+    return error_result(option + "present, but users are not defined");
   const bool known =
       std::ranges::any_of(rules.users, [&name](const auth::user& one) { return one.name == name; });
-  return known ? ""
-               : option + "not present as user in authorization block or account configuration";
+  if (known) return {};
+  return error_result(option +
+                      "not present as user in authorization block or account configuration");
 }
 
 /// Blocks that name no credential leave the server open. An empty list may have lost its users.
-std::string settle_open_server(reading& to) {
+result<> settle_open_server(reading& to) {
   const auth::rules& rules = to.into.authorization;
-  if (rules.required() || (!rules.mentioned && !to.has_accounts)) return "";
+  if (rules.required() || (!rules.mentioned && !to.has_accounts)) return {};
   // The accounts of a hub may be for its leaf nodes alone.
   if (to.has_empty_user_list && (rules.mentioned || !to.into.leaf.is_on()))
-    return "accounts names no user: leave the empty list out to admit every client";
+    return error_result("accounts names no user: leave the empty list out to admit every client");
   to.note(std::string(rules.mentioned ? "authorization names no user and no token"
                                       : "accounts names no user") +
           ": the server is open, and every client may publish and subscribe to everything in $G");
-  return "";
+  return {};
 }
 
-std::string lame_duck_conflict(const lame_duck& leave) {
-  if (leave.grace < leave.length) return "";
-  return "lame duck grace period (" + to_text(leave.grace) +
-         ") should be strictly lower than lame duck duration (" + to_text(leave.length) + ")";
+result<> check_lame_duck(const lame_duck& leave) {
+  if (leave.grace < leave.length) return {};
+  return error_result("lame duck grace period (" + to_text(leave.grace) +
+                      ") should be strictly lower than lame duck duration (" +
+                      to_text(leave.length) + ")");
 }
 
-std::string payload_conflict(const client_limits& limits) {
-  if (limits.max_payload == UINT32_MAX || limits.max_payload <= limits.max_pending) return "";
-  return "max_payload (" + std::to_string(limits.max_payload) +
-         ") cannot be higher than max_pending (" + std::to_string(limits.max_pending) + ")";
+result<> check_payload(const client_limits& limits) {
+  if (limits.max_payload == UINT32_MAX || limits.max_payload <= limits.max_pending) return {};
+  return error_result("max_payload (" + std::to_string(limits.max_payload) +
+                      ") cannot be higher than max_pending (" + std::to_string(limits.max_pending) +
+                      ")");
 }
 
 /// Whether two addresses have their first `bits` bits in common.
@@ -67,40 +70,40 @@ bool share_prefix(const ip_address& one, const ip_address& other, unsigned bits)
   return true;
 }
 
-std::string cluster_conflict(const reading& read, const cluster_options& cluster) {
+result<> check_cluster(const reading& read, const cluster_options& cluster) {
   if (!cluster.port) {
     if (read.into.discovery.is_on())
-      return "discovery is for servers of a cluster: it needs a cluster port, e.g. --cluster";
-    return read.routes_by_flag ? "solicited routes require cluster capabilities, e.g. --cluster"
-                               : "";
+      return error_result(
+          "discovery is for servers of a cluster: it needs a cluster port, e.g. --cluster");
+    if (read.routes_by_flag)
+      return error_result("solicited routes require cluster capabilities, e.g. --cluster");
+    return {};
   }
-  const std::string& wanted = cluster.advertise;
-  const std::string fault = address_fault(wanted);
-  if (wanted.empty() || fault.empty() || fault.ends_with("missing port in address")) return "";
-  return "Error setting route INFO with Cluster.Advertise value of " + wanted + ", err=" + fault;
+  return check_advertise(cluster.advertise, "route", "Cluster");
 }
 
 /// `name`: `etcd` or `consul`, with which the options begin.
-std::string registry_conflict(const std::string& name, const std::vector<std::string>& urls,
-                              const std::string& ca_file, const std::string& cert_file,
-                              const std::string& key_file) {
+result<> check_registry(const std::string& name, const std::vector<std::string>& urls,
+                        const std::string& ca_file, const std::string& cert_file,
+                        const std::string& key_file) {
   if (!key_file.empty() && cert_file.empty())
-    return "discovery " + name + "_key_file needs " + name + "_cert_file";
+    return error_result("discovery " + name + "_key_file needs " + name + "_cert_file");
   const auto plain = std::ranges::find_if(
       urls, [](const std::string& each) { return parse_url(each).scheme != "https"; });
-  if (plain == urls.end() || (ca_file.empty() && cert_file.empty())) return "";
-  return "discovery has TLS files for " + name + ", so it needs https:// URLs, not " + *plain;
+  if (plain == urls.end() || (ca_file.empty() && cert_file.empty())) return {};
+  return error_result("discovery has TLS files for " + name + ", so it needs https:// URLs, not " +
+                      *plain);
 }
 
-std::string discovery_conflict(const discovery_options& of) {
-  const std::string conflict =
-      registry_conflict("etcd", of.etcd_urls, of.etcd_ca_file, of.etcd_cert_file, of.etcd_key_file);
-  return conflict.empty() ? registry_conflict("consul", of.consul_urls, of.consul_ca_file,
-                                              of.consul_cert_file, of.consul_key_file)
-                          : conflict;
+result<> check_discovery(const discovery_options& of) {
+  auto checked =
+      check_registry("etcd", of.etcd_urls, of.etcd_ca_file, of.etcd_cert_file, of.etcd_key_file);
+  if (!checked) return checked;
+  return check_registry("consul", of.consul_urls, of.consul_ca_file, of.consul_cert_file,
+                        of.consul_key_file);
 }
 
-std::string gateway_conflict(const options& run, const ip_address& gateway) {
+result<> check_gateway(const options& run, const ip_address& gateway) {
   const std::string start = "--gateway " + to_string(gateway) + " is ";
   const bool is_link_local = share_prefix(gateway, *parse_ip("fe80::"), 10);
   std::vector<interface_address> ours{*run.interface};
@@ -108,53 +111,59 @@ std::string gateway_conflict(const options& run, const ip_address& gateway) {
   std::string networks;
   bool is_near = false;
   for (const auto& [address, length] : ours) {
-    if (gateway == address) return start + "our own address";
+    if (gateway == address) return error_result(start + "our own address");
     is_near = is_near || share_prefix(gateway, address, is_link_local ? 0U : length);
     networks += (networks.empty() ? "" : ",") + to_string(address) + "/" + std::to_string(length);
   }
-  return is_near ? "" : start + "not in the network of --ip " + networks;
+  if (is_near) return {};
+  return error_result(start + "not in the network of --ip " + networks);
 }
 
 /// Our addresses and the gateways of their networks.
-std::string interface_conflict(const options& run) {
+result<> check_interface(const options& run) {
   if (run.nic.empty()) {
     const char* const given = run.interface || run.dhcp        ? "--ip"
                               : run.gateway                    ? "--gateway"
                               : !run.virtual_addresses.empty() ? "--virtual_ip"
                                                                : nullptr;
-    if (given == nullptr) return "";
-    return std::string(given) +
-           " needs --nic: without a port of our own the kernel has the addresses";
+    if (given == nullptr) return {};
+    return error_result(std::string(given) +
+                        " needs --nic: without a port of our own the kernel has the addresses");
   }
   if (run.dhcp && run.nic.starts_with("af_xdp:"))
-    return "--ip dhcp does not work with af_xdp: let the kernel obtain the lease, and omit --ip";
-  if (run.dhcp) return "";
-  if (!run.interface && run.nic.starts_with("af_xdp:")) return "";  // that of the interface
-  if (!run.interface) return "--nic needs --ip ADDRESS/LENGTH: our own address on that port";
+    return error_result(
+        "--ip dhcp does not work with af_xdp: let the kernel obtain the lease, and omit --ip");
+  if (run.dhcp) return {};
+  if (!run.interface && run.nic.starts_with("af_xdp:")) return {};  // that of the interface
+  if (!run.interface)
+    return error_result("--nic needs --ip ADDRESS/LENGTH: our own address on that port");
   for (const auto& gateway : {run.gateway, run.other_gateway})
-    if (std::string fault = gateway ? gateway_conflict(run, *gateway) : ""; !fault.empty())
-      return fault;
-  return "";
+    if (auto checked = gateway ? check_gateway(run, *gateway) : result<>(); !checked)
+      return checked;
+  return {};
 }
 
-std::string control_conflict(const options& run) {
+result<> check_control(const options& run) {
   const control_plane& asked = run.control;
   if (asked.external && asked.link.empty())
-    return "control: external needs control_link, the socket on which it connects";
-  if (!asked.external && !asked.link.empty()) return "control_link is for control: external";
+    return error_result("control: external needs control_link, the socket on which it connects");
+  if (!asked.external && !asked.link.empty())
+    return error_result("control_link is for control: external");
   const bool wants = asked.external || !asked.socket.empty() || asked.listen.has_value();
   if (wants && !run.monitor.http_port)
-    return "wirebird-control has options but there is no monitoring port for it to serve";
-  return "";
+    return error_result(
+        "wirebird-control has options but there is no monitoring port for it to serve");
+  return {};
 }
 
-std::string services_conflict(const options& run) {
+result<> check_services(const options& run) {
   const services_options& asked = run.services;
-  if (!asked.is_on()) return "";
-  if (!run.limits.headers) return "the catalogue of services does not work with no_header_support";
+  if (!asked.is_on()) return {};
+  if (!run.limits.headers)
+    return error_result("the catalogue of services does not work with no_header_support");
   if (asked.max_memory / 4 < asked.max_body)
-    return "services max_memory needs to be at least four times max_body";
-  return "";
+    return error_result("services max_memory needs to be at least four times max_body");
+  return {};
 }
 
 /// A server that owns a network card has the machine to itself: each core that the card's NUMA node
@@ -167,15 +176,15 @@ void suit_transport(const reading& read, options& run) {
 }
 
 /// As many workers as there are cores in the list.
-std::string place_workers(const reading& read, options& run) {
+result<> place_workers(const reading& read, options& run) {
   if (read.any_core) run.pin_workers = false;
-  if (run.cores.empty()) return "";
+  if (run.cores.empty()) return {};
   const auto listed = static_cast<unsigned>(run.cores.size());
   if (read.asked_workers && *read.asked_workers != listed)
-    return "--workers " + std::to_string(*read.asked_workers) + " and --cores of " +
-           std::to_string(listed) + " do not agree";
+    return error_result("--workers " + std::to_string(*read.asked_workers) + " and --cores of " +
+                        std::to_string(listed) + " do not agree");
   run.workers = listed;
-  return "";
+  return {};
 }
 
 /// This option changes how others are read, wherever it stands.
@@ -209,9 +218,9 @@ void add_notes(const reading& read, options& run) {
 }  // namespace
 
 resolved resolve(const map& file, std::span<const given_flag> flags) {
-  resolved result;
-  reading to(result.run, file);
-  result.run.ignore_unsupported = ignores_unsupported(file, flags);
+  resolved made;
+  reading to(made.run, file);
+  made.run.ignore_unsupported = ignores_unsupported(file, flags);
   read_block(to, file, "");
   for (const given_flag& one : flags)
     one.which->read(to, {std::string(one.which->name()), one.content}, &to.into);
@@ -220,36 +229,31 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
   place_accounts(to);
   to.into.authorization.by_tokens = to.into.operators.is_on();
   to.judge_unsupported();
-  options& run = result.run;
+  options& run = made.run;
   // `listen: ":4222"` and `-a ""` name no host, which means every address.
   for (std::string* const host : {&run.host, &run.cluster.host, &run.websocket.host})
     if (host->empty()) *host = options().host;
   run.log.trace = run.log.trace || run.log.trace_verbose || run.log.trace_headers;
-  if (std::string conflict = settle_tls(to); !conflict.empty())
-    result.conflicts.push_back(std::move(conflict));
-  if (std::string conflict = settle_token_logins(to); !conflict.empty())
-    result.conflicts.push_back(std::move(conflict));
-  for (std::string conflict :
-       {settle_gateways(to), settle_leaf_nodes(to), payload_conflict(run.limits),
-        lame_duck_conflict(run.leave),
-        no_auth_user_conflict(run.authorization, run.authorization.no_auth_user),
-        websocket_conflict(run), proxy_protocol_conflict(run),
-        no_auth_user_conflict(run.authorization, run.websocket.port
-                                                     ? run.authorization.over_websocket.no_auth_user
-                                                     : ""),
-        settle_open_server(to), interface_conflict(run), cluster_conflict(to, run.cluster),
-        system_account_conflict(to), account_name_conflict(run), control_conflict(run),
-        services_conflict(run), discovery_conflict(run.discovery), place_workers(to, run)})
-    if (!conflict.empty()) result.conflicts.push_back(std::move(conflict));
+  for (const auto& checked :
+       {settle_tls(to), settle_token_logins(to), settle_gateways(to), settle_leaf_nodes(to),
+        check_payload(run.limits), check_lame_duck(run.leave),
+        check_no_auth_user(run.authorization, run.authorization.no_auth_user), check_websocket(run),
+        check_proxy_protocol(run),
+        check_no_auth_user(run.authorization,
+                           run.websocket.port ? run.authorization.over_websocket.no_auth_user : ""),
+        settle_open_server(to), check_interface(run), check_cluster(to, run.cluster),
+        check_system_account(to), check_account_name(run), check_control(run), check_services(run),
+        check_discovery(run.discovery), place_workers(to, run)})
+    if (!checked) made.conflicts.push_back(checked.error);
   settle_jetstream(to);
   settle_ocsp(to);
   settle_unix_socket(to);
   drop_unwanted_system_account(to);
   suit_transport(to, run);
   add_notes(to, run);
-  result.errors = std::move(to.errors);
-  result.warnings = std::move(to.warnings);
-  return result;
+  made.errors = std::move(to.errors);
+  made.warnings = std::move(to.warnings);
+  return made;
 }
 
 }  // namespace wirebird::config

@@ -3,8 +3,6 @@
 #include "protocol/mapping/subject_transform.hh"
 #include "protocol/subject.hh"
 
-#include <charconv>
-
 namespace wirebird::config {
 
 std::optional<std::int64_t> percentage_of(const value& from) {

@@ -3,7 +3,6 @@
 #include "protocol/mapping/subject_transform.hh"
 #include "protocol/subject.hh"
 
-#include <map>
 #include <set>
 #include <string>
 #include <utility>

@@ -2,7 +2,6 @@
 
 #include "control/config/accounts/fields.hh"
 
-#include <span>
 #include <utility>
 
 namespace wirebird::config {

@@ -1,7 +1,6 @@
 #include "control/config/engine/fields.hh"
 
 #include <algorithm>
-#include <charconv>
 #include <variant>
 
 namespace wirebird::config {

@@ -116,6 +116,11 @@ void read_global_flow_option(reading& to, const entry& one) {
   set_global_account(to.into, std::move(global));
 }
 
+bool has_account(const options& run, const std::string& name) {
+  return name == accounts::global_name || name == run.system_account ||
+         find_account(run, name) != nullptr;
+}
+
 void place_accounts(reading& to) {
   options& run = to.into;
   auth::rules& rules = run.authorization;
@@ -131,24 +136,26 @@ void place_accounts(reading& to) {
   rules.admits_anonymous = has_only_system && !rules.mentioned && rules.no_auth_user.empty();
 }
 
-std::string system_account_conflict(const reading& read) {
-  if (read.into.operators.is_on()) return "";  // see operators.hh
+result<> check_system_account(const reading& read) {
+  if (read.into.operators.is_on()) return {};  // see operators.hh
   const std::string& name = read.into.system_account;
   const accounts::account* const found = find_account(read.into, name);
   const bool is_defined = found != nullptr && name != accounts::global_name;
   if (!is_defined && name != accounts::default_system_name)
-    return "error resolving system account: account missing";
+    return error_result("error resolving system account: account missing");
   const bool lacks_one = !is_defined && read.no_system_account;
-  return lacks_one && !read.into.ignore_unsupported ? read.error_without_system_account : "";
+  if (!lacks_one || read.into.ignore_unsupported || read.error_without_system_account.empty())
+    return {};
+  return error_result(read.error_without_system_account);
 }
 
-std::string account_name_conflict(const options& run) {
-  if (!run.cluster.port && !run.gateways.is_on()) return "";
+result<> check_account_name(const options& run) {
+  if (!run.cluster.port && !run.gateways.is_on()) return {};
   for (const auto& one : run.accounts)
     if (one->name.find_first_of(" \t\n\f\r") != std::string::npos)
-      return "account " + quoted(one->name) +
-             " has white space in its name, which routes cannot carry";
-  return "";
+      return error_result("account " + quoted(one->name) +
+                          " has white space in its name, which routes cannot carry");
+  return {};
 }
 
 void drop_unwanted_system_account(reading& to) {

@@ -11,12 +11,14 @@ namespace wirebird::config {
 void read_accounts(reading&, const entry&);
 /// Reads `mappings` at the top level, which belong to the account `$G`.
 void read_global_mappings(reading&, const entry&);
+/// Whether the file defines the account, or the server always has it.
+[[nodiscard]] bool has_account(const options&, const std::string& name);
 /// Adds the users of all accounts to the rules, once everything has been read.
 void place_accounts(reading&);
-/// returns: nats-server's words where `system_account` names no account; else an empty text.
-[[nodiscard]] std::string system_account_conflict(const reading&);
-/// returns: a reason if routes cannot carry the name of an account; else an empty text.
-[[nodiscard]] std::string account_name_conflict(const options&);
+/// Fails if `system_account` names no account.
+result<> check_system_account(const reading&);
+/// Fails if routes cannot carry the name of an account.
+result<> check_account_name(const options&);
 /// Applies `no_system_account`: empties the name of the system account, unless `accounts` has it.
 void drop_unwanted_system_account(reading&);
 /// The block as a file has it. Nothing: there is none.

@@ -4,7 +4,6 @@
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
-#include <charconv>
 
 namespace wirebird::config {
 

@@ -5,7 +5,6 @@
 #include "control/config/rows/types.hh"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <set>
 #include <string>
@@ -141,6 +140,13 @@ void read_listener_logins(reading& to, const entry& one, const std::string& bloc
   logins.holder.password = auth::secret(found.password.value_or(""));
   logins.token = auth::secret(found.token.value_or(""));
   logins.timeout = found.timeout;
+}
+
+result<> check_listener_logins(const auth::rules& all, const auth::listener_logins& own,
+                               const std::string& block) {
+  if (!own.has_credentials() || all.users.empty() || all.single_user) return {};
+  return error_result(block + " authentication " + (own.token.empty() ? "username" : "token") +
+                      " not compatible with presence of users/nkeys");
 }
 
 login_block read_login_block(reading& to, const map& fields, bool is_main) {

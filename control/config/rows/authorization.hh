@@ -32,6 +32,8 @@ extern const block_of<struct user_draft> user_fields;
 /// Reads `authorization` within the `block` of a listener that has a login of its own.
 void read_listener_logins(reading&, const entry&, const std::string& block, auth::listener_logins&);
 
+result<> check_listener_logins(const auth::rules&, const auth::listener_logins&,
+                               const std::string& block);
 /// A list of users; those with errors are left out.
 [[nodiscard]] std::vector<auth::user> read_users(reading&, const entry&);
 void read_authorization(reading&, const entry&);

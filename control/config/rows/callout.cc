@@ -1,10 +1,10 @@
 #include "control/config/rows/callout.hh"
 
+#include "control/config/rows/accounts.hh"
 #include "control/config/rows/types.hh"
 #include "control/jwt/claims.hh"
 
 #include <algorithm>
-#include <utility>
 #include <vector>
 
 namespace wirebird::config {
@@ -56,33 +56,32 @@ constexpr auto callout_rows = rows_for<auth::callout_rules>({
      "Public xkey of the service; requests and responses are then encrypted"},
 });
 
-std::string sentinel_conflict(const auth::rules& rules) {
-  if (rules.default_sentinel.empty()) return "";
-  if (!rules.by_tokens) return "default sentinel requires operators and accounts";
+result<> check_sentinel(const auth::rules& rules) {
+  if (rules.default_sentinel.empty()) return {};
+  if (!rules.by_tokens) return error_result("default sentinel requires operators and accounts");
   const auto user = jwt::decode_user(rules.default_sentinel.reveal());
-  if (!user) return "default sentinel JWT not valid: " + user.error;
+  if (!user) return error_result("default sentinel JWT not valid: " + user.error);
   // Only the account knows whether the scope of a scoped user makes it a bearer.
   const bool may_be_scoped = !user->issuer_account.empty() && user->terms == auth::user_terms{};
-  return user->terms.is_bearer || may_be_scoped ? "" : "default sentinel must be a bearer token";
+  if (user->terms.is_bearer || may_be_scoped) return {};
+  return error_result("default sentinel must be a bearer token");
 }
 
-std::string callout_conflict(reading& to, const auth::callout_rules& callout) {
+result<> check_callout(reading& to, const auth::callout_rules& callout) {
   const options& run = to.into;
   if (run.authorization.by_tokens)
-    return "operators do not allow authorization callouts to be configured directly";
-  const auto is_defined = [&run](const std::string& name) {
-    return name == accounts::global_name || name == run.system_account ||
-           std::ranges::any_of(run.accounts, [&](const auto& one) { return one->name == name; });
-  };
-  if (!is_defined(callout.account))
-    return "auth_callout account " + quoted(callout.account) + " not found in configured accounts";
+    return error_result("operators do not allow authorization callouts to be configured directly");
+  if (!has_account(run, callout.account))
+    return error_result("auth_callout account " + quoted(callout.account) +
+                        " not found in configured accounts");
   for (const std::string& name : callout.allowed_accounts)
-    if (!is_defined(name))
-      return "auth_callout allowed account " + quoted(name) + " not found in configured accounts";
+    if (!has_account(run, name))
+      return error_result("auth_callout allowed account " + quoted(name) +
+                          " not found in configured accounts");
   for (const std::string& name : callout.auth_users)
     if (std::ranges::count(run.authorization.users, name, &auth::user::name) == 0)
       to.note("auth_callout: the user " + quoted(name) + " in auth_users is not defined");
-  return "";
+  return {};
 }
 
 }  // namespace
@@ -105,18 +104,19 @@ std::optional<auth::callout_rules> read_callout(reading& to, const entry& block)
   return made;
 }
 
-std::string settle_token_logins(reading& to) {
+result<> settle_token_logins(reading& to) {
   options& run = to.into;
   const auth::rules& rules = run.authorization;
   if (rules.by_tokens || rules.callout)
     for (std::optional<tls_block>* const block : {&run.tls, &run.websocket.tls})
       if (*block) (*block)->rules.keeps_peer_chain = true;
   if (run.websocket.port && !run.websocket.jwt_cookie.empty() && !rules.by_tokens)
-    return "trusted operators or trusted keys configuration is required for JWT authentication "
-           "via cookie " +
-           quoted(run.websocket.jwt_cookie);
-  if (std::string conflict = sentinel_conflict(rules); !conflict.empty()) return conflict;
-  return rules.callout ? callout_conflict(to, *rules.callout) : "";
+    return error_result(
+        "trusted operators or trusted keys configuration is required for JWT authentication "
+        "via cookie " +
+        quoted(run.websocket.jwt_cookie));
+  if (auto checked = check_sentinel(rules); !checked) return checked;
+  return rules.callout ? check_callout(to, *rules.callout) : result<>();
 }
 
 }  // namespace wirebird::config

@@ -3,7 +3,6 @@
 #include "control/config/rows/row.hh"
 
 #include <optional>
-#include <string>
 
 /// The options of logins by token: `auth_callout`, `default_sentinel` and `jwt_cookie`.
 namespace wirebird::config {
@@ -11,7 +10,7 @@ namespace wirebird::config {
 [[nodiscard]] std::optional<auth::callout_rules> read_callout(reading&, const entry&);
 extern const block_of<auth::callout_rules> callout_fields;
 
-/// Prepares the other options for these, once all are read. returns: a conflict, or an empty text.
-[[nodiscard]] std::string settle_token_logins(reading&);
+/// Prepares the other options for these, once all are read.
+result<> settle_token_logins(reading&);
 
 }  // namespace wirebird::config

@@ -10,7 +10,6 @@
 #include "control/config/url.hh"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <set>
 #include <utility>

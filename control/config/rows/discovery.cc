@@ -4,7 +4,6 @@
 #include "control/config/rows/types.hh"
 #include "control/config/url.hh"
 
-#include <charconv>
 #include <chrono>
 
 namespace wirebird::config {

@@ -3,8 +3,6 @@
 #include "control/config/rows/row.hh"
 #include "dataplane/auth/flow_rules.hh"
 
-#include <optional>
-
 /// `rate_limit` and `slow_consumer`, of a user, of an account, or at the top level for `$G`.
 namespace wirebird::config {
 

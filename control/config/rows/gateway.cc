@@ -1,6 +1,5 @@
 #include "control/config/rows/gateway.hh"
 
-#include "control/config/host_port.hh"
 #include "control/config/rows/address.hh"
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/link_fields.hh"
@@ -153,18 +152,15 @@ constexpr auto gateway_rows = rows_for<options, &options::gateways>({
     {"write_timeout", as_write_timeout<&gateway_options::write_timeout>, write_timeout_help},
 });
 
-std::string supercluster_conflict(const options& run) {
+result<> check_supercluster(const options& run) {
   const gateway_options& asked = run.gateways;
-  if (asked.name.empty()) return "gateway has no name";
+  if (asked.name.empty()) return error_result("gateway has no name");
   if (!asked.port)
-    return "gateway " + quoted(asked.name) + " has no port specified (select -1 for random port)";
+    return error_result("gateway " + quoted(asked.name) +
+                        " has no port specified (select -1 for random port)");
   if (!run.cluster.name.empty() && run.cluster.name != asked.name)
-    return "cluster name conflicts between cluster and gateway definitions";
-  const std::string fault = address_fault(asked.advertise);
-  if (asked.advertise.empty() || fault.empty() || fault.ends_with("missing port in address"))
-    return "";
-  return "Error setting gateway INFO with Gateway.Advertise value of " + asked.advertise +
-         ", err=" + fault;
+    return error_result("cluster name conflicts between cluster and gateway definitions");
+  return check_advertise(asked.advertise, "gateway", "Gateway");
 }
 
 void settle_gateway_tls(options& run) {
@@ -197,21 +193,21 @@ bool drop_faulty_gateways(options& run, const std::string& error) {
   return true;
 }
 
-std::string settle_gateways(reading& to) {
+result<> settle_gateways(reading& to) {
   options& run = to.into;
   gateway_options& asked = run.gateways;
   if (asked.host.empty()) asked.host = gateway_options().host;
   if (!to.gateway_errors.empty()) {
     if (!drop_faulty_gateways(run, to.gateway_errors.front()))
       to.errors.insert(to.errors.end(), to.gateway_errors.begin(), to.gateway_errors.end());
-    return "";
+    return {};
   }
-  if (asked.name.empty() && !asked.port) return "";
-  if (std::string conflict = supercluster_conflict(run); !conflict.empty())
-    return drop_faulty_gateways(run, conflict) ? "" : conflict;
+  if (asked.name.empty() && !asked.port) return {};
+  if (auto checked = check_supercluster(run); !checked)
+    return drop_faulty_gateways(run, checked.error) ? result<>() : checked;
   run.cluster.name = asked.name;
   settle_gateway_tls(run);
-  return "";
+  return {};
 }
 
 }  // namespace wirebird::config

@@ -2,16 +2,13 @@
 
 #include "control/config/rows/option.hh"
 
-#include <span>
 #include <string>
-#include <vector>
 
 /// Block `gateway`: connections to other clusters.
 namespace wirebird::config {
 
 /// Once file and flags are read: reports the errors of the block, and gives the cluster its name.
-/// returns: a conflict between options, or an empty text.
-[[nodiscard]] std::string settle_gateways(reading&);
+result<> settle_gateways(reading&);
 /// Releases without gateways started with any block under `ignore_unsupported`. So with that
 /// option an error turns gateways off, with a note. returns: whether it did.
 bool drop_faulty_gateways(options&, const std::string& error);

@@ -2,9 +2,6 @@
 
 #include "control/config/rows/row.hh"
 
-#include <optional>
-#include <span>
-#include <string>
 #include <string_view>
 
 /// The options that the storage engine serves: `jetstream`, `mqtt`, and `jetstream` in an account.

@@ -1,9 +1,10 @@
 #include "control/config/rows/leafnodes.hh"
 
-#include "control/config/host_port.hh"
+#include "control/config/rows/accounts.hh"
 #include "control/config/rows/address.hh"
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/compression.hh"
+#include "control/config/rows/link_fields.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
 #include "dataplane/accounts/account.hh"
@@ -197,34 +198,29 @@ constexpr auto leaf_rows = rows_for<options, &options::leaf>({
 });
 
 /// With operators, accounts arrive later.
-std::string leaf_account_conflict(const options& run) {
+result<> check_leaf(const options& run) {
+  if (auto checked = check_advertise(run.leaf.advertise, "leafnode", "LeafNode"); !checked)
+    return checked;
   const auto is_unknown = [&run](const std::string& name) {
-    return !name.empty() && name != accounts::global_name && name != run.system_account &&
-           !run.operators.is_on() &&
-           std::ranges::none_of(run.accounts, [&](const auto& one) { return one->name == name; });
+    return !name.empty() && !run.operators.is_on() && !has_account(run, name);
   };
   for (const remote_hub& each : run.leaf.remotes) {
     if (is_unknown(each.account))
-      return "cannot find local account " + quoted(each.account) + " specified in leafnode remote";
+      return error_result("cannot find local account " + quoted(each.account) +
+                          " specified in leafnode remote");
     if (run.operators.is_on() && !auth::read_nkey(auth::key_role::account, each.account))
-      return "operator mode requires account nkeys in remotes. Please add an `account` key to "
-             "each remote in your `leafnodes` section";
+      return error_result(
+          "operator mode requires account nkeys in remotes. Please add an `account` key to "
+          "each remote in your `leafnodes` section");
   }
   std::vector<std::string> named{run.leaf.account};
   for (const auth::user& each : run.leaf.users) named.push_back(each.account);
   if (const auto lacking = std::ranges::find_if(named, is_unknown); lacking != named.end())
-    return "cannot find account " + quoted(*lacking) + " specified in leafnode authorization";
+    return error_result("cannot find account " + quoted(*lacking) +
+                        " specified in leafnode authorization");
   if (run.operators.is_on() && !run.leaf.users.empty())
-    return "operator mode does not allow specifying users in leafnode config";
-  return "";
-}
-
-std::string leaf_conflict(const options& run) {
-  const std::string fault = address_fault(run.leaf.advertise);
-  if (run.leaf.advertise.empty() || fault.empty() || fault.ends_with("missing port in address"))
-    return leaf_account_conflict(run);
-  return "Error setting leafnode INFO with LeafNode.Advertise value of " + run.leaf.advertise +
-         ", err=" + fault;
+    return error_result("operator mode does not allow specifying users in leafnode config");
+  return {};
 }
 
 void settle_leaf_logins(options& run) {
@@ -259,18 +255,18 @@ bool drop_faulty_leaf_nodes(options& run, const std::string& error) {
   return true;
 }
 
-std::string settle_leaf_nodes(reading& to) {
+result<> settle_leaf_nodes(reading& to) {
   options& run = to.into;
   leaf_options& asked = run.leaf;
   if (asked.host.empty()) asked.host = leaf_options().host;
   if (!to.leaf_errors.empty()) {
     if (!drop_faulty_leaf_nodes(run, to.leaf_errors.front()))
       to.errors.insert(to.errors.end(), to.leaf_errors.begin(), to.leaf_errors.end());
-    return "";
+    return {};
   }
-  if (!asked.is_on()) return "";
-  if (std::string conflict = leaf_conflict(run); !conflict.empty())
-    return drop_faulty_leaf_nodes(run, conflict) ? "" : conflict;
+  if (!asked.is_on()) return {};
+  if (auto checked = check_leaf(run); !checked)
+    return drop_faulty_leaf_nodes(run, checked.error) ? result<>() : checked;
   if (asked.port) settle_leaf_logins(run);
   for (const remote_hub& each : asked.remotes) {
     if (!each.tls) asked.usual_remote_tls.emplace();
@@ -279,7 +275,7 @@ std::string settle_leaf_nodes(reading& to) {
           "TLS certificate chain and hostname of solicited leafnodes will not be verified. DO NOT "
           "USE IN PRODUCTION!");
   }
-  return "";
+  return {};
 }
 
 }  // namespace wirebird::config

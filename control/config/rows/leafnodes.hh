@@ -3,14 +3,13 @@
 #include "control/config/rows/row.hh"
 
 #include <optional>
-#include <span>
 #include <string>
 
 /// Block `leafnodes`: the listener for leaf nodes, and the hubs that this server dials.
 namespace wirebird::config {
 
-/// Once all is read. returns: why the block does not fit the other options, or an empty text.
-[[nodiscard]] std::string settle_leaf_nodes(reading&);
+/// Once all is read. Fails if the block does not fit the other options.
+result<> settle_leaf_nodes(reading&);
 /// Earlier releases ignored the block under `ignore_unsupported`, so its errors must not stop the
 /// server then. returns: whether that applies; the server then has no leaf nodes.
 [[nodiscard]] bool drop_faulty_leaf_nodes(options&, const std::string& error);

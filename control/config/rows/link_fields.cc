@@ -4,7 +4,6 @@
 #include "control/config/url.hh"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 
 namespace wirebird::config {
@@ -49,6 +48,14 @@ void read_link_backoff(reading& to, const entry& one, duration& longest) {
     longest = *length;
   if (longest < duration::zero())
     to.error(one.content.where, "connect_backoff needs to be positive");
+}
+
+result<> check_advertise(const std::string& address, const std::string& kind,
+                         const std::string& field) {
+  const std::string fault = address_fault(address);
+  if (fault.empty() || fault.ends_with("missing port in address")) return {};
+  return error_result("Error setting " + kind + " INFO with " + field + ".Advertise value of " +
+                      address + ", err=" + fault);
 }
 
 }  // namespace wirebird::config

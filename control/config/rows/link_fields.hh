@@ -20,4 +20,8 @@ void read_link_backoff(reading&, const entry&, duration& longest);
 template <auto... Path>
 inline constexpr read_by<read_link_backoff, Path...> as_backoff("duration; true: 30s");
 
+/// `kind` and `field`: what nats-server's error calls the link and the option.
+result<> check_advertise(const std::string& address, const std::string& kind,
+                         const std::string& field);
+
 }  // namespace wirebird::config

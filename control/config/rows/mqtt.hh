@@ -3,7 +3,6 @@
 #include "control/config/rows/row.hh"
 
 #include <optional>
-#include <string>
 
 namespace wirebird::config {
 
@@ -12,8 +11,8 @@ extern const block_of<mqtt_options> mqtt_fields;
 /// Whether the block names a port. Without one nats-server ignores it.
 [[nodiscard]] bool asks_for_mqtt(const entry&);
 void read_mqtt_block(reading&, const entry&);
-/// returns: why the listener does not fit the other options, or an empty text.
-[[nodiscard]] std::string mqtt_conflict(const options&);
+/// Fails if the listener does not fit the other options.
+result<> check_mqtt(const options&);
 
 /// The block as a file has it, but a variable stands for each secret.
 [[nodiscard]] std::optional<value> mqtt_value(const options&);

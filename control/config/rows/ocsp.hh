@@ -2,8 +2,6 @@
 
 #include "control/config/rows/row.hh"
 
-#include <span>
-
 namespace wirebird::config {
 
 [[nodiscard]] ocsp_peer_options read_ocsp_peer(reading&, const entry&);

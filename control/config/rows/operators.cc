@@ -136,16 +136,20 @@ constexpr auto resolver_rows = rows_for<resolver_options>({
 });
 constexpr block_of<resolver_options> resolver_fields("Resolver", resolver_rows);
 
-std::string_view resolver_block_error(const resolver_options& of) {
-  if (!of.has_directory()) return "";
-  if (of.directory.empty()) return "dir has no value and needs to point to a directory";
+result<> check_resolver(const resolver_options& of) {
+  if (!of.has_directory()) return {};
+  if (of.directory.empty())
+    return error_result("dir has no value and needs to point to a directory");
   if (of.kind == resolver_kind::full) {
-    if (of.ttl != duration::zero()) return "FULL does not accept ttl";
-    return of.deletes_files && !of.allows_delete ? "hard_delete has no effect without delete" : "";
+    if (of.ttl != duration::zero()) return error_result("FULL does not accept ttl");
+    if (of.deletes_files && !of.allows_delete)
+      return error_result("hard_delete has no effect without delete");
+    return {};
   }
-  if (of.interval != resolver_options().interval) return "CACHE does not accept sync";
-  if (of.allows_delete) return "CACHE does not accept allow_delete";
-  return of.deletes_files ? "CACHE does not accept hard_delete" : "";
+  if (of.interval != resolver_options().interval) return error_result("CACHE does not accept sync");
+  if (of.allows_delete) return error_result("CACHE does not accept allow_delete");
+  if (of.deletes_files) return error_result("CACHE does not accept hard_delete");
+  return {};
 }
 
 void read_resolver(reading& to, const entry& one) {
@@ -161,8 +165,8 @@ void read_resolver(reading& to, const entry& one) {
     to.error(one.content.where,
              "error parsing account resolver, should be MEM or URL(\"url\") or a map containing "
              "dir and type state=[FULL|CACHE]");
-  else if (const std::string_view error = resolver_block_error(made); !error.empty())
-    to.error(one.content.where, std::string(error));
+  else if (const auto checked = check_resolver(made); !checked)
+    to.error(one.content.where, checked.error);
 }
 
 void read_resolver_tls(reading& to, const entry& one) {

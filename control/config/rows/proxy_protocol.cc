@@ -22,21 +22,23 @@ void read_trusted_senders(reading& to, const entry& one) {
       read_networks(to, one, "proxy_protocol_trusted", "send PROXY headers to the client port");
 }
 
-std::string proxy_protocol_conflict(const options& run) {
+result<> check_proxy_protocol(const options& run) {
   for (const auto& [name, is_on] :
        {std::pair{"monitor_proxy_protocol", run.monitor.proxy_protocol},
         std::pair{"websocket proxy_protocol", run.websocket.proxy_protocol},
         std::pair{"mqtt proxy_protocol", run.mqtt.proxy_protocol},
         std::pair{"services proxy_protocol", run.services.proxy_protocol}})
     if (is_on && run.proxy_protocol_trusted.empty())
-      return std::string(name) +
-             " needs proxy_protocol_trusted, the networks of the load balancers: otherwise every "
-             "client could choose its own address";
+      return error_result(
+          std::string(name) +
+          " needs proxy_protocol_trusted, the networks of the load balancers: otherwise every "
+          "client could choose its own address");
   if (run.monitor.proxy_protocol && !std::ranges::all_of(run.control.allow, is_every_address) &&
       std::ranges::any_of(run.proxy_protocol_trusted, is_every_address))
-    return "proxy_protocol_trusted contains every address, so with monitor_proxy_protocol any "
-           "client could claim an address of monitor_allow: list only the load balancers";
-  return "";
+    return error_result(
+        "proxy_protocol_trusted contains every address, so with monitor_proxy_protocol any "
+        "client could claim an address of monitor_allow: list only the load balancers");
+  return {};
 }
 
 }  // namespace wirebird::config

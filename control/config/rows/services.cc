@@ -3,10 +3,8 @@
 #include "control/config/rows/types.hh"
 #include "protocol/subject.hh"
 
-#include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 namespace wirebird::config {

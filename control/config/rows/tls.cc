@@ -124,20 +124,21 @@ const char* way_to_open(const tls_block& now, const tls_block& next) {
 
 constexpr option_table tls_table{"TLS Options", "", tls_rows};
 
-std::string settle_tls(reading& to) {
+result<> settle_tls(reading& to) {
   options& run = to.into;
-  if (!to.errors.empty()) return "";
+  if (!to.errors.empty()) return {};
   if (to.turns_tls_off) run.tls.reset();
   if (run.tls) settle_clients(to, *run.tls);
   if (run.cluster.tls) settle_routes(to, *run.cluster.tls);
-  if (!to.https_port) return "";
+  if (!to.https_port) return {};
   if (run.monitor.http_port)
-    return "can't specify both HTTP (" + std::to_string(*run.monitor.http_port) + ") and HTTPs (" +
-           std::to_string(*to.https_port) + ") ports";
-  if (!run.tls || run.tls->certificates.empty()) return "TLS cert and key required for HTTPS";
+    return error_result("can't specify both HTTP (" + std::to_string(*run.monitor.http_port) +
+                        ") and HTTPs (" + std::to_string(*to.https_port) + ") ports");
+  if (!run.tls || run.tls->certificates.empty())
+    return error_result("TLS cert and key required for HTTPS");
   run.monitor.http_port = to.https_port;
   run.monitor.tls = block_of_pages(*run.tls);
-  return "";
+  return {};
 }
 
 void judge_tls_block(reload_plan& plan, const std::string& name,

@@ -32,8 +32,7 @@ void judge_tls_block(reload_plan&, const std::string& name, const std::optional<
                      const std::optional<tls_block>& next);
 
 /// Once file and flags are read: gives the blocks what follows from other options, and the reverse.
-/// returns: a conflict between them, or an empty text.
-[[nodiscard]] std::string settle_tls(reading&);
+result<> settle_tls(reading&);
 /// For --help_tls.
 [[nodiscard]] std::string tls_help();
 

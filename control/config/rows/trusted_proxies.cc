@@ -3,8 +3,6 @@
 #include "control/config/rows/types.hh"
 
 #include <memory>
-#include <string>
-#include <utility>
 
 namespace wirebird::config {
 

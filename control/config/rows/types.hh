@@ -9,7 +9,6 @@
 #include <limits>
 #include <optional>
 #include <string>
-#include <utility>
 
 /// Types of values that several options have, as templates over the place of the value in the
 /// struct of its block: `as_text<&logging::file>`.

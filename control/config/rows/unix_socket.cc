@@ -4,7 +4,6 @@
 #include "protocol/shm/ring.hh"
 
 #include <algorithm>
-#include <charconv>
 
 namespace wirebird::config {
 

@@ -2,7 +2,6 @@
 
 #include "control/config/rows/option.hh"
 
-#include <span>
 #include <string>
 
 namespace wirebird::config {

@@ -10,7 +10,6 @@
 #include <chrono>
 #include <string_view>
 #include <tuple>
-#include <utility>
 
 namespace wirebird::config {
 
@@ -137,22 +136,20 @@ bool is_free_header(std::string_view name, std::string_view content) {
 constexpr option_table websocket_table{"WebSocket Options", "websocket", websocket_rows,
                                        refused_as("Websocket"), "ws"};
 
-std::string websocket_conflict(const options& run) {
+result<> check_websocket(const options& run) {
   const ws& asked = run.websocket;
-  if (!asked.port) return "";
-  if (!asked.is_secure() && !asked.no_tls) return "websocket requires TLS configuration";
+  if (!asked.port) return {};
+  if (!asked.is_secure() && !asked.no_tls)
+    return error_result("websocket requires TLS configuration");
   for (const std::string& each : asked.allowed_origins)
     if (const url read = parse_url(each);
         read.scheme.empty() || read.host.empty() || !read.error.empty())
-      return "unable to parse allowed origin: " + quoted(each) + " is not SCHEME://HOST[:PORT]";
+      return error_result("unable to parse allowed origin: " + quoted(each) +
+                          " is not SCHEME://HOST[:PORT]");
   for (const auto& [name, content] : asked.headers)
     if (!is_free_header(name, content))
-      return "websocket: invalid header " + quoted(name) + " not allowed";
-  const auth::rules& all = run.authorization;
-  if (!all.over_websocket.has_credentials() || all.users.empty() || all.single_user) return "";
-  return std::string("websocket authentication ") +
-         (all.over_websocket.token.empty() ? "username" : "token") +
-         " not compatible with presence of users/nkeys";
+      return error_result("websocket: invalid header " + quoted(name) + " not allowed");
+  return check_listener_logins(run.authorization, run.authorization.over_websocket, "websocket");
 }
 
 }  // namespace wirebird::config
