@@ -3,6 +3,7 @@
 #include "control/config/file/value.hh"
 #include "control/config/tls_block.hh"
 #include "dataplane/auth/rules.hh"
+#include "protocol/broker_options.hh"
 
 #include <cstdint>
 #include <optional>
@@ -49,19 +50,15 @@ struct jetstream_options {
 };
 
 /// The block `mqtt`.
-struct mqtt_options : listener_options {
+struct mqtt_options : listener_options, protocol::broker_mqtt_options {
   auth::listener_logins logins;
   bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
   // Zero stands for the default.
   duration ack_wait{};
   duration api_timeout{};
-  duration consumer_inactive_threshold{};
   std::uint16_t max_ack_pending = 0;
   std::int64_t stream_replicas = 0;
   std::string js_domain;
-  bool has_memory_consumers = false;
-  bool rejects_qos2 = false;
-  bool downgrades_qos2 = false;
   map written;  ///< the fields from `ack_wait` on, as the file has them
 };
 

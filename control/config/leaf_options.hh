@@ -4,8 +4,8 @@
 #include "control/config/tls_block.hh"
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/time.hh"
+#include "protocol/broker_options.hh"
 #include "protocol/plane/shared_options.hh"
-#include "protocol/route/compression.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -23,48 +23,31 @@ struct http_proxy {
 };
 
 /// One hub that this server dials for one account.
-struct remote_hub {
+struct remote_hub : protocol::broker_remote_options {
   /// Differs between remotes, and stays the same while account, URLs and login do.
   std::string key;
-  std::string account;  ///< the local one
   std::vector<route_url> urls;
-  std::vector<std::string> paths;  ///< of each URL, without a slash at the end
-  bool is_websocket = false;
   bool has_secure_url = false;  ///< `tls://` or `wss://`
   std::string credentials;      ///< path of a file, which is read for each attempt
   auth::secret seed;            ///< of a user's nkey
   std::optional<tls_block> tls;
-  std::vector<std::string> denied_imports;
-  std::vector<std::string> denied_exports;
-  duration first_info_timeout = std::chrono::seconds(1);
-  duration dial_timeout{};  ///< 0: that of leaf_options
-  protocol::compression_settings compression;
   std::optional<http_proxy> proxy;
   std::optional<duration> migrate_delay;  ///< set by `js_cluster_migrate`
-  bool is_hub = false;                    ///< the roles are swapped
   bool is_ordered = false;
   bool ignores_gossip = false;
-  bool asks_for_no_masking = false;
-  bool asks_for_deflate = false;
-  bool is_isolated = false;
-  bool asks_for_isolation = false;
   bool is_disabled = false;
 };
 
 /// Leaf nodes in both roles; nats-server's defaults.
-struct leaf_options : listener_options, protocol::plane::leaf_block {
+struct leaf_options : listener_options, protocol::plane::leaf_block, protocol::broker_leaf_options {
   std::string advertise;  ///< host[:port] that leaf nodes dial; empty: ours
   bool no_advertise = false;
   std::vector<auth::user> users;  ///< empty: leaf nodes log in as clients do
   std::string account;            ///< of leaf nodes that need no login; empty: `$G`
   duration auth_timeout{};        ///< 0: the default, see login_time()
-  std::string min_version;        ///< empty: any
-  bool isolates = false;
-  bool allows_mqtt_subjects = false;           ///< all of `$MQTT.>` passes allow lists
-  duration write_deadline{};                   ///< 0: as for clients
-  protocol::compression_settings compression;  ///< of accepted connections
-  std::string write_timeout;                   ///< as in client_limits
-  duration dial_timeout{};                     ///< 0: the default
+  duration write_deadline{};      ///< 0: as for clients
+  std::string write_timeout;      ///< as in client_limits
+  duration dial_timeout{};        ///< 0: the default
   std::vector<remote_hub> remotes;
   /// For remotes without a block `tls`: it trusts the authorities of the system.
   std::optional<tls_block> usual_remote_tls;

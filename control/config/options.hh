@@ -10,6 +10,7 @@
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/address.hh"
 #include "dataplane/base/time.hh"
+#include "protocol/broker_options.hh"
 #include "protocol/plane/shared_options.hh"
 
 #include <chrono>
@@ -29,20 +30,12 @@ enum class idle_strategy : std::uint8_t {
 
 /// Limits for clients, with nats-server's defaults. Zero and negative numbers are resolved: a field
 /// without a limit has the greatest value of its type.
-struct client_limits {
-  std::uint32_t max_connections = 64 * 1024;
+struct client_limits : protocol::broker_client_options {
   std::uint32_t max_subscriptions = UINT32_MAX;  ///< of one client
   std::uint32_t max_control_line = 4096;         ///< bytes
   std::uint32_t max_payload = 1024 * 1024;       ///< bytes
-  std::uint64_t max_pending = 64 * 1024 * 1024;  ///< bytes
-  std::uint32_t max_sub_tokens = 0;              ///< 0: any number
-  duration ping_interval = std::chrono::minutes(2);
-  std::uint32_t ping_max = 2;
-  duration write_deadline = std::chrono::seconds(10);
-  std::string write_timeout;  ///< `close`, `retry`, or empty for the default
+  std::string write_timeout;                     ///< `close`, `retry`, or empty for the default
   std::uint32_t max_closed_clients = 10'000;
-  bool no_fast_producer_stall = false;
-  bool headers = true;
 };
 
 struct logging {

@@ -42,15 +42,12 @@ void add_mqtt_rules(broker::options& rules, const config::options& options,
   if (!rules.mqtt_login.required && logins.timeout + from.logins.timeout == duration::zero())
     rules.mqtt_login.timeout = broker::mqtt_open_connect_timeout;
   const auto made = std::make_shared<broker::mqtt_rules>();
+  protocol::assign_part<protocol::broker_mqtt_options>(*made, from);
   if (from.ack_wait != duration::zero()) made->ack_wait = from.ack_wait;
   if (from.api_timeout != duration::zero()) made->api_timeout = from.api_timeout;
   if (from.max_ack_pending != 0) made->max_ack_pending = from.max_ack_pending;
-  made->consumer_inactive_threshold = from.consumer_inactive_threshold;
   made->stream_replicas = mqtt_stream_replicas(options, {});
   made->are_replicas_estimated = from.stream_replicas <= 0 && options.cluster.routes.size() < 3;
-  made->has_memory_consumers = from.has_memory_consumers;
-  made->rejects_qos2 = from.rejects_qos2;
-  made->downgrades_qos2 = from.downgrades_qos2;
   made->domain = from.js_domain;
   made->own_domain = options.jetstream.domain;
   made->account_domains = options.jetstream.default_domains;
@@ -66,9 +63,7 @@ void add_mqtt_rules(broker::options& rules, const config::options& options,
 }
 
 void add_write_rules(broker::options& rules, const config::options& options) {
-  rules.write_deadline = options.limits.write_deadline;
   rules.is_deadline_strict = options.limits.write_timeout == "close";
-  rules.no_fast_producer_stall = options.limits.no_fast_producer_stall;
   rules.route.timeouts = {options.cluster.ping_interval, options.cluster.ping_max,
                           options.cluster.write_deadline, options.cluster.write_timeout == "close"};
   rules.gateway_write_deadline = options.gateways.write_deadline;
@@ -84,16 +79,11 @@ broker::options rules_of(const config::options& options, const broker::options* 
   constexpr std::uint32_t nine_digits =
       999'999'999;  // the largest size that the protocol can express
   broker::options rules;
+  protocol::assign_part<protocol::broker_client_options>(rules, limits);
   rules.generation = options.generation;
   rules.limits.max_control_line = limits.max_control_line;
   rules.limits.max_payload = std::min(limits.max_payload, nine_digits);
-  rules.max_pending = limits.max_pending;
-  rules.max_connections = limits.max_connections;
   rules.max_subscriptions = limits.max_subscriptions;
-  rules.max_sub_tokens = limits.max_sub_tokens;
-  rules.ping_interval = limits.ping_interval;
-  rules.ping_max = limits.ping_max;
-  rules.headers = limits.headers;
   const auth::rules& logins = options.authorization;
   rules.login.required = logins.required();
   rules.login.without_connect = !logins.no_auth_user.empty() || logins.admits_anonymous;

@@ -3,6 +3,7 @@
 #include "dataplane/accounts/account_table.hh"
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/time.hh"
+#include "protocol/broker_options.hh"
 #include "protocol/limits.hh"
 #include "protocol/route/compression.hh"
 
@@ -64,25 +65,17 @@ struct mqtt_rules;
 
 /// The configuration of a broker: one immutable, numbered snapshot that all workers share and that
 /// outlives their brokers. Defaults are nats-server's.
-struct options {
+struct options : protocol::broker_client_options {
   std::uint64_t generation = 1;  ///< of the configuration that this snapshot was made from
   /// Enforced up to control_line_bytes_max and messages_per_arena_min.
   protocol::limits limits;
-  std::uint64_t max_pending = 64 * 1024 * 1024;  ///< unacknowledged bytes of one client
-  std::uint32_t max_connections = 64 * 1024;     ///< of all workers; 0: no limit
-  std::uint32_t max_subscriptions = 0;           ///< of one client; 0: no limit
-  std::uint32_t max_sub_tokens = 0;              ///< in the subject of a SUB; 0: no limit
+  std::uint32_t max_subscriptions = 0;  ///< of one client; 0: no limit
   /// Heap memory of the process beyond which clients get no more (heap_rules.hh).
   std::size_t heap_bytes_max = std::numeric_limits<std::size_t>::max();
-  duration ping_interval = std::chrono::minutes(2);
   duration websocket_ping_interval{};  ///< 0: ping_interval
-  unsigned ping_max = 2;               ///< unanswered PINGs that a client may have
-  bool headers = true;                 ///< HPUB and HMSG are offered
   bool trace = false;                  ///< events hear of every operation
   std::uint32_t traced_bytes_max = 0;  ///< of a payload then; 0: all, up to trace_bytes_max
   bool traces_headers_only = false;
-  /// Clients without a slow-consumer policy of their own lose the newest messages when they lag.
-  bool no_fast_producer_stall = false;
   login_rules local_login;  ///< on the Unix socket
   login_rules login;
   login_rules websocket_login;
@@ -97,8 +90,6 @@ struct options {
   /// Added to an instant, it gives the time since 1970.
   duration wall_clock_offset{};
 
-  /// Time that output may wait for a client that acknowledges none of it.
-  duration write_deadline = std::chrono::seconds(10);
   duration gateway_write_deadline{};  ///< 0: write_deadline
   duration leaf_write_deadline{};     ///< 0: write_deadline
   bool is_deadline_strict = false;    ///< as in peer_timeouts, like the next two

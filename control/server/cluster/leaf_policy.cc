@@ -37,21 +37,10 @@ bool sign_leaf_login(protocol::leaf_connect& said, std::string_view nonce) {
 }
 
 broker::leaf_remote leaf_remote_of(const config::remote_hub& from, duration dial_timeout) {
-  broker::leaf_remote made{
-      .account = from.account,
-      .is_hub = from.is_hub,
-      .is_isolated = from.is_isolated,
-      .asks_for_isolation = from.asks_for_isolation,
-      .denied_imports = from.denied_imports,
-      .denied_exports = from.denied_exports,
-      .first_info_timeout = from.first_info_timeout,
-      .needs_tls = from.has_secure_url || from.tls.has_value(),
-      .has_tls_first = from.tls && from.tls->rules.greeting_delay != duration::zero(),
-      .is_websocket = from.is_websocket,
-      .asks_for_no_masking = from.asks_for_no_masking,
-      .asks_for_deflate = from.asks_for_deflate,
-      .paths = from.paths,
-      .compression = from.compression};
+  broker::leaf_remote made;
+  protocol::assign_part<protocol::broker_remote_options>(made, from);
+  made.needs_tls = from.has_secure_url || from.tls.has_value();
+  made.has_tls_first = from.tls && from.tls->rules.greeting_delay != duration::zero();
   if (from.dial_timeout > duration::zero()) dial_timeout = from.dial_timeout;
   made.dial_timeout = std::min(dial_timeout, leaf_attempt_max);
   if (!from.proxy) return made;
@@ -69,6 +58,7 @@ std::shared_ptr<const broker::leaf_rules> leaf_rules_of(const config::options& o
                                                         const broker::login_rules& of_clients) {
   const config::leaf_options& from = options.leaf;
   auto made = std::make_shared<broker::leaf_rules>();
+  protocol::assign_part<protocol::broker_leaf_options>(*made, from);
   made->login.required = !from.users.empty() || of_clients.required;
   made->login.timeout = from.login_time();
   if (from.users.empty() && of_clients.verdict_timeout != duration::zero())
@@ -78,10 +68,6 @@ std::shared_ptr<const broker::leaf_rules> leaf_rules_of(const config::options& o
   made->tls_required = from.tls.has_value();
   made->tls_verify = from.tls && from.tls->rules.verifies_clients;
   static_cast<void>(use_advertised(from.advertise, made->advertised_host, made->advertised_port));
-  made->min_version = from.min_version;
-  made->isolates = from.isolates;
-  made->compression = from.compression;
-  made->allows_mqtt_subjects = from.allows_mqtt_subjects;
   made->cluster = options.cluster.name;
   for (const config::remote_hub& each : from.remotes)
     if (!each.is_disabled) made->remotes.emplace(each.key, leaf_remote_of(each, from.dial_timeout));

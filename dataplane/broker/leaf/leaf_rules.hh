@@ -3,6 +3,7 @@
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/options.hh"
+#include "protocol/broker_options.hh"
 #include "protocol/route/leaf.hh"
 
 #include <cstdint>
@@ -14,31 +15,18 @@
 namespace wirebird::broker {
 
 /// One hub that this server dials. A connection ends when a reload changes any of this.
-struct leaf_remote {
-  std::string account;  ///< the local one
-  bool is_hub = false;  ///< the roles are swapped: this server is the hub
-  bool is_isolated = false;
-  bool asks_for_isolation = false;
-  std::vector<std::string> denied_imports{};
-  std::vector<std::string> denied_exports{};
-  duration first_info_timeout{};
+struct leaf_remote : protocol::broker_remote_options {
   bool needs_tls = false;  ///< otherwise the hub's INFO decides
   bool has_tls_first = false;
-  bool is_websocket = false;
-  bool asks_for_no_masking = false;
-  bool asks_for_deflate = false;
-  std::vector<std::string> paths{};  ///< of the WebSocket request, for each configured URL
   bool has_proxy = false;
   std::string proxy_login{};  ///< `user:password`; empty: none
   duration proxy_timeout{};
-  duration dial_timeout{};                       ///< 0: the default
-  protocol::compression_settings compression{};  ///< its level changes on an open connection
 
   [[nodiscard]] bool operator==(const leaf_remote&) const = default;
 };
 
 /// What a worker knows about leaf nodes; a part of the snapshot.
-struct leaf_rules {
+struct leaf_rules : protocol::broker_leaf_options {
   // For accepted connections.
   login_rules login;
   std::string account;  ///< of those whose login names none
@@ -46,11 +34,6 @@ struct leaf_rules {
   bool tls_verify = false;
   std::string advertised_host;  ///< empty: the address that the peer has dialled, as for the next
   std::uint16_t advertised_port = 0;
-  std::string min_version;  ///< empty: any
-  bool isolates = false;    ///< leaf nodes do not learn each other's interest
-  protocol::compression_settings compression;
-
-  bool allows_mqtt_subjects = false;  ///< all of `$MQTT.>` passes allow lists, in both roles
 
   std::string cluster;  ///< the configured name; empty: none, or one that was drawn
   std::map<std::string, leaf_remote, std::less<>> remotes;  ///< by plane::dial_route::remote

@@ -3,6 +3,7 @@
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/mqtt/connect_queue.hh"
+#include "protocol/broker_options.hh"
 
 #include <array>
 #include <atomic>
@@ -44,18 +45,14 @@ class recent_takeovers {
 };
 
 /// What a worker knows about the block `mqtt`. Defaults are nats-server's.
-struct mqtt_rules {
+struct mqtt_rules : protocol::broker_mqtt_options {
   duration ack_wait = std::chrono::seconds(30);
   duration api_timeout = std::chrono::seconds(5);
-  duration consumer_inactive_threshold{};
   std::size_t max_ack_pending = 1024;
   std::size_t stream_replicas = 1;
   bool are_replicas_estimated = false;  ///< from DNS or discovery, so two may have to do
-  bool has_memory_consumers = false;
-  bool rejects_qos2 = false;
-  bool downgrades_qos2 = false;
-  std::string domain;                                                ///< `js_domain`
-  std::string own_domain;                                            ///< of this server's JetStream
+  std::string domain;                   ///< `js_domain`
+  std::string own_domain;               ///< of this server's JetStream
   std::vector<std::pair<std::string, std::string>> account_domains;  ///< `default_js_domain`
   /// The users that keep their retained messages at a reload. Empty: all do.
   std::map<std::string, std::optional<auth::permissions>> users;
