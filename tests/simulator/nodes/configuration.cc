@@ -34,7 +34,7 @@ std::shared_ptr<broker::leaf_rules> leaf_rules_of(const node_options& options,
   made->sign = [](protocol::leaf_connect&, std::string_view) { return true; };
   if (!options.hub) return made;
   for (const std::string& each : all.names.empty() ? std::vector<std::string>{"$G"} : all.names)
-    made->remotes[each] = {.account = each, .first_info_timeout = 1s};
+    made->remotes[each].account = each;
   return made;
 }
 
