@@ -16,6 +16,7 @@ using duration = std::chrono::steady_clock::duration;
 
 /// Options of the cluster, and what the server says about itself to other servers.
 struct cluster_settings : protocol::plane::cluster_settings {
+  using protocol::plane::cluster_settings::cluster_settings;
   std::string server_id;
   std::string server_name;
   std::string version;  ///< of nats-server, whose dialect we speak

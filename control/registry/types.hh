@@ -35,6 +35,7 @@ using found_routes = std::map<host_port, std::string>;
 
 /// Options of discovery, and what this server says about itself.
 struct discovery_settings : protocol::plane::discovery_block {
+  using protocol::plane::discovery_block::discovery_block;
   std::vector<http_endpoint> etcd;
   tls_files etcd_tls;
   std::vector<http_endpoint> consul;

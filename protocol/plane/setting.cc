@@ -7,22 +7,8 @@
 
 namespace wirebird::protocol::plane {
 
-namespace {
-
-thread_local setting_collector* active_collector = nullptr;
-
-}  // namespace
-
-setting_collector::setting_collector() noexcept {
-  active_collector = this;
-}
-
-setting_collector::~setting_collector() {
-  active_collector = nullptr;
-}
-
 void setting_collector::add(const char* key, address at, bool has_default) {
-  if (active_collector != nullptr) active_collector->members_.push_back({key, at, has_default});
+  members_.push_back({key, at, has_default});
 }
 
 void setting_collector::read(std::string_view json) const {

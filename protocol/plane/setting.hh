@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -21,20 +22,13 @@ namespace wirebird::protocol::plane {
 using text_list = std::vector<std::string>;
 using std::chrono::nanoseconds;
 
-/// Collects the keys and addresses of the settings that this thread constructs during its lifetime.
+/// The keys and addresses of the settings in one object.
 class setting_collector {
  public:
   using address = std::variant<bool*, std::int64_t*, std::uint32_t*, std::uint64_t*, nanoseconds*,
                                std::string*, text_list*>;
 
-  /// requires: the thread has no other collector.
-  setting_collector() noexcept;
-  ~setting_collector();
-  setting_collector(const setting_collector&) = delete;
-  setting_collector& operator=(const setting_collector&) = delete;
-
-  /// Does nothing if the thread has no collector.
-  static void add(const char* key, address at, bool has_default);
+  void add(const char* key, address at, bool has_default);
   /// Reading stops at malformed text.
   void read(std::string_view json) const;
   /// An empty text is left out unless it replaces a default.
@@ -49,27 +43,45 @@ class setting_collector {
   std::vector<member> members_;
 };
 
-/// The initialiser of a member that is a setting, so that one line has its type, key and default:
+/// The base of each struct of settings, which inherits its constructors. One line gives the type,
+/// the key and the default of a member:
 ///
-///     bool no_tls = setting(&no_tls, "websocket_no_tls");
-template <typename Value, typename... Default>
-Value setting(Value* member, const char* key, Default... initial) {
-  setting_collector::add(key, member, sizeof...(Default) > 0);
-  return Value{initial...};
-}
+///     std::string prefix = setting(&prefix, "services_prefix", "$SRV");
+class setting_group {
+ public:
+  setting_group() = default;
+  /// The members add themselves to the collector while they are initialised.
+  explicit setting_group(setting_collector* members) noexcept : collector_(members) {}
+  // The collector is not part of the value.
+  setting_group(const setting_group&) noexcept {}
+  // NOLINTNEXTLINE(bugprone-unhandled-self-assignment)
+  setting_group& operator=(const setting_group&) noexcept { return *this; }
+  [[nodiscard]] bool operator==(const setting_group&) const noexcept { return true; }
+
+ protected:
+  template <typename Value, typename... Default>
+  Value setting(Value* member, const char* key, Default... initial) {
+    if (collector_ != nullptr) collector_->add(key, member, sizeof...(Default) > 0);
+    return Value{initial...};
+  }
+  [[nodiscard]] setting_collector* collector() noexcept { return collector_; }
+
+ private:
+  setting_collector* collector_ = nullptr;
+};
 
 template <typename Settings>
 [[nodiscard]] Settings read_settings(std::string_view json) {
   setting_collector members;
-  Settings made;
+  Settings collected(&members);
   members.read(json);
-  return made;
+  return Settings(std::move(collected));
 }
 
 template <typename Settings>
 void write_settings(json_text& out, const Settings& values) {
   setting_collector members;
-  Settings collected;
+  Settings collected(&members);
   collected = values;
   members.write(out);
 }

@@ -9,7 +9,8 @@ namespace wirebird::protocol::plane {
 
 inline constexpr std::chrono::seconds default_timeout{2};
 
-struct tls_settings {
+struct tls_settings : setting_group {
+  using setting_group::setting_group;
   bool is_required = setting(&is_required, "tls_required");
   bool verifies = setting(&verifies, "tls_verify");
   nanoseconds timeout = setting(&timeout, "tls_timeout", default_timeout);
@@ -25,6 +26,7 @@ struct tls_settings {
 };
 
 struct websocket_settings : websocket_block {
+  using websocket_block::websocket_block;
   std::string host = setting(&host, "websocket_host");
   std::uint64_t port = setting(&port, "websocket_port");               ///< 0: there is no listener
   std::string told_host = setting(&told_host, "websocket_told_host");  ///< as in INFO
@@ -37,7 +39,8 @@ struct websocket_settings : websocket_block {
   text_list pins = setting(&pins, "websocket_pins");
 };
 
-struct engine_settings {
+struct engine_settings : setting_group {
+  using setting_group::setting_group;
   std::string version = setting(&version, "engine_version");
   std::string id = setting(&id, "engine_id");              ///< empty while it is not ready
   std::string domain = setting(&domain, "engine_domain");  ///< also without an engine
@@ -51,6 +54,7 @@ struct engine_settings {
 };
 
 struct server_settings : server_block {
+  using server_block::server_block;
   std::string server_id = setting(&server_id, "server_id");
   std::string server_name = setting(&server_name, "server_name");
   std::string version = setting(&version, "version");     ///< of nats-server
@@ -98,9 +102,9 @@ struct server_settings : server_block {
   std::string mqtt_host = setting(&mqtt_host, "mqtt_host");
   std::uint64_t mqtt_port = setting(&mqtt_port, "mqtt_port");
   std::string mqtt_options = setting(&mqtt_options, "mqtt_options");  ///< JSON, as in /varz
-  tls_settings tls{};
-  websocket_settings websocket{};
-  engine_settings engine{};
+  tls_settings tls{collector()};
+  websocket_settings websocket{collector()};
+  engine_settings engine{collector()};
 
   /// The name on routes and in the system account.
   [[nodiscard]] const std::string& peer_name() const noexcept {
@@ -109,6 +113,7 @@ struct server_settings : server_block {
 };
 
 struct cluster_settings : cluster_block {
+  using cluster_block::cluster_block;
   bool is_dynamic = setting(&is_dynamic, "cluster_dynamic");  ///< the name is random
   std::string host = setting(&host, "cluster_host");
   std::uint32_t port = setting(&port, "cluster_port");  ///< 0: no cluster
@@ -127,6 +132,7 @@ struct cluster_settings : cluster_block {
 
 /// The name is empty without gateways.
 struct gateway_settings : gateway_block {
+  using gateway_block::gateway_block;
   std::string host = setting(&host, "gateway_host");
   std::uint64_t port = setting(&port, "gateway_port");
   std::string url = setting(&url, "gateway_url");  ///< `host:port` that other clusters dial
@@ -138,6 +144,7 @@ struct gateway_settings : gateway_block {
 };
 
 struct leaf_settings : leaf_block {
+  using leaf_block::leaf_block;
   bool is_on = setting(&is_on, "leaf_is_on");
   std::string host = setting(&host, "leaf_host");
   std::uint64_t port = setting(&port, "leaf_port");  ///< 0: no leaf node is accepted
@@ -156,7 +163,8 @@ struct leaf_settings : leaf_block {
 };
 
 /// What the server announces in registries.
-struct discovery_addresses {
+struct discovery_addresses : setting_group {
+  using setting_group::setting_group;
   /// For a listener on every address, the best one first. An older wirebird leaves the default.
   text_list hosts = setting(&hosts, "discovery_hosts", "");
   std::string client_host = setting(&client_host, "discovery_client_host");
@@ -164,6 +172,7 @@ struct discovery_addresses {
 };
 
 struct services_settings : services_block {
+  using services_block::services_block;
   bool is_on = setting(&is_on, "services");
   bool has_gateway = setting(&has_gateway, "services_gateway");
   /// The networks whose connections to the gateway begin with a PROXY header.

@@ -8,7 +8,8 @@
 namespace wirebird::protocol::plane {
 
 /// The top level of the file.
-struct server_block {
+struct server_block : setting_group {
+  using setting_group::setting_group;
   std::string client_advertise = setting(&client_advertise, "client_advertise");
   std::string system_account = setting(&system_account, "system_account", "$SYS");
   text_list server_tags = setting(&server_tags, "tags");
@@ -16,7 +17,8 @@ struct server_block {
   text_list server_metadata = setting(&server_metadata, "metadata");
 };
 
-struct cluster_block {
+struct cluster_block : setting_group {
+  using setting_group::setting_group;
   std::string name = setting(&name, "cluster_name");
   std::string advertise = setting(&advertise, "cluster_advertise");
   bool no_advertise = setting(&no_advertise, "cluster_no_advertise");
@@ -28,7 +30,8 @@ struct cluster_block {
   [[nodiscard]] bool operator==(const cluster_block&) const = default;
 };
 
-struct gateway_block {
+struct gateway_block : setting_group {
+  using setting_group::setting_group;
   std::string name = setting(&name, "gateway_name");
   std::string advertise = setting(&advertise, "gateway_advertise");
   bool rejects_unknown = setting(&rejects_unknown, "gateway_rejects_unknown");
@@ -36,11 +39,13 @@ struct gateway_block {
   nanoseconds backoff_max = setting(&backoff_max, "gateway_backoff_max");
 };
 
-struct leaf_block {
+struct leaf_block : setting_group {
+  using setting_group::setting_group;
   nanoseconds reconnect = setting(&reconnect, "leaf_reconnect", std::chrono::seconds(1));
 };
 
-struct websocket_block {
+struct websocket_block : setting_group {
+  using setting_group::setting_group;
   std::string advertise = setting(&advertise, "websocket_advertise");
   bool no_tls = setting(&no_tls, "websocket_no_tls");
   bool same_origin = setting(&same_origin, "websocket_same_origin");
@@ -49,7 +54,8 @@ struct websocket_block {
   nanoseconds handshake_timeout = setting(&handshake_timeout, "websocket_handshake_timeout");
 };
 
-struct discovery_block {
+struct discovery_block : setting_group {
+  using setting_group::setting_group;
   text_list dns = setting(&dns, "discovery_dns");
   std::string dns_server = setting(&dns_server, "discovery_dns_server");
   text_list etcd_urls = setting(&etcd_urls, "discovery_etcd");
@@ -69,7 +75,8 @@ struct discovery_block {
   [[nodiscard]] bool operator==(const discovery_block&) const = default;
 };
 
-struct services_block {
+struct services_block : setting_group {
+  using setting_group::setting_group;
   std::string user = setting(&user, "services_user");
   std::string password_file = setting(&password_file, "services_password_file");
   std::string token_file = setting(&token_file, "services_token_file");

@@ -12,6 +12,7 @@ namespace wirebird::control {
 
 /// The block `gateway` of wirebird's configuration.
 struct gateway_settings : protocol::plane::gateway_settings {
+  using protocol::plane::gateway_settings::gateway_settings;
   std::map<std::string, std::vector<host_port>> remotes;
 
   [[nodiscard]] static gateway_settings parse(const std::string& json);

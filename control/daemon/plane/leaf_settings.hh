@@ -10,6 +10,7 @@ namespace wirebird::control {
 
 /// The block `leafnodes` of wirebird's configuration.
 struct leaf_settings : protocol::plane::leaf_settings {
+  using protocol::plane::leaf_settings::leaf_settings;
   struct remote {
     std::string key;  ///< wirebird's name for it
     std::string account;

@@ -43,6 +43,7 @@ struct sample;
 
 /// The server's identity and options.
 struct settings : protocol::plane::server_settings {
+  using protocol::plane::server_settings::server_settings;
   /// Members that are missing or malformed keep their defaults.
   [[nodiscard]] static settings parse(const std::string& json);
 };

@@ -10,6 +10,7 @@ namespace wirebird::control {
 
 /// The block `services` of the configuration: see docs/options.md.
 struct services_settings : protocol::plane::services_settings {
+  using protocol::plane::services_settings::services_settings;
   std::uint64_t max_control_line = 0;  ///< the broker's, in bytes
 
   /// `json`: the settings in the shared memory.

@@ -30,7 +30,8 @@ std::string routed_reply_prefix(const config::options& options, std::string_view
 protocol::plane::gateway_settings gateway_settings_of(const config::options& options,
                                                       std::uint16_t port) {
   const config::gateway_options& from = options.gateways;
-  protocol::plane::gateway_settings made{static_cast<const protocol::plane::gateway_block&>(from)};
+  protocol::plane::gateway_settings made;
+  protocol::assign_part<protocol::plane::gateway_block>(made, from);
   for (const config::remote_gateway& each : from.remotes)
     for (const config::route_url& one : each.urls)
       made.remote_urls.insert(made.remote_urls.end(),

@@ -82,7 +82,8 @@ std::shared_ptr<const broker::leaf_rules> leaf_rules_of(const config::options& o
 protocol::plane::leaf_settings leaf_settings_of(const config::options& options,
                                                 std::uint16_t port) {
   const config::leaf_options& from = options.leaf;
-  protocol::plane::leaf_settings made{static_cast<const protocol::plane::leaf_block&>(from)};
+  protocol::plane::leaf_settings made;
+  protocol::assign_part<protocol::plane::leaf_block>(made, from);
   made.is_on = true;
   if (port != 0) {
     made.host = from.host;

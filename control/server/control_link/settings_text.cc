@@ -27,12 +27,7 @@ namespace wirebird::agent {
 namespace {
 
 namespace plane = protocol::plane;
-
-/// The part of a block of options that wirebird-control gets unchanged.
-template <typename Block>
-const Block& shared(const Block& of) noexcept {
-  return of;
-}
+using protocol::assign_part;
 
 std::vector<std::string> subjects_of(const std::vector<auth::subject_rule>& rules) {
   std::vector<std::string> subjects;
@@ -105,7 +100,8 @@ std::string services_account(const config::options& options) {
 /// No secrets: the agent adds the password of a route.
 plane::cluster_settings cluster_settings_of(const config::cluster_options& from,
                                             const other_listeners& listens) {
-  plane::cluster_settings made{shared<plane::cluster_block>(from)};
+  plane::cluster_settings made;
+  assign_part<plane::cluster_block>(made, from);
   for (const config::route_url& each : from.routes)
     made.route_urls.push_back(config::join_host_port(each.host, each.port));
   made.is_dynamic = from.name.empty();
@@ -125,7 +121,7 @@ void add_websocket(plane::websocket_settings& made, const config::options& optio
                    const protocol::websocket_info& told) {
   const config::websocket_options& from = options.websocket;
   const auth::listener_logins& logins = options.authorization.over_websocket;
-  made = {shared<plane::websocket_block>(from)};
+  assign_part<plane::websocket_block>(made, from);
   made.host = from.host;
   made.port = told.listen_port;
   made.told_host = told.host;
@@ -137,6 +133,14 @@ void add_websocket(plane::websocket_settings& made, const config::options& optio
   if (!from.tls) return;
   made.tls_map = from.tls->maps_users;
   made.pins = from.tls->rules.pins;
+}
+
+void add_engine(plane::engine_settings& made, const engine_status& engine) {
+  made.version = engine.version;
+  made.id = engine.id;
+  made.restarts = engine.restarts;
+  made.is_disk_full = engine.is_disk_full;
+  made.peer_name = engine.peer_name;
 }
 
 /// What only monitoring reads.
@@ -165,11 +169,13 @@ void add_links(protocol::json_text& text, const config::options& options,
   }
   write_settings(text, cluster);
   if (cluster.port != 0 && options.discovery.is_on()) {
-    write_settings(text, shared<plane::discovery_block>(options.discovery));
+    plane::write_settings<plane::discovery_block>(text, options.discovery);
+    plane::discovery_addresses own;
+    own.hosts = registered_hosts(options, identity);
     // Not the advertised address, which may be that of a load balancer.
-    write_settings(text,
-                   plane::discovery_addresses{registered_hosts(options, identity), options.host,
-                                              options.port == 0 ? identity.port : options.port});
+    own.client_host = options.host;
+    own.client_port = options.port == 0 ? identity.port : options.port;
+    write_settings(text, own);
   }
   if (options.gateways.is_on())
     write_settings(text,
@@ -179,9 +185,12 @@ void add_links(protocol::json_text& text, const config::options& options,
 }
 
 plane::services_settings services_settings_of(const config::options& options) {
-  const config::services_options& from = options.services;
-  return {shared<plane::services_block>(from), true, from.gateway.has_value(),
-          from.proxy_protocol ? options.proxy_protocol_trusted : plane::text_list()};
+  plane::services_settings made;
+  assign_part<plane::services_block>(made, options.services);
+  made.is_on = true;
+  made.has_gateway = options.services.gateway.has_value();
+  if (options.services.proxy_protocol) made.proxy_senders = options.proxy_protocol_trusted;
+  return made;
 }
 
 }  // namespace
@@ -189,7 +198,8 @@ plane::services_settings services_settings_of(const config::options& options) {
 std::string settings_text(const config::options& options, const protocol::server_info& identity,
                           const broker::options& rules, const other_listeners& listens,
                           const server_times& times, std::size_t workers) {
-  plane::server_settings made{shared<plane::server_block>(options)};
+  plane::server_settings made;
+  assign_part<plane::server_block>(made, options);
   made.server_id = identity.server_id;
   made.server_name = identity.server_name;
   made.version = identity.version;
@@ -240,9 +250,7 @@ std::string settings_text(const config::options& options, const protocol::server
   made.workers = workers;
   made.monitor_allow = options.control.allow;
   made.transport = options.nic.empty() ? "kernel" : "dpdk";
-  if (const engine_status& engine = listens.engine; !engine.version.empty())
-    made.engine = {engine.version,  engine.id,           "",
-                   engine.restarts, engine.is_disk_full, engine.peer_name};
+  if (!listens.engine.version.empty()) add_engine(made.engine, listens.engine);
   made.engine.domain = identity.domain;
   if (options.services.is_on()) made.services_account = services_account(options);
 
