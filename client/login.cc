@@ -14,20 +14,6 @@ namespace wirebird::client {
 
 namespace {
 
-/// Replaces %XX.
-std::string decoded(std::string_view text) {
-  std::string made;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (const auto byte = protocol::read_percent_escape(text.substr(i))) {
-      made += *byte;
-      i += 2;
-    } else {
-      made += text[i];
-    }
-  }
-  return made;
-}
-
 void add_signature(protocol::json_object_writer& connect, const login_settings& login,
                    std::string_view nonce) {
   if (!login.creds_file.empty()) {
@@ -57,10 +43,10 @@ void add_login(protocol::json_object_writer& connect, const login_settings& logi
                const server_url& server, std::string_view nonce) {
   const std::string_view in_url = server.user_info;
   if (const std::size_t colon = in_url.find(':'); colon != in_url.npos) {
-    connect.add_if_set("user", decoded(in_url.substr(0, colon)));
-    connect.add_if_set("pass", decoded(in_url.substr(colon + 1)));
+    connect.add_if_set("user", protocol::percent_unescaped(in_url.substr(0, colon)));
+    connect.add_if_set("pass", protocol::percent_unescaped(in_url.substr(colon + 1)));
   } else if (!in_url.empty()) {
-    connect.add_if_set("auth_token", decoded(in_url));
+    connect.add_if_set("auth_token", protocol::percent_unescaped(in_url));
   } else if (!login.user.empty() && !login.password.empty()) {
     connect.add_if_set("user", login.user);
     connect.add_if_set("pass", login.password);

@@ -18,13 +18,15 @@ protocol_lib = static_library('protocol', protocol_sources,
 protocol_dep = declare_dependency(link_with: protocol_lib, include_directories: root_include,
   dependencies: boost_json_dep)
 
-# Only this part needs cryptography.
+# Only these parts need cryptography.
 sodium_dep = dependency('libsodium')
 signing_sources = files('credentials/key_pair.cc', 'credentials/signature.cc',
   'credentials/token.cc', 'credentials/token_fields.cc')
 signing_lib = static_library('signing', signing_sources, cpp_args: off_path_args,
   dependencies: [protocol_dep, sodium_dep], override_options: in_groups)
 signing_dep = declare_dependency(link_with: signing_lib, dependencies: [protocol_dep, sodium_dep])
+password_hash_lib = static_library('password_hash', 'credentials/password_hash.cc',
+  cpp_args: off_path_args, dependencies: [protocol_dep, sodium_dep, dependency('libcrypt')])
 secret_file_lib = static_library('secret_file', 'credentials/secret_file.cc',
   cpp_args: off_path_args, dependencies: protocol_dep)
 

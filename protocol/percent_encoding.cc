@@ -27,4 +27,17 @@ std::optional<char> read_percent_escape(std::string_view text) noexcept {
   return static_cast<char>(byte);
 }
 
+std::string percent_unescaped(std::string_view text) {
+  std::string made;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (const auto byte = read_percent_escape(text.substr(i))) {
+      made += *byte;
+      i += 2;
+    } else {
+      made += text[i];
+    }
+  }
+  return made;
+}
+
 }  // namespace wirebird::protocol

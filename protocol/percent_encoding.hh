@@ -20,5 +20,7 @@ enum class unescaped_bytes : std::uint8_t {
 /// returns: the byte that the `%XX` at the beginning of the text stands for; nothing if the text
 /// begins otherwise.
 [[nodiscard]] std::optional<char> read_percent_escape(std::string_view text) noexcept;
+/// Replaces each `%XX`, and keeps any other `%`.
+[[nodiscard]] std::string percent_unescaped(std::string_view text);
 
 }  // namespace wirebird::protocol

@@ -102,6 +102,8 @@ http_client::answer http_client::ask_server(std::size_t index, const request& as
       .stop_at = asked.stop_at};
   if (asked.method != verb::get) sent.headers.emplace_back("Content-Type: application/json");
   if (!header_.empty()) sent.headers.push_back(header_);
+  if (!server.authorization.empty())
+    sent.headers.push_back("Authorization: " + server.authorization);
   if (server.is_secure) add_tls(sent, tls_, default_host + server.host);
 
   std::optional<http_pool::response> got;

@@ -18,9 +18,14 @@ namespace wirebird::control {
 /// A server that speaks HTTP or HTTPS.
 struct http_endpoint : host_port {
   bool is_secure = false;
+  std::string authorization{};  ///< the value of that header in each request; may be empty
 
   /// `text`: `[http://|https://]host:port`. returns: port 0 for malformed text.
   [[nodiscard]] static http_endpoint parse(std::string_view text);
+  /// Another server, with the same scheme and login.
+  [[nodiscard]] http_endpoint at(const host_port& other) const {
+    return {other, is_secure, authorization};
+  }
   [[nodiscard]] bool operator==(const http_endpoint&) const = default;
 };
 

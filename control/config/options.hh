@@ -62,14 +62,20 @@ struct monitoring {
   bool proxy_protocol = false;  ///< trusted senders begin with a PROXY header
 };
 
+struct monitor_login {
+  std::string user;     ///< empty for the token
+  auth::secret secret;  ///< clear or bcrypt
+};
+
 /// How wirebird-control is started and reached.
 struct control_plane {
-  bool external = false;           ///< a service manager starts it; it connects to `link`
-  std::string link;                ///< path of the socket for that
-  std::string socket;              ///< path of the operators' HTTP socket; empty: none
-  std::optional<endpoint> listen;  ///< HTTP of control's own; none: only on the monitoring port
-  std::string capture_dir;         ///< folder for captured frames; empty: no captures
-  std::vector<std::string> allow;  ///< networks, ADDRESS/LENGTH, that get pages; empty: all
+  bool external = false;              ///< a service manager starts it; it connects to `link`
+  std::string link;                   ///< path of the socket for that
+  std::string socket;                 ///< path of the operators' HTTP socket; empty: none
+  std::optional<endpoint> listen;     ///< HTTP of control's own; none: only on the monitoring port
+  std::string capture_dir;            ///< folder for captured frames; empty: no captures
+  std::vector<std::string> allow;     ///< networks, ADDRESS/LENGTH, that get pages; empty: all
+  std::vector<monitor_login> logins;  ///< empty: monitoring needs no login
 };
 
 /// Routes to other servers; nats-server's defaults. Without `port` there is no cluster.

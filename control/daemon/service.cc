@@ -88,7 +88,12 @@ void service::on_hello(const link::greeting& from) {
   start_services();
   router_.emplace(server.http_base_path);
   router_->restore(from.state);
-  allowed_.emplace(*memory_);
+  allowed_.emplace(*memory_, [this](std::function<void()> work, std::function<void()> done) {
+    arena_.enqueue([this, work = std::move(work), done = std::move(done)] {
+      work();
+      boost::asio::post(loop_, done);
+    });
+  });
   const std::size_t most =
       connections_each(1 + from.listeners.size(), http_server::connections_max);
   if (!server.system_account.empty())
@@ -281,14 +286,15 @@ void service::on_request(const request& asked, http_server::respond respond) {
     operators_->on_request(asked, std::move(respond));
     return;
   }
-  auto routed = router_->route(asked.target);
+  auto routed = router_->route(asked.target, asked.login);
   if (page* const ready = std::get_if<page>(&routed)) {
     respond(std::move(*ready));
     return;
   }
   if (const tier_request* const of_tier = std::get_if<tier_request>(&routed)) {
     observer_->on_request(of_tier->parameters,
-                          {std::string(asked.address), asked.through == listener_kind::operators},
+                          {std::string(asked.address), asked.through == listener_kind::operators,
+                           asked.login == login_state::accepted},
                           std::move(respond));
     return;
   }

@@ -123,6 +123,7 @@ std::string access_summary(const config::options& options, std::string_view clie
   }
   if (!options.monitor.http_port) return text;
   text += options.monitor.tls ? "; monitoring pages over HTTPS: " : "; monitoring pages: ";
+  if (!options.control.logins.empty()) text += "with a login, ";
   if (options.control.allow.empty()) return text + "every address may read them";
   text += "addresses in";
   for (const std::string& network : options.control.allow)

@@ -8,10 +8,9 @@ auth_dep = declare_dependency(link_with: auth_lib, include_directories: root_inc
 
 # Checking passwords and signatures needs cryptography, which the other files do not.
 openssl_dep = dependency('openssl', version: '>=3')
-crypt_dep = dependency('libcrypt')
 login_lib = static_library('login', 'authenticator.cc', 'password.cc', 'proven_passwords.cc',
   include_directories: root_include, cpp_args: off_path_args,
-  dependencies: [auth_dep, openssl_dep, crypt_dep, signing_dep],
+  dependencies: [auth_dep, openssl_dep, signing_dep], link_with: password_hash_lib,
   override_options: in_groups)
 login_dep = declare_dependency(link_with: login_lib,
-  dependencies: [auth_dep, openssl_dep, crypt_dep, signing_dep])
+  dependencies: [auth_dep, openssl_dep, signing_dep])

@@ -99,6 +99,11 @@ struct server_settings : server_block {
   std::uint64_t http_port = setting(&http_port, "http_port");
   std::string http_base_path = setting(&http_base_path, "http_base_path");
   text_list monitor_allow = setting(&monitor_allow, "monitor_allow");
+  /// With a login, the networks are in this list, and `monitor_allow` matches no address. An older
+  /// control or peer, which cannot check a login, therefore shows nothing.
+  text_list monitor_login_allow = setting(&monitor_login_allow, "monitor_login_allow");
+  text_list monitor_logins = setting(&monitor_logins, "monitor_logins");  ///< `USER:HASH`
+  std::string monitor_salt = setting(&monitor_salt, "monitor_salt");
   std::string mqtt_host = setting(&mqtt_host, "mqtt_host");
   std::uint64_t mqtt_port = setting(&mqtt_port, "mqtt_port");
   std::string mqtt_options = setting(&mqtt_options, "mqtt_options");  ///< JSON, as in /varz

@@ -132,6 +132,7 @@ const std::map<std::string_view, std::string> samples{
     {"control_link", "link"},
     {"control_socket", "socket"},
     {"control_listen", "\"127.0.0.1:5001\""},
+    {"monitor_authorization", "{user: ann, password: secret, token: secret}"},
     {"monitor_allow", "[10.0.0.0/8]"},
     {"capture_dir", "folder"},
     {"connect_error_reports", "5"},

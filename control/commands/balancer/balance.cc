@@ -164,7 +164,7 @@ command_line line_of(balance_options& into) {
            "that lists servers, else 0)");
   line.add("exec", value_of(into.command, "COMMAND"),
            "run this after each replacement, such as 'systemctl reload haproxy'");
-  into.monitoring.add_tls_to(line);
+  into.monitoring.add_monitoring_to(line);
   return line;
 }
 

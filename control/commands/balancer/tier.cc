@@ -2,6 +2,7 @@
 
 #include "control/commands/balancer/settings.hh"
 #include "control/commands/command_line.hh"
+#include "control/commands/connect/options.hh"
 #include "control/commands/json_fields.hh"
 
 #include <algorithm>
@@ -23,7 +24,7 @@ boost::json::value page_of(control::http_client& server, const std::string& targ
   // /varz waits up to 2 s for a storage engine.
   const auto answer =
       server.ask(boost::beast::http::verb::get, target, {}, std::chrono::seconds(4));
-  if (answer.status != 200) throw failure(target + ": status " + std::to_string(answer.status));
+  if (answer.status != 200) throw failure(target + ": " + monitor_status(answer.status));
   return boost::json::parse(answer.body);
 }
 
@@ -98,8 +99,7 @@ std::vector<server_entry> monitored_tier::look() {
       // This one is asked first from now on, then those it has named, then the old ones.
       std::vector<control::http_endpoint> next;
       for (const server_entry& each : all)
-        if (!each.monitor.empty())
-          next.push_back({host_port::parse(each.monitor), known_[i].is_secure});
+        if (!each.monitor.empty()) next.push_back(known_[i].at(host_port::parse(each.monitor)));
       for (const control::http_endpoint& each : known_)
         if (next.size() < 64 && std::ranges::find(next, each) == next.end()) next.push_back(each);
       known_ = std::move(next);

@@ -123,7 +123,8 @@ class bundle_builder {
         if (answer.status == 200 || (answer.status == 503 && answer.body.starts_with('{')))
           add(std::string("endpoints/") + each.file, secrets_.clean_document(answer.body));
         else
-          note_missing(each.target, "status " + std::to_string(answer.status));
+          note_missing(each.target, monitor_status(answer.status));
+        if (answer.status == 401) return;  // more failed logins would lock this address out
       } catch (const std::runtime_error& why) {
         const bool is_first = &each == &bundled_endpoints.front();
         note_missing(is_first ? "endpoints" : each.target, why.what());
@@ -210,19 +211,22 @@ int bundle(const std::vector<std::string>& arguments) {
            "its log; - is standard input (default: log_file, or the journal of wirebird.service)");
   line.add("output,o", value_of(output, "FILE"),
            "a new file; - is standard output (default: wirebird-bundle-TIME.tar.gz)");
-  monitoring.add_tls_to(line);
+  monitoring.add_monitoring_to(line);
   static_cast<void>(line.parse(arguments, 0, 0));
   if (output == "-" && isatty(STDOUT_FILENO) != 0)
     throw failure("standard output is a terminal: redirect it", exit_usage);
 
   bundle_builder parts(name);
   const bundled_configuration configured = parts.add_configuration(file);
+  // The login in the file must not reach a server that the file does not name.
+  const std::string login =
+      server.empty() && !configured.monitor_url.empty() ? configured.monitor_login : "";
   if (server.empty()) server = configured.monitor_url;
   tls_files tls = monitoring.monitor_tls();
   if (tls.ca_file.empty()) tls.ca_file = configured.monitor_ca_file;
   parts.add_endpoints(
       control::http_client(
-          {monitoring.monitor_endpoint(server.empty() ? "127.0.0.1:8222" : server)}, tls),
+          {monitoring.monitor_endpoint(server.empty() ? "127.0.0.1:8222" : server, login)}, tls),
       configured.monitor_base_path);
   parts.add_host_check();
   parts.add_log(log.empty() ? configured.log_file : log);

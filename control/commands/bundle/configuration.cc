@@ -4,6 +4,7 @@
 #include "control/config/command_line.hh"
 #include "control/config/effective.hh"
 #include "control/config/rows/reading.hh"
+#include "protocol/credentials/password_hash.hh"
 #include "protocol/credentials/secret_file.hh"
 
 #include <array>
@@ -70,6 +71,9 @@ bundled_configuration read_for_bundle(const std::string& path, redactor& secrets
   if (where.port != 0) made.monitor_url = (monitor.tls ? "https://" : "http://") + where.text();
   if (const auto& tls = monitor.tls ? monitor.tls : read.run->tls)
     made.monitor_ca_file = tls->ca_file;
+  for (const config::monitor_login& each : read.run->control.logins)
+    if (!protocol::is_bcrypt_hash(each.secret.reveal()))
+      made.monitor_login = each.user + ':' + std::string(each.secret.reveal());
   const std::string& base = monitor.base_path;
   if (const std::size_t first = base.find_first_not_of('/'); first != base.npos)
     made.monitor_base_path = '/' + base.substr(first, base.find_last_not_of('/') + 1 - first);

@@ -14,6 +14,7 @@ struct bundled_configuration {
   std::string monitor_url{};  ///< empty without a fixed monitoring port
   std::string monitor_base_path{};
   std::string monitor_ca_file{};
+  std::string monitor_login{};  ///< `USER:PASSWORD` or `:TOKEN`; empty if the file has only hashes
 };
 
 /// Reads the file as the server does, and tells `secrets` of those in it and in the files it names.

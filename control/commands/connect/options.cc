@@ -3,6 +3,8 @@
 #include "client/channel/tls_channel.hh"
 #include "control/commands/connect/context.hh"
 #include "control/registry/instance.hh"
+#include "protocol/base64.hh"
+#include "protocol/percent_encoding.hh"
 
 #include <algorithm>
 #include <iterator>
@@ -18,6 +20,17 @@ tls_files tls_of_environment() {
 void check_tls_files(const tls_files& files) {
   if (!files.key_file.empty() && files.cert_file.empty())
     throw failure("a TLS key needs its certificate: use --tlscert", exit_usage);
+}
+
+std::string login_in_url(const std::string& url) {
+  const std::size_t size = url.size() - without_login(url).size();
+  return size == 0 ? ""
+                   : protocol::percent_unescaped(url.substr(url.rfind('@') + 1 - size, size - 1));
+}
+
+std::string login_of_flags(const login_settings& given) {
+  if (!given.password.empty()) return given.user + ':' + given.password;
+  return given.token.empty() ? given.user : ':' + given.token;
 }
 
 }  // namespace
@@ -49,9 +62,15 @@ void connect_options::add_to(command_line& line) {
            "name in the server's monitoring (default: wirebird-client)");
 }
 
-void connect_options::add_tls_to(command_line& line) {
+void connect_options::add_monitoring_to(command_line& line) {
   line.begin_group("HTTPS monitoring options");
   add_shared(line);
+  line.add("user", value_of(given_.login.user, "NAME"),
+           "user of monitor_authorization, also with HTTP");
+  line.add("password", value_of(given_.login.password, "TEXT"),
+           "the user's password ($WIREBIRD_MONITOR_LOGIN=USER:PASSWORD)");
+  line.add("token", value_of(given_.login.token, "TEXT"),
+           "token of monitor_authorization ($WIREBIRD_MONITOR_LOGIN)");
 }
 
 void connect_options::add_shared(command_line& line) {
@@ -99,11 +118,18 @@ connect_settings connect_options::settings() const {
   return made;
 }
 
-control::http_endpoint connect_options::monitor_endpoint(const std::string& url) const {
+control::http_endpoint connect_options::monitor_endpoint(const std::string& url,
+                                                         const std::string& fallback_login) const {
   const std::string text = without_login(url);
   control::http_endpoint made = control::http_endpoint::parse(text);
   if (made.port == 0)
     throw failure(text + " is not of the form [http://|https://]HOST:PORT", exit_usage);
+  // $NATS_USER and contexts hold logins for another port, which may be the only one with TLS.
+  for (const std::string& each : {login_in_url(url), login_of_flags(given_.login),
+                                  environment_text("WIREBIRD_MONITOR_LOGIN"), fallback_login})
+    if (made.authorization.empty() && !each.empty())
+      made.authorization =
+          "Basic " + protocol::to_base64(each.find(':') == each.npos ? ':' + each : each);
   if (given_.tls == tls_files{} || made.is_secure) return made;
   if (text.find("://") != text.npos)
     throw failure("TLS options need https://, not " + text, exit_usage);
@@ -127,6 +153,14 @@ std::string without_login(std::string url) {
   const std::size_t colon = url.find(':');
   const std::size_t login = colon < at && url.compare(colon, 3, "://") == 0 ? colon + 3 : 0;
   return url.erase(login, at + 1 - login);
+}
+
+std::string monitor_status(unsigned status) {
+  const char* const cause =
+      status == 401   ? " (the login is missing or wrong: use --user and --password, or --token)"
+      : status == 429 ? " (too many failed logins from this address)"
+                      : "";
+  return "status " + std::to_string(status) + cause;
 }
 
 double usual_timeout(double otherwise) {

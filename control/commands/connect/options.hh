@@ -15,8 +15,8 @@ class connect_options {
  public:
   /// Adds `--server`, and a group with the other options, so it comes after the command's own.
   void add_to(command_line&);
-  /// Adds only the group with the options for a monitoring port that speaks HTTPS.
-  void add_tls_to(command_line&);
+  /// Adds only the group with the options for a monitoring port: TLS files and a login.
+  void add_monitoring_to(command_line&);
 
   /// Whether the command line or the environment names a server or a context.
   [[nodiscard]] bool names_server() const;
@@ -24,8 +24,10 @@ class connect_options {
   [[nodiscard]] connect_settings settings() const;
 
   /// `url`: `[http://|https://]HOST:PORT`. Without a scheme, a TLS option selects HTTPS. Throws a
-  /// failure for another form.
-  [[nodiscard]] control::http_endpoint monitor_endpoint(const std::string& url) const;
+  /// failure for another form. The login is the first of: that in the URL, that of the flags,
+  /// $WIREBIRD_MONITOR_LOGIN and `fallback_login`.
+  [[nodiscard]] control::http_endpoint monitor_endpoint(
+      const std::string& url, const std::string& fallback_login = "") const;
   [[nodiscard]] tls_files monitor_tls() const;
 
  private:
@@ -43,5 +45,8 @@ class connect_options {
 
 /// `$NATS_TIMEOUT` in seconds, or `otherwise`.
 [[nodiscard]] double usual_timeout(double otherwise);
+
+/// Describes the status of a failed monitoring request.
+[[nodiscard]] std::string monitor_status(unsigned status);
 
 }  // namespace wirebird::commands

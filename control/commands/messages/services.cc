@@ -54,7 +54,7 @@ std::vector<instance_row> ask_catalogue(const connect_options& options, const st
   const auto answer =
       control::http_client({options.monitor_endpoint(monitor)}, options.monitor_tls())
           .ask(boost::beast::http::verb::get, "/servicez?limit=65536");
-  if (answer.status != 200) throw failure("/servicez: status " + std::to_string(answer.status));
+  if (answer.status != 200) throw failure("/servicez: " + monitor_status(answer.status));
   const json::value page = json::parse(answer.body);
   std::vector<instance_row> found;
   for (const json::value& service : page.at("services").as_array()) {

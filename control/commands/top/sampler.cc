@@ -45,8 +45,8 @@ json::value top_sampler::fetch(const source& from, const std::string& endpoint,
                                   "/tierz?node=" + protocol::percent_encoded(from.server.id) +
                                       "&endpoint=" + endpoint + '&' + query);
   if (found.is_null())
-    found = document_at({control::host_port::parse(from.server.monitor), from.entry.is_secure},
-                        tls_, target);
+    found =
+        document_at(from.entry.at(control::host_port::parse(from.server.monitor)), tls_, target);
   // On a host with several servers, the same port leads to another one.
   return text_in(found, "server_id") == from.server.id ? found : json::value();
 }

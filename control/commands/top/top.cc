@@ -90,17 +90,16 @@ int top(const std::vector<std::string>& arguments) {
            "entries in each list of clients and subjects; 0: only servers (default: 5)");
   line.add("by", value_of(wanted.sort, "UNIT"), "rank them by msgs or bytes (default: msgs)");
   line.add("account", value_of(wanted.account, "NAME"), "list only those of this account");
-  monitoring.add_tls_to(line);
+  monitoring.add_monitoring_to(line);
   static_cast<void>(line.parse(arguments, 0, 0));
   if (wanted.limit < 0 || wanted.limit > 256)
     throw wrong_value("--limit takes 0 to 256", std::to_string(wanted.limit));
   if (wanted.sort != "msgs" && wanted.sort != "bytes")
     throw wrong_value("--by takes msgs or bytes", wanted.sort);
   const tls_files tls = monitoring.monitor_tls();
-  server = without_login(server);
   // An address without a port has always been a failure here, not a usage error.
-  if (control::host_port::parse(server).port == 0)
-    throw failure(server + " is not of the form [http://|https://]HOST:PORT");
+  if (control::host_port::parse(without_login(server)).port == 0)
+    throw failure(without_login(server) + " is not of the form [http://|https://]HOST:PORT");
   monitored_tier all({monitoring.monitor_endpoint(server)}, tls);
   top_sampler sampler(tls, wanted);
   const auto sample = [&] {

@@ -1,4 +1,5 @@
 #include "control/config/rows/address.hh"
+#include "control/config/rows/monitor_logins.hh"
 #include "control/config/rows/types.hh"
 #include "control/config/rows/unix_socket.hh"
 
@@ -42,6 +43,11 @@ constexpr auto control_rows = rows_for<options, &options::control>({
     {"monitor_allow", read_by<read_monitor_allow, &control_plane::allow>("list of ADDRESS/LENGTH"),
      "Networks that may use monitoring, e.g. 10.0.0.0/8,127.0.0.1 (default: all)", applied,
      omit_default, with_flag("monitor_allow", "networks")},
+    {"monitor_authorization",
+     custom<read_monitor_logins, monitor_logins_value, &control_plane::logins>(
+         "block: see Monitoring Login"),
+     "Users and a token, one of which monitoring requires (default: no login)",
+     judged_by(compare_monitor_logins, "changes"), monitor_login_fields},
     {"capture_dir", as_text<&control_plane::capture_dir>,
      "Folder for files of captured frames (default: no captures)", applied,
      with_flag("capture_dir", "dir")},

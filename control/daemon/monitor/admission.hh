@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/common/networks.hh"
+#include "control/daemon/monitor/logins.hh"
 #include "control/daemon/plane/memory_view.hh"
 
 #include <cstdint>
@@ -14,18 +15,22 @@ namespace wirebird::control {
 class admission {
  public:
   /// `memory` outlives this.
-  explicit admission(const memory_view& memory) : memory_(memory) {}
+  admission(const memory_view& memory, monitor_logins::offload run)
+      : memory_(memory), logins_(std::move(run)) {}
 
   /// returns: whether the client with this address may read pages. Text that is not an address may
   /// only if `monitor_allow` is empty. While wirebird writes its memory, the previous list counts.
   [[nodiscard]] bool has(std::string_view address);
-  /// returns: whether `monitor_allow` is empty.
-  [[nodiscard]] bool has_everyone() { return has(""); }
+  /// returns: whether neither an address nor a login is required.
+  [[nodiscard]] bool has_everyone() { return has("") && !logins_.is_required(); }
+  /// As current as the last call of has().
+  [[nodiscard]] monitor_logins& logins() noexcept { return logins_; }
 
  private:
   const memory_view& memory_;
   std::uint64_t version_ = 0;  ///< of the settings with `allowed_`
   std::optional<networks> allowed_;
+  monitor_logins logins_;
 };
 
 }  // namespace wirebird::control

@@ -37,6 +37,8 @@ page render_nodez(const snapshot& from) {
   json_text out;
   out.begin_object();
   out.add("monitor_allow", from.server.monitor_allow);
+  if (!from.server.monitor_logins.empty())
+    out.add("monitor_login_allow", from.server.monitor_login_allow);
   out.add("transport", from.server.transport);
   out.add("workers", from.workers.size());
   out.add("stalled_workers", std::ranges::count_if(from.workers, is_stalled));

@@ -103,10 +103,12 @@ export function health(tier) {
 // Says which nodes a view lacks. `shown`: the nodes that it has asked.
 export function coverage(tier, shown, errors = []) {
   const names = wanted => tier.nodes.filter(wanted).map(node => node.label).join(', ');
-  const restricted = names(node => node.restricted);
+  const restricted = names(node => node.restricted && !node.needs_login);
+  const locked = names(node => node.needs_login);
   const others = names(node => tier.readable.includes(node) && !shown.includes(node));
   return [
     restricted && `Not shown: ${restricted}, whose monitoring does not admit your address.`,
+    locked && `Not shown: ${locked}, whose monitoring needs a login.`,
     others && `Not shown: ${others}, because only Wirebird nodes report this.`,
     ...errors,
   ].filter(Boolean).join(' ');

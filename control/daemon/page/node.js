@@ -34,6 +34,7 @@ function facts_of(node) {
 }
 
 function why_unreadable(node) {
+  if (node.needs_login) return 'Its monitoring needs a login, from an address that it admits.';
   if (node.restricted) return 'Its monitoring does not admit your address: see monitor_allow.';
   if (node.state !== 'up') return '';
   return 'It answers no requests in the system account, so only its links are known.';

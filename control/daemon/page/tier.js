@@ -4,8 +4,10 @@ import {node_name, sum} from './format.js';
 
 async function fetch_json(path, parameters = {}) {
   const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value));
-  const response = await fetch(`${document.body.dataset.base}${path}?${query}`,
-    {cache: 'no-store', signal: AbortSignal.timeout(6000)});
+  // A relative URL would inherit a login from the page's URL, and fetch() refuses such a URL.
+  const url = new URL(`${document.body.dataset.base}${path}?${query}`,
+    location.origin + location.pathname);
+  const response = await fetch(url, {cache: 'no-store', signal: AbortSignal.timeout(6000)});
   if (response.ok) return response.json();
   throw new Error((await response.text()).slice(0, 200) || `HTTP ${response.status}`);
 }

@@ -52,6 +52,7 @@ struct monitor_access {
   bool is_public = false;  ///< it has a monitoring port on an address other than loopback
   /// `monitor_allow`; nothing for a Wirebird server that has not reported it.
   std::optional<std::vector<std::string>> allowed;
+  bool needs_login = false;
 };
 
 /// Counts of a STATSZ message, from which the next one gives rates.

@@ -126,6 +126,8 @@ void observer::ask_node(const query& asked, const viewer& asking, const respond&
   const node* const target = roster_.find(asked.text("node"));
   if (target == nullptr || !target->is_server)
     return user(refusal(404, "node must be the id of a server that /tierz lists"));
+  if (target->access.needs_login && !asking.has_logged_in && !asking.is_operator)
+    return user(refusal(403, target->name + " shows its details only to viewers who log in"));
   if (!admits(roster_, *target, asking))
     return user(refusal(403, "the monitoring of " + target->name + " does not admit your address"));
   if (asked.text("endpoint") == "historyz" && !target->has_insight())

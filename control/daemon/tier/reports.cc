@@ -110,9 +110,12 @@ void read_varz(node& of, const json::value& varz) {
 void read_nodez(node& of, json::value nodez) {
   if (!member(nodez, "monitor_allow").is_array()) return;
   of.access.allowed.emplace();
-  for (const json::value& each : elements(member(nodez, "monitor_allow")))
+  of.access.needs_login = member(nodez, "monitor_login_allow").is_array();
+  const char* const list = of.access.needs_login ? "monitor_login_allow" : "monitor_allow";
+  for (const json::value& each : elements(member(nodez, list)))
     of.access.allowed->push_back(text(each));
   nodez.get_object().erase("monitor_allow");
+  nodez.get_object().erase("monitor_login_allow");
   of.serves_streamz = member(nodez, "engine").is_object();
   keep(of, "status", nodez);
 }

@@ -31,6 +31,7 @@ void add_node(json_text& out, const node& one, bool is_self, bool is_admitted, b
   out.add_unless_empty("via", one.reporter);
   if (is_admitted) out.add_unless_empty("version", one.version);
   if (!is_admitted && one.access.is_known) out.add("restricted", true);
+  if (!is_admitted && one.access.needs_login) out.add("needs_login", true);
   // The last statistics of a node that does not answer would pass for current ones.
   if (is_admitted && !one.is_gone() && one.state != node_state::silent)
     for (const auto& [key, value] : one.members)
@@ -78,6 +79,7 @@ bool admits(const roster& all, const node& one, const viewer& asking) {
   if (asking.is_operator || one.id == all.own_id()) return true;
   const monitor_access& access = one.access;
   if (!access.is_known || !access.allowed) return false;
+  if (access.needs_login && !asking.has_logged_in) return false;
   if (!access.allowed->empty()) return networks(*access.allowed).has(asking.address);
   return access.is_public || is_loopback(asking.address);
 }

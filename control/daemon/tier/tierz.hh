@@ -11,11 +11,13 @@ namespace wirebird::control::tier {
 struct viewer {
   std::string address;
   bool is_operator = false;  ///< it came through the admin socket
+  bool has_logged_in = false;
 };
 
 /// Whether the viewer may see the details of a node. A server shows through this one only what its
 /// own monitoring port would show: its `monitor_allow` decides, and without one a server whose port
-/// is off or on loopback admits only viewers on this machine.
+/// is off or on loopback admits only viewers on this machine. A server with a login also admits
+/// only viewers that have logged in here.
 [[nodiscard]] bool admits(const roster&, const node&, const viewer&);
 
 /// returns: the JSON of /tierz. `with_auth`: the busiest clients have their user names.

@@ -150,10 +150,10 @@ result<std::string> control_link::describe(const config::options& options,
       options, shown.identity, shown.rules,
       {host_, port_, link_ports_, cluster_name_, *engine_, ocsp_cache_}, times_, workers_.size());
   if (text.size() <= status_memory::settings_bytes_max) return {std::move(text)};
-  return error_result("the settings for wirebird-control are too large (" +
-                      std::to_string(text.size()) + " bytes, the limit is " +
-                      std::to_string(status_memory::settings_bytes_max) +
-                      "): shorten monitor_allow, server_tags or server_metadata");
+  return error_result(
+      "the settings for wirebird-control are too large (" + std::to_string(text.size()) +
+      " bytes, the limit is " + std::to_string(status_memory::settings_bytes_max) +
+      "): shorten monitor_allow, monitor_authorization, server_tags or server_metadata");
 }
 
 void control_link::show(const config::options& options, const worker::snapshot& now) {

@@ -8,6 +8,8 @@
 #include "control/server/network/mqtt_listener.hh"
 #include "control/server/network/sha256.hh"
 #include "dataplane/tls/crypto/context.hh"
+#include "protocol/credentials/key_pair.hh"
+#include "protocol/credentials/password_hash.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/plane/settings.hh"
 
@@ -193,6 +195,20 @@ plane::services_settings services_settings_of(const config::options& options) {
   return made;
 }
 
+void add_monitor_access(plane::server_settings& made, const config::control_plane& from) {
+  made.monitor_allow = from.allow;
+  if (from.logins.empty()) return;
+  made.monitor_login_allow = std::exchange(made.monitor_allow, {"none"});
+  static const std::string salt = auth::nkey_text(auth::key_role::server, jwt::random_seed());
+  made.monitor_salt = salt;
+  for (const config::monitor_login& each : from.logins) {
+    const std::string secret(each.secret.reveal());
+    made.monitor_logins.push_back(
+        each.user + ':' +
+        (protocol::is_bcrypt_hash(secret) ? secret : protocol::salted_digest(salt, secret)));
+  }
+}
+
 }  // namespace
 
 std::string settings_text(const config::options& options, const protocol::server_info& identity,
@@ -248,7 +264,7 @@ std::string settings_text(const config::options& options, const protocol::server
   add_shown_options(made, options);
   made.pid = static_cast<std::uint64_t>(getpid());
   made.workers = workers;
-  made.monitor_allow = options.control.allow;
+  add_monitor_access(made, options.control);
   made.transport = options.nic.empty() ? "kernel" : "dpdk";
   if (!listens.engine.version.empty()) add_engine(made.engine, listens.engine);
   made.engine.domain = identity.domain;

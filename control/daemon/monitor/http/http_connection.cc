@@ -57,6 +57,12 @@ void set_fields(Response& response, const page& from, bool is_restricted) {
                      (from.connects_to.empty() ? "" : "; connect-src 'self' " + from.connects_to));
     response.set("Referrer-Policy", "no-referrer");
   }
+  if (from.status == 401) {
+    response.insert(http::field::www_authenticate, R"(Basic realm="Wirebird", charset="UTF-8")");
+    response.insert(http::field::www_authenticate, R"(Bearer realm="Wirebird")");
+  }
+  if (from.status == 429)
+    response.set(http::field::retry_after, std::to_string(guess_limit::interval.count()));
   if (!from.location.empty()) response.set(http::field::location, from.location);
   response.set(http::field::date, http_date(now_ns()));
 }
@@ -220,11 +226,20 @@ void http_connection::answer() {
     write(std::move(wrong));
     return;
   }
+  if (server_.through_ == listener_kind::operators) return dispatch(login_state::not_required);
+  server_.allowed_.logins().check(
+      address_, message[http::field::authorization],
+      [self = shared_from_this()](login_state login) { self->dispatch(login); });
+}
+
+void http_connection::dispatch(login_state login) {
+  const auto& message = parser_->get();
   const auto target = message.target();
   server_.handler_({.target = {target.data(), target.size()},
                     .is_post = message.method() == http::verb::post,
                     .through = server_.through_,
-                    .address = address_},
+                    .address = address_,
+                    .login = login},
                    [self = shared_from_this()](page made) { self->write(std::move(made)); });
 }
 

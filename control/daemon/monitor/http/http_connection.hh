@@ -35,6 +35,7 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   void read_body(boost::beast::error_code);
   void on_request(boost::beast::error_code, bool is_first_byte);
   void answer();
+  void dispatch(login_state);
   void write(page);
   template <typename Response>
   void send(std::shared_ptr<Response>);

@@ -104,6 +104,16 @@ page_plan as_script(page_plan plan, std::string callback) {
           plan.is_short, plan.engine};
 }
 
+/// Errors and warnings name streams, accounts and peers.
+void omit_health_details(page_plan& plan) {
+  plan.render = [inner = std::move(plan.render)](const snapshot& from) {
+    page made = inner(from);
+    const std::size_t end = made.body.find(',');  // `status` is the first member
+    if (end != std::string::npos) made.body = made.body.substr(0, end) + '}';
+    return made;
+  };
+}
+
 /// Dashboards for nats-server run on sites of their own, and read its endpoints from the browser.
 void allow_any_origin(page_plan& plan) {
   plan.render = [inner = std::move(plan.render)](const snapshot& from) {
@@ -121,7 +131,8 @@ router::router(std::string_view base_path) {
   base_path_ = base_path;
 }
 
-std::variant<page_plan, page, tier_request> router::route(std::string_view target) {
+std::variant<page_plan, page, tier_request> router::route(std::string_view target,
+                                                          login_state login) {
   target = without_host(target);
   const std::size_t mark = std::min(target.find('?'), target.size());
   const std::string_view written = target.substr(0, mark);
@@ -134,6 +145,15 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
   }
   const query asked(parameters);
   const std::string base = base_path_.empty() ? "" : "/" + base_path_;
+  const bool lacks_login = login == login_state::refused || login == login_state::throttled;
+  if (lacks_login && *path != base + "/healthz")
+    return login == login_state::refused
+               ? plain_error(401, "401 Unauthorized: monitoring needs a valid login\n")
+               : plain_error(429,
+                             "429 Too Many Requests: too many failed logins from this address\n");
+  // A browser adds its stored login to the request for a script, whichever site embeds that script.
+  if (login != login_state::not_required && !asked.text("callback").empty())
+    return plain_error(403, "403 Forbidden: a server with monitor_authorization refuses JSONP\n");
   if (*path == (base.empty() ? "/" : base)) {
     ++requests_["/"];
     return plan_root(asked);
@@ -152,6 +172,7 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
     if (found->when == counting::before_parameters) count();
     page_plan plan = found->plan(asked);
     if (found->when == counting::after_parameters) count();
+    if (lacks_login) omit_health_details(plan);
     if (!found->is_own) allow_any_origin(plan);
     return callback.empty() ? plan : as_script(std::move(plan), std::string(callback));
   } catch (const bad_query& wrong) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/http/request.hh"
 
 #include <cstdint>
 #include <map>
@@ -24,7 +25,8 @@ class router {
 
   /// `target`: path and query as on the request line. returns: a plan to render, or an error or
   /// redirection that needs no rendering.
-  [[nodiscard]] std::variant<page_plan, page, tier_request> route(std::string_view target);
+  [[nodiscard]] std::variant<page_plan, page, tier_request> route(
+      std::string_view target, login_state = login_state::not_required);
 
   /// Pages served by path, as /varz shows them.
   [[nodiscard]] const std::map<std::string, std::uint64_t>& requests() const noexcept {

@@ -1,0 +1,97 @@
+#include "control/daemon/monitor/logins.hh"
+
+#include "protocol/base64.hh"
+#include "protocol/credentials/password_hash.hh"
+
+#include <algorithm>
+#include <memory>
+
+#include <boost/beast/core/string.hpp>
+
+namespace wirebird::control {
+
+namespace {
+
+/// returns: the user and the secret. A Basic login without a user holds a token, because a browser
+/// cannot send one otherwise. Both are empty for any other scheme.
+std::pair<std::string, std::string> login_in(std::string_view header) {
+  const std::string_view scheme = header.substr(0, header.find(' '));
+  header.remove_prefix(std::min(header.find_first_not_of(' ', scheme.size()), header.size()));
+  if (boost::beast::iequals(scheme, "Bearer")) return {"", std::string(header)};
+  const std::string text = protocol::from_base64(header);
+  const std::size_t colon = text.find(':');
+  if (!boost::beast::iequals(scheme, "Basic") || colon == std::string::npos) return {};
+  return {text.substr(0, colon), text.substr(colon + 1)};
+}
+
+}  // namespace
+
+void monitor_logins::configure(const std::vector<std::string>& verifiers, std::string salt) {
+  salt_ = std::move(salt);
+  const std::vector<account> before = std::exchange(accounts_, {});
+  for (const std::string& each : verifiers) {
+    account& added = accounts_.emplace_back();
+    added.user = each.substr(0, each.find(':'));
+    const std::string hash = each.substr(each.find(':') + 1);
+    (protocol::is_bcrypt_hash(hash) ? added.bcrypt : added.digest) = hash;
+    if (const auto kept = std::ranges::find(before, hash, &account::bcrypt); kept != before.end())
+      added.digest = kept->digest;
+  }
+}
+
+/// The salt is secret, so the time of this comparison reveals nothing about a password.
+bool monitor_logins::is_known(const attempt& login) const {
+  const std::string digest = protocol::salted_digest(salt_, login.secret);
+  return std::ranges::any_of(accounts_, [&](const account& one) {
+    return one.digest == digest && one.user == login.user;
+  });
+}
+
+void monitor_logins::check(std::string_view address, std::string_view header, callback done) {
+  if (!is_required()) return done(login_state::not_required);
+  auto [user, secret] = login_in(header);
+  if (secret.empty()) return done(login_state::refused);
+  const auto now = guess_limit::clock::now();
+  // Accepting the right password here would tell a guesser that it is right.
+  if (!guesses_.allows(address, now)) return done(login_state::throttled);
+  attempt login{std::string(address), std::move(user), std::move(secret)};
+  if (is_known(login)) return done(login_state::accepted);
+  for (attempt& same : attempts_)
+    if (same.address == address && same.user == login.user && same.secret == login.secret)
+      return same.waiting.push_back(std::move(done));
+  guesses_.charge(address, now);
+  if (std::ranges::all_of(accounts_, [](const account& one) { return one.bcrypt.empty(); }))
+    return done(login_state::refused);
+  login.waiting.push_back(std::move(done));
+  attempts_.push_back(std::move(login));
+  if (attempts_.size() == 1) hash_first_attempt();
+}
+
+void monitor_logins::hash_first_attempt() {
+  // An unknown user is checked against another user's hash, so that the time does not reveal names.
+  const auto hash = std::make_shared<std::string>();
+  for (const account& one : accounts_)
+    if (!one.bcrypt.empty() && (hash->empty() || one.user == attempts_.front().user))
+      *hash = one.bcrypt;
+  offload_(
+      [hash, secret = attempts_.front().secret] {
+        if (!protocol::matches_bcrypt(*hash, secret)) hash->clear();
+      },
+      [this, hash] { finish_first_attempt(*hash); });
+}
+
+void monitor_logins::finish_first_attempt(const std::string& matched_hash) {
+  const attempt login = std::move(attempts_.front());
+  attempts_.pop_front();
+  if (!attempts_.empty()) hash_first_attempt();
+  // A reload may have replaced the account in the meantime.
+  for (account& one : accounts_)
+    if (!matched_hash.empty() && one.bcrypt == matched_hash && one.user == login.user)
+      one.digest = protocol::salted_digest(salt_, login.secret);
+  const bool is_accepted = is_known(login);
+  if (is_accepted) guesses_.refund(login.address);
+  for (const callback& done : login.waiting)
+    done(is_accepted ? login_state::accepted : login_state::refused);
+}
+
+}  // namespace wirebird::control
