@@ -1,13 +1,9 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/flow/engine_backlog.hh"
-#include "dataplane/broker/flow/publisher_ref.hh"
 
-#include <array>
 #include <cstdint>
 #include <limits>
-#include <memory>
 
 namespace wirebird::broker {
 
@@ -48,25 +44,6 @@ class backlog_pace {
   std::uint64_t taken_from_ = 0;  ///< where the present measurement began...
   instant since_{};               ///< ...and when
   bool is_behind_ = false;
-};
-
-/// State of a subscriber that has had a backlog.
-struct subscriber_backlog {
-  /// The publisher hears when the backlog has gone, unless a later one takes its place.
-  void owe_pace_to(const publisher_address& one) noexcept {
-    uninformed[(one.connection + one.at_peer % 251) % uninformed.size()] = one;
-    owes_pace = true;
-  }
-
-  backlog_pace pace;
-  std::uint64_t stopped_workers = 0;  ///< workers with publishers that wait for it, a bit each
-  /// Publishers that asked for its pace during the backlog. A few are enough: one that reads on
-  /// takes a stopped subscriber to its limit, which ends the wait of all.
-  std::array<publisher_address, 8> uninformed{};
-  bool owes_pace = false;          ///< `uninformed` has one
-  std::uint64_t due_position = 0;  ///< with a strict write deadline, the output up to here...
-  instant due_at{};                ///< ...must be taken by then
-  std::unique_ptr<engine_backlog> engine;  ///< only of a link to the storage engine
 };
 
 }  // namespace wirebird::broker

@@ -1,6 +1,8 @@
 #include "dataplane/broker/flow/subscriber.hh"
 
 #include "dataplane/broker/flow/held_messages.hh"
+#include "dataplane/broker/flow/overflow_policy.hh"
+#include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/flow/traffic_counts.hh"
 #include "dataplane/broker/limits.hh"
 
@@ -120,8 +122,8 @@ void subscriber::on_progress(instant now) {
   if (has_policy()) [[unlikely]]
     follow_policy(now);
   if (output_->empty()) list_hook<waiting_tag>::unlink();
-  if (backlog_ != nullptr) [[unlikely]]
-    on_backlog_progress(now);
+  if (overflow_ != nullptr) [[unlikely]]
+    overflow_->on_progress(now);
 }
 
 void subscriber::on_delivery_failed(instant now) {
@@ -152,18 +154,37 @@ void subscriber::flush(instant now) {
   if (has_policy()) [[unlikely]]
     set_policy_marks();
   if (output_->size() > marks_->backlog) [[unlikely]]
-    static_cast<void>(note_backlog(now));
+    overflow().on_backlog(now);
   flow_.eviction.add(*this);
   if (!write_watch_.is_armed()) flow_.timers.arm(write_watch_, now + timeouts().write_deadline);
 }
 
-instant subscriber::strict_deadline(bool restarts, instant now) {
-  subscriber_backlog& timed = note_backlog(now);
-  if (restarts || output_->begin_position() >= timed.due_position) {
-    timed.due_position = flushed_to_;
-    timed.due_at = now + timeouts().write_deadline;
-  }
-  return timed.due_at;
+overflow_policy& subscriber::overflow() {
+  if (overflow_ == nullptr)
+    overflow_ = std::make_unique<overflow_policy>(
+        *this, overflow_policy::collaborators{flow_.rules, flow_.counts, flow_.events,
+                                              flow_.stopped, *flow_.elsewhere});
+  return *overflow_;
+}
+
+std::uint64_t subscriber::shown_rate() const noexcept {
+  if (is_open() && would_lag(0)) return 0;
+  // If the publisher sends more than any subscriber can take, a backlog does not show a slow
+  // subscriber: the rate known from before counts until it lags.
+  const std::uint64_t known = overflow_ != nullptr ? overflow_->known_rate() : 0;
+  return known == 0 && is_prompt() ? backlog_pace::unlimited : known;
+}
+
+void subscriber::show_pace(const publisher_ref& from, instant now) {
+  if (from.here == this || !is_open()) return;
+  const std::uint64_t rate = shown_rate();
+  if (from.here != nullptr && from.at_peer == 0)
+    return from.here->on_delivered_to(id_, rate, 0, now);
+  publisher_address address{from.remote, from.at_peer, from.worker};
+  if (from.here != nullptr) address = {from.here->id(), from.at_peer, flow_.worker};
+  if (address.connection == 0) return;
+  flow_.elsewhere->show_pace(address, id_, rate, now);
+  if (rate == 0) overflow().owe_pace_to(address);
 }
 
 void subscriber::on_write_watch(instant now) {
@@ -178,7 +199,7 @@ void subscriber::on_write_watch(instant now) {
   if (was_stalled) progress_at_ = now;
   instant deadline = progress_at_ + timeouts().write_deadline;
   if (timeouts().is_deadline_strict)
-    deadline = std::min(deadline, strict_deadline(was_stalled, now));
+    deadline = std::min(deadline, overflow().strict_deadline(was_stalled, now));
   if (now < deadline) {
     if (!write_watch_.is_armed()) flow_.timers.arm(write_watch_, deadline);
     return;
@@ -223,7 +244,7 @@ void subscriber::stop_output() {
   release_output_charge();
   write_watch_.disarm();
   list_hook<waiting_tag>::unlink();
-  if (backlog_ != nullptr) release_publishers();
+  if (overflow_ != nullptr) overflow_->release_publishers();
 }
 
 void subscriber::use_connection(stream::connection& next) noexcept {

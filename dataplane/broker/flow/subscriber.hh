@@ -5,7 +5,6 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/close_reason.hh"
 #include "dataplane/broker/events.hh"
-#include "dataplane/broker/flow/backlog_pace.hh"
 #include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/flow/paced_link.hh"
 #include "dataplane/broker/flow/publisher_ref.hh"
@@ -28,6 +27,7 @@ struct slow_consumer_rule;
 namespace wirebird::broker {
 
 class held_messages;
+class overflow_policy;
 class reply_permits;
 class subject_hash;
 struct hold_limits;
@@ -115,23 +115,14 @@ class subscriber : public stream::handler,
   [[nodiscard]] bool lags() const noexcept { return is_open() && would_lag(0) && !has_policy(); }
   /// It has a slow-consumer policy other than `disconnect`, so no publisher waits for it.
   [[nodiscard]] bool has_policy() const noexcept { return held_ != nullptr; }
-  /// Its next message must be held. requires: has_policy(); so for the next one.
-  [[nodiscard]] bool is_behind() const noexcept;
+  /// Deliveries consult it only if the subscriber lags or has_policy().
+  [[nodiscard]] overflow_policy& overflow();
   /// Keeps the message until the output has room, and drops what the policy says.
   void hold_message(const offered_message&, instant now);
   [[nodiscard]] protocol::slow_consumer_policy policy() const noexcept;
   [[nodiscard]] const drop_totals& dropped() const noexcept { return dropped_; }
-  /// It lags and has got a message of this publisher. The publisher waits, or this subscriber is
-  /// closed if too much is pending.
-  void throttle_publisher(const publisher_ref&, instant now);
   /// It is a link to the storage engine, which is no slow consumer however much it lags.
   [[nodiscard]] bool is_engine() const noexcept { return terms_.link == link_class::inner; }
-  /// Asked before messages are written to a link that lags. returns: true if they must be left out
-  /// (engine_backlog.hh). They are counted then, and their publisher gets no 503.
-  [[nodiscard]] bool drops_for_engine(const offered_publishes&, const publisher_ref&, instant now);
-  /// With `no_fast_producer_stall`: it is a link that lags, and loses the messages of this
-  /// publisher instead of making it wait.
-  [[nodiscard]] bool drops_messages_of(const publisher_ref&) const noexcept;
   /// It has got a message of this publisher, which wants to know how fast this subscriber is.
   void show_pace(const publisher_ref&, instant now);
   /// returns: null unless it is an open connection to a server that speaks FLOW.
@@ -208,6 +199,7 @@ class subscriber : public stream::handler,
   instant last_input_;
 
  private:
+  friend class overflow_policy;
   enum class phase : std::uint8_t { open, closing, ended };
 
   /// Checks that the peer still takes what was flushed.
@@ -220,8 +212,6 @@ class subscriber : public stream::handler,
   void step(instant now) final { flush(now); }
   void commit_outlet();
   void on_write_watch(instant now);
-  /// returns: when the output that is being timed must have been taken whole.
-  [[nodiscard]] instant strict_deadline(bool restarts, instant now);
   void check_pending(instant now);
   /// Counts the memory of its output against its account, and sets its marks by what is left.
   void charge_output() noexcept;
@@ -244,20 +234,11 @@ class subscriber : public stream::handler,
   /// Refills the output after the peer has taken some.
   void follow_policy(instant now);
 
-  // subscriber_engine.cc
-  [[nodiscard]] bool is_engine_output_full(bool is_stalled) const noexcept;
-  void throttle_for_engine(publisher_ref, instant now);
-
-  // subscriber_pace.cc
-  [[nodiscard]] subscriber_backlog& note_backlog(instant now);
+  [[nodiscard]] std::uint64_t under_way_max() const noexcept { return flow_.under_way_max(); }
   /// returns: bytes a second that it can take; 0: it does not keep up.
   [[nodiscard]] std::uint64_t shown_rate() const noexcept;
-  void show_owed_pace(instant now);
-  void on_backlog_progress(instant now);
-  void release_publishers();
-  /// returns: time until it counts as stopped if it takes nothing; 0 or less: it has stopped.
-  [[nodiscard]] duration alive_for(instant now) const noexcept;
-  [[nodiscard]] bool is_waited_for(const publisher_ref&, const laggard& self, instant now);
+  /// Output that its transport was not offered yet does not show a slow subscriber.
+  [[nodiscard]] bool is_prompt() const noexcept { return waiting_bytes() <= marks_->backlog; }
   /// Output that was flushed and is not acknowledged.
   [[nodiscard]] std::uint64_t waiting_bytes() const noexcept {
     return flushed_to_ - output_->begin_position();
@@ -276,8 +257,8 @@ class subscriber : public stream::handler,
   std::uint64_t flushed_to_ = 0;  ///< position in output()
   instant unflushed_since_{};     ///< when the oldest unflushed message had been received
   write_watch write_watch_{*this};
-  std::unique_ptr<subscriber_backlog> backlog_;  ///< null: it never had one
-  std::unique_ptr<held_messages> held_;          ///< null: its policy is `disconnect`
+  std::unique_ptr<overflow_policy> overflow_;  ///< null: it never had a backlog
+  std::unique_ptr<held_messages> held_;        ///< null: its policy is `disconnect`
   drop_totals dropped_;
   std::uint32_t unflushed_messages_ = 0;
   subscriber_kind kind_;

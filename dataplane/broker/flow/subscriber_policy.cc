@@ -1,6 +1,6 @@
 // Clients with a slow-consumer policy. Their output stays short, and what does not fit is held.
 #include "dataplane/broker/flow/held_messages.hh"
-#include "dataplane/broker/flow/subscriber.hh"
+#include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/limits.hh"
 
 #include <algorithm>
@@ -27,8 +27,7 @@ void subscriber::set_policy(const auth::slow_consumer_rule& rule, const subject_
   }
   if (!has_policy()) held_ = std::make_unique<held_messages>(hash);
   held_->set_rule(rule);
-  is_waited_for_ = false;
-  if (backlog_ != nullptr) release_publishers();
+  if (overflow_ != nullptr) overflow_->release_publishers();
   set_policy_marks();
 }
 
@@ -50,10 +49,6 @@ void subscriber::set_policy_marks() noexcept {
   const std::uint64_t window = held_->empty() ? policy_window() : 0;
   own_marks_ = {window, window};
   marks_ = &own_marks_;
-}
-
-bool subscriber::is_behind() const noexcept {
-  return !held_->empty() || would_lag(0);
 }
 
 hold_limits subscriber::limits_of_hold() const noexcept {
@@ -80,6 +75,7 @@ void subscriber::hold_message(const offered_message& message, instant now) {
   held_->charge_to(terms_.account->record);
   if (message.shared != nullptr) charge_output();
   set_policy_marks();
+  if (flow_.batch.from.is_watched) show_pace(flow_.batch.from, now);
   // It is held because the arena has no room, so no progress may follow.
   if (was_empty && output_->empty())
     flow_.timers.arm(write_watch_, now + memory_budget::retry_time);

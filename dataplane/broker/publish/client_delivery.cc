@@ -3,6 +3,7 @@
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/flow/held_messages.hh"
 #include "dataplane/broker/flow/output_trace.hh"
+#include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/subjects/shadow.hh"
@@ -180,8 +181,9 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   subscriber& target = *by.owner;
   const instant now = flow_.batch.now;
   target.close_outlet();
-  const bool is_written =
-      !(target.has_policy() && target.is_behind()) && make_room_and_write(by, message, shown);
+  const bool is_held = target.has_policy() &&
+                       target.overflow().decide({}, message.from, now) == overflow_action::hold;
+  const bool is_written = !is_held && make_room_and_write(by, message, shown);
   if (!is_written && !target.has_policy()) {
     target.on_delivery_failed(now);
     return false;
@@ -232,7 +234,6 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
     target.hold_message({line, {}, &message.stored, message.stored_offset() + skipped}, now);
   else
     target.hold_message({line, {message.item.body + skipped, bytes}}, now);
-  if (message.from.is_watched) target.show_pace(message.from, now);
 }
 
 /// A message that asks for a reply may be what permits the subscriber to publish that reply.

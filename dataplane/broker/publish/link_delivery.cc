@@ -1,5 +1,6 @@
 #include "dataplane/broker/publish/link_delivery.hh"
 
+#include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/publish/link_text.hh"
 #include "protocol/route/gateway.hh"
@@ -99,14 +100,9 @@ bool link_delivery::write(const target& at, const publication& message) {
   const instant now = flow_.batch.now;
   link.close_outlet();
   if (link.lags() &&
-      link.drops_for_engine({at.subject, item.reply, item.count, item.content_bytes()},
-                            message.from, now))
+      link.overflow().decide({at.subject, item.reply, item.count, item.content_bytes()},
+                             message.from, now) == overflow_action::drop)
     return true;
-  if (link.lags() && link.drops_messages_of(message.from)) {
-    flow_.counts.policy_dropped_msgs.add(item.count);
-    flow_.counts.policy_dropped_bytes.add(std::uint64_t{item.count} * item.total_size);
-    return true;
-  }
   if (!make_room(link)) return false;
   if (paced_link* const pacing = link.pacing()) pacing->before_messages(flow_.batch.from);
   const protocol::route_message_op line = line_for(at, message);

@@ -95,11 +95,11 @@ bool link_delivery::write_traced(const target& at, const publication& message, b
     note("Not delivered because remote does not support message tracing");
     return false;
   }
-  const bool is_dropped = at.connection.drops_messages_of(message.from);
+  const std::uint64_t dropped_before = flow_.counts.policy_dropped_msgs.value();
   const bool is_taken = write_with_header(at, message, protocol::trace_hop_header, hop);
   if (!is_taken)
     note(egress_closed);
-  else if (is_dropped)
+  else if (flow_.counts.policy_dropped_msgs.value() != dropped_before)
     note("Not delivered because fast producer not stalled and consumer is slow");
   else
     note(can_trace ? ""

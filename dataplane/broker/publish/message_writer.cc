@@ -1,5 +1,6 @@
 #include "dataplane/broker/publish/message_writer.hh"
 
+#include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/traffic_counts.hh"
 #include "protocol/put_text.hh"
 
@@ -105,7 +106,7 @@ void message_writer::on_written(subscriber& target, account_state& account, std:
   count_output(flow_.counts, account, target.terms().link, messages, bytes);
   target.on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now);
   if (target.lags()) [[unlikely]]
-    target.throttle_publisher(batch.from, batch.now);
+    target.overflow().throttle(batch.from, batch.now);
   target.after_messages(batch);
 }
 

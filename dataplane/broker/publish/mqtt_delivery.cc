@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/flow/held_messages.hh"
 #include "dataplane/broker/flow/output_trace.hh"
+#include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/publish/special_headers.hh"
@@ -153,7 +154,8 @@ bool mqtt_delivery::deliver_one(subscription& by, const publication& message,
   subscriber& target = *by.owner;
   const instant now = flow_.batch.now;
   const std::uint32_t size = message.item.total_size - message.item.header_size;
-  const bool is_behind = target.has_policy() && target.is_behind();
+  const bool is_behind = target.has_policy() &&
+                         target.overflow().decide({}, message.from, now) == overflow_action::hold;
   const bool has_room =
       !is_behind &&
       (!flow_.memory_use.output_is_full() || flow_.eviction.make_room(now) ||
@@ -165,7 +167,6 @@ bool mqtt_delivery::deliver_one(subscription& by, const publication& message,
   } else if (target.has_policy()) {
     const protocol::message_op key{.subject = subject_, .sid = by.sid(), .total_size = size};
     target.hold_message({.line = key, .tail = packet, .hides_line = true}, now);
-    if (message.from.is_watched) target.show_pace(message.from, now);
   } else {
     target.on_delivery_failed(now);
     return false;

@@ -1,5 +1,6 @@
 #include "dataplane/broker/route/outbound_pacing.hh"
 
+#include "dataplane/broker/flow/backlog_pace.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/flow/routed_ids.hh"
 #include "dataplane/broker/route/flow_output.hh"

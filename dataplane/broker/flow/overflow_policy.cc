@@ -1,0 +1,164 @@
+#include "dataplane/broker/flow/overflow_policy.hh"
+
+#include "dataplane/broker/flow/held_messages.hh"
+#include "dataplane/broker/flow/publisher.hh"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+namespace wirebird::broker {
+namespace {
+
+/// One subject may use this part of the reserve.
+constexpr std::uint64_t subject_fraction_of_reserve = 16;
+/// About what a line needs besides its subject and reply.
+constexpr std::size_t engine_line_bytes = 16;
+
+/// The API, replication, acknowledgements, and deliveries to mirrors and sources.
+bool is_engine_traffic(const offered_publishes& next) noexcept {
+  for (const std::string_view prefix : {"$JS.", "$JSC.", "$NRG.", "$SYS.", "$MQTT.JSA.", "_R_."})
+    if (next.subject.starts_with(prefix)) return true;
+  return next.reply.starts_with("$JS.");
+}
+
+}  // namespace
+
+overflow_action overflow_policy::decide(const offered_publishes& next, const publisher_ref& from,
+                                        instant now) {
+  using enum overflow_action;
+  if (owner_.has_policy()) return owner_.held_->empty() && !owner_.would_lag(0) ? write : hold;
+  if (owner_.is_engine()) return drops_for_engine(next, from, now) ? drop : write;
+  if (!drops_instead_of_waiting(from)) return write;
+  with_.counts.policy_dropped_msgs.add(next.count);
+  with_.counts.policy_dropped_bytes.add(next.bytes);
+  return drop;
+}
+
+/// All streams share the link, so it cannot be closed like a slow consumer. Messages are dropped
+/// only if waiting does not bound the output: the engine has stalled, or the publisher cannot wait.
+/// Even then each subject may use a part of a reserve, so that only flooded subjects lose messages.
+bool overflow_policy::drops_for_engine(const offered_publishes& next, const publisher_ref& from,
+                                       instant now) {
+  const bool is_stalled = alive_for(now) <= duration::zero();
+  const bool is_overrun =
+      (from.does_not_wait || from.at_peer != 0) && is_engine_output_full(is_stalled);
+  const bool is_at_risk = is_overrun || (is_stalled && next.reply.empty());
+  if (!is_at_risk || is_engine_traffic(next)) return false;
+  if (engine_ == nullptr || output().begin_position() >= engine_->renewed_at)
+    engine_ =
+        std::make_unique<engine_reserve>(engine_reserve{.renewed_at = output().end_position()});
+  const std::uint64_t bytes =
+      next.bytes + next.count * (next.subject.size() + next.reply.size() + engine_line_bytes);
+  const std::size_t hash = std::hash<std::string_view>()(next.subject);
+  std::uint64_t& own = engine_->used_by_subject[hash % engine_->used_by_subject.size()];
+  const std::uint64_t reserve = owner_.marks_->lag;
+  if (own + bytes <= reserve / subject_fraction_of_reserve && engine_->used + bytes <= reserve) {
+    own += bytes;
+    engine_->used += bytes;
+    return false;
+  }
+  with_.counts.engine_dropped_msgs.add(next.count);
+  if (!std::exchange(engine_->has_dropped, true))
+    with_.events.on_client_error(
+        owner_.identity(),
+        "The storage engine does not keep up: messages to flooded subjects are dropped");
+  return true;
+}
+
+/// Servers and the storage engine rely on their own messages, so only those of clients are dropped.
+bool overflow_policy::drops_instead_of_waiting(const publisher_ref& from) const noexcept {
+  return with_.rules.no_fast_producer_stall && owner_.terms().link != link_class::none &&
+         from.link == nullptr && from.account->id != with_.rules.account_table->system();
+}
+
+duration overflow_policy::alive_for(instant now) const noexcept {
+  const duration most = owner_.timeouts().write_deadline / stopped_fraction_of_deadline;
+  return owner_.waiting_bytes() == 0 ? most : owner_.waits_since() + most - now;
+}
+
+void overflow_policy::throttle(const publisher_ref& from, instant now) {
+  on_backlog(now);
+  if (owner_.is_engine()) return throttle_for_engine(from, now);
+  if (drops_instead_of_waiting(from)) {
+    owner_.is_waited_for_ = true;  // so the message that has made it lag may exceed `max_pending`
+    return;
+  }
+  pace_.on_lag(output().end_position(), now);
+  const duration alive = alive_for(now);
+  // Only a watched message shows its publisher which other subscribers a long wait would starve.
+  const laggard self{owner_.id(), pace_.rate(output().begin_position(), now), pace_.offered(),
+                     from.is_watched ? alive : std::min(alive, first_wait_max)};
+  owner_.is_waited_for_ =
+      alive > duration::zero() && (request_wait(from, self, now) || owner_.is_prompt() ||
+                                   with_.stopped.has_any_for(owner_.id()));
+  owner_.check_pending(now);
+}
+
+bool overflow_policy::is_engine_output_full(bool is_stalled) const noexcept {
+  const std::uint64_t lag = owner_.marks_->lag;
+  const std::uint64_t half_of_free = lag * lag_fraction_of_free / 2;
+  return output().size() > std::min(std::max(with_.rules.max_pending, 2 * lag), half_of_free) +
+                               (is_stalled ? 0 : owner_.under_way_max());
+}
+
+void overflow_policy::throttle_for_engine(publisher_ref from, instant now) {
+  duration wait = alive_for(now);
+  // What is not dropped must not hold up a client's core traffic while there is room for it.
+  if (wait <= duration::zero() && !is_engine_output_full(true)) return;
+  if (wait <= duration::zero()) wait = shared_wait_max;
+  // No other subscriber can outrun this rate, so a client waits even if others keep up.
+  from.does_not_wait = from.link != nullptr && from.at_peer == 0;
+  request_wait(from, {owner_.id(), backlog_pace::unlimited, 0, wait}, now);
+}
+
+bool overflow_policy::request_wait(const publisher_ref& from, const laggard& self, instant now) {
+  with_.stopped.on_lag(self.subscriber);
+  if (from.at_peer != 0 && from.does_not_wait) return false;
+  if (from.here != nullptr) return from.here->wait_for(self, from.at_peer, now);
+  if (from.remote == 0) return owner_.is_waited_for_;  // this was the publisher's last message
+  if (from.does_not_wait) return false;
+  stopped_workers_ |= std::uint64_t{1} << from.worker;
+  with_.elsewhere.stop_publisher({from.remote, from.at_peer, from.worker}, self, now);
+  return true;
+}
+
+void overflow_policy::on_backlog(instant now) {
+  pace_.on_backlog(output().begin_position(), output().end_position(), now);
+}
+
+void overflow_policy::owe_pace_to(const publisher_address& one) noexcept {
+  uninformed_[(one.connection + one.at_peer % 251) % uninformed_.size()] = one;
+  owes_pace_ = true;
+}
+
+void overflow_policy::on_progress(instant now) {
+  if (output().size() > owner_.marks_->backlog) {
+    pace_.on_progress(output().begin_position(), now);
+  } else {
+    pace_.on_caught_up(output().begin_position(), now);
+    // These publishers may wait for another subscriber by now, and send nothing that would ask.
+    if (std::exchange(owes_pace_, false))
+      for (const publisher_address& to : std::exchange(uninformed_, {}))
+        if (to.connection != 0)
+          with_.elsewhere.show_pace(to, owner_.id(), owner_.shown_rate(), now);
+  }
+  if (!owner_.lags()) release_publishers();
+}
+
+void overflow_policy::release_publishers() {
+  owner_.is_waited_for_ = false;
+  with_.stopped.on_caught_up(owner_.id());
+  if (stopped_workers_ != 0)
+    with_.elsewhere.release_publishers(std::exchange(stopped_workers_, 0), owner_.id());
+}
+
+instant overflow_policy::strict_deadline(bool restarts, instant now) {
+  if (restarts || output().begin_position() >= due_position_) {
+    due_position_ = owner_.flushed_to_;
+    due_at_ = now + owner_.timeouts().write_deadline;
+  }
+  return due_at_;
+}
+
+}  // namespace wirebird::broker
