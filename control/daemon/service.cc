@@ -325,6 +325,7 @@ std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted
   auto made = std::make_shared<snapshot>(snapshot::take(*memory_, wanted, on_progress));
   made->requests = router_->requests();
   if (wanted.events) made->events = events_.kept();
+  made->stalls = events_.stalls(made->monotonic_now_ns);
   made->events_total = events_.total();
   made->events_lost = events_.lost();
   if (cluster_) made->cluster = cluster_->view();

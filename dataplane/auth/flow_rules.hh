@@ -73,10 +73,11 @@ struct slow_consumer_rule {
 };
 
 /// The flow control of a user or an account. Both rate limits apply to a client, but a user's
-/// slow-consumer rule replaces that of its account.
+/// slow-consumer rule and limit of waits replace those of its account.
 struct flow_rules {
   rate_limit rate{};
   std::optional<slow_consumer_rule> slow_consumer{};
+  std::optional<duration> max_publisher_wait{};  ///< 0: no limit
   [[nodiscard]] bool operator==(const flow_rules&) const = default;
 };
 

@@ -73,6 +73,12 @@ struct slow_consumer {
   std::size_t bytes = 0;                 ///< that waited
 };
 
+/// Publishers have waited for one subscriber for a long time.
+struct publisher_stall {
+  duration length{};
+  bool is_at_limit = false;  ///< they stop waiting because of `max_publisher_wait`
+};
+
 struct session_summary;
 
 /// Gets the events that the log shows; none of them comes with every message. Called on the
@@ -89,6 +95,8 @@ class event_sink {
   virtual void on_refusal(const client_identity&, std::string_view text) noexcept = 0;
   /// The client is closed as a slow consumer.
   virtual void on_slow_consumer(const client_identity&, const slow_consumer&) noexcept = 0;
+  /// Repeated while the stall lasts.
+  virtual void on_publishers_stalled(const client_identity&, const publisher_stall&) noexcept {}
   /// A client has logged in, or is closed for the reason `why` after its login or because that
   /// failed.
   virtual void on_account_client(const session_summary&, const close_reason* /*why*/,

@@ -137,6 +137,23 @@ inline constexpr std::size_t resumed_per_window_turn = 2;
 /// Messages that still reach a subscriber while its publishers wait may take this part of the
 /// memory for output, whatever max_pending says.
 inline constexpr std::uint64_t under_way_fraction = 4;
+/// A publisher may add this much to a backlog at once and still count as light.
+inline constexpr std::uint64_t light_burst_bytes = 64 * 1024;
+/// The levels of a backlog (overflow_policy.hh) and their largest distance, which exceeds what
+/// usually arrives after a request to wait. The last one begins below the default max_pending.
+inline constexpr unsigned backlog_levels = 4;
+inline constexpr std::uint64_t level_bytes_max = std::uint64_t{4} << 20U;
+/// Publishers get this part of a subscriber's rate while those of the next level keep it lagging.
+inline constexpr std::uint64_t lower_level_fraction = 8;
+/// A link without a write deadline of its own gets this multiple of the clients' one. By default,
+/// PINGs need as long to find a dead route.
+inline constexpr int link_deadline_factor = 6;
+
+// Subscribers that stall their publishers (stall_meter.hh).
+/// A stall has ended when no publisher has had to wait for this long.
+inline constexpr duration stall_gap_max = 2s;
+inline constexpr duration reported_stall_min = 2s;
+inline constexpr duration stall_report_interval = 10s;
 
 // Rate limits (rate_limiter.hh).
 /// A throttled client waits at least so long, so that its wake-ups cost other clients little. One

@@ -90,11 +90,14 @@ struct options : protocol::broker_client_options {
   /// Added to an instant, it gives the time since 1970.
   duration wall_clock_offset{};
 
-  duration gateway_write_deadline{};  ///< 0: write_deadline
-  duration leaf_write_deadline{};     ///< 0: write_deadline
+  duration gateway_write_deadline{};  ///< 0: see link_deadline_factor
+  duration leaf_write_deadline{};     ///< likewise
   bool is_deadline_strict = false;    ///< as in peer_timeouts, like the next two
   bool is_gateway_deadline_strict = false;
   bool is_leaf_deadline_strict = false;
+  duration max_publisher_wait{};    ///< for one client or leaf connection; 0: no limit
+  bool leaf_back_pressure = false;  ///< publishers wait for subscribers behind leaf connections
+  bool gateway_back_pressure = false;
 };
 
 /// A control line and a sid from another one fill one arena block at most when they meet in a

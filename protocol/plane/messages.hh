@@ -244,6 +244,17 @@ struct closed : client_event {
 struct slow_consumer : client_event {
   static constexpr message_type type = message_type::slow_consumer;
 };
+/// Publishers wait for this connection. The event is repeated every 10 s while that lasts.
+struct publishers_stalled : client_event {
+  static constexpr message_type type = message_type::publishers_stalled;
+  std::string_view name{};
+  std::uint64_t milliseconds = 0;
+  static void fields(auto& self, auto& of) {
+    client_event::fields(self, of);
+    of.may_have(field_tag::peer_name, self.name, event_text_bytes_max);
+    of.may_have(field_tag::milliseconds, self.milliseconds);
+  }
+};
 
 /// A client has logged in to an account or left it, or a login has failed.
 struct account_client {
@@ -308,7 +319,7 @@ using from_wirebird =
     std::variant<malformed, unknown, unsupported, hello, taken, refused, resync, opened, closed,
                  slow_consumer, configured, account_client, route_opened, route_info, route_connect,
                  route_closed, dial_failed, route_state_begin, route_state_end, leaving, ending,
-                 lame_duck_began>;
+                 lame_duck_began, publishers_stalled>;
 
 /// Packets of other messages decode to `unknown`.
 template <typename Message>

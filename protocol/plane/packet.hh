@@ -73,6 +73,7 @@ enum class message_type : std::uint16_t {
   // 46 was used by an earlier release.
   engine_silent = 50,
   route_confirmed = 55,
+  publishers_stalled = 60,
 };
 
 enum class field_tag : std::uint16_t {

@@ -22,6 +22,8 @@ enum class flow_word : std::uint8_t {
 // The flags of FROM.
 inline constexpr std::uint64_t flow_wants_pace = 1;
 inline constexpr std::uint64_t flow_does_not_wait = 2;
+inline constexpr unsigned flow_level_shift = 2;
+inline constexpr std::uint64_t flow_level_mask = 7U << flow_level_shift;
 
 struct flow_op {
   flow_word word = flow_word::bye;

@@ -53,6 +53,7 @@ struct gateway_info {
   bool gateway_nrp = false;         ///< replies have the prefix `_GR_`
   bool gateway_iom = false;         ///< all accounts are interest-only from the start
   std::string wirebird;             ///< our own version
+  bool back_pressure = false;       ///< see FLOW.md; workers add our own offer
 
   static void fields(auto& self, auto& of) {
     name_server(self, of);
@@ -65,6 +66,7 @@ struct gateway_info {
     of.add_if_set("gateway_nrp", self.gateway_nrp);
     of.add_if_set("gateway_iom", self.gateway_iom);
     of.add_if_set("wirebird", self.wirebird);
+    of.read_only("wirebird_back_pressure", self.back_pressure);
   }
 };
 

@@ -44,6 +44,7 @@ struct leaf_info {
   std::string remote_account;  ///< the sender's
   subject_rules import_rules;  ///< what the leaf node may subscribe to
   subject_rules export_rules;  ///< what it may publish to
+  bool back_pressure = false;  ///< the sender offers that its publishers wait (FLOW.md)
 
   static void fields(auto& self, auto& of) {
     name_server(self, of);
@@ -61,6 +62,7 @@ struct leaf_info {
     of.add_if_set("remote_account", self.remote_account);
     of.add_if_set("import", self.import_rules);
     of.add_if_set("export", self.export_rules);
+    of.add_if_set("wirebird_back_pressure", self.back_pressure);
   }
 };
 
@@ -86,6 +88,7 @@ struct leaf_connect {
   std::string compress_mode;
   std::string remote_account;  ///< the sender's
   int protocol = 0;            ///< see tracing_route_proto
+  bool back_pressure = false;  ///< the sender offers that its publishers wait (FLOW.md)
 
   // Only read: each shows that the connection is for another port.
   std::string lang;
@@ -112,6 +115,7 @@ struct leaf_connect {
     of.add_if_set("compress_mode", self.compress_mode);
     of.add_if_set("remote_account", self.remote_account);
     of.add_if_set("protocol", self.protocol);
+    of.add_if_set("wirebird_back_pressure", self.back_pressure);
     of.read_only("lang", self.lang);
     of.read_only("gateway", self.gateway);
   }

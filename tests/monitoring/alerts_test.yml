@@ -234,6 +234,18 @@ tests:
           - exp_labels: {severity: warning, instance: a, reason: max_connections}
             exp_annotations: {summary: "a refused connections: max_connections."}
 
+  - interval: 1m
+    input_series:
+      - series: wirebird_subscriber_stall_seconds{instance="a",cid="7",name="tap"}
+        values: 2 62
+    alert_rule_test:
+      - {alertname: WirebirdSubscriberStallsPublishers, eval_time: 0m}
+      - alertname: WirebirdSubscriberStallsPublishers
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, cid: "7", name: tap}
+            exp_annotations: {summary: "Connection 7 (tap) on a stalls its publishers."}
+
   # Short bursts of back-pressure are normal.
   - interval: 1m
     input_series:

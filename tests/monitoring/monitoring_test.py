@@ -67,7 +67,7 @@ def test_the_dashboard_queries_are_valid():
 
 def test_every_metric_and_label_value_exists():
     missing = set(required_samples('\n'.join([ALERTS.read_text(), *dashboard_queries()])))
-    assert missing
+    missing.remove('^wirebird_subscriber_stall_seconds[{ ]')  # links_back_pressure causes a stall
     with contextlib.ExitStack() as cleanup:
         nodes = surface.start_nodes(cleanup)
 

@@ -40,6 +40,7 @@ foreach name : [
   'routes',
   'order',
   'planned_stop',
+  'pressure',
 ]
   test('simulated_' + name, executable(name + '_test', 'scenarios' / name + '_test.cc',
     cpp_args: test_args, dependencies: simulator_dep), suite: 'unit', timeout: 300)

@@ -142,6 +142,12 @@ groups:
         annotations:
           summary: "A subscriber slows publishers on {{ $labels.instance }}."
 
+      - alert: WirebirdSubscriberStallsPublishers
+        expr: wirebird_subscriber_stall_seconds > 10
+        labels: {severity: warning}
+        annotations:
+          summary: "Connection {{ $labels.cid }} ({{ $labels.name }}) on {{ $labels.instance }} stalls its publishers."
+
       - alert: WirebirdWorkerSaturated
         expr: wirebird_worker_busy_ratio > 0.9
         for: 10m

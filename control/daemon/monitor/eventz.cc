@@ -21,6 +21,7 @@ std::string_view name_of(message_type what) noexcept {
     case message_type::opened: return "connection_opened";
     case message_type::closed: return "connection_closed";
     case message_type::slow_consumer: return "slow_consumer";
+    case message_type::publishers_stalled: return "publishers_stalled";
     case message_type::configured: return "config_applied";
     default: return "resync";
   }
@@ -57,6 +58,8 @@ void add_event(json_text& out, const snapshot& from, const plane_event& one,
     out.add_unless_empty("name", client->name.view());
     out.add_unless_empty("user", client->whole_user());
     if (!client->account.view().empty()) out.add("account", from.account_of(*client));
+  } else {
+    out.add_unless_empty("name", one.name);
   }
   out.add_unless_empty(name_of_text(one.what), one.text);
   out.end_object();

@@ -183,6 +183,14 @@ void add_routes(metrics_text& out, const snapshot& from) {
                    [](const row& one) { return static_cast<double>(one.rtt_ns) / ns_per_second; });
 }
 
+void add_stall_metrics(metrics_text& out, const snapshot& from) {
+  out.begin("subscriber_stall_seconds", metric_type::gauge,
+            "how long publishers have waited for a subscriber that stalls them now");
+  for (const plane_event& each : from.stalls)
+    out.add({{"cid", std::to_string(each.client)}, {"name", each.name}},
+            static_cast<double>(each.stalled_ms) / 1000);
+}
+
 page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t accounts_max,
                     std::uint64_t streams_max, std::uint64_t top, bool with_auth,
                     const engine_query& engine) {
@@ -203,6 +211,7 @@ page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t
   add_service_metrics(out, from);
   add_traffic_metrics(out, from, top, with_auth);
   add_path_metrics(out, from.connections, paths_max);
+  add_stall_metrics(out, from);
   add_drops(out, from);
   add_counters(out, from);
   add_deprecated_metrics(out, from);

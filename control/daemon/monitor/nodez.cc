@@ -24,6 +24,18 @@ void add_discovery(json_text& out, const snapshot& from) {
   out.end_array();
 }
 
+void add_stalling_subscribers(json_text& out, const snapshot& from) {
+  out.begin_array("stalling_subscribers");
+  for (const plane_event& each : from.stalls) {
+    out.begin_object();
+    out.add("cid", each.client);
+    out.add_unless_empty("name", each.name);
+    out.add("stalled_ms", each.stalled_ms);
+    out.end_object();
+  }
+  out.end_array();
+}
+
 page render_nodez(const snapshot& from) {
   std::uint64_t dropped = 0;
   for (const drop& each : drops)
@@ -48,6 +60,7 @@ page render_nodez(const snapshot& from) {
   out.add("warnings", from.cluster.warnings);
   out.add("configured_routes", from.cluster.urls);
   add_discovery(out, from);
+  add_stalling_subscribers(out, from);
   add_engine_state(out, from);
   out.end_object();
   return {.body = std::move(out).take()};

@@ -13,7 +13,7 @@ const types = {
   node_silent: ['node is silent', 'bad'], node_lost: ['node lost', 'bad'],
   connection_opened: ['connected', ''], connection_closed: ['disconnected', ''],
   slow_consumer: ['slow consumer', 'warn'], config_applied: ['configuration reloaded', 'good'],
-  resync: ['events are missing', 'warn'],
+  publishers_stalled: ['stalls publishers', 'warn'], resync: ['events are missing', 'warn'],
 };
 const describe = type => types[type] || [type, ''];
 const is_routine = one => one.type.startsWith('connection_');

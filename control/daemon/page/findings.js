@@ -18,13 +18,17 @@ export const finding_item = ({tone, content}) => h('li', {class: tone}, h('span'
 function of_node(node, tier) {
   const name = () => node_link(node);
   const since = span(tier.now - Date.parse(node.since));
-  const {stalled_workers = 0, warnings = [], discovery = []} = node.status || {};
+  const {stalled_workers = 0, warnings = [], discovery = [], stalling_subscribers = []} =
+    node.status || {};
   return [
     node.state === 'lost' && finding('bad', 'Node ', name(), ` was lost ${since} ago.`),
     node.state === 'silent' && finding('bad', 'Node ', name(), ` stopped answering ${since} ago.`),
     node.state === 'leaving' && finding('warn', 'Node ', name(), ' is shutting down.'),
     stalled_workers > 0 &&
       finding('bad', 'Node ', name(), ` has ${plural(stalled_workers, 'stalled worker')}.`),
+    ...(is_down(node) ? [] : stalling_subscribers).map(one =>
+      finding('warn', client_link({...one, node}), ' on ', name(),
+        ` reads slowly and has stalled its publishers for ${span(one.stalled_ms)}.`)),
     ...warnings.map(text => finding('warn', name(), `: ${text}`)),
     ...discovery.filter(one => one.error).map(one =>
       finding('warn', 'Discovery on ', name(), ` fails: ${one.source}: ${one.error}`)),

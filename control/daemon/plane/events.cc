@@ -27,7 +27,29 @@ plane_event plane_event::of(const plane::configured& event) {
           .text = std::string(event.changes)};
 }
 
+plane_event plane_event::of(const plane::publishers_stalled& event) {
+  plane_event made = about_client(plane::publishers_stalled::type, event);
+  made.name = event.name;
+  made.stalled_ms = event.milliseconds;
+  return made;
+}
+
+std::vector<plane_event> event_list::stalls(std::int64_t now_ns) const {
+  constexpr std::int64_t age_ns_max = 15'000'000'000;  // a lasting stall is reported sooner
+  std::vector<plane_event> recent;
+  for (const plane_event& each : stalls_)
+    if (now_ns - each.time_ns <= age_ns_max) recent.push_back(each);
+  return recent;
+}
+
 void event_list::add(plane_event event) {
+  constexpr std::size_t stalls_max = 16;
+  const bool is_stall = event.what == plane::message_type::publishers_stalled;
+  if (is_stall || event.what == plane::message_type::closed)
+    std::erase_if(stalls_, [&](const plane_event& one) { return one.client == event.client; });
+  if (is_stall) stalls_.push_back(event);
+  if (stalls_.size() > stalls_max) stalls_.pop_front();
+
   event.number = ++total_;
   lost_ += event.lost;
   kept_.push_back(std::move(event));

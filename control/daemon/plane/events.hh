@@ -20,6 +20,8 @@ struct plane_event {
   std::uint64_t port = 0;    ///< of the client
   std::string address{};     ///< of the client
   std::string text{};        ///< the reason, or what changed
+  std::string name{};        ///< of a connection that stalls publishers
+  std::uint64_t stalled_ms = 0;
 
   template <std::derived_from<protocol::plane::client_event> Event>
   [[nodiscard]] static plane_event of(const Event& event) {
@@ -27,6 +29,7 @@ struct plane_event {
   }
   [[nodiscard]] static plane_event of(const protocol::plane::resync&);
   [[nodiscard]] static plane_event of(const protocol::plane::configured&);
+  [[nodiscard]] static plane_event of(const protocol::plane::publishers_stalled&);
 
  private:
   [[nodiscard]] static plane_event about_client(protocol::plane::message_type,
@@ -39,6 +42,8 @@ class event_list {
   void add(plane_event);
   /// returns: the latest events, oldest first.
   [[nodiscard]] std::vector<plane_event> kept() const { return {kept_.begin(), kept_.end()}; }
+  /// returns: the latest event of each connection that stalls publishers at this time.
+  [[nodiscard]] std::vector<plane_event> stalls(std::int64_t now_ns) const;
   /// returns: how many events were added since the start.
   [[nodiscard]] std::uint64_t total() const noexcept { return total_; }
   /// returns: how many events are known to be missing.
@@ -49,6 +54,7 @@ class event_list {
 
  private:
   std::deque<plane_event> kept_;
+  std::deque<plane_event> stalls_;  ///< kept apart, so that other events cannot displace them
   std::uint64_t total_ = 0;
   std::uint64_t lost_ = 0;
 };

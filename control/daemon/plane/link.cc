@@ -91,6 +91,7 @@ void link::take_known(const plane::message_view& message, const plane::from_wire
                  [&](const plane::opened& one) { note(one); },
                  [&](const plane::closed& one) { note(one); },
                  [&](const plane::slow_consumer& one) { note(one); },
+                 [&](const plane::publishers_stalled& one) { note(one); },
                  [&](const plane::configured& one) { note(one); },
                  [&](const plane::account_client& one) { take_client(one); },
                  [&](const plane::lame_duck_began&) {

@@ -119,6 +119,7 @@ struct snapshot {
   std::shared_future<user_token_lists> user_tokens;  ///< likewise; see user_token_of()
   std::map<std::string, std::uint64_t> requests;     ///< pages served, by path
   std::vector<plane_event> events;                   ///< if rows_wanted has them, oldest first
+  std::vector<plane_event> stalls;                   ///< see event_list::stalls()
   std::uint64_t events_total = 0;                    ///< since the start of this control
   std::uint64_t events_lost = 0;                     ///< known to be missing
   double cpu_percent = 0;                            ///< 100 is one core

@@ -31,10 +31,9 @@ void event_feed::push(std::string packet) {
 
 template <typename Event>
 void event_feed::about_client(std::uint64_t client, const endpoint& remote, std::string_view why,
-                              instant now) {
+                              instant now, Event event) {
   if (!is_watched()) return;
   const std::string address = to_string(remote.address);
-  Event event;
   event.client = client;
   event.time_ns = nanoseconds(now);
   event.address = address;
@@ -55,6 +54,15 @@ void event_feed::on_closed(std::uint64_t client, const endpoint& remote, std::st
 void event_feed::on_slow_consumer(std::uint64_t client, const endpoint& remote,
                                   std::string_view why, instant now) {
   about_client<plane::slow_consumer>(client, remote, why, now);
+}
+
+void event_feed::on_publishers_stalled(std::uint64_t client, const endpoint& remote,
+                                       std::string_view name, std::string_view text,
+                                       duration length, instant now) {
+  plane::publishers_stalled event;
+  event.name = name;
+  event.milliseconds = static_cast<std::uint64_t>(length / std::chrono::milliseconds(1));
+  about_client(client, remote, text, now, event);
 }
 
 void event_feed::on_account_client(std::string_view client) {

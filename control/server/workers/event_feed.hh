@@ -40,6 +40,8 @@ class event_feed {
   // The events; ignored while no control has subscribed.
   void on_opened(std::uint64_t client, const endpoint& remote, instant now);
   void on_closed(std::uint64_t client, const endpoint& remote, std::string_view why, instant now);
+  void on_publishers_stalled(std::uint64_t client, const endpoint& remote, std::string_view name,
+                             std::string_view text, duration length, instant now);
   void on_slow_consumer(std::uint64_t client, const endpoint& remote, std::string_view why,
                         instant now);
   /// `client`: the row of plane::account_client, followed by its token.
@@ -68,8 +70,8 @@ class event_feed {
   [[nodiscard]] static std::string resync(std::uint64_t lost, instant now);
   /// `Event`: a plane::client_event.
   template <typename Event>
-  void about_client(std::uint64_t client, const endpoint& remote, std::string_view why,
-                    instant now);
+  void about_client(std::uint64_t client, const endpoint& remote, std::string_view why, instant now,
+                    Event = {});
   void push(std::string packet);
 
   std::atomic<bool> is_watched_{false};

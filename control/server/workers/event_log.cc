@@ -56,6 +56,11 @@ std::string connection_json(std::uint64_t id, const endpoint& remote, std::strin
   return std::move(fields).finish();
 }
 
+std::string text_of(const broker::publisher_stall& stall) {
+  return "publishers have waited " + config::to_text(stall.length) + " for this connection" +
+         (stall.is_at_limit ? ", which is max_publisher_wait, and now continue" : "");
+}
+
 /// The words are nats-server's.
 std::string text_of(const broker::slow_consumer& why) {
   if (why.limit_bytes != 0) return "MaxPending of " + std::to_string(why.limit_bytes) + " Exceeded";
@@ -136,6 +141,11 @@ void event_log::on_slow_consumer(const broker::client_identity& client,
   push({.slow = why, .what = kind::slow_consumer}, client);
 }
 
+void event_log::on_publishers_stalled(const broker::client_identity& client,
+                                      const broker::publisher_stall& stall) noexcept {
+  push({.stall = stall, .what = kind::publishers_stalled}, client);
+}
+
 void event_log::on_account_client(const broker::session_summary& client,
                                   const broker::close_reason* why, instant now) noexcept {
   if (!feed_.is_watched()) return;
@@ -214,6 +224,12 @@ void event_log::write(byte_view record, instant now) {
       if (limit_.admit(event.client, client, now))
         tell(log_level::info, client + "Slow Consumer Detected: " + text_of(event.slow));
       feed_.on_slow_consumer(event.client, event.remote, text_of(event.slow), now);
+      break;
+    case kind::publishers_stalled:
+      if (limit_.admit(event.client, client, now))
+        tell(log_level::warning, client + "Publishers Stalled: " + text_of(event.stall));
+      feed_.on_publishers_stalled(event.client, event.remote, name, text_of(event.stall),
+                                  event.stall.length, now);
       break;
     case kind::account_client: feed_.on_account_client(text); break;
     case kind::notice: log_.warning(text); break;

@@ -34,6 +34,8 @@ class event_log final : public broker::event_sink {
   void on_client_error(const broker::client_identity&, std::string_view text) noexcept override;
   void on_link_news(const broker::client_identity&, std::string_view text) noexcept override;
   void on_refusal(const broker::client_identity&, std::string_view text) noexcept override;
+  void on_publishers_stalled(const broker::client_identity&,
+                             const broker::publisher_stall&) noexcept override;
   void on_slow_consumer(const broker::client_identity&,
                         const broker::slow_consumer&) noexcept override;
 
@@ -57,6 +59,7 @@ class event_log final : public broker::event_sink {
     error,
     refusal,
     slow_consumer,
+    publishers_stalled,
     account_client,
     notice,
     link_news,
@@ -67,6 +70,7 @@ class event_log final : public broker::event_sink {
   struct head {
     std::uint64_t client = 0;
     broker::slow_consumer slow{};
+    broker::publisher_stall stall{};
     endpoint remote{};
     std::optional<ip_address> forwarded_for{};
     kind what{};

@@ -80,7 +80,7 @@ std::string_view take_text(const char*& at, std::size_t bytes) noexcept {
   message.received = head.received;
   publisher_ref& from = message.from;
   from.account = &with_.flow.tenants[head.account];
-  from.is_watched = head.is_watched;
+  from.pace_flags = head.pace_flags;
   from.does_not_wait = head.does_not_wait;
   from.is_imported = head.is_imported;
   from.is_busy = head.is_busy;

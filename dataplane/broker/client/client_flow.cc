@@ -1,4 +1,5 @@
 // The rate limit and the slow-consumer policy of a client, which follow from its user and account.
+#include "dataplane/broker/client/advisory.hh"
 #include "dataplane/broker/client/client_session.hh"
 
 namespace wirebird::broker {
@@ -24,6 +25,16 @@ void client_session::apply_flow_rules(instant now) {
 void client_session::on_dropped(instant now) {
   if (drop_reports_ == nullptr) drop_reports_ = std::make_unique<drop_reports>(*this, state_);
   drop_reports_->on_dropped(now);
+}
+
+const auth::flow_rules* client_session::flow_rules_of_user() const noexcept {
+  return login_ == nullptr || login_->user() == nullptr ? nullptr : &login_->user()->flow;
+}
+
+void client_session::report_stall(const publisher_stall& stall, instant now) {
+  if (terms_.is_control) return;
+  subscriber::report_stall(stall, now);
+  post_stall_advisory(state_, summary(), stall, now);
 }
 
 void client_session::end_flow_rules(instant now) {

@@ -59,10 +59,10 @@ bool remove_server_claims(publication& message, message_builder& builder, bool m
 
 /// Tells the subscribers of the next item how its publisher reacts to those that lag.
 void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept {
-  const bool is_watched = rule.is_watching(now);
+  const std::uint8_t flags = rule.is_watching(now) ? next.from.here->pace_flags() : 0;
   const bool does_not_wait = rule.is_refusing(now);
-  if (is_watched == next.from.is_watched && does_not_wait == next.from.does_not_wait) return;
-  next.from.is_watched = is_watched;
+  if (flags == next.from.pace_flags && does_not_wait == next.from.does_not_wait) return;
+  next.from.pace_flags = flags;
   next.from.does_not_wait = does_not_wait;
   next.batch = 0;
 }

@@ -139,6 +139,8 @@ class client_session final : public publisher {
   /// After its user, its account or their settings have changed.
   void apply_flow_rules(instant now);
   void on_dropped(instant now) override;
+  void report_stall(const publisher_stall&, instant now) override;
+  [[nodiscard]] const auth::flow_rules* flow_rules_of_user() const noexcept override;
   void end_flow_rules(instant now);
   [[nodiscard]] flow_summary describe_flow() const noexcept;
 

@@ -57,11 +57,12 @@ void flow_state::make_room_for_replies(instant now) {
   if (memory_use.output_is_full()) static_cast<void>(eviction.make_room(now));
 }
 
-std::uint64_t flow_state::under_way_max() const noexcept {
+std::uint64_t flow_state::under_way_max(bool has_paced_link) const noexcept {
   const std::uint64_t local = std::uint64_t{limits.max_payload} * resumed_per_turn;
   const std::uint64_t share = memory_use.shares().output;
   // A window is under way when WAIT is written, and another one may leave before WAIT arrives.
-  const std::uint64_t on_routes = 2 * route_window_bytes_max * paced_routes;
+  const std::uint64_t on_routes =
+      2 * route_window_bytes_max * std::max<std::size_t>(paced_routes, has_paced_link ? 1 : 0);
   return std::min(local + elsewhere->under_way_max() + on_routes, share / under_way_fraction);
 }
 

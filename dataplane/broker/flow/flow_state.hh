@@ -47,7 +47,8 @@ struct flow_state {
   /// account holds more than is free. Once per iteration, while no list of connections is walked.
   void make_room_for_replies(instant now);
   /// returns: bytes that may still reach a subscriber after its publishers were asked to wait.
-  [[nodiscard]] std::uint64_t under_way_max() const noexcept;
+  /// `has_paced_link`: some of the publishers are behind a link, which need not be a route.
+  [[nodiscard]] std::uint64_t under_way_max(bool has_paced_link) const noexcept;
 
   /// returns: the connection with this id, or null.
   [[nodiscard]] publisher* find_publisher(std::uint64_t id) const noexcept;

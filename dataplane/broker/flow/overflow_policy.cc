@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/flow/held_messages.hh"
 #include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/flow/wait_ids.hh"
 
 #include <algorithm>
 #include <functional>
@@ -77,21 +78,67 @@ duration overflow_policy::alive_for(instant now) const noexcept {
   return owner_.waiting_bytes() == 0 ? most : owner_.waits_since() + most - now;
 }
 
-void overflow_policy::throttle(const publisher_ref& from, instant now) {
+unsigned overflow_policy::level() const noexcept {
+  if (!owner_.lags()) return 0;
+  const std::uint64_t lag = owner_.marks_->lag;
+  // The levels leave half of the room up to the subscriber's limit for what is still under way.
+  const std::uint64_t room = with_.rules.max_pending / 4 + owner_.under_way_max();
+  const std::uint64_t step =
+      1 + std::min({level_bytes_max, lag / 2, room / 2 / (backlog_levels - 1)});
+  return static_cast<unsigned>(
+      std::min<std::uint64_t>(1 + (output().size() - lag) / step, backlog_levels));
+}
+
+/// A backlog counts before it lags, so that a service takes precedence over the source early.
+unsigned overflow_policy::wait_level() const noexcept {
+  if (owner_.has_policy() || output().size() <= owner_.marks_->backlog) return 1;
+  return std::clamp(level() + 1, 2U, backlog_levels);
+}
+
+bool overflow_policy::is_light(const publisher_ref& from, std::uint64_t bytes) {
+  const std::uint64_t id = from.here != nullptr ? from.here->id() : from.remote;
+  return light_.admits(id + mixed_id(from.at_peer), bytes,
+                       {output().begin_position(), light_burst_bytes, owner_.marks_->backlog});
+}
+
+bool overflow_policy::has_local_waiters() const noexcept {
+  for (unsigned each = 0; each < groups_.size(); ++each)
+    if (with_.stopped.has_any_for(with_level(owner_.id(), each))) return true;
+  return false;
+}
+
+void overflow_policy::throttle(const publisher_ref& from, std::uint64_t bytes, instant now) {
   on_backlog(now);
-  if (owner_.is_engine()) return throttle_for_engine(from, now);
+  has_paced_link_ = has_paced_link_ || from.at_peer != 0;
+  if (owner_.is_engine()) return throttle_for_engine(from, bytes, now);
+  bool& is_waited_for = owner_.is_waited_for_;
   if (drops_instead_of_waiting(from)) {
-    owner_.is_waited_for_ = true;  // so the message that has made it lag may exceed `max_pending`
+    is_waited_for = true;  // so the message that has made it lag may exceed `max_pending`
     return;
   }
   pace_.on_lag(output().end_position(), now);
-  const duration alive = alive_for(now);
+  if (is_light(from, bytes) && (is_waited_for || output().size() <= with_.rules.max_pending))
+    return owner_.check_pending(now);
+
+  // A link never waits as a publisher, so it is part of no cycle and needs no levels.
+  const unsigned from_level =
+      owner_.terms().link == link_class::none ? std::min(from.level(), backlog_levels) : 0;
+  const duration allowed = stall_.allow(alive_for(now), now);
   // Only a watched message shows its publisher which other subscribers a long wait would starve.
-  const laggard self{owner_.id(), pace_.rate(output().begin_position(), now), pace_.offered(),
-                     from.is_watched ? alive : std::min(alive, first_wait_max)};
-  owner_.is_waited_for_ =
-      alive > duration::zero() && (request_wait(from, self, now) || owner_.is_prompt() ||
-                                   with_.stopped.has_any_for(owner_.id()));
+  const laggard self{with_level(owner_.id(), from_level),
+                     pace_.rate(output().begin_position(), now), pace_.offered(),
+                     from.is_watched() ? allowed : std::min(allowed, first_wait_max)};
+  if (allowed <= duration::zero()) {
+    is_waited_for = false;
+  } else if (level() < from_level && !from.does_not_wait) {
+    is_waited_for = true;  // from a higher level on
+  } else if (request_wait(from, self, bytes, now)) {
+    is_waited_for = true;
+    stall_.on_wait(stall_meter::cause::backlog, self.wait_max, now);
+  } else {
+    is_waited_for = owner_.is_prompt() || has_local_waiters();
+    if (!is_waited_for) stall_.on_released(stall_meter::cause::backlog);
+  }
   owner_.check_pending(now);
 }
 
@@ -102,29 +149,36 @@ bool overflow_policy::is_engine_output_full(bool is_stalled) const noexcept {
                                (is_stalled ? 0 : owner_.under_way_max());
 }
 
-void overflow_policy::throttle_for_engine(publisher_ref from, instant now) {
+void overflow_policy::throttle_for_engine(publisher_ref from, std::uint64_t bytes, instant now) {
+  if (is_light(from, bytes)) return;
   duration wait = alive_for(now);
   // What is not dropped must not hold up a client's core traffic while there is room for it.
   if (wait <= duration::zero() && !is_engine_output_full(true)) return;
   if (wait <= duration::zero()) wait = shared_wait_max;
   // No other subscriber can outrun this rate, so a client waits even if others keep up.
   from.does_not_wait = from.link != nullptr && from.at_peer == 0;
-  request_wait(from, {owner_.id(), backlog_pace::unlimited, 0, wait}, now);
+  request_wait(from, {owner_.id(), backlog_pace::unlimited, 0, wait}, bytes, now);
 }
 
-bool overflow_policy::request_wait(const publisher_ref& from, const laggard& self, instant now) {
+bool overflow_policy::request_wait(const publisher_ref& from, const laggard& self,
+                                   std::uint64_t bytes, instant now) {
+  waiting_group& group = groups_[level_of(self.subscriber)];
+  group.turn_at =
+      std::max(group.turn_at, output().begin_position()) + 1 + bytes * lower_level_fraction;
+  has_waiters_ = true;
   with_.stopped.on_lag(self.subscriber);
   if (from.at_peer != 0 && from.does_not_wait) return false;
   if (from.here != nullptr) return from.here->wait_for(self, from.at_peer, now);
   if (from.remote == 0) return owner_.is_waited_for_;  // this was the publisher's last message
   if (from.does_not_wait) return false;
-  stopped_workers_ |= std::uint64_t{1} << from.worker;
+  group.workers |= std::uint64_t{1} << from.worker;
   with_.elsewhere.stop_publisher({from.remote, from.at_peer, from.worker}, self, now);
   return true;
 }
 
 void overflow_policy::on_backlog(instant now) {
   pace_.on_backlog(output().begin_position(), output().end_position(), now);
+  owner_.on_backlog(now);
 }
 
 void overflow_policy::owe_pace_to(const publisher_address& one) noexcept {
@@ -143,14 +197,28 @@ void overflow_policy::on_progress(instant now) {
         if (to.connection != 0)
           with_.elsewhere.show_pace(to, owner_.id(), owner_.shown_rate(), now);
   }
-  if (!owner_.lags()) release_publishers();
+  if (!owner_.lags()) return release_publishers();
+  const unsigned own = level();
+  for (unsigned each = 0; each < groups_.size(); ++each) {
+    const bool has_turn = own <= each + 1 && output().begin_position() >= groups_[each].turn_at;
+    if (own < each || has_turn) release_group(each);
+  }
 }
 
 void overflow_policy::release_publishers() {
   owner_.is_waited_for_ = false;
-  with_.stopped.on_caught_up(owner_.id());
-  if (stopped_workers_ != 0)
-    with_.elsewhere.release_publishers(std::exchange(stopped_workers_, 0), owner_.id());
+  for (unsigned each = 0; has_waiters_; ++each) release_group(each);
+}
+
+void overflow_policy::release_group(unsigned of_level) {
+  const waiting_group group = std::exchange(groups_[of_level], {});
+  if (group.turn_at == 0) return;
+  const std::uint64_t id = with_level(owner_.id(), of_level);
+  with_.stopped.on_caught_up(id);
+  if (group.workers != 0) with_.elsewhere.release_publishers(group.workers, id);
+  has_waiters_ =
+      std::ranges::any_of(groups_, [](const waiting_group& one) { return one.turn_at != 0; });
+  if (!has_waiters_) stall_.on_released(stall_meter::cause::backlog);
 }
 
 instant overflow_policy::strict_deadline(bool restarts, instant now) {

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "dataplane/broker/flow/backlog_pace.hh"
+#include "dataplane/broker/flow/light_publishers.hh"
+#include "dataplane/broker/flow/stall_meter.hh"
 #include "dataplane/broker/flow/subscriber.hh"
 
 #include <array>
@@ -20,28 +22,38 @@ enum class overflow_action : std::uint8_t { write, hold, drop };
 
 /// Decides what happens when messages arrive faster than one subscriber takes them: its publishers
 /// wait, or the messages are held or dropped. A subscriber creates it with its first backlog.
+///
+/// Light publishers do not wait. Any other publisher waits only for a backlog of a higher level
+/// than its own, because a client that blocks in a write stops reading. So waits lead to the source
+/// of a burst and form no cycle. Level 1 begins where a subscriber lags, and the last level stops
+/// all.
 class overflow_policy {
  public:
   struct collaborators {
     const options& rules;
     counters& counts;
     event_sink& events;
+    timer_wheel& timers;
     waiting_publishers& stopped;
     remote_publishers& elsewhere;
   };
 
-  overflow_policy(subscriber& owner, const collaborators& with) : owner_(owner), with_(with) {}
+  overflow_policy(subscriber& owner, const collaborators& with)
+      : owner_(owner), with_(with), stall_(owner, with.timers) {}
 
   /// Counts the messages that it drops. Their publisher gets no 503.
   [[nodiscard]] overflow_action decide(const offered_publishes&, const publisher_ref&, instant now);
   /// The subscriber lags and has got messages of this publisher, which may have to wait.
-  void throttle(const publisher_ref&, instant now);
+  void throttle(const publisher_ref&, std::uint64_t bytes, instant now);
   void on_backlog(instant now);
   void on_progress(instant now);
   void release_publishers();
   /// The publisher is informed when the backlog has gone, unless a later one takes its place.
   void owe_pace_to(const publisher_address&) noexcept;
   [[nodiscard]] std::uint64_t known_rate() const noexcept { return pace_.known_rate(); }
+  [[nodiscard]] unsigned wait_level() const noexcept;
+  [[nodiscard]] bool has_paced_link() const noexcept { return has_paced_link_; }
+  [[nodiscard]] stall_meter& stall() noexcept { return stall_; }
   /// returns: when the output that is being timed must have been taken whole.
   [[nodiscard]] instant strict_deadline(bool restarts, instant now);
 
@@ -54,20 +66,35 @@ class overflow_policy {
     bool has_dropped = false;
   };
 
+  /// The publishers of one level that have been asked to wait.
+  struct waiting_group {
+    std::uint64_t workers = 0;  ///< other workers that have some, a bit each
+    std::uint64_t turn_at = 0;  ///< the output position of their next turn; 0: the group is empty
+  };
+
+  /// returns: 0 unless the subscriber lags.
+  [[nodiscard]] unsigned level() const noexcept;
+  [[nodiscard]] bool is_light(const publisher_ref&, std::uint64_t bytes);
+  [[nodiscard]] bool has_local_waiters() const noexcept;
+  void release_group(unsigned of_level);
   [[nodiscard]] const stream::send_queue& output() const noexcept { return *owner_.output_; }
   /// returns: the time until the subscriber counts as stopped, which may be negative.
   [[nodiscard]] duration alive_for(instant now) const noexcept;
   [[nodiscard]] bool drops_instead_of_waiting(const publisher_ref&) const noexcept;
   [[nodiscard]] bool drops_for_engine(const offered_publishes&, const publisher_ref&, instant now);
   [[nodiscard]] bool is_engine_output_full(bool is_stalled) const noexcept;
-  void throttle_for_engine(publisher_ref, instant now);
+  void throttle_for_engine(publisher_ref, std::uint64_t bytes, instant now);
   /// returns: whether the publisher waits, as far as this worker knows.
-  bool request_wait(const publisher_ref&, const laggard&, instant now);
+  bool request_wait(const publisher_ref&, const laggard&, std::uint64_t bytes, instant now);
 
   subscriber& owner_;
   collaborators with_;
   backlog_pace pace_;
-  std::uint64_t stopped_workers_ = 0;  ///< workers with waiting publishers, a bit each
+  light_publishers light_;
+  stall_meter stall_;
+  std::array<waiting_group, backlog_levels + 1> groups_{};  ///< by publisher_ref::level()
+  bool has_waiters_ = false;
+  bool has_paced_link_ = false;
   /// A few are enough: one publisher that continues takes a stopped subscriber to its limit.
   std::array<publisher_address, 8> uninformed_{};
   bool owes_pace_ = false;

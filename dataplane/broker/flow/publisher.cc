@@ -1,6 +1,7 @@
 #include "dataplane/broker/flow/publisher.hh"
 
 #include "dataplane/broker/flow/output_trace.hh"
+#include "dataplane/broker/flow/wait_ids.hh"
 #include "dataplane/broker/limits.hh"
 #include "protocol/writer.hh"
 
@@ -141,11 +142,13 @@ bool publisher::wait_for(const laggard& behind, std::uint64_t at_peer, instant n
   if (paced_ == nullptr) paced_ = std::make_unique<paced_publisher>(*this);
   publisher_wait& wait =
       behind.cause == wait_cause::subscriber ? paced_->for_subscriber : paced_->for_window;
-  if (wait.is_stopped()) return true;
+  if (wait.is_stopped() || has_outgrown(behind)) return true;
   instant until = now + behind.wait_max;
   if (behind.cause != wait_cause::window) {
     until = paced_->rule.wait_for(behind, now);
-    (until > now ? flow_.counts.publishers_throttled : flow_.counts.publishers_not_throttled).add();
+    if (behind.cause != wait_cause::slow_window)
+      (until > now ? flow_.counts.publishers_throttled : flow_.counts.publishers_not_throttled)
+          .add();
   }
   if (until <= now) return false;
   wait.waits_for = behind;
@@ -153,6 +156,23 @@ bool publisher::wait_for(const laggard& behind, std::uint64_t at_peer, instant n
   pause(pause_reason::subscriber);
   flow_.stopped.add(wait, until, flow_.timers);
   return true;
+}
+
+std::uint8_t publisher::pace_flags() const noexcept {
+  return static_cast<std::uint8_t>(protocol::flow_wants_pace | wait_level()
+                                                                   << protocol::flow_level_shift);
+}
+
+bool publisher::has_outgrown(const laggard& behind) const noexcept {
+  const unsigned requested = level_of(behind.subscriber);
+  return requested != 0 && requested < wait_level();
+}
+
+void publisher::on_backlog(instant now) {
+  if (paced_ == nullptr) return;
+  publisher_wait& wait = paced_->for_subscriber;
+  if (wait.is_stopped() && wait.deadline() > now && has_outgrown(wait.waits_for))
+    flow_.timers.arm(wait, now);
 }
 
 void publisher::on_wait_ended(instant now) {

@@ -66,6 +66,8 @@ class publisher : public subscriber,
   /// A subscriber has got a message; see wait_rule::on_delivered().
   void on_delivered_to(std::uint64_t to, std::uint64_t rate, std::uint64_t at_peer, instant now);
   void on_wait_ended(instant now);
+  /// returns: publisher_ref::pace_flags for a watched message.
+  [[nodiscard]] std::uint8_t pace_flags() const noexcept;
 
   // For the memory budget.
   void pause_for_memory(instant now) noexcept;
@@ -170,6 +172,9 @@ class publisher : public subscriber,
   bool no_responders_ = false;  ///< wants a 503 when a request finds no responder
 
  private:
+  void on_backlog(instant now) final;
+  /// Whether its own backlog has outgrown the level for which the wait was requested.
+  [[nodiscard]] bool has_outgrown(const laggard&) const noexcept;
   void drain(const input_drain::request&, instant now);
   /// returns: the part of `limit` for which a planned close waits for slow subscribers.
   [[nodiscard]] duration wait_limit_within(duration limit) const noexcept;

@@ -84,11 +84,11 @@ void subscriber::on_output(instant now) {
 
 void subscriber::check_pending(instant now) {
   std::uint64_t pending = output_->size();
-  std::uint64_t under_way = is_waited_for_ ? flow_.under_way_max() : 0;
+  std::uint64_t under_way = is_waited_for_ ? under_way_max() : 0;
   if (has_policy()) [[unlikely]] {
     // Only replies, which cannot be dropped, take it so far.
     pending += held_->reply_bytes();
-    under_way = flow_.under_way_max() + flow_.limits.max_payload;
+    under_way = under_way_max() + flow_.limits.max_payload;
   }
   if (pending > flow_.rules.max_pending + under_way && !is_engine())
     close_as_slow(flow_.counts.slow_consumers, close_reason::slow_consumer_pending_bytes, now);
@@ -162,9 +162,31 @@ void subscriber::flush(instant now) {
 overflow_policy& subscriber::overflow() {
   if (overflow_ == nullptr)
     overflow_ = std::make_unique<overflow_policy>(
-        *this, overflow_policy::collaborators{flow_.rules, flow_.counts, flow_.events,
+        *this, overflow_policy::collaborators{flow_.rules, flow_.counts, flow_.events, flow_.timers,
                                               flow_.stopped, *flow_.elsewhere});
   return *overflow_;
+}
+
+std::uint64_t subscriber::under_way_max() const noexcept {
+  return flow_.under_way_max(overflow_ != nullptr && overflow_->has_paced_link());
+}
+
+unsigned subscriber::wait_level() const noexcept {
+  return overflow_ == nullptr || !is_open() ? 1 : overflow_->wait_level();
+}
+
+duration subscriber::max_publisher_wait() const noexcept {
+  if (terms_.account == nullptr || terms_.is_control) return duration::max();
+  duration limit = flow_.rules.max_publisher_wait;
+  if (const auto& account = terms_.account->defined)
+    limit = account->flow.max_publisher_wait.value_or(limit);
+  if (const auth::flow_rules* const user = flow_rules_of_user())
+    limit = user->max_publisher_wait.value_or(limit);
+  return limit > duration::zero() ? limit : duration::max();
+}
+
+void subscriber::report_stall(const publisher_stall& stall, instant /*now*/) {
+  flow_.events.on_publishers_stalled(identity(), stall);
 }
 
 std::uint64_t subscriber::shown_rate() const noexcept {
@@ -187,6 +209,19 @@ void subscriber::show_pace(const publisher_ref& from, instant now) {
   if (rate == 0) overflow().owe_pace_to(address);
 }
 
+/// A link that closes loses the messages of many clients, so it outlasts a pause of its peer.
+duration subscriber::silence_max() const noexcept {
+  const options& rules = flow_.rules;
+  const peer_timeouts usual = timeouts();
+  const duration own = terms_.link == link_class::route     ? rules.route.timeouts.write_deadline
+                       : terms_.link == link_class::gateway ? rules.gateway_write_deadline
+                                                            : rules.leaf_write_deadline;
+  if (terms_.link == link_class::none || usual.is_deadline_strict || own > duration::zero())
+    return usual.write_deadline;
+  return usual.write_deadline +
+         (link_deadline_factor - 1) * std::min<duration>(usual.write_deadline, 24h);
+}
+
 void subscriber::on_write_watch(instant now) {
   const bool was_stalled = flow_.stalls.was_stalled_at(write_watch_.deadline());
   if (has_policy()) {
@@ -197,7 +232,7 @@ void subscriber::on_write_watch(instant now) {
   // Nothing waits: the next flush that leaves something arms the timer again.
   if (output_->begin_position() >= flushed_to_) return;
   if (was_stalled) progress_at_ = now;
-  instant deadline = progress_at_ + timeouts().write_deadline;
+  instant deadline = progress_at_ + silence_max();
   if (timeouts().is_deadline_strict)
     deadline = std::min(deadline, overflow().strict_deadline(was_stalled, now));
   if (now < deadline) {
@@ -226,7 +261,7 @@ void subscriber::close_as_slow(counter& count, close_reason reason, instant now)
   if (is_leaf_connection(terms_.link)) flow_.counts.leaf_slow_consumers.add();
   slow_consumer why;
   if (reason == close_reason::slow_consumer_write_deadline)
-    why.deadline = timeouts().write_deadline;
+    why.deadline = silence_max();
   else
     why.limit_bytes = flow_.rules.max_pending;
   why.chunks = output_->pieces();

@@ -20,6 +20,7 @@
 #include <string_view>
 
 namespace wirebird::auth {
+struct flow_rules;
 struct permissions;
 struct slow_consumer_rule;
 }  // namespace wirebird::auth
@@ -121,6 +122,9 @@ class subscriber : public stream::handler,
   void hold_message(const offered_message&, instant now);
   [[nodiscard]] protocol::slow_consumer_policy policy() const noexcept;
   [[nodiscard]] const drop_totals& dropped() const noexcept { return dropped_; }
+  /// returns: how long publishers may wait for it in one stall, or duration::max().
+  [[nodiscard]] duration max_publisher_wait() const noexcept;
+  virtual void report_stall(const publisher_stall&, instant now);
   /// It is a link to the storage engine, which is no slow consumer however much it lags.
   [[nodiscard]] bool is_engine() const noexcept { return terms_.link == link_class::inner; }
   /// It has got a message of this publisher, which wants to know how fast this subscriber is.
@@ -131,7 +135,7 @@ class subscriber : public stream::handler,
   void after_messages(const open_batch& batch) {
     if (pacing_ != nullptr)
       pacing_->after_messages(batch.from, batch.now);
-    else if (batch.from.is_watched) [[unlikely]]
+    else if (batch.from.is_watched()) [[unlikely]]
       show_pace(batch.from, batch.now);
   }
   /// A message did not fit: the arena has no free block.
@@ -190,6 +194,14 @@ class subscriber : public stream::handler,
   [[nodiscard]] bool hold_reply(std::string_view bytes, instant now);
   /// dropped() has grown. Called within a fan-out.
   virtual void on_dropped(instant /*now*/) {}
+  /// returns: null without a user.
+  [[nodiscard]] virtual const auth::flow_rules* flow_rules_of_user() const noexcept {
+    return nullptr;
+  }
+  /// returns: the level of another backlog from which this connection waits as a publisher.
+  [[nodiscard]] unsigned wait_level() const noexcept;
+  /// wait_level() may have risen.
+  virtual void on_backlog(instant /*now*/) {}
 
   flow_state& flow_;
   stream::connection* connection_;
@@ -211,6 +223,8 @@ class subscriber : public stream::handler,
 
   void step(instant now) final { flush(now); }
   void commit_outlet();
+  /// returns: how long the peer may take no output at all.
+  [[nodiscard]] duration silence_max() const noexcept;
   void on_write_watch(instant now);
   void check_pending(instant now);
   /// Counts the memory of its output against its account, and sets its marks by what is left.
@@ -234,7 +248,7 @@ class subscriber : public stream::handler,
   /// Refills the output after the peer has taken some.
   void follow_policy(instant now);
 
-  [[nodiscard]] std::uint64_t under_way_max() const noexcept { return flow_.under_way_max(); }
+  [[nodiscard]] std::uint64_t under_way_max() const noexcept;
   /// returns: bytes a second that it can take; 0: it does not keep up.
   [[nodiscard]] std::uint64_t shown_rate() const noexcept;
   /// Output that its transport was not offered yet does not show a slow subscriber.

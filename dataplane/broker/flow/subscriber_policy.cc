@@ -75,7 +75,7 @@ void subscriber::hold_message(const offered_message& message, instant now) {
   held_->charge_to(terms_.account->record);
   if (message.shared != nullptr) charge_output();
   set_policy_marks();
-  if (flow_.batch.from.is_watched) show_pace(flow_.batch.from, now);
+  if (flow_.batch.from.is_watched()) show_pace(flow_.batch.from, now);
   // It is held because the arena has no room, so no progress may follow.
   if (was_empty && output_->empty())
     flow_.timers.arm(write_watch_, now + memory_budget::retry_time);

@@ -1,7 +1,7 @@
 #include "dataplane/broker/flow/wait_rule.hh"
 
 #include "dataplane/broker/flow/backlog_pace.hh"
-#include "dataplane/broker/flow/routed_ids.hh"
+#include "dataplane/broker/flow/wait_ids.hh"
 #include "dataplane/broker/limits.hh"
 
 #include <algorithm>
@@ -15,13 +15,15 @@ instant wait_rule::wait_for(const laggard& behind, instant now) noexcept {
 }
 
 duration wait_rule::length_of_wait(const laggard& behind, instant now) const noexcept {
-  return has_others(behind.subscriber, now) ? std::min(behind.wait_max, shared_wait_max)
-                                            : behind.wait_max;
+  return has_others(with_level(behind.subscriber, 0), now)
+             ? std::min(behind.wait_max, shared_wait_max)
+             : behind.wait_max;
 }
 
 bool wait_rule::gives_up(const laggard& behind, instant now) noexcept {
   if (!others_lose(behind, now)) return false;
-  refused_at_ = now;
+  // A publisher that uses the buffer of a link still waits for its subscribers.
+  if (behind.cause != wait_cause::slow_window) refused_at_ = now;
   return true;
 }
 
@@ -69,9 +71,8 @@ bool wait_rule::is_refusing(instant now) const noexcept {
 }
 
 bool wait_rule::others_lose(const laggard& behind, instant now) const noexcept {
-  if (!knows_prompt_one(now) || prompt_one_ == behind.subscriber) return false;
-  if (behind.cause == wait_cause::overdue_window &&
-      is_behind_window(prompt_one_, behind.subscriber))
+  if (!knows_prompt_one(now) || prompt_one_ == with_level(behind.subscriber, 0)) return false;
+  if (behind.cause != wait_cause::subscriber && is_behind_window(prompt_one_, behind.subscriber))
     return false;
   const std::uint64_t theirs = std::min(prompt_rate_, behind.offered);
   if (behind.rate == 0) return theirs == backlog_pace::unlimited;

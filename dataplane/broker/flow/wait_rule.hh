@@ -9,12 +9,13 @@ namespace wirebird::broker {
 enum class wait_cause : std::uint8_t {
   subscriber,
   window,          ///< the window of a route is full; wait_rule does not apply
-  overdue_window,  ///< the same, but the peer is late and counts as a subscriber
+  slow_window,     ///< the same, but the peer counts as a subscriber
+  overdue_window,  ///< the same, and the peer has stopped answering
 };
 
 /// A subscriber that lags, as its publishers need it. Rates in bytes a second.
 struct laggard {
-  std::uint64_t subscriber = 0;  ///< client id
+  std::uint64_t subscriber = 0;  ///< see wait_ids.hh
   std::uint64_t rate = 0;        ///< what it takes; 0: not known yet
   std::uint64_t offered = 0;     ///< what publishers sent before any of them waited
   duration wait_max{};           ///< the publisher decides again after this time at the latest

@@ -147,6 +147,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
   if (said->is_hub) terms_.link = link_class::hub;
   protocol::leaf_info info = own_info();
   info.connect_info = true;
+  info.back_pressure = state_.rules.leaf_back_pressure;
   info.remote_account = account.name;
   if (const auth::permissions* const may =
           user_ != nullptr && user_->may ? &*user_->may : nullptr) {
@@ -170,7 +171,8 @@ void accepted_leaf::admit(account_state& account, instant now) {
         .has_jetstream = said->jetstream,
         .has_headers = said->headers,
         .traces = said->protocol >= protocol::tracing_route_proto,
-        .is_isolated = rules().isolates || said->isolate},
+        .is_isolated = rules().isolates || said->isolate,
+        .offers = {info.back_pressure, said->back_pressure}},
        now);
   state_.events.on_link_news(identity(),
                              "Leafnode connection created for account " + quoted(account.name));

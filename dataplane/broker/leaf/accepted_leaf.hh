@@ -40,6 +40,9 @@ class accepted_leaf final : public leaf_session, private login_party {
 
  private:
   // link_session.
+  [[nodiscard]] const auth::flow_rules* flow_rules_of_user() const noexcept override {
+    return user_ == nullptr ? nullptr : &user_->flow;
+  }
   [[nodiscard]] bool may_begin(char first, instant now) override;
   void on_connect(std::string_view json, instant now) override;
   void on_info(std::string_view json, instant now) override;

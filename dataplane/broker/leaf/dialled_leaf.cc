@@ -111,6 +111,7 @@ void dialled_leaf::on_first_info(std::string_view json, instant now) {
   said.compress_mode = compression_name(compression_.mode());
   said.remote_account = remote_rules_.account;
   said.protocol = protocol::tracing_route_proto;
+  said.back_pressure = offers_back_pressure_ = state_.rules.leaf_back_pressure;
   write("CONNECT " + protocol::to_json(said) + "\r\n");
   first_ = std::move(info);
   if (first_->info_on_connect) return state_.timers.arm(*this, now + leaf_confirmation_time_max);
@@ -146,7 +147,8 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
         .takes_standby = !is_nats_server(*first),
         .has_headers = first->headers,
         .traces = first->proto >= protocol::tracing_route_proto,
-        .is_isolated = remote_rules_.is_isolated},
+        .is_isolated = remote_rules_.is_isolated,
+        .offers = {offers_back_pressure_, confirmation.back_pressure}},
        now);
   tell_urls(confirmation.connect_info ? confirmation : *first, now);
 }

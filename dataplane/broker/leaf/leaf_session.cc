@@ -1,5 +1,6 @@
 #include "dataplane/broker/leaf/leaf_session.hh"
 
+#include "dataplane/broker/client/advisory.hh"
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/leaf/leaves.hh"
@@ -125,6 +126,11 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
        .is_isolated = peer.is_isolated,
        .takes_text = terms_.replies == nullptr && permissions_.lets_all_ordinary_out(),
        .takes_standby = peer.takes_standby}));
+  if (peer.offers.is_own || peer.offers.is_peers) {
+    edge_ = std::make_unique<edge_flow>(*this, peer.offers);
+    pacing_ = edge_.get();
+    input_.parser().expect_flow();
+  }
   ++account.leaf_nodes;
   leaves_.on_joined();
   loops_.start(server_.identity->server_id, account, now);
@@ -159,6 +165,7 @@ void leaf_session::on_protocol_error(protocol::protocol_error error, instant now
 
 void leaf_session::on_closed(std::string_view /*reason*/) {
   loops_.stop();
+  if (edge_ != nullptr) edge_->on_closed();
   if (account_state* const account = only_account()) {
     --account->leaf_nodes;
     state_.leaf_subscriptions -= wanted();
@@ -177,6 +184,11 @@ void leaf_session::on_ended(stream::end_reason reason, instant now) {
 
 void leaf_session::on_finished() {
   leaves_.destroy(*this);
+}
+
+void leaf_session::report_stall(const publisher_stall& stall, instant now) {
+  subscriber::report_stall(stall, now);
+  post_stall_advisory(server_, describe(), stall, now);
 }
 
 void leaf_session::on_loop(instant now) {

@@ -6,6 +6,7 @@
 #include "dataplane/broker/leaf/leaf_rules.hh"
 #include "dataplane/broker/leaf/loop_detector.hh"
 #include "dataplane/broker/link/link_session.hh"
+#include "dataplane/broker/route/edge_flow.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -43,6 +44,7 @@ class leaf_session : public link_session, private loop_listener, private link_fi
     bool has_headers = false;
     bool traces = false;
     bool is_isolated = false;
+    edge_flow::offers offers;
   };
 
   leaf_session(leaves&, client_state&, links&, stream::connection&, link_class, instant now);
@@ -70,6 +72,8 @@ class leaf_session : public link_session, private loop_listener, private link_fi
 
  private:
   void on_finished() final;
+  void on_flow(const protocol::flow_op& op, instant now) final { edge_->on_line(op, now); }
+  void report_stall(const publisher_stall&, instant now) final;
   [[nodiscard]] bool accepts_interest(std::string_view) const final { return true; }
   [[nodiscard]] bool lets_out(std::string_view subject, std::string_view queue) const final;
   [[nodiscard]] bool may_trace_to(std::string_view destination) const final;
@@ -86,6 +90,7 @@ class leaf_session : public link_session, private loop_listener, private link_fi
 
   instant start_;
   loop_detector loops_;
+  std::unique_ptr<edge_flow> edge_;  ///< null without an offer of back-pressure
   bool has_reported_mqtt_ = false;
 };
 

@@ -20,7 +20,7 @@ struct trace_record;
 struct lane_batch {
   crossing::record_kind kind = crossing::record_kind::message;
   std::uint8_t origin_worker = 0;
-  bool is_watched = false;  ///< this member and the next three: see publisher_ref
+  std::uint8_t pace_flags = 0;  ///< this member and the next three: see publisher_ref
   bool does_not_wait = false;
   bool is_imported = false;
   bool is_busy = false;

@@ -7,7 +7,7 @@ namespace {
 bool is_same_publisher(const publisher_ref& one, const publisher_ref& other) noexcept {
   return one.here == other.here && one.account == other.account && one.link == other.link &&
          one.remote == other.remote && one.at_peer == other.at_peer && one.worker == other.worker &&
-         one.is_watched == other.is_watched && one.is_imported == other.is_imported &&
+         one.pace_flags == other.pace_flags && one.is_imported == other.is_imported &&
          one.does_not_wait == other.does_not_wait;
 }
 

@@ -130,7 +130,7 @@ bool lane_delivery::send_item(const publication& message, const assignment& to) 
                           is_large ? message.item.total_size : 0))
     return false;
   lane_batch head{.origin_worker = static_cast<std::uint8_t>(origin.worker),
-                  .is_watched = from.is_watched,
+                  .pace_flags = from.pace_flags,
                   .does_not_wait = from.does_not_wait,
                   .is_imported = from.is_imported,
                   .is_busy = is_busy,

@@ -13,6 +13,8 @@
 namespace wirebird::broker {
 namespace {
 
+/// An estimate of what a message adds to a backlog besides its headers and payload.
+constexpr std::size_t usual_line_bytes = 32;
 constexpr std::size_t wide_front_bytes = 32;
 /// The moves of a fixed width stay within the input and the output if so many messages follow.
 constexpr std::size_t exact_messages = 2;
@@ -106,7 +108,7 @@ void message_writer::on_written(subscriber& target, account_state& account, std:
   count_output(flow_.counts, account, target.terms().link, messages, bytes);
   target.on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now);
   if (target.lags()) [[unlikely]]
-    target.overflow().throttle(batch.from, batch.now);
+    target.overflow().throttle(batch.from, bytes + messages * usual_line_bytes, batch.now);
   target.after_messages(batch);
 }
 

@@ -70,6 +70,7 @@ bool connection_flow::apply(const protocol::flow_op& op, instant now) {
     case flow_word::from: with_.session.set_publisher(op.numbers[0], op.numbers[1]); return true;
     case flow_word::sync:
       has_sync_ = true;
+      outbound_.on_peer_sync(op.numbers[0], now);
       with_.session.reply(protocol::flow_line({flow_word::ack, op.numbers}).text(), now);
       return true;
     case flow_word::ack: has_ack_ = true; return outbound_.on_ack(op.numbers[0], now);

@@ -74,12 +74,16 @@ void gateway_session::on_info(std::string_view json, instant now) {
   const bool is_read = protocol::read_info(json, info);
   if (!has_sent_info_) terms_.traces = is_read && info.proto >= protocol::tracing_route_proto;
   if (!has_sent_info_ && info.gateway.size() <= cluster_name_bytes_max) cluster_ = info.gateway;
+  if (!has_sent_info_) offers_.is_peers = !is_outbound() && info.back_pressure;
   // Every account is in interest-only mode anyway, and there may be thousands.
   const bool is_about_mode = is_read && info.gateway_cmd > protocol::gateway_info::gossip;
   if (!has_sent_info_ || !is_about_mode) tell_info(json, now);
 }
 
 void gateway_session::register_peer(const route_peer& peer, instant now) {
+  const std::size_t end_of_info = greeting_.rfind('}');
+  offers_.is_own = state_.rules.gateway_back_pressure && end_of_info != std::string::npos;
+  if (offers_.is_own) greeting_.insert(end_of_info, R"(,"wirebird_back_pressure":true)");
   write(std::exchange(greeting_, {}));
   static_cast<void>(register_link(
       {.announces = !is_outbound(), .takes_interest = is_outbound(), .takes_text = true}));
@@ -90,8 +94,18 @@ void gateway_session::register_peer(const route_peer& peer, instant now) {
     lead_to(reply_target(peer.terms));
     if (!cluster_.empty()) lead_to_cluster(cluster_);
   }
+  if (offers_.is_own || offers_.is_peers) {
+    edge_ = std::make_unique<edge_flow>(*this, offers_);
+    pacing_ = edge_.get();
+    input_.parser().expect_flow();
+  }
   keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
   admit(peer, now);
+}
+
+void gateway_session::on_closed(std::string_view reason) {
+  if (edge_ != nullptr) edge_->on_closed();
+  route_session::on_closed(reason);
 }
 
 void gateway_session::on_pong(instant now) {

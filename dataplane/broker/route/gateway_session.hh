@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/route/edge_flow.hh"
 #include "dataplane/broker/route/route_session.hh"
 
 #include <cstdint>
@@ -33,6 +34,8 @@ class gateway_session final : public route_session {
   [[nodiscard]] bool may_begin(char first, instant now) override;
   void on_connect(std::string_view json, instant now) override;
   void on_info(std::string_view json, instant now) override;
+  void on_flow(const protocol::flow_op& op, instant now) override { edge_->on_line(op, now); }
+  void on_closed(std::string_view reason) override;
   void on_pong(instant now) override;
   void on_greeting_timeout(instant now) override;
   [[nodiscard]] bool accepts_interest(std::string_view) const override { return is_outbound(); }
@@ -40,8 +43,10 @@ class gateway_session final : public route_session {
   void append_interest_line(std::string& lines, std::string_view account,
                             const announcement&) const override;
 
-  std::string greeting_;  ///< of an outbound gateway, until it is registered
-  std::string cluster_;   ///< the peer's, from its first INFO
+  edge_flow::offers offers_;
+  std::unique_ptr<edge_flow> edge_;  ///< null without an offer
+  std::string greeting_;             ///< of an outbound gateway, until it is registered
+  std::string cluster_;              ///< the peer's, from its first INFO
   /// The accounts that the peer knows to be in interest-only mode.
   mutable std::set<std::string, std::less<>> announced_accounts_;
 };

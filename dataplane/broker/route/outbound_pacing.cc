@@ -1,8 +1,8 @@
 #include "dataplane/broker/route/outbound_pacing.hh"
 
-#include "dataplane/broker/flow/backlog_pace.hh"
+#include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/publisher.hh"
-#include "dataplane/broker/flow/routed_ids.hh"
+#include "dataplane/broker/flow/wait_ids.hh"
 #include "dataplane/broker/route/flow_output.hh"
 
 #include <utility>
@@ -13,19 +13,22 @@ namespace {
 /// The name of a publisher is its connection id, followed by the number of its worker.
 constexpr unsigned name_worker_bits = 6;
 constexpr std::size_t sender_slots = 509;
-/// A publisher with no more than this under way does not wait for the window.
-constexpr std::uint64_t sparse_sender_bytes_max = 4096;
+/// The burst of a light publisher at a full window: this, or this part of what is under way.
+constexpr std::uint64_t window_burst_bytes = 4096;
+constexpr std::uint64_t window_burst_fraction = 256;
+/// A leaf node cannot stop a publisher that sends it fewer bytes in a millisecond.
+constexpr std::uint64_t light_sender_bytes_per_ms = 16;
+/// A window that is full again within this time has been congested all the while.
+constexpr duration congestion_gap_max = 50ms;
 /// The number of the peer's subscribers that publishers can wait for at the same time.
 constexpr std::size_t awaited_subscribers_max = 1024;
-
-publisher_address address_named(std::uint64_t name) noexcept {
-  return {name >> name_worker_bits, 0, static_cast<unsigned>(name % (1U << name_worker_bits))};
-}
 
 }  // namespace
 
 std::uint64_t outbound_pacing::name_of(const publisher_ref& from) const noexcept {
   const std::uint64_t id = from.here != nullptr ? from.here->id() : from.remote;
+  if (from.at_peer != 0) [[unlikely]]
+    return id == 0 ? 0 : mixed_id(mixed_id(from.at_peer) + id) | std::uint64_t{1} << 63U;
   if (from.link != nullptr || id == 0 || id >> connection_id_bits != 0) return 0;
   return id << name_worker_bits | (from.here != nullptr ? worker_ : from.worker);
 }
@@ -42,8 +45,8 @@ duration outbound_pacing::stopped_after() const noexcept {
 
 void outbound_pacing::before_messages(const publisher_ref& from) {
   const std::uint64_t name = name_of(from);
-  const std::uint64_t flags = (from.is_watched ? protocol::flow_wants_pace : 0) |
-                              (from.does_not_wait ? protocol::flow_does_not_wait : 0);
+  const std::uint64_t flags =
+      from.pace_flags | (from.does_not_wait ? protocol::flow_does_not_wait : 0);
   if (name == named_ && (flags == flags_ || name == 0)) return;
   const protocol::flow_line line({protocol::flow_word::from, {name, flags}});
   if (!link_.output().append_copy(as_bytes(line.text()))) return;
@@ -59,28 +62,76 @@ void outbound_pacing::after_messages(const publisher_ref& from, instant now) {
   if (named_ == 0 || bytes == 0) return;
 
   sender& own = slot_of(named_);
-  if (own.name != named_ || own.position <= window_.credited()) own = {named_, now, 0, end};
+  if (own.name != named_) {
+    own = {named_, {from.remote, from.at_peer, from.worker}, now, 0, now};
+    if (from.here != nullptr) own.address = {from.here->id(), from.at_peer, worker_};
+  }
   own.sent_at = now;
   own.bytes += bytes;
-  if (window_.is_full(end) && own.bytes > sparse_sender_bytes_max &&
-      !link_.flow().rules.no_fast_producer_stall)
-    wait_for_window(from, bytes > sparse_sender_bytes_max, now);
+  own.is_watched = from.is_watched();
+  if (window_.is_full(end)) on_full_window(from, bytes, now);
 }
 
-void outbound_pacing::wait_for_window(const publisher_ref& from, bool is_bulk, instant now) {
-  laggard full{route_window_id(route_, link_.id()), 0, backlog_pace::unlimited,
+bool outbound_pacing::is_leaf() const noexcept {
+  return is_leaf_connection(link_.terms().link);
+}
+
+std::uint64_t outbound_pacing::under_way() const noexcept {
+  return std::as_const(link_).output().end_position() - window_.credited();
+}
+
+/// The buffer ends before the link lags, before the peer's allowance for messages under way, and
+/// before a PONG behind it would come too late.
+std::uint64_t outbound_pacing::buffer_bytes() const noexcept {
+  const peer_timeouts timeouts = link_.timeouts();
+  duration time = timeouts.ping_interval / 3 * 2;
+  if (timeouts.is_deadline_strict) time = std::min(time, timeouts.write_deadline / 2);
+  const std::uint64_t lag = link_.flow().marks.lag;
+  return std::min({lag - lag / 4, 2 * route_window_bytes_max,
+                   window_.rate() / std::milli::den * static_cast<std::uint64_t>(time / 1ms)});
+}
+
+bool outbound_pacing::is_congested(instant now) const noexcept {
+  return window_workers_ != 0 || now - full_at_ <= congestion_gap_max;
+}
+
+bool outbound_pacing::has_delayed_acks(instant now) const noexcept {
+  return window_.is_late(now) && now - peer_busy_at_ <= pace_period &&
+         std::as_const(link_).output().size() < window_.bytes();
+}
+
+void outbound_pacing::on_full_window(const publisher_ref& from, std::uint64_t bytes, instant now) {
+  if (!is_congested(now) && under_way() - bytes < window_.bytes()) congested_since_ = now;
+  full_at_ = now;
+  // A publisher behind another link is too far away for a window. It waits when this link lags.
+  if (from.at_peer != 0 || link_.flow().rules.no_fast_producer_stall || has_delayed_acks(now))
+    return;
+  const std::uint64_t burst = std::max(window_burst_bytes, under_way() / window_burst_fraction);
+  const std::uint64_t reserve = std::max(link_.flow().marks.backlog, send_window::bytes_min);
+  if (light_.admits(named_, bytes, {window_.credited(), burst, reserve})) return;
+
+  laggard full{route_window_id(peer_, link_.id()), window_.rate(), backlog_pace::unlimited,
                window_.time_left(now), wait_cause::window};
   if (full.wait_max <= duration::zero()) {
-    // The peer is slow or has stopped, so it gets no more consideration than a subscriber.
+    if (bytes <= window_burst_bytes || from.does_not_wait) return;
     full.cause = wait_cause::overdue_window;
     full.rate = 1;
-    full.wait_max = std::min(window_.credited_at() + stopped_after() - now,
-                             from.is_watched ? shared_wait_max : first_wait_max);
-    if (!is_bulk || from.does_not_wait || full.wait_max <= duration::zero()) return;
+    full.wait_max = std::min(stopped_after() - window_.silence(now), shared_wait_max);
+  } else if (is_leaf() || now - congested_since_ >= pace_period_min) {
+    if (is_leaf() || under_way() < buffer_bytes())
+      full.cause = wait_cause::slow_window;
+    else
+      is_buffer_full_ = true;
   }
+  if (full.cause != wait_cause::window && !from.is_watched())
+    full.wait_max = std::min(full.wait_max, first_wait_max);
+  if (is_leaf()) full.wait_max = link_.overflow().stall().allow(full.wait_max, now);
+  if (full.wait_max <= duration::zero()) return;
   ++window_waits_;
   link_.flow().counts.route_window_waits.add();
   window_workers_ |= stop(named_, full, now);
+  if (is_leaf() && (from.here == nullptr || from.here->is_paused_for(pause_reason::subscriber)))
+    link_.overflow().stall().on_wait(stall_meter::cause::window, full.wait_max, now);
 }
 
 void outbound_pacing::send_sync(instant now) {
@@ -93,7 +144,38 @@ bool outbound_pacing::on_ack(std::uint64_t position, instant now) {
   if (!window_.on_ack(position, now)) return false;
   const std::uint64_t end = link_.output().end_position();
   if (window_.needs_sync(end)) send_sync(now);
-  if (!window_.is_full(end)) release_window();
+  if (window_workers_ == 0) return true;
+  full_at_ = now;
+  if (!window_.is_full(end) || (is_buffer_full_ && under_way() < buffer_bytes())) release_window();
+  return true;
+}
+
+void outbound_pacing::on_peer_sync(std::uint64_t position, instant now) {
+  if (position - std::exchange(peer_position_, position) >= window_burst_bytes) peer_busy_at_ = now;
+  if (window_workers_ != 0 && has_delayed_acks(now)) release_window();
+}
+
+bool outbound_pacing::check_leaf_wait(sender& of, laggard& behind, instant now) {
+  const auto elapsed = std::chrono::floor<std::chrono::milliseconds>(now - of.drained_at);
+  const std::uint64_t drained =
+      static_cast<std::uint64_t>(elapsed.count()) * light_sender_bytes_per_ms;
+  of.drained_at += elapsed;
+  of.bytes = std::min(of.bytes - std::min(of.bytes, drained), 2 * light_burst_bytes);
+  if (of.bytes <= light_burst_bytes || link_.flow().rules.no_fast_producer_stall) return false;
+
+  stall_meter& stall = link_.overflow().stall();
+  if (!stall.is_stalling()) leaf_pace_ = {};
+  leaf_pace_.on_backlog(window_.credited(), counted_to_, now);
+  leaf_pace_.on_progress(window_.credited(), now);
+  const std::uint64_t measured = leaf_pace_.rate(window_.credited(), now);
+  behind.rate = behind.rate == 0 ? measured : std::min(behind.rate, measured + measured / 4);
+  behind.offered = backlog_pace::unlimited;
+  behind.wait_max =
+      stall.allow(of.is_watched ? behind.wait_max : std::min(behind.wait_max, first_wait_max), now);
+  if (behind.wait_max <= duration::zero()) return false;
+  stall.on_wait(stall_meter::cause::peer, behind.wait_max, now);
+  // Otherwise repeated requests could chain short waits without a message that shows the others.
+  if (!of.is_watched) of.sent_at = now - stopped_after();
   return true;
 }
 
@@ -110,24 +192,30 @@ void outbound_pacing::on_wait(const protocol::flow_op& op, instant now) {
   link_.flow().counts.route_waits_received.add();
   if (waiting_workers_.size() >= awaited_subscribers_max) release_subscribers();
   const duration length(std::min(nanoseconds, static_cast<std::uint64_t>(allowed.count())));
-  const std::uint64_t id = routed_subscriber_id(route_, subscriber_at_peer);
-  waiting_workers_[id] |= stop(name, {id, rate, offered, length}, now);
+  laggard behind{routed_subscriber_id(peer_, subscriber_at_peer), rate, offered, length};
+  if (is_leaf() && !check_leaf_wait(slot_of(name), behind, now)) return;
+  waiting_workers_[behind.subscriber] |= stop(name, behind, now);
 }
 
 void outbound_pacing::on_go(std::uint64_t subscriber_at_peer) {
-  if (const auto found = waiting_workers_.extract(routed_subscriber_id(route_, subscriber_at_peer)))
+  if (const auto found = waiting_workers_.extract(routed_subscriber_id(peer_, subscriber_at_peer)))
     release(found.key(), found.mapped());
+  if (is_leaf() && waiting_workers_.empty())
+    link_.overflow().stall().on_released(stall_meter::cause::peer);
 }
 
 void outbound_pacing::on_pace(const protocol::flow_op& op, instant now) {
   if (wait_allowed(op.numbers[0], now) <= duration::zero()) return;
-  link_.flow().elsewhere->show_pace(address_named(op.numbers[0]),
-                                    routed_subscriber_id(route_, op.numbers[1]), op.numbers[2],
-                                    now);
+  // The subscriber gets no more than the link carries. The margin keeps publishers from filling the
+  // buffer of one link for the sake of another that is about as slow.
+  std::uint64_t rate = op.numbers[2];
+  if (is_congested(now) && window_.rate() != 0) rate = std::min(rate, 1 + window_.rate() / 2);
+  link_.flow().elsewhere->show_pace(slot_of(op.numbers[0]).address,
+                                    routed_subscriber_id(peer_, op.numbers[1]), rate, now);
 }
 
 std::uint64_t outbound_pacing::stop(std::uint64_t name, const laggard& behind, instant now) {
-  const publisher_address address = address_named(name);
+  const publisher_address address = slot_of(name).address;
   link_.flow().elsewhere->stop_publisher(address, behind, now);
   return std::uint64_t{1} << address.worker;
 }
@@ -138,8 +226,10 @@ void outbound_pacing::release(std::uint64_t id, std::uint64_t workers) {
 }
 
 void outbound_pacing::release_window() {
-  if (window_workers_ != 0)
-    release(route_window_id(route_, link_.id()), std::exchange(window_workers_, 0));
+  if (window_workers_ == 0) return;
+  is_buffer_full_ = false;
+  if (is_leaf()) link_.overflow().stall().on_released(stall_meter::cause::window);
+  release(route_window_id(peer_, link_.id()), std::exchange(window_workers_, 0));
 }
 
 void outbound_pacing::release_subscribers() {

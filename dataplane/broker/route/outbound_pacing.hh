@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/broker/flow/backlog_pace.hh"
+#include "dataplane/broker/flow/light_publishers.hh"
 #include "dataplane/broker/flow/publisher_ref.hh"
 #include "dataplane/broker/flow/wait_rule.hh"
 #include "dataplane/broker/route/send_window.hh"
@@ -15,10 +17,12 @@ class subscriber;
 
 /// Paces this server's publishers on one connection to a peer. It names each publisher in front of
 /// its messages, and makes it wait for the window and for the subscribers that the peer reports.
+/// A leaf connection is not trusted: it gets no more consideration than a client.
 class outbound_pacing {
  public:
-  outbound_pacing(subscriber& link, unsigned worker, unsigned route) noexcept
-      : link_(link), worker_(worker), route_(route) {}
+  /// `peer` is the same for all connections to one server; see wait_ids.hh.
+  outbound_pacing(subscriber& link, unsigned worker, unsigned peer) noexcept
+      : link_(link), worker_(worker), peer_(peer) {}
 
   void before_messages(const publisher_ref&);
   void after_messages(const publisher_ref&, instant now);
@@ -26,6 +30,7 @@ class outbound_pacing {
 
   /// returns: false if the ACK does not answer the oldest SYNC.
   [[nodiscard]] bool on_ack(std::uint64_t position, instant now);
+  void on_peer_sync(std::uint64_t position, instant now);
   void on_wait(const protocol::flow_op&, instant now);
   void on_go(std::uint64_t subscriber_at_peer);
   void on_pace(const protocol::flow_op&, instant now);
@@ -42,9 +47,11 @@ class outbound_pacing {
   /// A publisher that has used the connection. The peer can make only these publishers wait.
   struct sender {
     std::uint64_t name = 0;
+    publisher_address address;
     instant sent_at{};
-    std::uint64_t bytes = 0;  ///< written since the messages that end at `position`, inclusive
-    std::uint64_t position = 0;
+    std::uint64_t bytes = 0;  ///< a leaky bucket, which was last drained at `drained_at`
+    instant drained_at{};
+    bool is_watched = false;
   };
 
   /// returns: 0 for a publisher that never waits.
@@ -53,14 +60,23 @@ class outbound_pacing {
   /// returns: how much longer a peer may make the publisher wait without a further message.
   [[nodiscard]] duration wait_allowed(std::uint64_t name, instant now);
   [[nodiscard]] duration stopped_after() const noexcept;
-  void wait_for_window(const publisher_ref&, bool is_bulk, instant now);
+  [[nodiscard]] bool is_leaf() const noexcept;
+  [[nodiscard]] std::uint64_t under_way() const noexcept;
+  /// returns: the bytes that may be under way for the sake of other subscribers.
+  [[nodiscard]] std::uint64_t buffer_bytes() const noexcept;
+  [[nodiscard]] bool is_congested(instant now) const noexcept;
+  /// Whether the window is full only because the ACKs wait behind the peer's own messages.
+  [[nodiscard]] bool has_delayed_acks(instant now) const noexcept;
+  void on_full_window(const publisher_ref&, std::uint64_t bytes, instant now);
+  /// Limits the request of a leaf node by own measurements. returns: false to ignore it.
+  [[nodiscard]] bool check_leaf_wait(sender&, laggard&, instant now);
   /// returns: the bit of the publisher's worker.
   [[nodiscard]] std::uint64_t stop(std::uint64_t name, const laggard&, instant now);
   void release(std::uint64_t id, std::uint64_t workers);
 
   subscriber& link_;
   unsigned worker_;
-  unsigned route_;
+  unsigned peer_;
   send_window window_;
   std::vector<sender> senders_;  ///< by a hash of the name; a collision only delays a wait
   std::map<std::uint64_t, std::uint64_t> waiting_workers_;  ///< a bit each, by subscriber
@@ -68,6 +84,13 @@ class outbound_pacing {
   std::uint64_t named_ = 0;                                 ///< in the last FROM, like the flags
   std::uint64_t flags_ = 0;
   std::uint64_t counted_to_ = 0;  ///< the output up to this position is attributed to senders
+  light_publishers light_;
+  instant congested_since_{};
+  instant full_at_{};
+  bool is_buffer_full_ = false;
+  std::uint64_t peer_position_ = 0;  ///< of the peer's last SYNC
+  instant peer_busy_at_{};
+  backlog_pace leaf_pace_;  ///< what a leaf node takes while it asks publishers to wait
   std::uint64_t waits_received_ = 0;
   std::uint64_t window_waits_ = 0;
 };

@@ -7,7 +7,8 @@
 namespace wirebird::broker {
 namespace {
 
-constexpr std::size_t open_syncs_max = 64;
+/// Enough for a full buffer, whose progress only the ACKs show.
+constexpr std::size_t open_syncs_max = 1024;
 /// The path may have become longer, so the shortest round trip is measured again after this time.
 constexpr duration shortest_round_trip_age_max = 10s;
 /// A SYNC is overdue after the first of these times plus four round trips, or after the second.
@@ -26,7 +27,6 @@ bool send_window::needs_sync(std::uint64_t end) const noexcept {
 }
 
 void send_window::on_sync(std::uint64_t end, instant now) {
-  if (credited_at_ == instant{}) credited_at_ = now;
   open_.push_back({end, end - credited_, now, phase_});
   if (phase_ == phase::closed) phase_ = phase::draining;
   if (phase_ == phase::empty) phase_ = phase::open;
@@ -42,14 +42,18 @@ bool send_window::on_ack(std::uint64_t position, instant now) noexcept {
 
   const duration taken = std::max<duration>(now - answered.sent_at, 1us);
   if (answered.sent_in == phase::closed) phase_ = phase::empty;
-  if (answered.sent_in == phase::empty || taken <= round_trip_) {
+  // Publishers that do not wait for the window may have kept the path from draining.
+  const bool was_empty = answered.sent_in == phase::empty && answered.under_way <= 2 * bytes_;
+  if (was_empty || round_trip_ == duration::zero() || taken <= round_trip_) {
     round_trip_ = taken;
     measured_at_ = now;
   } else if (now - measured_at_ > shortest_round_trip_age_max) {
     measured_at_ = now;
     phase_ = phase::closed;
   }
-  if (position > resized_at_ && answered.under_way >= bytes_ - bytes_ / 4) {
+  if (answered.under_way < bytes_ - bytes_ / 4) return true;
+  rate_ = 1 + answered.under_way * std::micro::den / static_cast<std::uint64_t>(taken / 1us);
+  if (position > resized_at_) {
     const double factor = std::chrono::duration<double>(2 * round_trip_ + queue_time) / taken;
     const auto wanted =
         static_cast<std::uint64_t>(static_cast<double>(answered.under_way) * factor);
@@ -60,9 +64,23 @@ bool send_window::on_ack(std::uint64_t position, instant now) noexcept {
   return true;
 }
 
+duration send_window::ack_timeout() const noexcept {
+  return std::min(ack_timeout_min + 4 * round_trip_, ack_timeout_max);
+}
+
+duration send_window::silence(instant now) const noexcept {
+  return open_.empty() ? duration::zero() : now - std::max(open_.front().sent_at, credited_at_);
+}
+
+bool send_window::is_late(instant now) const noexcept {
+  return !open_.empty() && now - open_.front().sent_at > ack_timeout();
+}
+
 duration send_window::time_left(instant now) const noexcept {
-  const duration timeout = std::min(ack_timeout_min + 4 * round_trip_, ack_timeout_max);
-  return open_.empty() ? timeout : open_.front().sent_at + timeout - now;
+  // A slow line needs time for the bytes in front of the SYNC.
+  const std::uint64_t bytes = open_.empty() ? 0 : open_.front().position - credited_;
+  const std::chrono::milliseconds transfer(rate_ == 0 ? 0 : 2 * bytes * std::milli::den / rate_);
+  return ack_timeout() + std::min<duration>(transfer, 2 * ack_timeout_max) - silence(now);
 }
 
 }  // namespace wirebird::broker

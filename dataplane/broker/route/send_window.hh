@@ -20,7 +20,8 @@ class send_window {
 
   [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }
   [[nodiscard]] std::uint64_t credited() const noexcept { return credited_; }
-  [[nodiscard]] instant credited_at() const noexcept { return credited_at_; }
+  /// What the peer took in a second when the window was last full; 0 if it never was.
+  [[nodiscard]] std::uint64_t rate() const noexcept { return rate_; }
   /// The shortest recent round trip, or zero before the first ACK.
   [[nodiscard]] duration round_trip() const noexcept { return round_trip_; }
   [[nodiscard]] bool is_full(std::uint64_t end) const noexcept {
@@ -34,7 +35,11 @@ class send_window {
   void on_sync(std::uint64_t end, instant now);
   /// returns: false unless the position is that of the oldest unanswered SYNC.
   [[nodiscard]] bool on_ack(std::uint64_t position, instant now) noexcept;
-  /// returns: the time until the oldest unanswered SYNC is overdue, which may be negative.
+  /// returns: how long the next ACK has been awaited.
+  [[nodiscard]] duration silence(instant now) const noexcept;
+  /// Whether the oldest unanswered SYNC, or its ACK, has waited in a long queue.
+  [[nodiscard]] bool is_late(instant now) const noexcept;
+  /// returns: the time until the next ACK is overdue, which may be negative.
   [[nodiscard]] duration time_left(instant now) const noexcept;
 
  private:
@@ -52,7 +57,10 @@ class send_window {
     phase sent_in = phase::open;
   };
 
+  [[nodiscard]] duration ack_timeout() const noexcept;
+
   ring_queue<open_sync> open_;
+  std::uint64_t rate_ = 0;
   std::uint64_t bytes_ = 2 * bytes_min;
   std::uint64_t credited_ = 0;
   std::uint64_t synced_ = 0;

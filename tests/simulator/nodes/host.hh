@@ -83,6 +83,10 @@ class host final : private broker::id_source, private broker::event_sink {
   }
   void on_slow_consumer(const broker::client_identity&,
                         const broker::slow_consumer&) noexcept override {}
+  void on_publishers_stalled(const broker::client_identity&,
+                             const broker::publisher_stall&) noexcept override {
+    log.emplace_back("a subscriber stalls publishers");
+  }
   void on_notice(std::string_view text) noexcept override { log.emplace_back(text); }
 
   const worker::snapshot& first_snapshot_;

@@ -1,0 +1,95 @@
+"""Reports and limits of stalls, and back-pressure on leaf connections and gateways."""
+
+from tests.harness import Connection, Server, expect, free_port, main, newest, settle, wait_for
+from tests.links.burst import read_burst, start_burst
+from tests.links.pairs import linked
+
+SMALL_BUFFERS = 'max_pending: 2MB, write_deadline: "10m"\n'
+
+
+def with_accounts(top='', account='', user=''):
+    return f'''{SMALL_BUFFERS} {top}
+        system_account: SYS
+        accounts {{ SYS {{ users: [{{user: sys, password: p}}] }}
+                    A {{ users: [{{user: a, password: p\n{user} }}]\n{account} }} }}'''
+
+
+def login(server, user, **more):
+    return server.client(**{'user': user, 'pass': 'p'}, **more)
+
+
+def test_a_subscriber_that_stalls_publishers_is_named():
+    with Server(workers=2, config=with_accounts()) as server:
+        subject = '$SYS.ACCOUNT.A.SLOW_CONSUMER.STALLING'
+        operator = login(server, 'sys').subscribe(subject).flush()
+        tap = login(server, 'a', name='tap"1').subscribe('burst', 1).flush()
+        start_burst(login(server, 'a'), 30)
+        advisory = operator.event(subject)
+        expect((advisory['client']['name'], advisory['limit_reached']), ('tap"1', False))
+        server.wait_for_line('Publishers Stalled: publishers have waited 2')
+        wait_for('the metric', lambda: server.samples('subscriber_stall_seconds', r'tap\"1'))
+        expect({each['name'] for each in server.json_of('/eventz')['events']
+                if each['type'] == 'publishers_stalled'}, {'tap"1'})
+        wait_for('the overview', lambda: any(
+            each.get('status', {}).get('stalling_subscribers')
+            for each in server.json_of('/tierz')['nodes']))
+        expect(read_burst(tap, 30), 1)
+
+
+def test_the_most_specific_limit_ends_a_stall():
+    short, long = 'max_publisher_wait: "200ms"', 'max_publisher_wait: "1h"'
+    for places in (short,), (long, short), (long, long, short):
+        with Server(config=with_accounts()) as server:
+            tap = login(server, 'a').subscribe('burst', 1).flush()
+            assert server.reload(with_accounts(*places))
+            burst = start_burst(login(server, 'a'), 15)
+            server.wait_for_line('Slow Consumer Detected')
+            server.wait_for_line('waited 200ms for this connection, which is max_publisher_wait')
+            burst.join()
+            tap.close()
+
+
+def test_a_burst_waits_for_a_subscriber_behind_a_link():
+    for kind in 'leaf', 'hub', 'gateway':
+        near, far = (Server(workers=2, config=SMALL_BUFFERS + each)
+                     for each in linked(kind, 'back_pressure: true'))
+        with near, far:
+            subscriber, publisher = far.client().subscribe('burst', 1), near.client()
+            settle([publisher], [subscriber])
+            start_burst(publisher, 60)
+            wait_for('a wait', lambda: any(near.samples('broker_route_waits_received_total')))
+            expect(read_burst(subscriber, 60), 1)
+
+
+def test_nats_server_ignores_the_offer():
+    for kind in 'leaf', 'hub', 'gateway':
+        own, other = linked(kind, 'back_pressure: true')
+        with Server(config=own) as near, Server(newest(), config=other) as far:
+            subscriber, publisher = far.client().subscribe('burst', 1), near.client()
+            settle([publisher], [subscriber])
+            start_burst(publisher, 2)
+            expect(read_burst(subscriber, 2), 1)
+
+
+def test_a_leaf_node_cannot_stop_a_light_publisher_or_use_the_lines_of_routes():
+    port = free_port()
+    with Server(config=f'leafnodes {{ listen: "127.0.0.1:{port}", back_pressure: true }}') as hub:
+        leaf = Connection(port).greeted()
+        leaf.send('CONNECT {"name":"spoke"}\r\nFLOW GO 0\r\nLS+ audit\r\nPING\r\n')
+        leaf.line('PONG')
+        quiet = hub.client()
+
+        def publish():
+            quiet.publish('audit')
+            return hub.json_of('/leafz')['leafs'][0]['out_msgs']
+
+        wait_for('a message', publish)
+        name = leaf.line('FLOW FROM').split()[2]
+        leaf.send(f'FLOW WAIT {name} 9 1 1 5000000000\r\nFLOW AFTER 1\r\n')
+        hub.wait_for_line('Unexpected FLOW AFTER 1')
+        expect(sum(hub.samples('broker_route_waits_received_total')), 1)
+        expect(sum(hub.samples('broker_publishers_throttled_total')), 0)
+
+
+if __name__ == '__main__':
+    main(globals())
