@@ -24,6 +24,9 @@ struct broker_client_options {
   bool no_fast_producer_stall = false;
   /// Time that output may wait for a client that acknowledges none of it.
   std::chrono::nanoseconds write_deadline = std::chrono::seconds(10);
+  std::chrono::nanoseconds max_publisher_wait{};  ///< for one subscriber; 0: no limit
+  bool leaf_back_pressure = false;  ///< publishers wait for subscribers behind leaf connections
+  bool gateway_back_pressure = false;
 };
 
 /// The block `leafnodes`.

@@ -95,9 +95,6 @@ struct options : protocol::broker_client_options {
   bool is_deadline_strict = false;    ///< as in peer_timeouts, like the next two
   bool is_gateway_deadline_strict = false;
   bool is_leaf_deadline_strict = false;
-  duration max_publisher_wait{};    ///< for one client or leaf connection; 0: no limit
-  bool leaf_back_pressure = false;  ///< publishers wait for subscribers behind leaf connections
-  bool gateway_back_pressure = false;
 };
 
 /// A control line and a sid from another one fill one arena block at most when they meet in a

@@ -183,6 +183,10 @@ constexpr auto account_rows =
          "Limits of connections, subscriptions and payloads", omit_default},
         {"rate_limit", as_rate_limit<&accounts::account::flow>,
          "What all its clients may publish on this server", omit_default, unless_variable},
+        {"max_publisher_wait", as_publisher_wait<&accounts::account::flow>,
+         "Time that publishers wait for one of its connections (0: no limit); a user's replaces "
+         "its account's",
+         unless_variable},
         {"slow_consumer", as_slow_consumer<&accounts::account::flow>,
          "What happens when one of its clients reads too slowly; a user's replaces its account's",
          unless_variable},

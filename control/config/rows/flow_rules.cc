@@ -70,6 +70,12 @@ constexpr block_of<auth::rate_limit> rate_limit_fields("Rate Limit", rate_limit_
 constexpr block_of<auth::slow_consumer_rule> slow_consumer_fields("Slow Consumer",
                                                                   slow_consumer_rows);
 
+duration read_publisher_wait(reading& to, const entry& one) {
+  duration length{};
+  read_seconds_or_duration(to, one, length);
+  return length;
+}
+
 auth::rate_limit read_rate_limit(reading& to, const entry& one) {
   auth::rate_limit made;
   if (const map* const fields = one.content.as<map>())

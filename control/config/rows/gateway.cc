@@ -147,8 +147,11 @@ constexpr auto gateway_rows = rows_for<options, &options::gateways>({
      "Further attempts for a cluster that is known only by gossip"},
     {"connect_backoff", as_backoff<&gateway_options::backoff_max>,
      "Pauses between attempts to connect double up to this (0: always 1s)"},
+    {"back_pressure", as_boolean<&options::limits, &client_limits::gateway_back_pressure>,
+     "Publishers wait for slow subscribers at Wirebird peers; applies to new connections",
+     omit_default, unless_variable},
     {"write_deadline", as_seconds_or_duration<&gateway_options::write_deadline>,
-     "Time for a gateway to take its output (0: as for clients)", lenient},
+     "Time for a gateway to take its output (0: six times that of clients)", lenient},
     {"write_timeout", as_write_timeout<&gateway_options::write_timeout>, write_timeout_help},
 });
 

@@ -114,6 +114,10 @@ constexpr auto user_rows = rows_for<user_draft, &user_draft::made>({
      "Admit only connections that a trusted proxy has signed", omit_default},
     {"rate_limit", as_rate_limit<&user::flow>, "What all its clients may publish on this server",
      omit_default, unless_variable},
+    {"max_publisher_wait", as_publisher_wait<&user::flow>,
+     "Time that publishers wait for one of its connections (0: no limit); a user's replaces its "
+     "account's",
+     unless_variable},
     {"slow_consumer", as_slow_consumer<&user::flow>,
      "What happens when one of its clients reads too slowly; a user's replaces its account's",
      unless_variable},
