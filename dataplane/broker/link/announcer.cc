@@ -165,7 +165,7 @@ void announcer::tell(const audience& to, const share_change& changed, bool& is_c
     if (!takes_weights(view, changed.queue) && (after > 0) == (before > 0)) continue;
     announcement line{subject, changed.queue, weight_for(view, changed.queue, after)};
     line.has_standby = after == 0 && !changed.queue.empty() && view.takes_standby &&
-                       state_.interest.table().has_standby_clients(changed.subject, changed.queue);
+                       interest_.table().has_standby_clients(changed.subject, changed.queue);
     view.link->announce(account_of(changed.subject), line);
   }
 }
