@@ -1,6 +1,7 @@
 #include "control/os/descriptor.hh"
 
 #include <array>
+#include <cerrno>
 
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -17,6 +18,15 @@ bool overwrite(const owned_descriptor& file, std::string_view content) {
   const auto size = static_cast<off_t>(content.size());
   return pwrite(file.get(), content.data(), content.size(), 0) == size &&
          ftruncate(file.get(), size) == 0;
+}
+
+bool write_fully(int descriptor, std::string_view bytes) noexcept {
+  while (!bytes.empty()) {
+    const ssize_t size = write(descriptor, bytes.data(), bytes.size());
+    if (size < 0 && errno != EINTR) return false;
+    if (size > 0) bytes.remove_prefix(static_cast<std::size_t>(size));
+  }
+  return true;
 }
 
 std::string whole_content(const owned_descriptor& file) {

@@ -11,6 +11,8 @@ namespace wirebird::agent {
 [[nodiscard]] owned_descriptor private_file(std::string_view content);
 /// Replaces the content of a file. returns: false if that fails.
 [[nodiscard]] bool overwrite(const owned_descriptor& file, std::string_view content);
+/// Writes at the present position. returns: false if that fails; errno says why.
+[[nodiscard]] bool write_fully(int descriptor, std::string_view bytes) noexcept;
 [[nodiscard]] std::string whole_content(const owned_descriptor& file);
 
 }  // namespace wirebird::agent

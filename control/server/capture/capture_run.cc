@@ -1,6 +1,7 @@
 #include "control/server/capture/capture_run.hh"
 
 #include "control/config/version.hh"
+#include "control/os/descriptor.hh"
 #include "control/server/capture/pcapng.hh"
 #include "dataplane/base/owned_descriptor.hh"
 
@@ -93,18 +94,10 @@ order_outcome capture_run::begin(const capture_order& order, instant now) {
 }
 
 void capture_run::write(const std::string& bytes) {
-  std::size_t done = 0;
-  while (done < bytes.size() && file_) {
-    const ssize_t count = ::write(file_.get(), bytes.data() + done, bytes.size() - done);
-    if (count < 0 && errno == EINTR) continue;
-    if (count <= 0) {
-      log_.error("capture: cannot write " + path_ + ": " + std::strerror(errno));
-      file_.reset();
-      frames_left_ = 0;
-      return;
-    }
-    done += static_cast<std::size_t>(count);
-  }
+  if (!file_ || write_fully(file_.get(), bytes)) return;
+  log_.error("capture: cannot write " + path_ + ": " + std::strerror(errno));
+  file_.reset();
+  frames_left_ = 0;
 }
 
 void capture_run::drain(worker::capture& from) {

@@ -1,9 +1,9 @@
 #include "control/server/resolver/token_directory.hh"
 
 #include "control/jwt/claims.hh"
+#include "control/os/descriptor.hh"
 #include "control/server/process/files.hh"
 #include "dataplane/base/check.hh"
-#include "dataplane/base/owned_descriptor.hh"
 #include "protocol/credentials/nkey.hh"
 
 #include <cerrno>
@@ -27,15 +27,6 @@ constexpr std::string_view deleted_suffix = ".jwt.deleted";
 std::string token_file_name(std::string_view key, std::string_view suffix) {
   check(auth::read_nkey(auth::key_role::account, key).has_value(), "an account key names the file");
   return std::string(key).append(suffix);
-}
-
-bool write_whole_token(int descriptor, std::string_view rest) noexcept {
-  while (!rest.empty()) {
-    const ssize_t size = write(descriptor, rest.data(), rest.size());
-    if (size < 0 && errno != EINTR) return false;
-    if (size > 0) rest.remove_prefix(static_cast<std::size_t>(size));
-  }
-  return true;
 }
 
 }  // namespace
@@ -125,7 +116,7 @@ std::string token_directory::write(std::string_view key, std::string_view token,
       openat(descriptor_.get(), unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (opened < 0) return failure("create", unfinished);
   std::string error;
-  if (!write_whole_token(opened, token) || (is_durable && fsync(opened) != 0))
+  if (!write_fully(opened, token) || (is_durable && fsync(opened) != 0))
     error = failure("write", unfinished);
   if (close(opened) != 0 && error.empty()) error = failure("write", unfinished);
   if (error.empty() &&
