@@ -20,6 +20,8 @@ namespace plane = protocol::plane;
 constexpr int receives_max = 64;
 /// Answers that may wait while control does not read: room for the two longest.
 constexpr std::size_t unanswered_bytes_max = 2 * plane::answer_bytes_max;
+/// Requests that may queue up behind a reload which waits, as for a hung disk.
+constexpr std::size_t open_reloads_max = 4096;
 
 }  // namespace
 
@@ -111,9 +113,12 @@ void control_connection::take(std::span<const char> packet, instant now) {
   serves_requests_ = serves_requests_ || std::holds_alternative<plane::serve_requests>(said);
   has_told_end_ = has_told_end_ || std::holds_alternative<plane::end_is_told>(said);
   if (const auto* const kept = std::get_if<plane::keep_state>(&said)) state_ = kept->state;
-  if (const auto outcome = handler_(said))
+  const bool is_reload = std::holds_alternative<plane::reload>(said);
+  if (is_reload && open_reloads_.size() == open_reloads_max)
+    answer(view->id(), {.error = "too many reload requests are waiting"});
+  else if (const auto outcome = handler_(said))
     answer(view->id(), *outcome);
-  else if (std::holds_alternative<plane::reload>(said))
+  else if (is_reload)
     open_reloads_.push_back(view->id());
 }
 
