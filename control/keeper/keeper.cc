@@ -142,12 +142,12 @@ class keeper {
     if (engine_ && types.contains(keeper_command::linked)) engine_->updater.on_linked();
     if (engine_ && types.contains(keeper_command::retry_sources)) engine_->updater.on_leaf(now);
     if (taken->setup && !is_stopping_) configure(decode_setup(whole_content(taken->setup)));
-    if (taken->candidate)
-      send_report(keeper_report::checked,
-                  check_configuration(program_, whole_content(taken->candidate)).error);
-    if (const bool with_streams = types.contains(keeper_command::measure_streams);
-        with_streams || types.contains(keeper_command::measure))
-      send_report(keeper_report::usage, usage_report(with_streams));
+    if (!taken->query) return true;
+    const std::string reply =
+        taken->query == keeper_command::check
+            ? check_configuration(program_, whole_content(taken->candidate)).error
+            : usage_report(taken->query == keeper_command::measure_streams);
+    send_report(keeper_report::reply, taken->query_id + reply);
     return true;
   }
 

@@ -20,8 +20,9 @@ enum class keeper_command : char {
   /// The engine has not answered wirebird-control: see engine_watchdog.hh.
   examine = 'e',
   retry_sources = 'r',  ///< a leaf connection has come up: see source_waker.hh
-  check = 'k',  ///< comes with a configuration file for the engine; asks for keeper_report::checked
-  measure = 'm',          ///< asks for keeper_report::usage
+  // Queries. The second byte of the packet is an ID, which keeper_report::reply repeats.
+  check = 'k',    ///< comes with a configuration file; the reply is the engine's error, or empty
+  measure = 'm',  ///< the reply is `MEMORY RESERVED FILE RESERVED HAS_MEMORY_STREAMS`, or an error
   measure_streams = 'n',  ///< the same, and looks for memory streams, which takes longer
 };
 
@@ -42,9 +43,8 @@ enum class keeper_report : char {
   /// Comes before `version`, and again if the engine logs it: the level of the engine's JetStream
   /// API.
   api_level = 'J',
-  tiers = 'T',    ///< the extra_tiers that an account needs: `KEY PRESENT WITH_STORAGE IS_OPENING`
-  usage = 'M',    ///< `MEMORY RESERVED FILE RESERVED HAS_MEMORY_STREAMS`, or why these are unknown
-  checked = 'C',  ///< why the engine would refuse that file; empty: it is valid
+  tiers = 'T',  ///< the extra_tiers that an account needs: `KEY PRESENT WITH_STORAGE IS_OPENING`
+  reply = 'Q',  ///< the ID of the last query, followed by its result
   // Lines for the log.
   debug = 'D',
   info = 'I',

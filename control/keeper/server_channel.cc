@@ -13,18 +13,23 @@ namespace wirebird::agent {
 std::optional<waiting_commands> receive_commands() {
   waiting_commands all;
   for (;;) {
-    char type = 0;
-    iovec piece{&type, 1};
+    std::array<char, 2> bytes{};
+    iovec piece{bytes.data(), bytes.size()};
     alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> ancillary{};
     msghdr message{nullptr, 0, &piece, 1, ancillary.data(), ancillary.size(), 0};
     const ssize_t size = recvmsg(keeper_socket, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
     if (size < 0 && errno == EAGAIN) return all;
     if (size <= 0) return std::nullopt;
-    all.types.insert(static_cast<keeper_command>(type));
+    const keeper_command type{bytes[0]};
+    all.types.insert(type);
+    if (size > 1) {
+      all.query = type;
+      all.query_id = bytes[1];
+    }
     if (const cmsghdr* const rights = CMSG_FIRSTHDR(&message)) {
       int number = -1;
       std::memcpy(&number, CMSG_DATA(rights), sizeof number);
-      (keeper_command{type} == keeper_command::check ? all.candidate : all.setup).reset(number);
+      (type == keeper_command::configure ? all.setup : all.candidate).reset(number);
     }
   }
 }

@@ -12,8 +12,10 @@ namespace wirebird::agent {
 
 struct waiting_commands {
   std::set<keeper_command> types;
-  owned_descriptor setup;      ///< of the last keeper_command::configure
-  owned_descriptor candidate;  ///< of the last keeper_command::check
+  owned_descriptor setup;               ///< of the last keeper_command::configure
+  owned_descriptor candidate;           ///< of the last query
+  std::optional<keeper_command> query;  ///< the last one; wirebird has given up on earlier ones
+  char query_id = 0;
 };
 
 /// It does not block. returns: nothing if wirebird is gone.

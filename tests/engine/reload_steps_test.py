@@ -115,6 +115,29 @@ def test_a_field_that_the_engine_refuses_leaves_the_old_configuration():
     expect(visible_state(site, files), before)
 
 
+def test_a_keeper_that_ends_during_the_field_check_does_not_refuse_the_reload():
+    hold, waiting = folder() / 'hold', folder() / 'waiting'
+    site = Site(accounts(a='true'), inside='# field\n', engine=engines.script(
+        f'if rm {hold} 2>/dev/null; then touch {waiting}; exec sleep 60; fi\nexec {NEWEST} "$@"'))
+    keeper = site.child_named('wirebird-keeper')
+    hold.touch()
+    begin_reload(site, site.file.read_text().replace('# field', 'meta_compact: 10') +
+                 'max_payload: 2000')
+    wait_for('the check of the field', waiting.exists)
+    os.kill(keeper, signal.SIGKILL)
+    site.wait_for_line('server configuration')
+    expect(site.client('a').info['max_payload'], 2000)
+
+
+def test_the_accounts_of_a_refused_reload_do_not_reach_the_next_engine():
+    server = Server(config=accounts(a='false'), workers=1)
+    settings = engines.settings(folder(), engines.script(
+        f'[ "$1" = --config ] && grep -qi misfit "$2" && exit 3\nexec {NEWEST} "$@"'))
+    assert not server.reload(accounts(a='true', misfit='true') + settings)
+    assert server.reload(accounts(a='true') + settings), server.log
+    add_stream(server.client('a'), 'S')
+
+
 def test_routes_form_and_the_watchdog_is_fed_while_a_reload_waits_for_the_engine():
     port, engine = free_port(), HeldEngine()
     plain = f'server_name: n1\ncluster {{name: c, listen: "127.0.0.1:{port}"}}\n'

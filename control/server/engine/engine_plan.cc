@@ -52,6 +52,8 @@ result<> engine_plan::open(const config::options& run) {
   terms.accounts.clear();
   setup_.body.clear();
   if (operator_) return {};
+  terms.former.clear();
+  setup_.accounts.clear();
   setup_.secret = terms.secret;
   // An engine with an operator needs a key as the name of its system account. Only a leaf
   // connection can rename an account, so a cluster without such a key keeps configured accounts.

@@ -53,10 +53,11 @@ std::optional<keeper_link::packet> keeper_link::receive() {
   return std::nullopt;
 }
 
-bool keeper_link::send_file(keeper_command purpose, std::string_view content) {
+bool keeper_link::send_file(keeper_command purpose, std::string_view content,
+                            const std::string& id) {
   const owned_descriptor file = private_file(content);
-  const char type = static_cast<char>(purpose);
-  return file && sockets::send_descriptors(socket_.get(), {&type, 1}, std::array{file.get()});
+  const std::string bytes = static_cast<char>(purpose) + id;
+  return file && sockets::send_descriptors(socket_.get(), bytes, std::array{file.get()});
 }
 
 void keeper_link::command(keeper_command type) {

@@ -32,8 +32,9 @@ class keeper_link {
   [[nodiscard]] std::optional<packet> receive();
   /// The keeper has ended, and receive() has returned all its reports.
   [[nodiscard]] bool has_ended() const noexcept { return !socket_ && start_error_.empty(); }
-  /// returns: false if it could not be sent.
-  [[nodiscard]] bool send_file(keeper_command, std::string_view content);
+  /// returns: false if it could not be sent. `id`: only for a query.
+  [[nodiscard]] bool send_file(keeper_command, std::string_view content,
+                               const std::string& id = {});
   void command(keeper_command);
 
  private:

@@ -89,7 +89,7 @@ result<engine_usage> parse_usage(const std::string& report) {
   for (storage_capacity* const each : {&usage.memory, &usage.file})
     text >> each->total >> each->reserved_by_streams;
   if (text >> usage.has_memory_streams) return {usage};
-  return error_result(report);
+  return error_result(report.empty() ? "there is no reply" : report);
 }
 
 std::optional<keeper_command> needed_measurement(const config::options& now,

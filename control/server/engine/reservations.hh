@@ -17,7 +17,7 @@ struct engine_usage : engine_capacity {
   bool has_memory_streams = true;
 };
 
-/// `report`: the text of keeper_report::usage.
+/// `report`: the reply to keeper_command::measure.
 result<engine_usage> parse_usage(const std::string& report);
 /// returns: the command whose report the next two checks need of a running engine.
 [[nodiscard]] std::optional<keeper_command> needed_measurement(const config::options& now,

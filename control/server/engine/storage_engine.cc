@@ -35,15 +35,14 @@ void storage_engine::commit(const protocol::server_info& identity) {
       status_.peer_name = options_.server_name + std::string(protocol::broker_name_suffix);
   }
   reload();
-  broker::engine_gate& gate = listeners_.gate;
-  if (!is_on() || !gate.secret.empty()) return;  // a worker may be reading these
-  gate.secret = plan_.terms.secret;
-  gate.later_secret = gate.secret + std::string(config::later_link_suffix);
-  gate.server_id = identity.server_id;
-  gate.server_name = arguments_.is_clustered ? status_.peer_name : identity.server_name;
-  gate.version = identity.version;
-  gate.domain = options_.jetstream.domain;
-  gate.cluster = arguments_.is_clustered ? options_.cluster.name : "";
+  if (!is_on() || !gate_.secret.empty()) return;  // a worker may be reading these
+  gate_.secret = plan_.terms.secret;
+  gate_.later_secret = gate_.secret + std::string(config::later_link_suffix);
+  gate_.server_id = identity.server_id;
+  gate_.server_name = arguments_.is_clustered ? status_.peer_name : identity.server_name;
+  gate_.version = identity.version;
+  gate_.domain = options_.jetstream.domain;
+  gate_.cluster = arguments_.is_clustered ? options_.cluster.name : "";
 }
 
 void storage_engine::describe(const config::options& run, protocol::server_info& identity) const {
@@ -58,7 +57,7 @@ void storage_engine::describe(const config::options& run, protocol::server_info&
 }
 
 void storage_engine::start_keeper() {
-  listeners_.gate.is_full = false;
+  gate_.is_full = false;
   keeper_.emplace(loop_, arguments_, [this] { take_reports(); });
   take_reports();
 }
@@ -129,7 +128,7 @@ bool storage_engine::finish_stop() {
   outages_ = {};
   program_.clear();
   failure_.clear();
-  listeners_.gate.is_full = listeners_.gate.is_starting = false;
+  gate_.is_full = gate_.is_starting = gate_.has_stored_streams = false;
   return true;
 }
 
@@ -153,6 +152,7 @@ bool storage_engine::serve() {
                (why.empty() ? std::string(keeper_name) + " has ended" : why) +
                "; it is started again");
     keeper_.reset();
+    reply_ = reply_.value_or("");
     on_engine_gone();
     const instant now = event_loop::now();
     next_keeper_at_ = std::max(keeper_backoff_.on_failure(now),
@@ -160,22 +160,22 @@ bool storage_engine::serve() {
   }
   if (plan_.needs_update()) reload();
   if (is_unsent_) configure();
-  if (keeper_ && listeners_.gate.has_new_leaf.exchange(false))
+  if (keeper_ && gate_.has_new_leaf.exchange(false))
     keeper_->command(keeper_command::retry_sources);
   bool needs_snapshot = keeper_ && changes_.serve(*keeper_);
   if (plan_.is_first_step() && !is_changing()) reload();
   update_progress();
   if (admit_clients_at_ == never) admit_clients_at_ = event_loop::now() + client_hold_max;
   if (changes_.is_linked() || event_loop::now() >= admit_clients_at_)
-    needs_snapshot = listeners_.gate.is_starting.exchange(false) || needs_snapshot;
+    needs_snapshot = gate_.is_starting.exchange(false) || needs_snapshot;
   if (status_.id != started_id_ && changes_.is_linked()) {
     status_.id = started_id_;
     log_.info("The storage engine is ready");
   }
-  status_.is_disk_full = listeners_.gate.is_full;
+  status_.is_disk_full = gate_.is_full;
   loop_.wake_at(next_keeper_at_);
   if (changes_.awaits_links()) loop_.wake_in(link_check_interval);
-  if (arguments_.is_clustered || is_unsent_ || listeners_.gate.is_starting)
+  if (arguments_.is_clustered || is_unsent_ || gate_.is_starting)
     loop_.wake_in(engine_check_interval);
   return std::exchange(published_status_, status_) != status_ || needs_snapshot;
 }
@@ -201,16 +201,17 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     case keeper_report::started: {
       bool has_unlimited_links = false;
       std::istringstream(text) >> started_id_ >> has_unlimited_links;
-      listeners_.gate.has_unlimited_links = has_unlimited_links;
+      gate_.has_unlimited_links = has_unlimited_links;
       break;
     }
     case keeper_report::ended: on_engine_gone(); break;
     case keeper_report::stored:
-      if (text != options_.system_account) listeners_.gate.has_stored_streams = true;
+      if (text != options_.system_account) gate_.has_stored_streams = true;
       if (auth::read_nkey(auth::key_role::account, text)) plan_.stored_accounts.insert(text);
       break;
-    case keeper_report::usage: usage_ = text; break;
-    case keeper_report::checked: checked_ = text; break;
+    case keeper_report::reply:
+      if (text.starts_with(static_cast<char>(query_id_))) reply_ = text.substr(1);
+      break;
     case keeper_report::tiers: plan_.on_tiers(text); break;
     case keeper_report::linking:
     case keeper_report::refused:
@@ -218,7 +219,7 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     case keeper_report::not_applied: changes_.on_report(report); break;
     case keeper_report::replaced: on_keeper_replaced(); break;
     case keeper_report::disk:
-      listeners_.gate.is_full = text == "full";
+      gate_.is_full = text == "full";
       if (text == "full")
         log_.error("The disk of " + plan_.terms.store_dir +
                    " is full: publishes to streams are refused");
@@ -237,8 +238,9 @@ void storage_engine::on_report(const keeper_link::packet& report) {
 void storage_engine::on_keeper_replaced() {
   log_.error(std::string(keeper_name) +
              " has ended, and the storage engine with it; both are started again");
+  reply_ = reply_.value_or("");
   on_engine_gone();
-  listeners_.gate.is_full = false;
+  gate_.is_full = false;
   if (stop_by_ != never)
     keeper_->command(keeper_command::stop);
   else

@@ -3,12 +3,12 @@
 #include "control/os/restart_backoff.hh"
 #include "control/os/step_sequence.hh"
 #include "control/server/engine/change_tracker.hh"
-#include "control/server/engine/engine_listeners.hh"
 #include "control/server/engine/engine_plan.hh"
 #include "control/server/engine/engine_status.hh"
 #include "control/server/engine/keeper_link.hh"
 #include "control/server/engine/remote_outages.hh"
 #include "control/server/log/log.hh"
+#include "control/server/network/transport.hh"
 #include "protocol/server_info.hh"
 
 #include <optional>
@@ -64,7 +64,7 @@ class storage_engine {
     return is_on() && (changes_.is_changing() || is_unsent_);
   }
   /// returns: the listener for the first worker, once; otherwise -1.
-  [[nodiscard]] int take_listener() noexcept { return is_on() ? listeners_.take_link() : -1; }
+  [[nodiscard]] int take_listener() noexcept { return is_on() ? link_listener_.release() : -1; }
   /// Applies `js_cluster_migrate`, in each turn. `connected`: as in remote_outages.
   void follow_remotes(const std::set<std::string_view>& connected);
   /// The engine has not answered. The keeper restarts it if it hangs.
@@ -90,6 +90,7 @@ class storage_engine {
   void add_attempt(step_sequence&, const config::options&, step_sequence::action);
   void add_wait(step_sequence&, std::function<bool()> condition, duration timeout);
   void add_field_check(step_sequence&, const config::options&);
+  void send_query(keeper_command, std::string_view file = {});
   void start_keeper();
   void begin_stop();
   void reload();
@@ -107,10 +108,13 @@ class storage_engine {
   std::optional<keeper_link> keeper_;
   instant next_keeper_at_ = never;
   restart_backoff keeper_backoff_{std::chrono::seconds(1), std::chrono::seconds(10)};
-  engine_listeners listeners_;
+  broker::engine_gate gate_;
+  sockets::kernel_buffers link_buffers_;
+  /// The engine dials this loopback socket, and so needs no address of its own.
+  owned_descriptor link_listener_;
   engine_plan plan_;
   remote_outages outages_;
-  change_tracker changes_{listeners_.gate, log_};
+  change_tracker changes_{gate_, log_};
   engine_progress progress_;
   std::uint64_t accounts_version_ = 0;
   std::string program_;
@@ -118,12 +122,12 @@ class storage_engine {
   std::string failure_;  ///< that the keeper has reported
   engine_status status_;
   engine_status published_status_;
-  std::string started_id_;              ///< empty until the engine has recovered its streams
-  std::optional<std::string> usage_;    ///< the last keeper_report::usage
-  std::optional<std::string> checked_;  ///< the last keeper_report::checked
-  instant admit_clients_at_ = never;    ///< even if the links are not up
-  bool is_unsent_ = false;              ///< the keeper lacks the last setup
-  instant stop_by_ = never;             ///< set while the keeper is stopping
+  std::string started_id_;  ///< empty until the engine has recovered its streams
+  std::uint8_t query_id_ = 0;
+  std::optional<std::string> reply_;  ///< to the last query; empty if the keeper has ended
+  instant admit_clients_at_ = never;  ///< even if the links are not up
+  bool is_unsent_ = false;            ///< the keeper lacks the last setup
+  instant stop_by_ = never;           ///< set while the keeper is stopping
 };
 
 }  // namespace wirebird::agent

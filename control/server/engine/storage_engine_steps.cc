@@ -6,10 +6,13 @@
 #include "control/server/engine/storage_engine.hh"
 #include "control/server/network/identity.hh"
 #include "control/server/process/files.hh"
+#include "dataplane/sockets/listening/listener.hh"
 
 #include <algorithm>
 #include <chrono>
 #include <sstream>
+
+#include <netinet/in.h>
 
 namespace wirebird::agent {
 
@@ -39,7 +42,9 @@ bool opens_stored_tiers(const engine_plan& plan) {
 
 result<> storage_engine::open(transport& connections, std::span<worker::worker* const> workers,
                               const std::vector<unsigned>& cpus) {
-  listeners_.attach(connections, workers);
+  for (worker::worker* const each : workers)  // also without an engine: a reload may add one
+    each->listeners.open(worker::listener_kind::engine, each->broker.engine().admit_by(gate_));
+  link_buffers_ = connections.buffers();
   arguments_.cpus = cpus;
   step_sequence steps(loop_);
   if (options_.jetstream.is_on) add_opening(steps, options_);
@@ -55,7 +60,7 @@ result<> storage_engine::start(protocol::server_info& identity,
   if (result<> started = steps.finish(); !started) return started;
   describe(options_, identity);
   commit(identity);
-  listeners_.gate.is_starting = !started_id_.empty();  // otherwise core traffic waits no longer
+  gate_.is_starting = !started_id_.empty();  // otherwise core traffic waits no longer
   return {};
 }
 
@@ -98,9 +103,11 @@ void storage_engine::add_opening(step_sequence& steps, const config::options& ru
     if (program_.empty())
       return error_result(failure_.empty() ? "the storage engine cannot be started" : failure_);
     if (terms.link_port != 0) return {};
-    const sockets::listen_result link = listeners_.open_link();
-    if (link.error != 0)
-      return error_result("cannot listen for the storage engine: " + cause_of(link.error));
+    const auto link =
+        sockets::bind_listener({ip_address::from_v4(INADDR_LOOPBACK), 0}, link_buffers_);
+    link_listener_.reset(link.descriptor);
+    if (const int error = link.error != 0 ? link.error : sockets::start_listening(link.descriptor))
+      return error_result("cannot listen for the storage engine: " + cause_of(error));
     terms.link_port = link.port;
     terms.secret = new_link_secret();
     return {};
@@ -116,7 +123,7 @@ void storage_engine::add_start(step_sequence& steps, const config::options& run,
     if (result<> opened = plan_.open(run); !opened) return opened;
     log_.info("Starting the storage engine, nats-server " + version.text() + " (" + program_ + ")");
     for (const std::string& each : engine_warnings(run, version)) log_.warning(each);
-    listeners_.gate.has_advisories = version.has_advisories();
+    gate_.has_advisories = version.has_advisories();
     plan_.update(run);
     configure();
     return {};
@@ -132,6 +139,12 @@ void storage_engine::add_start(step_sequence& steps, const config::options& run,
   add_attempt(steps, run, [this] { return result<>{failure_.empty(), failure_}; });
 }
 
+void storage_engine::send_query(keeper_command query, std::string_view file) {
+  reply_.reset();
+  const std::string id(1, static_cast<char>(++query_id_));
+  if (!keeper_ || !keeper_->send_file(query, file, id)) reply_ = "";
+}
+
 void storage_engine::prepare_reload(step_sequence& steps, const config::options& next) {
   if (!next.jetstream.is_on) return;
   if (!options_.jetstream.is_on) {
@@ -142,14 +155,11 @@ void storage_engine::prepare_reload(step_sequence& steps, const config::options&
   steps.attempt([this, &next] { return check_advisories(next, plan_.terms.version, program_); });
   const configured_accounts before = plan_.terms.accounts;
   if (const auto command = needed_measurement(options_, next, before)) {
-    steps.then([this, command] {
-      usage_.reset();
-      if (keeper_) keeper_->command(*command);
-    });
-    steps.wait([this] { return usage_ || started_id_.empty(); }, keeper_reply_time_max);
+    steps.then([this, command] { send_query(*command); });
+    steps.wait([this] { return reply_ || started_id_.empty(); }, keeper_reply_time_max);
   }
   steps.attempt([this, &next, before] {
-    const result<engine_usage> usage = parse_usage(usage_.value_or("there is no reply"));
+    const result<engine_usage> usage = parse_usage(reply_.value_or(""));
     const auto* const running = started_id_.empty() ? nullptr : &usage;
     if (result<> safe = check_store_limits(options_, next, running); !safe) return safe;
     return check_reservations(next, before, running);
@@ -157,20 +167,18 @@ void storage_engine::prepare_reload(step_sequence& steps, const config::options&
   add_field_check(steps, next);
 }
 
-/// Only the engine's program can validate the fields that are passed on as they are.
+/// Only the engine's program can validate the fields that are passed on as they are. Without a
+/// keeper the check passes, because an engine that is down may need this very change.
 void storage_engine::add_field_check(step_sequence& steps, const config::options& next) {
   const auto text = [](const config::entry& one) { return one.key + ":" + printed(one.content); };
   if (std::ranges::equal(options_.jetstream.passed, next.jetstream.passed, {}, text, text)) return;
   steps.then([this, &next] {
-    checked_.reset();
-    const std::string body = config::derive_engine_configuration(next, plan_.terms).body;
-    // An engine that is down may need this very change.
-    if (!keeper_ || !keeper_->send_file(keeper_command::check, body)) checked_ = "";
+    send_query(keeper_command::check, config::derive_engine_configuration(next, plan_.terms).body);
   });
-  steps.wait([this] { return checked_.has_value(); }, keeper_reply_time_max);
+  steps.wait([this] { return reply_.has_value(); }, keeper_reply_time_max);
   steps.attempt([this] {
     const std::string error =
-        checked_.value_or("timeout while the storage engine checks the configuration");
+        reply_.value_or("timeout while the storage engine checks the configuration");
     return result<>{error.empty(), error};
   });
 }
