@@ -1,3 +1,6 @@
+# This test derives from `subscriber`, which has no type information.
+engine_backlog_test = static_library('engine_backlog_test', 'engine_backlog_test.cc',
+  cpp_args: [test_args, '-fno-rtti'], dependencies: [broker_dep, gtest_dep])
 broker_test = executable('broker_test',
   'back_pressure_test.cc', 'backlog_test.cc', 'containers_test.cc', 'control_client_test.cc',
   'dialect_test.cc',
@@ -17,11 +20,10 @@ broker_test = executable('broker_test',
   'accounts/bad_input_test.cc', 'accounts/streams_test.cc', 'accounts/tenancy.cc',
   'accounts/shares_test.cc', 'accounts/rate_limit_test.cc', 'accounts/policy_test.cc',
   'route/timeouts_test.cc', 'accounts/export_index_test.cc',
-  'engine_backlog_test.cc',
   'route/mixed_batches_test.cc', 'route/remote_route_test.cc',
   'route/flow_test.cc', 'route/send_window_test.cc',
   'peers/order_test.cc',
   dialect_table,
   include_directories: root_include, cpp_args: test_args, dependencies: [broker_dep, gtest_dep],
-  override_options: in_test_groups)
+  link_whole: engine_backlog_test, override_options: in_test_groups)
 test('broker', broker_test, suite: 'unit', timeout: 300)
