@@ -54,7 +54,8 @@ def test_everything_but_the_health_check_needs_a_login():
         expect(get(server, '/varz', login).status, 401)
     expect(get(server, '/healthz/../varz').status, 301)
     expect(get(server, '/healthz').text, '{"status":"ok"}')
-    expect(get(server, '/healthz?stream=s').text, '{"status":"error"}')
+    expect(get(server, '/healthz?stream=s').text, '{"status":"unavailable"}')
+    expect(get(server, '/healthz?account=A&stream=s').status, 401)
     assert 'must not be empty' in get(server, '/healthz?stream=s', ANN).text
 
 

@@ -108,8 +108,7 @@ page_plan as_script(page_plan plan, std::string callback) {
 void omit_health_details(page_plan& plan) {
   plan.render = [inner = std::move(plan.render)](const snapshot& from) {
     page made = inner(from);
-    const std::size_t end = made.body.find(',');  // `status` is the first member
-    if (end != std::string::npos) made.body = made.body.substr(0, end) + '}';
+    made.body = made.status == 200 ? R"({"status":"ok"})" : R"({"status":"unavailable"})";
     return made;
   };
 }
@@ -146,7 +145,8 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
   const query asked(parameters);
   const std::string base = base_path_.empty() ? "" : "/" + base_path_;
   const bool lacks_login = login == login_state::refused || login == login_state::throttled;
-  if (lacks_login && *path != base + "/healthz")
+  // The health of one account or stream would reveal whether its name exists.
+  if (lacks_login && (*path != base + "/healthz" || !asked.text("account").empty()))
     return login == login_state::refused
                ? plain_error(401, "401 Unauthorized: monitoring needs a valid login\n")
                : plain_error(429,
