@@ -59,9 +59,12 @@ def test_members_are_handed_over_across_routes_and_imports():
 def test_members_are_handed_over_across_a_gateway():
     ports = {name: free_port() for name in 'xy'}
     remotes = ', '.join(f'{{name: {n}, url: "nats://127.0.0.1:{p}"}}' for n, p in ports.items())
-    other, stopping = (Server(binary, workers=2, config=CONFIG + f'''gateway {{
-        name: {name}, listen: "127.0.0.1:{ports[name]}", gateways: [{remotes}] }}''')
-        for binary, name in ((newest(), 'x'), (WIREBIRD, 'y')))
+
+    def node(binary, name):
+        return Server(binary, workers=2, config=CONFIG + f'''gateway {{
+            name: {name}, listen: "127.0.0.1:{ports[name]}", gateways: [{remotes}] }}''')
+
+    other, stopping = node(newest(), 'x'), node(WIREBIRD, 'y')
     leaving, staying = member(stopping), member(other)
     synchronize(stopping, other)
     check_handover(stopping, stopping.client('b'), [leaving], staying)
