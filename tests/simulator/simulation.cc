@@ -45,7 +45,12 @@ simulation::~simulation() {
   script.clear();
   if (!checks.has_failed()) settle();
   network.faults = {};
-  for (const auto& each : clients) each->reset();
+  responses.clear();
+  for (const auto& each : clients) each->may_be_closed = true;
+  for (const auto& each : clients) {
+    each->reset();
+    run(2us);
+  }
   for (const auto& each : nodes) each->stop();
   run_until([this] { return std::ranges::all_of(nodes, &node::has_stopped); }, 10min);
   run(5ms);

@@ -6,6 +6,8 @@ namespace wirebird::simulator {
 std::vector<expected_failure> expected_failures() {
   return {
       {"latency.subscribers_fill_the_wire", "latency", "nothing limits the bytes in the send ring"},
+      {"latency.publishers_fill_the_receive_ring", "no ring drops",
+       "receive windows promise more than the ring holds"},
   };
 }
 

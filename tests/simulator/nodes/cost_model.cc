@@ -12,28 +12,45 @@ constexpr std::uint64_t clock_reading_ns = 30;
 
 }  // namespace
 
-void cost_model::charge_for(const worker::worker& self, const nic_queue& queue) {
+void cost_model::charge_for(const worker::worker& self, const nic_queue& queue,
+                            const accounts::account_table& accounts) {
+  workers_ = self.mesh == nullptr ? 1 : self.mesh->workers();
+  for (accounts::account_id id = 0; id < accounts.size(); ++id)
+    account_memory_.push_back(&accounts.record(id).heap_bytes);
   const auto charge = [this](const char* name, double ns, const auto&... counts) {
     (terms_.push_back({name, static_cast<std::uint64_t>(ns * 1000), &counts}), ...);
   };
   const tcp::counters& tcp = self.port->tcp.counts();
   const broker::counters& of = self.broker.counts();
-  charge("received_frame", 30, queue.received_frames);
-  charge("received_segment", 200, tcp.segments_in);
+  charge("received_frame", 100, queue.received_frames);
+  charge("received_segment", 300, tcp.segments_in);
   charge("received_byte", 0.15, tcp.received_bytes);
   charge("sent_packet", 400, queue.sent_packets);
   charge("read_message", 50, of.in_msgs, of.route_in_msgs, of.leaf_in_msgs, of.gateway_in_msgs,
          of.worker_messages_received);
   charge("written_message", 50, of.out_msgs, of.route_out_msgs, of.leaf_out_msgs,
          of.gateway_out_msgs, of.worker_messages_sent);
-  charge("cache_miss", 200, of.match_cache_misses);
+  charge("written_byte", 0.05, of.out_bytes, of.route_out_bytes, of.leaf_out_bytes,
+         of.gateway_out_bytes);
+  charge("table_byte", 1, table_bytes_);
+  charge("cache_miss", 300, of.match_cache_misses);
   charge("subscription_change", 400, of.subscriptions_added, of.subscriptions_removed);
-  charge("opened_connection", 3000, of.connections);
+  charge("opened_connection", 4500, of.connections);
   charge("closed_connection", 1000, tcp.ended_server_closed, tcp.ended_server_reset,
          tcp.ended_peer_closed, tcp.ended_peer_reset);
 }
 
-duration cost_model::work() const {
+void cost_model::skip_other_workers() {
+  seen_memory_ = 0;
+  for (const auto* const each : account_memory_)
+    seen_memory_ += each->load(std::memory_order_relaxed);
+}
+
+duration cost_model::work() {
+  // The accounts pay for each worker's copy of a subject.
+  const std::size_t before = seen_memory_;
+  skip_other_workers();
+  table_bytes_.add((std::max(before, seen_memory_) - std::min(before, seen_memory_)) / workers_);
   std::uint64_t picoseconds = 0;
   for (const term& each : terms_) picoseconds += each.picoseconds * each.count->value();
   return duration(picoseconds / 1000 + system_call_ns.value());

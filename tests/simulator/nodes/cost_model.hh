@@ -6,6 +6,9 @@
 #include <string>
 #include <vector>
 
+namespace wirebird::accounts {
+class account_table;
+}
 namespace wirebird::worker {
 struct worker;
 }
@@ -24,9 +27,12 @@ class cost_model {
   };
 
   /// Without this call, only iterations and readings of the clock take time.
-  void charge_for(const worker::worker&, const nic_queue&);
+  void charge_for(const worker::worker&, const nic_queue&, const accounts::account_table&);
+  /// No counter tells the size of a subscription, so the change of the accounts' memory stands in
+  /// for one. This call leaves out the change since the last work().
+  void skip_other_workers();
   /// returns: the cost of all work so far, without the overhead.
-  [[nodiscard]] duration work() const;
+  [[nodiscard]] duration work();
   /// returns: the cost of all iterations as such, and of their readings of the clock.
   [[nodiscard]] duration overhead() const;
   [[nodiscard]] std::vector<term> terms() const;
@@ -37,6 +43,10 @@ class cost_model {
 
  private:
   std::vector<term> terms_;
+  std::vector<const std::atomic<std::size_t>*> account_memory_;
+  std::size_t seen_memory_ = 0;
+  std::size_t workers_ = 1;
+  counter table_bytes_;
 };
 
 /// Brackets each iteration of a node's worker, so that perf/ can measure its real cost.

@@ -64,7 +64,7 @@ core::core(timeline& time, host& owner, unsigned number)
       [&device, number](const endpoint& remote, const endpoint& local) {
         return device.director.worker_of(remote, local) == number;
       });
-  if (owner.is_server) costs_.charge_for(self, queue);
+  if (owner.is_server) costs_.charge_for(self, queue, *owner.first_snapshot_.rules.account_table);
   actor::wake();
 }
 
@@ -97,6 +97,7 @@ void core::before_receive() {
   is_preempted_ = true;
   time_.run_until(stopped + time_.any_time_below(preemption_max));
   is_preempted_ = false;
+  costs_.skip_other_workers();
   host_.running_ = this;
   clock_origin_ += time_.now() - stopped;
   actor::wake();  // in place of the runs that were skipped meanwhile
@@ -130,6 +131,7 @@ bool core::falls_asleep() {
 void core::run(instant now) {
   if (is_preempted_) return;
   if (self.mesh != nullptr) self.mesh->doorbell_of(self.number).awake();
+  costs_.skip_other_workers();
   const duration work_before = costs_.work();
   const duration overhead_before = costs_.overhead();
   clock_origin_ = now - (work_before + overhead_before) * host_.options.slowdown;

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <sstream>
 
+#include <sys/resource.h>
 #include <valgrind/callgrind.h>
 
 namespace wirebird::simulator {
@@ -28,9 +29,17 @@ class iteration_meter final : public iteration_observer {
   }
 
  private:
+  void count_page_faults() {
+    rusage usage{};
+    getrusage(RUSAGE_THREAD, &usage);
+    page_faults_.add(static_cast<std::uint64_t>(usage.ru_minflt) - page_faults_.value());
+  }
+
   void before_iteration(const cost_model& costs) override {
+    count_page_faults();
     if (terms_.empty()) {
       terms_ = costs.terms();
+      terms_.push_back({"page_fault", 0, &page_faults_});
       row_.resize(terms_.size() + 1);
       for (const cost_model::term& each : terms_)
         output_ << each.name << '=' << each.picoseconds << ' ';
@@ -50,6 +59,7 @@ class iteration_meter final : public iteration_observer {
       CALLGRIND_STOP_INSTRUMENTATION;
       if (!(counted_ >> next_counted_)) std::_Exit(0);
     }
+    count_page_faults();
     for (std::size_t i = 0; i < terms_.size(); ++i)
       row_[i + 1] = static_cast<std::uint32_t>(terms_[i].count->value()) - row_[i + 1];
     output_.write(reinterpret_cast<const char*>(row_.data()), std::ssize(row_) * 4);
@@ -59,6 +69,7 @@ class iteration_meter final : public iteration_observer {
   std::istringstream counted_{environment("WIREBIRD_COUNTED")};
   std::uint64_t next_counted_ = UINT64_MAX;
   std::uint64_t index_ = 0;
+  counter page_faults_;
   std::vector<cost_model::term> terms_;  ///< of the only worker of the only scenario
   std::vector<std::uint32_t> row_;
   std::chrono::steady_clock::time_point began_;

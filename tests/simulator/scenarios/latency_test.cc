@@ -198,6 +198,24 @@ TEST(latency, s26_clients_want_all_memory) {
   run.healthy.finish();
 }
 
+TEST(latency, one_client_subscribes_to_many_subjects_at_once) {
+  fault_run run;
+  nats_client& eager = run.sim.connect(0);
+  // Large messages are cheap for their size, so the worker learns to read much at a time.
+  eager.send(repeated(untracked_publish("nowhere", 60'000), 50));
+  for (int i = 0; i < 20'000; ++i) eager.subscribe("many." + std::to_string(i));
+  run.sim.run(50ms);
+  run.healthy.finish();
+}
+
+TEST(latency, publishers_fill_the_receive_ring) {
+  simulation sim(1, {{.wire = {.bytes_per_second = 3'125'000'000}}});
+  const std::string ticks = repeated(untracked_publish("tick", 64), 2000);
+  for (int i = 0; i < 128; ++i) sim.connect(0).send(ticks);
+  sim.settle();
+  sim.expect(sim.count("nic.ring_drops") == 0, "no ring drops");
+}
+
 TEST(latency, subscribers_fill_the_wire) {
   fault_run run({.wire = fault_run::crowd_wire});
   for (int i = 0; i < 32; ++i) run.sim.connect(0).send("SUB wide a\r\n");
