@@ -7,13 +7,6 @@ namespace wirebird::simulator {
 
 namespace {
 
-/// A message for a queue member that has gone takes a detour to another member.
-bool has_lost_a_member(const history& record, const std::string& queue) {
-  for (const subscription& each : record.subscriptions)
-    if (each.queue == queue && each.ended && record.period_start < each.ended) return true;
-  return record.has_link_fault;
-}
-
 /// Guarantee 1. A service import replaces the reply subject and adds a header.
 class intact_rule final : public rule {
   std::string on_delivery(const simulation& world, const delivery& got) override {
@@ -36,7 +29,7 @@ class addressed_rule final : public rule {
     if (got.to.end_confirmed < got.what.sent) return "was sent after a confirmed UNSUB";
     // A peer that returns a queue message does not name its publisher, so `echo` cannot apply.
     if (got.what.publisher == got.to.owner && world.nodes.size() > 1 && !got.to.queue.empty() &&
-        has_lost_a_member(world.record, got.to.queue))
+        world.record.has_lost_a_member(got.to.queue))
       return "";
     return world.record.matches(got.what, got.to) ? "" : "does not match";
   }
@@ -67,7 +60,7 @@ class publisher_order_rule final : public rule {
       return "";
     }
     // A queue message takes another path if its member has gone, or if a hub has several nodes.
-    if (!got.to.queue.empty() && (!is_near || has_lost_a_member(world.record, got.to.queue)))
+    if (!got.to.queue.empty() && (!is_near || world.record.has_lost_a_member(got.to.queue)))
       return "";
     return "was overtaken by #" + std::to_string(newest);
   }

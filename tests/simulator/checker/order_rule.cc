@@ -44,7 +44,7 @@ class confirmed_order_rule final : public rule {
       if (!is_near || (request->publisher != got.to.owner &&
                        request->publisher->account != got.what.publisher->account))
         return false;
-    if (!got.to.queue.empty() && (!is_near || world.count("queue_members_vanished") > 0))
+    if (!got.to.queue.empty() && (!is_near || world.record.has_lost_a_member(got.to.queue)))
       return false;
     if (&from == &to) return true;
     const auto has_one_connection = [](const node* each) {
