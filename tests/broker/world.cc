@@ -7,6 +7,11 @@
 
 namespace wirebird::broker {
 
+void wire::send_admitted(std::string_view text) {
+  send(text);
+  static_cast<publisher&>(user()).set_admitted_bytes(unread_.size());
+}
+
 void wire::send(std::string_view text, std::size_t piece_bytes) {
   if (!is_open()) return;
   while (!text.empty()) {

@@ -72,6 +72,9 @@ class wire final : public stream::connection {
     unread_.push_back(std::move(piece));
     arrived_ = true;
   }
+  /// As send(), but the worker has already checked its lanes for this input, so it does not see the
+  /// records that have arrived since begin_step(). requires: a session without a filter.
+  void send_admitted(std::string_view text);
   void send_end() { end_due_ = true; }
   void reset() { reset_due_ = true; }
   /// Calls the handler for received bytes, as a transport does when it polls.

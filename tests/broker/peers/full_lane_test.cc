@@ -90,7 +90,7 @@ TEST_F(small_lanes, message_back_from_a_vanished_member_obeys_echo) {
   settle();
   here.begin_step();
   taker.send("UNSUB 1\r\n");
-  writer.on_wire().send("PUB a 1\r\nx\r\n");
+  writer.on_wire().send_admitted("PUB a 1\r\nx\r\n");
   here.end_step();
   settle();
   EXPECT_EQ(there.counts().queue_members_vanished.value(), 1U);

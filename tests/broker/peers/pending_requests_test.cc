@@ -62,7 +62,7 @@ class three_workers : public testing::Test {
     world& here = all[0];
     here.begin_step();
     leave();
-    asker.on_wire().send(what);
+    asker.on_wire().send_admitted(what);
     here.end_step();
     EXPECT_EQ(asker.take(), "");
     settle();

@@ -35,7 +35,7 @@ TEST_F(two_workers, request_to_vanished_subscriber_gets_503) {
   // At the same time, one worker removes the subscription and the other sends a message for it.
   here.begin_step();
   taker.send("UNSUB 1\r\n");
-  asker.on_wire().send("PUB service inbox 2\r\nhi\r\n");
+  asker.on_wire().send_admitted("PUB service inbox 2\r\nhi\r\n");
   here.end_step();
   EXPECT_EQ(asker.take(), "");
   settle();
@@ -83,7 +83,7 @@ TEST_F(two_workers, request_with_a_remaining_member_gets_no_503) {
   settle();
   here.begin_step();
   taker.send("UNSUB 1\r\n");
-  asker.on_wire().send("PUB service inbox 2\r\nhi\r\n");
+  asker.on_wire().send_admitted("PUB service inbox 2\r\nhi\r\n");
   here.end_step();
   settle();
   EXPECT_EQ(asker.take(), "");
@@ -174,8 +174,8 @@ TEST_F(two_workers, waiting_unsub_ends_with_the_maximum_or_with_its_client) {
   settle();
   there.begin_step();
   writer.send(published(1500));
-  limited.on_wire().send("UNSUB 1\r\nPING\r\n");
-  gone.on_wire().send("UNSUB 1\r\n");
+  limited.on_wire().send_admitted("UNSUB 1\r\nPING\r\n");
+  gone.on_wire().send_admitted("UNSUB 1\r\n");
   there.end_step();
   EXPECT_EQ(there.counts().pongs_delayed.value(), 2U);
   gone.on_wire().reset();
@@ -201,7 +201,7 @@ TEST_F(two_workers, many_unsubs_in_one_piece_wait_together) {
     there.end_step();
   };
   one_more_turn();
-  member.on_wire().send(unsub);
+  member.on_wire().send_admitted(unsub);
   for (int i = 0; i < 4; ++i) one_more_turn();
   EXPECT_EQ(there.counts().subscriptions_removed.value(), 50U);
   EXPECT_EQ(there.counts().pongs_delayed.value(), 1U);
@@ -215,11 +215,11 @@ TEST_F(two_workers, client_that_leaves_while_its_pong_waits_delays_no_other) {
   settle();
   there.begin_step();
   writer.send(published(5));
-  first.on_wire().send("PING\r\n");
+  first.on_wire().send_admitted("PING\r\n");
   there.end_step();
   there.begin_step();
   writer.send(published(5));
-  second.on_wire().send("PING\r\n");
+  second.on_wire().send_admitted("PING\r\n");
   second.on_wire().poll(there.now);
   EXPECT_EQ(there.counts().pongs_delayed.value(), 2U);
   first.on_wire().reset();
