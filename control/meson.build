@@ -1,19 +1,9 @@
 asio_dep = dependency('boost', version: '>=1.81', include_type: 'system')
 cap_ng_dep = dependency('libcap-ng')
 
-# No worker runs this code, and it is most of a first build. A release build therefore compiles each
-# library as one unit at -O1, which parses the headers and instantiates their templates only once.
-# Other builds keep small groups, so that a change compiles quickly.
-control_args = off_path_args
-control_groups = in_groups
-if get_option('optimization') in ['2', '3'] and not is_checking
-  control_args += '-O1'
-  if get_option('group_size') > 1
-    control_groups = ['unity=on', 'unity_size=1000']
-    # It would report the names of unrelated files. The other builds keep the warning.
-    control_args += '-Wno-shadow'
-  endif
-endif
+# No worker runs this code, and it is much of a first build, so a release build compiles it at -O1.
+control_args = off_path_args + (is_release ? ['-O1'] : [])
+control_groups = as_one_unit
 
 # Modules in the order in which they may include each other.
 subdir('os')

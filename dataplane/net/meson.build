@@ -5,5 +5,5 @@ net_sources = files(
   'dhcp/message.cc')
 net_lib = static_library('net', net_sources,
   include_directories: root_include, cpp_args: packet_path_args, dependencies: base_dep,
-  override_options: in_groups)
+  override_options: as_one_unit)
 net_dep = declare_dependency(link_with: net_lib, dependencies: base_dep)

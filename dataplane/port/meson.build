@@ -27,7 +27,7 @@ if have_port
     # DPDK calls its device events experimental, and in 23.11 the members of a bond.
     cpp_args: packet_path_args + ['-DALLOW_EXPERIMENTAL_API'],
     dependencies: [base_dep, dpdk_dep, bond_dep], link_with: netlink_lib,
-  override_options: in_groups)
+  override_options: as_one_unit)
   # Users see none of DPDK's headers and flags, only that there is a port.
   port_dep = declare_dependency(link_with: port_lib, dependencies: base_dep,
     compile_args: '-DWIREBIRD_HAVE_PORT=1')

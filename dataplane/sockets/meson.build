@@ -8,6 +8,6 @@ sockets_lib = static_library('sockets',
   'listening/descriptor_message.cc', 'listening/listener.cc',
   'connection_local.cc', 'rings/ring_channel.cc', 'rings/ring_poller.cc', 'kernel_route.cc',
   include_directories: root_include, cpp_args: packet_path_args, dependencies: stream_dep,
-  link_with: [kernel_facts_lib, netlink_lib], override_options: in_groups)
+  link_with: [kernel_facts_lib, netlink_lib], override_options: as_one_unit)
 sockets_dep = declare_dependency(link_with: [sockets_lib, kernel_facts_lib],
   dependencies: stream_dep)

@@ -6,7 +6,7 @@ certificates_sources = files('host_name.cc', 'crypto/certificates.cc', 'crypto/c
   'crypto/library.cc', 'crypto/pem.cc')
 certificates_lib = static_library('certificates', certificates_sources,
   include_directories: root_include, cpp_args: packet_path_args,
-  dependencies: openssl_dep, override_options: in_groups)
+  dependencies: openssl_dep, override_options: as_one_unit)
 tls_crypto_sources = files('names.cc', 'crypto/context.cc',
   'crypto/engine.cc', 'crypto/ticket_keys.cc',
   'crypto/records/aead_openssl.cc', 'crypto/records/record_layer.cc',
@@ -18,11 +18,11 @@ tls_sources = files('admission.cc', 'handshake.cc', 'records.cc', 'tls_connectio
 # What includes OpenSSL; the configuration needs only this.
 tls_crypto_lib = static_library('tls_crypto', tls_crypto_sources, link_with: certificates_lib,
   include_directories: root_include, cpp_args: packet_path_args,
-  dependencies: [base_dep, openssl_dep, ipsec_mb_dep], override_options: in_groups)
+  dependencies: [base_dep, openssl_dep, ipsec_mb_dep], override_options: as_one_unit)
 tls_crypto_dep = declare_dependency(link_with: tls_crypto_lib,
   dependencies: [base_dep, openssl_dep, ipsec_mb_dep])
 tls_lib = static_library('tls', tls_sources,
   include_directories: root_include, cpp_args: packet_path_args,
-  dependencies: [tls_crypto_dep, auth_dep, stream_dep], override_options: in_groups)
+  dependencies: [tls_crypto_dep, auth_dep, stream_dep], override_options: as_one_unit)
 tls_dep = declare_dependency(link_with: tls_lib,
   dependencies: [tls_crypto_dep, auth_dep, stream_dep])

@@ -6,7 +6,7 @@ worker_lib = static_library('worker',
   include_directories: root_include, cpp_args: packet_path_args,
   dependencies: [net_dep, tcp_dep, sockets_dep, broker_dep, proxy_dep, relay_dep, threads_dep,
     tls_dep, websocket_dep],
-  override_options: in_groups)
+  override_options: as_one_unit)
 worker_dep = declare_dependency(link_with: worker_lib,
   dependencies: [net_dep, tcp_dep, sockets_dep, broker_dep, proxy_dep, relay_dep, threads_dep,
     tls_dep, websocket_dep])

@@ -3,7 +3,7 @@ load_engine = files('figures/histogram.cc', 'messages/message_reader.cc',
   'messages/sequence_check.cc', 'wire/open_files.cc')
 
 mixed_traffic_lib = static_library('mixed_traffic', 'mixed/traffic.cc', 'mixed/ledger.cc',
-  include_directories: root_include, cpp_args: off_path_args, override_options: in_groups,
+  include_directories: root_include, cpp_args: off_path_args, override_options: as_one_unit,
   gnu_symbol_visibility: 'hidden')
 
 load_lib = static_library('load',
@@ -16,11 +16,11 @@ load_lib = static_library('load',
   'wire/client_set.cc', 'modes/mixed.cc', 'modes/quiet.cc', 'modes/verify.cc', 'verify/sizes.cc',
   'verify/sweep.cc', 'quantity.cc',
   include_directories: root_include, cpp_args: off_path_args, link_with: mixed_traffic_lib,
-  dependencies: [program_options_dep, protocol_dep], override_options: in_groups)
+  dependencies: [program_options_dep, protocol_dep], override_options: as_one_unit)
 load_dep = declare_dependency(link_with: [load_lib, client_lib],
   include_directories: root_include, dependencies: [signing_dep, openssl_dep, program_options_dep])
 
 wirebird_bench = executable('wirebird-bench', 'main.cc', 'wire/tls_client.cc', 'access.cc',
   link_with: [commands_lib, own_stack_lib],
   dependencies: [load_dep, registry_dep, tls_crypto_dep, cpu_check_dep],
-  cpp_args: off_path_args, override_options: in_groups, install: true)
+  cpp_args: off_path_args, override_options: as_one_unit, install: true)
