@@ -12,6 +12,7 @@ constexpr std::size_t bulk_bytes = 10'000;
 
 void small_backlogs(broker::options& rules) {
   rules.max_pending = std::uint64_t{2} << 20U;
+  rules.route.connections_max = 1;
   rules.leaf_back_pressure = rules.gateway_back_pressure = true;
 }
 
@@ -70,9 +71,10 @@ INSTANTIATE_TEST_SUITE_P(all, pressure_path,
                                          "gateway", "route_and_leaf", "two_leaves"),
                          [](const auto& of) { return of.param; });
 
-TEST(pressure, thousands_of_light_publishers_wait_when_they_overrun_a_reader_together) {
-  simulation sim(1, {{.configure = small_backlogs, .connections_max = 2048}});
-  const nats_client& reader = add_reader(sim, 0, 2'000'000);
+void overrun_with_light_publishers(std::size_t node_count) {
+  simulation sim(1, std::vector<node_options>(
+                        node_count, {.configure = small_backlogs, .connections_max = 2048}));
+  const nats_client& reader = add_reader(sim, node_count - 1, 2'000'000);
   const std::size_t machine = sim.add_machine({}, 2048);
   for (int i = 0; i < 2000; ++i) {
     nats_client& one = sim.connect(0, {.machine = machine});
@@ -82,12 +84,20 @@ TEST(pressure, thousands_of_light_publishers_wait_when_they_overrun_a_reader_tog
   }
   sim.run_until(
       [&] {
-        const std::uint64_t pending = (sim.count("in_msgs") - reader.received) * 400;
+        const std::uint64_t pending = (sim[0].count("in_msgs") - reader.received) * 400;
         // Beyond `max_pending`, each publisher adds two messages before it waits for long.
         sim.expect(pending < 4'000'000, "bounded backlog");
         return reader.received == 24'000;
       },
       7s);
+}
+
+TEST(pressure, thousands_of_light_publishers_leave_a_bounded_backlog) {
+  overrun_with_light_publishers(1);
+}
+
+TEST(pressure, thousands_of_light_publishers_leave_a_bounded_backlog_behind_a_route) {
+  overrun_with_light_publishers(2);
 }
 
 /// The limit of the user replaces that of the account, which replaces that of the server.
@@ -141,6 +151,37 @@ TEST(pressure, a_slow_route_is_buffered_for_a_local_reader_and_never_overflows) 
   add_quiet_publisher(sim, 2s);
   sim.run_until([&] { return local.received >= 500; }, 400ms);
   sim.run_until([&] { return remote.received >= 1400; }, 6s);
+}
+
+TEST(pressure, the_buffer_of_a_route_does_not_starve_the_other_direction) {
+  simulation sim(1, {{}, {}});
+  const nats_client& local = add_reader(sim, 0, 0);
+  add_reader(sim, 1, 0);
+  nats_client& back = sim.connect(0);
+  back.subscribe("back");
+  sim.settle();
+  sim[1].wire().bytes_per_second = 4'000'000;
+  sim.connect(0).flood("feed.bulk", bulk_bytes, 2000);
+  sim.run_until([&] { return local.received == 2000; }, 400ms);
+  sim.connect(1).flood("back", bulk_bytes, 150);
+  sim.run_until([&] { return back.received == 150; }, 3500ms);
+}
+
+TEST(pressure, a_service_with_a_backlog_neither_overruns_a_reader_nor_starves_a_source) {
+  simulation sim(1, nodes_for("worker"));
+  const nats_client& reader = add_reader(sim, 0, 4'000'000);
+  nats_client& service = sim.connect(0);
+  service.blocks_in_writes = true;
+  service.subscribe("work");
+  service.on_message = [&](const delivery&) { service.publish("feed.result", bulk_bytes); };
+  sim.settle();
+  sim.connect(0).flood("work", bulk_bytes, 1200);
+  sim.run(200ms);
+  nats_client& source = sim.connect(0);
+  sim.checks.add("source", std::make_unique<prompt_flushes>(source, 1s));
+  for (int i = 0; i < 30; ++i) source.publish("feed.bulk", bulk_bytes);
+  source.ping();
+  sim.run_until([&] { return reader.received == 1230; }, 4s);
 }
 
 /// With `has_front`, the ring is fed by a further service, which has a backlog itself.
