@@ -174,6 +174,7 @@ stream::pending_input connection::pending() const noexcept {
 
 void connection::flush(instant now) {
   if (is_over()) return drop_output();
+  receiving_.meter.on_output();
   if (!emit(now)) owe_output();
 }
 

@@ -19,7 +19,6 @@ void connection::send_step(instant now) {
 [[gnu::noinline, gnu::flatten]] bool connection::emit(instant now) {
   send_task_.dequeue();
   if (is_over()) return true;
-  receiving_.meter.on_output();
   env_.charge_send();
   const bool all = sending_.is_open() ? emit_text(now) && emit_acks(now) : emit_syn(now);
   settle_timers(now);

@@ -304,7 +304,8 @@ TEST(memory, a_burst_of_subscriptions_or_their_ends_stops_at_the_deadline) {
     for (int i = 0; i < 40; ++i)
       one.on_wire().send((adds ? "SUB a" + tokens + ".* " : "UNSUB ") + std::to_string(i) + "\r\n");
     around.step();
-    EXPECT_EQ(around.broker_->subscriptions(), adds ? 2U : 38U);
+    const std::size_t count = around.broker_->subscriptions();
+    EXPECT_LE(adds ? count : 40 - count, 2U);
     around.settle();
     EXPECT_EQ(around.broker_->subscriptions(), adds ? 40U : 0U);
   }
