@@ -13,6 +13,7 @@
 #include "dataplane/tcp/options.hh"
 
 #include <cstddef>
+#include <utility>
 
 namespace wirebird::tcp {
 
@@ -42,9 +43,11 @@ struct environment {
   intrusive_list<connection, closed_tag> closed{};  ///< after close(), the oldest first
   std::uint16_t background_port = 0;                ///< see stack::serve_in_background()
   slice_queue offered{};  ///< the part of a backlog that its handler is reading
+  duration uncharged{};   ///< of this iteration's sends; a lone message must not read the clock
 
   void charge_send() noexcept {
-    if (settings.send_cost > duration::zero()) tasks.charge(settings.send_cost);
+    uncharged += settings.send_cost;
+    if (uncharged >= stream::policy::short_slice / 8) tasks.charge(std::exchange(uncharged, {}));
   }
   [[nodiscard]] bool frames_are_low() const noexcept { return frames.available() < frames_low; }
   /// Input cannot wait for its turn, because further segments would soon be dropped.

@@ -26,8 +26,8 @@ struct options {
   /// So many segments at the start of a connection are acknowledged without delay: a peer that
   /// holds small writes back (Nagle) sends the second one only then.
   unsigned quick_acks = 16;
-  /// What a frame costs the worker when the port sends it, after the step that has made it.
-  duration send_cost{};
+  /// What a packet costs the worker when the port sends it, after the step that has made it.
+  duration send_cost = std::chrono::nanoseconds(400);
   /// How long after close() a peer may leave output untaken; see connection::close_timeout().
   duration close_time = std::chrono::seconds(2);
   duration time_wait = std::chrono::seconds(60);  ///< 2 MSL with an MSL of 30 s

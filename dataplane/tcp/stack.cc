@@ -278,6 +278,7 @@ void stack::flush(instant now) {
   // Large segments only while text that stays unread can move out of the memory for output.
   env_.frames.may_attach_input = input_.used_bytes() < input_.limit_bytes() / 2 &&
                                  env_.memory.used_bytes() < env_.memory.limit_bytes() / 2;
+  env_.uncharged = {};
   if (!owes_segments()) return;
   for (std::size_t woken = 0; !env_.blocked.empty() && woken < out_.room(); ++woken)
     env_.tasks.wake(env_.blocked.pop_front(), stream::work_class::send);
