@@ -103,14 +103,14 @@ void port_stack::advance(clock::time_point now) {
   for (tcp_channel* const each : holders_) each->release_frames();
   holders_.clear();
   receive_frames(instant_of(now));
-  // The application may not call again soon, so no input waits for another iteration.
+  timers_.advance(instant_of(now));
+  // The application may not call again soon, so nothing waits for another iteration.
   using stream::work_class;
   do {
     tasks_.begin(instant_of(now));
     tasks_.run([] {});
   } while (tasks_.has(work_class::interactive) || tasks_.has(work_class::input) ||
-           tasks_.has(work_class::transition));
-  timers_.advance(instant_of(now));
+           tasks_.has(work_class::transition) || tasks_.has(work_class::send));
   send(now);
 }
 

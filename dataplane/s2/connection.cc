@@ -6,7 +6,7 @@
 namespace wirebird::s2 {
 
 connection::connection(stage& owner, stream::connection& wire, stream::handler& above) noexcept
-    : translating_filter(wire, owner.memory_, owner.timers_),
+    : translating_filter(wire, owner.memory_, owner.timers_, owner.tasks_),
       stage_(owner),
       reader_(owner.buffers_) {
   attach(above);

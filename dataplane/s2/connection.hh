@@ -2,6 +2,7 @@
 
 #include "dataplane/s2/frames.hh"
 #include "dataplane/stream/filter_table.hh"
+#include "dataplane/stream/scheduler.hh"
 #include "dataplane/stream/translating_filter.hh"
 
 #include <functional>
@@ -41,8 +42,9 @@ class connection final : public stream::translating_filter, public stream::table
 class stage {
  public:
   /// Both references outlive this object.
-  stage(arena& memory, timer_wheel& timers, std::function<bool()> is_heap_full)
-      : memory_(memory), timers_(timers), buffers_(std::move(is_heap_full)) {}
+  stage(arena& memory, timer_wheel& timers, stream::scheduler& tasks,
+        std::function<bool()> is_heap_full)
+      : memory_(memory), timers_(timers), tasks_(tasks), buffers_(std::move(is_heap_full)) {}
 
   /// returns: a filter between the two, which is valid until `above` has heard on_ended().
   [[nodiscard]] connection& insert(stream::connection& wire, stream::handler& above);
@@ -54,6 +56,7 @@ class stage {
 
   arena& memory_;
   timer_wheel& timers_;
+  stream::scheduler& tasks_;
   buffer_pool buffers_;
   frame_writer writer_;
   stream::filter_table<connection> connections_;

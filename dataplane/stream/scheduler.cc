@@ -32,6 +32,7 @@ void scheduler::take_turn() {
   std::size_t next = classes;
   for (std::size_t i = 0; i < classes; ++i)
     if (!queues_[i].empty() && (next == classes || used_[i] < used_[next])) next = i;
+  if (next == classes) return;
   // A class saves up no time while it is idle.
   if (const duration least = used_[next]; least > duration::zero())
     for (duration& each : used_) each -= std::min(each, least);
@@ -39,7 +40,9 @@ void scheduler::take_turn() {
   const instant began = read_clock();
   if (!std::exchange(is_sliced_, true)) {
     const duration interactive = began - (deadline_ - policy::long_slice);
-    deadline_ = began + std::clamp(interactive, slice(), policy::long_slice);
+    const bool carries_messages = next < index_of(work_class::transition);
+    deadline_ =
+        began + (carries_messages ? std::clamp(interactive, slice(), policy::long_slice) : slice());
   }
   has_run_ = true;
   running_ = static_cast<work_class>(next);

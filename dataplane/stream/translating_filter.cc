@@ -11,13 +11,11 @@ namespace wirebird::stream {
 namespace {
 /// Beyond so many marks, small flushes share one.
 constexpr std::size_t exact_marks_max = 16;
-/// A timer armed for this fires in the current or the next iteration.
-constexpr instant at_once{};
 }  // namespace
 
-translating_filter::translating_filter(connection& below, arena& memory,
-                                       timer_wheel& timers) noexcept
-    : filter(below, *this, memory), memory_(memory), timers_(timers) {
+translating_filter::translating_filter(connection& below, arena& memory, timer_wheel& timers,
+                                       scheduler& tasks) noexcept
+    : filter(below, *this, memory), memory_(memory), timers_(timers), tasks_(tasks) {
   clear_handler();
 }
 
@@ -27,6 +25,8 @@ void translating_filter::take_turn_at(instant time) noexcept {
 }
 
 void translating_filter::take_turn(instant now) {
+  if (phase_ != phase::open && phase_ != phase::draining) return;
+  if (tasks_.reassign(step_, meter_.class_at(now, false))) return;
   if (phase_ == phase::draining && now >= close_by_) return abort(now);
   write(now);
   slice_queue nothing;
@@ -35,7 +35,7 @@ void translating_filter::take_turn(instant now) {
 
 void translating_filter::wake() noexcept {
   is_held_ = is_drained_ = false;
-  take_turn_at(at_once);
+  take_turn_soon();
 }
 
 // Input. The connection below stays paused while anything here waits for the session, so its end of
@@ -60,9 +60,12 @@ bool translating_filter::may_decode() const noexcept {
          decoded_.size() < input_block_bytes;
 }
 
-void translating_filter::offer(const slice_queue& wire, instant now) {
+void translating_filter::offer(const slice_queue& wire, std::size_t new_bytes, instant now) {
   offered_wire_ = &wire;
-  user().on_bytes(decoded_, now);
+  meter_.measure(tasks_, new_bytes, [&] {
+    user().on_bytes(decoded_, now);
+    return !is_paused_;
+  });
   offered_wire_ = nullptr;
 }
 
@@ -82,14 +85,14 @@ pending_input translating_filter::pending() const noexcept {
 /// returns: whether decode() needs more input.
 bool translating_filter::decode_and_offer(slice_queue& wire, instant now) {
   if (is_open() && !is_paused_ && std::exchange(is_offer_due_, false) && !decoded_.empty())
-    offer(wire, now);
+    offer(wire, 0, now);
   const bool is_short = memory_.used_bytes() > memory_.limit_bytes() / 4;
   const std::uint32_t room_min = is_short ? 1 : room_wanted();
   const std::uint32_t block_bytes =
       is_short ? arena::block_bytes_min : std::max(input_block_bytes, 4 * room_min);
   for (std::size_t total = 0; may_decode(); total += block_bytes) {
-    if (total >= turn_bytes_max) {
-      take_turn_at(at_once);
+    if (total > input_block_bytes && !tasks_.has_time()) {
+      take_turn_soon();
       break;
     }
     buffer* const block = memory_.take(block_bytes);
@@ -107,7 +110,7 @@ bool translating_filter::decode_and_offer(slice_queue& wire, instant now) {
     }
     if (piece.empty()) return true;
     decoded_.push_back(std::move(piece));
-    if (is_open() && !is_paused_) offer(wire, now);
+    if (is_open() && !is_paused_) offer(wire, block_bytes - room.size(), now);
     if (room.size() >= room_min) return true;
   }
   return false;
@@ -129,7 +132,7 @@ void translating_filter::pause_reading() noexcept {
 void translating_filter::resume_reading() noexcept {
   is_paused_ = false;
   is_offer_due_ = true;
-  take_turn_at(at_once);
+  take_turn_soon();
 }
 
 void translating_filter::hold_input() noexcept {
@@ -144,7 +147,7 @@ void translating_filter::on_end_of_stream(instant) {
 void translating_filter::end_input(end_reason reason) noexcept {
   if (input_end_) return;
   input_end_ = reason;
-  take_turn_at(at_once);
+  take_turn_soon();
 }
 
 void translating_filter::tell_input_end(instant now) {
@@ -161,6 +164,7 @@ void translating_filter::tell_input_end(instant now) {
 
 void translating_filter::flush(instant now) {
   if (!is_open()) return;
+  meter_.on_output();
   flushed_to_ = output().end_position();
   write(now);
 }

@@ -3,6 +3,7 @@
 #include "dataplane/base/ring_queue.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/stream/filter.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <chrono>
 #include <cstddef>
@@ -30,7 +31,7 @@ class translating_filter : public filter {
   /// holds at most two. While more than a quarter of the arena is in use, blocks are the smallest,
   /// so that paused sessions do not displace output.
   static constexpr std::uint32_t input_block_bytes = 32 * 1024;
-  /// Bytes decoded or encoded before other connections have their turn.
+  /// Bytes encoded before other connections have their turn.
   static constexpr std::size_t turn_bytes_max = 256 * 1024;
   /// How long close() waits for room below for the last output; then the connection is aborted.
   static constexpr duration close_time_max = std::chrono::seconds(2);
@@ -38,7 +39,7 @@ class translating_filter : public filter {
   static constexpr duration retry_time = std::chrono::milliseconds(2);
 
   /// Becomes the handler of `below`. There is no session until attach().
-  translating_filter(connection& below, arena&, timer_wheel&) noexcept;
+  translating_filter(connection& below, arena&, timer_wheel&, scheduler&) noexcept;
 
   void on_bytes(slice_queue& unread, instant now) final;
   void on_end_of_stream(instant now) override;
@@ -107,17 +108,18 @@ class translating_filter : public filter {
   };
   struct turn_timer final : timer {
     explicit turn_timer(translating_filter& of) noexcept : owner(of) {}
-    void on_timer(instant now) override { owner.take_turn(now); }
+    void on_timer(instant) override { owner.take_turn_soon(); }
     translating_filter& owner;
   };
 
   void take_turn_at(instant) noexcept;
+  void take_turn_soon() noexcept { tasks_.wake(step_); }
   void take_turn(instant now);
 
   /// returns: whether it wants more from below.
   [[nodiscard]] bool read(slice_queue& wire, instant now);
   [[nodiscard]] bool decode_and_offer(slice_queue& wire, instant now);
-  void offer(const slice_queue& wire, instant now);
+  void offer(const slice_queue& wire, std::size_t new_bytes, instant now);
   [[nodiscard]] bool may_decode() const noexcept;
   void tell_input_end(instant now);
 
@@ -128,7 +130,10 @@ class translating_filter : public filter {
 
   arena& memory_;
   timer_wheel& timers_;
+  scheduler& tasks_;
   turn_timer turn_{*this};
+  job<translating_filter, &translating_filter::take_turn> step_{*this};
+  input_meter meter_;                          ///< of the decoded bytes
   slice_queue decoded_;                        ///< that the session has not taken
   const slice_queue* offered_wire_ = nullptr;  ///< the undecoded rest, while the session reads
   ring_queue<mark> marks_;

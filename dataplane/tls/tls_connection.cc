@@ -20,7 +20,8 @@ constexpr std::string_view throttled_line =
 }  // namespace
 
 tls_connection::tls_connection(tls_stage& in, stream::connection& below) noexcept
-    : translating_filter(below, in.around_.memory, in.around_.timers), stage_(in) {}
+    : translating_filter(below, in.around_.memory, in.around_.timers, in.around_.tasks),
+      stage_(in) {}
 
 void tls_connection::accept(std::shared_ptr<const context> terms, instant now) {
   const duration delay = terms->rules().greeting_delay;

@@ -14,7 +14,7 @@ constexpr std::string_view invalid_compression = "invalid compressed data";
 }  // namespace
 
 connection::connection(stage& in, stream::connection& wire, instant now)
-    : translating_filter(wire, in.memory_, in.timers_), stage_(in) {
+    : translating_filter(wire, in.memory_, in.timers_, in.tasks_), stage_(in) {
   stage_.timers_.arm(*this, now + stage_.options_.handshake_timeout);
 }
 

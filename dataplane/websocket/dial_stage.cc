@@ -23,7 +23,10 @@ class dialled_connection final : public stream::translating_filter,
  public:
   dialled_connection(dial_stage& in, stream::connection& wire, std::uint64_t dial,
                      stream::dial_user& inside)
-      : translating_filter(wire, in.memory_, in.timers_), stage_(in), user_(&inside), dial_(dial) {
+      : translating_filter(wire, in.memory_, in.timers_, in.tasks_),
+        stage_(in),
+        user_(&inside),
+        dial_(dial) {
     frames_.allow_unmasked();
   }
 
@@ -235,8 +238,9 @@ void dialled_connection::on_gone(stream::end_reason reason, instant now) {
   stage_.connections_.retire(*this);
 }
 
-dial_stage::dial_stage(timer_wheel& timers, arena& memory, const siphash_key& secret)
-    : timers_(timers), memory_(memory), secret_(secret) {}
+dial_stage::dial_stage(timer_wheel& timers, stream::scheduler& tasks, arena& memory,
+                       const siphash_key& secret)
+    : timers_(timers), tasks_(tasks), memory_(memory), secret_(secret) {}
 
 dial_stage::~dial_stage() = default;
 

@@ -6,6 +6,7 @@
 #include "dataplane/stream/dialer.hh"
 #include "dataplane/stream/filter_stage.hh"
 #include "dataplane/stream/filter_table.hh"
+#include "dataplane/stream/scheduler.hh"
 #include "dataplane/upgrade/upgrade.hh"
 #include "dataplane/websocket/compression.hh"
 
@@ -23,7 +24,7 @@ class dialled_connection;
 class dial_stage final : public stream::filter_stage, private stream::dial_user {
  public:
   /// All references outlive this object. `secret`: for keys and masks.
-  dial_stage(timer_wheel&, arena&, const siphash_key& secret);
+  dial_stage(timer_wheel&, stream::scheduler&, arena&, const siphash_key& secret);
   ~dial_stage() override;
 
   /// returns: the user to give to the dialer, or to TLS, so that `inside` gets the connection after
@@ -54,6 +55,7 @@ class dial_stage final : public stream::filter_stage, private stream::dial_user 
   [[nodiscard]] std::uint64_t draw() noexcept;
 
   timer_wheel& timers_;
+  stream::scheduler& tasks_;
   arena& memory_;
   siphash_key secret_;
   std::uint64_t draws_ = 0;

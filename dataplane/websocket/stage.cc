@@ -7,11 +7,12 @@
 
 namespace wirebird::websocket {
 
-stage::stage(options given, stream::acceptor& inside, timer_wheel& timers, arena& memory,
-             stream::refusal_sink& refusals)
+stage::stage(options given, stream::acceptor& inside, timer_wheel& timers, stream::scheduler& tasks,
+             arena& memory, stream::refusal_sink& refusals)
     : options_(std::move(given)),
       inside_(inside),
       timers_(timers),
+      tasks_(tasks),
       memory_(memory),
       refusals_(refusals),
       strangers_(memory.limit_bytes() / arena_bytes_per_unfinished),

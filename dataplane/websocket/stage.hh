@@ -4,6 +4,7 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/stream/filter_stage.hh"
 #include "dataplane/stream/filter_table.hh"
+#include "dataplane/stream/scheduler.hh"
 #include "dataplane/upgrade/upgrade.hh"
 #include "dataplane/websocket/compression.hh"
 #include "dataplane/websocket/counters.hh"
@@ -27,7 +28,8 @@ struct options {
 class stage final : public stream::filter_stage {
  public:
   /// All references outlive this object.
-  stage(options, stream::acceptor& inside, timer_wheel&, arena&, stream::refusal_sink&);
+  stage(options, stream::acceptor& inside, timer_wheel&, stream::scheduler&, arena&,
+        stream::refusal_sink&);
   ~stage() override;
 
   [[nodiscard]] stream::handler* on_accepted(stream::connection&, instant now) override;
@@ -45,6 +47,7 @@ class stage final : public stream::filter_stage {
   options options_;
   stream::acceptor& inside_;
   timer_wheel& timers_;
+  stream::scheduler& tasks_;
   arena& memory_;
   stream::refusal_sink& refusals_;
   counters counts_;

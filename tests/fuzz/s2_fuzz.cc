@@ -32,7 +32,8 @@ void check_round_trip(s2::level effort, byte_view text) {
 auto heard(std::string_view bytes, std::size_t piece, std::size_t appetite) {
   static arena memory(8 * 1024 * 1024);
   static timer_wheel timers(instant{});
-  static s2::stage filters(memory, timers, [] { return false; });
+  static sim::scheduler tasks;
+  static s2::stage filters(memory, timers, tasks, [] { return false; });
   check(memory.used_bytes() == 0, "the run before has left a block");
   sim::upper_end session;
   sim::lower_end wire(memory);
@@ -40,7 +41,7 @@ auto heard(std::string_view bytes, std::size_t piece, std::size_t appetite) {
   session.appetite = appetite;
   for (std::size_t at = 0; at < bytes.size() && !wire.is_closed; at += piece) {
     wire.receive(bytes.substr(at, piece));
-    for (wire.poll(timers, {}); session.appetite == 0; wire.poll(timers, {}))
+    for (wire.poll(timers, tasks, {}); session.appetite == 0; wire.poll(timers, tasks, {}))
       session.resume(appetite + session.received.size());
   }
   wire.end();

@@ -16,18 +16,19 @@ auto heard(bool is_upgraded, std::string_view bytes, std::size_t piece, std::siz
   static arena memory(8 * 1024 * 1024);
   check(memory.used_bytes() == 0, "the run before has left a block");
   timer_wheel timers(instant{});
+  sim::scheduler tasks;
   sim::upper_end session;
   websocket::options rules;
   rules.handshake.compression = rules.handshake.same_origin = true;
   rules.handshake.cookie_names.token = "t";
-  websocket::stage stage(rules, session, timers, memory, session);
+  websocket::stage stage(rules, session, timers, tasks, memory, session);
   sim::lower_end wire(memory);
   wire.set_handler(*stage.on_accepted(wire, {}));
   if (is_upgraded) wire.receive(sim::upgrade_request);
   session.appetite = appetite;
   for (std::size_t at = 0; at < bytes.size() && !wire.is_closed; at += piece) {
     wire.receive(bytes.substr(at, piece));
-    for (wire.poll(timers, {}); session.appetite == 0; wire.poll(timers, {}))
+    for (wire.poll(timers, tasks, {}); session.appetite == 0; wire.poll(timers, tasks, {}))
       session.resume(appetite + session.received.size());
     wire.take();
   }

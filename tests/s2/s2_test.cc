@@ -19,7 +19,7 @@ struct filtered {
 
   void receive(std::string_view bytes) {
     wire.receive(bytes);
-    wire.poll(timers, {});
+    wire.poll(timers, tasks, {});
   }
   std::string encode(level effort, std::string_view text) {
     filter.set_level(effort);
@@ -31,10 +31,11 @@ struct filtered {
 
   arena memory{8 * 1024 * 1024};
   timer_wheel timers{instant{}};
+  sim::scheduler tasks;
   bool is_heap_full = false;
   sim::lower_end wire{memory};
   sim::upper_end session;
-  stage filters{memory, timers, [this] { return is_heap_full; }};
+  stage filters{memory, timers, tasks, [this] { return is_heap_full; }};
   connection& filter = filters.insert(wire, session);
 };
 
@@ -100,7 +101,7 @@ TEST(s2, the_end_of_the_stream_waits_for_a_paused_session) {
   EXPECT_FALSE(one.session.has_end_of_stream);
   EXPECT_LT(one.memory.used_bytes(), 100'000U);
   one.session.resume(SIZE_MAX);
-  one.wire.poll(one.timers, {});
+  one.wire.poll(one.timers, one.tasks, {});
   EXPECT_TRUE(one.session.received == text);
   EXPECT_TRUE(one.session.has_end_of_stream);
 }
@@ -136,9 +137,9 @@ TEST(s2, output_waits_for_memory) {
   one.filter.flush({});
   EXPECT_EQ(one.wire.take(), "");
   all.clear();
-  one.wire.poll(one.timers, instant{} + 1s);
+  one.wire.poll(one.timers, one.tasks, instant{} + 1s);
   one.wire.receive(one.wire.take());
-  one.wire.poll(one.timers, instant{} + 1s);
+  one.wire.poll(one.timers, one.tasks, instant{} + 1s);
   EXPECT_EQ(one.session.received, "PING");
 }
 

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/stream/filter_stage.hh"
+#include "tests/sim/work_clock.hh"
 
 #include <algorithm>
 #include <cstddef>
@@ -31,14 +32,15 @@ class lower_end final : public stream::connection {
     is_fresh_ = true;
   }
   /// Runs iterations until nothing is due.
-  void poll(timer_wheel& timers, instant now) {
+  void poll(timer_wheel& timers, scheduler& tasks, instant now) {
     const auto reads = [this] { return !is_paused_ && !is_closed && !is_aborted; };
     do {
       if (reads() && std::exchange(is_fresh_, false) && !unread.empty())
         user().on_bytes(unread, now);
       if (reads() && std::exchange(has_fin, false)) user().on_end_of_stream(now);
       timers.advance(now);
-    } while (timers.next_deadline() <= now || (reads() && is_fresh_));
+      tasks.iterate(now);
+    } while (tasks.has_work() || timers.next_deadline() <= now || (reads() && is_fresh_));
   }
   /// The peer acknowledges flushed output. returns: that output.
   std::string take(std::size_t most = SIZE_MAX) {

@@ -42,13 +42,14 @@ class stacked_filters : public testing::Test {
     EXPECT_EQ(memory.used_bytes(), 0U);
     EXPECT_EQ(timers.armed(), 0U);
   }
-  void poll(duration since_start = {}) { wire.poll(timers, instant(since_start)); }
+  void poll(duration since_start = {}) { wire.poll(timers, tasks, instant(since_start)); }
 
   arena memory{16 * 1024 * 1024};
   timer_wheel timers{instant{}};
+  sim::scheduler tasks;
   sim::lower_end wire{memory};
-  copying_filter lower{wire, memory, timers};
-  copying_filter upper{lower, memory, timers};
+  copying_filter lower{wire, memory, timers, tasks};
+  copying_filter upper{lower, memory, timers, tasks};
   sim::upper_end session;
   std::string much;
 };

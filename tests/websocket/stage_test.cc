@@ -48,13 +48,14 @@ class websocket_stage : public testing::Test {
   }
   void feed(sim::lower_end& wire, std::string_view bytes) {
     wire.receive(bytes);
-    wire.poll(timers, {});
+    wire.poll(timers, tasks, {});
   }
 
   arena memory{2 * arena_bytes_per_unfinished};
   timer_wheel timers{instant{}};
+  sim::scheduler tasks;
   sim::upper_end session;
-  stage under_test{with_compression(), session, timers, memory, session};
+  stage under_test{with_compression(), session, timers, tasks, memory, session};
   std::list<sim::lower_end> wires;
 };
 
@@ -118,7 +119,7 @@ TEST_F(websocket_stage, client_waits_for_the_place_of_a_silent_one_and_not_of_a_
   sim::lower_end& waiting = open();
   feed(waiting, frame_of(0xc2, packed_hello));
   EXPECT_EQ(session.received, "HelloHello");
-  waiting.poll(timers, instant(unfinished_silence_max));
+  waiting.poll(timers, tasks, instant(unfinished_silence_max));
   EXPECT_EQ(session.received, "HelloHelloHello");
   EXPECT_TRUE(silent.is_closed);
   EXPECT_FALSE(paused.is_closed);
@@ -143,10 +144,10 @@ TEST_F(websocket_stage, compressed_message_waits_for_memory) {
   wire.receive(frame_of(0xc2, packed_hello));
   slice_queue all = sim::take_all(memory);
   all.consume(1);  // for decoded input, and none for the inflater
-  wire.poll(timers, {});
+  wire.poll(timers, tasks, {});
   EXPECT_EQ(session.received, "");
   all.clear();
-  wire.poll(timers, instant(std::chrono::seconds(1)));
+  wire.poll(timers, tasks, instant(std::chrono::seconds(1)));
   EXPECT_EQ(session.received, "Hello");
 }
 
@@ -154,7 +155,7 @@ TEST_F(websocket_stage, request_has_a_time_limit_and_tls_is_refused_at_once) {
   EXPECT_TRUE(open("\x16\x03\x01").is_closed);
   const sim::lower_end& upgraded = open();
   sim::lower_end& late = open("GET");
-  late.poll(timers, instant(usual_handshake_timeout));
+  late.poll(timers, tasks, instant(usual_handshake_timeout));
   EXPECT_TRUE(late.is_closed);
   EXPECT_FALSE(upgraded.is_closed);
   EXPECT_EQ(under_test.counts().handshake_timeouts.value(), 1U);

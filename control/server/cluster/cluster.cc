@@ -56,8 +56,8 @@ std::string cluster::open(const config::options& options, transport& connections
     why_not = serve(protocol::link_kind::leaf, leaf_policy_, connections, options.leaf.host,
                     options.leaf.port);
     for (worker::worker* const each : workers) {
-      auto stage =
-          std::make_unique<websocket::dial_stage>(each->timers, each->memory, each->secret);
+      auto stage = std::make_unique<websocket::dial_stage>(each->timers, each->tasks, each->memory,
+                                                           each->secret);
       each->routes->upgrade_by(*stage);
       each->listeners.keep(std::move(stage));
       auto tunnels = std::make_unique<proxy::tunnel_stage>(each->timers);

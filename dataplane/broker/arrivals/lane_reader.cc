@@ -74,7 +74,7 @@ crossing::worker_set lane_reader::take_turn(instant now) {
 void lane_reader::report_congestion(crossing::worker_set lanes) noexcept {
   for (const unsigned worker : lanes) {
     worker_link& from = lanes_[worker];
-    const unsigned congestion = from.is_stalled || !merge_.empty()
+    const unsigned congestion = from.is_stalled || !merge_.empty() || flow_.flushes.is_behind()
                                     ? std::min(from.congestion + 1, congestion_max)
                                     : std::max(from.congestion, 1U) - 1;
     if (std::exchange(from.congestion, congestion) != congestion)

@@ -38,7 +38,7 @@ links::~links() = default;
 s2::stage& links::compression() {
   // Clients can fill the heap up to its limit, and that must not close links.
   if (compression_ == nullptr)
-    compression_ = std::make_unique<s2::stage>(state_.memory, state_.timers,
+    compression_ = std::make_unique<s2::stage>(state_.memory, state_.timers, state_.tasks,
                                                [this] { return state_.heap.is_overfull(); });
   return *compression_;
 }

@@ -62,10 +62,9 @@ bool fanout::take_turn(cursor& at, publication& message, destinations& to, insta
     if (at.done < at.steps && yields(message)) return false;
   }
   if (!to.empty() && !hand_over(at, message, to)) return false;
-  if (at.steps <= narrow_steps || at.waits != waiter::connection || message.from.link != nullptr ||
-      !flow_.flushes.is_behind())
+  if (at.steps <= narrow_steps || at.waits != waiter::connection || !flow_.flushes.is_behind())
     return true;
-  // Sharing a text is far cheaper than sending it, so the client waits for the flushes.
+  // Sharing a text is far cheaper than sending it, so the publisher waits for the flushes.
   const auto bytes =
       static_cast<duration::rep>(at.steps * message.item.count * message.item.body_bytes);
   return now - message.received >= bytes * stream::policy::wide_pause_per_byte ||
