@@ -119,7 +119,9 @@ class Generator:
             'Leaf Proxy': [{'url': first['url'], 'username': 'u', 'password': 'p'},
                            {'url': first['url']}],
             'Cluster Options': [{'name': 'u', 'port': 7011}],
-            'Gateway Options': [{'name': 'u', 'port': 7012}], 'Leaf Node Options': [{'port': 7013}],
+            # Without a port, these two blocks are accepted in spite of their errors.
+            'Gateway Options': [{'name': 'u', 'port': 7012}, {}],
+            'Leaf Node Options': [{'port': 7013}, {}],
             'WebSocket Options': [{'port': 7014, 'no_tls': True}],
             'Service Options': [{'catalogue': True}], 'Unix Socket Options': [{'path': 'socket'}],
             'Dataplane Options': [{}, {'nic': first['nic'], 'ip': first['ip']}],

@@ -19,6 +19,7 @@ struct tls_draft {
   tls_block made;
   tls_use use{};
   tls_block::key_pair single{};
+  bool prints_single = false;
   bool is_insecure = false;
   bool allows_weak_suites = true;  ///< as nats-server 2.9 does
   std::string weak_suites{};
@@ -204,6 +205,19 @@ void read_first(reading& to, const entry& one, duration& delay) {
     to.error(one.content.where, name + "'s value " + quoted(word) + " is invalid");
 }
 
+template <auto File>
+void read_single_file(reading& to, const entry& one, tls_draft& into) {
+  read_path(to, one, into.single.*File);
+}
+
+template <auto File>
+std::optional<value> single_file_value(const tls_draft& of) {
+  return of.prints_single ? as_value(of.single.*File) : std::nullopt;
+}
+
+template <auto File>
+constexpr custom<read_single_file<File>, single_file_value<File>> as_single_file("path");
+
 value known_urls_value(const tls_draft& of) {
   return {of.made.checks_known_urls};
 }
@@ -222,12 +236,11 @@ std::optional<value> first_value(duration delay) {
 }
 
 constexpr auto tls_block_rows = rows_for<tls_draft, &tls_draft::made>({
-    {"cert_file", read_by<read_path, &tls_draft::single, &key_pair::cert_file>("path"),
+    {"cert_file", as_single_file<&key_pair::cert_file>,
      "PEM file with the server's certificate, then its issuers; optional for clients with "
-     "allow_non_tls",
-     omit_default},
-    {"key_file", read_by<read_path, &tls_draft::single, &key_pair::key_file>("path"),
-     "PEM file with its private key, without a passphrase", omit_default},
+     "allow_non_tls"},
+    {"key_file", as_single_file<&key_pair::key_file>,
+     "PEM file with its private key, without a passphrase"},
     {"certs certificates",
      custom<read_pairs, &key_pair_fields, &tls_block::certificates>("list of blocks"),
      "Several certificates; the name that a client asks for (SNI) chooses one", omit_default},
@@ -302,8 +315,8 @@ std::optional<tls_block> read_tls_block(reading& to, const entry& one, tls_use u
 std::optional<value> tls_value(const std::optional<tls_block>& block) {
   if (!block) return std::nullopt;
   tls_draft draft{.made = *block, .is_insecure = !block->rules.verifies_servers};
-  if (block->certificates.size() == 1)
-    draft.single = std::exchange(draft.made.certificates, {}).front();
+  draft.prints_single = block->certificates.size() == 1;
+  if (draft.prints_single) draft.single = std::exchange(draft.made.certificates, {}).front();
   return tls_fields.print(draft);
 }
 

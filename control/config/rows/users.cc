@@ -90,6 +90,14 @@ std::optional<value> connection_kinds_value(std::uint8_t mask) {
   return as_value(kinds);
 }
 
+void read_user_name(reading& to, const entry& one, user& into) {
+  read_text(to, one, into.name);
+}
+
+std::optional<value> user_name_value(const user& of) {
+  return of.key ? std::nullopt : as_value(of.name);
+}
+
 void read_user_password(reading& to, const entry& one, user& into) {
   read_secret(to, one, into.password);
 }
@@ -99,7 +107,8 @@ std::optional<value> user_password_value(const user& of) {
 }
 
 constexpr auto user_rows = rows_for<user_draft, &user_draft::made>({
-    {"user username", as_text<&user::name>, "Name of the user", omit_default},
+    {"user username", custom<read_user_name, user_name_value, &user_draft::made>("text"),
+     "Name of the user"},
     {"nkey", as_text<&user_draft::nkey>, "Public key of the user, in place of name and password",
      omit_default},
     {"password pass", custom<read_user_password, user_password_value, &user_draft::made>("text"),
@@ -139,8 +148,7 @@ std::vector<user> read_users(reading& to, const entry& one) {
 }
 
 value user_value(const user& one, std::size_t number) {
-  user_draft draft{one, ""};
-  if (one.key) draft.nkey.swap(draft.made.name);
+  const user_draft draft{one, one.key ? one.name : ""};
   return with_numbered_secrets(user_fields.print(draft), number - 1);
 }
 
