@@ -15,8 +15,8 @@ namespace wirebird::broker {
 
 /// What the workers know of each other in lame duck mode.
 struct lame_duck_workers {
-  std::atomic<std::size_t> with_ending_input{0};  ///< they still publish for closing clients
-  std::atomic<std::size_t> drained{0};            ///< they have nothing more for the links
+  std::atomic<std::size_t> without_ending_input{0};  ///< they publish for no closing client
+  std::atomic<std::size_t> drained{0};               ///< they have nothing more for the links
 };
 
 /// Numbers the connections of all workers, and counts the clients that are open. Called on any

@@ -22,6 +22,8 @@ constexpr duration quiet_time = 50ms;
 constexpr duration pause_wait_max = 500ms;
 /// A link that takes no output for so long is not expected to confirm it.
 constexpr duration receipt_wait_max = 5s;
+/// A transport learns of the end of a connection only when it polls, as it does between searches.
+constexpr std::uint64_t empty_searches_min = 2;
 
 /// Looks at the first few subscriptions only.
 bool has_inbox(client_session& client) {
@@ -90,7 +92,7 @@ void lame_duck::step(instant now) {
   // A handshake that was under way may have brought another client.
   if (waiting_.empty() && due_.empty() && state_.open > 0) list_clients();
   give_turns(now);
-  watch_ending_input(now);
+  watch_ending_input();
   close_quiet_clients(now);
   std::atomic<std::size_t>& drained = state_.ids.lame_duck().drained;
   if (stage_ == stage::clients) {
@@ -131,29 +133,26 @@ void lame_duck::give_turns(instant now) {
   }
 }
 
-void lame_duck::watch_ending_input(instant now) {
+void lame_duck::watch_ending_input() {
   bool is_ending = find(ending_client_) != nullptr;
   to_watch_ = std::min(to_watch_, sessions_.size());  // see broker::places()
   for (std::size_t i = 0; i < clients_per_step && to_watch_ > 0 && !is_ending; ++i) {
     const client_session& next = *sessions_[--to_watch_];
-    const bool may_have_input = now < next.last_input() + quiet_time ||
-                                next.is_paused_for(pause_reason::subscriber) ||
-                                next.is_paused_for(pause_reason::rate);
-    is_ending = next.is_open() && may_have_input && next.has_peer_ended();
+    is_ending = next.is_open() && next.has_peer_ended();
     if (is_ending) ending_client_ = next.id();
   }
   if (is_ending || to_watch_ == 0) {
-    is_search_complete_ = !is_ending;
+    empty_searches_ = is_ending ? 0 : empty_searches_ + 1;
     to_watch_ = sessions_.size();
   }
   is_ending = is_ending || state_.input_drains > 0;
   if (is_ending)
     ending_mark_ = 0;
   else if (has_ending_input_)
-    is_ending = !is_search_complete_ || !is_passed_on(ending_mark_);
+    is_ending = empty_searches_ < empty_searches_min || !is_passed_on(ending_mark_);
   if (std::exchange(has_ending_input_, is_ending) == is_ending) return;
-  std::atomic<std::size_t>& workers = state_.ids.lame_duck().with_ending_input;
-  is_ending ? ++workers : --workers;
+  std::atomic<std::size_t>& workers = state_.ids.lame_duck().without_ending_input;
+  is_ending ? --workers : ++workers;
 }
 
 void lame_duck::close_quiet_clients(instant now) {
@@ -174,7 +173,7 @@ void lame_duck::close_quiet_clients(instant now) {
 bool lame_duck::try_to_close(client_session& client, instant& since, instant now) {
   if (since == never) return false;
   const bool awaits_input = client.subscribed().size() > 0 && !client.is_peer_gone() &&
-                            state_.ids.lame_duck().with_ending_input > 0;
+                            state_.ids.lame_duck().without_ending_input < state_.peers.workers();
   const bool is_needed =
       awaits_input || handover_.needs_client(client.id(), now) || client.has_peer_ended();
   if (is_needed) since = now;

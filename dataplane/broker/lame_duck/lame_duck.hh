@@ -49,7 +49,7 @@ class lame_duck final : public timer {
   [[nodiscard]] client_session* find(std::uint64_t id) const noexcept;
   void give_turns(instant now);
   /// Finds the clients whose last input is being processed, and tells the other workers.
-  void watch_ending_input(instant now);
+  void watch_ending_input();
   void close_quiet_clients(instant now);
   /// returns: whether the client is closed, or will be after its input.
   [[nodiscard]] bool try_to_close(client_session&, instant& since, instant now);
@@ -73,10 +73,10 @@ class lame_duck final : public timer {
   std::vector<std::uint64_t> waiting_;  ///< client ids; the last has the next turn
   std::size_t not_handed_over_ = 0;     ///< at the front of `waiting_`
   std::deque<due_client> due_;
-  std::size_t to_watch_ = 0;         ///< one past the next place in `sessions_`
-  std::uint64_t ending_client_ = 0;  ///< one whose end lies behind unread input
-  bool is_search_complete_ = false;  ///< all sessions were checked after the last such client
-  bool has_ending_input_ = false;
+  std::size_t to_watch_ = 0;          ///< one past the next place in `sessions_`
+  std::uint64_t ending_client_ = 0;   ///< one whose end lies behind unread input
+  std::uint64_t empty_searches_ = 0;  ///< of all sessions, after the last such client
+  bool has_ending_input_ = true;      ///< assumed until the searches show otherwise
   std::uint64_t ending_mark_ = 0, final_mark_ = 0;
   instant receipts_requested_at_{};
   std::size_t missing_receipts_ = 0;

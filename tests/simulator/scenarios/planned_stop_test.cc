@@ -169,6 +169,20 @@ TEST(planned_stop, the_route_stays_until_its_peer_has_the_last_input) {
   EXPECT_EQ(sim.count("lame_duck_timeouts"), 0U);
 }
 
+TEST(planned_stop, a_subscriber_waits_for_a_worker_that_begins_late) {
+  simulation sim(1, {{.workers = 2}});
+  nats_client& reader = sim.connect(0, {.worker = 0});
+  nats_client& writer = sim.connect(0, {.worker = 1});
+  reader.subscribe("news");
+  sim.settle();
+  sim[0].freeze_worker(1, 300ms);
+  writer.publish("news");
+  writer.close();
+  sim[0].enter_lame_duck(10ms, length);
+  finish_stop(sim);
+  EXPECT_EQ(reader.received, 1U);
+}
+
 TEST(planned_stop, the_deadline_cuts_off_a_busy_member) {
   simulation sim(1, {{}, {}});
   add_members(sim, 0, 1);
