@@ -65,12 +65,10 @@ void connect_options::add_to(command_line& line) {
 void connect_options::add_monitoring_to(command_line& line) {
   line.begin_group("HTTPS monitoring options");
   add_shared(line);
-  line.add("user", value_of(given_.login.user, "NAME"),
-           "user of monitor_authorization, also with HTTP");
-  line.add("password", value_of(given_.login.password, "TEXT"),
-           "the user's password ($WIREBIRD_MONITOR_LOGIN=USER:PASSWORD)");
-  line.add("token", value_of(given_.login.token, "TEXT"),
-           "token of monitor_authorization ($WIREBIRD_MONITOR_LOGIN)");
+  // Not --user, with which `lb` names the account of the load balancer.
+  line.add("login", value_of(given_.login.user, "LOGIN"),
+           "USER:PASSWORD or the token of monitor_authorization, also with HTTP "
+           "($WIREBIRD_MONITOR_LOGIN)");
 }
 
 void connect_options::add_shared(command_line& line) {
@@ -156,10 +154,10 @@ std::string without_login(std::string url) {
 }
 
 std::string monitor_status(unsigned status) {
-  const char* const cause =
-      status == 401   ? " (the login is missing or wrong: use --user and --password, or --token)"
-      : status == 429 ? " (too many failed logins from this address)"
-                      : "";
+  const char* const cause = status == 401   ? " (the login is missing or wrong: set "
+                                              "WIREBIRD_MONITOR_LOGIN to USER:PASSWORD or the token)"
+                            : status == 429 ? " (too many failed logins from this address)"
+                                            : "";
   return "status " + std::to_string(status) + cause;
 }
 

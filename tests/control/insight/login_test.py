@@ -139,13 +139,13 @@ def test_the_commands_log_in():
         return subprocess.run([WIREBIRD, *words], capture_output=True, text=True,
                               env=os.environ | environment, timeout=120)
     render = 'lb', 'render', 'haproxy', '-s'
-    assert 'locked' in run(*render, address, '--user', 'ann', '--password', PASSWORD).stdout
+    assert 'locked' in run(*render, address, '--login', 'ann:' + PASSWORD).stdout
     assert 'locked' in run(*render, address, WIREBIRD_MONITOR_LOGIN=TOKEN).stdout
     assert 'locked' in run('top', '--count', '1', '-s', f'http://bob:U%2AU@{address}').stdout
     assert 'status 401' not in run('services', '-m', address, '--token', TOKEN).stderr
     assert 'status 401' in run('services', '-m', address, NATS_TOKEN=TOKEN).stderr
     refused = run(*render, f'ann:mistyped@{address}').stderr
-    assert '--password' in refused and 'mistyped' not in refused, refused
+    assert 'WIREBIRD_MONITOR_LOGIN' in refused and 'mistyped' not in refused, refused
 
     file, bundle = harness.folder() / 'server.conf', harness.folder() / 'bundle.tar.gz'
     file.write_text(LOGINS + f'http: "{address}"')
