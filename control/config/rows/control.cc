@@ -44,8 +44,7 @@ constexpr auto control_rows = rows_for<options, &options::control>({
      "Networks that may use monitoring, e.g. 10.0.0.0/8,127.0.0.1 (default: all)", applied,
      omit_default, with_flag("monitor_allow", "networks")},
     {"monitor_authorization",
-     custom<read_monitor_logins, monitor_logins_value, &control_plane::logins>(
-         "block: see Monitoring Login"),
+     custom<read_monitor_logins, monitor_logins_value, &control_plane::logins>("block"),
      "Users and a token, one of which monitoring requires (default: no login)",
      judged_by(compare_monitor_logins, "changes"), monitor_login_fields},
     {"capture_dir", as_text<&control_plane::capture_dir>,

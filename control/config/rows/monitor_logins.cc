@@ -41,7 +41,7 @@ constexpr auto monitor_login_rows = rows_for<monitor_login_draft, &monitor_login
      "Password of that user, or its bcrypt hash"},
     {"users",
      custom<read_monitor_users, &monitor_user_fields, &monitor_login_draft::users>(
-         "list of blocks: see Monitoring User"),
+         "list of blocks"),
      "Several users", omit_default},
     {"token", custom<read_secret, monitor_secret_value, &monitor_login_draft::token>("text"),
      "Bearer token, or its bcrypt hash", omit_default},
