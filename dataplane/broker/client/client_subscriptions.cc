@@ -49,6 +49,8 @@ void client_subscriptions::add(subscriber& owner, const protocol::subscribe_op& 
   subscription& made = subscription::make(op.sid);
   made.owner = &owner;
   made.filtered = filtered;
+  // In lame duck mode a new member begins on standby; queue_handover activates it if necessary.
+  if (!op.queue.empty() && state_.identity->ldm) made.weight = 0;
   // As for a shadow, a maximum keeps it off the paths that write MSG without a check.
   if (owner.terms().is_mqtt) made.max = UINT32_MAX;
   by_sid_.insert(hash, made);

@@ -35,6 +35,7 @@ void stream_shadows::update(subscription& original, std::span<const stream_sourc
     // No message can have a longer subject, and a peer would close the route for such a line.
     if (exported.empty() || exported.size() + queue.size() > control_line_bytes_max) continue;
     subscription& made = make_shadow({&original, source.rule.get()});
+    made.weight = original.weight;
     interest_.add(made, table_subject(exported, source.exporter, key), queue);
     after.push_back({&made, source,
                      sizeof(shadow) + subscription_bytes(exported, queue, made.text(), workers_)});

@@ -175,7 +175,7 @@ bool lame_duck::try_to_close(client_session& client, instant& since, instant now
   const bool awaits_input = client.subscribed().size() > 0 && !client.is_peer_gone() &&
                             state_.ids.lame_duck().without_ending_input < state_.peers.workers();
   const bool is_needed =
-      awaits_input || handover_.needs_client(client.id(), now) || client.has_peer_ended();
+      awaits_input || handover_.needs_client(client, now) || client.has_peer_ended();
   if (is_needed) since = now;
   if (is_needed || !is_quiet(client, now - since, now)) {
     // The input of a client that waits for a subscriber must pass before the others are closed.
@@ -200,7 +200,7 @@ bool lame_duck::try_to_close(client_session& client, instant& since, instant now
 bool lame_duck::is_quiet(client_session& client, duration waited, instant now) const {
   const duration silence = now - client.last_activity();
   if (silence < quiet_time && waited < pause_wait_max) return false;
-  if (silence < grace_ && client.subscribed().size() > 0) {
+  if (silence < grace_) {
     const bool is_member = handover_.is_serving(client.id());
     const bool has_published = client.published_bytes() > 0 && now - client.last_input() < grace_;
     const bool has_last_word = client.last_input() > client.last_delivery();

@@ -66,11 +66,15 @@ void queue_handover::add_server(duration grace, instant now) {
   if (!is_armed()) state_.timers.arm(*this, now);
 }
 
-bool queue_handover::needs_client(std::uint64_t id, instant now) const noexcept {
+bool queue_handover::needs_client(const subscriber& owner, instant now) const noexcept {
   if (walk_ == first_walk) return true;
-  const auto found = clients_.find(id);
-  return found != clients_.end() &&
-         (is_recent(found->second.needed_walk) || now < found->second.busy_until);
+  const auto found = clients_.find(owner.id());
+  if (found == clients_.end()) return false;
+  const client& known = found->second;
+  // A member may have ended with its last request, which no walk has counted then.
+  const instant ended_at = is_recent(known.seen_walk) ? known.active_at : known.member_at;
+  return is_recent(known.needed_walk) || now < known.busy_until ||
+         now < std::min(owner.last_delivery(), ended_at + withdrawal_time) + grace_;
 }
 
 bool queue_handover::needs_leaf_nodes(instant now) const noexcept {
@@ -150,7 +154,8 @@ void queue_handover::review(const queue_group& group, instant now) {
   const auto remotes = group.remotes.items();
   work_ += group.members.size() + remotes.size();
   const bool has_leaves = is_server_leaving_ && std::ranges::any_of(remotes, is_leaf_member_here);
-  if (group.members.empty() && !has_leaves) return;
+  // A client that subscribes anew for each request must not restart the delay.
+  if (group.members.empty() && !is_server_leaving_) return;
   const successor found = find_successor(group);
   // Of two servers that stop together without knowing it, one must withdraw first. The hash is
   // the same on all workers, and differs between servers.
@@ -188,6 +193,7 @@ void queue_handover::review_clients(const queue_group& group, const group_state&
     if (is_standby && !member->is_standby())
       owner.busy_until = std::max(owner.busy_until, now + withdrawal_time);
     state_.interest.set_standby(*member, is_standby);
+    if (has_successor || is_shared) owner.member_at = now;
     if (is_standby) {
       if (spare > 0) --spare;
       ++standby_in_walk_;
@@ -195,6 +201,7 @@ void queue_handover::review_clients(const queue_group& group, const group_state&
       continue;
     }
     owner.serving_walk = walk_;
+    if (has_successor || is_shared) owner.active_at = now;
     if (has_successor || is_shared || now < known.expects_successor_until)
       owner.needed_walk = walk_;
   }

@@ -33,7 +33,7 @@ class queue_handover final : public timer {
   void add_client(std::uint64_t id) { clients_[id].is_leaving = true; }
 
   /// Whether closing the client now could lose a request that waiting would save.
-  [[nodiscard]] bool needs_client(std::uint64_t id, instant now) const noexcept;
+  [[nodiscard]] bool needs_client(const subscriber&, instant now) const noexcept;
   /// The same for the connections of leaf nodes.
   [[nodiscard]] bool needs_leaf_nodes(instant now) const noexcept;
   /// Whether the client has an active queue member.
@@ -50,6 +50,8 @@ class queue_handover final : public timer {
     bool is_leaving = false;
     instant moves_until{};
     instant busy_until{};
+    instant member_at = instant::min();  ///< when it last had a member that others could replace
+    instant active_at = instant::min();  ///< the same for an active member
     std::uint64_t seen_walk = 0;
     std::uint64_t needed_walk = 0;
     std::uint64_t serving_walk = 0;

@@ -86,8 +86,10 @@ void subscriptions::add(subscription& added, std::string_view subject, std::stri
   if (!added.is_shadow) counts_.subscriptions_added.add();
   const std::uint32_t filtered = added.filtered ? 1 : 0;
   filtered_beside(added) += filtered;
+  const std::uint32_t standby = added.is_standby() ? 1 : 0;
+  if (added.is_standby()) ++added.group->standby;
   const counted after = count_beside(added);
-  tell(added, {after.all - 1, after.filtered - filtered, after.standby}, after);
+  tell(added, {after.all - 1, after.filtered - filtered, after.standby - standby}, after);
 }
 
 void subscriptions::retire(subscription& removed) {
@@ -120,7 +122,8 @@ void subscriptions::set_standby(subscription& member, bool is_standby) {
 /// Tells other workers and the cluster if the interest in this subject, or group, has changed for
 /// them.
 void subscriptions::tell(const subscription& one, const counted& before, const counted& after) {
-  const bool has_other_count = after.active() != before.active() || after.all == 0;
+  const bool has_other_count =
+      after.active() != before.active() || after.all == 0 || before.all == 0;
   if (cluster_ != nullptr && has_other_count) tell_cluster(one, before, after);
   if (others_ == nullptr) return;
   if (one.group != nullptr) {

@@ -140,6 +140,28 @@ TEST(planned_stop, a_member_on_standby_serves_without_a_gap_when_the_other_leave
   finish_stop(sim);
 }
 
+TEST(planned_stop, a_member_that_subscribes_for_each_job_finishes_the_last) {
+  simulation sim(1, {{}, {}});
+  nats_client& member = *add_members(sim, 0, 1, 800ms).front();
+  add_members(sim, 1, 1);
+  member.on_message = [&](const delivery& job) {
+    member.unsubscribe(job.to);
+    sim.script.after(801ms, [&] { member.serve("work", "workers", 800ms); });
+  };
+  sim.settle();
+  nats_client& requester = sim.connect(1);
+  sim.script.after(400ms, [&] {
+    sim.script.every(1ms, [&] {
+      requester.request("work");
+      return true;
+    });
+  });
+  sim[0].enter_lame_duck(grace, length);
+  finish_stop(sim);
+  EXPECT_EQ(member.received, 1U);
+  EXPECT_EQ(unanswered(sim), 0);
+}
+
 TEST(planned_stop, a_plain_service_is_closed_after_its_answer) {
   simulation sim(1, {{}, {}});
   sim.connect(0).serve("work", "", 400ms);
