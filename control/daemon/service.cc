@@ -282,6 +282,11 @@ void service::serve_at(int listener, std::size_t connections_max) {
 }
 
 void service::on_request(const request& asked, http_server::respond respond) {
+  if (const auto now = guess_limit::clock::now();
+      asked.login == login_state::throttled && now >= next_login_warning_) {
+    next_login_warning_ = now + std::chrono::seconds(10);
+    log_.write("too many failed monitoring logins from " + std::string(asked.address));
+  }
   if (names_order(asked.target)) {
     operators_->on_request(asked, std::move(respond));
     return;

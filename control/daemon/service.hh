@@ -88,6 +88,7 @@ class service {
   std::vector<std::unique_ptr<http_server>> servers_;
   event_list events_;
   own_log log_;
+  guess_limit::clock::time_point next_login_warning_{};
   std::uint64_t load_ns_ = 0;  ///< the load time of the last configuration that was seen
   int exit_code_ = 0;
 };

@@ -76,6 +76,7 @@ def test_guesses_lock_out_only_their_own_address():
         return get(server, '/varz', ANN, '127.0.0.2').status == 429
     assert not is_right_password_refused()
     wait_for('the limit', is_right_password_refused)
+    server.wait_for_line('too many failed monitoring logins from 127.0.0.2')
     expect(get(server, '/healthz', ANN, '127.0.0.2').status, 200)
     expect(get(server, '/varz', ANN).status, 200)
     expect(get(server, '/varz', ANN, '127.0.0.9').status, 403)
