@@ -48,8 +48,9 @@ std::uint32_t arena::bytes_of(std::size_t size_class) noexcept {
 }
 
 std::uint32_t arena::all_blocks(std::size_t size_class) noexcept {
-  const auto count = page_bytes / bytes_of(size_class);
-  return static_cast<std::uint32_t>((std::uint64_t{1} << count) - 1);
+  static_assert(page_bytes / block_bytes_min == 32);
+  static constexpr std::array<std::uint32_t, 6> masks{0xffff'ffff, 0xffff, 0xff, 0xf, 0x3, 0x1};
+  return masks[size_class];
 }
 
 mutable_bytes arena::prefer_front(std::size_t bytes) noexcept {

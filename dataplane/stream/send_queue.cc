@@ -32,14 +32,15 @@ mutable_bytes send_queue::open_block(std::uint32_t size, std::uint32_t expected)
 
 void send_queue::begin_entry(std::uint32_t size) {
   if (size == 0) return;
+  if (own_blocks_.empty() || own_blocks_.back().block != open_.owner()) {
+    own_blocks_.push_back({open_.owner(), 1});
+    pinned_bytes_ += open_.footprint();
+  } else {
+    ++own_blocks_.back().entries;
+  }
   slice piece = open_;
   piece.extend(open_used_ + size);
   piece.remove_prefix(open_used_);
-  if (own_blocks_.empty() || own_blocks_.back().block != open_.owner()) {
-    own_blocks_.push_back({open_.owner()});
-    pinned_bytes_ += piece.footprint();
-  }
-  ++own_blocks_.back().entries;
   entries_.push_back(std::move(piece));
   open_used_ += size;
   bytes_ += size;

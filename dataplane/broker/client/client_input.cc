@@ -9,7 +9,7 @@
 
 namespace wirebird::broker {
 
-void client_session::on_bytes(slice_queue& unread, instant now) {
+[[gnu::flatten]] void client_session::on_bytes(slice_queue& unread, instant now) {
   const session_traffic before = traffic_;
   while (!unread.empty() && may_read() && state_.arrivals.admit(*this, unread.size(), now)) {
     const slice& piece = unread.front();
@@ -64,7 +64,8 @@ inline void client_input::parse(client_session& owner, const slice& piece, std::
   }
 }
 
-bool client_input::take_event(client_session& owner, protocol::event found, instant now) {
+[[gnu::noinline]] bool client_input::take_event(client_session& owner, protocol::event found,
+                                                instant now) {
   const protocol::parser& parser = input_.parser();
   if (owner.state_.rules.trace) [[unlikely]]
     trace_input(owner, parser, found);
@@ -98,8 +99,8 @@ void client_input::begin_message(client_session& owner, instant now) {
   if (owner.may_begin_message(op, now)) input_.begin_message(owner, op);
 }
 
-bool client_input::gather(client_session& owner, const slice& piece, std::string_view& input,
-                          instant now) {
+[[gnu::noinline]] bool client_input::gather(client_session& owner, const slice& piece,
+                                            std::string_view& input, instant now) {
   using gathered = gathering_parser<protocol::parser>::gathered;
   switch (input_.gather(owner, piece, input, now)) {
     case gathered::nothing: return false;

@@ -70,7 +70,8 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
 }  // namespace
 
 // The scanner, the match and the deliveries become one loop here.
-[[gnu::flatten]] bool client_session::take_batch(std::string_view& input, instant now) {
+[[gnu::noinline, gnu::flatten]] bool client_session::take_batch(std::string_view& input,
+                                                                instant now) {
   if (state_.rules.trace) return false;
   const std::string_view front = input.substr(0, arena::block_bytes_max);
   const protocol::batch_scanner scanner(front.data() + front.size(), input_.limits(),

@@ -3,7 +3,6 @@
 #include "dataplane/broker/flow/held_messages.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/publisher.hh"
-#include "dataplane/broker/flow/traffic_counts.hh"
 #include "dataplane/broker/limits.hh"
 
 #include <algorithm>
@@ -65,16 +64,6 @@ peer_timeouts subscriber::timeouts() const noexcept {
   if (own.write_deadline <= duration::zero()) own.write_deadline = rules.write_deadline;
   own.ping_interval = std::min(own.ping_interval, interval_max);
   return own;
-}
-
-[[gnu::noinline]] void subscriber::commit_outlet() {
-  const open_batch& batch = flow_.batch;
-  output_->commit(static_cast<std::uint32_t>(outlet_.at - outlet_.begin));
-  const std::size_t messages = outlet_.tally >> 32U;
-  const std::size_t bytes = outlet_.tally & UINT32_MAX;
-  outlet_ = {};
-  count_output(flow_.counts, *batch.from.account, terms_.link, messages, bytes);
-  on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now);
 }
 
 void subscriber::on_output(instant now) {

@@ -1,5 +1,7 @@
 #include "dataplane/broker/publish/batch_output.hh"
 
+#include "dataplane/broker/flow/traffic_counts.hh"
+
 namespace wirebird::broker {
 namespace {
 
@@ -26,7 +28,18 @@ bool is_same_publisher(const publisher_ref& one, const publisher_ref& other) noe
   batch.is_bulk = is_bulk;
 }
 
-[[gnu::noinline]] void batch_output::end() {
+// Defined here, so that end() can inline it.
+void subscriber::commit_outlet() {
+  const open_batch& batch = flow_.batch;
+  output_->commit(static_cast<std::uint32_t>(outlet_.at - outlet_.begin));
+  const std::size_t messages = outlet_.tally >> 32U;
+  const std::size_t bytes = outlet_.tally & UINT32_MAX;
+  outlet_ = {};
+  count_output(flow_.counts, *batch.from.account, terms_.link, messages, bytes);
+  on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now);
+}
+
+[[gnu::noinline, gnu::flatten]] void batch_output::end() {
   open_batch& batch = flow_.batch;
   ++number_;
   is_open_ = false;
