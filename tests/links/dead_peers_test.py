@@ -50,6 +50,15 @@ def test_each_kind_of_link_has_its_own_write_deadline():
         server.wait_for_line('WriteDeadline of 300ms')
 
 
+def test_links_inherit_a_configured_write_deadline():
+    for kind in 'route', 'gateway', 'hub':
+        server = with_frozen_peer(WIREBIRD, kind, 'write_deadline: "1s"\n')
+        client = server.client()
+        for _ in range(24):
+            client.publish('work', bytes(500_000))
+        server.wait_for_line('WriteDeadline of 1s')
+
+
 @on_both
 def test_a_frozen_client_stops_taking_requests(binary):
     server = Server(binary, config=QUICK)

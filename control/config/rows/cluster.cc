@@ -199,7 +199,7 @@ constexpr auto cluster_rows = rows_for<options, &options::cluster>({
     {"ping_max", named("number", as_bound<&cluster_options::ping_max>),
      "PINGs without an answer before a route is closed (0: as for clients)", lenient},
     {"write_deadline", as_seconds_or_duration<&cluster_options::write_deadline>,
-     "Time for a route to take its output (0: six times that of clients)", lenient},
+     "Time for a route to take its output (0: as for clients; 60s if that is 10s)", lenient},
     {"compression", as_compression<protocol::compression_mode::fast, &cluster_options::compression>,
      "off, accept, s2_fast (true), s2_better, s2_best or s2_auto; by default none is offered",
      compression_fields, lenient},

@@ -151,7 +151,7 @@ constexpr auto gateway_rows = rows_for<options, &options::gateways>({
      "Publishers wait for slow subscribers at Wirebird peers; applies to new connections",
      omit_default, unless_variable},
     {"write_deadline", as_seconds_or_duration<&gateway_options::write_deadline>,
-     "Time for a gateway to take its output (0: six times that of clients)", lenient},
+     "Time for a gateway to take its output (0: as for clients; 60s if that is 10s)", lenient},
     {"write_timeout", as_write_timeout<&gateway_options::write_timeout>, write_timeout_help},
 });
 

@@ -198,17 +198,19 @@ void subscriber::show_pace(const publisher_ref& from, instant now) {
   if (rate == 0) overflow().owe_pace_to(address);
 }
 
-/// A link that closes loses the messages of many clients, so it outlasts a pause of its peer.
+/// A link that closes loses the messages of many clients, so with the default deadline it outlasts
+/// a pause of its peer.
 duration subscriber::silence_max() const noexcept {
   const options& rules = flow_.rules;
   const peer_timeouts usual = timeouts();
   const duration own = terms_.link == link_class::route     ? rules.route.timeouts.write_deadline
                        : terms_.link == link_class::gateway ? rules.gateway_write_deadline
                                                             : rules.leaf_write_deadline;
-  if (terms_.link == link_class::none || usual.is_deadline_strict || own > duration::zero())
+  const bool is_default = own <= duration::zero() &&
+                          rules.write_deadline == protocol::broker_client_options{}.write_deadline;
+  if (terms_.link == link_class::none || usual.is_deadline_strict || !is_default)
     return usual.write_deadline;
-  return usual.write_deadline +
-         (link_deadline_factor - 1) * std::min<duration>(usual.write_deadline, 24h);
+  return link_deadline_factor * usual.write_deadline;
 }
 
 void subscriber::on_write_watch(instant now) {
