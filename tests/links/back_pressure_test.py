@@ -9,7 +9,7 @@ SMALL_BUFFERS = 'max_pending: 2MB, write_deadline: "10m"\n'
 
 def with_accounts(top='', account='', user=''):
     return f'''{SMALL_BUFFERS} {top}
-        system_account: SYS
+        system_account: SYS, authorization {{ timeout: 60 }}
         accounts {{ SYS {{ users: [{{user: sys, password: p}}] }}
                     A {{ users: [{{user: a, password: p\n{user} }}]\n{account} }} }}'''
 
@@ -34,6 +34,17 @@ def test_a_subscriber_that_stalls_publishers_is_named():
             each.get('status', {}).get('stalling_subscribers')
             for each in server.json_of('/tierz')['nodes']))
         expect(read_burst(tap, 30), 1)
+
+
+def test_a_malformed_name_leaves_the_endpoints_valid():
+    with Server(config=SMALL_BUFFERS) as server:
+        name = '\\n\u20ac\udcff' + '\u20ac' * 50
+        Connection(server).greeted().command(f'CONNECT {{"name":"{name}"}}\r\nSUB burst 1\r\n')
+        start_burst(server.client(), 30)
+        wait_for('the metric', lambda: server.samples('subscriber_stall_seconds', '\\n\u20ac'))
+        wait_for('the overview', lambda: 'stalled_ms' in server.text_of('/tierz'))
+        assert server.json_of('/eventz')['events']
+        assert '\n\u20ac' not in server.read_log()
 
 
 def test_the_most_specific_limit_ends_a_stall():
@@ -71,9 +82,48 @@ def test_nats_server_ignores_the_offer():
             expect(read_burst(subscriber, 2), 1)
 
 
+def leaf_listener(port, more=''):
+    return f'leafnodes {{ listen: "127.0.0.1:{port}", authorization {{ timeout: 60 }}\n{more} }}\n'
+
+
+def offering_leaf(port, name):
+    leaf = Connection(port).greeted()
+    leaf.lines_after(f'CONNECT {{"name":"{name}","wirebird_back_pressure":true}}\r\n')
+    return leaf
+
+
+def test_each_leaf_node_sees_another_id_of_a_subscriber():
+    port = free_port()
+    with Server(workers=1, config=leaf_listener(port)) as hub:
+        ids = {hub.client().subscribe('x').flush().info['client_id']}
+        for name in 'one', 'two':
+            leaf = offering_leaf(port, name)
+            leaf.send('FLOW FROM 5 1\r\nLMSG x 0\r\n\r\n')
+            ids.add(int(leaf.line('FLOW PACE 5 ').split()[3]))
+        expect(len(ids), 3)
+
+
+def test_the_names_of_a_leaf_node_leave_the_reserve_to_light_clients():
+    port = free_port()
+    with Server(workers=1, config=SMALL_BUFFERS + leaf_listener(port)) as hub:
+        hub.client().subscribe('x').flush()
+        leaf = offering_leaf(port, 'one')
+        for first in range(1, 30_000, 100):
+            lines = leaf.lines_after(''.join(f'FLOW FROM {name} 1\r\nLMSG x 1000\r\n{0:1000}\r\n'
+                                             for name in range(first, first + 100)))
+            if waits := [each.split() for each in lines if each.startswith('FLOW WAIT')]:
+                break
+        expect(int(waits[0][5]), 2**64 - 1)
+        quiet = hub.client()
+        for _ in range(4):
+            quiet.publish('x', bytes(2000))
+            quiet.flush()
+        expect(sum(hub.samples('broker_publishers_throttled_total')), 0)
+
+
 def test_a_leaf_node_cannot_stop_a_light_publisher_or_use_the_lines_of_routes():
     port = free_port()
-    with Server(config=f'leafnodes {{ listen: "127.0.0.1:{port}", back_pressure: true }}') as hub:
+    with Server(config=leaf_listener(port, 'back_pressure: true')) as hub:
         leaf = Connection(port).greeted()
         leaf.send('CONNECT {"name":"spoke"}\r\nFLOW GO 0\r\nLS+ audit\r\nPING\r\n')
         leaf.line('PONG')
@@ -81,13 +131,13 @@ def test_a_leaf_node_cannot_stop_a_light_publisher_or_use_the_lines_of_routes():
 
         def publish():
             quiet.publish('audit')
-            return hub.json_of('/leafz')['leafs'][0]['out_msgs']
+            return any(each['out_msgs'] for each in hub.json_of('/leafz')['leafs'])
 
         wait_for('a message', publish)
         name = leaf.line('FLOW FROM').split()[2]
         leaf.send(f'FLOW WAIT {name} 9 1 1 5000000000\r\nFLOW AFTER 1\r\n')
         hub.wait_for_line('Unexpected FLOW AFTER 1')
-        expect(sum(hub.samples('broker_route_waits_received_total')), 1)
+        wait_for('the WAIT', lambda: sum(hub.samples('broker_route_waits_received_total')) == 1)
         expect(sum(hub.samples('broker_publishers_throttled_total')), 0)
 
 

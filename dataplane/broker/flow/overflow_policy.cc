@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/flow/held_messages.hh"
 #include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/flow/publisher_names.hh"
 #include "dataplane/broker/flow/wait_ids.hh"
 
 #include <algorithm>
@@ -96,8 +97,7 @@ unsigned overflow_policy::wait_level() const noexcept {
 }
 
 bool overflow_policy::is_light(const publisher_ref& from, std::uint64_t bytes) {
-  const std::uint64_t id = from.here != nullptr ? from.here->id() : from.remote;
-  return light_.admits(id + mixed_id(from.at_peer), bytes,
+  return light_.admits(publisher_source(from), bytes,
                        {output().begin_position(), light_burst_bytes, owner_.marks_->backlog});
 }
 

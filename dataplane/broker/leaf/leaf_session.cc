@@ -127,7 +127,8 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
        .takes_text = terms_.replies == nullptr && permissions_.lets_all_ordinary_out(),
        .takes_standby = peer.takes_standby}));
   if (peer.offers.is_own || peer.offers.is_peers) {
-    edge_ = std::make_unique<edge_flow>(*this, peer.offers);
+    edge_ = std::make_unique<edge_flow>(*this, peer.offers,
+                                        std::make_unique<leaf_mask>(state_.secret, id(), traffic_));
     pacing_ = edge_.get();
     input_.parser().expect_flow();
   }

@@ -5,12 +5,14 @@
 
 namespace wirebird::broker {
 
-edge_flow::edge_flow(link_session& link, offers made)
+edge_flow::edge_flow(link_session& link, offers made, std::unique_ptr<leaf_mask> mask)
     : link_(link),
       offers_(made),
+      mask_(std::move(mask)),
       outbound_(link, link.flow().worker,
-                static_cast<unsigned>(routes_max + link.id() % (wait_peers_max - routes_max))),
-      inbound_(link) {
+                static_cast<unsigned>(routes_max + link.id() % (wait_peers_max - routes_max)),
+                mask_.get()),
+      inbound_(link, mask_.get()) {
   if (made.is_peers) link.write(protocol::flow_line({protocol::flow_word::go, {0}}).text());
 }
 
@@ -34,7 +36,12 @@ bool edge_flow::apply(const protocol::flow_op& op, instant now) {
   const bool is_from_sender = op.word == flow_word::from || op.word == flow_word::sync;
   if (!(is_from_sender ? offers_.is_peers : offers_.is_own)) return false;
   switch (op.word) {
-    case flow_word::from: link_.set_publisher(op.numbers[0], op.numbers[1]); return true;
+    case flow_word::from: {
+      const std::uint64_t name = op.numbers[0];
+      link_.set_publisher(mask_ != nullptr && name != 0 ? name | leaf_name_bit : name,
+                          op.numbers[1]);
+      return true;
+    }
     case flow_word::sync:
       outbound_.on_peer_sync(op.numbers[0], now);
       link_.reply(protocol::flow_line({flow_word::ack, op.numbers}).text(), now);

@@ -2,7 +2,10 @@
 
 #include "dataplane/broker/flow/paced_link.hh"
 #include "dataplane/broker/route/inbound_pacing.hh"
+#include "dataplane/broker/route/leaf_mask.hh"
 #include "dataplane/broker/route/outbound_pacing.hh"
+
+#include <memory>
 
 namespace wirebird::broker {
 
@@ -17,8 +20,8 @@ class edge_flow final : public paced_link {
     bool is_peers = false;
   };
 
-  /// Accepts the peer's offer. requires: the link is registered.
-  edge_flow(link_session&, offers);
+  /// Accepts the peer's offer. requires: the link is registered; a leaf connection has a mask.
+  edge_flow(link_session&, offers, std::unique_ptr<leaf_mask> = nullptr);
 
   void on_line(const protocol::flow_op&, instant now);
   void on_closed();
@@ -41,6 +44,7 @@ class edge_flow final : public paced_link {
   link_session& link_;
   offers offers_;
   bool is_accepted_ = false;  ///< the peer has answered this server's offer
+  std::unique_ptr<leaf_mask> mask_;
   outbound_pacing outbound_;
   inbound_pacing inbound_;
 };

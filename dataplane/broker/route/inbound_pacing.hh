@@ -8,13 +8,15 @@
 
 namespace wirebird::broker {
 
+class leaf_mask;
 class subscriber;
 
 /// Reports to the publishers at the peer of one connection how this server's subscribers keep up,
 /// with WAIT, GO and PACE. The connection itself never waits for a subscriber.
 class inbound_pacing {
  public:
-  explicit inbound_pacing(subscriber& link) noexcept : link_(link) {}
+  explicit inbound_pacing(subscriber& link, leaf_mask* mask = nullptr) noexcept
+      : link_(link), mask_(mask) {}
 
   void stop_publisher(std::uint64_t at_peer, const laggard&, instant now);
   void show_pace(std::uint64_t at_peer, std::uint64_t subscriber_id, std::uint64_t rate,
@@ -35,8 +37,10 @@ class inbound_pacing {
   };
 
   void release(std::uint64_t subscriber_id);
+  [[nodiscard]] std::uint64_t shown_id(std::uint64_t subscriber_id) const noexcept;
 
   subscriber& link_;
+  leaf_mask* mask_;  ///< null unless the link is a leaf connection
   report_filter reports_;
   std::map<std::uint64_t, forwarded_wait> waits_;  ///< by subscriber
   std::uint64_t waits_sent_ = 0;

@@ -4,6 +4,7 @@
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/flow/wait_ids.hh"
 #include "dataplane/broker/route/flow_output.hh"
+#include "dataplane/broker/route/leaf_mask.hh"
 
 #include <utility>
 
@@ -13,6 +14,8 @@ namespace {
 /// The name of a publisher is its connection id, followed by the number of its worker.
 constexpr unsigned name_worker_bits = 6;
 constexpr std::size_t sender_slots = 509;
+/// The slots of all sources together. A full table is emptied, which only delays waits.
+constexpr std::size_t source_slots_max = 8 * sender_slots;
 /// The burst of a light publisher at a full window: this, or this part of what is under way.
 constexpr std::uint64_t window_burst_bytes = 4096;
 constexpr std::uint64_t window_burst_fraction = 256;
@@ -23,17 +26,33 @@ constexpr duration congestion_gap_max = 50ms;
 /// The number of the peer's subscribers that publishers can wait for at the same time.
 constexpr std::size_t awaited_subscribers_max = 1024;
 
+std::uint64_t source_slot(std::uint64_t name) noexcept {
+  return name >> name_source_shift << name_source_shift | name % sender_slots;
+}
+
 }  // namespace
 
 std::uint64_t outbound_pacing::name_of(const publisher_ref& from) const noexcept {
   const std::uint64_t id = from.here != nullptr ? from.here->id() : from.remote;
   if (from.at_peer != 0) [[unlikely]]
-    return id == 0 ? 0 : mixed_id(mixed_id(from.at_peer) + id) | std::uint64_t{1} << 63U;
+    return id == 0 ? 0
+                   : relayed_name_bit |
+                         name_within(mixed_id(publisher_source(from)), mixed_id(from.at_peer));
   if (from.link != nullptr || id == 0 || id >> connection_id_bits != 0) return 0;
   return id << name_worker_bits | (from.here != nullptr ? worker_ : from.worker);
 }
 
+bool outbound_pacing::has_source(std::uint64_t name) const noexcept {
+  return mask_ != nullptr || (name & relayed_name_bit) != 0;
+}
+
 outbound_pacing::sender& outbound_pacing::slot_of(std::uint64_t name) {
+  if (has_source(name)) [[unlikely]] {
+    const std::uint64_t slot = source_slot(name);
+    if (senders_by_source_.size() >= source_slots_max && !senders_by_source_.contains(slot))
+      senders_by_source_.clear();
+    return senders_by_source_[slot];
+  }
   if (senders_.empty()) senders_.resize(sender_slots);
   return senders_[(name >> name_worker_bits) % sender_slots];
 }
@@ -44,7 +63,9 @@ duration outbound_pacing::stopped_after() const noexcept {
 }
 
 void outbound_pacing::before_messages(const publisher_ref& from) {
-  const std::uint64_t name = name_of(from);
+  std::uint64_t name = name_of(from);
+  if (mask_ != nullptr) [[unlikely]]
+    name = mask_->publisher_name(name);
   const std::uint64_t flags =
       from.pace_flags | (from.does_not_wait ? protocol::flow_does_not_wait : 0);
   if (name == named_ && (flags == flags_ || name == 0)) return;
@@ -180,6 +201,7 @@ bool outbound_pacing::check_leaf_wait(sender& of, laggard& behind, instant now) 
 }
 
 duration outbound_pacing::wait_allowed(std::uint64_t name, instant now) {
+  if (has_source(name) && !senders_by_source_.contains(source_slot(name))) return duration::zero();
   const sender& known = slot_of(name);
   return name != 0 && known.name == name ? known.sent_at + stopped_after() - now : duration::zero();
 }
@@ -210,8 +232,8 @@ void outbound_pacing::on_pace(const protocol::flow_op& op, instant now) {
   // buffer of one link for the sake of another that is about as slow.
   std::uint64_t rate = op.numbers[2];
   if (is_congested(now) && window_.rate() != 0) rate = std::min(rate, 1 + window_.rate() / 2);
-  link_.flow().elsewhere->show_pace(slot_of(op.numbers[0]).address,
-                                    routed_subscriber_id(peer_, op.numbers[1]), rate, now);
+  const publisher_address address = slot_of(op.numbers[0]).address;
+  link_.flow().elsewhere->show_pace(address, routed_subscriber_id(peer_, op.numbers[1]), rate, now);
 }
 
 std::uint64_t outbound_pacing::stop(std::uint64_t name, const laggard& behind, instant now) {

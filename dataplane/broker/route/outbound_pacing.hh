@@ -13,6 +13,7 @@
 
 namespace wirebird::broker {
 
+class leaf_mask;
 class subscriber;
 
 /// Paces this server's publishers on one connection to a peer. It names each publisher in front of
@@ -21,8 +22,9 @@ class subscriber;
 class outbound_pacing {
  public:
   /// `peer` is the same for all connections to one server; see wait_ids.hh.
-  outbound_pacing(subscriber& link, unsigned worker, unsigned peer) noexcept
-      : link_(link), worker_(worker), peer_(peer) {}
+  outbound_pacing(subscriber& link, unsigned worker, unsigned peer,
+                  leaf_mask* mask = nullptr) noexcept
+      : link_(link), worker_(worker), peer_(peer), mask_(mask) {}
 
   void before_messages(const publisher_ref&);
   void after_messages(const publisher_ref&, instant now);
@@ -56,6 +58,7 @@ class outbound_pacing {
 
   /// returns: 0 for a publisher that never waits.
   [[nodiscard]] std::uint64_t name_of(const publisher_ref&) const noexcept;
+  [[nodiscard]] bool has_source(std::uint64_t name) const noexcept;
   [[nodiscard]] sender& slot_of(std::uint64_t name);
   /// returns: how much longer a peer may make the publisher wait without a further message.
   [[nodiscard]] duration wait_allowed(std::uint64_t name, instant now);
@@ -77,8 +80,11 @@ class outbound_pacing {
   subscriber& link_;
   unsigned worker_;
   unsigned peer_;
+  leaf_mask* mask_;  ///< null unless the link is a leaf connection
   send_window window_;
   std::vector<sender> senders_;  ///< by a hash of the name; a collision only delays a wait
+  /// The same for relayed and masked names, with separate slots for each source.
+  std::map<std::uint64_t, sender> senders_by_source_;
   std::map<std::uint64_t, std::uint64_t> waiting_workers_;  ///< a bit each, by subscriber
   std::uint64_t window_workers_ = 0;                        ///< the same for the window
   std::uint64_t named_ = 0;                                 ///< in the last FROM, like the flags
