@@ -154,11 +154,10 @@ std::string without_login(std::string url) {
 }
 
 std::string monitor_status(unsigned status) {
-  const char* const cause = status == 401   ? " (the login is missing or wrong: set "
-                                              "WIREBIRD_MONITOR_LOGIN to USER:PASSWORD or the token)"
-                            : status == 429 ? " (too many failed logins from this address)"
-                                            : "";
-  return "status " + std::to_string(status) + cause;
+  std::string text = "status " + std::to_string(status);
+  if (status == 401) text += " (set WIREBIRD_MONITOR_LOGIN to a valid USER:PASSWORD or token)";
+  if (status == 429) text += " (too many failed logins from this address)";
+  return text;
 }
 
 double usual_timeout(double otherwise) {
