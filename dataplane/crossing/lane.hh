@@ -74,11 +74,20 @@ class lane {
   void set_congestion(unsigned steps) noexcept {
     congestion_.store(steps, std::memory_order_relaxed);
   }
+  /// The consumer sets whether quiet clients wait behind this lane's records.
+  [[nodiscard]] bool delays_quiet_clients() const noexcept {
+    return delays_quiet_clients_.load(std::memory_order_relaxed);
+  }
+  void set_delays_quiet_clients(bool delays) noexcept {
+    if (delays != delays_quiet_clients())
+      delays_quiet_clients_.store(delays, std::memory_order_relaxed);
+  }
 
  private:
   static constexpr std::size_t stamp_bytes = sizeof(std::uint64_t);
 
   alignas(cache_line_bytes) std::atomic<bool> producer_waits_{false};
+  std::atomic<bool> delays_quiet_clients_{true};
   std::atomic<unsigned> congestion_{0};
   // Only the producer uses this cache line.
   alignas(cache_line_bytes) mutable_bytes reserved_;

@@ -26,7 +26,7 @@ std::size_t further_table_work(byte_view record) noexcept {
 bool lane_reader::receive_from_all(instant now) {
   if (has_no_records()) return false;
   const crossing::worker_set read = take_turn(now);
-  report_congestion(read);
+  report_congestion(read, now);
   while (!waiting_.empty() && merge_.has_reached(waiting_.front().stamp)) {
     publisher* const reader = flow_.find_publisher(waiting_.front().connection);
     waiting_.pop_front();
@@ -71,9 +71,17 @@ crossing::worker_set lane_reader::take_turn(instant now) {
   return read;
 }
 
-void lane_reader::report_congestion(crossing::worker_set lanes) noexcept {
+void lane_reader::report_congestion(crossing::worker_set lanes, instant now) noexcept {
+  if (now >= period_end_) {
+    earlier_quiet_senders_ = std::exchange(quiet_senders_, {});
+    period_end_ = now + stream::policy::active_time;
+  }
   for (const unsigned worker : lanes) {
     worker_link& from = lanes_[worker];
+    crossing::worker_set delayed = quiet_senders_;
+    delayed.add(earlier_quiet_senders_);
+    delayed.remove(worker);
+    from.to.in->set_delays_quiet_clients(!delayed.empty() || tasks_.has_quiet_clients());
     const unsigned congestion = from.is_stalled || !merge_.empty() || flow_.flushes.is_behind()
                                     ? std::min(from.congestion + 1, congestion_max)
                                     : std::max(from.congestion, 1U) - 1;
@@ -84,7 +92,9 @@ void lane_reader::report_congestion(crossing::worker_set lanes) noexcept {
 
 bool lane_reader::apply(worker_link& from, byte_view record, instant now) {
   switch (crossing::kind_of(record)) {
-    case crossing::record_kind::message: return messages_.deliver(from, record, now);
+    case crossing::record_kind::message:
+      if (record[offsetof(lane_batch, is_busy)] == 0) quiet_senders_.add(from.to.worker);
+      return messages_.deliver(from, record, now);
     case crossing::record_kind::interest: {
       const crossing::interest change = crossing::read_interest(record);
       interest_.set_interest(from.to.worker, {change.subject, change.queue, change.members,

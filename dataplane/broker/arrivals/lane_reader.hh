@@ -77,7 +77,7 @@ class lane_reader {
   /// Applies the records that have been released by now, while the scheduler has time.
   /// returns: the lanes that it has read.
   crossing::worker_set take_turn(instant now);
-  void report_congestion(crossing::worker_set lanes) noexcept;
+  void report_congestion(crossing::worker_set lanes, instant now) noexcept;
   /// returns: false if the lane has stalled within the record, which then has to be read again.
   [[nodiscard]] bool apply(worker_link&, byte_view record, instant now);
   void on_link_interest(unsigned worker, const crossing::link_interest&);
@@ -91,6 +91,11 @@ class lane_reader {
   link_table& lanes_;
   stream::scheduler& tasks_;
   arrived_messages& messages_;
+  /// The lanes with messages of quiet publishers, in this period of policy::active_time and the
+  /// last.
+  crossing::worker_set quiet_senders_;
+  crossing::worker_set earlier_quiet_senders_;
+  instant period_end_{};
   lane_merge merge_{lanes_};           ///< holds what the last turn has left
   ring_queue<waiting_input> waiting_;  ///< oldest first
 };

@@ -35,10 +35,17 @@ struct worker_link {
     std::size_t bytes = 0;       ///< of payload
     stored_handle message;
   };
+  /// The work that the wide messages of one record cause.
+  struct charge {
+    std::uint64_t position = 0;  ///< within the record
+    std::size_t deliveries = 0;
+  };
   crossing::peer_worker to;
   ring_queue<std::string> backlog;  ///< records that must not be lost and wait for room, in order
   ring_queue<kept_message> kept;
   std::size_t kept_bytes = 0;
+  ring_queue<charge> charges;
+  std::size_t charged_deliveries = 0;
   detached_records detached;
   std::uint64_t consumed_seen = 0;  ///< its position when this worker asked to be woken
   bool is_stalled = false;          ///< its last message is still being delivered

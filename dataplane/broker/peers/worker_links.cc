@@ -129,6 +129,28 @@ void worker_links::close_outlet(unsigned worker) noexcept {
   state_.counts.worker_messages_sent.add(written.messages);
 }
 
+bool worker_links::has_room_for_deliveries(unsigned worker) noexcept {
+  worker_link& to = links_[worker];
+  const std::uint64_t consumed = to.to.out->ring.consumed();
+  for (; !to.charges.empty() && to.charges.front().position < consumed; to.charges.pop_front())
+    to.charged_deliveries -= to.charges.front().deliveries;
+  if (to.charged_deliveries < deliveries_max(to)) return true;
+  barriers_.ask_for_room(to);
+  return false;
+}
+
+void worker_links::charge_deliveries(unsigned worker, std::size_t deliveries) {
+  worker_link& to = links_[worker];
+  const bool is_open = outlets_[worker].begin != nullptr;
+  const std::uint64_t position = to.to.out->ring.produced() - (is_open ? 0 : 1);
+  if (to.charges.empty() || to.charges.back().position != position)
+    to.charges.push_back({position, 0});
+  to.charges.back().deliveries += deliveries;
+  to.charged_deliveries += deliveries;
+  // With several records, this worker refills the lane before it is empty.
+  if (to.charges.back().deliveries >= deliveries_max(to) / 4) close_outlet(worker);
+}
+
 void worker_links::keep(unsigned worker, const stored_handle& message, std::size_t bytes) {
   worker_link& to = links_[worker];
   to.kept.push_back({to.to.out->ring.produced(), bytes, share(message)});
@@ -229,8 +251,12 @@ void worker_links::wake_peers() noexcept {
 bool worker_links::has_news() noexcept {
   if (alone()) return false;
   links_.unread.add(links_.senders->take());
-  for (const unsigned worker : links_.unread)
-    if (!links_[worker].to.in->ring.front().empty()) return true;
+  for (const unsigned worker : links_.unread) {
+    // The producer of a record that is not released yet rings the doorbell afterwards.
+    const byte_view entry = links_[worker].to.in->ring.front();
+    if (!entry.empty() && crossing::lane::stamp_of(entry) < links_.clock->released(worker))
+      return true;
+  }
   for (const unsigned worker : links_.awaited) {
     const worker_link& to = links_[worker];
     const std::uint64_t consumed = to.to.out->ring.consumed();

@@ -76,6 +76,11 @@ class worker_links final : public interest_listener,
     for (const unsigned worker : opened_) close_outlet(worker);
     if (unreleased_bytes_ >= released_early_bytes) release_records();
   }
+  /// A lane is also full for a wide message when its records cause too many deliveries, because all
+  /// newer input of the other worker waits for them. That worker then wakes this one.
+  [[nodiscard]] bool has_room_for_deliveries(unsigned worker) noexcept;
+  /// Counts the deliveries of the item that was written last.
+  void charge_deliveries(unsigned worker, std::size_t deliveries);
   /// Keeps a message until the other worker has acknowledged the last record.
   void keep(unsigned worker, const stored_handle&, std::size_t bytes);
   /// The fan-out of a message from this worker is finished: its lane continues.
@@ -145,6 +150,11 @@ class worker_links final : public interest_listener,
   /// Frees the memory that acknowledged records refer to.
   void release_acknowledged(worker_link&) noexcept;
 
+  /// About 0.2 ms of work beside quiet clients, and otherwise enough for long writes to
+  /// subscribers.
+  [[nodiscard]] static std::size_t deliveries_max(const worker_link& to) noexcept {
+    return to.to.out->delays_quiet_clients() ? 4096 : 65'536;
+  }
   [[nodiscard]] bool is_full_for_busy(const worker_link&) const noexcept;
 
   flow_state& state_;

@@ -27,6 +27,7 @@ struct destination {
 /// Where one message has yet to go. The lists keep their memory for the next message.
 struct destinations {
   std::uint64_t workers = 0;  ///< others whose clients have plain subscriptions, a bit each
+  std::size_t width = 0;      ///< of `workers`: see match_result::remote_width()
   std::vector<destination> own_links;
   std::vector<destination> elsewhere;  ///< the links and queue members of other workers
   std::size_t link_names_bytes = 0;    ///< of the groups that were chosen at links

@@ -141,6 +141,7 @@ fanout::~fanout() {
 [[gnu::noinline]] void fanout::publish_to_rest(publication& message, match_result& plan,
                                                bool is_taken, instant now) {
   const match_ref kept(plan);
+  to_.width = 0;
   cursor at{.plan = &plan, .is_taken = is_taken, .has_unfiltered_member = true};
   was_taken_ = !run(at, message, to_, now) || at.is_taken;
 }

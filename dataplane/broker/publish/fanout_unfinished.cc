@@ -62,6 +62,13 @@ bool fanout::take_turn(cursor& at, publication& message, destinations& to, insta
     if (at.done < at.steps && yields(message)) return false;
   }
   if (!to.empty() && !hand_over(at, message, to)) return false;
+  // The publisher waits now, because a full lane would split its next repeated messages. Other
+  // publishers may always keep one of the lanes full, so this wait has a limit.
+  constexpr duration lane_wait_max = 10 * busy_wait_max;
+  if (message.item.count > 1 && at.waits == waiter::connection && at.plan->remote_width() > 0 &&
+      now - message.received < lane_wait_max &&
+      !output_.lanes.has_room_for_wide(at.plan->workers()) && message.store(flow_))
+    return false;
   if (at.steps <= narrow_steps || at.waits != waiter::connection || !flow_.flushes.is_behind())
     return true;
   // Sharing a text is far cheaper than sending it, so the publisher waits for the flushes.

@@ -32,7 +32,14 @@ std::size_t lane_delivery::assignment::bytes() const noexcept {
   return sum;
 }
 
+bool lane_delivery::has_room_for_wide(std::uint64_t workers) noexcept {
+  for (const unsigned worker : crossing::worker_set(workers))
+    if (!lanes_.has_room_for_deliveries(worker)) return false;
+  return true;
+}
+
 bool lane_delivery::reserve(const publication& message, const destinations& to) {
+  if (to.width > 0 && !has_room_for_wide(to.workers)) return false;
   crossing::worker_set workers(to.workers);
   for (const destination& one : to.elsewhere) workers.add(one.worker());
   for (const unsigned worker : workers) {
@@ -69,7 +76,8 @@ bool lane_delivery::reserve(const publication& message, const destinations& to) 
     const std::uint64_t bit = std::uint64_t{1} << worker;
     plain_only &= ~bit;
     if ((full & bit) != 0 ||
-        !send_item(message, {worker, (to.workers & bit) != 0, question, {begin, end}})) {
+        !send_charged(message, {worker, (to.workers & bit) != 0, question, {begin, end}},
+                      to.width)) {
       full |= bit;
     } else {
       to.workers &= ~bit;
@@ -79,7 +87,8 @@ bool lane_delivery::reserve(const publication& message, const destinations& to) 
   }
   for (; plain_only != 0; plain_only &= plain_only - 1) {
     const auto worker = static_cast<unsigned>(std::countr_zero(plain_only));
-    if (send_item(message, {worker, true, question})) to.workers &= ~(std::uint64_t{1} << worker);
+    if (send_charged(message, {worker, true, question}, to.width))
+      to.workers &= ~(std::uint64_t{1} << worker);
   }
   return to.workers == 0 && list.empty();
 }
@@ -91,6 +100,18 @@ bool lane_delivery::redirect(const publication& message, const destination& to,
 
 message_origin lane_delivery::origin_of(const publication& message) const noexcept {
   return {lanes_.self(), message.from.here == nullptr ? 0 : message.from.here->id()};
+}
+
+bool lane_delivery::send_charged(const publication& message, const assignment& to,
+                                 std::size_t width) {
+  constexpr std::size_t repeats_per_delivery = 8;
+  if (width == 0 || !to.is_for_plain) return send_item(message, to);
+  // reserve() has admitted repeated messages, and the limit may have changed since.
+  const std::size_t count = message.item.count;
+  if ((count == 1 && !lanes_.has_room_for_deliveries(to.worker)) || !send_item(message, to))
+    return false;
+  lanes_.charge_deliveries(to.worker, width * (1 + count / repeats_per_delivery));
+  return true;
 }
 
 bool lane_delivery::send_item(const publication& message, const assignment& to) {

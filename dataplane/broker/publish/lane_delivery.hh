@@ -78,6 +78,8 @@ class lane_delivery {
     return end - bytes;
   }
 
+  /// Whether the lanes to these workers, a bit each, take another wide message.
+  [[nodiscard]] bool has_room_for_wide(std::uint64_t workers) noexcept;
   /// returns: whether send() will find room on all lanes. requires: a small item for plain
   /// subscriptions.
   [[nodiscard]] bool reserve(const publication&, const destinations& to);
@@ -117,6 +119,7 @@ class lane_delivery {
     return at;
   }
   /// These functions return false if the lane is full.
+  [[nodiscard]] bool send_charged(const publication&, const assignment&, std::size_t width);
   [[nodiscard]] bool send_item(const publication&, const assignment&);
   [[nodiscard]] bool send_alone(const publication&, const assignment&, const message_origin&);
   [[nodiscard]] bool open(unsigned worker, const publication&, const message_origin&,

@@ -52,6 +52,7 @@ class peer_choice {
   /// Adds all peers that have plain subscriptions and may get the message.
   void add_plain(destinations& to, const publication& message, const match_result& plan) const {
     to.workers = plan.workers();
+    to.width = plan.remote_width();
     if (plan.has_servers()) add_servers(to, message, plan);
   }
   /// returns: false if there is no destination, or if the names of the groups at links would not

@@ -15,6 +15,7 @@ void match_result::clear() noexcept {
   plain_ = 0;
   workers_ = 0;
   sure_workers_ = 0;
+  remote_width_ = 0;
   groups_ = 0;
   routes_ = {};
   is_literal_ = is_direct_ = false;
@@ -27,6 +28,7 @@ void match_result::add(const subject_entry& matching) {
   targets_.insert(targets_.end(), plain.begin(), plain.end());
   workers_ |= matching.workers;
   sure_workers_ |= matching.workers & ~matching.filtering_workers;
+  if (matching.remote_width_log != 0) remote_width_ += std::size_t{1} << matching.remote_width_log;
   routes_.add(matching.routes);
   const auto groups = matching.groups.items();
   found_groups_.insert(found_groups_.end(), groups.begin(), groups.end());
@@ -76,7 +78,8 @@ void match_result::set_literal(bool may_be_reserved) noexcept {
   };
   is_direct_ = !may_be_reserved && !crosses_accounts_ && fan_out() > 0 &&
                steps() + links_.size() <= narrow_steps && std::ranges::all_of(links_, takes_text) &&
-               workers_ == sure_workers_ && (groups_ == 0 || (groups_ == 1 && is_direct_group()));
+               workers_ == sure_workers_ && remote_width_ == 0 &&
+               (groups_ == 0 || (groups_ == 1 && is_direct_group()));
   plain_peers_ = static_cast<std::uint8_t>(fan_out() - steps());
 }
 

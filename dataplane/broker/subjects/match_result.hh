@@ -56,6 +56,8 @@ class match_result {
   [[nodiscard]] std::uint64_t workers() const noexcept { return workers_; }
   /// Those of them with a subscription that takes every message.
   [[nodiscard]] std::uint64_t sure_workers() const noexcept { return sure_workers_; }
+  /// About how many plain subscriptions one of them has at most; 0 if they are few.
+  [[nodiscard]] std::size_t remote_width() const noexcept { return remote_width_; }
   /// Routes whose peers have matching plain subscriptions.
   [[nodiscard]] const route_set& routes() const noexcept { return routes_; }
   /// Plain link interest except behind routes, by ascending number of the peer.
@@ -183,6 +185,7 @@ class match_result {
   route_set routes_;
   std::vector<group_end> group_ends_;
   std::uint64_t sure_workers_ = 0;
+  std::size_t remote_width_ = 0;
   std::vector<queue_group*> found_groups_;  ///< while filling
   std::vector<const service_target*> services_;
   class match_pool* home_ = nullptr;

@@ -25,7 +25,9 @@ enum class subscriber_kind : std::uint8_t {
 /// All subscriptions with one subject, which is its text: the leaf of both halves of the subject
 /// table. Exists while it has a subscription, here or on another worker.
 struct subject_entry final : with_text<subject_entry> {
-  std::uint32_t filtered = 0;  ///< of `plain`
+  std::uint32_t filtered : 27 = 0;  ///< of `plain`
+  /// The binary logarithm of the most plain subscriptions on one other worker; 0 if they are few.
+  std::uint32_t remote_width_log : 5 = 0;
   pointer_list<struct subscription> plain;
   pointer_list<queue_group> groups;
   std::uint64_t hash = 0;               ///< if literal: of the plain subject and the account

@@ -5,6 +5,7 @@
 #include "protocol/subject.hh"
 
 #include <algorithm>
+#include <bit>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,8 +20,19 @@ bool may_be_reserved(std::string_view subject) noexcept {
          subject.starts_with("$NRG.");
 }
 
-std::uint32_t& filtered_beside(subscription& one) noexcept {
-  return one.group != nullptr ? one.group->filtered : one.subject->filtered;
+void add_filtered_beside(subscription& one, std::uint32_t change) noexcept {
+  constexpr std::uint32_t field_mask = (1U << 27U) - 1;
+  if (one.group != nullptr)
+    one.group->filtered += change;
+  else
+    one.subject->filtered = (std::uint32_t{one.subject->filtered} + change) & field_mask;
+}
+
+/// returns: interest_change::members for so many plain subscriptions of this worker.
+std::uint32_t reported_width(std::size_t plain) noexcept {
+  constexpr std::size_t reported_min = 32;
+  return static_cast<std::uint32_t>(plain < reported_min ? std::min<std::size_t>(plain, 1)
+                                                         : std::bit_floor(plain));
 }
 
 }  // namespace
@@ -73,7 +85,7 @@ void subscriptions::remove_own_interest(std::string_view subject, account_id acc
   set_interest(worker_, left);
   const subject_entry* const entry = table_.find_entry(left.subject);
   if (entry != nullptr && !entry->plain.empty()) {  // a client has the same subject
-    left.members = 1;
+    left.members = reported_width(entry->plain.size());
     left.filtered = entry->filtered == entry->plain.size();
   }
   if (others_ != nullptr) others_->on_interest(left);
@@ -85,7 +97,7 @@ void subscriptions::add(subscription& added, std::string_view subject, std::stri
   on_change(*added.subject);
   if (!added.is_shadow) counts_.subscriptions_added.add();
   const std::uint32_t filtered = added.filtered ? 1 : 0;
-  filtered_beside(added) += filtered;
+  add_filtered_beside(added, filtered);
   const std::uint32_t standby = added.is_standby() ? 1 : 0;
   if (added.is_standby()) ++added.group->standby;
   const counted after = count_beside(added);
@@ -98,7 +110,7 @@ void subscriptions::retire(subscription& removed) {
   const counted before = count_beside(removed);
   const std::uint32_t standby = removed.is_standby() ? --removed.group->standby : before.standby;
   tell(removed, before, {before.all - 1, before.filtered - filtered, standby});
-  filtered_beside(removed) -= filtered;
+  add_filtered_beside(removed, -filtered);
   take_out(removed);
 }
 
@@ -106,7 +118,7 @@ void subscriptions::set_filtered(subscription& changed, bool filtered) {
   if (changed.filtered == filtered) return;
   const counted before = count_beside(changed);
   changed.filtered = filtered;
-  filtered_beside(changed) += filtered ? 1U : -1U;
+  add_filtered_beside(changed, filtered ? 1U : -1U);
   tell(changed, before, count_beside(changed));
 }
 
@@ -137,8 +149,8 @@ void subscriptions::tell(const subscription& one, const counted& before, const c
   if ((one.subject->workers & own_worker_) != 0) return;  // it stays wanted, without a filter
   const bool filtered = after.all > 0 && after.filtered == after.all;
   const bool was_filtered = before.all > 0 && before.filtered == before.all;
-  if ((after.all > 0) != (before.all > 0) || filtered != was_filtered)
-    others_->on_interest({one.subject->text(), {}, after.all > 0 ? 1U : 0U, filtered});
+  if (reported_width(after.all) != reported_width(before.all) || filtered != was_filtered)
+    others_->on_interest({one.subject->text(), {}, reported_width(after.all), filtered});
 }
 
 void subscriptions::tell_cluster(const subscription& one, const counted& before,
@@ -190,6 +202,16 @@ bool subscriptions::set_routed(unsigned route, const interest_change& told) {
   return is_change;
 }
 
+/// A worker reports its first subscription before it reports many, so the entry exists.
+void subscriptions::set_remote_width(unsigned worker, const interest_change& change) {
+  subject_entry* const entry = table_.find_entry(change.subject);
+  if (entry == nullptr || (change.members <= 1 && entry->remote_width_log == 0)) return;
+  auto& widths = remote_widths_[entry];
+  widths[worker] = static_cast<std::uint8_t>(std::bit_width(change.members / 2));
+  entry->remote_width_log = std::ranges::max(widths) & 31U;
+  if (entry->remote_width_log == 0) remote_widths_.erase(entry);
+}
+
 void subscriptions::set_interest(unsigned worker, const interest_change& told) {
   if (told.route) {
     set_routed(*told.route, told);
@@ -199,6 +221,7 @@ void subscriptions::set_interest(unsigned worker, const interest_change& told) {
   const std::uint32_t before =
       cluster_ == nullptr ? 0 : table_.count_clients(told.subject, told.queue);
   if (told.queue.empty()) {
+    if (told.members > 1 || !remote_widths_.empty()) set_remote_width(worker, told);
     table_.set_worker(told.subject, worker, told.members > 0, told.filtered);
     on_change(told.subject);
   } else {

@@ -13,7 +13,9 @@
 #include "dataplane/broker/subjects/subject_table.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 
+#include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -26,10 +28,12 @@ inline constexpr std::uint32_t standby_only = UINT32_MAX;
 
 /// A change of what a group of connections subscribes to.
 struct interest_change {
-  std::string_view subject;   ///< as the table has it (account.hh)
-  std::string_view queue;     ///< empty: plain subscriptions
-  std::uint32_t members = 0;  ///< of the queue group, or 1 for plain subscriptions; 0: none is left
-  bool filtered = false;      ///< all plain subscriptions, or any member, may refuse a message
+  std::string_view subject;  ///< as the table has it (account.hh)
+  std::string_view queue;    ///< empty: plain subscriptions
+  /// Of the queue group; 0: none is left. Plain subscriptions count as 1, but workers report many
+  /// of them to each other as a power of two.
+  std::uint32_t members = 0;
+  bool filtered = false;  ///< all plain subscriptions, or any member, may refuse a message
   std::optional<std::uint8_t> route{};  ///< whose peer wants it; otherwise clients do
 
   [[nodiscard]] std::uint32_t weight() const noexcept {
@@ -140,6 +144,7 @@ class subscriptions {
   [[nodiscard]] bool forget_some(unsigned route, subject_walk& walk, std::uint32_t slots);
   // For link_interest, which makes entries of its own.
   void add_remote(subscription&, std::string_view subject, std::string_view queue);
+  void set_remote_width(unsigned worker, const interest_change&);
   void take_out(subscription&);
   void tell_links(const share_change& changed) {
     if (cluster_ != nullptr) cluster_->on_share(changed);
@@ -214,6 +219,8 @@ class subscriptions {
 
   subject_hash hash_;
   subject_table table_;
+  /// subject_entry::remote_width_log by worker, for the entries in which it is not 0.
+  std::map<const subject_entry*, std::array<std::uint8_t, 64>> remote_widths_;
   match_pool pool_;
   match_cache cache_;
   match_ref uncached_;  ///< keeps the last result of search()

@@ -229,7 +229,7 @@ TEST_F(two_workers, client_that_leaves_while_its_pong_waits_delays_no_other) {
 }
 
 TEST_F(two_workers, busy_publisher_leaves_room_on_the_lane_and_fills_less_of_a_congested_one) {
-  for (int i = 0; i < 200; ++i) there.connect_quiet().send("SUB wide.* 1\r\n");
+  for (int i = 0; i < 20; ++i) there.connect_quiet().send("SUB wide.* 1\r\n");
   there.connect_quiet().send("SUB a 1\r\n");
   client busy = here.connect_quiet();
   client quiet = here.connect_quiet();
@@ -241,7 +241,7 @@ TEST_F(two_workers, busy_publisher_leaves_room_on_the_lane_and_fills_less_of_a_c
   ASSERT_TRUE(busy.on_wire().paused);
   quiet.send("PUB a 900\r\n" + std::string(900, 'x') + "\r\n");
   EXPECT_FALSE(quiet.on_wire().paused);
-  there.tasks.clock = sim::work_clock(2us);
+  there.tasks.clock = sim::work_clock(overdue);
   while (there.counts().worker_messages_received.value() < 800) {
     there.step();
     here.settle();

@@ -2,6 +2,8 @@
 #include "dataplane/broker/options.hh"
 #include "tests/simulator/simulation.hh"
 
+#include <algorithm>
+
 #include <gtest/gtest.h>
 
 namespace wirebird::simulator {
@@ -77,6 +79,25 @@ TEST(order, holds_on_a_gateway) {
 
 TEST(order, holds_from_one_leaf_node_to_another) {
   take_turns_on({ordered({.hub = 1}), ordered({.cluster = 1}), ordered({.cluster = 2, .hub = 1})});
+}
+
+TEST(order, keeps_little_of_a_wide_burst_ahead_of_a_quiet_client) {
+  simulation sim(1, {{.workers = workers}});
+  nats_client& crowd = sim.connect(0, {.worker = 1});
+  for (int i = 0; i < 400; ++i) crowd.send("SUB wide.* w" + std::to_string(i) + "\r\n");
+  nats_client& reader = sim.connect(0, {.worker = 1});
+  reader.subscribe("quiet");
+  nats_client& writer = sim.connect(0, {.worker = 2});
+  nats_client& flooder = sim.connect(0, {.worker = 0});
+  sim.settle();
+  flooder.flood(1000, [&] { flooder.send("PUB wide.a 0\r\n\r\nPUB wide.b 0\r\n\r\n"); });
+  std::vector<duration> times;
+  for (std::size_t i = 1; i <= 7; ++i, sim.run(300us)) {
+    writer.publish("quiet");
+    times.push_back(sim.run_until([&] { return reader.received == i; }, 1s));
+  }
+  EXPECT_LT(sim.count("worker_messages_received"), 2000U) << "the flood has ended too early";
+  EXPECT_LT(std::ranges::max(times) / 1us, 1000);
 }
 
 TEST(order, waits_for_no_stopped_subscriber_and_no_frozen_peer) {
