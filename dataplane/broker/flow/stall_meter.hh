@@ -22,6 +22,7 @@ class stall_meter final : private timer {
   [[nodiscard]] duration allow(duration wanted, instant now) noexcept;
   void on_wait(cause, duration length, instant now);
   void on_released(cause of) noexcept { waits_until_[static_cast<std::size_t>(of)] = {}; }
+  void stop() noexcept { disarm(); }
   [[nodiscard]] bool is_stalling() const noexcept { return is_armed(); }
 
  private:

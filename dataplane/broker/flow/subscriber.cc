@@ -270,7 +270,9 @@ void subscriber::stop_output() {
   release_output_charge();
   write_watch_.disarm();
   list_hook<waiting_tag>::unlink();
-  if (overflow_ != nullptr) overflow_->release_publishers();
+  if (overflow_ == nullptr) return;
+  overflow_->release_publishers();
+  overflow_->stall().stop();
 }
 
 void subscriber::use_connection(stream::connection& next) noexcept {
