@@ -54,6 +54,9 @@ class checker {
   bool has_failed_ = false;
 };
 
+/// Whether the choice of a queue member may have sent the message along another path than usual.
+[[nodiscard]] bool may_take_detour(const simulation&, const delivery&);
+
 /// The rules about each single delivery, in delivery_rules.cc.
 void add_delivery_rules(checker&);
 /// The order between publishers, in order_rule.cc.

@@ -1,6 +1,7 @@
 // The numbers are those of the guarantees in docs/architecture.md.
 #include "tests/simulator/simulation.hh"
 
+#include <algorithm>
 #include <tuple>
 
 namespace wirebird::simulator {
@@ -50,6 +51,10 @@ class at_most_once_rule final : public rule {
 /// Guarantee 3. Within a cluster, a publisher's messages keep their order across subjects too.
 /// MQTT keeps the order for each QoS.
 class publisher_order_rule final : public rule {
+ public:
+  explicit publisher_order_rule(bool is_for_detours) : is_for_detours_(is_for_detours) {}
+
+ private:
   std::string on_delivery(const simulation& world, const delivery& got) override {
     const client& from = *got.what.publisher;
     const bool is_near = from.home.options.cluster == got.to.owner->home.options.cluster;
@@ -59,22 +64,35 @@ class publisher_order_rule final : public rule {
       newest = got.what.number;
       return "";
     }
-    // A queue message takes another path if its member has gone, or if a hub has several nodes.
-    if (!got.to.queue.empty() && (!is_near || world.record.has_lost_a_member(got.to.queue)))
-      return "";
+    if (may_take_detour(world, got) != is_for_detours_) return "";
     return "was overtaken by #" + std::to_string(newest);
   }
 
+  bool is_for_detours_;
   std::map<std::tuple<std::size_t, std::size_t, unsigned, std::string_view>, std::size_t> newest_;
 };
 
 }  // namespace
 
+bool may_take_detour(const simulation& world, const delivery& got) {
+  const bool is_near =
+      got.what.publisher->home.options.cluster == got.to.owner->home.options.cluster;
+  // Several nodes of a hub may lead to one queue member.
+  if (!got.to.queue.empty()) return !is_near || world.record.has_lost_a_member(got.to.queue);
+  // Behind a link, a redirected message also reaches subscriptions that its node did not know yet.
+  return !is_near && world.record.period_start < got.to.sent &&
+         std::ranges::any_of(world.record.subscriptions, [&](const subscription& each) {
+           return !each.queue.empty() && each.ended && world.record.period_start < each.ended &&
+                  world.record.matches(got.what, each);
+         });
+}
+
 void add_delivery_rules(checker& all) {
   all.add("intact", std::make_unique<intact_rule>());
   all.add("addressed", std::make_unique<addressed_rule>());
   all.add("at most once", std::make_unique<at_most_once_rule>());
-  all.add("publisher order", std::make_unique<publisher_order_rule>());
+  all.add("publisher order", std::make_unique<publisher_order_rule>(false));
+  all.add("order after a detour", std::make_unique<publisher_order_rule>(true));
 }
 
 }  // namespace wirebird::simulator

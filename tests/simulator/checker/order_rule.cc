@@ -32,7 +32,9 @@ class confirmed_order_rule final : public rule {
     const auto later = std::ranges::upper_bound(delivered, sent.number, {}, &progress::number);
     const moment confirmed =
         std::min(sent.confirmed, later == delivered.end() ? moment{} : later->at);
-    return confirmed < newest->sent ? "was overtaken by " + describe(*newest) : "";
+    return confirmed < newest->sent && !may_take_detour(world, got)
+               ? "was overtaken by " + describe(*newest)
+               : "";
   }
 
   /// Whether the message has taken the one usual path, without data connections.
@@ -44,8 +46,6 @@ class confirmed_order_rule final : public rule {
       if (!is_near || (request->publisher != got.to.owner &&
                        request->publisher->account != got.what.publisher->account))
         return false;
-    if (!got.to.queue.empty() && (!is_near || world.record.has_lost_a_member(got.to.queue)))
-      return false;
     if (&from == &to) return true;
     const auto has_one_connection = [](const node* each) {
       return each->rules().route.connections_max <= 1;
