@@ -127,6 +127,7 @@ std::string delivery_ledger::text(bool with_qos1) const {
   for (const auto& [id, each] : entries_)
     if (each.qos == 2 && each.consumer.empty()) put(id);
   for (const auto& [name, of] : consumers_) {
+    if (name.starts_with(shared_consumer_prefix)) continue;
     out.append("\nsent ").append(name);
     for (const auto& [sequence, id] : of.ids) {
       const std::uint8_t qos = entries_.at(id).qos;

@@ -4,6 +4,10 @@
 
 namespace wirebird::protocol::mqtt {
 
+/// The names of the consumers of shared subscriptions begin with this. Their messages belong to no
+/// session, so the text of a ledger leaves them out.
+inline constexpr std::string_view shared_consumer_prefix = "$MQTT_SHARE_";
+
 /// The packet identifiers that a server has in use towards one client, and the QoS 2 messages that
 /// the client has received. JetStream delivers at least once, and may forget acknowledgements in a
 /// crash. A stored ledger turns that into exactly once: a message keeps its identifier until

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "protocol/mqtt/properties.hh"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -7,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-/// The packets of MQTT 3.1 and 3.1.1, as a server reads and writes them. Views point into the
+/// The packets of MQTT 3.1, 3.1.1 and 5, as a server reads and writes them. Views point into the
 /// packet. Each `error` is a constant for the log, and is empty for a valid packet.
 namespace wirebird::protocol::mqtt {
 
@@ -26,21 +28,14 @@ enum class packet_type : std::uint8_t {
   pingreq,
   pingresp,
   disconnect,
+  auth,
 };
 
-enum class connect_code : std::uint8_t {
-  accepted,
-  unacceptable_version,
-  identifier_rejected,
-  server_unavailable,
-  bad_credentials,
-  not_authorized,
-  qos2_will_rejected = 0x10,  ///< nats-server's own
-};
+enum class version : std::uint8_t { v3_1 = 3, v3_1_1, v5 };
 
 inline constexpr std::size_t fixed_header_bytes_max = 5;
 inline constexpr std::size_t body_bytes_max = 0xfffffff;
-/// Takes the place of a filter's QoS in SUBACK.
+/// Takes the place of a filter's QoS in SUBACK. MQTT 5 has further reason codes above it.
 inline constexpr std::uint8_t refused_qos = 0x80;
 inline constexpr std::string_view pingresp_packet{"\xd0\x00", 2};
 
@@ -73,6 +68,7 @@ struct publish_packet {
   std::uint16_t id = 0;
   std::string_view topic{};  ///< subject_of_topic() validates it
   std::string_view payload{};
+  std::string_view properties{};  ///< read_properties() validates them
   std::string_view error{};
 };
 
@@ -83,14 +79,28 @@ struct connect_packet {
   std::string_view user{};
   std::string_view password{};
   std::optional<publish_packet> will{};
-  bool is_version_3_1 = false;
+  property_set properties{};
+  version level = version::v3_1_1;
   std::string_view error{};
-  std::optional<connect_code> refusal{};  ///< set if the error has a CONNACK
+  reason_code error_code = reason_code::malformed_packet;
+};
+
+enum class retain_handling : std::uint8_t { always, if_new, never };
+
+/// What MQTT 5 adds to a subscription, and a session keeps.
+struct filter_options {
+  std::uint32_t identifier = 0;  ///< 0: none
+  bool is_no_local = false;
+  bool keeps_retain = false;
+
+  [[nodiscard]] bool operator==(const filter_options&) const = default;
 };
 
 struct topic_filter {
   std::string subject;  ///< empty if no subject can express the filter
   std::uint8_t qos = 0;
+  filter_options options{};
+  retain_handling retained = retain_handling::always;
 };
 
 /// SUBSCRIBE or UNSUBSCRIBE.
@@ -98,6 +108,21 @@ struct filter_packet {
   std::uint16_t id = 0;
   std::vector<topic_filter> filters{};
   std::string_view error{};
+  reason_code error_code = reason_code::malformed_packet;
+};
+
+/// The end of a DISCONNECT, or of an acknowledgement behind its packet identifier.
+struct packet_outcome {
+  reason_code code = reason_code::success;
+  property_set properties{};  ///< also has any error
+};
+
+/// What a successful CONNACK announces in MQTT 5.
+struct server_limits {
+  std::string_view assigned_client_id{};
+  std::uint32_t maximum_packet_size = 0;  ///< 0 announces nothing, as for the next member
+  std::uint16_t topic_alias_maximum = 0;
+  bool rejects_qos2 = false;
 };
 
 [[nodiscard]] inline packet_type type_of(char first) noexcept {
@@ -106,17 +131,25 @@ struct filter_packet {
 
 /// Reads the header of a client's packet, and checks its flags and size. requires: some input.
 [[nodiscard]] fixed_header read_fixed_header(std::string_view input,
-                                             bool is_version_3_1 = false) noexcept;
-[[nodiscard]] connect_packet read_connect(std::string_view body) noexcept;
-[[nodiscard]] publish_packet read_publish(std::uint8_t flags, std::string_view body) noexcept;
-[[nodiscard]] filter_packet read_filters(packet_type, std::string_view body);
+                                             version = version::v3_1_1) noexcept;
+[[nodiscard]] connect_packet read_connect(std::string_view body);
+[[nodiscard]] publish_packet read_publish(std::uint8_t flags, std::string_view body,
+                                          version = version::v3_1_1) noexcept;
+[[nodiscard]] filter_packet read_filters(packet_type, std::string_view body,
+                                         version = version::v3_1_1);
+[[nodiscard]] packet_outcome read_outcome(std::string_view rest, property_place);
 /// returns: 0 if the identifier is missing or invalid.
 [[nodiscard]] std::uint16_t read_packet_id(std::string_view body) noexcept;
 
-[[nodiscard]] std::string connack_packet(connect_code, bool has_session = false);
-/// PUBACK, PUBREC, PUBREL, PUBCOMP or UNSUBACK.
-[[nodiscard]] std::string ack_packet(packet_type, std::uint16_t id);
-[[nodiscard]] std::string suback_packet(const filter_packet&);
+[[nodiscard]] std::string connack_packet(version, bool has_session, const server_limits&);
+/// returns: a CONNACK; an empty text if this version has no code for the reason.
+[[nodiscard]] std::string refusal_packet(version, reason_code);
+[[nodiscard]] std::string disconnect_packet(reason_code);
+/// PUBACK, PUBREC, PUBREL or PUBCOMP. Only MQTT 5 has another code than `success`.
+[[nodiscard]] std::string ack_packet(packet_type, std::uint16_t id,
+                                     reason_code = reason_code::success);
+/// SUBACK or UNSUBACK. The `qos` of each filter is its reason code.
+[[nodiscard]] std::string filter_ack_packet(packet_type, const filter_packet&, version);
 /// Whether the length fields of a PUBLISH can express these sizes.
 [[nodiscard]] inline bool fits_publish(std::size_t topic, std::size_t payload) noexcept {
   return topic <= UINT16_MAX && topic + payload + 4 <= body_bytes_max;
@@ -124,8 +157,12 @@ struct filter_packet {
 /// Appends a PUBLISH without its payload. requires: fits_publish().
 void append_publish_front(std::string& out, publish_flags, std::uint16_t id, std::string_view topic,
                           std::size_t payload_size);
+/// Appends a whole PUBLISH of MQTT 5. returns: false if it would exceed `bytes_max`.
+[[nodiscard]] bool append_publish(std::string& out, const publish_packet&, std::size_t bytes_max);
+/// Changes such a packet if its properties begin with the Message Expiry Interval.
+void set_message_expiry(std::string& packet, std::uint32_t seconds);
 
 /// returns: a line for the protocol trace, without credentials or payload. The packet may be cut.
-[[nodiscard]] std::string describe(std::string_view packet);
+[[nodiscard]] std::string describe(std::string_view packet, version = version::v3_1_1);
 
 }  // namespace wirebird::protocol::mqtt

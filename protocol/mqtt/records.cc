@@ -4,6 +4,7 @@
 #include "protocol/headers.hh"
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
+#include "protocol/mqtt/property_headers.hh"
 #include "protocol/mqtt/topics.hh"
 #include "protocol/subject.hh"
 
@@ -45,6 +46,13 @@ std::string_view publish_headers(std::uint8_t qos) noexcept {
   return blocks[qos];
 }
 
+std::string_view publish_headers(const message& of, std::string& buffer) {
+  const std::string_view plain = publish_headers(of.flags.qos);
+  if (of.properties.empty()) return plain;
+  buffer.reserve(plain.size() + of.properties.size());
+  return buffer.assign(plain.substr(0, plain.size() - 2)).append(of.properties).append("\r\n");
+}
+
 std::uint8_t qos_in(std::string_view header_block) noexcept {
   if (header_block.empty() || header_block == publish_headers(0)) return 0;
   const std::uint64_t qos = number_in(header_value(header_block, publish_header).substr(0, 1));
@@ -72,6 +80,7 @@ std::string unreleased_headers(const message& of, std::string_view unmapped) {
       .add(publish_header, std::string{'2', flags_digit(of.flags)})
       .add("Nmqtt-Subject", of.subject)
       .add("Nmqtt-Mapped", unmapped == of.subject ? std::string_view() : unmapped)
+      .add_lines(of.properties)
       .finish();
 }
 
@@ -79,8 +88,12 @@ std::optional<message> read_unreleased(const stream_message& stored) {
   const std::string_view value = header_value(stored.headers, publish_header);
   const std::string_view subject = header_value(stored.headers, "Nmqtt-Subject");
   if (!value.starts_with('2') || !is_usable_subject(subject)) return std::nullopt;
-  return message{
-      std::string(subject), stored.payload, {2, (number_in(value.substr(1, 1), 16) & 1U) != 0}};
+  return message{std::string(subject),
+                 stored.payload,
+                 {2, (number_in(value.substr(1, 1), 16) & 1U) != 0},
+                 {},
+                 {},
+                 property_lines_in(stored.headers)};
 }
 
 header_writer retained_headers(const message& of) {
@@ -91,6 +104,9 @@ header_writer retained_headers(const message& of) {
   header_writer block;
   block.add("Nmqtt-RTopic", topic).add("Nmqtt-RFlags", flags);
   block.add("Nmqtt-ROrigin", of.origin).add("Nmqtt-RSource", of.user);
+  std::string_view lines = of.properties;
+  if (lines.ends_with(retain_line)) lines.remove_suffix(retain_line.size());
+  block.add_lines(lines);
   return block;
 }
 
@@ -102,6 +118,7 @@ std::optional<message> read_retained(const stream_message& stored) {
     found.payload = stored.payload;
     found.user = header_value(stored.headers, "Nmqtt-RSource");
     found.origin = header_value(stored.headers, "Nmqtt-ROrigin");
+    found.properties = property_lines_in(stored.headers);
   } else {
     const std::array wanted{json_member{"subject", &found.subject}, json_member{"flags", &flags},
                             json_member{"msg", &found.payload}, json_member{"source", &found.user},
@@ -141,11 +158,14 @@ std::optional<consumer_record> read_consumer(std::string_view json) {
 std::optional<session_record> read_session(std::string_view json) {
   constexpr std::size_t owner_bytes_max = 64;
   session_record found;
+  std::uint64_t expiry = never_expires;
   const std::array wanted{json_member{"id", &found.client_id},
                           json_member{"clean", &found.is_clean},
                           json_member{"wirebird_ledger", &found.ledger},
                           json_member{"origin", &found.origin},
                           json_member{"wirebird_owner", &found.owner},
+                          json_member{"wirebird_expiry", &expiry},
+                          json_member{"wirebird_ended", &found.ended_at},
                           json_member{"wirebird_local", &found.is_local}};
   if (!read_json_object(json, wanted)) return std::nullopt;
   if (found.owner.size() > owner_bytes_max || !is_usable_subject(found.owner) ||
@@ -156,6 +176,11 @@ std::optional<session_record> read_session(std::string_view json) {
     if (is_usable_subject(subject) && is_valid_subscription(subject))
       found.filters[subject] =
           static_cast<std::uint8_t>(std::min<std::uint64_t>(number_in(qos), 2));
+  found.expiry_seconds = static_cast<std::uint32_t>(std::min<std::uint64_t>(expiry, never_expires));
+  for (const auto& [subject, text] : split_object(members["wirebird_options"]))
+    if (const std::uint64_t bits = number_in(text); found.filters.contains(subject))
+      found.options[subject] = {static_cast<std::uint32_t>(bits >> 2U & subscription_id_max),
+                                (bits & 1U) != 0, (bits & 2U) != 0};
   raw_members consumers = split_object(members["cons"]);
   consumers[pubrel_sid] = members["pubrel"];
   for (const auto& [sid, configuration] : consumers)
@@ -172,6 +197,11 @@ std::string session_json(const session_record& record, std::string_view origin) 
   std::string filters;
   for (const auto& [subject, qos] : record.filters)
     append_member(filters, subject, std::to_string(qos));
+  std::string options;
+  for (const auto& [subject, each] : record.options)
+    append_member(options, subject,
+                  std::to_string(each.identifier << 2U | (each.keeps_retain ? 2U : 0U) |
+                                 (each.is_no_local ? 1U : 0U)));
   std::string consumers;
   for (const auto& [sid, consumer] : record.consumers)
     if (sid != pubrel_sid) append_member(consumers, sid, consumer.json);
@@ -187,6 +217,9 @@ std::string session_json(const session_record& record, std::string_view origin) 
   out.add_if_set("wirebird_ledger", record.ledger);
   out.add_if_set("wirebird_owner", record.owner);
   if (record.is_local) out.add("wirebird_local", true);
+  if (!options.empty()) out.add_json("wirebird_options", options + "}");
+  if (record.may_expire()) out.add("wirebird_expiry", std::uint64_t{record.expiry_seconds});
+  out.add_unless_zero("wirebird_ended", record.ended_at);
   return std::move(out).finish();
 }
 

@@ -31,8 +31,9 @@ struct message {
   std::string subject{};
   std::string payload{};
   publish_flags flags{};
-  std::string user{};    ///< of its publisher
-  std::string origin{};  ///< the server that has retained it
+  std::string user{};        ///< of its publisher
+  std::string origin{};      ///< the server that has retained it
+  std::string properties{};  ///< header lines, see property_headers.hh
 };
 
 /// Builds a header block.
@@ -40,6 +41,10 @@ class header_writer {
  public:
   /// Leaves out a value that is empty or would break its line.
   header_writer& add(std::string_view name, std::string_view value);
+  header_writer& add_lines(std::string_view lines) {
+    if (!lines.empty()) block_.append(lines);
+    return *this;
+  }
   [[nodiscard]] std::string finish() const { return block_ + "\r\n"; }
 
  private:
@@ -53,6 +58,8 @@ inline constexpr std::string_view expected_sequence_header = "Nats-Expected-Last
 [[nodiscard]] std::string_view header_value(std::string_view block, std::string_view name) noexcept;
 /// returns: the header block that a client's message gets. requires: a valid QoS.
 [[nodiscard]] std::string_view publish_headers(std::uint8_t qos) noexcept;
+/// The same with the properties of the message. The result may lie in `buffer`.
+[[nodiscard]] std::string_view publish_headers(const message&, std::string& buffer);
 /// returns: 0 also for a message that no MQTT client has published.
 [[nodiscard]] std::uint8_t qos_in(std::string_view header_block) noexcept;
 
@@ -86,6 +93,17 @@ struct session_record {
   std::string ledger{};
   std::string owner{};    ///< the token behind reply_root at which the writer listens
   bool is_local = false;  ///< the writer is a server of the JetStream that stores the record
+  std::map<std::string, filter_options> options{};  ///< of the filters that have any
+  std::uint32_t expiry_seconds = never_expires;
+  std::uint64_t ended_at = 0;  ///< in Unix milliseconds; 0 while connected, or without an expiry
+
+  [[nodiscard]] bool may_expire() const noexcept {
+    return !is_clean && expiry_seconds != never_expires;
+  }
+  /// returns: Unix milliseconds, or 0.
+  [[nodiscard]] std::uint64_t expiry() const noexcept {
+    return may_expire() && ended_at != 0 ? ended_at + std::uint64_t{expiry_seconds} * 1000 : 0;
+  }
 };
 
 /// The key of the consumer of pubrel_stream in session_record::consumers. No sid is empty.

@@ -128,6 +128,20 @@ void topic_of_subject(std::string_view subject, std::string& topic) {
   topic.resize(static_cast<std::size_t>(out - topic.data()));
 }
 
+std::string queue_of(std::string_view pattern) {
+  if (!is_shared(pattern) || without_share(pattern).empty()) return {};
+  pattern.remove_prefix(pattern.find('.') + 1);
+  std::string_view name = pattern.substr(0, pattern.find('.'));
+  if (name == "/" || name.find_first_of("*>") != std::string_view::npos) return {};
+  std::string queue;
+  while (!name.empty()) {
+    const bool is_dot = name.starts_with("//");
+    queue.push_back(is_dot ? '.' : name.front());
+    name.remove_prefix(is_dot ? 2 : 1);
+  }
+  return queue;
+}
+
 sparkplug_kind sparkplug_kind_of(std::string_view subject) noexcept {
   using enum sparkplug_kind;
   constexpr std::string_view root = "spBv1//0.";

@@ -19,11 +19,25 @@ namespace wirebird::protocol::mqtt {
 /// Replaces `topic`, which is never longer than the subject.
 void topic_of_subject(std::string_view subject, std::string& topic);
 
+/// Whether the subject of a filter, or the sid of its subscription, begins with `$share/`.
+[[nodiscard]] inline bool is_shared(std::string_view pattern) noexcept {
+  return pattern.starts_with("$share.");
+}
+/// returns: what follows `$share/NAME/`, or all of another filter; empty if nothing follows.
+[[nodiscard]] inline std::string_view without_share(std::string_view pattern) noexcept {
+  if (!is_shared(pattern)) return pattern;
+  const std::size_t end = pattern.find('.', pattern.find('.') + 1);
+  return end == std::string_view::npos ? std::string_view() : pattern.substr(end + 1);
+}
+/// returns: NAME as a queue name; empty unless the filter is a valid shared one.
+[[nodiscard]] std::string queue_of(std::string_view pattern);
+
 /// A filter that begins with a wildcard does not match topics that begin with `$`. The pattern may
 /// be followed by a blank and more text.
 [[nodiscard]] inline bool is_hidden_from(std::string_view pattern,
                                          std::string_view subject) noexcept {
   if (!subject.starts_with('$')) return false;
+  pattern = without_share(pattern);
   const std::string_view first = pattern.substr(0, pattern.find_first_of(". "));
   return first == "*" || first == ">";
 }

@@ -68,7 +68,7 @@ def test_connack_names_the_fault(binary):
     server = Broker(binary)
     names = 'a\r\nb', 'a\0', b'\xff'
     for data, code in (
-            (packet(CONNECT, string('MQTT'), b'\5\2\0\0', b'\3\x21\0\x14', string('five')), 1),
+            (packet(CONNECT, string('MQTT'), b'\6\2\0\0', b'\3\x21\0\x14', string('six')), 1),
             (connect_packet(clean=False), 2), *((connect_packet(each), 2) for each in names),
             (connect_packet('a', b'\xff'), 4)):
         device = server.dial()

@@ -60,11 +60,11 @@ TEST(mqtt_packets, connect_needs_exactly_its_fields) {
 }
 
 TEST(mqtt_packets, some_errors_of_connect_have_a_code) {
-  using enum connect_code;
-  EXPECT_EQ(read_connect(connect_body(2, {}, 5)).refusal, unacceptable_version);
+  using enum reason_code;
+  EXPECT_EQ(read_connect(connect_body(2, {}, 6)).error_code, unsupported_version);
   for (const char* const id : {"", "a\r\nPUB", "\xff"})
-    EXPECT_EQ(read_connect(connect_body(0, {id})).refusal, identifier_rejected);
-  EXPECT_EQ(read_connect(connect_body('\x82', {"a", "\xff"})).refusal, bad_credentials);
+    EXPECT_EQ(read_connect(connect_body(0, {id})).error_code, invalid_client_id);
+  EXPECT_EQ(read_connect(connect_body('\x82', {"a", "\xff"})).error_code, bad_credentials);
 }
 
 TEST(mqtt_topics, are_spelt_as_by_nats_server) {

@@ -4,11 +4,13 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/close_reason.hh"
 
+#include <string>
 #include <string_view>
 
 namespace wirebird::broker {
 
 struct live_packets;
+struct outgoing_message;
 
 /// Replaces the NATS protocol of a client_session, which owns it. Logins, accounts, limits, flow
 /// control and monitoring remain the session's.
@@ -24,6 +26,8 @@ class client_dialect {
   virtual void on_workers_caught_up(instant now) = 0;
   /// As subscriber::withhold().
   [[nodiscard]] virtual bool withhold(const live_packets&, instant now) = 0;
+  /// As subscriber::encode().
+  virtual void encode(const outgoing_message&, std::string& packets, instant now) = 0;
   /// As publisher::is_busy().
   [[nodiscard]] virtual bool is_busy() const noexcept = 0;
   /// May be called within a fan-out, so it must not publish.

@@ -2,6 +2,7 @@
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/client_trace.hh"
+#include "dataplane/broker/client/reserved_replies.hh"
 #include "dataplane/broker/publish/fanout_direct.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/scan_window.hh"
@@ -21,25 +22,6 @@ namespace wirebird::broker {
 namespace {
 
 constexpr std::string_view raft_prefix = "$NRG.";
-constexpr std::string_view acknowledgement_prefix = "$JS.ACK.";
-constexpr std::string_view service_reply_prefix = "_R_.";
-
-/// The bare prefix does not lie under itself: 2.9.10 treats it as any other subject.
-bool lies_under(std::string_view subject, std::string_view prefix) noexcept {
-  return subject.size() > prefix.size() && subject.starts_with(prefix);
-}
-
-/// A reply that crosses clusters, in the present form or in that of early nats-servers.
-bool is_gateway_reply(std::string_view subject) noexcept {
-  return lies_under(subject, "_GR_.") || lies_under(subject, "$GR.");
-}
-
-/// A client's own reply must not look like one that servers make; here the bare `_R_.` counts.
-bool is_reserved_reply(std::string_view reply) noexcept {
-  if (reply.starts_with("_I")) return false;  // nearly every reply is an _INBOX
-  return reply.starts_with(service_reply_prefix) || lies_under(reply, acknowledgement_prefix) ||
-         is_gateway_reply(reply);
-}
 
 /// Removes `Nats-Request-Info`, and puts a space before the value of `Nmqtt-Pub`, as NATS libraries
 /// do: only servers may claim that a message is stored. A changed message lies in `builder`.
@@ -209,10 +191,13 @@ void client_session::publish_checked(publication& next, instant now) {
   next.from = begin_publishing(now).from;
   next.received = now;
   const match_ref plan = next.match(state_.interest);
-  if (plan->crosses_accounts())
+  if (!state_.routed.empty() && state_.rerouted.publish_with_prefix(next, now)) {
+    // The response to another cluster has gone its own way.
+  } else if (plan->crosses_accounts()) {
     publish_across(next, *plan, now);
-  else if (!state_.fanouts.publish(next, *plan, {}, now))
+  } else if (!state_.fanouts.publish(next, *plan, {}, now)) {
     note_if_unmatched(next, *plan);
+  }
   on_fanout(next, now);
   state_.output.end();
 }

@@ -3,6 +3,7 @@
 #include "dataplane/broker/client/client_login.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/quoted.hh"
+#include "dataplane/broker/client/reserved_replies.hh"
 #include "dataplane/broker/subjects/account.hh"
 
 #include <algorithm>
@@ -127,6 +128,7 @@ bool client_login::review_some(instant now) {
   std::vector<subscription*> refused;
   const std::size_t end =
       all.index().visit_some(start, slots_per_step, [&](const subscription& one) {
+        if (one.sid() == mqtt_inbox_sid) return;
         const std::string_view queue =
             one.group == nullptr ? std::string_view() : one.group->text();
         const auto verdict =

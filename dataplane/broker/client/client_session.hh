@@ -64,6 +64,9 @@ class client_session final : public publisher {
   [[nodiscard]] bool withhold(const live_packets& packets, instant now) override {
     return dialect_->withhold(packets, now);
   }
+  void encode(const outgoing_message& message, std::string& packets, instant now) override {
+    dialect_->encode(message, packets, now);
+  }
 
   // For the broker.
   /// requires: its connection has not ended.

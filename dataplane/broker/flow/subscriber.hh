@@ -17,6 +17,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
 
 namespace wirebird::auth {
@@ -34,6 +35,7 @@ class subject_hash;
 struct hold_limits;
 struct live_packets;
 struct offered_message;
+struct outgoing_message;
 
 /// Which messages a subscriber gets, and in which form.
 struct delivery_terms {
@@ -145,6 +147,8 @@ class subscriber : public stream::handler,
   /// Offers packets to the session of an MQTT client, which may delay or drop them.
   /// returns: false if the caller has to deliver the packets after all.
   [[nodiscard]] virtual bool withhold(const live_packets&, instant) { return false; }
+  /// Appends the packets with QoS 0 that an MQTT 5 client gets for the message, which may be none.
+  virtual void encode(const outgoing_message&, std::string& /*packets*/, instant) {}
 
   // For the flush queue and the eviction of slow consumers.
   void flush(instant now);

@@ -1,6 +1,7 @@
 #include "dataplane/broker/mqtt/abandoned_sessions.hh"
 
 #include "dataplane/broker/mqtt/mqtt_session.hh"
+#include "protocol/mqtt/topics.hh"
 
 namespace wirebird::broker {
 
@@ -10,6 +11,9 @@ namespace {
 constexpr std::size_t remote_scan_records_max = 5000;
 
 void delete_session(mqtt_store& store, const mqtt::session_record& record, std::uint64_t sequence) {
+  const auto is_shared = [](const auto& filter) { return mqtt::is_shared(filter.first); };
+  if (std::ranges::any_of(record.filters, is_shared))
+    return mqtt_session::expire(store, record, sequence);
   for (const auto& [sid, consumer] : record.consumers)
     if (sid != mqtt::pubrel_sid) store.delete_consumer(mqtt::message_stream, consumer.name);
   // The client may be back, and its QoS 2 state has the same names. If such state exists, the
@@ -24,6 +28,11 @@ void delete_session(mqtt_store& store, const mqtt::session_record& record, std::
       });
 }
 
+void watch_expiry(mqtt_store& store, mqtt::session_record record, std::uint64_t sequence) {
+  if (record.ended_at == 0) record.ended_at = store.context().unix_ms();
+  store.absent.watch(store.context().short_hash(record.client_id), sequence, record.expiry());
+}
+
 void scan_sessions(mqtt_store& store, std::uint64_t from, std::size_t left) {
   if (left == 0) return;
   const auto on_record = [&store, from, left](const mqtt::api_response& found) {
@@ -35,13 +44,17 @@ void scan_sessions(mqtt_store& store, std::uint64_t from, std::size_t left) {
     // The records of earlier processes precede those of this one.
     if (record && store.is_from_this_process(*record)) return;
     scan_sessions(store, sequence + 1, left - 1);
-    if (!record || !record->is_clean || !store.is_from_this_server(*record)) return;
+    if (record && record->expiry() != 0) return watch_expiry(store, *record, sequence);
+    if (!record || (!record->is_clean && !record->may_expire()) ||
+        !store.is_from_this_server(*record))
+      return;
     if (record->owner.empty()) return;
     // A running server may have the same name. This request matches none of its sessions.
     store.handover.ask(record->owner, "none", {}, store.context().rules().api_timeout,
                        [&store, old = *record, sequence](handover_answer answer) {
-                         if (answer == handover_answer::unreachable)
-                           delete_session(store, old, sequence);
+                         if (answer != handover_answer::unreachable) return;
+                         if (!old.is_clean) return watch_expiry(store, old, sequence);
+                         delete_session(store, old, sequence);
                        });
   };
   store.when_free([&store, from, on_record] {

@@ -5,8 +5,8 @@ namespace wirebird::broker {
 class mqtt_store;
 
 /// Deletes the clean sessions that earlier processes of this server have left in the account, with
-/// their consumers. Only the first call among all workers has an effect. requires: the streams
-/// exist.
+/// their consumers, and starts the timers of sessions that expire. Only the first call among all
+/// workers has an effect. requires: the streams exist.
 void delete_abandoned_sessions(mqtt_store&);
 
 /// The consumers of clean sessions expire when their server is away for a day. This probes one such

@@ -45,9 +45,10 @@ void internal_client::send(const internal_message& message) {
   schedule();
 }
 
-void internal_client::subscribe(std::string_view subject, std::uint64_t sid) {
+void internal_client::subscribe(std::string_view subject, std::uint64_t sid,
+                                std::string_view queue) {
   if (session() == nullptr) return;
-  append_client_operation(unsent_, protocol::subscribe_op{subject, {}, std::to_string(sid)});
+  append_client_operation(unsent_, protocol::subscribe_op{subject, queue, std::to_string(sid)});
   schedule();
 }
 

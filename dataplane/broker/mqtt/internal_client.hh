@@ -19,7 +19,7 @@ class internal_client : private stream::connection {
  public:
   /// Does nothing if the account or the server has ended.
   void send(const internal_message&);
-  void subscribe(std::string_view subject, std::uint64_t sid);
+  void subscribe(std::string_view subject, std::uint64_t sid, std::string_view queue = {});
   void unsubscribe(std::uint64_t sid);
   /// Connects if necessary. returns: null if the account or the server has ended.
   [[nodiscard]] client_session* session();

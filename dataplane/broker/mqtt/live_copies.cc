@@ -59,7 +59,8 @@ bool live_copies::on_live(const live_packets& live) {
     const mqtt::fixed_header header = mqtt::read_fixed_header(rest);
     const std::string_view packet = rest.substr(0, header.packet_size());
     rest.remove_prefix(packet.size());
-    const std::string_view payload = mqtt::read_publish(0, packet.substr(header.size)).payload;
+    const std::string_view payload =
+        mqtt::read_publish(0, packet.substr(header.size), session_.client()->version()).payload;
     const std::size_t content = content_hash(topic, live.subject, payload);
     const bool is_paired = stored_ahead(content) > 0;
     if (is_paired && !relies_on_consumer) drop_outdated(topic, held_.end());

@@ -11,6 +11,43 @@ namespace {
 
 constexpr duration mqtt_ping_delay_max = 250ms;
 
+mqtt::reason_code reason_code_of(close_reason reason) noexcept {
+  using enum close_reason;
+  using code = mqtt::reason_code;
+  switch (reason) {
+    case stale_connection: return code::keep_alive_timeout;
+    case server_shutdown: return code::server_shutting_down;
+    case duplicate_client_id: return code::session_taken_over;
+    case kicked: return code::administrative_action;
+    case storage_failure: return code::server_busy;
+    case protocol_violation: return code::protocol_error;
+    case maximum_payload_exceeded: return code::packet_too_large;
+    case maximum_control_line_exceeded: return code::invalid_topic;
+    case authentication_expired: return code::maximum_connect_time;
+    case credentials_revoked: return code::not_authorized;
+    case slow_consumer_pending_bytes:
+    case maximum_connections_exceeded:
+    case maximum_account_connections_exceeded:
+    case maximum_subscriptions_exceeded: return code::quota_exceeded;
+    default: return is_refused_login(reason) ? code::not_authorized : code::unspecified_error;
+  }
+}
+
+/// Some reason codes are valid only in DISCONNECT.
+mqtt::reason_code refusal_code_of(close_reason reason) noexcept {
+  using enum mqtt::reason_code;
+  if (is_refused_login(reason)) return not_authorized;
+  switch (const mqtt::reason_code code = reason_code_of(reason)) {
+    case server_busy:
+    case server_shutting_down: return server_unavailable;
+    case session_taken_over: return server_busy;
+    case keep_alive_timeout:
+    case administrative_action:
+    case maximum_connect_time: return unspecified_error;
+    default: return code;
+  }
+}
+
 }  // namespace
 
 mqtt_client::mqtt_client(client_session& owner, mqtt_service& service) noexcept
@@ -28,35 +65,53 @@ void mqtt_client::process_packet(const mqtt::fixed_header& header, std::string_v
     case type::connect: return on_connect(mqtt::read_connect(body));
     case type::subscribe:
     case type::unsubscribe: return on_filters(header.type, body, input);
-    case type::disconnect: return on_disconnect();
+    case type::disconnect: return on_disconnect(body);
+    case type::auth:
+      return reject("AUTH without an authentication method", mqtt::reason_code::protocol_error);
     case type::pingreq: return wait_for_workers([this] { answer_ping(); });
-    default: break;
+    default: return on_acknowledgement(header.type, body);
   }
+}
+
+void mqtt_client::on_acknowledgement(mqtt::packet_type type, std::string_view body) {
   const std::uint16_t id = mqtt::read_packet_id(body);
   if (id == 0) return reject("packet identifier cannot be 0");
-  if (header.type == type::pubrel) return run_alone([this, id] { release(id); });
-  session_->deliveries.on_acknowledged(header.type, id);
+  if (body.size() > 2) {
+    const auto [code, properties] =
+        mqtt::read_outcome(body.substr(2), mqtt::property_place::acknowledgement);
+    if (!properties.error.empty()) return reject(properties.error, properties.error_code);
+    // No PUBREL follows a refusal.
+    if (type == mqtt::packet_type::pubrec && code >= mqtt::reason_code::unspecified_error)
+      type = mqtt::packet_type::puback;
+  }
+  if (type == mqtt::packet_type::pubrel) return run_alone([this, id] { release(id); });
+  session_->deliveries.on_acknowledged(type, id);
 }
 
 void mqtt_client::on_connect(const mqtt::connect_packet& packet) {
+  using enum mqtt::reason_code;
   const instant now = service_.now;
-  if (packet.refusal) return refuse(*packet.refusal, packet.error);
-  if (!packet.error.empty()) return reject(packet.error);
+  version_ = packet.level;
+  if (!packet.error.empty())
+    return packet.error_code > protocol_error ? refuse(packet.error_code, packet.error)
+                                              : reject(packet.error, packet.error_code);
+  if (packet.properties.has_authentication_method)
+    return refuse(bad_authentication_method,
+                  "authentication methods are not supported: use a user name and a password");
   if (mqtt::subject_of_client_id(packet.client_id).size() > subject_limit())
-    return refuse(mqtt::connect_code::identifier_rejected,
-                  "the client ID exceeds max_control_line");
-  if (const auto& will = packet.will) {
-    if (will->flags.qos == 2 && service_.rules().rejects_qos2)
-      return refuse(mqtt::connect_code::qos2_will_rejected,
-                    "server does not accept QoS2 for Will messages");
-    will_ = std::make_unique<mqtt::message>(
-        mqtt::message{{}, std::string(will->payload), will->flags, std::string(packet.user)});
-    if (!read_topic(will->topic, will_->subject)) return;
+    return refuse(invalid_client_id, "the client ID exceeds max_control_line");
+  starts_clean_ = packet.is_clean;
+  session_expiry_ = packet.is_clean ? 0 : mqtt::never_expires;
+  if (is_version_5()) {
+    session_expiry_ = packet.properties.session_expiry.value_or(0);
+    v5_ = std::make_unique<version_5_state>();
+    v5_->packet_bytes_max = packet.properties.maximum_packet_size;
+    v5_->receive_maximum = packet.properties.receive_maximum;
+    v5_->has_assigned_id = packet.client_id.empty();
   }
+  if (packet.will && !read_will(packet)) return;
   phase_ = phase::connecting;
   if (service_.state.heap.is_full()) return owner_.refuse_for_memory(now);
-  is_version_3_1_ = packet.is_version_3_1;
-  is_clean_ = packet.is_clean;
   silence_max_ = packet.keep_alive_seconds * 1500ms;
   owner_.connect_ = std::make_unique<protocol::connect_options>();
   protocol::connect_options& said = *owner_.connect_;
@@ -103,36 +158,52 @@ void mqtt_client::give_way(duration limit) {
 void mqtt_client::on_login(instant now) {
   service_.now = now;
   if (!owner_.is_open()) return;
-  if (will_ != nullptr)
-    if (const std::size_t size = will_->payload.size() + mqtt::publish_headers(0).size();
-        size > owner_.limits().max_payload)
-      return reject_size(size, owner_.limits().max_payload);
+  if (will_ != nullptr) {
+    constexpr std::size_t later_lines_bytes = 64;  // the expiry and the publisher
+    const std::size_t size = will_->payload.size() + will_->properties.size() +
+                             mqtt::publish_headers(0).size() +
+                             (is_version_5() ? later_lines_bytes : 0);
+    if (size > owner_.limits().max_payload) return reject_size(size, owner_.limits().max_payload);
+    if (!permits_response_topic(*will_))
+      return refuse(mqtt::reason_code::not_authorized,
+                    "the response topic of the will is reserved");
+  }
   owner_.pause(pause_reason::storage);
-  session_ = std::make_shared<mqtt_session>(service_.store_of(owner_.account()), *this,
-                                            owner_.connect_->name, is_clean_);
-  session_->open();
+  session_ = std::make_shared<mqtt_session>(service_.store_of(owner_.account()), this,
+                                            owner_.connect_->name, session_expiry_);
+  session_->open(starts_clean_);
 }
 
 void mqtt_client::accept(bool has_session) {
   if (std::exchange(phase_, phase::connected) == phase::connected) return;
   if (silence_max_ != duration::zero())
     service_.state.timers.arm(*this, service_.now + silence_max_);
-  send(mqtt::connack_packet(mqtt::connect_code::accepted, has_session && !is_version_3_1_));
+  if (!is_version_5()) return send(mqtt::connack_packet(version_, has_session, {}));
+  mqtt::server_limits limits{{},
+                             static_cast<std::uint32_t>(owner_.limits().max_payload),
+                             topic_aliases_max,
+                             service_.rules().rejects_qos2};
+  if (v5_->has_assigned_id) limits.assigned_client_id = owner_.connect_->name;
+  if (mqtt::connack_packet(version_, has_session, limits).size() > v5_->packet_bytes_max)
+    limits.maximum_packet_size = limits.topic_alias_maximum = 0;
+  send(mqtt::connack_packet(version_, has_session, limits));
 }
 
 /// Consecutive packets of one type share their requests to JetStream.
 void mqtt_client::on_filters(mqtt::packet_type type, std::string_view body,
                              std::string_view& rest) {
-  std::vector<mqtt::filter_packet> packets{mqtt::read_filters(type, body)};
-  if (!packets.front().error.empty()) return reject(packets.front().error);
+  std::vector<mqtt::filter_packet> packets{mqtt::read_filters(type, body, version_)};
+  if (!packets.front().error.empty())
+    return reject(packets.front().error, packets.front().error_code);
   for (std::size_t bytes = body.size();
        !rest.empty() && packets.size() < steps_max && !service_.state.rules.trace;) {
-    const mqtt::fixed_header next = mqtt::read_fixed_header(rest, is_version_3_1_);
+    const mqtt::fixed_header next = mqtt::read_fixed_header(rest, version_);
     bytes += next.body_size;
     if (next.size == 0 || next.type != type || next.packet_size() > rest.size() ||
         bytes > filters_bytes_max)
       break;
-    mqtt::filter_packet packet = mqtt::read_filters(type, rest.substr(next.size, next.body_size));
+    mqtt::filter_packet packet =
+        mqtt::read_filters(type, rest.substr(next.size, next.body_size), version_);
     if (!packet.error.empty()) break;
     packets.push_back(std::move(packet));
     rest.remove_prefix(next.packet_size());
@@ -168,7 +239,14 @@ void mqtt_client::watch_pings() {
   }));
 }
 
-void mqtt_client::on_disconnect() {
+void mqtt_client::on_disconnect(std::string_view body) {
+  const auto [code, properties] = mqtt::read_outcome(body, mqtt::property_place::disconnect);
+  if (!properties.error.empty()) return reject(properties.error, properties.error_code);
+  if (session_expiry_ == 0 && properties.session_expiry.value_or(0) != 0)
+    return reject("DISCONNECT cannot extend a session whose expiry interval is 0",
+                  mqtt::reason_code::protocol_error);
+  if (properties.session_expiry) session_->set_expiry(*properties.session_expiry);
+  if (code == mqtt::reason_code::success) drop_will();
   phase_ = phase::disconnected;
   if (!session_->deliveries.ledger.entries().empty()) session_->save_ledger([] {});
   // Reading goes on, so that the end of TLS or WebSocket does not count as discarded input.
@@ -188,22 +266,34 @@ void mqtt_client::on_timer(instant now) {
   owner_.close_as_stale(now);
 }
 
+void mqtt_client::send_last_packet(close_reason reason) {
+  using enum close_reason;
+  if (reason == client_closed || reason == read_error || reason == write_error) return;
+  std::string packet;
+  if (phase_ == phase::connected && is_version_5()) {
+    packet = mqtt::disconnect_packet(closing_code_.value_or(reason_code_of(reason)));
+  } else if (phase_ < phase::connected) {
+    const bool has_old_code =
+        phase_ == phase::connecting && (is_refused_login(reason) || reason == storage_failure);
+    if (closing_code_ || has_old_code || is_version_5())
+      packet = mqtt::refusal_packet(version_, closing_code_.value_or(refusal_code_of(reason)));
+  }
+  if (packet.empty()) return;
+  if (service_.state.rules.trace) owner_.trace("->>", mqtt::describe(packet));
+  static_cast<void>(owner_.output().append_copy(as_bytes(packet)));
+}
+
 void mqtt_client::on_closing(close_reason reason, instant now) {
-  using enum mqtt::connect_code;
   service_.now = now;
   disarm();
-  if (phase_ == phase::connecting &&
-      (is_refused_login(reason) || reason == close_reason::storage_failure)) {
-    const auto packet =
-        mqtt::connack_packet(is_refused_login(reason) ? not_authorized : server_unavailable);
-    static_cast<void>(owner_.output().append_copy(as_bytes(packet)));
-  }
+  send_last_packet(reason);
   leave_connect_queue();
   // The input that a successor has cut off may end with DISCONNECT.
   if (is_replaced_ && has_unread_input()) drop_will();
   if (deferred_ != nullptr)
     service_.state.counts.input_discarded_bytes.add(deferred_->packets.size());
-  if (will_ != nullptr && phase_ == phase::connected && reason != close_reason::duplicate_client_id)
+  if (will_ != nullptr && phase_ >= phase::connected &&
+      (reason != close_reason::duplicate_client_id || is_version_5()))
     publish_will();
   if (session_ != nullptr) session_->end();
 }
@@ -213,13 +303,14 @@ void mqtt_client::close(std::string_view why, close_reason reason) {
   owner_.close_with({}, why, reason, service_.now);
 }
 
-void mqtt_client::refuse(mqtt::connect_code code, std::string_view why) {
+void mqtt_client::refuse(mqtt::reason_code code, std::string_view why) {
   service_.state.counts.bad_connects.add();
-  send(mqtt::connack_packet(code));
+  closing_code_ = code;
   close(why, close_reason::protocol_violation);
 }
 
-void mqtt_client::reject(std::string_view error) {
+void mqtt_client::reject(std::string_view error, mqtt::reason_code code) {
+  closing_code_ = code;
   service_.state.counts.mqtt_malformed_packets.add();
   close(error, close_reason::protocol_violation);
 }
@@ -245,7 +336,8 @@ std::size_t mqtt_client::subject_limit() const noexcept {
 bool mqtt_client::read_topic(std::string_view topic, std::string& subject) {
   if (!mqtt::subject_of_topic(topic, subject)) {
     reject("invalid topic " + quoted(topic.substr(0, 128)) +
-           ": it must be UTF-8 without wildcards or control characters, and not empty");
+               ": it must be UTF-8 without wildcards or control characters, and not empty",
+           mqtt::reason_code::invalid_topic);
   } else if (subject.size() > subject_limit()) {
     service_.state.counts.control_line_too_long.add();
     close("the topic exceeds max_control_line", close_reason::maximum_control_line_exceeded);

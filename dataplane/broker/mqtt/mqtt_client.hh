@@ -25,6 +25,7 @@ class mqtt_client final : public client_dialect, private timer {
   void on_login(instant now) override;
   void on_workers_caught_up(instant now) override;
   [[nodiscard]] bool withhold(const live_packets&, instant now) override;
+  void encode(const outgoing_message&, std::string& packets, instant now) override;
   [[nodiscard]] bool is_busy() const noexcept override {
     return !steps_.empty() || after_workers_ || is_waiting();
   }
@@ -33,13 +34,23 @@ class mqtt_client final : public client_dialect, private timer {
 
   // For its session.
   void accept(bool has_session);
-  void refuse(mqtt::connect_code, std::string_view why);
+  void refuse(mqtt::reason_code, std::string_view why);
+  [[nodiscard]] mqtt::version version() const noexcept { return version_; }
+  [[nodiscard]] bool is_version_5() const noexcept { return version_ == mqtt::version::v5; }
+  /// requires: MQTT 5.
+  [[nodiscard]] std::size_t receive_maximum() const noexcept { return v5_->receive_maximum; }
+  /// returns: a PUBLISH; an empty text if No Local or the Maximum Packet Size excludes the message.
+  [[nodiscard]] std::string packet_for(const outgoing_message&, mqtt::publish_flags,
+                                       std::uint16_t id);
+  /// returns: SUBACK or UNSUBACK; an empty text if it is too large, and then the client closes
+  /// soon.
+  [[nodiscard]] std::string filter_answer(mqtt::packet_type, const mqtt::filter_packet&);
   /// `why`: for the log; may be empty.
   void close(std::string_view why, close_reason);
   /// Logs a failure of JetStream. `action` completes "unable to".
   void report(std::string_view action, const mqtt::api_response&);
   void send(std::string_view packet) {
-    if (!is_mute_) owner_.reply(packet, service_.now);
+    if (!is_mute_ && !packet.empty()) owner_.reply(packet, service_.now);
   }
   /// Sends nothing more, and closes after the remaining input.
   void mute();
@@ -48,9 +59,10 @@ class mqtt_client final : public client_dialect, private timer {
     return std::as_const(owner_).output().size();
   }
   void send_message(std::string_view packet, std::size_t payload_bytes);
-  /// The messages of the subscription are withheld until end_answer(). returns: false if
-  /// permissions or limits refuse it.
-  [[nodiscard]] bool subscribe(std::string_view subject, const std::string& sid, std::uint8_t qos);
+  /// The messages of the subscription are withheld until end_answer(). Permissions or limits may
+  /// refuse it.
+  [[nodiscard]] mqtt::reason_code subscribe(std::string_view subject, const std::string& sid,
+                                            std::uint8_t qos);
   void set_qos(std::string_view sid, std::uint8_t qos) noexcept;
   void unsubscribe(std::string_view sid);
   [[nodiscard]] bool is_subscribed(std::string_view sid) const noexcept {
@@ -113,6 +125,25 @@ class mqtt_client final : public client_dialect, private timer {
     bool is_last = false;  ///< nothing more is read
     bool is_scheduled = false;
   };
+  /// A NATS service does not return correlation data, so the server keeps them.
+  struct open_request {
+    std::string response_subject;
+    std::string correlation_data;
+  };
+  struct version_5_state {
+    std::uint32_t packet_bytes_max = 0;
+    std::uint16_t receive_maximum = 0;
+    bool has_assigned_id = false;
+    std::uint32_t will_delay = 0;
+    std::optional<std::uint32_t> will_expiry;
+    std::map<std::uint16_t, std::string> aliases;  ///< subjects
+    std::string inbox;  ///< with the number of a request, it is the reply subject
+    std::map<std::uint64_t, open_request> requests;
+    std::uint64_t last_request = 0;
+    std::size_t request_bytes = 0;
+    /// Hashes of the subjects that `allow_responses` has permitted, from PUBLISH until PUBREL.
+    std::map<std::uint16_t, std::size_t> permitted_responses;
+  };
   /// The counts may wrap.
   struct ping_counts {
     std::uint32_t read = 0;
@@ -123,6 +154,7 @@ class mqtt_client final : public client_dialect, private timer {
   /// Packets of one client that wait for JetStream.
   static constexpr std::size_t steps_max = 256;
   static constexpr std::size_t filters_bytes_max = 256 * 1024;
+  static constexpr std::uint16_t topic_aliases_max = 64;
 
   [[nodiscard]] bool is_waiting() const noexcept {
     return gate_ != gate::open || deferred_ != nullptr ||
@@ -153,9 +185,11 @@ class mqtt_client final : public client_dialect, private timer {
   void answer_ping();
   void answer_pings_up_to(std::uint32_t number);
   void watch_pings();
-  void on_disconnect();
+  void on_acknowledgement(mqtt::packet_type, std::string_view body);
+  void on_disconnect(std::string_view body);
+  void send_last_packet(close_reason);
   void on_timer(instant now) override;
-  void reject(std::string_view error);
+  void reject(std::string_view error, mqtt::reason_code = mqtt::reason_code::malformed_packet);
   void reject_size(std::size_t bytes, std::size_t limit);
   /// returns: false if that has closed the client.
   [[nodiscard]] bool read_topic(std::string_view topic, std::string& subject);
@@ -173,14 +207,33 @@ class mqtt_client final : public client_dialect, private timer {
   /// returns: how many packets it has published.
   [[nodiscard]] std::size_t publish_repeats(std::string_view input, std::size_t packet_size,
                                             std::size_t payload_size);
-  void publish_one(const mqtt::publish_packet&);
+  void publish_one(const mqtt::publish_packet&, std::string properties);
   void retain_unacknowledged(const mqtt::message&);
-  [[nodiscard]] bool may_publish(std::string_view subject);
+  /// `id`: the packet identifier.
+  [[nodiscard]] bool may_publish(const mqtt::message&, std::uint16_t id);
+  /// Adds the header for Retain As Published, unless the message would exceed `max_payload`.
+  void note_retain(mqtt::message&) const;
   /// returns: the handler for a request that the last step waits for.
   [[nodiscard]] response_handler await(bool is_acknowledged);
   void release(std::uint16_t id);
   void store_released(std::uint16_t id, const mqtt::stream_message&);
-  void complete_release(std::uint16_t id);
+  void complete_release(std::uint16_t id, mqtt::reason_code = mqtt::reason_code::success);
+
+  // mqtt_client_properties.cc. Functions that read return false if they have closed the client.
+  [[nodiscard]] bool read_lines(const mqtt::property_set&, std::string& lines);
+  /// Sets the subject buffer of the service, and the header lines.
+  [[nodiscard]] bool read_version_5(const mqtt::publish_packet&, std::string& lines);
+  [[nodiscard]] std::string publisher_line() const;
+  [[nodiscard]] bool permits_response_topic(const mqtt::message&);
+  [[nodiscard]] bool is_permitted_response(const mqtt::message&, std::uint16_t id);
+  /// returns: an empty text unless the message is a request.
+  [[nodiscard]] std::string reply_for(const mqtt::message&);
+  void append_packet(std::string& out, const outgoing_message&, mqtt::message_properties,
+                     mqtt::publish_flags, std::uint16_t id);
+
+  // mqtt_client_will.cc
+  /// returns: false if that has closed the client.
+  [[nodiscard]] bool read_will(const mqtt::connect_packet&);
   void publish_will();
 
   client_session& owner_;
@@ -188,6 +241,7 @@ class mqtt_client final : public client_dialect, private timer {
   packet_reader reader_;
   std::shared_ptr<mqtt_session> session_;  ///< null before the login
   std::unique_ptr<mqtt::message> will_;
+  std::unique_ptr<version_5_state> v5_;      ///< null for older versions
   std::shared_ptr<connect_queue> connects_;  ///< null unless it has `ticket_`
   connect_queue::ticket ticket_ = 0;
   std::unique_ptr<deferred_input> deferred_;  ///< null unless a packet has to wait
@@ -198,11 +252,13 @@ class mqtt_client final : public client_dialect, private timer {
   duration silence_max_{};             ///< zero: no limit
   instant last_read_{};
   ping_counts pings_;
+  std::uint32_t session_expiry_ = 0;
   gate gate_ = gate::open;
   phase phase_ = phase::expecting;
-  bool is_clean_ = false;
+  bool starts_clean_ = false;
   bool watches_pings_ = false;
-  bool is_version_3_1_ = false;
+  mqtt::version version_ = mqtt::version::v3_1_1;
+  std::optional<mqtt::reason_code> closing_code_;  ///< more exact than the close_reason
   bool is_mute_ = false;
   bool is_replaced_ = false;
   bool awaits_store_ = false;

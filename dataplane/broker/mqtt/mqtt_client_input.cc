@@ -27,7 +27,7 @@ void mqtt_client::parse(const slice& piece, std::string_view& input, instant now
     }
     if (reader_.is_idle()) {
       if (!may_begin(input.front())) break;
-      const mqtt::fixed_header header = mqtt::read_fixed_header(input, is_version_3_1_);
+      const mqtt::fixed_header header = mqtt::read_fixed_header(input, version_);
       if (header.size != 0 && header.packet_size() <= input.size()) {
         if (admits(header)) take_packet(header, input);
         continue;
@@ -48,7 +48,8 @@ bool mqtt_client::may_begin(char first) {
              (deferred_->is_last || deferred_->packets.size() >= mqtt_deferred_bytes_max)) {
     owner_.pause(pause_reason::storage);
   } else if (phase_ != phase::expecting && type == mqtt::packet_type::connect) {
-    refuse_input([this] { reject("received a second CONNECT packet"); });
+    refuse_input(
+        [this] { reject("received a second CONNECT packet", mqtt::reason_code::protocol_error); });
   } else {
     return is_within_rate(type);
   }
@@ -80,7 +81,7 @@ bool mqtt_client::admits(const mqtt::fixed_header& header) {
 }
 
 void mqtt_client::gather(const slice& piece, std::string_view& input) {
-  const mqtt::fixed_header header = reader_.read_header(input, is_version_3_1_);
+  const mqtt::fixed_header header = reader_.read_header(input, version_);
   if (!header.error.empty()) return refuse_input([this, header] { reject(header.error); });
   if (header.size == 0 || !admits(header)) return;
   const auto progress = reader_.read_body(owner_, header, piece, input, service_.now);
@@ -114,7 +115,7 @@ void mqtt_client::refuse_input(continuation refusal) {
 }
 
 void mqtt_client::take_packet(const mqtt::fixed_header& header, std::string_view& input) {
-  if (service_.state.rules.trace) owner_.trace("<<-", mqtt::describe(input));
+  if (service_.state.rules.trace) owner_.trace("<<-", mqtt::describe(input, version_));
   const bool is_ping = header.type == mqtt::packet_type::pingreq;
   if (is_ping)
     ++pings_.read;
@@ -140,7 +141,7 @@ void mqtt_client::process_deferred() {
   const std::string packets = std::exchange(deferred_->packets, {});
   std::string_view rest = packets;
   while (!rest.empty() && owner_.may_read()) {
-    const mqtt::fixed_header header = mqtt::read_fixed_header(rest, is_version_3_1_);
+    const mqtt::fixed_header header = mqtt::read_fixed_header(rest, version_);
     if (must_wait(header) || !is_within_rate(header.type)) break;
     process_packet(header, rest);
   }

@@ -1,6 +1,5 @@
 // The messages of an MQTT client. Present subscribers get them from the fan-out. Those with QoS 1
 // or 2 are also stored, for the consumers of subscriptions with QoS 1 or 2.
-#include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/retained_messages.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
@@ -19,29 +18,25 @@ bool is_stored_already(const mqtt::api_response& response) noexcept {
          response.description == "maximum messages per subject exceeded";
 }
 
-void store_for_consumers(mqtt_store& store, const mqtt::message& message, response_handler done) {
-  store.append({mqtt::message_stream.subject(message.subject), message.payload,
-                mqtt::publish_headers(message.flags.qos)},
-               std::move(done));
-}
-
 }  // namespace
 
 void mqtt_client::on_publish(const mqtt::fixed_header& header, std::string_view& input) {
   const mqtt::publish_packet packet =
-      mqtt::read_publish(header.flags, input.substr(header.size, header.body_size));
+      mqtt::read_publish(header.flags, input.substr(header.size, header.body_size), version_);
   if (!packet.error.empty()) return reject(packet.error);
   std::string& subject = service_.subject_buffer;
-  if (!read_topic(packet.topic, subject)) return;
-  const std::size_t size = mqtt::publish_headers(0).size() + packet.payload.size();
+  std::string lines;
+  if (is_version_5() ? !read_version_5(packet, lines) : !read_topic(packet.topic, subject)) return;
+  const std::size_t size = mqtt::publish_headers(0).size() + lines.size() + packet.payload.size();
   if (size > owner_.limits().max_payload) return reject_size(size, owner_.limits().max_payload);
   std::size_t count = 1;
-  if (header.flags == 0 && size < protocol::batch_item::large_size && !service_.state.rules.trace &&
+  if (header.flags == 0 && lines.empty() && size < protocol::batch_item::large_size &&
+      !service_.state.rules.trace &&
       mqtt::sparkplug_kind_of(subject) != mqtt::sparkplug_kind::birth &&
       mapping_for(owner_.account(), subject) == nullptr)
     count = publish_repeats(input, header.packet_size(), packet.payload.size());
   else
-    publish_one(packet);
+    publish_one(packet, std::move(lines));
   input.remove_prefix(count * header.packet_size());
 }
 
@@ -94,13 +89,19 @@ std::size_t mqtt_client::publish_repeats(std::string_view input, std::size_t pac
 }
 
 /// MQTT 3.1.1 cannot refuse a message, so a forbidden one is acknowledged and dropped.
-void mqtt_client::publish_one(const mqtt::publish_packet& packet) {
+void mqtt_client::publish_one(const mqtt::publish_packet& packet, std::string properties) {
   const std::uint8_t qos = packet.flags.qos;
-  if (qos == 2 && service_.rules().rejects_qos2)
+  if (qos == 2 && service_.rules().rejects_qos2) {
+    closing_code_ = mqtt::reason_code::qos_not_supported;
     return close("QoS=2 is disabled for PUBLISH messages", close_reason::protocol_violation);
+  }
   mqtt_store& store = session_->store();
-  const mqtt::message message{service_.mapped(owner_.account(), service_.subject_buffer),
-                              std::string(packet.payload), packet.flags, owner_.connect_->user};
+  mqtt::message message{service_.mapped(owner_.account(), service_.subject_buffer),
+                        std::string(packet.payload),
+                        packet.flags,
+                        owner_.connect_->user,
+                        {},
+                        std::move(properties)};
   const std::string headers =
       qos == 2 ? mqtt::unreleased_headers(message, service_.subject_buffer) : std::string();
   if (const std::size_t size = headers.size() + packet.payload.size();
@@ -108,22 +109,30 @@ void mqtt_client::publish_one(const mqtt::publish_packet& packet) {
     return reject_size(size, owner_.limits().max_payload);
   protocol::batch_item counted;
   counted.subject = message.subject.empty() ? service_.subject_buffer : message.subject;
-  counted.total_size =
-      static_cast<std::uint32_t>(mqtt::publish_headers(qos).size() + packet.payload.size());
+  counted.total_size = static_cast<std::uint32_t>(
+      mqtt::publish_headers(qos).size() + message.properties.size() + packet.payload.size());
   owner_.count_published(counted, service_.now);
 
-  const bool is_permitted = may_publish(message.subject);
-  if (is_permitted && qos < 2) service_.publish(owner_, message);
+  const bool is_permitted = may_publish(message, packet.id);
+  if (is_permitted && qos < 2) {
+    const std::string reply = message.properties.empty() ? std::string() : reply_for(message);
+    note_retain(message);
+    service_.publish(owner_, message, reply);
+  }
   const bool retains = is_permitted && qos < 2 && is_to_be_retained(message);
   if (qos == 0) {
     if (retains) retain_unacknowledged(message);
     return;
   }
   const auto answer = qos == 1 ? mqtt::packet_type::puback : mqtt::packet_type::pubrec;
-  steps_.push_back({[this, answer, id = packet.id] { send(mqtt::ack_packet(answer, id)); }});
+  // A message that a mapping drops is not refused.
+  const bool is_refused = !is_permitted && is_version_5() && !message.subject.empty();
+  const auto code = is_refused ? mqtt::reason_code::not_authorized : mqtt::reason_code::success;
+  steps_.push_back(
+      {[this, answer, code, id = packet.id] { send(mqtt::ack_packet(answer, id, code)); }});
   if (retains) retain(store, message, await(true));
   if (is_permitted && qos == 1) {
-    store_for_consumers(store, message, await(true));
+    store.append_for_consumers(message, await(true));
     if (!store.account().services.empty())
       service_.store_for_exporters(store.account(), message, {}, await(true));
   }
@@ -149,10 +158,20 @@ void mqtt_client::retain_unacknowledged(const mqtt::message& message) {
   if (store.is_busy() && !store.is_stalled()) store.when_free_or_stalled(wait_for_store());
 }
 
-bool mqtt_client::may_publish(std::string_view subject) {
-  if (subject.empty()) return false;
+void mqtt_client::note_retain(mqtt::message& message) const {
+  if (message.flags.retains && mqtt::publish_headers(0).size() + message.properties.size() +
+                                       mqtt::retain_line.size() + message.payload.size() <=
+                                   owner_.limits().max_payload)
+    message.properties.append(mqtt::retain_line);
+}
+
+bool mqtt_client::may_publish(const mqtt::message& message, std::uint16_t id) {
+  const std::string_view subject = message.subject;
+  if (subject.empty() || (!message.properties.empty() && !permits_response_topic(message)))
+    return false;
   const auth::permissions* const may = owner_.terms_.may;
-  if (!owner_.is_reserved(subject) && (may == nullptr || auth::may_publish(*may, subject)))
+  if (!owner_.is_reserved(subject) &&
+      (may == nullptr || auth::may_publish(*may, subject) || is_permitted_response(message, id)))
     return true;
   owner_.refuse_subject(subject, service_.now);
   return false;
@@ -179,7 +198,8 @@ void mqtt_client::release(std::uint16_t id) {
   session_->store().load_last(
       mqtt::unreleased_stream, session_->unreleased_subject(std::to_string(id)),
       session_->while_connected([this, id](const mqtt::api_response& found) {
-        if (found.error == mqtt::api_error::message_not_found) return complete_release(id);
+        if (found.error == mqtt::api_error::message_not_found)
+          return complete_release(id, mqtt::reason_code::packet_id_not_found);
         if (!found.failed()) return store_released(id, found.message);
         if (session_->fail_unless_ended("load a message", found)) set_gate(gate::open);
       }));
@@ -202,15 +222,19 @@ void mqtt_client::store_released(std::uint16_t id, const mqtt::stream_message& s
     store.delete_message(mqtt::unreleased_stream, sequence, on_released);
   };
   std::optional<mqtt::message> found = mqtt::read_unreleased(stored);
-  if (!found || !may_publish(found->subject)) return remove({});
+  if (!found || !may_publish(*found, id)) return remove({});
   found->user = owner_.connect_->user;
+  note_retain(*found);
   const std::string copy_id = std::to_string(stored.sequence) + "@" + stored.time;
   const auto on_copied = [remove, copy_id, &service = service_, session = session_,
                           message = *found](const mqtt::api_response& copied) {
     if (copied.failed()) return remove(copied);
     client_session* const from =
         session->client() != nullptr ? &session->client()->owner_ : session->store().session();
-    if (!copied.is_duplicate && from != nullptr) service.publish(*from, message);
+    if (!copied.is_duplicate && from != nullptr)
+      service.publish(
+          *from, message,
+          session->client() != nullptr ? session->client()->reply_for(message) : std::string());
     const auto on_exported = [remove, session, message](const mqtt::api_response& exported) {
       if (exported.failed() || !is_to_be_retained(message)) return remove(exported);
       retain(session->store(), message, remove);
@@ -218,49 +242,16 @@ void mqtt_client::store_released(std::uint16_t id, const mqtt::stream_message& s
     service.store_for_exporters(session->store().account(), message, copy_id, on_exported);
   };
   mqtt::header_writer headers;
-  headers.add(mqtt::publish_header, "2").add("Nats-Msg-Id", copy_id);
+  headers.add(mqtt::publish_header, "2").add("Nats-Msg-Id", copy_id).add_lines(found->properties);
   session_->store().append(
       {mqtt::message_stream.subject(found->subject), found->payload, headers.finish()}, on_copied);
 }
 
-void mqtt_client::complete_release(std::uint16_t id) {
-  send(mqtt::ack_packet(mqtt::packet_type::pubcomp, id));
+void mqtt_client::complete_release(std::uint16_t id, mqtt::reason_code code) {
+  if (is_version_5()) v5_->permitted_responses.erase(id);
+  send(mqtt::ack_packet(mqtt::packet_type::pubcomp, id,
+                        is_version_5() ? code : mqtt::reason_code::success));
   set_gate(gate::open);
-}
-
-/// The client may be gone by the time that a fan-out can begin, so its store publishes the will.
-void mqtt_client::publish_will() {
-  const auto refuse_will = [&state = service_.state, client = owner_.identity(),
-                            name = owner_.connect_->name,
-                            user = user_text(owner_.login_.get())](std::string_view subject) {
-    client_identity gone{client.id, client.remote, name, {}, {}, client.link, client.is_websocket};
-    gone.is_mqtt = true;
-    state.counts.publishes_refused.add();
-    state.events.on_refusal(gone, "Publish Violation - " + user + ", Subject " + quoted(subject));
-  };
-  if (owner_.is_reserved(will_->subject)) return refuse_will(will_->subject);
-  std::optional<auth::permissions> may;
-  if (owner_.terms_.may != nullptr) may = *owner_.terms_.may;
-  service_.soon(session_->before_successor([&service = service_, session = session_.get(), may,
-                                            refuse_will, unmapped = std::move(*will_)] {
-    mqtt_store& store = session->store();
-    mqtt::message will = unmapped;
-    client_session* const from = store.session();
-    if (from == nullptr) return;
-    will.subject = service.mapped(store.account(), will.subject);
-    if (will.subject.empty()) return;
-    if (may && !auth::may_publish(*may, will.subject)) return refuse_will(will.subject);
-    counters& counts = service.state.counts;
-    service.publish(*from, will);
-    const auto count_failure = [&counts](const mqtt::api_response& response) {
-      if (response.failed()) counts.mqtt_storage_errors.add();
-    };
-    if (is_to_be_retained(will)) retain(store, will, session->before_successor(count_failure));
-    if (will.flags.qos == 0) return;
-    store_for_consumers(store, will, session->before_successor(count_failure));
-    service.store_for_exporters(store.account(), will, {},
-                                session->before_successor(count_failure));
-  }));
 }
 
 }  // namespace wirebird::broker

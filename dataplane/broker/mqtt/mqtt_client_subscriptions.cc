@@ -12,6 +12,14 @@ constexpr std::size_t mqtt_withheld_bytes_max = 256 * 1024;
 constexpr std::size_t mqtt_sent_topic_bytes = 48;
 constexpr std::string_view delivery_subjects = "$MQTT.sub.*";
 
+void visit_topics(std::string_view packets, const auto& visit) {
+  while (!packets.empty()) {
+    const mqtt::fixed_header header = mqtt::read_fixed_header(packets);
+    visit(mqtt::read_publish(header.flags, packets.substr(header.size)).topic);
+    packets.remove_prefix(header.packet_size());
+  }
+}
+
 }  // namespace
 
 void mqtt_client::send_message(std::string_view packet, std::size_t payload_bytes) {
@@ -32,24 +40,31 @@ subscription* mqtt_client::find(std::string_view sid) const noexcept {
   return owner_.subscriptions_.find(sid, owner_.subscriptions_.hash_of(sid));
 }
 
-bool mqtt_client::subscribe(std::string_view subject, const std::string& sid, std::uint8_t qos) {
+mqtt::reason_code mqtt_client::subscribe(std::string_view subject, const std::string& sid,
+                                         std::uint8_t qos) {
+  using enum mqtt::reason_code;
   if (qos > 0 && !may_use_consumers()) {
     owner_.refuse_subscription({delivery_subjects, {}, sid}, service_.now);
-    return false;
+    return not_authorized;
   }
   subscription* found = find(sid);
   if (found == nullptr) {
-    if (subject.size() > subject_limit()) return false;
-    owner_.on_subscribe({subject, {}, sid}, service_.now);
+    const std::string queue = mqtt::queue_of(sid);
+    if (subject.size() + queue.size() > subject_limit()) return invalid_filter;
+    owner_.on_subscribe({subject, queue, sid}, service_.now);
     found = find(sid);
-    if (found == nullptr) return false;
+    if (found == nullptr)
+      return may_subscribe(owner_.terms_.may, subject, queue) == auth::subscribe_verdict::refused
+                 ? not_authorized
+                 : quota_exceeded;
     if (owner_.login_ != nullptr) owner_.login_->restart_review();
     found->has_consumer = qos > 0;
+    found->is_mqtt_5 = is_version_5();
   }
   if (withheld_ == nullptr) withheld_ = std::make_unique<withheld_messages>();
   found->is_new = true;
   withheld_->sids.insert(sid);
-  return true;
+  return success;
 }
 
 void mqtt_client::set_qos(std::string_view sid, std::uint8_t qos) noexcept {
@@ -78,9 +93,10 @@ bool mqtt_client::may_receive(std::string_view sid, std::string_view subject) co
   // The record that names a consumer may be forged, so the allow list is checked too.
   const auth::permissions* const may = owner_.terms_.may;
   if (may == nullptr) return true;
+  const std::string_view queue = by->group == nullptr ? std::string_view() : by->group->text();
   // A topic may have the levels `*` and `>`, which only may_deliver() takes literally.
-  return may_subscribe(may, subject, {}) != auth::subscribe_verdict::refused &&
-         auth::may_deliver(may->subscribe, subject, {});
+  return may_subscribe(may, subject, queue) != auth::subscribe_verdict::refused &&
+         auth::may_deliver(may->subscribe, subject, queue);
 }
 
 bool mqtt_client::withhold(const live_packets& live, instant now) {
@@ -100,12 +116,10 @@ bool mqtt_client::withhold(const live_packets& live, instant now) {
           close_reason::slow_consumer_pending_bytes);
     return true;
   }
-  for (std::string_view rest = withheld_->packets; !rest.empty();) {
-    const mqtt::fixed_header header = mqtt::read_fixed_header(rest);
-    topics.insert(std::hash<std::string_view>()(
-        mqtt::read_publish(header.flags, rest.substr(header.size)).topic));
-    rest.remove_prefix(header.packet_size());
-  }
+  visit_topics(withheld_->packets, [&](std::string_view topic) {
+    topics.insert(std::hash<std::string_view>()(topic));
+    session_->deliveries.drop_waiting_retained(topic);
+  });
   accept(true);  // only a resumed session has subscriptions before its CONNACK
   withheld_->packets.resize(withheld_->packets.size() - packets.size());
   if (!withheld_->packets.empty()) send(std::exchange(withheld_->packets, {}));
@@ -124,6 +138,9 @@ void mqtt_client::send_withheld() {
   if (withheld == nullptr) return;
   for (const std::string& sid : withheld->sids)
     if (session_->catch_up == nullptr || !session_->catch_up->covers(sid)) settle(sid);
+  visit_topics(withheld->packets, [this](std::string_view topic) {
+    session_->deliveries.drop_waiting_retained(topic);
+  });
   if (!withheld->packets.empty()) send(withheld->packets);
 }
 

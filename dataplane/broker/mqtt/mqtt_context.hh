@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/client/client_state.hh"
 #include "dataplane/broker/mqtt/mqtt_rules.hh"
+#include "protocol/mqtt/property_headers.hh"
 #include "protocol/mqtt/records.hh"
 
 #include <functional>
@@ -26,6 +27,10 @@ class mqtt_context : private timer, private stream::task {
   ~mqtt_context() override = default;
 
   [[nodiscard]] const mqtt_rules& rules() const noexcept { return *state.rules.mqtt; }
+  [[nodiscard]] std::uint64_t unix_ms() const noexcept {
+    return static_cast<std::uint64_t>((now.time_since_epoch() + state.rules.wall_clock_offset) /
+                                      1ms);
+  }
   /// Runs it in a later step.
   void soon(continuation next) {
     soon_.push_back(std::move(next));

@@ -71,13 +71,16 @@ std::string mqtt_service::mapped(const account_state& account, std::string_view 
   return subject.size() > mqtt::subject_bytes_max ? std::string() : std::string(subject);
 }
 
-void mqtt_service::publish(client_session& from, const mqtt::message& message) {
+void mqtt_service::publish(client_session& from, const mqtt::message& message,
+                           std::string_view reply) {
   const auto size = static_cast<std::uint32_t>(message.payload.size());
   publication bare;
   bare.item.body = message.payload.data();
   bare.item.body_bytes = size + 2;
   bare.item.total_size = size;
-  auto made = builder_.rebuild(bare, message.subject, {}, mqtt::publish_headers(message.flags.qos));
+  std::string headers;
+  auto made =
+      builder_.rebuild(bare, message.subject, reply, mqtt::publish_headers(message, headers));
   if (!made) return state.counts.deliveries_no_memory.add();
   from.publish_checked(*made, now);
 }
@@ -85,6 +88,8 @@ void mqtt_service::publish(client_session& from, const mqtt::message& message) {
 void mqtt_service::store_for_exporters(const account_state& account, const mqtt::message& message,
                                        const std::string& id, response_handler done) {
   if (account.services.empty()) return done({});
+  // Only the live copy of a request has a reply subject that leads back to this account.
+  if (message.properties.find(mqtt::response_header) != std::string::npos) return done({});
   struct open_copies {
     response_handler next;
     std::size_t count = 1;  ///< with one for this function
@@ -105,6 +110,7 @@ void mqtt_service::store_for_exporters(const account_state& account, const mqtt:
     mqtt::header_writer headers;
     headers.add(mqtt::publish_header, std::to_string(message.flags.qos));
     if (!id.empty()) headers.add("Nats-Msg-Id", id + short_hash(exported));
+    headers.add_lines(message.properties);
     ++copies->count;
     store_of(exporter).append_if_used(
         {mqtt::message_stream.subject(subject), message.payload, headers.finish()}, on_stored);
@@ -121,7 +127,10 @@ void mqtt_service::review_retained_messages() {
 void mqtt_service::prepare_shutdown(instant time) {
   now = time;
   ++state.input_drains;
-  soon([this] { delete_clean_consumers(); });
+  soon([this] {
+    for (auto& [account, store] : stores_) store.absent.prepare_shutdown();
+    delete_clean_consumers();
+  });
 }
 
 void mqtt_service::delete_clean_consumers() {
@@ -133,6 +142,8 @@ void mqtt_service::delete_clean_consumers() {
   };
   for (auto& [account, each] : stores_) {
     for (const auto& [hash, session] : each.sessions) {
+      ++*open;
+      session->leave_clean_groups([on_deleted] { on_deleted({}); });
       for (const std::string& name : session->clean_consumers()) {
         ++*open;
         each.when_free([&store = each, on_deleted, name] {

@@ -13,7 +13,7 @@ class mqtt_service final : public mqtt_context {
   [[nodiscard]] mqtt_store& store_of(account_state&);
   /// Gives the message to the present subscribers. requires: its mapping and permission are dealt
   /// with.
-  void publish(client_session& from, const mqtt::message&);
+  void publish(client_session& from, const mqtt::message&, std::string_view reply = {});
   /// The exporter of a service stores the messages if it has mappings, which may rename them.
   /// `done` is called once; without such an exporter, at once. JetStream discards a repetition with
   /// the same `id`, unless that is empty.
@@ -23,7 +23,8 @@ class mqtt_service final : public mqtt_context {
   [[nodiscard]] std::string mapped(const account_state&, std::string_view subject);
   /// After a reload.
   void review_retained_messages();
-  /// Deletes the consumers of clean sessions, because this server may never return.
+  /// Publishes delayed wills and deletes the consumers of clean sessions, because this server may
+  /// never return.
   void prepare_shutdown(instant);
 
   // For reuse by the client that is reading.

@@ -2,16 +2,44 @@
 #include "dataplane/broker/mqtt/mqtt_session.hh"
 
 #include "dataplane/broker/mqtt/mqtt_client.hh"
-#include "protocol/json_writer.hh"
 
 namespace wirebird::broker {
 
-mqtt_session::mqtt_session(mqtt_store& in, mqtt_client& owner, std::string_view client_id,
-                           bool is_clean)
+mqtt_session::mqtt_session(mqtt_store& in, mqtt_client* owner, std::string_view client_id,
+                           std::uint32_t expiry_seconds)
     : store_(in),
-      client_(&owner),
+      client_(owner),
       hash_(in.context().short_hash(client_id)),
-      record_{std::string(client_id), is_clean} {}
+      record_{.client_id = std::string(client_id),
+              .is_clean = expiry_seconds == 0,
+              .expiry_seconds = expiry_seconds} {}
+
+/// Claims the record as a clean session, which then ends. A device that connects meanwhile waits.
+void mqtt_session::expire(mqtt_store& store, const mqtt::session_record& old,
+                          std::uint64_t sequence) {
+  const auto session = std::make_shared<mqtt_session>(store, nullptr, old.client_id, 0U);
+  store.sessions.emplace(session->hash_, session);
+  ++store.context().state.input_drains;
+  mqtt::session_record& record = session->record_;
+  record.filters = old.filters;
+  record.consumers = old.consumers;
+  record.owner = store.id();
+  record.is_local = store.is_local();
+  session->groups_ = groups_in(old);
+  session->unreleased = 1;
+  session->is_writing_ = true;
+  session->write_record(sequence, false, [session](const mqtt::api_response& response) {
+    session->is_writing_ = false;
+    if (!response.failed()) session->claimed_ = session->sequence_ = response.sequence;
+    session->wind_down();
+  });
+}
+
+void mqtt_session::set_expiry(std::uint32_t seconds) {
+  if (std::exchange(record_.expiry_seconds, seconds) == seconds) return;
+  record_.is_clean = seconds == 0;
+  save([] {});
+}
 
 live_copies& mqtt_session::copies() {
   if (copies_ == nullptr) copies_ = std::make_unique<live_copies>(*this);
@@ -19,9 +47,7 @@ live_copies& mqtt_session::copies() {
 }
 
 void mqtt_session::purge_unreleased(response_handler done) {
-  protocol::json_object_writer body;
-  body.add("filter", unreleased_subject("*"));
-  store_.call("STREAM.PURGE", mqtt::unreleased_stream, std::move(body).finish(), std::move(done));
+  store_.purge(mqtt::unreleased_stream, unreleased_subject("*"), std::move(done));
 }
 
 void mqtt_session::fail(std::string_view action, const mqtt::api_response& response) {
@@ -116,6 +142,11 @@ void mqtt_session::end() {
   client_ = nullptr;
   ++store_.context().state.input_drains;  // a shutdown waits for the will and the last write
   stop_deliveries();
+  deliveries.return_shared();
+  if (record_.may_expire() && sequence_ != 0) {
+    record_.ended_at = store_.context().unix_ms();
+    save([] {});
+  }
   if (!record_.is_clean && !deliveries.ledger.entries().empty()) {
     deliveries.hand_over();
     if (!is_saved) save([] {});
@@ -165,7 +196,16 @@ void mqtt_session::delete_unsaved_consumers(int attempts) {
 }
 
 void mqtt_session::clean_up() {
+  if (sequence_ != 0) {
+    const auto kept = record_.is_clean ? decltype(groups_)() : groups_in(record_);
+    for (const auto& [sid, is_joined] : std::exchange(groups_, {}))
+      if (!kept.contains(sid)) leave_group(sid);
+    store_.absent.watch(hash_, sequence_, record_.expiry(),
+                        will_ == nullptr ? delayed_will() : std::move(*will_));
+  }
   if (!record_.is_clean) return delete_unsaved_consumers();
+  // Without a claim, the consumers still belong to the session that it wanted to resume.
+  if (claimed_ == 0) return;
   for (const std::string& name : obsolete_) store_.delete_consumer(mqtt::message_stream, name);
   for (const auto& [sid, consumer] : record_.consumers)
     if (sid != mqtt::pubrel_sid) store_.delete_consumer(mqtt::message_stream, consumer.name);
@@ -173,11 +213,18 @@ void mqtt_session::clean_up() {
   const auto done = before_successor([](const mqtt::api_response&) {});
   const auto delete_record = [this, done](const mqtt::api_response& purged) {
     if (purged.failed()) return done(purged);
-    store_.when_free(
-        [this, done] { store_.delete_message(mqtt::session_stream, sequence_, done); });
+    when_groups_left([this, done] {
+      store_.when_free(
+          [this, done] { store_.delete_message(mqtt::session_stream, sequence_, done); });
+    });
   };
-  if (unreleased == 0) return delete_record({});
-  purge_unreleased(delete_record);
+  const auto purge = [this, delete_record](const mqtt::api_response& deleted) {
+    if (unreleased == 0 || deleted.is_outage()) return delete_record(deleted);
+    purge_unreleased(delete_record);
+  };
+  const auto pubrel = record_.consumers.find(mqtt::pubrel_sid);
+  if (pubrel == record_.consumers.end()) return purge({});
+  store_.call("CONSUMER.DELETE", mqtt::pubrel_stream, {}, purge, pubrel->second.name);
 }
 
 }  // namespace wirebird::broker

@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/mqtt/live_copies.hh"
 #include "dataplane/broker/mqtt/retained_catch_up.hh"
+#include "dataplane/broker/mqtt/shared_group.hh"
 #include "dataplane/broker/mqtt/stored_deliveries.hh"
 
 #include <memory>
@@ -16,15 +17,22 @@ class mqtt_client;
 /// beyond the end of its client.
 class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
  public:
-  mqtt_session(mqtt_store&, mqtt_client&, std::string_view client_id, bool is_clean);
+  /// A session with an expiry of 0 is clean: it ends with its connection.
+  mqtt_session(mqtt_store&, mqtt_client*, std::string_view client_id, std::uint32_t expiry_seconds);
+  /// Deletes a session without a connection, unless its record has changed.
+  static void expire(mqtt_store&, const mqtt::session_record&, std::uint64_t sequence);
 
   /// Takes the session over, and sends CONNACK. The client reads nothing until then.
-  void open();
+  void open(bool starts_clean);
   // These two open the client's gate when later packets may follow.
   void subscribe(const std::vector<mqtt::filter_packet>&);
   void unsubscribe(const std::vector<mqtt::filter_packet>&);
   /// The client is closed.
   void end();
+  [[nodiscard]] std::uint32_t expiry_seconds() const noexcept { return record_.expiry_seconds; }
+  void set_expiry(std::uint32_t seconds);
+  /// Before end(). requires: the session is not clean.
+  void delay_will(delayed_will will) { will_ = std::make_unique<delayed_will>(std::move(will)); }
 
   /// A new connection wants this client ID.
   [[nodiscard]] handover_answer on_successor(const handover_request&);
@@ -81,6 +89,15 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   /// Creates those consumers again, which does no harm to existing ones.
   void restore_clean_consumers();
   [[nodiscard]] live_copies& copies();
+  /// Leaves the shared subscriptions if this is a clean session.
+  void leave_clean_groups(const continuation& done);
+  [[nodiscard]] const std::string& hash() const noexcept { return hash_; }
+  /// Whether a filter of this connection has, or has had, No Local.
+  [[nodiscard]] bool has_no_local() const noexcept { return has_no_local_; }
+  [[nodiscard]] mqtt::filter_options options_of(std::string_view sid) const;
+  /// returns: the subscriptions through which the client receives this subject, without shared
+  /// ones.
+  [[nodiscard]] std::vector<std::string> sids_for(std::string_view subject) const;
 
   stored_deliveries deliveries{*this};
   std::unique_ptr<retained_catch_up> catch_up;  ///< null unless it has subscribed recently
@@ -92,6 +109,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
     std::string subject;
     std::string sid;
     std::uint8_t qos;
+    bool wants_retained = false;
   };
   /// A SUBSCRIBE in progress, or the filters of a resumed session, which have no packet identifier.
   struct filter_job {
@@ -106,6 +124,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
     std::size_t new_bytes = 0;          ///< what they add to the record
     std::vector<filter_part> granted{};
     bool has_changed = false;
+    bool has_joined = false;  ///< a shared subscription
     bool is_acknowledged = false;
   };
 
@@ -115,6 +134,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
     instant give_up_at{};  ///< limits the retries of JetStream requests
     std::string unreachable_owner{};
     std::map<std::string, std::uint64_t> claims{};  ///< the latest one of each domain
+    bool starts_clean = false;
   };
   /// What has been started after the end of the client.
   enum class ending : std::uint8_t { nothing, clean_up, gone };
@@ -149,10 +169,15 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   // mqtt_session_filters.cc
   [[nodiscard]] static std::vector<filter_part> parts_of(const mqtt::topic_filter&);
   [[nodiscard]] std::vector<filter_part> consumer_parts_of(const mqtt::topic_filter&) const;
+  [[nodiscard]] static std::string filter_of(std::string_view sid);
+  void set_options(const mqtt::topic_filter&);
   void add_filters();
   void finish_batch();
   void grant_filter(const mqtt::topic_filter&);
-  void refuse_filter(mqtt::topic_filter&);
+  void refuse_filter(mqtt::topic_filter&, mqtt::reason_code);
+  void stop_listening(const std::string& sid);
+  /// Drops the consumer of the subscription, or leaves its group.
+  void stop_storing(const std::string& sid);
   void drop_consumer(const std::string& sid);
   void load_retained();
   void acknowledge_filters();
@@ -167,6 +192,14 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   [[nodiscard]] std::string configuration_of(const mqtt::consumer_record&) const;
   void request_consumer(const std::string& sid, const mqtt::consumer_record&, response_handler);
   void renew_consumers_later();
+
+  // mqtt_session_groups.cc
+  [[nodiscard]] shared_group group_of(const std::string& sid) const;
+  [[nodiscard]] static std::map<std::string, bool> groups_in(const mqtt::session_record&);
+  void join_group(const std::string& sid);
+  void leave_group(const std::string& sid, int attempts = 5);
+  void when_groups_left(const continuation&);
+  void listen_to_group(const std::string& sid);
 
   mqtt_store& store_;
   mqtt_client* client_;
@@ -184,10 +217,16 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   std::map<std::string, std::uint64_t> listeners_;  ///< by sid
   std::unique_ptr<filter_job> job_;
   std::unique_ptr<live_copies> copies_;
+  /// The sids of the groups that may list this session, and whether this connection has joined
+  /// them.
+  std::map<std::string, bool> groups_;
+  std::unique_ptr<delayed_will> will_;
+  unsigned open_leaves_ = 0;
   unsigned open_work_ = 0;  ///< see before_successor()
   ending ending_ = ending::nothing;
   bool is_writing_ = false;
   bool had_ledger_ = false;
+  bool has_no_local_ = false;
   bool will_renew_ = false;
 };
 

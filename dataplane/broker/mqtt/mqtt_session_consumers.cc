@@ -2,6 +2,7 @@
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/mqtt_session.hh"
 #include "protocol/json_writer.hh"
+#include "protocol/mqtt/topics.hh"
 
 namespace wirebird::broker {
 
@@ -11,8 +12,6 @@ namespace {
 constexpr std::size_t session_consumers_max = 2000;
 /// JetStream limits the length of a description.
 constexpr std::size_t described_id_bytes_max = 4000;
-/// JetStream cannot tell a lost server from a partition, so this has to outlast partitions.
-constexpr duration clean_consumer_expiry = std::chrono::hours(24);
 
 /// An estimate of the bytes that a consumer, its filter and its lines in the ledger add to the
 /// session record.
@@ -26,6 +25,7 @@ std::size_t recorded_bytes(std::string_view sid, const mqtt::consumer_record& co
 }  // namespace
 
 bool mqtt_session::needs_consumer(const filter_part& part) const {
+  if (mqtt::is_shared(part.sid)) return true;
   // Creating a consumer again does no harm, and brings back one that has been lost.
   const auto known = record_.consumers.find(part.sid);
   return known == record_.consumers.end() || known->second.is_volatile ||
@@ -116,25 +116,18 @@ std::string mqtt_session::configuration_of(const mqtt::consumer_record& consumer
 void mqtt_session::request_consumer(const std::string& sid, const mqtt::consumer_record& consumer,
                                     response_handler done) {
   const auto& in = sid == mqtt::pubrel_sid ? mqtt::pubrel_stream : mqtt::message_stream;
-  protocol::json_object_writer body;
-  body.add("stream_name", in.name);
-  body.add_json("config", configuration_of(consumer));
-  const auto create = [&store = store_, in, json = std::move(body).finish(),
-                       name = consumer.name](response_handler next) {
-    store.call("CONSUMER.DURABLE.CREATE", in, json, std::move(next), name);
-  };
-  create([&store = store_, in, create, next = std::move(done)](const mqtt::api_response& response) {
-    if (response.error != mqtt::api_error::too_many_consumers) return next(response);
-    store.streams.lift_default_consumer_limit(in, [create, next] { create(next); });
-  });
+  store_.add_consumer(in, consumer.name, configuration_of(consumer), std::move(done));
 }
 
-/// A consumer in memory ends with its server, and nothing announces that.
+/// A consumer in memory ends with its server, and that of a group may be deleted by a member that
+/// leaves. Nothing announces either.
 void mqtt_session::renew_consumers_later() {
   if (std::exchange(will_renew_, true)) return;
   const auto renew = while_connected([this] {
     for (const auto& [sid, consumer] : record_.consumers)
       if (consumer.is_volatile) request_consumer(sid, consumer, [](const auto&) {});
+    for (const auto& [sid, is_joined] : groups_)
+      if (is_joined) group_of(sid).ensure_consumer(record_.is_clean, [](const auto&) {});
     will_renew_ = false;
     renew_consumers_later();
   });
@@ -152,7 +145,8 @@ std::vector<std::string> mqtt_session::clean_consumers() const {
   std::vector<std::string> names;
   if (!record_.is_clean || client_ == nullptr) return names;
   names.reserve(record_.consumers.size());
-  for (const auto& [sid, consumer] : record_.consumers) names.push_back(consumer.name);
+  for (const auto& [sid, consumer] : record_.consumers)
+    if (sid != mqtt::pubrel_sid) names.push_back(consumer.name);
   return names;
 }
 

@@ -2,6 +2,8 @@
 // record, waits for the other workers and sends the retained messages. New messages follow those.
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/mqtt_session.hh"
+#include "protocol/mqtt/topics.hh"
+#include "protocol/subject.hh"
 
 namespace wirebird::broker {
 
@@ -16,12 +18,47 @@ constexpr std::uint64_t retained_backlog_bytes_max = 4 * 1024 * 1024;
 
 std::vector<mqtt_session::filter_part> mqtt_session::parts_of(const mqtt::topic_filter& filter) {
   std::vector<filter_part> parts;
-  if (filter.subject.ends_with(".>")) {
-    const std::string parent = filter.subject.substr(0, filter.subject.size() - 2);
-    parts.push_back({parent, parent + " fwc", filter.qos});
-  }
-  if (!filter.subject.empty()) parts.push_back({filter.subject, filter.subject, filter.qos});
+  const std::string& whole = filter.subject;
+  if (whole.empty() || (mqtt::is_shared(whole) && mqtt::queue_of(whole).empty())) return parts;
+  const std::string subject(mqtt::without_share(whole));
+  if (subject.ends_with(".>"))
+    parts.push_back({subject.substr(0, subject.size() - 2),
+                     whole.substr(0, whole.size() - 2) + " fwc", filter.qos});
+  parts.push_back({subject, whole, filter.qos});
   return parts;
+}
+
+std::string mqtt_session::filter_of(std::string_view sid) {
+  return std::string(sid.substr(0, sid.find(' '))).append(sid.ends_with(" fwc") ? ".>" : "");
+}
+
+mqtt::filter_options mqtt_session::options_of(std::string_view sid) const {
+  if (record_.options.empty()) return {};
+  const auto found = record_.options.find(filter_of(sid));
+  return found == record_.options.end() ? mqtt::filter_options() : found->second;
+}
+
+void mqtt_session::set_options(const mqtt::topic_filter& filter) {
+  if (filter.options.is_no_local) has_no_local_ = true;
+  if (options_of(filter.subject) == filter.options) return;
+  job_->has_changed = true;
+  if (filter.options == mqtt::filter_options())
+    record_.options.erase(filter.subject);
+  else
+    record_.options[filter.subject] = filter.options;
+}
+
+std::vector<std::string> mqtt_session::sids_for(std::string_view subject) const {
+  std::vector<std::string> sids;
+  for (const auto& [filter, qos] : record_.filters) {
+    const std::string_view parent = std::string_view(filter).substr(0, filter.size() - 2);
+    if (!mqtt::is_shared(filter) &&
+        (protocol::matches(filter, subject) ||
+         (filter.ends_with(".>") && protocol::matches(parent, subject))) &&
+        client_->may_receive(filter, subject))
+      sids.push_back(filter);
+  }
+  return sids;
 }
 
 void mqtt_session::subscribe(const std::vector<mqtt::filter_packet>& packets) {
@@ -51,26 +88,32 @@ void mqtt_session::add_filters() {
       return filters[other].subject == filter.subject;
     };
     if (job_->batch.size() >= filter_batch_max || std::ranges::any_of(job_->batch, is_same)) break;
-    if (filter.qos == 2 && store_.context().rules().downgrades_qos2) filter.qos = 1;
+    const bool is_shared = mqtt::is_shared(filter.subject);
+    if (filter.qos == 2 && (is_shared || store_.context().rules().downgrades_qos2)) filter.qos = 1;
+    using enum mqtt::reason_code;
     const std::vector<filter_part> parts = parts_of(filter);
-    const auto add = [this](const filter_part& part) {
-      return client_->subscribe(part.subject, part.sid, part.qos);
-    };
-    if (parts.empty() || filter.subject.starts_with("$MQTT.") || !std::ranges::all_of(parts, add)) {
-      refuse_filter(filter);
+    mqtt::reason_code outcome = parts.empty() ? invalid_filter : success;
+    if (mqtt::without_share(filter.subject).starts_with("$MQTT.")) outcome = not_authorized;
+    for (const filter_part& part : parts)
+      if (outcome == success) outcome = client_->subscribe(part.subject, part.sid, part.qos);
+    if (outcome != success) {
+      refuse_filter(filter, outcome);
       continue;
     }
+    set_options(filter);
     job_->batch.push_back(job_->next);
     for (const filter_part& part : consumer_parts_of(filter)) {
       if (!needs_consumer(part) || !job_->requested.insert(part.sid).second) continue;
       ++job_->open_requests;
-      store_.when_free(while_connected([this, part] { create_consumer(part); }));
+      store_.when_free(while_connected(
+          [this, part, is_shared] { is_shared ? join_group(part.sid) : create_consumer(part); }));
     }
     if (job_->open_requests == 0) finish_batch();
   }
   if (job_->open_requests > 0) return;
-  // The record of a clean session serves only to find its consumers.
-  if ((job_->has_changed && !record_.is_clean) || !unsaved_.empty() || !obsolete_.empty())
+  // The record of a clean session serves only to find its consumers and groups.
+  if ((job_->has_changed && !record_.is_clean) || job_->has_joined || !unsaved_.empty() ||
+      !obsolete_.empty())
     save([] {});
   client_->wait_for_workers([this] {
     // The subscriptions are in effect. A retained message of this client would arrive twice.
@@ -82,6 +125,7 @@ void mqtt_session::add_filters() {
 void mqtt_session::finish_batch() {
   job_->requested.clear();
   const auto exists = [this](const filter_part& part) {
+    if (mqtt::is_shared(part.sid)) return groups_.contains(part.sid) && groups_.at(part.sid);
     return record_.consumers.contains(part.sid);
   };
   for (const std::size_t index : std::exchange(job_->batch, {})) {
@@ -89,14 +133,21 @@ void mqtt_session::finish_batch() {
     if (std::ranges::all_of(consumer_parts_of(filter), exists))
       grant_filter(filter);
     else
-      refuse_filter(filter);
+      refuse_filter(filter, mqtt::reason_code::unspecified_error);
   }
 }
 
 void mqtt_session::grant_filter(const mqtt::topic_filter& filter) {
+  const bool is_shared = mqtt::is_shared(filter.subject);
+  const bool wants_retained = filter.retained == mqtt::retain_handling::always ||
+                              (filter.retained == mqtt::retain_handling::if_new &&
+                               !record_.filters.contains(filter.subject));
   for (filter_part& part : parts_of(filter)) {
     client_->set_qos(part.sid, part.qos);
-    if (part.qos == 0) drop_consumer(part.sid);
+    if (part.qos == 0) stop_storing(part.sid);
+    // To nats-server and older releases, `$share` is an ordinary level.
+    if (is_shared && record_.consumers.contains(part.sid)) drop_consumer(part.sid);
+    part.wants_retained = wants_retained && !is_shared;
     job_->granted.push_back(std::move(part));
   }
   const auto known = record_.filters.try_emplace(filter.subject, mqtt::refused_qos).first;
@@ -104,18 +155,28 @@ void mqtt_session::grant_filter(const mqtt::topic_filter& filter) {
 }
 
 /// A filter that the session had before stays as it was.
-void mqtt_session::refuse_filter(mqtt::topic_filter& filter) {
-  filter.qos = mqtt::refused_qos;
+void mqtt_session::refuse_filter(mqtt::topic_filter& filter, mqtt::reason_code reason) {
+  filter.qos = static_cast<std::uint8_t>(reason);
   const auto known = record_.filters.find(filter.subject);
   const bool is_new = known == record_.filters.end();
+  if (is_new) record_.options.erase(filter.subject);
   for (const filter_part& part : parts_of(filter)) {
     if (is_new || !client_->is_subscribed(filter.subject)) client_->unsubscribe(part.sid);
-    if (is_new || known->second == 0) drop_consumer(part.sid);
+    if (is_new || known->second == 0) stop_storing(part.sid);
   }
 }
 
-void mqtt_session::drop_consumer(const std::string& sid) {
+void mqtt_session::stop_listening(const std::string& sid) {
   if (const auto listener = listeners_.extract(sid)) store_.stop_listening(listener.mapped());
+}
+
+void mqtt_session::stop_storing(const std::string& sid) {
+  drop_consumer(sid);
+  if (groups_.erase(sid) > 0) leave_group(sid);
+}
+
+void mqtt_session::drop_consumer(const std::string& sid) {
+  stop_listening(sid);
   const auto consumer = record_.consumers.extract(sid);
   if (!consumer) return;
   deliveries.forget(consumer.mapped().name);
@@ -123,14 +184,18 @@ void mqtt_session::drop_consumer(const std::string& sid) {
 }
 
 void mqtt_session::load_retained() {
-  if (job_->packet.id == 0 || job_->granted.empty() || !client_->takes_messages())
+  // The index of a pattern is also that of its subscription.
+  std::ranges::stable_sort(job_->granted, std::greater(), &filter_part::wants_retained);
+  if (job_->packet.id == 0 || job_->granted.empty() || !job_->granted.front().wants_retained ||
+      !client_->takes_messages())
     return when_saved([this] { finish_filters(); });
   // A repeated filter has a running consumer, whose messages may be newer than those loaded now.
   for (const filter_part& part : job_->granted)
     if (listeners_.contains(part.sid)) deliveries.hold();
   std::vector<std::string> patterns;
   patterns.reserve(job_->granted.size());
-  for (const filter_part& part : job_->granted) patterns.push_back(part.subject);
+  for (const filter_part& part : job_->granted)
+    if (part.wants_retained) patterns.push_back(part.subject);
   const auto send = [this](std::size_t part, const mqtt::message& found, std::uint64_t sequence) {
     if (client_ != nullptr) acknowledge_filters();
     if (client_ == nullptr || !client_->takes_messages()) return false;
@@ -149,7 +214,8 @@ void mqtt_session::load_retained() {
     if (outcome.failed()) client_->report("load retained messages", outcome);
     if (catch_up != nullptr)
       for (const filter_part& part : job_->granted)
-        catch_up->add(part.sid, {part.subject, part.qos, outcome.sequence});
+        if (part.wants_retained)
+          catch_up->add(part.sid, {part.subject, part.qos, outcome.sequence});
     when_saved([this] { finish_filters(); });
   };
   // Otherwise SUBACK waits for the first match, so that the client's next message is not found.
@@ -172,7 +238,8 @@ void mqtt_session::acknowledge_filters() {
   std::span<const mqtt::topic_filter> rest = job_->packet.filters;
   for (const auto& [id, count] : job_->requests) {
     const auto own = rest.first(count);
-    answers.append(mqtt::suback_packet({id, {own.begin(), own.end()}}));
+    answers.append(
+        client_->filter_answer(mqtt::packet_type::suback, {id, {own.begin(), own.end()}}));
     rest = rest.subspan(count);
   }
   client_->send(answers);
@@ -201,6 +268,7 @@ void mqtt_session::finish_filters() {
 }
 
 void mqtt_session::listen(const filter_part& part) {
+  if (mqtt::is_shared(part.sid)) return listen_to_group(part.sid);
   const auto consumer = record_.consumers.find(part.sid);
   if (consumer == record_.consumers.end() || listeners_.contains(part.sid) ||
       !client_->takes_messages())
@@ -211,9 +279,8 @@ void mqtt_session::listen(const filter_part& part) {
     if (!client_->takes_messages()) return stop_deliveries();
     const std::string& sid = entry->first;
     if (sid == mqtt::pubrel_sid) return deliveries.on_stored_pubrel(message);
-    const auto filter = sid.ends_with(" fwc")
-                            ? record_.filters.find(sid.substr(0, sid.find(' ')) + ".>")
-                            : record_.filters.find(sid);
+    const auto filter =
+        sid.ends_with(" fwc") ? record_.filters.find(filter_of(sid)) : record_.filters.find(sid);
     if (filter != record_.filters.end())
       deliveries.on_message(sid, entry->second.name, filter->second, message);
   };
@@ -224,21 +291,27 @@ void mqtt_session::listen(const filter_part& part) {
 void mqtt_session::unsubscribe(const std::vector<mqtt::filter_packet>& packets) {
   bool has_changed = false;
   std::string answers;
-  for (const mqtt::filter_packet& packet : packets) {
-    answers.append(mqtt::ack_packet(mqtt::packet_type::unsuback, packet.id));
-    for (const mqtt::topic_filter& filter : packet.filters) {
-      if (record_.filters.erase(filter.subject) > 0) has_changed = true;
+  for (mqtt::filter_packet packet : packets) {
+    for (mqtt::topic_filter& filter : packet.filters) {
+      record_.options.erase(filter.subject);
+      if (record_.filters.erase(filter.subject) > 0)
+        has_changed = true;
+      else
+        filter.qos = static_cast<std::uint8_t>(mqtt::reason_code::no_subscription_existed);
       for (const filter_part& part : parts_of(filter)) {
         client_->unsubscribe(part.sid);
-        drop_consumer(part.sid);
+        stop_storing(part.sid);
         if (catch_up != nullptr) catch_up->remove(part.sid);
       }
     }
+    answers.append(client_->filter_answer(mqtt::packet_type::unsuback, packet));
   }
   client_->begin_answer(mqtt_client::gate::open);
   const auto acknowledge = [this, answers] {
-    client_->send(answers);
-    if (client_ != nullptr) client_->end_answer();
+    when_groups_left(while_connected([this, answers] {
+      client_->send(answers);
+      if (client_ != nullptr) client_->end_answer();
+    }));
   };
   if ((has_changed && !record_.is_clean) || !obsolete_.empty()) return save(acknowledge);
   when_saved(acknowledge);

@@ -19,10 +19,11 @@ std::uint64_t mqtt_session::takeover_key() const {
   return std::hash<std::string>()(hash_ + std::to_string(store_.account().id));
 }
 
-void mqtt_session::open() {
+void mqtt_session::open(bool starts_clean) {
   const mqtt_context& context = store_.context();
   store_.sessions.emplace(hash_, shared_from_this());
   opening_ = std::make_unique<opening>(opening{context.now + 3 * context.rules().api_timeout});
+  opening_->starts_clean = starts_clean;
   wait_for_turn();
 }
 
@@ -72,10 +73,10 @@ void mqtt_session::retry(std::string_view action, const mqtt::api_response& resp
 
 void mqtt_session::on_record(const mqtt::stream_message& stored) {
   const auto old = stored.sequence == 0 ? std::nullopt : mqtt::read_session(stored.payload);
-  if (stored.sequence != 0 && !old && !record_.is_clean)
+  if (stored.sequence != 0 && !old && !opening_->starts_clean)
     return fail("load the session", {mqtt::api_error::other, "its record is invalid"});
   if (old && old->client_id != record_.client_id)
-    return client_->refuse(mqtt::connect_code::identifier_rejected,
+    return client_->refuse(mqtt::reason_code::invalid_client_id,
                            "stored session does not match client ID");
   const auto take = [this, old, sequence = stored.sequence] { claim(sequence, old); };
   if (!old) return take();
@@ -105,8 +106,9 @@ void mqtt_session::ask_owner(const std::string& owner, std::uint64_t sequence, i
                   while_connected(
                       [=, this] { ask_owner(owner, sequence, since, limit, [this] { load(); }); }));
   };
-  store_.handover.ask(owner, hash_, {sequence, since + limit - context.now, is_flapping()}, timeout,
-                      while_connected(on_answer));
+  store_.handover.ask(
+      owner, hash_, {sequence, since + limit - context.now, is_flapping(), !opening_->starts_clean},
+      timeout, while_connected(on_answer));
 }
 
 handover_answer mqtt_session::on_successor(const handover_request& request) {
@@ -142,8 +144,16 @@ void mqtt_session::refuse_as_flapping() {
 }
 
 void mqtt_session::claim(std::uint64_t replaced, const std::optional<mqtt::session_record>& old) {
-  const bool is_resumed = old && !old->is_clean && !record_.is_clean;
-  record_ = is_resumed ? *old : mqtt::session_record{record_.client_id, record_.is_clean};
+  const bool is_resumed = old && !old->is_clean && !opening_->starts_clean &&
+                          !mqtt::has_expired(old->expiry(), store_.context().unix_ms());
+  const std::uint32_t expiry = record_.expiry_seconds;
+  record_ = is_resumed ? *old : mqtt::session_record{record_.client_id};
+  record_.is_clean = expiry == 0;
+  record_.expiry_seconds = expiry;
+  record_.ended_at = 0;
+  groups_ = groups_in(record_);
+  // Earlier connections may have left any number of messages without their PUBREL.
+  unreleased = is_resumed ? UINT16_MAX + 1 : 0;
   had_ledger_ = !is_resumed || !record_.ledger.empty();
   deliveries.ledger = mqtt::delivery_ledger::read(record_.ledger);
   is_writing_ = true;
@@ -163,10 +173,11 @@ void mqtt_session::claim(std::uint64_t replaced, const std::optional<mqtt::sessi
 void mqtt_session::discard(const mqtt::session_record& old) {
   for (const auto& [sid, consumer] : old.consumers)
     if (sid != mqtt::pubrel_sid) store_.delete_consumer(mqtt::message_stream, consumer.name);
+  for (const auto& [sid, is_joined] : groups_in(old)) leave_group(sid);
   // The new session uses the same name for this consumer, and the same packet identifiers.
   const auto on_purged = before_successor([this](const mqtt::api_response& response) {
     if (response.is_outage()) return fail("discard the old session", response);
-    if (client_ != nullptr) accept(false);
+    when_groups_left(while_connected([this] { accept(false); }));
   });
   const auto purge = [this, on_purged](const mqtt::api_response&) { purge_unreleased(on_purged); };
   const auto pubrel = old.consumers.find(mqtt::pubrel_sid);
@@ -182,7 +193,8 @@ void mqtt_session::accept(bool is_resumed) {
     return;
   }
   mqtt::filter_packet stored;
-  for (const auto& [subject, qos] : record_.filters) stored.filters.push_back({subject, qos});
+  for (const auto& [subject, qos] : record_.filters)
+    stored.filters.push_back({subject, qos, options_of(subject)});
   if (!record_.ledger.empty()) copies().on_history_lost();
   subscribe({stored});
 }

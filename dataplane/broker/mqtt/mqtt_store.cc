@@ -141,13 +141,16 @@ void mqtt_store::on_message(std::uint64_t sid, const internal_message& message) 
     on_claim(subject, mqtt::read_response(message.headers, message.payload));
   } else if (const auto found = listeners_.find(sid); found != listeners_.end()) {
     message_handler(found->second)(message);  // a copy, because the call may remove the listener
+  } else {
+    return_to_group(*this, message.reply);
   }
 }
 
 void mqtt_store::on_claim(std::string_view subject, const mqtt::api_response& response) {
   subject = subject.substr(0, subject.rfind('.'));
-  for (const auto& each : sessions_of(subject.substr(subject.rfind('.') + 1)))
-    each->on_claim(response);
+  const std::string_view hash = subject.substr(subject.rfind('.') + 1);
+  if (!response.failed() && response.domain == domain_) absent.on_claim(hash, response.sequence);
+  for (const auto& each : sessions_of(hash)) each->on_claim(response);
 }
 
 std::vector<std::shared_ptr<mqtt_session>> mqtt_store::sessions_of(std::string_view hash) const {
@@ -203,6 +206,13 @@ void mqtt_store::serve_waiting() {
 
 void mqtt_store::append(internal_message message, response_handler handler) {
   request(message, "MS", purpose::message, std::move(handler));
+}
+
+void mqtt_store::append_for_consumers(const mqtt::message& message, response_handler handler) {
+  std::string headers;
+  append({mqtt::message_stream.subject(message.subject), message.payload,
+          mqtt::publish_headers(message, headers)},
+         std::move(handler));
 }
 
 void mqtt_store::append_if_used(internal_message message, response_handler handler) {
@@ -271,6 +281,27 @@ void mqtt_store::delete_message(const mqtt::stream_names& in, std::uint64_t sequ
   call("STREAM.MSG.DELETE", in, std::move(body).finish(), std::move(handler));
 }
 
+void mqtt_store::purge(const mqtt::stream_names& in, std::string_view subject,
+                       response_handler handler) {
+  protocol::json_object_writer body;
+  body.add("filter", subject);
+  call("STREAM.PURGE", in, std::move(body).finish(), std::move(handler));
+}
+
+void mqtt_store::add_consumer(const mqtt::stream_names& in, const std::string& name,
+                              std::string_view configuration, response_handler done) {
+  protocol::json_object_writer body;
+  body.add("stream_name", in.name);
+  body.add_json("config", configuration);
+  const auto create = [this, in, json = std::move(body).finish(), name](response_handler next) {
+    call("CONSUMER.DURABLE.CREATE", in, json, std::move(next), name);
+  };
+  create([this, in, create, next = std::move(done)](const mqtt::api_response& response) {
+    if (response.error != mqtt::api_error::too_many_consumers) return next(response);
+    streams.lift_default_consumer_limit(in, [create, next] { create(next); });
+  });
+}
+
 void mqtt_store::delete_consumer(const mqtt::stream_names& in, const std::string& name,
                                  int attempts) {
   const auto on_response = [=, this](const mqtt::api_response& response) {
@@ -280,9 +311,10 @@ void mqtt_store::delete_consumer(const mqtt::stream_names& in, const std::string
   when_free([=, this] { call("CONSUMER.DELETE", in, {}, on_response, name); });
 }
 
-std::uint64_t mqtt_store::listen(std::string_view subject, message_handler handler) {
+std::uint64_t mqtt_store::listen(std::string_view subject, message_handler handler,
+                                 std::string_view queue) {
   listeners_.emplace(++last_number_, std::move(handler));
-  subscribe(subject, last_number_);
+  subscribe(subject, last_number_, queue);
   return last_number_;
 }
 

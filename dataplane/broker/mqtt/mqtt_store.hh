@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/mqtt/absent_sessions.hh"
 #include "dataplane/broker/mqtt/internal_client.hh"
 #include "dataplane/broker/mqtt/retained_reader.hh"
 #include "dataplane/broker/mqtt/session_handover.hh"
@@ -11,6 +12,9 @@
 namespace wirebird::broker {
 
 class mqtt_session;
+
+/// JetStream cannot tell a lost server from a partition, so this has to outlast partitions.
+inline constexpr duration clean_consumer_expiry = std::chrono::hours(24);
 
 /// The access of one worker to the JetStream of one account. Each handler is called once, with a
 /// response or a timeout, and never from within the call that took it.
@@ -28,6 +32,7 @@ class mqtt_store final : public internal_client {
   /// The same for a session record. With a `claimed` hash, all servers see the response, and close
   /// their client of that session.
   void append_session(internal_message, std::string_view claimed, response_handler);
+  void append_for_consumers(const mqtt::message&, response_handler);
   /// Responds when the stream has processed its queued writes, which reads would overtake.
   void await_writes(const mqtt::stream_names&, response_handler);
   /// Sends to an acknowledgement subject. The response is empty, so only is_outage() has a meaning.
@@ -39,6 +44,10 @@ class mqtt_store final : public internal_client {
   void load_next(const mqtt::stream_names&, std::string_view subject, std::uint64_t from,
                  response_handler);
   void delete_message(const mqtt::stream_names&, std::uint64_t sequence, response_handler);
+  void purge(const mqtt::stream_names&, std::string_view subject, response_handler);
+  /// Creates or updates a durable consumer.
+  void add_consumer(const mqtt::stream_names&, const std::string& name,
+                    std::string_view configuration, response_handler);
   /// Nothing waits for this, so it is repeated during an outage.
   void delete_consumer(const mqtt::stream_names&, const std::string& name, int attempts = 60);
 
@@ -56,7 +65,8 @@ class mqtt_store final : public internal_client {
   [[nodiscard]] bool is_silent() const noexcept { return is_silent_; }
 
   /// returns: the number for stop_listening().
-  [[nodiscard]] std::uint64_t listen(std::string_view subject, message_handler);
+  [[nodiscard]] std::uint64_t listen(std::string_view subject, message_handler,
+                                     std::string_view queue = {});
   void stop_listening(std::uint64_t);
 
   /// The domain in the subjects of new session streams; may be empty.
@@ -78,6 +88,7 @@ class mqtt_store final : public internal_client {
 
   stream_setup streams{*this};
   session_handover handover{*this};
+  absent_sessions absent{*this};
   retained_reader retained{*this};
   /// The sessions that have a client or unfinished work, by the hash of the client ID. They add and
   /// remove themselves.

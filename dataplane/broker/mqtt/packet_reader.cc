@@ -6,12 +6,12 @@
 namespace wirebird::broker {
 
 protocol::mqtt::fixed_header packet_reader::read_header(std::string_view& input,
-                                                        bool is_version_3_1) {
+                                                        protocol::mqtt::version level) {
   protocol::mqtt::fixed_header header;
-  if (!text_.empty()) header = protocol::mqtt::read_fixed_header(text_, is_version_3_1);
+  if (!text_.empty()) header = protocol::mqtt::read_fixed_header(text_, level);
   for (; header.size == 0 && header.error.empty() && !input.empty(); input.remove_prefix(1)) {
     text_.push_back(input.front());
-    header = protocol::mqtt::read_fixed_header(text_, is_version_3_1);
+    header = protocol::mqtt::read_fixed_header(text_, level);
   }
   return header;
 }

@@ -14,7 +14,7 @@ class packet_reader {
   [[nodiscard]] bool is_idle() const noexcept { return text_.empty(); }
   /// Takes what the fixed header still lacks from the input. Its `size` is 0 until it is whole.
   [[nodiscard]] protocol::mqtt::fixed_header read_header(std::string_view& input,
-                                                         bool is_version_3_1);
+                                                         protocol::mqtt::version level);
   /// Takes what the body still lacks from the input, which lies in `piece`.
   [[nodiscard]] progress read_body(publisher& owner, const protocol::mqtt::fixed_header&,
                                    const slice& piece, std::string_view& input, instant now);

@@ -264,6 +264,8 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
       return;
     auto message = mqtt::read_retained(stored);
     if (!message) return;
+    if (mqtt::has_expired(mqtt::expiry_in(stored.headers), store_.context().unix_ms()))
+      return store_.delete_message(mqtt::retained_stream, stored.sequence, [](const auto&) {});
     is_stopped_ = !visit_(own.pattern, *message, stored.sequence);
     if (own.shared == nullptr || !own.shared->is_usable) return;
     if (reader_.reserve(*own.shared,

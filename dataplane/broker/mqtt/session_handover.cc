@@ -17,6 +17,7 @@ void session_handover::ask(const std::string& owner, const std::string& hash,
   body.add("record", request.sequence);
   body.add("ms_left", request.time_left / 1ms);
   body.add("spare_live", request.spares_live_client);
+  body.add("resumes", request.resumes);
   store_.send({std::string(mqtt::reply_root).append(owner).append(".HO.").append(hash),
                std::move(body).finish(),
                {},
@@ -47,6 +48,7 @@ void session_handover::on_request(std::string_view hash, const internal_message&
   std::int64_t left = 0;
   const std::array wanted{protocol::json_member{"record", &request.sequence},
                           protocol::json_member{"ms_left", &left},
+                          protocol::json_member{"resumes", &request.resumes},
                           protocol::json_member{"spare_live", &request.spares_live_client}};
   if (!message.reply.starts_with(mqtt::reply_root) ||
       !protocol::read_json_object(message.payload, wanted))
@@ -61,6 +63,7 @@ handover_answer session_handover::answer(std::string_view hash, const handover_r
   handover_answer result = handover_answer::free;
   for (const auto& each : store_.sessions_of(hash))
     result = std::max(result, each->on_successor(request));
+  if (result == handover_answer::free) store_.absent.on_successor(hash, request.resumes);
   return result;
 }
 

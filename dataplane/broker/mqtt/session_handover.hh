@@ -10,6 +10,7 @@ struct handover_request {
   std::uint64_t sequence = 0;  ///< of the record that the successor has read
   duration time_left{};        ///< afterwards, the old connection's input is discarded
   bool spares_live_client = false;
+  bool resumes = true;  ///< the successor has not asked for a clean start
 };
 
 /// The values are sent to other servers. The highest answer of several sessions counts.

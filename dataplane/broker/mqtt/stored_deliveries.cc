@@ -10,17 +10,6 @@ namespace {
 /// About what the ledger and its index need for one identifier.
 constexpr std::size_t ledger_entry_bytes = 320;
 
-std::string publish_packet_of(std::uint16_t id, mqtt::publish_flags flags, std::string_view subject,
-                              std::string_view payload) {
-  std::string topic;
-  mqtt::topic_of_subject(subject, topic);
-  std::string packet;
-  packet.reserve(mqtt::fixed_header_bytes_max + 4 + topic.size() + payload.size());
-  mqtt::append_publish_front(packet, flags, id, topic, payload.size());
-  packet.append(payload);
-  return packet;
-}
-
 }  // namespace
 
 void stored_deliveries::acknowledge(std::string_view ack_subject) {
@@ -47,8 +36,9 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   const std::string_view subject = message.subject.substr(mqtt::message_stream.prefix.size());
   qos = std::min(qos, mqtt::qos_in(message.headers));
   std::uint16_t id = ledger.id_of(consumer, info->sequence);
-  if (qos == 0 || !client.may_receive(sid, subject)) return acknowledge(message.reply);
-  if (id == 0) session_.copies().on_stored(sid, subject, message.payload);
+  if (qos == 0) return acknowledge(message.reply);
+  if (!client.may_receive(sid, subject)) return decline(sid, *info, message.reply);
+  if (id == 0 && !mqtt::is_shared(sid)) session_.copies().on_stored(sid, subject, message.payload);
   if (session_.catch_up != nullptr) session_.catch_up->on_delivered(subject);
   if (id == 0 && ledger.was_received(consumer, *info))
     return session_.when_saved([this, reply = std::string(message.reply)] { acknowledge(reply); });
@@ -60,20 +50,46 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   if (const mqtt_context& context = session_.store().context();
       mqtt::sparkplug_kind_of(subject) == mqtt::sparkplug_kind::death)
     payload = stamped = with_time_of_death(payload, context.state.rules, context.now);
+  const outgoing_message outgoing{sid, subject, message.headers, payload};
   if (id == 0) {
     id = ledger.add({consumer, *info, qos, stage::queued, std::string(message.reply)});
-    if (id != 0) enqueue(id, {qos, false, info->deliveries > 1}, subject, payload);
+    if (id != 0) enqueue(id, {qos, false, info->deliveries > 1}, outgoing);
     return;
   }
   mqtt::delivery_ledger::entry& known = *ledger.find(id);
   known.ack_subject = message.reply;
-  if (known.at == stage::sent) {
-    client.send_message(publish_packet_of(id, {known.qos, false, true}, subject, payload),
-                        payload.size());
+  // MQTT 5 repeats a packet only on a new connection.
+  if (known.at == stage::sent && !client.is_version_5()) {
+    client.send_message(client.packet_for(outgoing, {known.qos, false, true}, id), payload.size());
   } else if (known.at == stage::restored) {
     known.at = stage::queued;
-    enqueue(id, {known.qos, false, true}, subject, payload);
+    enqueue(id, {known.qos, false, true}, outgoing);
   }
+}
+
+/// Another member of a group may have the permission. If none has, the message must not stay for
+/// ever.
+void stored_deliveries::decline(const std::string& sid, const mqtt::delivery_info& info,
+                                std::string_view ack_subject) {
+  constexpr std::uint64_t offers_max = 100;
+  if (!mqtt::is_shared(sid) || info.deliveries >= offers_max) return acknowledge(ack_subject);
+  return_to_group(session_.store(), ack_subject);
+}
+
+void stored_deliveries::discard(std::uint16_t id) {
+  acknowledge(ledger.find(id)->ack_subject);
+  ledger.erase(id);
+}
+
+bool stored_deliveries::has_quota() const noexcept {
+  return quota_ == nullptr || quota_->used.size() < session_.client()->receive_maximum();
+}
+
+void stored_deliveries::use_quota(std::uint16_t id) {
+  ++in_flight_;
+  if (!session_.client()->is_version_5()) return;
+  if (quota_ == nullptr) quota_ = std::make_unique<send_quota>();
+  quota_->used.insert(id);
 }
 
 /// These are not held to `max_ack_pending`, because the client's acknowledgements may lie behind
@@ -82,21 +98,47 @@ void stored_deliveries::send_retained(std::string_view sid, std::uint8_t qos,
                                       const mqtt::message& message) {
   qos = std::min(qos, message.flags.qos);
   if (qos == 2 && session_.store().context().rules().rejects_qos2) return;
-  if (!session_.client()->may_receive(sid, message.subject) ||
-      session_.client()->has_newer_message(message.subject))
+  const std::size_t bytes = ledger_entry_bytes + sid.size() + 2 * message.subject.size() +
+                            message.properties.size() + message.payload.size();
+  if (qos == 0 || has_quota()) return write_retained(sid, qos, message);
+  if (!may_queue(bytes) || session_.client()->has_newer_message(message.subject))
+    return write_retained(sid, 0, message);
+  std::string topic;
+  mqtt::topic_of_subject(message.subject, topic);
+  quota_->retained.emplace(std::move(topic),
+                           waiting_retained{std::string(sid), qos, message, bytes});
+  queued_bytes_ += bytes;
+}
+
+void stored_deliveries::drop_waiting_retained(std::string_view topic) {
+  if (quota_ == nullptr) return;
+  for (auto [each, end] = quota_->retained.equal_range(topic); each != end;
+       each = quota_->retained.erase(each))
+    queued_bytes_ -= each->second.bytes;
+}
+
+void stored_deliveries::write_retained(std::string_view sid, std::uint8_t qos,
+                                       const mqtt::message& message) {
+  mqtt_client& client = *session_.client();
+  const std::string headers = mqtt::block_of(message.properties);
+  if (!client.may_receive(sid, message.subject) || client.has_newer_message(message.subject) ||
+      mqtt::has_expired(mqtt::expiry_in(headers), session_.store().context().unix_ms()))
     return;
   const std::size_t size = message.payload.size();
   std::uint16_t id = 0;
   if (qos > 0 && may_queue(size)) id = ledger.add({.qos = qos, .at = stage::sent});
-  if (id == 0)
-    qos = 0;
-  else
-    ++in_flight_;
-  std::string packet = publish_packet_of(id, {qos, true}, message.subject, message.payload);
+  if (id == 0) qos = 0;
+  std::string packet =
+      client.packet_for({sid, message.subject, headers, message.payload}, {qos, true}, id);
+  if (packet.empty()) return ledger.erase(id);
+  if (id != 0) use_quota(id);
   if (qos < 2) return session_.client()->send_message(packet, size);
   queued_bytes_ += size;
+  if (quota_ != nullptr) ++quota_->unsent_retained;
   session_.save_ledger([this, size, id, subject = message.subject, bytes = std::move(packet)] {
     queued_bytes_ -= size;
+    if (quota_ != nullptr && --quota_->unsent_retained == 0)
+      session_.store().context().soon(session_.while_connected([this] { send_queued(); }));
     if (!session_.client()->has_newer_message(subject))
       return session_.client()->send_message(bytes, size);
     // The client may have acknowledged the identifier without the message.
@@ -104,6 +146,7 @@ void stored_deliveries::send_retained(std::string_view sid, std::uint8_t qos,
       return;
     ledger.erase(id);
     --in_flight_;
+    if (quota_ != nullptr) quota_->used.erase(id);
   });
 }
 
@@ -113,9 +156,13 @@ void stored_deliveries::release() {
 }
 
 void stored_deliveries::enqueue(std::uint16_t id, mqtt::publish_flags flags,
-                                std::string_view subject, std::string_view payload) {
-  queue_.push_back(
-      {id, flags.qos < 2, payload.size(), publish_packet_of(id, flags, subject, payload)});
+                                const outgoing_message& message) {
+  std::string packet = session_.client()->packet_for(message, flags, id);
+  if (packet.empty()) return discard(id);
+  // The client may hold the identifier of a repeated message with QoS 2 until its PUBREL.
+  const bool must_finish = flags.qos == 2 && flags.is_duplicate;
+  queue_.push_back({id, flags.qos < 2, message.payload.size(), std::move(packet),
+                    must_finish ? 0 : mqtt::expiry_in(message.headers)});
   queued_bytes_ += queue_.back().bytes.size();
   if (flags.qos < 2) return send_queued();
   session_.save_ledger([this, added = &queue_.back()] {
@@ -127,13 +174,30 @@ void stored_deliveries::enqueue(std::uint16_t id, mqtt::publish_flags flags,
 void stored_deliveries::send_queued() {
   constexpr std::size_t charge_step = 16 * 1024;
   const std::size_t window = session_.store().context().rules().max_ack_pending;
+  while (quota_ != nullptr && !quota_->retained.empty() && session_.client() != nullptr &&
+         has_quota()) {
+    const waiting_retained next =
+        std::move(quota_->retained.extract(quota_->retained.begin()).mapped());
+    queued_bytes_ -= next.bytes;
+    write_retained(next.sid, next.qos, next.message);
+  }
   for (; !is_held_ && !queue_.empty() && queue_.front().is_recorded && in_flight_ < window &&
-         session_.client() != nullptr;
+         session_.client() != nullptr &&
+         (quota_ == nullptr || (has_quota() && quota_->unsent_retained == 0));
        queue_.pop_front()) {
-    const queued_packet& next = queue_.front();
+    queued_packet& next = queue_.front();
     queued_bytes_ -= next.bytes.size();
+    if (next.expiry != 0) {
+      const std::uint32_t left =
+          mqtt::seconds_until(next.expiry, session_.store().context().unix_ms());
+      if (left == 0) {
+        discard(next.id);
+        continue;
+      }
+      if (session_.client()->is_version_5()) mqtt::set_message_expiry(next.bytes, left);
+    }
     ledger.find(next.id)->at = stage::sent;
-    ++in_flight_;
+    use_quota(next.id);
     session_.client()->send_message(next.bytes, next.payload_bytes);
   }
   const std::size_t bytes = queued_bytes_ + ledger.entries().size() * ledger_entry_bytes;
@@ -159,6 +223,7 @@ void stored_deliveries::on_acknowledged(mqtt::packet_type type, std::uint16_t id
     if (awaits_repeat) ledger.release(id);
     ledger.erase(id);
     pubrels_.erase(id);
+    if (quota_ != nullptr) quota_->used.erase(id);
     if (was_recorded) session_.save_ledger([] {});
   }
   send_queued();
@@ -204,6 +269,7 @@ void stored_deliveries::send_pubrel(std::uint16_t id) {
 }
 
 void stored_deliveries::repeat_pubrels() {
+  if (session_.client() == nullptr || session_.client()->is_version_5()) return;
   if (pubrels_.empty() || std::exchange(will_repeat_, true)) return;
   mqtt_context& context = session_.store().context();
   context.after(std::min<duration>(context.rules().ack_wait, 1s),
@@ -284,6 +350,11 @@ void stored_deliveries::hand_over() {
           {session_.pubrel_subject(),
            {},
            mqtt::header_writer().add(mqtt::pubrel_header, std::to_string(id)).finish()});
+}
+
+void stored_deliveries::return_shared() {
+  for (const auto& [id, each] : ledger.entries())
+    return_to_group(session_.store(), each.ack_subject);
 }
 
 }  // namespace wirebird::broker

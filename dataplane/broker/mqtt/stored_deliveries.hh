@@ -2,15 +2,17 @@
 
 #include "dataplane/broker/flow/memory/heap_charge.hh"
 #include "dataplane/broker/mqtt/redelivery.hh"
+#include "dataplane/broker/publish/live_packets.hh"
 #include "protocol/mqtt/ledger.hh"
 
 #include <list>
+#include <set>
 
 namespace wirebird::broker {
 
 /// The messages that a session gets from JetStream, until the client has acknowledged them. With
 /// QoS 2, neither PUBLISH nor PUBREL leaves before the ledger that records it is stored. All
-/// functions but the last require that the session has its client.
+/// functions but the last two require that the session has its client.
 class stored_deliveries {
  public:
   explicit stored_deliveries(mqtt_session& session) noexcept : session_(session) {}
@@ -19,6 +21,8 @@ class stored_deliveries {
   void on_message(const std::string& sid, const std::string& consumer, std::uint8_t qos,
                   const internal_message&);
   void send_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
+  /// A live message of this topic is sent, so a retained one that still waits is outdated.
+  void drop_waiting_retained(std::string_view topic);
   /// The messages of consumers wait from hold() until release().
   void hold() noexcept { is_held_ = true; }
   void release();
@@ -38,6 +42,8 @@ class stored_deliveries {
                continuation done);
   /// Leaves the open PUBRELs where a nats-server looks for them.
   void hand_over();
+  /// Gives the unacknowledged messages of shared subscriptions to the other members.
+  void return_shared();
 
   mqtt::delivery_ledger ledger;
 
@@ -48,6 +54,19 @@ class stored_deliveries {
     bool is_recorded;
     std::size_t payload_bytes;
     std::string bytes;
+    std::uint64_t expiry;  ///< in Unix milliseconds, or 0
+  };
+  struct waiting_retained {
+    std::string sid;
+    std::uint8_t qos;
+    mqtt::message message;
+    std::size_t bytes;
+  };
+  /// The Receive Maximum of an MQTT 5 client.
+  struct send_quota {
+    std::set<std::uint16_t> used;  ///< until PUBACK or PUBCOMP
+    std::multimap<std::string, waiting_retained, std::less<>> retained;  ///< by topic
+    std::size_t unsent_retained = 0;  ///< with QoS 2, which wait for the ledger
   };
   struct recovery {
     continuation done;
@@ -59,8 +78,13 @@ class stored_deliveries {
   void count_recovered(const std::string& consumer, std::uint64_t sequence);
   void watch_recovery();
   [[nodiscard]] bool may_queue(std::size_t bytes) const noexcept;
-  void enqueue(std::uint16_t id, mqtt::publish_flags, std::string_view subject,
-               std::string_view payload);
+  void decline(const std::string& sid, const mqtt::delivery_info&, std::string_view ack_subject);
+  void enqueue(std::uint16_t id, mqtt::publish_flags, const outgoing_message&);
+  /// Ends a delivery that the client does not get.
+  void discard(std::uint16_t id);
+  [[nodiscard]] bool has_quota() const noexcept;
+  void use_quota(std::uint16_t id);
+  void write_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
   void send_queued();
   void on_pubrec(std::uint16_t id, const mqtt::delivery_ledger::entry&);
   void send_pubrel(std::uint16_t id);
@@ -71,6 +95,7 @@ class stored_deliveries {
   std::list<queued_packet> queue_;  ///< they wait for the ledger, or for `max_ack_pending`
   std::size_t queued_bytes_ = 0;
   std::unique_ptr<recovery> recovery_;
+  std::unique_ptr<send_quota> quota_;  ///< null until an MQTT 5 client gets a message
   heap_charge charge_;
   std::size_t in_flight_ = 0;
   std::map<std::uint16_t, instant> pubrels_;  ///< when each open one was sent

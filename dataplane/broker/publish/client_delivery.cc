@@ -167,7 +167,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
     return false;
   }
   if (target.terms().is_mqtt) [[unlikely]]
-    return mqtt_.deliver(by, message, shown.subject);
+    return mqtt_.deliver(by, message, shown);
   if (shown.count == 1) return deliver_one(by, message, shown);
   bool is_taken = false;
   // One of the messages may close the subscriber.
@@ -195,7 +195,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
     protocol::write(text.data(), line);
     trace_delivery(target, text);
   }
-  permit_reply(target, shown.reply);
+  permit_reply(target, shown.reply, now);
   if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
     flow_.routed.remember(target.id(), {reply, protocol::routed_prefix_bytes + shown.reply.size()},
                           now);
@@ -236,15 +236,14 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
     target.hold_message({line, {message.item.body + skipped, bytes}}, now);
 }
 
-/// A message that asks for a reply may be what permits the subscriber to publish that reply.
-void client_delivery::permit_reply(const subscriber& target, std::string_view reply) {
+void client_delivery::permit_reply(const subscriber& target, std::string_view reply, instant now) {
   reply_permits* const permits = target.terms().replies;
   if (permits == nullptr || reply.empty()) return;
+  flow_state& flow = target.flow();
   const account_state& payer = *target.terms().account;
   const bool may_grow =
-      flow_.heap.may_take(flow_.tenants.charged_heap_bytes(payer), permits->bytes());
-  if (!permits->grant(reply, flow_.batch.now, may_grow))
-    flow_.counts.reply_permissions_dropped.add();
+      flow.heap.may_take(flow.tenants.charged_heap_bytes(payer), permits->bytes());
+  if (!permits->grant(reply, now, may_grow)) flow.counts.reply_permissions_dropped.add();
   permits->charge_to(payer.record);
 }
 

@@ -31,6 +31,8 @@ class client_delivery {
   }
   /// returns: whether any of the subscribers has taken a message.
   bool to_each(std::span<subscription* const>, publication&);
+  /// Lets a subscriber with `allow_responses` publish to the reply subject of its message.
+  static void permit_reply(const subscriber&, std::string_view reply, instant now);
 
   /// Writes a message through the outlets of the subscribers, up to the first one that needs a
   /// checked delivery. returns: the position of that one, or `end`. requires: suits_outlets(), and
@@ -107,7 +109,6 @@ class client_delivery {
                                          const protocol::batch_item& shown);
   /// Leaves the message to the slow-consumer policy of the subscriber.
   void hold(subscriber&, publication&, const protocol::message_op&);
-  void permit_reply(const subscriber&, std::string_view reply);
 
   flow_state& flow_;
   message_writer writer_;

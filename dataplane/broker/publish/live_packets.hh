@@ -17,4 +17,13 @@ struct live_packets {
   std::uint8_t published_qos = 0;
 };
 
+/// A message for one subscription of an MQTT client.
+struct outgoing_message {
+  std::string_view sid;
+  std::string_view subject;
+  std::string_view headers;
+  std::string_view payload;
+  std::string_view reply{};
+};
+
 }  // namespace wirebird::broker

@@ -6,8 +6,10 @@
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/publish/special_headers.hh"
+#include "protocol/mqtt/property_headers.hh"
 #include "protocol/mqtt/records.hh"
 #include "protocol/mqtt/topics.hh"
+#include "protocol/route/gateway.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -30,7 +32,11 @@ bool is_from_other_cluster(const publication& message) noexcept {
 stored_copy copy_in_own_account(const publication& message, std::string_view subject,
                                 std::string_view headers) {
   using enum stored_copy;
-  if (!message.item.reply.empty() || !mqtt::header_value(headers, "Nats-Stream").empty())
+  if (!mqtt::header_value(headers, "Nats-Stream").empty()) return none;
+  // Only the request of a device has both a reply subject and a stored copy.
+  if (const std::string_view reply = protocol::bare_reply(message.item.reply);
+      !reply.empty() && (reply.starts_with("_R_.") || reply.starts_with("$JS.ACK.") ||
+                         mqtt::header_value(headers, mqtt::response_header).empty()))
     return none;
   const account_state& account = *message.from.account;
   const bool is_imported =
@@ -63,9 +69,15 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
 }
 
 [[gnu::noinline]] bool mqtt_delivery::deliver(subscription& by, const publication& message,
-                                              std::string_view subject) {
+                                              const protocol::batch_item& shown) {
+  const std::string_view subject = shown.subject;
   if (mqtt::is_hidden_from(by.sid(), subject)) return false;
-  if (!is_encoded_ || subject != subject_) encode(message, subject);
+  if (by.is_mqtt_5) [[unlikely]] {
+    encode_for(by, message, shown);
+    if (packets_.empty()) return false;
+  } else if (!is_encoded_ || subject != subject_) {
+    encode(message, subject);
+  }
   const protocol::batch_item& item = message.item;
   if (packets_.empty()) {
     flow_.counts.deliveries_refused.add(item.count);
@@ -75,6 +87,11 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
   stored_copy copy = by.has_consumer ? copy_ : stored_copy::none;
   if (copy != stored_copy::none && target.terms().account != message.from.account)
     copy = copy_in_importer(*target.terms().account, *message.from.account, subject);
+  // Another member may get the stored copy, so a shared subscription cannot pair the copies.
+  if (copy != stored_copy::none && by.group != nullptr) {
+    if (claims_stored_copy(headers_of(message, pieces_))) return true;
+    copy = stored_copy::none;
+  }
   const auto withholds = [&](stored_copy of) {
     return target.withhold({by.sid(), subject, packets_, of, published_qos_}, flow_.batch.now);
   };
@@ -95,11 +112,10 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
   return is_taken;
 }
 
-void mqtt_delivery::encode(const publication& message, std::string_view subject) {
+inline bool mqtt_delivery::prepare(const publication& message, std::string_view subject) {
   constexpr std::size_t timestamp_bytes_max = 11;
   const protocol::batch_item& item = message.item;
   const std::size_t size = item.total_size - item.header_size;
-  is_encoded_ = true;
   const std::string_view headers = headers_of(message, pieces_);
   published_qos_ = mqtt::qos_in(headers);
   copy_ = published_qos_ == 0 ? stored_copy::none : copy_in_own_account(message, subject, headers);
@@ -111,7 +127,35 @@ void mqtt_delivery::encode(const publication& message, std::string_view subject)
     if (!mqtt::is_valid_text(topic_)) topic_.clear();
   }
   packets_.clear();
-  if (topic_.empty() || !mqtt::fits_publish(topic_.size(), size + timestamp_bytes_max)) return;
+  return !topic_.empty() && mqtt::fits_publish(topic_.size(), size + timestamp_bytes_max);
+}
+
+[[gnu::noinline]] void mqtt_delivery::encode_for(const subscription& by, const publication& message,
+                                                 const protocol::batch_item& shown) {
+  const instant now = flow_.batch.now;
+  is_encoded_ = false;
+  if (!prepare(message, shown.subject)) return flow_.counts.deliveries_refused.add(shown.count);
+  const bool is_death = mqtt::sparkplug_kind_of(shown.subject) == mqtt::sparkplug_kind::death;
+  std::string header_pieces;
+  std::string stamped;
+  for (std::uint32_t i = 0; i < shown.count; ++i) {
+    const publication one = message.only(i);
+    std::string_view payload = payload_of(one, pieces_);
+    if (is_death) payload = stamped = with_time_of_death(payload, flow_.rules, now);
+    by.owner->encode(
+        {by.sid(), shown.subject, headers_of(one, header_pieces), payload, shown.reply}, packets_,
+        now);
+  }
+  if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
+    flow_.routed.remember(by.owner->id(),
+                          {reply, protocol::routed_prefix_bytes + shown.reply.size()}, now);
+}
+
+void mqtt_delivery::encode(const publication& message, std::string_view subject) {
+  is_encoded_ = true;
+  if (!prepare(message, subject)) return;
+  const protocol::batch_item& item = message.item;
+  const std::size_t size = item.total_size - item.header_size;
   const char* const first = payload_of(message, pieces_).data();
   const mqtt::sparkplug_kind kind = mqtt::sparkplug_kind_of(subject);
   if (kind == mqtt::sparkplug_kind::death) {

@@ -10,8 +10,8 @@ namespace wirebird::broker {
 /// returns: the payload of a Sparkplug B death message, with the present time in it.
 [[nodiscard]] std::string with_time_of_death(std::string_view payload, const options&, instant now);
 
-/// Writes items to MQTT clients as PUBLISH packets with QoS 0. These name no subscription, so an
-/// item is encoded once, and its subscribers share the bytes. One worker.
+/// Writes items to MQTT clients as PUBLISH packets with QoS 0. Before MQTT 5, these name no
+/// subscription, so an item is encoded once, and its subscribers share the bytes. One worker.
 class mqtt_delivery {
  public:
   mqtt_delivery(flow_state& flow, message_writer& writer) noexcept : flow_(flow), writer_(writer) {}
@@ -19,10 +19,13 @@ class mqtt_delivery {
   /// The next delivery may be of another item.
   void forget_item() noexcept { is_encoded_ = false; }
   /// returns: whether the subscriber has taken a message. requires: an open subscriber with the
-  /// permission for `subject`, which is the one that it sees.
-  [[nodiscard]] bool deliver(subscription&, const publication&, std::string_view subject);
+  /// permission for `shown`, which is the item with the names that it sees.
+  [[nodiscard]] bool deliver(subscription&, const publication&, const protocol::batch_item& shown);
 
  private:
+  /// Sets the members that do not depend on the version. returns: whether MQTT can carry the item.
+  [[nodiscard]] bool prepare(const publication&, std::string_view subject);
+  void encode_for(const subscription&, const publication&, const protocol::batch_item& shown);
   void encode(const publication&, std::string_view subject);
   [[nodiscard]] bool write_all(subscriber&);
   [[nodiscard]] bool deliver_one(subscription&, const publication&, std::string_view packet);

@@ -59,7 +59,8 @@ struct subscription final : with_text<subscription> {
   bool is_shadow = false;
   bool has_shadows = false;
   bool has_consumer = false;         ///< MQTT: messages with QoS 1 and 2 reach it through JetStream
-  bool is_new = false;               ///< MQTT: its session orders live and retained messages
+  bool is_new : 1 = false;           ///< MQTT: its session orders live and retained messages
+  bool is_mqtt_5 : 1 = false;        ///< its owner encodes the packets
   subscriber* owner = nullptr;       ///< not to be followed once retired
   subject_entry* subject = nullptr;  ///< null when not in the table
   queue_group* group = nullptr;      ///< null: plain

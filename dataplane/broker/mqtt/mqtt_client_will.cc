@@ -1,0 +1,104 @@
+// The will of an MQTT client. The client may be gone by the time that a fan-out can begin, so its
+// store publishes the will.
+#include "dataplane/broker/client/quoted.hh"
+#include "dataplane/broker/mqtt/mqtt_client.hh"
+#include "dataplane/broker/mqtt/retained_messages.hh"
+
+namespace wirebird::broker {
+
+namespace {
+
+struct last_will {
+  /// `session`: its successor waits until the will is stored; null for a delayed will.
+  void publish(mqtt_session* session) const {
+    client_session* const from = store->session();
+    mqtt::message will = message;
+    will.subject =
+        from == nullptr ? std::string() : service->mapped(store->account(), will.subject);
+    if (will.subject.empty()) return;
+    if ((may && !auth::may_publish(*may, will.subject)) ||
+        (session == nullptr && is_revoked(will.subject)))
+      return refuse(will.subject);
+    if (expiry) will.properties.insert(0, mqtt::expiry_line(*expiry, service->unix_ms()));
+    service->publish(*from, will);
+    if (is_to_be_retained(will)) retain(*store, will, await(session));
+    if (will.flags.qos == 0) return;
+    store->append_for_consumers(will, await(session));
+    service->store_for_exporters(store->account(), will, {}, await(session));
+  }
+
+  /// Whether a reload during the delay has removed the user or its permission.
+  [[nodiscard]] bool is_revoked(std::string_view subject) const {
+    const auto& users = service->rules().users;
+    if (!has_configured_user || users.empty()) return false;
+    const auto user = users.find(message.user);
+    return user == users.end() || (user->second && !auth::may_publish(*user->second, subject));
+  }
+
+  [[nodiscard]] response_handler await(mqtt_session* session) const {
+    client_state& state = service->state;
+    const auto count_failure = [&state](const mqtt::api_response& response) {
+      if (response.failed()) state.counts.mqtt_storage_errors.add();
+    };
+    if (session != nullptr) return session->before_successor(count_failure);
+    ++state.input_drains;  // a shutdown waits for it
+    return [&state, count_failure](const mqtt::api_response& response) {
+      count_failure(response);
+      --state.input_drains;
+    };
+  }
+
+  mqtt_service* service;
+  mqtt_store* store;
+  mqtt::message message;  ///< before any mapping
+  std::function<void(std::string_view subject)> refuse;
+  std::optional<auth::permissions> may{};
+  std::optional<std::uint32_t> expiry{};
+  bool has_configured_user = false;
+};
+
+}  // namespace
+
+bool mqtt_client::read_will(const mqtt::connect_packet& packet) {
+  const mqtt::publish_packet& will = *packet.will;
+  if (will.flags.qos == 2 && service_.rules().rejects_qos2) {
+    refuse(mqtt::reason_code::qos_not_supported, "server does not accept QoS2 for Will messages");
+    return false;
+  }
+  will_ = std::make_unique<mqtt::message>(
+      mqtt::message{{}, std::string(will.payload), will.flags, std::string(packet.user)});
+  if (is_version_5()) {
+    const auto properties = mqtt::read_properties(will.properties, mqtt::property_place::will);
+    if (!read_lines(properties, will_->properties)) return false;
+    v5_->will_delay = properties.will_delay;
+    v5_->will_expiry = properties.message_expiry;
+  }
+  return read_topic(will.topic, will_->subject);
+}
+
+void mqtt_client::publish_will() {
+  const auto refuse_will = [&state = service_.state, client = owner_.identity(),
+                            name = owner_.connect_->name,
+                            user = user_text(owner_.login_.get())](std::string_view subject) {
+    client_identity gone{client.id, client.remote, name, {}, {}, client.link, client.is_websocket};
+    gone.is_mqtt = true;
+    state.counts.publishes_refused.add();
+    state.events.on_refusal(gone, "Publish Violation - " + user + ", Subject " + quoted(subject));
+  };
+  if (owner_.is_reserved(will_->subject)) return refuse_will(will_->subject);
+  if (is_version_5()) will_->properties.append(publisher_line());
+  note_retain(*will_);
+  last_will will{&service_, &session_->store(), std::move(*will_), refuse_will};
+  if (owner_.terms_.may != nullptr) will.may = *owner_.terms_.may;
+  will.has_configured_user = service_.rules().users.contains(will.message.user);
+  if (is_version_5()) {
+    will.expiry = v5_->will_expiry;
+    const std::chrono::seconds delay(std::min(v5_->will_delay, session_->expiry_seconds()));
+    if (delay > 0s)
+      return session_->delay_will({[will] { will.publish(nullptr); }, service_.now + delay});
+  }
+  service_.soon(
+      session_->before_successor([will, session = session_.get()] { will.publish(session); }));
+}
+
+}  // namespace wirebird::broker

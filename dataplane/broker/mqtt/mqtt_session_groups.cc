@@ -1,0 +1,83 @@
+// The membership of a session in shared subscriptions with QoS 1.
+#include "dataplane/broker/mqtt/mqtt_client.hh"
+#include "dataplane/broker/mqtt/mqtt_session.hh"
+#include "protocol/mqtt/topics.hh"
+
+namespace wirebird::broker {
+
+shared_group mqtt_session::group_of(const std::string& sid) const {
+  const std::string_view pattern = mqtt::without_share(sid);
+  return {store_, sid, std::string(pattern.substr(0, pattern.find(' ')))};
+}
+
+std::map<std::string, bool> mqtt_session::groups_in(const mqtt::session_record& record) {
+  std::map<std::string, bool> groups;
+  for (const auto& [subject, qos] : record.filters)
+    if (qos > 0 && mqtt::is_shared(subject))
+      for (const filter_part& part : parts_of({subject, qos})) groups[part.sid] = false;
+  return groups;
+}
+
+void mqtt_session::join_group(const std::string& sid) {
+  constexpr std::size_t groups_max = 256;
+  const auto on_joined = [this, sid](const mqtt::api_response& response) {
+    constexpr std::string_view action = "join a shared subscription";
+    if (client_ == nullptr || (response.is_outage() && !fail_unless_ended(action, response)))
+      return;
+    if (response.failed() && !response.is_outage()) client_->report(action, response);
+    if (!response.failed()) groups_[sid] = job_->has_joined = true;
+    if (--job_->open_requests > 0) return;
+    finish_batch();
+    add_filters();
+  };
+  if (groups_.size() >= groups_max && !groups_.contains(sid))
+    return on_joined({mqtt::api_error::other, "the session has too many shared subscriptions"});
+  groups_.try_emplace(sid, false);
+  when_groups_left(while_connected([this, sid, on_joined] {
+    group_of(sid).join(hash_, record_.is_clean, before_successor(on_joined));
+  }));
+}
+
+void mqtt_session::leave_group(const std::string& sid, int attempts) {
+  ++open_leaves_;
+  const auto on_left = before_successor([this, sid, attempts](const mqtt::api_response& response) {
+    mqtt_context& context = store_.context();
+    if (!response.is_outage() || attempts <= 1) {
+      if (response.is_outage()) context.state.counts.mqtt_storage_errors.add();
+      --open_leaves_;
+      return;
+    }
+    context.after(2s, before_successor([this, sid, attempts] {
+                    --open_leaves_;
+                    leave_group(sid, attempts - 1);
+                  }));
+  });
+  store_.when_free([this, sid, on_left] { group_of(sid).leave(hash_, on_left); });
+}
+
+void mqtt_session::when_groups_left(const continuation& next) {
+  if (open_leaves_ == 0) return next();
+  store_.context().after(5ms, [self = shared_from_this(), next] { self->when_groups_left(next); });
+}
+
+void mqtt_session::leave_clean_groups(const continuation& done) {
+  if (record_.is_clean && sequence_ != 0)
+    for (const auto& [sid, is_joined] : std::exchange(groups_, {})) leave_group(sid);
+  when_groups_left(done);
+}
+
+void mqtt_session::listen_to_group(const std::string& sid) {
+  if (!groups_.contains(sid) || listeners_.contains(sid) || !client_->takes_messages()) return;
+  renew_consumers_later();
+  const shared_group group = group_of(sid);
+  const auto on_message = [this, sid,
+                           consumer = group.consumer()](const internal_message& message) {
+    if (client_->takes_messages() && client_->is_subscribed(sid) && client_->may_use_consumers())
+      return deliveries.on_message(sid, consumer, 1, message);
+    stop_listening(sid);
+    return_to_group(store_, message.reply);
+  };
+  listeners_[sid] = store_.listen(group.deliver_subject(), on_message, shared_group::queue);
+}
+
+}  // namespace wirebird::broker
