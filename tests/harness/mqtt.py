@@ -183,11 +183,14 @@ class Device(Connection):
         if first & 0xf0 == PUBLISH:
             self.on_publish(first, body)
         elif first == PUBREL and self.acknowledges:
-            self.unreleased.discard(number := int.from_bytes(body, 'big'))
+            self.unreleased.discard(number := int.from_bytes(body[:2], 'big'))
             self.answer(PUBCOMP, number)
         else:
             self.replies.append((first, body))
         return True
+
+    def keep(self, topic, rest, *fields):
+        self.messages.append(Publish(topic, as_text(rest), *fields))
 
     def on_publish(self, first, body):
         qos, topic_end = first >> 1 & 3, 2 + int.from_bytes(body[:2], 'big')
@@ -195,8 +198,8 @@ class Device(Connection):
         number = int.from_bytes(body[topic_end:id_end], 'big')
         assert bool(number) == bool(qos), body
         if qos < 2 or number not in self.unreleased:
-            self.messages.append(Publish(as_text(body[2:topic_end]), as_text(body[id_end:]), qos,
-                                         bool(first & 1), bool(first & 8), number))
+            self.keep(as_text(body[2:topic_end]), body[id_end:], qos, bool(first & 1),
+                      bool(first & 8), number)
         if qos and self.acknowledges:
             self.answer(PUBACK if qos == 1 else PUBREC, number)
             if qos == 2:

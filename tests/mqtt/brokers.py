@@ -11,6 +11,7 @@ from tests.engine import engines
 from tests.harness import (WIREBIRD, Server, certificates, cleanup, expect, folder, free_port,
                            newest, retry, wait_for)
 from tests.harness.mqtt import Device, WebDevice
+from tests.harness.mqtt5 import Device5
 from tests.harness.processes import status_of
 
 ACCOUNTS = '''authorization { timeout: 60 }
@@ -70,6 +71,11 @@ class Broker(Server):
     def device(self, *fields, web=False, **login):
         """Returns a Device that the server has admitted."""
         made = self.dial(web)
+        expect(made.login(*fields, **login), 0)
+        return made
+
+    def device5(self, *fields, **login):
+        made = Device5(self, self.mqtt_port)
         expect(made.login(*fields, **login), 0)
         return made
 

@@ -1,4 +1,4 @@
-"""Mosquitto's clients and MQTT.js on both transports: plain, with TLS and over WebSocket."""
+"""Mosquitto's clients, Paho and MQTT.js on both transports: plain, with TLS and over WebSocket."""
 
 import os
 import subprocess
@@ -30,7 +30,12 @@ def run_mosquitto(server, *flags):
     mosquitto.subscriber(server, 't', '--will-topic', 'will', '--will-payload', 'x', *flags).kill()
     expect(watcher.take().body, 'x')
     assert 'not authorised' in mosquitto.receive(server, 't', *flags, '-P', 'wrong').stderr
-    assert 'protocol version' in mosquitto.receive(server, 't', *flags, '-V', '5').stderr.lower()
+    if not server.is_ours:
+        return
+    assert mosquitto.publish(server, 'five', 'x', '-r', '-V', '5', '-D', 'publish', 'user-property',
+                             'k', 'v', '-D', 'publish', 'content-type', 'a/b', *flags)
+    expect(mosquitto.receive(server, 'five', '-V', '5', '-C', '1', '-F', '%P %C %p', *flags).stdout,
+           'k:v a/b x\n')
 
 
 def run_clients(*servers):
@@ -43,9 +48,14 @@ def run_clients(*servers):
         exchange(server.device(user='a'), server.device(user='a', web=True), 'x' * 900_000)
         urls += (f'mqtt{secure}://{server.host}:{server.mqtt_port}',
                  f'ws{secure}://{server.host}:{server.web_port}/mqtt')
-    done = subprocess.run(['node', scripts / 'mqtt.mjs', ca, *urls], capture_output=True, text=True,
-                          timeout=2 * PATIENCE, check=False)
-    assert (done.returncode, done.stdout) == (0, 'passed\n'), done.stderr[:2000]
+    commands = [['node', scripts / 'mqtt.mjs', '4']]
+    if servers[0].is_ours:
+        commands += (['node', scripts / 'mqtt.mjs', '5'],
+                     ['/usr/bin/python3', ROOT / 'tests/mqtt/paho_client.py'])
+    for command in commands:
+        done = subprocess.run([*command, ca, *urls], capture_output=True, text=True,
+                              timeout=2 * PATIENCE, check=False)
+        assert (done.returncode, done.stdout) == (0, 'passed\n'), done.stderr[:2000]
 
 
 @on_both

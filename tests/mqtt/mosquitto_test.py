@@ -8,7 +8,7 @@ import os
 import random
 import socket
 
-from tests.harness import WIREBIRD, Failure, expect, main, mqtt, settle, wait_for
+from tests.harness import WIREBIRD, Failure, expect, main, mqtt, mqtt5, settle, wait_for
 from tests.mqtt.brokers import (Broker, cluster, consumers, wait_until_acknowledged,
                                 wait_until_offline)
 from tests.mqtt.mosquitto import Mosquitto
@@ -16,6 +16,8 @@ from tests.mqtt.mosquitto import Mosquitto
 TOPICS = ['t', 't/a', 't/a/b', 't/a/', '/t', 't//b', 't/1.5/b', 't/Living Room', 't/%20', '$t/ü']
 FILTERS = ['#', '+', '+/+', 't/#', 't/+', 't/a/#', 't/+/b', '$t/#', *TOPICS]
 NAMES = ['plain', 'host.bridge', 'two words', '*>', 'ü' * 40]
+# These always use MQTT 5. Mosquitto 2.0.11 keeps the options of a repeated subscription.
+OPTIONS_OF = {'plain': mqtt5.KEEP_RETAIN, 'two words': mqtt5.NO_LOCAL}
 OPTIONS = 'ack_wait: "1h", js_api_timeout: "60s", stream_replicas: 1'
 
 
@@ -24,7 +26,14 @@ def connect_3_1(*fields, **named):
     return mqtt.packet(mqtt.CONNECT, mqtt.string('MQIsdp'), b'\3', whole.partition(b'MQTT\4')[2])
 
 
-VERSIONS = {'3.1': connect_3_1, '3.1.1': mqtt.connect_packet}
+def connect_5(name, clean, will):
+    return mqtt5.connect_packet(name, clean=clean, will=will, session=0 if clean else 3600,
+                                receive=1000, keep_alive=3600)
+
+
+VERSIONS = {'3.1': connect_3_1, '3.1.1': mqtt.connect_packet, '5': connect_5}
+PROPERTIES = {'format': 1, 'type': 'text/plain', 'response': 'r/1.5', 'correlation': b'\0\r\n',
+              'user': [('b', 'ü'), ('Nats-Msg-Id', '1'), ('a b', ' '), ('b', '')]}
 
 
 class Side:
@@ -34,7 +43,10 @@ class Side:
         self.nodes, self.devices = nodes, {}
 
     def log_in(self, name, node, version, clean, will):
-        device = self.devices[name] = self.nodes[node % len(self.nodes)].dial()
+        kind = mqtt5.Device5 if version == '5' else mqtt.Device
+        device = self.devices[name] = kind(self.nodes[node % len(self.nodes)].mqtt_port)
+        if will and version != '5':
+            will = will[:4]
         device.send(VERSIONS[version](name, clean=clean, will=will))
         return device.connack(), device.has_session
 
@@ -47,20 +59,25 @@ class Side:
 
     def take_over(self, name, *login):
         old = self.devices[name]
-        return self.log_in(name, *login), old.ending()
+        # Mosquitto 2.0.11 omits the DISCONNECT.
+        return self.log_in(name, *login), [
+            each for each in old.ending() if (each[0], each[1][:1]) != (mqtt.DISCONNECT, b'\x8e')]
 
     def stop_acknowledging(self, name):
         self.devices[name].acknowledges = False
 
-    def subscribe(self, name, filters, qos):
-        return self.devices[name].granted(*filters, qos=qos)
+    def if_version_5(self, name, arguments):
+        return arguments if isinstance(self.devices[name], mqtt5.Device5) else {}
+
+    def subscribe(self, name, filters, qos, more):
+        return self.devices[name].granted(*filters, qos=qos, **self.if_version_5(name, more))
 
     def unsubscribe(self, name, filters):
-        self.devices[name].unsubscribe(*filters)
+        return getattr(self.devices[name].unsubscribe(*filters), 'codes', None)
 
     def publish(self, name, messages):
-        for each in messages:
-            self.devices[name].publish(*each)
+        for *fields, properties in messages:
+            self.devices[name].publish(*fields, **self.if_version_5(name, properties))
         self.devices[name].flush()
 
     def received(self, name, at_least=0):
@@ -69,7 +86,8 @@ class Side:
         device = self.devices[name]
 
         def without_probes():
-            return [each[:5] for each in device.messages
+            return [(*each[:5], str(sorted(getattr(each, 'properties', {}).items())))
+                    for each in device.messages
                     if not each.topic.startswith(('_INBOX/', 'mark/'))]
         device.wait(lambda: len(without_probes()) >= at_least)
         device.flush().finish_exchanges()
@@ -105,37 +123,47 @@ class Conversation:
         self.theirs = Side([Mosquitto('allow_duplicate_messages true\nmax_inflight_messages 1000')])
         self.ours, self.random, self.serial = OurSide(nodes), random.Random(seed), 0
         self.replaceable = set()  # the names whose take-over is the same on both sides
+        self.properties = {}  # of the messages of this step
         # Its copy of a will shows that the will is stored.
         self.step('log_in', 'witness', 0, '3.1.1', True, None)
-        self.step('subscribe', 'witness', ['#', '$t/#'], 2)
+        self.step('subscribe', 'witness', ['#', '$t/#'], 2, {})
+        self.step('log_in', 'member', 1, '5', True, None)
+        self.step('subscribe', 'member', ['$share/one/t/#'], 1, {})
+        self.step('subscribe', 'member', ['$share/two/+/+'], 0, {})
 
     def chance(self, share):
         return self.random.random() < share
 
     def message(self, topic, qos, retain):
         self.serial += 1
-        return topic, self.random.choice([1, 1, 1, 40, 4000]) * f'{self.serial} ', qos, retain
+        body = self.random.choice([1, 1, 1, 40, 4000]) * f'{self.serial} '
+        return topic, body, qos, retain, self.properties
 
-    def login(self, will=None):
-        return self.random.randrange(3), self.random.choice(list(VERSIONS)), self.chance(0.3), will
+    def login(self, name, will=None):
+        version = '5' if name in OPTIONS_OF else self.random.choice(list(VERSIONS))
+        return self.random.randrange(3), version, self.chance(0.3), will
 
     def next_step(self):
         choose = self.random.choice
         name, topic, qos = choose(NAMES), choose(TOPICS), choose(range(3))
+        self.properties = {key: value for key, value in PROPERTIES.items() if self.chance(0.4)}
         filters = self.random.sample(FILTERS, choose([1, 1, 3]))
         if name not in self.theirs.devices:
             will = self.message(topic, qos, False) if self.chance(0.5) else None
             (self.replaceable.discard if will else self.replaceable.add)(name)
-            return 'log_in', name, *self.login(will)
+            return 'log_in', name, *self.login(name, will)
         if not self.theirs.devices[name].acknowledges or self.chance(0.12):
             return 'leave', name, self.chance(0.5)
         if name in self.replaceable and self.chance(0.1):
             self.replaceable.remove(name)
-            return 'take_over', name, *self.login()
+            return 'take_over', name, *self.login(name)
         messages = [self.message(topic, qos, self.chance(0.3)) for _ in range(choose([1, 3]))]
+        more = {'options': choose([0, mqtt5.RETAINED_IF_NEW, mqtt5.NO_RETAINED])}
+        if name in OPTIONS_OF:
+            more = {'options': more['options'] | OPTIONS_OF[name], 'identifier': choose([1, 300])}
         return choose([('stop_acknowledging', name), ('unsubscribe', name, filters),
-                       ('publish', name, [(topic, '', qos, True)]),
-                       *4 * [('subscribe', name, filters, qos)],
+                       ('publish', name, [(topic, '', qos, True, {})]),
+                       *4 * [('subscribe', name, filters, qos, more)],
                        *6 * [('publish', name, messages)]])
 
     def step(self, action, *arguments):

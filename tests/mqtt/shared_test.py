@@ -1,0 +1,80 @@
+"""Shared subscriptions as queue groups, with both versions of MQTT."""
+
+import json
+
+from tests.engine import engines
+from tests.harness import WIREBIRD, expect, main, settle, wait_for
+from tests.mqtt.brokers import Broker, accounts, cluster, consumers, hash_of, wait_until_offline
+
+OPTIONS = 'ack_wait: "1h", js_api_timeout: "60s", stream_replicas: 1'
+JOBS = sorted(map(str, range(60)))
+
+
+def expect_each_job_once(members):
+    def bodies():
+        return sorted(one.body for each in members for one in each.flush().messages)
+    wait_for('all jobs', lambda: len(bodies()) >= len(JOBS))
+    expect(bodies(), JOBS)
+
+
+def share_jobs(nodes):
+    clients, sources = [each.client() for each in nodes], [each.device() for each in nodes]
+    old, new = nodes[0].device(), nodes[-1].device5()
+    sources[0].publish('jobs/retained', 'x', 1, True)
+    service = nodes[len(nodes) // 2].client().subscribe('jobs.> v1.0')
+    for qos, members in (0, [old, new, service]), (1, [old, new]):
+        for each in old, new:
+            each.subscribe('$share/v1.0/jobs/#', qos=qos).acknowledges = False
+            each.messages.clear()
+        settle(clients, clients)
+        for job in JOBS:
+            sources[int(job) % len(nodes)].publish('jobs/a', job, qos)
+        expect_each_job_once(members)
+        assert qos or all(each.messages for each in members)
+    staying, leaving = sorted([old, new], key=lambda each: len(each.messages))
+    leaving.close()
+    expect_each_job_once([staying])
+    staying.unsubscribe('$share/v1.0/jobs/#')
+    wait_for('the end of the group', lambda: not consumers(clients[0]))
+
+
+def test_on_one_node():
+    share_jobs([Broker(mqtt=OPTIONS, workers=1)])
+
+
+def test_on_three_nodes():
+    share_jobs(cluster(3 * [WIREBIRD], OPTIONS))
+
+
+def test_an_absent_member_keeps_the_group():
+    server = Broker(mqtt=OPTIONS)
+    client = server.client()
+    for name in 'absent', '':
+        server.device(name, clean=not name).subscribe('$share/g/#', qos=1).disconnect()
+    wait_until_offline(client, None)
+    server.device().publish('t', 'x', 1)
+    expect((back := server.device('absent', clean=False)).take()[:3], ('t', 'x', 1))
+    back.disconnect()
+    server.device('absent')
+    wait_for('the end of the group', lambda: not consumers(client))
+
+
+def test_permissions_apply_behind_the_name():
+    server = Broker(mqtt=OPTIONS, more=accounts(
+        'permissions: {subscribe: {allow: ["$share.>", "jobs.* g"], deny: "jobs.secret"}}'))
+    source = server.device(user='a')
+    record = {'id': 'd', 'subs': {'$share.g.secret': 1, '$share.h.jobs.*': 0, '$share.g.jobs.*': 1}}
+    engines.store_message(server.client('a'), '$MQTT.sess.' + hash_of('d'), json.dumps(record))
+    device = server.device('d', 'u', clean=False)
+    expect(device.granted('$share/g/x', '$share/h/jobs/a', 'jobs/a', '$share/+/jobs/a'), 4 * [0x80])
+    expect(source.granted('$share/g/$MQTT/#'), [0x80])
+    other = server.device(user='a').subscribe('$share/g/jobs/+', qos=1)
+    for job in JOBS:
+        source.publish('secret', job, int(job) % 2).publish('jobs/secret', job, int(job) % 2)
+    expect_each_job_once([other])
+    other.unsubscribe('$share/g/jobs/+').publish('jobs/a', 'x')
+    expect((device.take().topic, device.flush().messages), ('jobs/a', []))
+
+
+if __name__ == '__main__':
+    main(globals())
