@@ -56,6 +56,15 @@ void append_fixed_header(std::string& out, packet_type type, unsigned flags, std
   append_variable_number(out, size);
 }
 
+/// Older versions accept such a filter, as nats-server does.
+bool has_wildcard_within_level(std::string_view filter) noexcept {
+  for (std::size_t i = 0; i < filter.size(); ++i)
+    if ((filter[i] == '+' || filter[i] == '#') &&
+        ((i > 0 && filter[i - 1] != '/') || (i + 1 < filter.size() && filter[i + 1] != '/')))
+      return true;
+  return false;
+}
+
 connect_packet read_connect_fields(field_reader& fields, version level) {
   const bool is_version_3_1 = level == version::v3_1;
   const unsigned flags = fields.byte();
@@ -176,6 +185,8 @@ filter_packet read_filters(packet_type type, std::string_view body, version leve
               .error_code = reason_code::protocol_error};
     packet.filters.push_back(
         {subject_of_filter(filter), qos, options, static_cast<retain_handling>(bits >> 4U)});
+    if (level == version::v5 && has_wildcard_within_level(filter))
+      packet.filters.back().subject.clear();
   }
   if (packet.filters.empty()) packet.error = "packet must contain at least 1 topic filter";
   return packet;

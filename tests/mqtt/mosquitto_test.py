@@ -16,7 +16,7 @@ from tests.mqtt.mosquitto import Mosquitto
 TOPICS = ['t', 't/a', 't/a/b', 't/a/', '/t', 't//b', 't/1.5/b', 't/Living Room', 't/%20', '$t/ü']
 FILTERS = ['#', '+', '+/+', 't/#', 't/+', 't/a/#', 't/+/b', '$t/#', *TOPICS]
 NAMES = ['plain', 'host.bridge', 'two words', '*>', 'ü' * 40]
-# These always use MQTT 5. Mosquitto 2.0.11 keeps the options of a repeated subscription.
+# These always use MQTT 5. Older versions cannot express the options of their sessions.
 OPTIONS_OF = {'plain': mqtt5.KEEP_RETAIN, 'two words': mqtt5.NO_LOCAL}
 OPTIONS = 'ack_wait: "1h", js_api_timeout: "60s", stream_replicas: 1'
 
@@ -59,7 +59,7 @@ class Side:
 
     def take_over(self, name, *login):
         old = self.devices[name]
-        # Mosquitto 2.0.11 omits the DISCONNECT.
+        # version5_test.py checks the DISCONNECT.
         return self.log_in(name, *login), [
             each for each in old.ending() if (each[0], each[1][:1]) != (mqtt.DISCONNECT, b'\x8e')]
 

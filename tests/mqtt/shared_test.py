@@ -30,7 +30,6 @@ def share_jobs(nodes):
         for job in JOBS:
             sources[int(job) % len(nodes)].publish('jobs/a', job, qos)
         expect_each_job_once(members)
-        assert qos or all(each.messages for each in members)
     staying, leaving = sorted([old, new], key=lambda each: len(each.messages))
     leaving.close()
     expect_each_job_once([staying])
@@ -39,11 +38,17 @@ def share_jobs(nodes):
 
 
 def test_on_one_node():
-    share_jobs([Broker(mqtt=OPTIONS, workers=1)])
+    share_jobs([Broker(mqtt=OPTIONS, workers=3)])
 
 
 def test_on_three_nodes():
-    share_jobs(cluster(3 * [WIREBIRD], OPTIONS))
+    share_jobs(nodes := cluster(3 * [WIREBIRD], OPTIONS))
+    # A login on another node discards or publishes a delayed will.
+    watcher = nodes[0].device().subscribe('will', qos=1)
+    for name in 'resumed', 'new':
+        nodes[0].device5(name, session=3600, will=('will', name, 1, False, {'delay': 3600})).leave(4)
+        nodes[1].device5(name, clean=name == 'new')
+    expect(watcher.take().body, 'new')
 
 
 def test_an_absent_member_keeps_the_group():

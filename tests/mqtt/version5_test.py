@@ -33,7 +33,7 @@ def test_reason_codes():
         (device := server.device5(login='a')).send(data)
         expect((data[:30], device.reason()), (data[:30], code))
     device = server.device5(login='u', clean=False)
-    expect(device.granted('t', 'x', '#/t', '$share/g'), [0, 0x87, 0x8f, 0x8f])
+    expect(device.granted('t', 'x', '#/t', 't+', '$share/g'), [0, 0x87, 0x8f, 0x8f, 0x8f])
     expect(device.unsubscribe('t', 'x').codes, [0, 0x11])
     expect([device.publish(topic, '', qos).code for topic in 'tx' for qos in (1, 2)],
            [0, 0, 0x87, 0x87])

@@ -19,7 +19,7 @@ constexpr std::uint64_t retained_backlog_bytes_max = 4 * 1024 * 1024;
 std::vector<mqtt_session::filter_part> mqtt_session::parts_of(const mqtt::topic_filter& filter) {
   std::vector<filter_part> parts;
   const std::string& whole = filter.subject;
-  if (whole.empty() || (mqtt::is_shared(whole) && mqtt::queue_of(whole).empty())) return parts;
+  if (whole.empty()) return parts;
   const std::string subject(mqtt::without_share(whole));
   if (subject.ends_with(".>"))
     parts.push_back({subject.substr(0, subject.size() - 2),
@@ -67,6 +67,10 @@ void mqtt_session::subscribe(const std::vector<mqtt::filter_packet>& packets) {
     job_->requests.emplace_back(each.id, each.filters.size());
     std::ranges::copy(each.filters, std::back_inserter(job_->packet.filters));
   }
+  // nats-server and older releases create consumers for `$share` as an ordinary level.
+  for (auto each = record_.consumers.lower_bound("$share.");
+       each != record_.consumers.end() && mqtt::is_shared(each->first);)
+    drop_consumer(std::string((each++)->first));
   if (job_->packet.id != 0) retained_catch_up::prepare(*this);
   add_filters();
 }
@@ -92,7 +96,9 @@ void mqtt_session::add_filters() {
     if (filter.qos == 2 && (is_shared || store_.context().rules().downgrades_qos2)) filter.qos = 1;
     using enum mqtt::reason_code;
     const std::vector<filter_part> parts = parts_of(filter);
-    mqtt::reason_code outcome = parts.empty() ? invalid_filter : success;
+    mqtt::reason_code outcome =
+        parts.empty() || (is_shared && mqtt::queue_of(filter.subject).empty()) ? invalid_filter
+                                                                               : success;
     if (mqtt::without_share(filter.subject).starts_with("$MQTT.")) outcome = not_authorized;
     for (const filter_part& part : parts)
       if (outcome == success) outcome = client_->subscribe(part.subject, part.sid, part.qos);
@@ -145,8 +151,6 @@ void mqtt_session::grant_filter(const mqtt::topic_filter& filter) {
   for (filter_part& part : parts_of(filter)) {
     client_->set_qos(part.sid, part.qos);
     if (part.qos == 0) stop_storing(part.sid);
-    // To nats-server and older releases, `$share` is an ordinary level.
-    if (is_shared && record_.consumers.contains(part.sid)) drop_consumer(part.sid);
     part.wants_retained = wants_retained && !is_shared;
     job_->granted.push_back(std::move(part));
   }

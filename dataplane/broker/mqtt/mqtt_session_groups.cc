@@ -13,7 +13,7 @@ shared_group mqtt_session::group_of(const std::string& sid) const {
 std::map<std::string, bool> mqtt_session::groups_in(const mqtt::session_record& record) {
   std::map<std::string, bool> groups;
   for (const auto& [subject, qos] : record.filters)
-    if (qos > 0 && mqtt::is_shared(subject))
+    if (qos > 0 && !mqtt::queue_of(subject).empty())
       for (const filter_part& part : parts_of({subject, qos})) groups[part.sid] = false;
   return groups;
 }
