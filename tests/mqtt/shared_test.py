@@ -46,7 +46,8 @@ def test_on_three_nodes():
     # A login on another node discards or publishes a delayed will.
     watcher = nodes[0].device().subscribe('will', qos=1)
     for name in 'resumed', 'new':
-        nodes[0].device5(name, session=3600, will=('will', name, 1, False, {'delay': 3600})).leave(4)
+        will = 'will', name, 1, False, {'delay': 3600}
+        nodes[0].device5(name, session=3600, will=will).leave(4)
         nodes[1].device5(name, clean=name == 'new')
     expect(watcher.take().body, 'new')
 

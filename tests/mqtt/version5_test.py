@@ -27,7 +27,8 @@ def test_reason_codes():
             (publish_packet('t', response='a\r\nb'), 0x82), (publish_packet('+'), 0x90),
             (publish_packet('t', type='x' * 40_000), 0x95), (b'\xf0\0', 0x82),
             (publish_packet('t', user=1025 * [('', '')]), 0x97),
-            (mqtt.publish_packet('t', b'\4\1\1\1\1'), 0x82), (mqtt.publish_packet('t', b'\5'), 0x81),
+            (mqtt.publish_packet('t', b'\4\1\1\1\1'), 0x82),
+            (mqtt.publish_packet('t', b'\5'), 0x81),
             (packet(mqtt.SUBSCRIBE, word(1), b'\0', string('$share/g/t'), b'\4'), 0x82),
             (packet(mqtt.DISCONNECT, b'\0', mqtt5.section({'session': 1})), 0x82)):
         (device := server.device5(login='a')).send(data)
@@ -82,7 +83,8 @@ def test_requests_in_both_directions():
     for qos in 2, 0, 1:
         client.publish(requests[qos].reply, 'y')
         answer = device.take()
-        expect((answer.topic, answer.properties), ('answers', {'correlation': bytes([qos, 13, 10])}))
+        expect((answer.topic, answer.properties),
+               ('answers', {'correlation': bytes([qos, 13, 10])}))
         inbox = client.send_request('ask')
         topic = device.take().properties['response']
         device.publish(topic, 'z', qos)
@@ -119,7 +121,8 @@ def test_sessions_messages_and_wills_expire():
     client = server.client().subscribe('will')
 
     def with_will(name, delay, session):
-        return server.device5(name, session=session, will=('will', name, 1, False, {'delay': delay}))
+        return server.device5(name, session=session,
+                              will=('will', name, 1, False, {'delay': delay}))
     with_will('back', 3600, 3600).subscribe('t/+', qos=1).leave(4)
     with_will('fresh', 3600, 3600).leave(4)
     wait_until_offline(client, 'back')

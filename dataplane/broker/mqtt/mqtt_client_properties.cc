@@ -146,7 +146,11 @@ void mqtt_client::append_packet(std::string& out, const outgoing_message& messag
                                 std::uint16_t id) {
   const mqtt::filter_options options = session_->options_of(message.sid);
   const bool is_from_lookup = flags.retains;
-  if (options.is_no_local && !is_from_lookup && properties.publisher == session_->hash()) return;
+  if (options.is_no_local && !is_from_lookup && properties.publisher == session_->hash()) {
+    // The client has not missed this message, so its retained copy must not follow.
+    if (session_->catch_up != nullptr) session_->catch_up->on_delivered(message.subject);
+    return;
+  }
   if (options.keeps_retain && properties.retains) flags.retains = true;
   // Behind a service import, only the reply subject leads back. Only servers set a reserved one.
   std::string& response = properties.response_subject;

@@ -13,7 +13,8 @@ async function check(url, name) {
     mqtt.connectAsync(url, { ...common, protocolVersion, ...options }, false);
   // Over WebSocket, MQTT.js may report the close before it has parsed the refusal.
   if (url.startsWith("mqtt")) {
-    await assert.rejects(connect({ password: "wrong" }), { code: protocolVersion === 5 ? 0x87 : 5 });
+    const code = protocolVersion === 5 ? 0x87 : 5;
+    await assert.rejects(connect({ password: "wrong" }), { code });
   }
 
   const subscriber = await connect({ clientId: name, clean: false });
