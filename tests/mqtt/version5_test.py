@@ -76,12 +76,13 @@ def test_requests_in_both_directions():
     client = server.client('a').subscribe('service')
     far = server.device5(login='b').subscribe('far', qos=1)
     device = server.device5(login='u').subscribe('answers', 'ask', qos=1)
+    device.granted('answers', qos=1, options=mqtt5.NO_LOCAL)
     for qos in range(3):
         device.publish('service', 'x', qos, response='answers', correlation=bytes([qos, 13, 10]))
     requests = [client.take() for _ in range(3)]
     server.reload_with('[answers, ask]', '[answers, ask, more]')
     for qos in 2, 0, 1:
-        client.publish(requests[qos].reply, 'y')
+        client.publish(requests[qos].reply, 'y', headers=requests[qos].fields)
         answer = device.take()
         expect((answer.topic, answer.properties),
                ('answers', {'correlation': bytes([qos, 13, 10])}))

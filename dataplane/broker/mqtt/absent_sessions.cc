@@ -16,8 +16,8 @@ void absent_sessions::watch(const std::string& hash, std::uint64_t sequence, std
                             delayed_will will) {
   if (expiry == 0 && !will.publish) return;
   const mqtt_context& context = store_.context();
-  if (is_shutting_down_ || !context.state.heap.may_take(heap_bytes(), 0))
-    return publish_delayed(will);
+  if (is_shutting_down_ || !context.state.heap.may_take(heap_bytes(), 0)) publish_delayed(will);
+  if (is_shutting_down_ || context.state.heap.is_full()) return publish_delayed(will);
   on_claim(hash, sequence);
   const instant expires_at =
       expiry == 0
@@ -83,9 +83,9 @@ void absent_sessions::on_record(const std::string& hash, const mqtt::api_respons
   const auto record = mqtt::read_session(found.message.payload);
   // A write of the last connection may have succeeded without an answer.
   const bool is_same =
-      record &&
-      (found.message.sequence == own.sequence ||
-       (record->ended_at != 0 && record->owner == store_.id() && !store_.sessions.contains(hash)));
+      record && (found.message.sequence == own.sequence ||
+                 ((record->ended_at != 0 || record->is_clean) && record->owner == store_.id() &&
+                  !store_.sessions.contains(hash)));
   if (is_same || !record || record->is_clean) publish_delayed(own.will);
   if (!is_same && !found.is_outage()) {
     entries_.erase(hash);

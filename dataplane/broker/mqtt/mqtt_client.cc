@@ -179,8 +179,10 @@ void mqtt_client::accept(bool has_session) {
   if (silence_max_ != duration::zero())
     service_.state.timers.arm(*this, service_.now + silence_max_);
   if (!is_version_5()) return send(mqtt::connack_packet(version_, has_session, {}));
+  constexpr std::uint32_t header_bytes = 128;  // `max_payload` includes those of the server
+  const auto payload_max = static_cast<std::uint32_t>(owner_.limits().max_payload);
   mqtt::server_limits limits{{},
-                             static_cast<std::uint32_t>(owner_.limits().max_payload),
+                             payload_max - std::min(payload_max / 2, header_bytes),
                              topic_aliases_max,
                              service_.rules().rejects_qos2};
   if (v5_->has_assigned_id) limits.assigned_client_id = owner_.connect_->name;

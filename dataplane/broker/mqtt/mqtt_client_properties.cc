@@ -103,6 +103,10 @@ std::string mqtt_client::reply_for(const mqtt::message& message) {
     return request.response_subject;
   if (v5_->inbox.empty()) v5_->inbox = "_INBOX." + service_.unique_name() + ".";
   if (find(mqtt_inbox_sid) == nullptr) {
+    if (owner_.has_too_many_subscriptions()) {
+      service_.state.counts.subscriptions_exceeded.add();
+      return request.response_subject;
+    }
     service_.state.output.end();
     owner_.subscriptions_.add(owner_, {v5_->inbox + "*", {}, mqtt_inbox_sid},
                               owner_.subscriptions_.hash_of(mqtt_inbox_sid), false);
@@ -126,6 +130,14 @@ std::string mqtt_client::reply_for(const mqtt::message& message) {
 void mqtt_client::encode(const outgoing_message& message, std::string& packets, instant now) {
   service_.now = now;
   mqtt::message_properties properties = mqtt::properties_in(message.headers);
+  // A NATS client may have copied the headers of a device's message into its own.
+  if (message.sid == mqtt_inbox_sid || !message.headers.starts_with(mqtt_headers_front) ||
+      message.headers.substr(mqtt_headers_front.size()).starts_with(' ')) {
+    properties.publisher = {};
+    properties.retains = false;
+    if (message.sid == mqtt_inbox_sid || !message.reply.empty())
+      properties.response_subject.clear();
+  }
   if (message.sid != mqtt_inbox_sid) {
     const bool retains =
         mqtt::sparkplug_kind_of(message.subject) == mqtt::sparkplug_kind::birth_certificate;

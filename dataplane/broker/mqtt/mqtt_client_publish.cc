@@ -223,6 +223,7 @@ void mqtt_client::store_released(std::uint16_t id, const mqtt::stream_message& s
   };
   std::optional<mqtt::message> found = mqtt::read_unreleased(stored);
   if (!found || !may_publish(*found, id)) return remove({});
+  if (mqtt::has_expired(mqtt::expiry_in(stored.headers), service_.unix_ms())) return remove({});
   found->user = owner_.connect_->user;
   note_retain(*found);
   const std::string copy_id = std::to_string(stored.sequence) + "@" + stored.time;

@@ -94,8 +94,18 @@ void mqtt_client::publish_will() {
   if (is_version_5()) {
     will.expiry = v5_->will_expiry;
     const std::chrono::seconds delay(std::min(v5_->will_delay, session_->expiry_seconds()));
-    if (delay > 0s)
-      return session_->delay_will({[will] { will.publish(nullptr); }, service_.now + delay});
+    constexpr std::size_t overhead_bytes = 1024;
+    const mqtt::message& kept = will.message;
+    const std::size_t bytes =
+        overhead_bytes + kept.subject.size() + kept.properties.size() + kept.payload.size();
+    const client_state& state = service_.state;
+    if (delay > 0s &&
+        state.heap.may_take(state.tenants.charged_heap_bytes(owner_.account()), bytes)) {
+      const auto charge = std::make_shared<heap_charge>();
+      charge->set(owner_.account().record, bytes);
+      return session_->delay_will(
+          {[will, charge] { will.publish(nullptr); }, service_.now + delay});
+    }
   }
   service_.soon(
       session_->before_successor([will, session = session_.get()] { will.publish(session); }));

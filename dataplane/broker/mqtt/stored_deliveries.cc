@@ -37,7 +37,10 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   qos = std::min(qos, mqtt::qos_in(message.headers));
   std::uint16_t id = ledger.id_of(consumer, info->sequence);
   if (qos == 0) return acknowledge(message.reply);
-  if (!client.may_receive(sid, subject)) return decline(sid, *info, message.reply);
+  if (!client.may_receive(sid, subject)) {
+    const bool suits_others = !mqtt::is_hidden_from(sid, subject) && mqtt::is_valid_text(subject);
+    return suits_others ? decline(sid, *info, message.reply) : acknowledge(message.reply);
+  }
   if (id == 0 && !mqtt::is_shared(sid)) session_.copies().on_stored(sid, subject, message.payload);
   if (session_.catch_up != nullptr) session_.catch_up->on_delivered(subject);
   if (id == 0 && ledger.was_received(consumer, *info))
@@ -159,8 +162,9 @@ void stored_deliveries::enqueue(std::uint16_t id, mqtt::publish_flags flags,
                                 const outgoing_message& message) {
   std::string packet = session_.client()->packet_for(message, flags, id);
   if (packet.empty()) return discard(id);
-  // The client may hold the identifier of a repeated message with QoS 2 until its PUBREL.
-  const bool must_finish = flags.qos == 2 && flags.is_duplicate;
+  // A delivery that has begun does not expire. An entry of an earlier connection has no count.
+  const bool must_finish =
+      flags.is_duplicate && (flags.qos == 2 || ledger.find(id)->message.deliveries == 0);
   queue_.push_back({id, flags.qos < 2, message.payload.size(), std::move(packet),
                     must_finish ? 0 : mqtt::expiry_in(message.headers)});
   queued_bytes_ += queue_.back().bytes.size();
@@ -292,6 +296,11 @@ void stored_deliveries::forget(const std::string& consumer) {
 }
 
 void stored_deliveries::resume() {
+  for (const auto& [id, each] : ledger.entries()) {
+    if (each.at != stage::released || session_.client() == nullptr) continue;
+    use_quota(id);
+    --in_flight_;  // `max_ack_pending` applies only until PUBREC
+  }
   for (const auto& [id, each] : ledger.entries()) send_pubrel(id);
 }
 

@@ -41,6 +41,7 @@ stored_copy copy_in_own_account(const publication& message, std::string_view sub
   const account_state& account = *message.from.account;
   const bool is_imported =
       message.from.is_imported || !mqtt::header_value(headers, "Nats-Request-Info").empty();
+  if (is_imported && !mqtt::header_value(headers, mqtt::response_header).empty()) return none;
   if (!is_imported || has_mappings(account))
     return claims_stored_copy(headers) && !is_from_other_cluster(message) ? certain : possible;
   // A service import may carry the stored copy too.
@@ -89,7 +90,10 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
     copy = copy_in_importer(*target.terms().account, *message.from.account, subject);
   // Another member may get the stored copy, so a shared subscription cannot pair the copies.
   if (copy != stored_copy::none && by.group != nullptr) {
-    if (claims_stored_copy(headers_of(message, pieces_))) return true;
+    // After a service import, a duplicate is better than a loss.
+    const std::string_view headers = headers_of(message, pieces_);
+    const bool is_imported = message.from.is_imported || mentions_request_info(headers);
+    if (copy == stored_copy::certain || (!is_imported && claims_stored_copy(headers))) return true;
     copy = stored_copy::none;
   }
   const auto withholds = [&](stored_copy of) {
