@@ -17,7 +17,7 @@ namespace wirebird::load {
 
 namespace {
 
-double seconds_of(const timeval& time) {
+double to_seconds(const timeval& time) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) * 1e-6;
 }
 
@@ -47,7 +47,7 @@ std::optional<cpu_time> cpu_time_of(int pid) {
 cpu_time cpu_time_of_self() {
   rusage usage{};
   getrusage(RUSAGE_SELF, &usage);
-  return {seconds_of(usage.ru_utime) + seconds_of(usage.ru_stime), seconds_of(usage.ru_utime)};
+  return {to_seconds(usage.ru_utime) + to_seconds(usage.ru_stime), to_seconds(usage.ru_utime)};
 }
 
 event_counter::event_counter(int pid, std::uint64_t event) {
