@@ -2,7 +2,8 @@
 
 from tests.engine import engines
 from tests.harness import OLDEST, expect, free_port, main, wait_for
-from tests.harness.mqtt import PUBACK, SUBSCRIBE, packet, publish_packet, string, word
+from tests.harness.mqtt import (PUBACK, PUBCOMP, PUBREC, PUBREL, SUBSCRIBE, packet, publish_packet,
+                                string, word)
 from tests.harness.processes import status_of
 from tests.mqtt.brokers import Broker, accounts, consumers, count_of
 from tests.mqtt.lines import Sites
@@ -85,8 +86,10 @@ def check_partition(name):
     port = free_port()
     listener = f'leafnodes {{ listen: "127.0.0.1:{port}" }}'
     hub = Broker(more=listener, jetstream='domain: hub', name=name)
+    # A leaf connection carries no messages until it has sent its list of interest, so the first
+    # delivery after the partition may have to be repeated.
     edge = Broker(more=f'leafnodes {{ remotes: [{{url: "nats://127.0.0.1:{port}"}}] }}',
-                  mqtt='js_domain: hub', jetstream=None, name=name)
+                  mqtt='js_domain: hub, ack_wait: "2s"', jetstream=None, name=name)
     device = edge.device_soon().subscribe('t', qos=1)
     hub.device('abandoned').subscribe('t', qos=1)
     crash(hub)
@@ -143,6 +146,24 @@ def test_a_connected_clean_session_gets_an_expired_consumer_back():
     engines.call(client, 'CONSUMER.DELETE.$MQTT_msgs.' + consumers(client)[0]['name'])
     wait_for('the new consumer', lambda: consumers(client))
     expect(device.publish('t', 'x', 1).take().qos, 1)
+
+
+def test_live_subscribers_get_a_release_once_when_storage_does_not_answer():
+    server = Broker(mqtt='js_api_timeout: "3s"')
+    device, client = server.device_soon('d', clean=False), server.client()
+    watcher = server.client().subscribe('t')
+    server.client().subscribe('$MQTT.msgs.t')  # prevents "no responders"
+    config = engines.call(client, 'STREAM.INFO.$MQTT_msgs')['config']
+    for fault in {'no_ack': True}, {'subjects': ['elsewhere']}:
+        engines.call(client, 'STREAM.UPDATE.$MQTT_msgs', **config | fault)
+        device.send(publish_packet('t', 'x', 2, id=9))
+        device.reply(PUBREC)
+        expect(device.answer(PUBREL, 9).ending(), [])
+        engines.call(client, 'STREAM.UPDATE.$MQTT_msgs', **config)
+        device = server.device_soon('d', clean=False)
+        device.answer(PUBREL, 9).reply(PUBCOMP)
+        device.publish('t', 'next')
+        expect([watcher.take().body, watcher.take().body], ['x', 'next'])
 
 
 if __name__ == '__main__':

@@ -50,10 +50,7 @@ class Conversation:
     def on_published(self, topic, body, qos=None, retain=False):
         for client in self.clients:
             message = client.take()
-            fields = message.fields
-            if retain:
-                fields.pop('Nmqtt-Retain', None)  # nats-server does not add it
-            expect((message.subject, message.body, fields),
+            expect((message.subject, message.body, message.fields),
                    (SUBJECTS[topic], body, {} if qos is None else {'Nmqtt-Pub': str(qos)}))
         for session in self.sessions:
             for pattern, granted in session.filters.items():

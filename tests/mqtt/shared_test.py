@@ -4,7 +4,9 @@ import json
 
 from tests.engine import engines
 from tests.harness import WIREBIRD, expect, main, settle, wait_for
-from tests.mqtt.brokers import Broker, accounts, cluster, consumers, hash_of, wait_until_offline
+from tests.mqtt.brokers import (Broker, accounts, cluster, consumers, count_of, hash_of,
+                                wait_until_offline)
+from tests.mqtt.lines import Sites
 
 OPTIONS = 'ack_wait: "1h", js_api_timeout: "60s", stream_replicas: 1'
 JOBS = sorted(map(str, range(60)))
@@ -80,6 +82,59 @@ def test_permissions_apply_behind_the_name():
     expect_each_job_once([other])
     other.unsubscribe('$share/g/jobs/+').publish('jobs/a', 'x')
     expect((device.take().topic, device.flush().messages), ('jobs/a', []))
+
+
+def test_a_denied_message_waits_for_a_member_with_the_permission():
+    server = Broker(mqtt=OPTIONS, more=accounts('permissions: {subscribe: {deny: "*.secret"}}'))
+    client = server.client('a')
+    server.device('away', 'a', clean=False).subscribe('$share/g/jobs/+', qos=1).disconnect()
+    device = server.device(user='u').subscribe('$share/g/jobs/+', '$share/h/+/+', qos=1)
+    device.publish('jobs/secret', 'x', 1).publish('$hidden/a', 'x', 1)
+
+    def group(name):
+        return next(each for each in consumers(client) if each['config']['description'][-1] == name)
+    wait_for('the group without a receiver', lambda: group('h')['ack_floor']['stream_seq'] == 2)
+    assert group('h')['delivered']['consumer_seq'] < 40
+    wait_for('further offers', lambda: group('g')['delivered']['consumer_seq'] > 22)
+    device.disconnect()
+    expect((server.device('away', 'a', clean=False).take().body, device.messages), ('x', []))
+
+
+def test_a_member_joins_while_the_last_one_leaves():
+    sites = Sites()
+    far, near = sites.edge().device().subscribe('$share/g/t', qos=1), sites.hub.device()
+    replies = sites.hub.client().subscribe('$MQTT.JSA.*.API.*')
+    sites.line.delay = 0.1
+    far.close()
+    while 'no message found' not in replies.take().body:
+        pass
+    sites.hub.device('d', clean=False).subscribe('$share/g/t', qos=1).disconnect()
+    near.publish('t', 'x', 1)
+    client = sites.hub.client()
+    wait_for('the end of the old member', lambda: count_of(client, '$MQTT_sess') == 3)
+    expect(sites.hub.device('d', clean=False).take().body, 'x')
+
+
+def test_a_member_that_left_on_another_server_does_not_keep_the_group():
+    server = Broker(mqtt=OPTIONS)
+    client = server.client()
+    server.device('d', clean=False).subscribe('$share/g/t', '$share/h/t', qos=1).disconnect()
+    engines.store_message(client, '$MQTT.sess.' + hash_of('d'), '{"id": "d"}')
+    server.device().subscribe('$share/g/t', qos=1).unsubscribe('$share/g/t')
+    assert len(consumers(client)) < 2
+    server.stop()
+    server = Broker(mqtt=OPTIONS, store=server.store)
+    client = server.client()
+    server.device()
+    wait_for('the end of the group', lambda: not consumers(client))
+
+
+def test_a_group_gets_the_messages_of_a_service_import():
+    server = Broker(mqtt=OPTIONS, more=accounts(
+        a='imports: [{service: {account: B, subject: t}}]', b='exports: [{service: ">"}]'))
+    member = server.device(user='b').subscribe('$share/g/t', qos=1)
+    server.device(user='a').publish('t', 'x', 1)
+    expect(member.take().body, 'x')
 
 
 if __name__ == '__main__':

@@ -2,6 +2,7 @@
 
 import signal
 
+from tests.engine import engines
 from tests.harness import WIREBIRD, expect, main, mqtt, mqtt5, newest, wait_for
 from tests.harness.mqtt import packet, string, word
 from tests.harness.mqtt5 import Device5, publish_packet
@@ -176,6 +177,80 @@ def test_a_server_without_version_5_opens_the_store(binary=None):
     other.stop()
     after = Broker(WIREBIRD, mqtt=OPTIONS, store=before.store)
     expect(after.device('old', clean=False).take()[:3], ('t', 'x', 1))
+
+
+def test_older_publishers_add_a_header_only_for_retain_as_published():
+    server = Broker(mqtt=OPTIONS)
+    client, source, device = server.client().subscribe('t'), server.device(), server.device5()
+    server.client().subscribe('>', '> any')
+    for qos in range(3):
+        source.publish('t', 'x', qos, True)
+        expect(client.take().fields, {'Nmqtt-Pub': str(qos)})
+    device.granted('t', qos=2, options=mqtt5.KEEP_RETAIN | mqtt5.NO_RETAINED)
+    for qos in range(3):
+        for retain in True, False:
+            source.publish('t', 'y', qos, retain)
+            expect(device.take()[1:4], ('y', qos, retain))
+
+
+def test_a_response_with_qos_2_outlasts_its_connection():
+    server = Broker(mqtt=OPTIONS, more=accounts('permissions: {allow_responses: true}'))
+    client, device = server.client('a'), server.device5('d', 'u', session=3600).subscribe('ask')
+    inbox = client.send_request('ask')
+    device.send(2 * publish_packet(device.take().properties['response'], 'x', 2, number=9))
+    expect([device.reply(mqtt.PUBREC), device.reply(mqtt.PUBREC)], 2 * [word(9)])
+    device.close()
+    server.device5('d', 'u', clean=False).answer(mqtt.PUBREL, 9).reply(mqtt.PUBCOMP)
+    expect((client.take(inbox).body, client.flush().messages), ('x', []))
+
+
+def test_limits_refuse_one_packet_and_change_nothing():
+    server = Broker(mqtt=OPTIONS, more='max_payload: 2000, max_subscriptions: 1')
+    client, device = server.client(), server.device5()
+    for qos in 1, 2:
+        expect(device.publish('a', 'x' * (device.announced['size'] - 9), qos).code, 0)
+        expect(device.publish('a', '', qos, correlation=bytes(1800)).code, 0x97)
+    server.device().subscribe('other', qos=1)
+    config = engines.call(client, 'STREAM.INFO.$MQTT_msgs')['config']
+    engines.call(client, 'STREAM.UPDATE.$MQTT_msgs', **config | {'max_consumers': 1})
+    expect(device.granted('t', identifier=1) + device.granted('t', qos=1, identifier=2), [0, 0x80])
+    expect(device.publish('t').take().properties, {'identifier': 1})
+    service = server.client().subscribe('service')
+    device.publish('service', response='t', correlation=b'c')
+    expect(service.take().reply, 't')  # an inbox would be a second subscription
+
+
+def test_expiry_and_quota_of_unfinished_exchanges():
+    server = Broker(mqtt=OPTIONS)
+    client, source = server.client().subscribe('late').subscribe('clock'), server.device5()
+    device = server.device5('d', session=3600).subscribe('t', qos=2)
+    device.acknowledges = False
+    source.publish('t', 'released', 2)
+    device.answer(mqtt.PUBREC, released := device.take().id).reply(mqtt.PUBREL)
+    source.publish('t', 'begun', 1, expiry=4)
+    device.take()
+    device.leave()
+    source.send(publish_packet('late', 'x', 2, number=99, expiry=1))
+    source.reply(mqtt.PUBREC)
+    server.device5(session=60, will=('clock', '', 0, False, {'delay': 4})).close()
+    client.take()
+    source.answer(mqtt.PUBREL, 99).reply(mqtt.PUBCOMP)
+    source.publish('clock')
+    expect(client.take().subject, 'clock')
+    device = Device5(server.mqtt_port)
+    device.acknowledges = False
+    device.login('d', clean=False, receive=1)
+    expect(device.unsubscribe('nothing').messages, [])
+    expect(device.answer(mqtt.PUBCOMP, released).take().body, 'begun')
+
+
+def test_a_will_with_a_response_topic_crosses_a_service_import():
+    server = Broker(mqtt=OPTIONS, more=accounts(
+        a='imports: [{service: {account: B, subject: t}}]',
+        b='exports: [{service: t}], mappings { x: y }'))
+    watcher = server.device(user='b').subscribe('t', qos=1)
+    server.device5(login='a', will=('t', 'gone', 1, False, {'response': 'r'})).close()
+    expect(watcher.take().body, 'gone')
 
 
 if __name__ == '__main__':

@@ -44,6 +44,8 @@ void scan_sessions(mqtt_store& store, std::uint64_t from, std::size_t left) {
     // The records of earlier processes precede those of this one.
     if (record && store.is_from_this_process(*record)) return;
     scan_sessions(store, sequence + 1, left - 1);
+    const auto keeps_retain = [](const auto& filter) { return filter.second.keeps_retain; };
+    if (record && std::ranges::any_of(record->options, keeps_retain)) store.request_retain_flags();
     if (record && record->expiry() != 0) return watch_expiry(store, *record, sequence);
     if (!record || (!record->is_clean && !record->may_expire()) ||
         !store.is_from_this_server(*record))
@@ -59,6 +61,31 @@ void scan_sessions(mqtt_store& store, std::uint64_t from, std::size_t left) {
   };
   store.when_free([&store, from, on_record] {
     store.load_next(mqtt::session_stream, store.streams.session_prefix() + "*", from, on_record);
+  });
+}
+
+/// Finds the expired sessions of servers that have not returned.
+void expire_sessions(mqtt_store& store, std::uint64_t from, std::uint64_t last) {
+  const auto on_record = [&store, from, last](const mqtt::api_response& found) {
+    const std::uint64_t sequence = found.message.sequence;
+    if (found.failed() || sequence < from || sequence > last) return;
+    const auto record = mqtt::read_session(found.message.payload);
+    if (record && mqtt::has_expired(record->expiry(), store.context().unix_ms()))
+      watch_expiry(store, *record, sequence);
+    expire_sessions(store, sequence + 1, last);
+  };
+  store.when_free([&store, from, on_record] {
+    store.load_next(mqtt::session_stream, store.streams.session_prefix() + "*", from, on_record);
+  });
+}
+
+void sweep_hourly(mqtt_store& store) {
+  store.context().after(std::chrono::hours(1), [&store] {
+    store.call("STREAM.INFO", mqtt::session_stream, {}, [&store](const mqtt::api_response& info) {
+      expire_sessions(store, 1, mqtt::number_at(info.json, "state", "last_seq"));
+    });
+    shared_group::remove_orphans(store);
+    sweep_hourly(store);
   });
 }
 
@@ -91,8 +118,10 @@ void watch_expired_consumers(mqtt_store& store) {
 void delete_abandoned_sessions(mqtt_store& store) {
   auto& scanned = *store.context().rules().scanned_accounts;
   const std::uint64_t mark = std::uint64_t{store.account().id} + 1;
-  if (scanned[mark % scanned.size()].exchange(mark) != mark)
-    scan_sessions(store, 1, store.is_local() ? SIZE_MAX : remote_scan_records_max);
+  if (scanned[mark % scanned.size()].exchange(mark) == mark) return;
+  scan_sessions(store, 1, store.is_local() ? SIZE_MAX : remote_scan_records_max);
+  shared_group::remove_orphans(store);
+  if (store.is_local()) sweep_hourly(store);
 }
 
 }  // namespace wirebird::broker

@@ -72,6 +72,8 @@ class mqtt_client final : public client_dialect, private timer {
   [[nodiscard]] bool may_use_consumers() const noexcept;
   /// For a stored message, which has not passed the checks of the fan-out.
   [[nodiscard]] bool may_receive(std::string_view sid, std::string_view subject) const noexcept;
+  /// returns: the subjects that its permissions deny to this queue group.
+  [[nodiscard]] std::vector<std::string> denied_subjects(std::string_view queue) const;
   /// Whether a live message has overtaken the retained message of this subject.
   [[nodiscard]] bool has_newer_message(std::string_view subject) const;
   /// Goes on when a NATS client would get its PONG.
@@ -141,8 +143,9 @@ class mqtt_client final : public client_dialect, private timer {
     std::map<std::uint64_t, open_request> requests;
     std::uint64_t last_request = 0;
     std::size_t request_bytes = 0;
-    /// Hashes of the subjects that `allow_responses` has permitted, from PUBLISH until PUBREL.
-    std::map<std::uint16_t, std::size_t> permitted_responses;
+    /// The packet identifiers of responses with QoS 2, until PUBREL. The permission of
+    /// `allow_responses` ends with the connection, so these messages are published at once.
+    std::set<std::uint16_t> permitted_responses;
   };
   /// The counts may wrap.
   struct ping_counts {
@@ -208,6 +211,9 @@ class mqtt_client final : public client_dialect, private timer {
   [[nodiscard]] std::size_t publish_repeats(std::string_view input, std::size_t packet_size,
                                             std::size_t payload_size);
   void publish_one(const mqtt::publish_packet&, std::string properties);
+  /// The message exceeds a limit when its properties have become headers.
+  void refuse_size(const mqtt::publish_packet&, std::size_t bytes, std::size_t limit);
+  void queue_answer(const mqtt::publish_packet&, mqtt::reason_code);
   void retain_unacknowledged(const mqtt::message&);
   /// `id`: the packet identifier.
   [[nodiscard]] bool may_publish(const mqtt::message&, std::uint16_t id);

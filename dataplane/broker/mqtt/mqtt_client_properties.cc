@@ -30,10 +30,7 @@ bool mqtt_client::read_lines(const mqtt::property_set& properties, std::string& 
       properties.response_topic && !read_topic(*properties.response_topic, subject))
     return false;
   lines = mqtt::lines_of(properties);
-  if (lines.size() > mqtt::property_lines_bytes_max)
-    reject("the properties of a message exceed 32 KiB as headers",
-           mqtt::reason_code::packet_too_large);
-  return owner_.is_open();
+  return true;
 }
 
 std::string mqtt_client::publisher_line() const {
@@ -88,10 +85,8 @@ bool mqtt_client::is_permitted_response(const mqtt::message& message, std::uint1
   if (permits == nullptr || !is_version_5() || is_to_be_retained(message)) return false;
   if (message.flags.qos < 2) return permits->use(message.subject, service_.now);
   auto& permitted = v5_->permitted_responses;
-  const std::size_t hash = siphash(service_.state.secret, as_bytes(message.subject));
-  if (permitted.contains(id)) return permitted.at(id) == hash;
   return permitted.size() < mqtt_requests_max && permits->use(message.subject, service_.now) &&
-         permitted.emplace(id, hash).second;
+         permitted.insert(id).second;
 }
 
 std::string mqtt_client::reply_for(const mqtt::message& message) {

@@ -28,12 +28,15 @@ void mqtt_client::on_publish(const mqtt::fixed_header& header, std::string_view&
   std::string lines;
   if (is_version_5() ? !read_version_5(packet, lines) : !read_topic(packet.topic, subject)) return;
   const std::size_t size = mqtt::publish_headers(0).size() + lines.size() + packet.payload.size();
-  if (size > owner_.limits().max_payload) return reject_size(size, owner_.limits().max_payload);
   std::size_t count = 1;
-  if (header.flags == 0 && lines.empty() && size < protocol::batch_item::large_size &&
-      !service_.state.rules.trace &&
-      mqtt::sparkplug_kind_of(subject) != mqtt::sparkplug_kind::birth &&
-      mapping_for(owner_.account(), subject) == nullptr)
+  if (size > owner_.limits().max_payload)
+    refuse_size(packet, size, owner_.limits().max_payload);
+  else if (lines.size() > mqtt::property_lines_bytes_max)
+    refuse_size(packet, lines.size(), mqtt::property_lines_bytes_max);
+  else if (header.flags == 0 && lines.empty() && size < protocol::batch_item::large_size &&
+           !service_.state.rules.trace &&
+           mqtt::sparkplug_kind_of(subject) != mqtt::sparkplug_kind::birth &&
+           mapping_for(owner_.account(), subject) == nullptr)
     count = publish_repeats(input, header.packet_size(), packet.payload.size());
   else
     publish_one(packet, std::move(lines));
@@ -88,12 +91,37 @@ std::size_t mqtt_client::publish_repeats(std::string_view input, std::size_t pac
          stride;
 }
 
+/// A client that is closed would repeat the message on each new connection.
+void mqtt_client::refuse_size(const mqtt::publish_packet& packet, std::size_t bytes,
+                              std::size_t limit) {
+  if (!is_version_5() || packet.flags.qos == 0 ||
+      packet.payload.size() > owner_.limits().max_payload)
+    return reject_size(bytes, limit);
+  service_.state.output.end();
+  service_.state.counts.payload_too_large.add();
+  queue_answer(packet, mqtt::reason_code::quota_exceeded);
+  run_steps();
+}
+
+void mqtt_client::queue_answer(const mqtt::publish_packet& packet, mqtt::reason_code code) {
+  const auto type = packet.flags.qos == 1 ? mqtt::packet_type::puback : mqtt::packet_type::pubrec;
+  steps_.push_back(
+      {[this, type, code, id = packet.id] { send(mqtt::ack_packet(type, id, code)); }});
+}
+
 /// MQTT 3.1.1 cannot refuse a message, so a forbidden one is acknowledged and dropped.
 void mqtt_client::publish_one(const mqtt::publish_packet& packet, std::string properties) {
   const std::uint8_t qos = packet.flags.qos;
   if (qos == 2 && service_.rules().rejects_qos2) {
     closing_code_ = mqtt::reason_code::qos_not_supported;
     return close("QoS=2 is disabled for PUBLISH messages", close_reason::protocol_violation);
+  }
+  const auto is_open_response = [&] {
+    return is_version_5() && v5_->permitted_responses.contains(packet.id);
+  };
+  if (qos == 2 && is_open_response()) {
+    queue_answer(packet, mqtt::reason_code::success);
+    return run_steps();
   }
   mqtt_store& store = session_->store();
   mqtt::message message{service_.mapped(owner_.account(), service_.subject_buffer),
@@ -106,7 +134,7 @@ void mqtt_client::publish_one(const mqtt::publish_packet& packet, std::string pr
       qos == 2 ? mqtt::unreleased_headers(message, service_.subject_buffer) : std::string();
   if (const std::size_t size = headers.size() + packet.payload.size();
       size > owner_.limits().max_payload)
-    return reject_size(size, owner_.limits().max_payload);
+    return refuse_size(packet, size, owner_.limits().max_payload);
   protocol::batch_item counted;
   counted.subject = message.subject.empty() ? service_.subject_buffer : message.subject;
   counted.total_size = static_cast<std::uint32_t>(
@@ -114,29 +142,26 @@ void mqtt_client::publish_one(const mqtt::publish_packet& packet, std::string pr
   owner_.count_published(counted, service_.now);
 
   const bool is_permitted = may_publish(message, packet.id);
-  if (is_permitted && qos < 2) {
+  const bool publishes_now = is_permitted && (qos < 2 || is_open_response());
+  if (publishes_now) {
     const std::string reply = message.properties.empty() ? std::string() : reply_for(message);
     note_retain(message);
     service_.publish(owner_, message, reply);
   }
-  const bool retains = is_permitted && qos < 2 && is_to_be_retained(message);
+  const bool retains = publishes_now && is_to_be_retained(message);
   if (qos == 0) {
     if (retains) retain_unacknowledged(message);
     return;
   }
-  const auto answer = qos == 1 ? mqtt::packet_type::puback : mqtt::packet_type::pubrec;
   // A message that a mapping drops is not refused.
   const bool is_refused = !is_permitted && is_version_5() && !message.subject.empty();
-  const auto code = is_refused ? mqtt::reason_code::not_authorized : mqtt::reason_code::success;
-  steps_.push_back(
-      {[this, answer, code, id = packet.id] { send(mqtt::ack_packet(answer, id, code)); }});
+  queue_answer(packet, is_refused ? mqtt::reason_code::not_authorized : mqtt::reason_code::success);
   if (retains) retain(store, message, await(true));
-  if (is_permitted && qos == 1) {
+  if (publishes_now) {
     store.append_for_consumers(message, await(true));
     if (!store.account().services.empty())
       service_.store_for_exporters(store.account(), message, {}, await(true));
-  }
-  if (is_permitted && qos == 2) {
+  } else if (is_permitted) {
     ++session_->unreleased;
     store.append(
         {session_->unreleased_subject(std::to_string(packet.id)), message.payload, headers},
@@ -159,9 +184,12 @@ void mqtt_client::retain_unacknowledged(const mqtt::message& message) {
 }
 
 void mqtt_client::note_retain(mqtt::message& message) const {
-  if (message.flags.retains && mqtt::publish_headers(0).size() + message.properties.size() +
-                                       mqtt::retain_line.size() + message.payload.size() <=
-                                   owner_.limits().max_payload)
+  if (!message.flags.retains ||
+      (!is_version_5() && !session_->store().are_retain_flags_requested()))
+    return;
+  if (mqtt::publish_headers(0).size() + message.properties.size() + mqtt::retain_line.size() +
+          message.payload.size() <=
+      owner_.limits().max_payload)
     message.properties.append(mqtt::retain_line);
 }
 
@@ -208,8 +236,11 @@ void mqtt_client::release(std::uint16_t id) {
 /// The message is copied before it is deleted, so a crash cannot lose it, and JetStream discards a
 /// second copy by its ID. These steps go on if the client leaves.
 void mqtt_client::store_released(std::uint16_t id, const mqtt::stream_message& stored) {
-  const auto on_released =
-      session_->before_successor([id, session = session_.get()](const mqtt::api_response& outcome) {
+  const std::string copy_id = std::to_string(stored.sequence) + "@" + stored.time;
+  const auto is_published = std::make_shared<bool>(false);
+  const auto on_released = session_->before_successor(
+      [id, copy_id, is_published, session = session_.get()](const mqtt::api_response& outcome) {
+        if (outcome.failed() && *is_published) session->store().announce_published(copy_id);
         if (outcome.failed())
           session->fail_unless_ended("release a message", outcome);
         else if (session->unreleased > 0)
@@ -226,16 +257,18 @@ void mqtt_client::store_released(std::uint16_t id, const mqtt::stream_message& s
   if (mqtt::has_expired(mqtt::expiry_in(stored.headers), service_.unix_ms())) return remove({});
   found->user = owner_.connect_->user;
   note_retain(*found);
-  const std::string copy_id = std::to_string(stored.sequence) + "@" + stored.time;
-  const auto on_copied = [remove, copy_id, &service = service_, session = session_,
+  const auto on_copied = [remove, copy_id, is_published, &service = service_, session = session_,
                           message = *found](const mqtt::api_response& copied) {
-    if (copied.failed()) return remove(copied);
+    // A request without an answer may have succeeded, and then its repetition is a duplicate.
+    if (copied.failed() && copied.error != mqtt::api_error::timeout) return remove(copied);
+    *is_published = true;
     client_session* const from =
         session->client() != nullptr ? &session->client()->owner_ : session->store().session();
-    if (!copied.is_duplicate && from != nullptr)
+    if (!copied.is_duplicate && from != nullptr && !session->store().is_published(copy_id))
       service.publish(
           *from, message,
           session->client() != nullptr ? session->client()->reply_for(message) : std::string());
+    if (copied.failed()) return remove(copied);
     const auto on_exported = [remove, session, message](const mqtt::api_response& exported) {
       if (exported.failed() || !is_to_be_retained(message)) return remove(exported);
       retain(session->store(), message, remove);
@@ -249,7 +282,7 @@ void mqtt_client::store_released(std::uint16_t id, const mqtt::stream_message& s
 }
 
 void mqtt_client::complete_release(std::uint16_t id, mqtt::reason_code code) {
-  if (is_version_5()) v5_->permitted_responses.erase(id);
+  if (is_version_5() && v5_->permitted_responses.erase(id) > 0) code = mqtt::reason_code::success;
   send(mqtt::ack_packet(mqtt::packet_type::pubcomp, id,
                         is_version_5() ? code : mqtt::reason_code::success));
   set_gate(gate::open);

@@ -1,6 +1,7 @@
 // The subscriptions of an MQTT client, and the order of their stored and live messages.
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "protocol/mqtt/topics.hh"
+#include "protocol/subject.hh"
 
 namespace wirebird::broker {
 
@@ -97,6 +98,15 @@ bool mqtt_client::may_receive(std::string_view sid, std::string_view subject) co
   // A topic may have the levels `*` and `>`, which only may_deliver() takes literally.
   return may_subscribe(may, subject, queue) != auth::subscribe_verdict::refused &&
          auth::may_deliver(may->subscribe, subject, queue);
+}
+
+std::vector<std::string> mqtt_client::denied_subjects(std::string_view queue) const {
+  std::vector<std::string> subjects;
+  if (owner_.terms_.may == nullptr) return subjects;
+  for (const auth::subject_rule& rule : owner_.terms_.may->subscribe.deny)
+    if (rule.queue.empty() || protocol::matches(rule.queue, queue))
+      subjects.push_back(rule.subject);
+  return subjects;
 }
 
 bool mqtt_client::withhold(const live_packets& live, instant now) {

@@ -1,5 +1,6 @@
 // The will of an MQTT client. The client may be gone by the time that a fan-out can begin, so its
 // store publishes the will.
+#include "dataplane/auth/callout_subject.hh"
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/retained_messages.hh"
@@ -27,12 +28,32 @@ struct last_will {
     service->store_for_exporters(store->account(), will, {}, await(session));
   }
 
-  /// Whether a reload during the delay has removed the user or its permission.
+  /// Whether a reload or an update of the account during the delay has removed the user or its
+  /// permission.
   [[nodiscard]] bool is_revoked(std::string_view subject) const {
+    if (const auth::account_logins* const logins = account_logins()) {
+      if (auth::status_of(*token, *logins) != auth::token_status::valid) return true;
+      const auto defaults = auth::permissions_in(*logins, std::nullopt);
+      return token->has_default_permissions && defaults && !auth::may_publish(*defaults, subject);
+    }
     const auto& users = service->rules().users;
     if (!has_configured_user || users.empty()) return false;
     const auto user = users.find(message.user);
     return user == users.end() || (user->second && !auth::may_publish(*user->second, subject));
+  }
+
+  /// returns: null unless both the user and the account have a token.
+  [[nodiscard]] const auth::account_logins* account_logins() const noexcept {
+    const auto& account = store->account().defined;
+    return token == nullptr || account == nullptr ? nullptr : account->logins.get();
+  }
+
+  /// A connected client would be closed at this time, which also publishes its will.
+  [[nodiscard]] instant login_end() const noexcept {
+    if (token == nullptr) return never;
+    const auth::account_logins* const logins = account_logins();
+    return std::min(token->instant_of(token->ends),
+                    token->instant_of(logins == nullptr ? 0 : logins->expires));
   }
 
   [[nodiscard]] response_handler await(mqtt_session* session) const {
@@ -54,6 +75,7 @@ struct last_will {
   std::function<void(std::string_view subject)> refuse;
   std::optional<auth::permissions> may{};
   std::optional<std::uint32_t> expiry{};
+  std::shared_ptr<const auth::token_login> token{};
   bool has_configured_user = false;
 };
 
@@ -70,6 +92,11 @@ bool mqtt_client::read_will(const mqtt::connect_packet& packet) {
   if (is_version_5()) {
     const auto properties = mqtt::read_properties(will.properties, mqtt::property_place::will);
     if (!read_lines(properties, will_->properties)) return false;
+    if (will_->properties.size() > mqtt::property_lines_bytes_max) {
+      reject("the properties of the will exceed 32 KiB as headers",
+             mqtt::reason_code::packet_too_large);
+      return false;
+    }
     v5_->will_delay = properties.will_delay;
     v5_->will_expiry = properties.message_expiry;
   }
@@ -92,6 +119,8 @@ void mqtt_client::publish_will() {
   if (owner_.terms_.may != nullptr) will.may = *owner_.terms_.may;
   will.has_configured_user = service_.rules().users.contains(will.message.user);
   if (is_version_5()) {
+    if (owner_.login_ != nullptr && owner_.login_->user() != nullptr)
+      will.token = owner_.login_->user()->token;
     will.expiry = v5_->will_expiry;
     const std::chrono::seconds delay(std::min(v5_->will_delay, session_->expiry_seconds()));
     constexpr std::size_t overhead_bytes = 1024;
@@ -103,8 +132,8 @@ void mqtt_client::publish_will() {
         state.heap.may_take(state.tenants.charged_heap_bytes(owner_.account()), bytes)) {
       const auto charge = std::make_shared<heap_charge>();
       charge->set(owner_.account().record, bytes);
-      return session_->delay_will(
-          {[will, charge] { will.publish(nullptr); }, service_.now + delay});
+      return session_->delay_will({[will, charge] { will.publish(nullptr); },
+                                   std::min<instant>(service_.now + delay, will.login_end())});
     }
   }
   service_.soon(

@@ -91,6 +91,10 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   [[nodiscard]] live_copies& copies();
   /// Leaves the shared subscriptions if this is a clean session.
   void leave_clean_groups(const continuation& done);
+  /// The permissions of the client deny this message of a group's consumer.
+  void decline_shared(const std::string& sid, const internal_message&);
+  /// returns: the sids of the record's shared subscriptions with QoS 1, each with `false`.
+  [[nodiscard]] static std::map<std::string, bool> groups_in(const mqtt::session_record&);
   [[nodiscard]] const std::string& hash() const noexcept { return hash_; }
   /// Whether a filter of this connection has, or has had, No Local.
   [[nodiscard]] bool has_no_local() const noexcept { return has_no_local_; }
@@ -172,6 +176,8 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   [[nodiscard]] static std::string filter_of(std::string_view sid);
   void set_options(const mqtt::topic_filter&);
   void add_filters();
+  void await_retain_flags();
+  void end_filter_request();
   void finish_batch();
   void grant_filter(const mqtt::topic_filter&);
   void refuse_filter(mqtt::topic_filter&, mqtt::reason_code);
@@ -195,7 +201,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
 
   // mqtt_session_groups.cc
   [[nodiscard]] shared_group group_of(const std::string& sid) const;
-  [[nodiscard]] static std::map<std::string, bool> groups_in(const mqtt::session_record&);
+  [[nodiscard]] shared_group::member member_of(const std::string& sid) const;
   void join_group(const std::string& sid);
   void leave_group(const std::string& sid, int attempts = 5);
   void when_groups_left(const continuation&);

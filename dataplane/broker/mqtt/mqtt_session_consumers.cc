@@ -89,9 +89,7 @@ void mqtt_session::create_consumer(const filter_part& part) {
       record_.consumers.emplace(part.sid, consumer);
       unsaved_.push_back(part.sid);
     }
-    if (--job_->open_requests > 0) return;
-    finish_batch();
-    add_filters();
+    end_filter_request();
   };
   if (is_new) job_->new_identifiers += consumer.max_ack_pending;
   job_->new_bytes += new_bytes;

@@ -106,7 +106,9 @@ void mqtt_session::add_filters() {
       refuse_filter(filter, outcome);
       continue;
     }
-    set_options(filter);
+    // The messages that arrive for a new filter are encoded before it is granted.
+    if (job_->packet.id == 0 || !record_.filters.contains(filter.subject)) set_options(filter);
+    if (filter.options.keeps_retain) await_retain_flags();
     job_->batch.push_back(job_->next);
     for (const filter_part& part : consumer_parts_of(filter)) {
       if (!needs_consumer(part) || !job_->requested.insert(part.sid).second) continue;
@@ -128,6 +130,21 @@ void mqtt_session::add_filters() {
   });
 }
 
+void mqtt_session::await_retain_flags() {
+  store_.request_retain_flags();
+  ++job_->open_requests;
+  // The store subscribes in a continuation, which precedes this one.
+  store_.context().soon(while_connected([this] {
+    store_.context().after_other_workers(while_connected([this] { end_filter_request(); }));
+  }));
+}
+
+void mqtt_session::end_filter_request() {
+  if (--job_->open_requests > 0) return;
+  finish_batch();
+  add_filters();
+}
+
 void mqtt_session::finish_batch() {
   job_->requested.clear();
   const auto exists = [this](const filter_part& part) {
@@ -144,6 +161,7 @@ void mqtt_session::finish_batch() {
 }
 
 void mqtt_session::grant_filter(const mqtt::topic_filter& filter) {
+  set_options(filter);
   const bool is_shared = mqtt::is_shared(filter.subject);
   const bool wants_retained = filter.retained == mqtt::retain_handling::always ||
                               (filter.retained == mqtt::retain_handling::if_new &&

@@ -18,6 +18,14 @@ std::map<std::string, bool> mqtt_session::groups_in(const mqtt::session_record& 
   return groups;
 }
 
+shared_group::member mqtt_session::member_of(const std::string& sid) const {
+  return {hash_, client_->denied_subjects(mqtt::queue_of(sid))};
+}
+
+void mqtt_session::decline_shared(const std::string& sid, const internal_message& message) {
+  group_of(sid).decline(member_of(sid), message);
+}
+
 void mqtt_session::join_group(const std::string& sid) {
   constexpr std::size_t groups_max = 256;
   const auto on_joined = [this, sid](const mqtt::api_response& response) {
@@ -26,15 +34,13 @@ void mqtt_session::join_group(const std::string& sid) {
       return;
     if (response.failed() && !response.is_outage()) client_->report(action, response);
     if (!response.failed()) groups_[sid] = job_->has_joined = true;
-    if (--job_->open_requests > 0) return;
-    finish_batch();
-    add_filters();
+    end_filter_request();
   };
   if (groups_.size() >= groups_max && !groups_.contains(sid))
     return on_joined({mqtt::api_error::other, "the session has too many shared subscriptions"});
   groups_.try_emplace(sid, false);
   when_groups_left(while_connected([this, sid, on_joined] {
-    group_of(sid).join(hash_, record_.is_clean, before_successor(on_joined));
+    group_of(sid).join(member_of(sid), record_.is_clean, before_successor(on_joined));
   }));
 }
 

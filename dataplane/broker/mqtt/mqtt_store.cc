@@ -9,6 +9,11 @@ namespace {
 
 constexpr std::uint64_t responses_sid = 1;
 constexpr std::uint64_t claims_sid = 2;
+constexpr std::uint64_t retain_flags_sid = 3;
+/// These subjects carry no messages. Their queue groups announce facts to all workers and servers.
+constexpr std::string_view options_subject = "$MQTT.sub.options";
+constexpr std::string_view published_subject = "$MQTT.sub.published";
+constexpr std::string_view retain_flags_queue = "retain-as-published";
 constexpr std::size_t store_requests_max = 1024;
 constexpr std::size_t store_request_bytes_max = 8 * 1024 * 1024;
 constexpr std::size_t stalled_requests_max = 8 * store_requests_max;
@@ -28,7 +33,7 @@ mqtt_store::mqtt_store(mqtt_context& shared, account_state& in)
           shared.unique_name(8)),
       reply_prefix_(std::string(mqtt::reply_root).append(id_).append(".")),
       domain_(shared.rules().domain),
-      last_number_(claims_sid) {
+      last_number_(retain_flags_sid) {
   for (const auto& [name, usual] : shared.rules().account_domains)
     if (name == in.name && !usual.empty()) domain_ = usual;
   if (domain_.empty()) domain_ = shared.rules().own_domain;
@@ -59,6 +64,7 @@ bool mqtt_store::is_from_this_server(const mqtt::session_record& record) const n
 void mqtt_store::on_connected() {
   subscribe(reply_prefix_ + ">", responses_sid);
   subscribe("$MQTT.JSA.*.SP.*.*", claims_sid);
+  if (wants_retain_flags_) subscribe(options_subject, retain_flags_sid, retain_flags_queue);
 }
 
 void mqtt_store::on_disconnected() {
@@ -321,6 +327,31 @@ std::uint64_t mqtt_store::listen(std::string_view subject, message_handler handl
 void mqtt_store::stop_listening(std::uint64_t number) {
   listeners_.erase(number);
   unsubscribe(number);
+}
+
+bool mqtt_store::has_members(std::string_view subject, std::string_view queue) const {
+  const match_ref plan = context().state.interest.match(subject, account().id);
+  return plan->groups() > 0 && plan->index_of(queue) != plan->groups();
+}
+
+void mqtt_store::request_retain_flags() {
+  if (!wants_retain_flags_) subscribe(options_subject, retain_flags_sid, retain_flags_queue);
+  wants_retain_flags_ = true;
+}
+
+bool mqtt_store::are_retain_flags_requested() const {
+  return has_members(options_subject, retain_flags_queue);
+}
+
+void mqtt_store::announce_published(std::string_view copy_id) {
+  if (is_published(copy_id) || copy_id.find_first_of(" \t\r\n") != std::string_view::npos) return;
+  const std::uint64_t listener = listen(
+      published_subject, [](const auto&) {}, copy_id);
+  context().after(std::chrono::hours(1), [this, listener] { stop_listening(listener); });
+}
+
+bool mqtt_store::is_published(std::string_view copy_id) const {
+  return has_members(published_subject, copy_id);
 }
 
 }  // namespace wirebird::broker

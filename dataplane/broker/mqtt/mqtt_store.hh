@@ -69,6 +69,16 @@ class mqtt_store final : public internal_client {
                                      std::string_view queue = {});
   void stop_listening(std::uint64_t);
 
+  /// Messages before MQTT 5 carry their RETAIN flag in a header, which NATS subscribers see, only
+  /// after a subscription of the account has asked for Retain As Published on some server.
+  void request_retain_flags();
+  [[nodiscard]] bool are_retain_flags_requested() const;
+  /// Tells all servers for an hour that live subscribers have this message with QoS 2.
+  void announce_published(std::string_view copy_id);
+  [[nodiscard]] bool is_published(std::string_view copy_id) const;
+  /// Whether the queue group has a member on any worker or server.
+  [[nodiscard]] bool has_members(std::string_view subject, std::string_view queue) const;
+
   /// The domain in the subjects of new session streams; may be empty.
   [[nodiscard]] const std::string& domain() const noexcept { return domain_; }
   /// This server, as records name it.
@@ -131,6 +141,7 @@ class mqtt_store final : public internal_client {
   bool is_watching_ = false;
   bool is_serving_ = false;
   bool is_silent_ = false;
+  bool wants_retain_flags_ = false;
 };
 
 }  // namespace wirebird::broker

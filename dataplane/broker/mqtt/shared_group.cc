@@ -1,42 +1,110 @@
 #include "dataplane/broker/mqtt/shared_group.hh"
 
+#include "dataplane/broker/mqtt/mqtt_session.hh"
+#include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/mqtt/ledger.hh"
 #include "protocol/mqtt/topics.hh"
+#include "protocol/subject.hh"
 
 namespace wirebird::broker {
 
+namespace {
+
+constexpr std::string_view deletion_marker = "unshare";
+
+struct member_marker {
+  std::string sid;
+  std::string owner;  ///< the store that has written it
+  std::vector<std::string> denied;
+};
+
+member_marker read_member_marker(std::string_view json) {
+  member_marker found;
+  const std::array wanted{protocol::json_member{"sid", &found.sid},
+                          protocol::json_member{"owner", &found.owner},
+                          protocol::json_member{"denied", &found.denied}};
+  if (!protocol::read_json_object(json, wanted)) return {};
+  return found;
+}
+
+/// Deletes the marker if its session is no member, and then responds with `message_not_found`.
+void verify_marker(mqtt_store& store, const mqtt::stream_message& stored,
+                   const response_handler& done) {
+  const auto on_record = [&store, done, sequence = stored.sequence,
+                          marker =
+                              read_member_marker(stored.payload)](const mqtt::api_response& found) {
+    if (found.error != mqtt::api_error::message_not_found) {
+      const auto record = mqtt::read_session(found.message.payload);
+      if (!record || mqtt_session::groups_in(*record).contains(marker.sid)) return done(found);
+      // A session that is joining writes its record after the marker.
+      const bool has_restarted = store.is_local() && store.is_from_this_server(*record) &&
+                                 !store.is_from_this_process(*record);
+      if (record->owner == marker.owner && !has_restarted) return done(found);
+    }
+    store.delete_message(mqtt::session_stream, sequence, [done](const mqtt::api_response& deleted) {
+      done(deleted.is_outage() ? deleted : mqtt::api_response{mqtt::api_error::message_not_found});
+    });
+  };
+  store.load_last(
+      mqtt::session_stream,
+      store.streams.session_prefix() + stored.subject.substr(stored.subject.rfind('.') + 1),
+      on_record);
+}
+
+}  // namespace
+
 shared_group::shared_group(mqtt_store& store, const std::string& sid, std::string subject)
     : store_(&store),
+      sid_(sid),
       hash_(store.context().short_hash(sid) + store.context().short_hash(sid + " ")),
-      subject_(std::move(subject)),
-      description_("MQTT shared subscription " + mqtt::queue_of(sid)) {}
+      subject_(std::move(subject)) {}
 
 std::string shared_group::consumer() const {
   return std::string(mqtt::shared_consumer_prefix).append(hash_);
 }
 
-std::string shared_group::marker_of(std::string_view member) const {
-  return std::string(store_->streams.session_prefix())
-      .append("share.")
-      .append(hash_)
-      .append(".")
-      .append(member);
+std::string shared_group::marker_of(std::string_view name, std::string_view kind) const {
+  std::string subject = store_->streams.session_prefix();
+  return subject.append(kind).append(".").append(hash_).append(".").append(name);
 }
 
-void shared_group::join(const std::string& member, bool is_clean,
-                        const response_handler& done) const {
-  store_->append_session(
-      {marker_of(member)}, {}, [self = *this, is_clean, done](const mqtt::api_response& stored) {
-        if (stored.failed()) return done(stored);
-        if (is_clean) return self.ensure_consumer(true, done);
-        // A persistent member removes the expiry. JetStream refuses the update if `mem_storage`
-        // differs.
-        self.write_consumer(false, [self, done](const mqtt::api_response& written) {
-          if (!written.failed() || written.is_outage()) return done(written);
-          self.ensure_consumer(false, done);
-        });
-      });
+void shared_group::write_marker(const member& of, const response_handler& done) const {
+  protocol::json_object_writer out;
+  out.add("sid", sid_);
+  out.add("owner", store_->id());
+  out.add_if_set("denied", of.denied);
+  store_->append_session({marker_of(of.hash), std::move(out).finish()}, {}, done);
+}
+
+void shared_group::join(const member& added, bool is_clean, const response_handler& done) const {
+  const auto on_settled = [self = *this, is_clean, done](const mqtt::api_response& outcome) {
+    if (outcome.failed()) return done(outcome);
+    if (is_clean) return self.ensure_consumer(true, done);
+    // A persistent member removes the expiry. JetStream refuses the update if `mem_storage`
+    // differs.
+    self.write_consumer(false, [self, done](const mqtt::api_response& written) {
+      if (!written.failed() || written.is_outage()) return done(written);
+      self.ensure_consumer(false, done);
+    });
+  };
+  write_marker(added, [self = *this, on_settled](const mqtt::api_response& stored) {
+    if (stored.failed()) return on_settled(stored);
+    const mqtt_context& context = self.store_->context();
+    self.await_deletions(context.now + 3 * context.rules().api_timeout, on_settled);
+  });
+}
+
+/// A marker that outlasts the timeouts of its requests was left by a crash.
+void shared_group::await_deletions(instant until, const response_handler& done) const {
+  const std::string markers = marker_of("*", deletion_marker);
+  if (store_->context().now >= until) return store_->purge(mqtt::session_stream, markers, done);
+  const auto on_marker = [self = *this, until, done](const mqtt::api_response& found) {
+    if (found.error == mqtt::api_error::message_not_found) return done({});
+    if (found.failed()) return done(found);
+    self.store_->context().after(50ms, [self, until, done] { self.await_deletions(until, done); });
+  };
+  store_->load_last(mqtt::session_stream, markers, on_marker);
 }
 
 void shared_group::ensure_consumer(bool is_clean, const response_handler& done) const {
@@ -54,7 +122,8 @@ void shared_group::write_consumer(bool is_clean, const response_handler& done) c
   if (is_clean && threshold == duration::zero()) threshold = clean_consumer_expiry;
   protocol::json_object_writer out;
   out.add("durable_name", consumer());
-  if (description_.size() <= description_bytes_max) out.add("description", description_);
+  const std::string description = "MQTT shared subscription " + mqtt::queue_of(sid_);
+  if (description.size() <= description_bytes_max) out.add("description", description);
   out.add("deliver_subject", deliver_subject());
   out.add("deliver_group", queue);
   out.add("filter_subject", mqtt::message_stream.subject(subject_));
@@ -67,36 +136,99 @@ void shared_group::write_consumer(bool is_clean, const response_handler& done) c
   store_->add_consumer(mqtt::message_stream, consumer(), std::move(out).finish(), done);
 }
 
-void shared_group::leave(const std::string& member, const response_handler& done) const {
+void shared_group::find_member(const std::string& subject, std::uint64_t from,
+                               const response_handler& done) const {
+  const auto on_marker = [self = *this, subject, from, done](const mqtt::api_response& found) {
+    if (found.failed() || found.message.sequence < from) return done(found);
+    const std::uint64_t next = found.message.sequence + 1;
+    const auto denies = [&](const std::string& rule) { return protocol::matches(rule, subject); };
+    if (!subject.empty() &&
+        std::ranges::any_of(read_member_marker(found.message.payload).denied, denies))
+      return self.find_member(subject, next, done);
+    verify_marker(*self.store_, found.message, [=](const mqtt::api_response& verdict) {
+      if (verdict.error != mqtt::api_error::message_not_found) return done(verdict);
+      self.find_member(subject, next, done);
+    });
+  };
+  store_->load_next(mqtt::session_stream, marker_of("*"), from, on_marker);
+}
+
+void shared_group::leave(const std::string& member_hash, const response_handler& done) const {
   const auto on_other = [self = *this, done](const mqtt::api_response& other) {
     if (other.error != mqtt::api_error::message_not_found) return done(other);
-    self.delete_consumer(done);
+    self.delete_if_empty(done);
   };
-  store_->purge(mqtt::session_stream, marker_of(member),
+  store_->purge(mqtt::session_stream, marker_of(member_hash),
                 [self = *this, on_other, done](const mqtt::api_response& purged) {
                   if (purged.failed()) return done(purged);
-                  self.store_->load_last(mqtt::session_stream, self.marker_of("*"), on_other);
+                  self.find_member({}, 1, on_other);
                 });
 }
 
-/// A member that has joined meanwhile may have found the old consumer, and needs a new one.
-void shared_group::delete_consumer(const response_handler& done) const {
-  const auto on_member = [self = *this, done](const mqtt::api_response& member) {
-    if (member.failed()) return done(member);
-    self.ensure_consumer(false, done);
+/// Both this function and join() write their own marker before they look for that of the other, so
+/// no member joins a consumer that is about to be deleted.
+void shared_group::delete_if_empty(const response_handler& done) const {
+  const std::string marker = marker_of(store_->context().unique_name(), deletion_marker);
+  const auto finish = [store = store_, marker, done](const mqtt::api_response& outcome) {
+    store->purge(mqtt::session_stream, marker,
+                 [done, error = outcome.error](const auto&) { done({error}); });
   };
-  const auto on_deleted = [self = *this, on_member, done](const mqtt::api_response& deleted) {
-    if (deleted.is_outage()) return done(deleted);
-    self.store_->load_last(mqtt::session_stream, self.marker_of("*"), on_member);
+  const auto on_member = [self = *this, finish](const mqtt::api_response& found) {
+    if (found.error != mqtt::api_error::message_not_found) return finish(found);
+    self.store_->call("CONSUMER.DELETE", mqtt::message_stream, {}, finish, self.consumer());
   };
-  store_->call("CONSUMER.DELETE", mqtt::message_stream, {}, on_deleted, consumer());
+  store_->append_session(
+      {marker}, {}, [self = *this, finish, on_member](const mqtt::api_response& stored) {
+        // A full store refuses the markers of new members too, and the deletion makes room.
+        if (stored.is_outage()) return finish(stored);
+        self.store_->load_last(mqtt::session_stream, self.marker_of("*"), on_member);
+      });
+}
+
+void shared_group::decline(const member& by, const internal_message& message) const {
+  constexpr std::uint64_t prompt_offers = 20;
+  constexpr std::uint64_t delay_steps_max = 300;
+  const std::uint64_t offers =
+      mqtt::read_ack_subject(message.reply).value_or(mqtt::delivery_info()).deliveries;
+  if (offers < prompt_offers) return return_to_group(*store_, message.reply);
+  const duration delay =
+      100ms * static_cast<int>(std::min(offers - prompt_offers + 1, delay_steps_max));
+  if (store_->is_busy()) return return_to_group(*store_, message.reply, delay);
+  const auto on_member = [store = store_, delay,
+                          reply = std::string(message.reply)](const mqtt::api_response& found) {
+    if (found.error == mqtt::api_error::message_not_found) return store->send({reply});
+    return_to_group(*store, reply, delay);
+  };
+  const std::string subject(message.subject.substr(mqtt::message_stream.prefix.size()));
+  // A reload may have changed the permissions since the member has joined.
+  write_marker(by, [self = *this, subject, on_member](const auto&) {
+    self.find_member(subject, 1, on_member);
+  });
+}
+
+void shared_group::remove_orphans(mqtt_store& store, std::uint64_t from) {
+  const auto on_marker = [&store, from](const mqtt::api_response& found) {
+    if (found.failed() || found.message.sequence < from) return;
+    const shared_group group(store, read_member_marker(found.message.payload).sid, {});
+    const auto go_on = [&store, next = found.message.sequence + 1](const mqtt::api_response&) {
+      remove_orphans(store, next);
+    };
+    verify_marker(store, found.message, [group, go_on](const mqtt::api_response& verdict) {
+      if (verdict.error != mqtt::api_error::message_not_found) return go_on(verdict);
+      group.delete_if_empty(go_on);
+    });
+  };
+  store.when_free([&store, from, on_marker] {
+    store.load_next(mqtt::session_stream, store.streams.session_prefix() + "share.*.*", from,
+                    on_marker);
+  });
 }
 
 /// During the delay, JetStream learns that a member has left.
-void return_to_group(mqtt_store& store, std::string_view ack_subject) {
+void return_to_group(mqtt_store& store, std::string_view ack_subject, duration delay) {
   if (ack_subject.find(mqtt::shared_consumer_prefix) != std::string_view::npos &&
       mqtt::read_ack_subject(ack_subject))
-    store.send({ack_subject, R"(-NAK {"delay":100000000})"});
+    store.send({ack_subject, R"(-NAK {"delay":)" + std::to_string(delay.count()) + "}"});
 }
 
 }  // namespace wirebird::broker

@@ -5,12 +5,17 @@
 namespace wirebird::broker {
 
 /// The stored state of a shared subscription with QoS 1: a consumer that delivers to a queue group,
-/// and an empty message in `$MQTT_sess` for each member session. The last member that leaves
+/// and a marker in `$MQTT_sess` for each member session. The last member that leaves
 /// deletes the consumer. No session record names it, so nats-server and older releases leave it
 /// alone.
 class shared_group {
  public:
   static constexpr std::string_view queue = "members";
+
+  struct member {
+    std::string hash;                 ///< of the client ID
+    std::vector<std::string> denied;  ///< subjects that it may not receive
+  };
 
   /// `subject`: what the subscription with this sid matches.
   shared_group(mqtt_store&, const std::string& sid, std::string subject);
@@ -18,24 +23,34 @@ class shared_group {
   [[nodiscard]] std::string consumer() const;
   [[nodiscard]] std::string deliver_subject() const { return "$MQTT.sub." + hash_; }
 
-  // `member` is the hash of a client ID. The requests of these functions outlive the object.
-  void join(const std::string& member, bool is_clean, const response_handler&) const;
-  void leave(const std::string& member, const response_handler&) const;
+  // The requests of these functions outlive the object.
+  void join(const member&, bool is_clean, const response_handler&) const;
+  void leave(const std::string& member_hash, const response_handler&) const;
+  /// Returns a message to the group, or discards it if no member, present or absent, may receive
+  /// it.
+  void decline(const member&, const internal_message&) const;
+  /// Removes the members whose sessions have left without notice, in a crash or on nats-server.
+  static void remove_orphans(mqtt_store&, std::uint64_t from = 1);
   /// Creates the consumer if it is missing.
   void ensure_consumer(bool is_clean, const response_handler&) const;
 
  private:
-  [[nodiscard]] std::string marker_of(std::string_view member) const;
+  [[nodiscard]] std::string marker_of(std::string_view name, std::string_view kind = "share") const;
+  void write_marker(const member&, const response_handler&) const;
+  void await_deletions(instant until, const response_handler&) const;
+  /// Responds with `message_not_found` unless a member may receive the subject. With an empty
+  /// subject, any member counts.
+  void find_member(const std::string& subject, std::uint64_t from, const response_handler&) const;
   void write_consumer(bool is_clean, const response_handler&) const;
-  void delete_consumer(const response_handler&) const;
+  void delete_if_empty(const response_handler&) const;
 
   mqtt_store* store_;
+  std::string sid_;
   std::string hash_;
   std::string subject_;
-  std::string description_;
 };
 
 /// Makes the consumer of a group offer this message again. Ignores messages of other consumers.
-void return_to_group(mqtt_store&, std::string_view ack_subject);
+void return_to_group(mqtt_store&, std::string_view ack_subject, duration delay = 100ms);
 
 }  // namespace wirebird::broker

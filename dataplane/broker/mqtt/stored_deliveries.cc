@@ -38,8 +38,9 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   std::uint16_t id = ledger.id_of(consumer, info->sequence);
   if (qos == 0) return acknowledge(message.reply);
   if (!client.may_receive(sid, subject)) {
-    const bool suits_others = !mqtt::is_hidden_from(sid, subject) && mqtt::is_valid_text(subject);
-    return suits_others ? decline(sid, *info, message.reply) : acknowledge(message.reply);
+    const bool suits_others =
+        mqtt::is_shared(sid) && !mqtt::is_hidden_from(sid, subject) && mqtt::is_valid_text(subject);
+    return suits_others ? session_.decline_shared(sid, message) : acknowledge(message.reply);
   }
   if (id == 0 && !mqtt::is_shared(sid)) session_.copies().on_stored(sid, subject, message.payload);
   if (session_.catch_up != nullptr) session_.catch_up->on_delivered(subject);
@@ -68,15 +69,6 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
     known.at = stage::queued;
     enqueue(id, {known.qos, false, true}, outgoing);
   }
-}
-
-/// Another member of a group may have the permission. If none has, the message must not stay for
-/// ever.
-void stored_deliveries::decline(const std::string& sid, const mqtt::delivery_info& info,
-                                std::string_view ack_subject) {
-  constexpr std::uint64_t offers_max = 100;
-  if (!mqtt::is_shared(sid) || info.deliveries >= offers_max) return acknowledge(ack_subject);
-  return_to_group(session_.store(), ack_subject);
 }
 
 void stored_deliveries::discard(std::uint16_t id) {

@@ -78,7 +78,6 @@ class stored_deliveries {
   void count_recovered(const std::string& consumer, std::uint64_t sequence);
   void watch_recovery();
   [[nodiscard]] bool may_queue(std::size_t bytes) const noexcept;
-  void decline(const std::string& sid, const mqtt::delivery_info&, std::string_view ack_subject);
   void enqueue(std::uint16_t id, mqtt::publish_flags, const outgoing_message&);
   /// Ends a delivery that the client does not get.
   void discard(std::uint16_t id);
