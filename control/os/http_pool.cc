@@ -155,7 +155,8 @@ class http_pool::transfer {
 
   static std::size_t on_header(char* data, std::size_t, std::size_t size, transfer* self) {
     constexpr std::size_t headers_max = 256;
-    if (!self->fits(self->header_bytes_ += size)) return 0;
+    self->header_bytes_ += size;
+    if (!self->fits(self->header_bytes_)) return 0;
     const std::string_view line(data, size);
     const std::size_t colon = line.find(':');
     if (colon == line.npos || self->got_.headers.size() == headers_max) return size;

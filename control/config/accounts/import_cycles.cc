@@ -3,6 +3,7 @@
 #include "protocol/mapping/subject_transform.hh"
 #include "protocol/subject.hh"
 
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
