@@ -2,6 +2,7 @@
 
 import argparse
 import csv
+import os
 import pathlib
 import platform
 import re
@@ -33,9 +34,11 @@ def build(target: str) -> pathlib.Path:
 
 def count(program: pathlib.Path, profile: str, *arguments: str) -> tuple[int, str]:
     """Returns the instructions of the measured functions, and the program's output."""
+    # `meson test` sets this variable, which makes the allocator fill every block.
+    environment = {name: value for name, value in os.environ.items() if name != 'MALLOC_PERTURB_'}
     done = subprocess.run(['valgrind', '--tool=callgrind', f'--callgrind-out-file={profile}',
                            MEASURED, program.resolve(), *arguments],
-                          capture_output=True, text=True, check=False)
+                          capture_output=True, text=True, check=False, env=environment)
     collected = re.search(r'Collected : ([1-9]\d*)', done.stderr)
     if done.returncode != 0 or collected is None:
         sys.exit(f'{program.name} {" ".join(arguments)} failed:\n{done.stderr}')
