@@ -2,6 +2,7 @@
 
 #include "control/config/jetstream_options.hh"
 #include "control/config/leaf_options.hh"
+#include "control/config/nic_options.hh"
 #include "control/config/operator_options.hh"
 #include "control/config/route_url.hh"
 #include "control/config/tls_block.hh"
@@ -195,10 +196,14 @@ struct options : protocol::plane::server_block {
   mqtt_options mqtt;
   lame_duck leave;
 
-  std::string nic;  ///< port to own, e.g. `tap:wirebird0`; empty: kernel sockets
-  std::optional<interface_address> interface;  ///< our address on that port
-  bool dhcp = false;                  ///< `interface` comes from a lease, once the port is open
-  std::optional<ip_address> gateway;  ///< in a prefix of ours; none: no routing
+  /// All devices with their addresses. resolve() derives them from the next members, which hold the
+  /// options as they were given.
+  std::vector<nic_options> nics;
+  std::vector<std::string> more_nics;  ///< the devices after the first
+  std::string nic;                     ///< port to own, e.g. `tap:wirebird0`; empty: kernel sockets
+  std::optional<interface_address> interface;     ///< our address on that port
+  bool dhcp = false;                              ///< that address comes from a lease
+  std::optional<ip_address> gateway;              ///< in a prefix of ours; none: no routing
   std::vector<interface_address> more_addresses;  ///< ours besides, of either family
   std::optional<ip_address> other_gateway;        ///< of IPv6, where `gateway` is one of IPv4
   std::vector<ip_address> virtual_addresses;      ///< of load balancers: served, never announced

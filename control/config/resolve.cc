@@ -1,6 +1,7 @@
 #include "control/config/resolve.hh"
 
 #include "control/config/duration.hh"
+#include "control/config/nics.hh"
 #include "control/config/rows/accounts.hh"
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/callout.hh"
@@ -61,15 +62,6 @@ result<> check_payload(const client_limits& limits) {
                       ")");
 }
 
-/// Whether two addresses have their first `bits` bits in common.
-bool share_prefix(const ip_address& one, const ip_address& other, unsigned bits) {
-  if (one.is_v4() != other.is_v4()) return false;
-  const unsigned start = one.is_v4() ? 96 : 0;
-  for (unsigned bit = start; bit < start + bits; ++bit)
-    if (((one.octets[bit / 8] ^ other.octets[bit / 8]) >> (7 - bit % 8) & 1) != 0) return false;
-  return true;
-}
-
 result<> check_cluster(const reading& read, const cluster_options& cluster) {
   if (!cluster.port) {
     if (read.into.discovery.is_on())
@@ -103,46 +95,6 @@ result<> check_discovery(const discovery_options& of) {
                         of.consul_key_file);
 }
 
-result<> check_gateway(const options& run, const ip_address& gateway) {
-  const std::string start = "--gateway " + to_string(gateway) + " is ";
-  const bool is_link_local = share_prefix(gateway, *parse_ip("fe80::"), 10);
-  std::vector<interface_address> ours{*run.interface};
-  ours.insert(ours.end(), run.more_addresses.begin(), run.more_addresses.end());
-  std::string networks;
-  bool is_near = false;
-  for (const auto& [address, length] : ours) {
-    if (gateway == address) return error_result(start + "our own address");
-    is_near = is_near || share_prefix(gateway, address, is_link_local ? 0U : length);
-    networks += (networks.empty() ? "" : ",") + to_string(address) + "/" + std::to_string(length);
-  }
-  if (is_near) return {};
-  return error_result(start + "not in the network of --ip " + networks);
-}
-
-/// Our addresses and the gateways of their networks.
-result<> check_interface(const options& run) {
-  if (run.nic.empty()) {
-    const char* const given = run.interface || run.dhcp        ? "--ip"
-                              : run.gateway                    ? "--gateway"
-                              : !run.virtual_addresses.empty() ? "--virtual_ip"
-                                                               : nullptr;
-    if (given == nullptr) return {};
-    return error_result(std::string(given) +
-                        " needs --nic: without a port of our own the kernel has the addresses");
-  }
-  if (run.dhcp && run.nic.starts_with("af_xdp:"))
-    return error_result(
-        "--ip dhcp does not work with af_xdp: let the kernel obtain the lease, and omit --ip");
-  if (run.dhcp) return {};
-  if (!run.interface && run.nic.starts_with("af_xdp:")) return {};  // that of the interface
-  if (!run.interface)
-    return error_result("--nic needs --ip ADDRESS/LENGTH: our own address on that port");
-  for (const auto& gateway : {run.gateway, run.other_gateway})
-    if (auto checked = gateway ? check_gateway(run, *gateway) : result<>(); !checked)
-      return checked;
-  return {};
-}
-
 result<> check_control(const options& run) {
   const control_plane& asked = run.control;
   if (asked.external && asked.link.empty())
@@ -169,10 +121,12 @@ result<> check_services(const options& run) {
 /// A server that owns a network card has the machine to itself: each core that the card's NUMA node
 /// can spare gets a worker. The worker polls all the time, unless interrupts can wake it.
 void suit_transport(const reading& read, options& run) {
-  if (!run.nic.starts_with("pci:") && !run.nic.starts_with("vmbus:")) return;
-  const bool has_interrupts = run.nic.find(",interrupts") != std::string::npos;
-  if (!read.asked_idle && !has_interrupts) run.idle = idle_strategy::spin;
-  if (!read.any_core) run.pin_workers = true;
+  for (const nic_options& each : run.nics) {
+    const bool polls = each.is_hardware() && each.nic.find(",interrupts") == std::string::npos;
+    if (polls && !read.asked_idle) run.idle = idle_strategy::spin;
+    const bool needs_node = each.is_hardware() || each.node || run.nics.size() > 1;
+    if (needs_node && !read.any_core) run.pin_workers = true;
+  }
 }
 
 /// As many workers as there are cores in the list.
@@ -241,7 +195,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
         check_proxy_protocol(run),
         check_no_auth_user(run.authorization,
                            run.websocket.port ? run.authorization.over_websocket.no_auth_user : ""),
-        settle_open_server(to), check_interface(run), check_cluster(to, run.cluster),
+        settle_open_server(to), settle_nics(run), check_cluster(to, run.cluster),
         check_system_account(to), check_account_name(run), check_control(run), check_services(run),
         check_discovery(run.discovery), place_workers(to, run)})
     if (!checked) made.conflicts.push_back(checked.error);

@@ -3,9 +3,9 @@
 #include "control/config/host_port.hh"
 #include "control/server/engine/engine_check.hh"
 #include "control/server/network/identity.hh"
+#include "control/server/network/nic_specs.hh"
 #include "control/server/process/listen_address.hh"
 #include "dataplane/net/address_plan.hh"
-#include "dataplane/port/nic_spec.hh"
 #include "dataplane/worker/limits.hh"
 
 #include <algorithm>
@@ -18,29 +18,45 @@ namespace wirebird::agent {
 
 namespace {
 
-std::string nic_fault(const config::options& options) {
-  if (options.nic.empty()) return "";
 #ifdef WIREBIRD_HAVE_PORT
-  const auto spec = port::parse_nic_spec(options.nic);
-  if (!spec.value) return spec.error;
+std::string address_fault(const config::nic_options& options, const port::nic_spec& spec) {
   if (!options.interface) return "";  // the interface tells its address at the start
-  if (!spec.value->host.empty() && !options.interface->address.is_v4())
+  if (!spec.host.empty() && !options.interface->address.is_v4())
     return "the host shares the first address of --ip, which must be one of IPv4";
   net::link_options link;
   link.address = *options.interface;
   link.gateway = options.gateway;
-  link.mtu = spec.value->mtu.value_or(port::mtu_default);
+  link.mtu = spec.mtu.value_or(port::mtu_default);
   link.more_addresses = options.more_addresses;
   link.other_gateway = options.other_gateway;
   link.virtual_addresses = options.virtual_addresses;
-  if (const char* const fault = net::fault_of(link)) return fault;
+  const char* const fault = net::fault_of(link);
+  return fault != nullptr ? fault : "";
+}
+
+bool may_have_address(const config::nic_options& nic, const ip_address& address) {
+  return !nic.interface || nic.interface->address == address ||
+         std::ranges::count(nic.more_addresses, address, &interface_address::address) > 0 ||
+         std::ranges::count(nic.virtual_addresses, address) > 0;
+}
+#endif
+
+std::string nic_fault(const config::options& options) {
+  if (options.nics.empty()) return "";
+#ifdef WIREBIRD_HAVE_PORT
+  const auto specs = parse_nic_specs(options.nics);
+  if (!specs) return specs.error;
+  for (std::size_t i = 0; i < specs->size(); ++i)
+    if (const std::string fault = address_fault(options.nics[i], (*specs)[i]); !fault.empty())
+      return (specs->size() > 1 ? shown((*specs)[i]) + ": " : "") + fault;
   const std::optional<ip_address> host = parse_ip(options.host);
-  const net::address_plan plan(link);
-  if (!host || means_any(options.host) || is_kernel_address(*host) ||
-      std::ranges::any_of(plan.all(), [&host](const auto& one) { return one.address == *host; }))
-    return "";
-  return "cannot listen on " + options.host + ": the port's address is " +
-         to_string(options.interface->address);
+  if (!host || means_any(options.host) || is_kernel_address(*host)) return "";
+  std::string ours;
+  for (const config::nic_options& nic : options.nics) {
+    if (may_have_address(nic, *host)) return "";
+    ours += (ours.empty() ? "" : " or ") + to_string(nic.interface->address);
+  }
+  return "cannot listen on " + options.host + ": the port's address is " + ours;
 #else
   return "--nic: this build has no DPDK; leave --nic out to use kernel sockets";
 #endif

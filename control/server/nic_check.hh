@@ -10,14 +10,20 @@
 
 namespace wirebird::agent {
 
-/// Looks at the port's NIC when that is due, and acts on what has changed. Main thread.
+/// Looks at the NICs when that is due, and acts on what has changed. Main thread.
 inline void check_nic(transport& connections, worker_pool& workers, control_link& control,
                       log& sink) {
-  const nic_report report = connections.check_nic(worker::read_clock());
-  if (report.announces) workers.announce_addresses();
-  if (!report.metrics.empty()) control.show_nic(report.metrics);
-  for (const std::string& line : report.warnings) sink.warning(line);
-  for (const std::string& line : report.notes) sink.info(line);
+  const std::vector<nic_report> reports = connections.check_nics(worker::read_clock());
+  std::string metrics;
+  for (std::size_t nic = 0; nic < reports.size(); ++nic) {
+    if (reports[nic].announces) workers.announce_addresses(connections.nics()[nic].first_worker());
+    metrics += reports[nic].metrics;
+  }
+  if (!metrics.empty()) control.show_nic(metrics);
+  for (const nic_report& report : reports) {
+    for (const std::string& line : report.warnings) sink.warning(line);
+    for (const std::string& line : report.notes) sink.info(line);
+  }
 }
 
 }  // namespace wirebird::agent

@@ -19,9 +19,21 @@
 
 namespace wirebird::agent {
 
+namespace {
+
+/// The device that needs the most capabilities; they include those of the others.
+std::string most_privileged_nic(const config::options& options) {
+  std::string most = options.nic;
+  for (const config::nic_options& each : options.nics)
+    if (each.is_hardware() || most.starts_with("tap:")) most = each.nic;
+  return most;
+}
+
+}  // namespace
+
 int server::run() {
-  if (const std::string why_not = privileges_.prepare(options_.user, options_.nic);
-      !why_not.empty())
+  const std::string nic = most_privileged_nic(options_);
+  if (const std::string why_not = privileges_.prepare(options_.user, nic); !why_not.empty())
     return fail(why_not);
   if (const std::string why_not = open_log(); !why_not.empty()) return fail(why_not);
   const std::size_t open_files = raise_limit_of_open_files();
@@ -40,7 +52,7 @@ int server::run() {
   for (const std::string& note : fit(budget_, first.rules)) log_.warning(note);
   make_room_for_open_files(first.rules.max_connections, open_files);
   if (const std::string why_not = open(placed); !why_not.empty()) return fail(why_not);
-  if (const std::string why_not = privileges_.become_user(options_.nic, options_.config_file);
+  if (const std::string why_not = privileges_.become_user(nic, options_.config_file);
       !why_not.empty())
     return fail(why_not);
   if (const result<> opened = accounts_.open(options_); !opened) return fail(opened.error);
@@ -48,14 +60,13 @@ int server::run() {
   if (const result<> up = engine_.start(first.identity, has_signal); !up) return fail(up.error);
   if (!privileges_.notice().empty()) log_.warning(privileges_.notice());
   for (const std::string& notice : transport_.notices()) log_.warning(notice);
-  if (!transport_.path().empty()) log_.info("Packets come through " + transport_.path());
+  for (const std::string& path : transport_.paths()) log_.info("Packets come through " + path);
   if (const std::string fault = leave_to_workers(placed); !fault.empty()) log_.warning(fault);
   const std::string unadvertised = advertise(options_, transport_.port(), first.identity);
   if (const result<> opened = open_control(); !opened) return fail(opened.error);
   for (worker::worker* const each : workers_.all())
     if (each->http) each->http->limit(budget_.files.pages);
-  if (const std::string why_not = privileges_.drop(options_.nic); !why_not.empty())
-    return fail(why_not);
+  if (const std::string why_not = privileges_.drop(nic); !why_not.empty()) return fail(why_not);
   if (const std::string why_not = log_.renew(); !why_not.empty()) return fail(why_not);
   if (const auto ready = ocsp_.start(options_, *workers_.all()[0]); !ready)
     return fail(ready.error);
@@ -126,8 +137,8 @@ std::string server::open(const placement& placed) {
     return why_not;
   auth_service_.open(workers_.all());
   const std::uint32_t clients = snapshots_.now().rules.max_connections;
-  if (std::string why_not =
-          transport_.open(options_, limits_of_sockets(budget_, clients), workers_.all(), dhcp_);
+  if (std::string why_not = transport_.open(options_, limits_of_sockets(budget_, clients),
+                                            workers_.all(), placed.workers_by_nic, dhcp_);
       !why_not.empty())
     return why_not;
   dhcp_.apply_to(options_);

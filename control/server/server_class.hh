@@ -117,7 +117,7 @@ class server {
   std::shared_ptr<ports_file> ports_file_;
   socket_file socket_file_;
   control_link control_{loop_, log_};
-  dhcp_session dhcp_{log_};
+  dhcp_sessions dhcp_{log_};
   transport transport_;  // the port outlives the workers that use it
   cluster cluster_{log_};
   storage_engine engine_{loop_, options_, log_};

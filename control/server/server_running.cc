@@ -166,8 +166,7 @@ std::optional<int> server::run_turn() {
     log_.fatal(fault);
     return exit_after_lost_device;
   }
-  for (const std::string& news : transport_.news(workers_.all(), worker::read_clock()))
-    log_.warning(news);
+  for (const std::string& news : transport_.news(worker::read_clock())) log_.warning(news);
   if (!serve_ocsp()) return exit_after_revocation;
   workers_.write_events();
   if (route_registry* const routes = cluster_.routes()) routes->take_events();
@@ -188,7 +187,7 @@ int server::wait_for_the_end() {
   std::vector<descriptor_watch> watches;
   const route_registry* const routes = cluster_.routes();
   for (const std::vector<int>& group :
-       {workers_.descriptors(), std::vector{transport_.descriptor()},
+       {workers_.descriptors(), transport_.descriptors(),
         routes != nullptr ? routes->descriptors() : std::vector<int>()})
     for (const int each : group)
       watches.emplace_back(loop_, each, [this] { resources_.on_busy(); });

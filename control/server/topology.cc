@@ -2,13 +2,31 @@
 
 #include "control/server/placement/cgroups.hh"
 
+#include <algorithm>
 #include <cstdio>
 
 namespace wirebird::agent {
 
 placement plan_for(const config::options& options, const machine& here) {
-  if (!options.pin_workers) return plan_shared(here, options.workers, cpu_quota());
-  return plan(here, {options.workers, options.cores, node_of_nic(options.nic)});
+  std::vector<nic_location> nics;
+  for (const config::nic_options& each : options.nics) {
+    const std::string name = each.nic.substr(0, each.nic.find(','));
+    if (each.node && std::ranges::count(here, *each.node, &hardware_thread::node) == 0) {
+      placement none;
+      none.error =
+          "--nic " + name + ": this process has no CPU on NUMA node " + std::to_string(*each.node);
+      return none;
+    }
+    nics.push_back({name, each.node ? each.node : node_of_nic(each.nic)});
+  }
+  if (!options.pin_workers) {
+    const placement shared = plan_shared(here, options.workers, cpu_quota());
+    return nics.size() > 1 ? divide_evenly(shared, nics) : shared;
+  }
+  placement_request wanted{options.workers, options.cores, std::nullopt};
+  if (nics.size() > 1) return plan(here, wanted, nics);
+  if (!nics.empty()) wanted.nic_node = nics.front().node;
+  return plan(here, wanted);
 }
 
 int show_topology(const config::options& options) {

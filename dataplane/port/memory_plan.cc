@@ -3,6 +3,7 @@
 #include "dataplane/port/device/pci_device.hh"
 #include "dataplane/port/ethdev/nic.hh"
 #include "dataplane/port/frame_budget.hh"
+#include "dataplane/port/memory.hh"
 
 #include <algorithm>
 
@@ -40,11 +41,14 @@ int node_of(const port_options& options, unsigned worker) noexcept {
   return worker < options.nodes.size() ? options.nodes[worker] : -1;
 }
 
-std::vector<std::size_t> bytes_by_node(const port_options& options) {
+namespace {
+
+/// The frames of a worker without a node lie with the device.
+void add_bytes_by_node(const port_options& options, std::vector<std::size_t>& bytes) {
   const std::vector<std::string>& addresses = options.nic.pci_addresses;
   const unsigned device = addresses.empty() ? 0 : node_of_pci(addresses.front());
-  std::vector<std::size_t> bytes(device + 1);
-  bytes[device] = driver_bytes(options.nic.kind);
+  bytes.resize(std::max<std::size_t>(bytes.size(), device + 1));
+  bytes[device] += driver_bytes(options.nic.kind);
   for (unsigned worker = 0; worker < options.workers; ++worker) {
     const int wanted = node_of(options, worker);
     const std::size_t node = wanted < 0 ? device : static_cast<unsigned>(wanted);
@@ -52,8 +56,31 @@ std::vector<std::size_t> bytes_by_node(const port_options& options) {
     bytes[node] +=
         frame_pool_dpdk::memory_bytes(shape_of_pool(options), frame_budget::huge_page_bytes);
   }
-  if (bytes.size() == 1) bytes.clear();
-  return bytes;
+}
+
+}  // namespace
+
+void add_requirements(const port_options& options, const hardware_survey& hardware,
+                      eal_options& all) {
+  const nic_spec& spec = options.nic;
+  const auto bytes = [&](std::size_t page_bytes) {
+    return driver_bytes(spec.kind) +
+           options.workers * frame_pool_dpdk::memory_bytes(shape_of_pool(options), page_bytes);
+  };
+  all.huge_bytes += bytes(frame_budget::huge_page_bytes);
+  all.ordinary_bytes += bytes(ordinary_page_bytes());
+  add_bytes_by_node(options, all.node_bytes);
+  if (spec.is_hardware())
+    all.has_virtual_addresses =
+        hardware.has_virtual_addresses && (all.devices.empty() || all.has_virtual_addresses);
+  for (const std::string& device : allowed_devices(spec)) all.devices.push_back(device);
+  if (!spec.pci_addresses.empty()) all.has_pci = true;
+  if (all.physical_reason.empty()) all.physical_reason = hardware.physical_reason;
+  if (spec.name.starts_with("net_vdev_netvsc")) all.wants_vdev_netvsc = true;
+  if (spec.kind == nic_kind::virtio_user || is_zero_copy_memif(spec)) all.shares_memory = true;
+  all.no_huge = options.no_huge;
+  all.debug_log = options.debug_log;
+  all.debug_format = options.debug_format;
 }
 
 }  // namespace wirebird::port

@@ -1,11 +1,12 @@
 #pragma once
 
+#include "dataplane/port/device/hardware.hh"
+#include "dataplane/port/eal.hh"
 #include "dataplane/port/frame_pool_dpdk.hh"
 #include "dataplane/port/port.hh"
 
 #include <cstddef>
 #include <cstdint>
-#include <vector>
 
 namespace wirebird::port {
 
@@ -19,8 +20,7 @@ namespace wirebird::port {
 
 /// The NUMA node for a worker's frames; -1: any.
 [[nodiscard]] int node_of(const port_options&, unsigned worker) noexcept;
-/// Huge pages by NUMA node, as eal_options wants them. The frames of a worker without a node lie
-/// with the device.
-[[nodiscard]] std::vector<std::size_t> bytes_by_node(const port_options&);
+/// Adds the memory, the devices and the settings that one port needs of DPDK.
+void add_requirements(const port_options&, const hardware_survey&, eal_options&);
 
 }  // namespace wirebird::port

@@ -36,7 +36,7 @@ struct port::parts {
   unsigned queues = 1;
   bool is_hardware = false;
   std::unique_ptr<xdp_claim> xdp;
-  std::unique_ptr<wirebird::port::eal> eal;
+  std::shared_ptr<wirebird::port::eal> eal;
   std::vector<std::unique_ptr<frame_pool_dpdk>> pools;
   std::unique_ptr<driver> device;
   std::unique_ptr<device_watch> watch;
@@ -94,38 +94,24 @@ std::string port::claim(const port_options& options, parts& made) {
   return taken.error;
 }
 
-std::string port::start_dpdk(const port_options& options, parts& made) {
-  const auto bytes = [&](std::size_t page_bytes) {
-    return driver_bytes(options.nic.kind) +
-           options.workers * frame_pool_dpdk::memory_bytes(shape_of_pool(options), page_bytes);
-  };
-  auto started = eal::start({.huge_bytes = bytes(std::size_t{2} << 20),
-                             .ordinary_bytes = bytes(ordinary_page_bytes()),
-                             .node_bytes = bytes_by_node(options),
-                             .devices = allowed_devices(options.nic),
-                             .has_pci = !options.nic.pci_addresses.empty(),
-                             .physical_reason = made.hardware.physical_reason,
-                             .has_virtual_addresses = made.hardware.has_virtual_addresses,
-                             .wants_vdev_netvsc = options.nic.name.starts_with("net_vdev_netvsc"),
-                             .shares_memory = options.nic.kind == nic_kind::virtio_user ||
-                                              is_zero_copy_memif(options.nic),
-                             .no_huge = options.no_huge,
-                             .debug_log = options.debug_log,
-                             .debug_format = options.debug_format});
-  made.eal = std::move(started.value);
-  return started.error;
+std::string port::attach_device(const port_options& options, parts& made) {
+  if (options.nic.kind == nic_kind::tap) return {};
+  auto attached = nic::attach(options.nic, options.ours, made.queues, made.eal->log());
+  made.device = std::move(attached.value);
+  return attached.error;
 }
 
 std::string port::make_pools(const port_options& options, std::uint32_t mtu, parts& made) {
   made.pools.clear();
   for (unsigned index = 0; index < options.workers; ++index) {
     const int node = node_of(options, index);
-    auto pool = frame_pool_dpdk::make(index, shape_of_pool(options, mtu),
+    const unsigned worker = options.first_worker + index;
+    auto pool = frame_pool_dpdk::make(worker, shape_of_pool(options, mtu),
                                       node < 0 ? made.device->memory_node() : node);
     if (!pool) return pool.error;
     if (node >= 0 && pool.value->node() != node && !options.no_huge && made.memory_notice.empty())
       made.memory_notice = "NUMA node " + std::to_string(node) +
-                           " has no room for the frames of worker " + std::to_string(index) +
+                           " has no room for the frames of worker " + std::to_string(worker) +
                            ", so they lie on another";
     made.pools.push_back(std::move(pool.value));
   }
@@ -133,11 +119,6 @@ std::string port::make_pools(const port_options& options, std::uint32_t mtu, par
 }
 
 std::string port::open_device(const port_options& options, parts& made) {
-  if (options.nic.kind != nic_kind::tap) {
-    auto attached = nic::attach(options.nic, options.ours, made.queues, made.eal->log());
-    if (!attached) return attached.error;
-    made.device = std::move(attached.value);
-  }
   made.memory_notice = made.eal->memory_notice();
   made.queues = std::min(made.queues, made.device->queues_max());
   std::string fault = make_pools(options, options.nic.mtu.value_or(made.device->own_mtu()), made);
@@ -155,7 +136,6 @@ std::string port::open_device(const port_options& options, parts& made) {
   if (!fault.empty()) return fault;
   made.watch = made.device->watch();
   made.eal->log().clear();  // errors of a start that succeeded are about optional features
-  made.eal->log().include_warnings();
   if (made.is_hardware) made.watchdogs.resize(made.queues);
   return {};
 }
@@ -176,12 +156,45 @@ port::~port() {
 }
 
 result<std::unique_ptr<port>> port::open(const port_options& options) {
-  auto made = std::make_unique<parts>();
+  auto opened = open_all({&options, 1});
+  if (!opened) return error_result(std::move(opened.error));
+  return {std::move(opened->front())};
+}
+
+result<std::vector<std::unique_ptr<port>>> port::open_all(std::span<const port_options> all) {
+  std::vector<std::unique_ptr<parts>> claimed;
+  eal_options environment;
+  for (const port_options& options : all) {
+    parts& made = *claimed.emplace_back(std::make_unique<parts>());
+    if (std::string fault = claim(options, made); !fault.empty())
+      return error_result(std::move(fault));
+    add_requirements(options, made.hardware, environment);
+  }
+  if (environment.node_bytes.size() == 1) environment.node_bytes.clear();
+  auto started = eal::start(environment);
+  if (!started) return error_result(std::move(started.error));
+  const std::shared_ptr<eal> dpdk = std::move(started.value);
+  // Starting a device clears DPDK's log, which tells why another one could not be probed.
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    claimed[i]->eal = dpdk;
+    if (std::string fault = attach_device(all[i], *claimed[i]); !fault.empty())
+      return error_result(std::move(fault));
+  }
+  std::vector<std::unique_ptr<port>> ports;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    auto opened = start(all[i], std::move(claimed[i]));
+    if (!opened) return error_result(std::move(opened.error));
+    ports.push_back(std::move(opened.value));
+  }
+  dpdk->log().include_warnings();
+  return {std::move(ports)};
+}
+
+result<std::unique_ptr<port>> port::start(const port_options& options,
+                                          std::unique_ptr<parts> made) {
   made->name = options.nic.name;
   made->is_hardware = options.nic.is_hardware();
-  std::string fault = claim(options, *made);
-  if (fault.empty()) fault = start_dpdk(options, *made);
-  if (fault.empty()) fault = open_device(options, *made);
+  std::string fault = open_device(options, *made);
   if (!fault.empty()) return error_result(std::move(fault));
   const device_facts& facts = made->device->facts();
   made->path = path_of(facts);

@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -22,7 +23,8 @@ struct port_options {
   /// Each has frames of its own; the first ones, as many as the device can have queues, a queue
   /// pair.
   unsigned workers = 1;
-  std::vector<int> nodes;  ///< of each worker, where its frames shall lie; -1 or none: anywhere
+  unsigned first_worker = 0;  ///< its number in the process; the port counts its workers from 0
+  std::vector<int> nodes;     ///< of each worker, where its frames shall lie; -1 or none: anywhere
   /// Of each worker, for the payload of large segments; none: received payload stays in frames.
   /// Only a worker's own thread uses its arena.
   std::vector<arena*> memories;
@@ -37,8 +39,8 @@ struct port_options {
   std::string (*debug_format)(std::string_view) = nullptr;  ///< of those lines; null: unchanged
 };
 
-/// The port that this process owns: DPDK, one device and a queue pair per worker. Opened on the
-/// main thread before the workers start, ended there after they have; once per process, because
+/// A port that this process owns: one device and a queue pair per worker. Opened on the
+/// main thread before the workers start, ended there after they have; all in one call, because
 /// DPDK cannot be started twice. Nothing of this room runs before open(), so children forked
 /// before are free of it.
 class port {
@@ -46,6 +48,9 @@ class port {
   /// Takes all memory and creates the device; a tenth to half of a second. Errors are the
   /// operator's to settle: no such device, no rights, in use by another, too little memory.
   [[nodiscard]] static result<std::unique_ptr<port>> open(const port_options&);
+  /// The same for several devices. They must agree on `no_huge` and on the log.
+  [[nodiscard]] static result<std::vector<std::unique_ptr<port>>> open_all(
+      std::span<const port_options>);
   ~port();
   port(const port&) = delete;
   port& operator=(const port&) = delete;
@@ -106,9 +111,11 @@ class port {
   // The steps of open(). returns: why not, or an empty text.
   /// Makes sure that the device can be had, and is ours alone.
   [[nodiscard]] static std::string claim(const port_options&, parts&);
-  [[nodiscard]] static std::string start_dpdk(const port_options&, parts&);
+  [[nodiscard]] static std::string attach_device(const port_options&, parts&);
   [[nodiscard]] static std::string make_pools(const port_options&, std::uint32_t mtu, parts&);
   [[nodiscard]] static std::string open_device(const port_options&, parts&);
+  [[nodiscard]] static result<std::unique_ptr<port>> start(const port_options&,
+                                                           std::unique_ptr<parts>);
   /// Does the work of map_arena(); the error is its notice.
   result<> lend_arena(unsigned worker);
 

@@ -14,9 +14,10 @@ namespace wirebird::steering {
 /// by one that has. Made on the main thread; outlives the workers. A lane takes 8 KiB.
 class frame_mesh {
  public:
-  /// requires: 0 < queues <= workers.
-  frame_mesh(unsigned workers, unsigned queues)
-      : workers_(workers), queues_(queues), givers_(workers) {
+  /// requires: 0 < queues <= workers. This module counts the port's workers from 0, and
+  /// `first_worker` is the number of the first one in the process.
+  frame_mesh(unsigned workers, unsigned queues, unsigned first_worker = 0)
+      : workers_(workers), queues_(queues), first_worker_(first_worker), givers_(workers) {
     for (std::size_t i = 0; i < std::size_t{workers} * queues; ++i)
       received_.push_back(std::make_unique<frame_lane>());
     for (unsigned worker = queues; worker < workers; ++worker)
@@ -25,6 +26,7 @@ class frame_mesh {
 
   [[nodiscard]] unsigned workers() const noexcept { return workers_; }
   [[nodiscard]] unsigned queues() const noexcept { return queues_; }
+  [[nodiscard]] unsigned first_worker() const noexcept { return first_worker_; }
   /// What the worker `from` has received for another one. requires: from < queues().
   [[nodiscard]] frame_lane& received(unsigned from, unsigned to) noexcept {
     return *received_[std::size_t{from} * workers_ + to];
@@ -45,6 +47,7 @@ class frame_mesh {
  private:
   unsigned workers_;
   unsigned queues_;
+  unsigned first_worker_;
   std::vector<crossing::shared_worker_set> givers_;
   std::vector<std::unique_ptr<frame_lane>> received_;  ///< by from * workers + to
   std::vector<std::unique_ptr<frame_lane>> to_send_;   ///< by worker - queues

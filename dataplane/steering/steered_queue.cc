@@ -178,7 +178,7 @@ std::size_t steered_queue::send(std::span<frame> from) noexcept {
 void steered_queue::wake_workers() noexcept {
   for (const unsigned worker : std::exchange(touched_, {})) {
     mesh_.givers(worker).add(self_);
-    bells_.doorbell_of(worker).ring();
+    bells_.doorbell_of(mesh_.first_worker() + worker).ring();
   }
 }
 

@@ -35,6 +35,25 @@ std::optional<value> addresses_value(const std::optional<Address>& first,
   return value{std::move(all)};
 }
 
+/// A repeated flag replaces the earlier one, as every flag does, unless its device has an address
+/// or a node of its own.
+void read_nics(reading& to, const entry& one) {
+  const std::vector<std::string> all = read_texts(to, one);
+  if (all.size() > 1 && std::ranges::any_of(all, &std::string::empty))
+    return to.error(one.content.where, "nic: the list has an empty device");
+  const std::string first = all.empty() ? "" : all.front();
+  const auto has = [&first](const char* word) { return first.find(word) != std::string::npos; };
+  if (to.nic_by_flag && (has(",ip=") || has(",node="))) return to.into.more_nics.push_back(first);
+  to.nic_by_flag = one.content.where.file == nullptr && !first.empty();
+  to.into.nic = first;
+  to.into.more_nics.assign(all.begin() + (all.empty() ? 0 : 1), all.end());
+}
+
+std::optional<value> nics(const options& of) {
+  return of.more_nics.empty() ? as_value(of.nic)
+                              : addresses_value(std::optional(of.nic), of.more_nics);
+}
+
 /// An address, or nothing for the word `dhcp`.
 using address_or_dhcp = std::optional<interface_address>;
 
@@ -158,8 +177,8 @@ std::optional<value> idle(const options& of) {
 }
 
 constexpr auto dataplane_rows = rows_for<options>({
-    {"nic", as_text<&options::nic>,
-     "Device for Wirebird's own stack, e.g. tap:wirebird0 (default: kernel sockets)",
+    {"nic", custom<read_nics, nics>("list of devices"),
+     "Devices for Wirebird's own stack, e.g. tap:wirebird0 (default: kernel sockets)",
      with_flag("nic", "spec")},
     {"ip", custom<read_own_addresses, own_addresses>("list of address/length"),
      "Our addresses there, e.g. 10.0.0.2/24,fd00::2/64 or dhcp (af_xdp: the interface's)",

@@ -84,6 +84,7 @@ class reading {
   std::vector<user_list> account_users;
   std::string error_without_system_account;  ///< about an option that needs one; empty: none does
   position authorization_at;                 ///< of the block `authorization`
+  bool nic_by_flag = false;                  ///< `--nic` has named a device
   bool routes_by_flag = false;               ///< `--routes` names servers
   bool has_cluster_permissions = false;      ///< the block `cluster` has permissions of its own
   bool has_cluster_login_time = false;       ///< its `authorization` has a timeout

@@ -28,13 +28,18 @@ std::vector<std::string> urls_at(const config::options& options, bool is_any,
                                  const std::string& host, std::uint16_t port) {
   if (!is_any) return {config::join_host_port(host, port)};
   std::vector<std::string> urls;
-  if (options.interface) {
-    urls.push_back(config::join_host_port(to_string(options.interface->address), port));
-    for (const interface_address& one : options.more_addresses)
+  bool uses_kernel_addresses = options.nics.empty();
+  for (const config::nic_options& nic : options.nics) {
+    if (!nic.interface) {
+      uses_kernel_addresses = true;
+      continue;
+    }
+    urls.push_back(config::join_host_port(to_string(nic.interface->address), port));
+    for (const interface_address& one : nic.more_addresses)
       if (is_global(one.address))
         urls.push_back(config::join_host_port(to_string(one.address), port));
-    return urls;
   }
+  if (!uses_kernel_addresses) return urls;
   for (const std::string& text : own_addresses())
     if (const auto address = parse_ip(text); address && is_global(*address))
       urls.push_back(config::join_host_port(text, port));

@@ -23,6 +23,9 @@ class data_connections {
   data_connections(const protocol::flow_offer& own, const protocol::route_info& peer,
                    std::string route_command);
 
+  /// The worker gets no connection, because it serves another NIC than the route.
+  void exclude(std::size_t worker) noexcept { by_worker_[worker] = ~0U; }
+
   /// returns: nothing if the peer dials, no connection is missing, or too many attempts failed.
   [[nodiscard]] std::optional<dial> next_dial(std::uint64_t number);
   /// Grants a few more attempts. returns: false unless next_dial() has given up.

@@ -66,7 +66,8 @@ bool is_quiet_end(std::string_view reason) {
 
 }  // namespace
 
-void route_registry::open(std::vector<worker::worker*> workers) {
+void route_registry::open(std::vector<worker::worker*> workers, std::span<const nic_group> nics) {
+  nics_ = nics;
   workers_ = std::move(workers);
   late_orders_.resize(workers_.size());
 }
@@ -152,6 +153,15 @@ void route_registry::obey(const plane::route_texts& order) {
   for (std::size_t i = 0; i < workers_.size(); ++i) give(i, plane::encode(order));
 }
 
+std::size_t route_registry::dialling_worker(const plane::dial_route& order,
+                                            const dial_terms& terms) {
+  const std::size_t turn = terms.worker ? *terms.worker : next_worker_++;
+  const std::optional<ip_address> peer = parse_ip(order.address);
+  if (!peer || nics_.size() < 2) return turn % workers_.size();
+  const auto suitable = workers_that_reach(nics_, *peer, worker::listener_of(order.kind));
+  return suitable[turn % suitable.size()];
+}
+
 void route_registry::obey(const plane::dial_route& order) {
   const link_policy* const policy = policies_[index_of(order.kind)];
   if (policy == nullptr) return;
@@ -160,7 +170,7 @@ void route_registry::obey(const plane::dial_route& order) {
   complete.connect = terms.connect;
   complete.server_name = terms.server_names;
   complete.is_by_address = terms.is_by_address;
-  const std::size_t worker = (terms.worker ? *terms.worker : next_worker_++) % workers_.size();
+  const std::size_t worker = dialling_worker(order, terms);
   std::string command = plane::encode(complete);
   if (!give(worker, command)) return;
   if (order.kind != protocol::link_kind::route) command.clear();

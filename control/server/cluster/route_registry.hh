@@ -4,6 +4,7 @@
 #include "control/server/cluster/link_policy.hh"
 #include "control/server/cluster/route_logins.hh"
 #include "control/server/log/log.hh"
+#include "control/server/network/nic_group.hh"
 #include "control/server/workers/waiting_messages.hh"
 #include "dataplane/worker/worker.hh"
 #include "protocol/plane/messages.hh"
@@ -49,8 +50,8 @@ class route_registry {
 
   explicit route_registry(log& sink) : log_(sink) {}
 
-  /// Before the workers run; they outlive this.
-  void open(std::vector<worker::worker*>);
+  /// Before the workers run; they and the NICs outlive this.
+  void open(std::vector<worker::worker*>, std::span<const nic_group> = {});
   /// The server has links of this kind. After open(), before the workers run. The policy outlives
   /// every other call.
   void serve(protocol::link_kind, const link_policy&);
@@ -108,6 +109,7 @@ class route_registry {
   /// order is lost, and control repeats it when it hears the state again.
   bool give(std::size_t worker, std::string packet);
   void give_late_orders();
+  [[nodiscard]] std::size_t dialling_worker(const protocol::plane::dial_route&, const dial_terms&);
   /// To the worker that has the route. returns: as give().
   template <typename Order>
   bool pass_on(const Order&);
@@ -145,6 +147,7 @@ class route_registry {
 
   log& log_;
   std::vector<worker::worker*> workers_;
+  std::span<const nic_group> nics_;
   std::array<const link_policy*, protocol::link_kinds> policies_{};  ///< null: no such links
   std::array<std::size_t, protocol::link_kinds> counts_{};
   route_logins logins_;

@@ -3,6 +3,8 @@
 #include "control/server/cluster/route_registry.hh"
 #include "protocol/route/connect.hh"
 
+#include <algorithm>
+
 namespace wirebird::agent {
 
 void route_registry::plan_data_connections(link& route) const {
@@ -14,6 +16,9 @@ void route_registry::plan_data_connections(link& route) const {
                                  .workers = static_cast<unsigned>(workers_.size()),
                                  .connections_max = connections_per_route_};
   route.data.emplace(own, peer, std::move(route.dial_command));
+  for (const nic_group& nic : nics_)
+    if (std::ranges::count(nic.workers, workers_[route.worker]) == 0)
+      for (const worker::worker* const other : nic.workers) route.data->exclude(other->number);
 }
 
 data_connections* route_registry::plan_of(std::uint64_t route) {

@@ -87,7 +87,7 @@ void dhcp_session::log_lease(std::uint32_t device_mtu) {
                  ": add mtu= to --nic to use larger frames");
 }
 
-void dhcp_session::apply_to(config::options& options) const {
+void dhcp_session::apply_to(config::nic_options& options) const {
   if (!client_ || !options.dhcp) return;
   const net::lease_terms& terms = client_->lease().terms;
   options.interface = {ip_address::from_v4(terms.address), terms.prefix_length};
@@ -112,6 +112,17 @@ std::string dhcp_session::check() {
   if (has_other_terms && !has_other_terms_)
     log_.warning(lease_name() + " now has another prefix, gateway or MTU; a restart applies it");
   has_other_terms_ = has_other_terms;
+  return "";
+}
+
+void dhcp_sessions::apply_to(config::options& options) const {
+  for (const auto& [nic, session] : all_)
+    if (nic < options.nics.size()) session.apply_to(options.nics[nic]);
+}
+
+std::string dhcp_sessions::check() {
+  for (auto& [nic, session] : all_)
+    if (std::string error = session.check(); !error.empty()) return error;
   return "";
 }
 

@@ -5,6 +5,7 @@
 #include "dataplane/base/packet_queue.hh"
 #include "dataplane/net/dhcp/lease_keeper.hh"
 
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -25,7 +26,7 @@ class dhcp_session {
   [[nodiscard]] net::lease_status& status() noexcept { return status_; }
 
   /// Enters the leased address, if there is one, for the modules that advertise it.
-  void apply_to(config::options&) const;
+  void apply_to(config::nic_options&) const;
   /// Logs changes; call it regularly. returns: why the address is lost, or an empty text.
   [[nodiscard]] std::string check();
 
@@ -40,6 +41,23 @@ class dhcp_session {
   net::lease_status status_;
   bool is_overdue_ = false;
   bool has_other_terms_ = false;
+};
+
+/// The sessions of all NICs that use DHCP.
+class dhcp_sessions {
+ public:
+  explicit dhcp_sessions(log& to) noexcept : log_(to) {}
+
+  /// `nic`: an index of options::nics.
+  [[nodiscard]] dhcp_session& of(std::size_t nic) {
+    return all_.try_emplace(nic, log_).first->second;
+  }
+  void apply_to(config::options&) const;
+  [[nodiscard]] std::string check();
+
+ private:
+  log& log_;
+  std::map<std::size_t, dhcp_session> all_;
 };
 
 }  // namespace wirebird::agent

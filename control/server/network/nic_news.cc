@@ -92,11 +92,11 @@ void nic_news::tell_throttling(instant now, nic_report& report) {
 std::string nic_news::metrics() const {
   namespace names = protocol::plane::nic_metrics;
   std::string text;
-  const auto add = [&text](const names::metric& which, const std::string& device,
-                           const std::string& name, std::uint64_t value) {
+  const auto add = [&](const names::metric& which, const std::string& device,
+                       const std::string& name, std::uint64_t value) {
     const std::string line =
         std::string(which.name) + '\t' + device + '\t' + name + '\t' + std::to_string(value) + '\n';
-    if (text.size() + line.size() <= metrics_bytes_max) text += line;
+    if (text.size() + line.size() <= metrics_bytes_) text += line;
   };
   constexpr std::uint64_t bytes_per_megabit = 125'000;
   for (const auto& [link, changes] : links_) {

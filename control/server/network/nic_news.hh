@@ -17,7 +17,7 @@ struct nic_report {
   std::vector<std::string> warnings;
   std::vector<std::string> notes;
   bool announces = false;  ///< a link has begun to carry traffic, so switches must learn of us
-  std::string metrics;     ///< as protocol/plane/nic_metrics.hh says; empty: as before
+  std::string metrics;     ///< as protocol/plane/nic_metrics.hh says
 };
 
 /// Turns readings of a NIC into log lines and metrics. Main thread; it reads no clock.
@@ -28,8 +28,9 @@ class nic_news {
   static constexpr std::size_t errors_per_period_max = 10;
   static constexpr std::size_t metrics_bytes_max = std::size_t{128} << 10;
 
-  /// `device`: as the log names it.
-  explicit nic_news(std::string device) : device_(std::move(device)) {}
+  /// `device`: as the log names it. The metrics of all `devices` share metrics_bytes_max.
+  explicit nic_news(std::string device, std::size_t devices = 1)
+      : device_(std::move(device)), metrics_bytes_(metrics_bytes_max / devices) {}
 
   /// The statistics that the next reports include.
   void set_statistics(std::vector<port::nic_statistic> read) { statistics_ = std::move(read); }
@@ -48,6 +49,7 @@ class nic_news {
   [[nodiscard]] std::string metrics() const;
 
   std::string device_;
+  std::size_t metrics_bytes_;
   std::vector<known_link> links_;
   std::vector<port::nic_statistic> statistics_;
   std::uint64_t resets_ = 0;

@@ -95,7 +95,7 @@ bool is_shared_with_kernel(const ip_address& address, const port::nic_spec& nic)
 
 }  // namespace
 
-port_addresses addresses_for(const config::options& options, const port::nic_spec& nic) {
+port_addresses addresses_for(const config::nic_options& options, const port::nic_spec& nic) {
   port_addresses made;
   if (nic.kind == port::nic_kind::af_xdp && if_nametoindex(nic.name.c_str()) == 0) {
     made.fault =
@@ -146,7 +146,7 @@ port_addresses addresses_for(const config::options& options, const port::nic_spe
   return made;
 }
 
-port_addresses leased_addresses(const config::options& options, const port::nic_spec& nic,
+port_addresses leased_addresses(const config::nic_options& options, const port::nic_spec& nic,
                                 port::port& opened, dhcp_session& dhcp) {
   std::vector<packet_queue*> queues(opened.queues());
   for (unsigned index = 0; index < queues.size(); ++index) queues[index] = &opened.queue(index);
@@ -155,7 +155,7 @@ port_addresses leased_addresses(const config::options& options, const port::nic_
   if (!made.fault.empty()) return made;
 
   const net::lease_terms& terms = dhcp.client().lease().terms;
-  config::options leased = options;
+  config::nic_options leased = options;
   dhcp.apply_to(leased);
   if (terms.gateway != 0 && !(options.gateway && options.gateway->is_v4())) {
     leased.gateway = ip_address::from_v4(terms.gateway);

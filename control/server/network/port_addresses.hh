@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/config/options.hh"
+#include "control/config/nic_options.hh"
 #include "dataplane/net/address_plan.hh"
 #include "dataplane/port/nic_spec.hh"
 #include "dataplane/port/own_traffic.hh"
@@ -27,11 +27,11 @@ struct port_addresses {
 /// Holds the configured addresses against those of the kernel, which may share the first one.
 /// Without any, the first IPv4 address of the kernel's interface and its default route are ours.
 /// With `--ip dhcp` the result only serves to open the port. Main thread.
-[[nodiscard]] port_addresses addresses_for(const config::options&, const port::nic_spec&);
+[[nodiscard]] port_addresses addresses_for(const config::nic_options&, const port::nic_spec&);
 
 /// Waits for a lease on the open port, and shares its address with the kernel if `host=` asks for
 /// that. A configured IPv4 gateway takes precedence over that of the lease.
-[[nodiscard]] port_addresses leased_addresses(const config::options&, const port::nic_spec&,
+[[nodiscard]] port_addresses leased_addresses(const config::nic_options&, const port::nic_spec&,
                                               port::port&, dhcp_session&);
 
 }  // namespace wirebird::agent

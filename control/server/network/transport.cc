@@ -44,23 +44,46 @@ int duplicate(int descriptor, int& copy) {
   return copy < 0 ? errno : 0;
 }
 
+port_reading read_counters(std::span<worker::worker* const> workers) {
+  port_reading seen;
+  for (const worker::worker* const one : workers) {
+    one->port->queue.show_counters(seen);
+    seen.partial_checksums += one->port->tcp.counts().checksum_partial.value();
+    const std::uint64_t conflicts = one->port->link.counts().arp_conflicts.value();
+    if (conflicts > 0) {
+      const net::address_conflict last = one->port->link.last_conflict();
+      seen.claimed = last.address;
+      seen.claimant = last.claimant;
+    }
+    seen.conflicts += conflicts;
+  }
+  return seen;
+}
+
 }  // namespace
 
 std::string transport::open(const config::options& options, const sockets::options& limits,
-                            std::span<worker::worker* const> workers, dhcp_session& dhcp) {
+                            std::span<worker::worker* const> workers,
+                            std::span<const unsigned> workers_by_nic, dhcp_sessions& dhcp) {
   const auto address = listen_address(options.host);
   if (!address) return "Error listening on port: " + where_of(options) + ", no such host";
   client_dscp_ = options.client_dscp;
   route_dscp_ = options.route_dscp;
   workers_.assign(workers.begin(), workers.end());
-  const endpoint local{*address, options.port};
-  if (std::string why_not = options.nic.empty() ? open_sockets(limits)
-                                                : open_port(options, limits, local, workers, dhcp);
+  if (std::string why_not = options.nics.empty()
+                                ? open_sockets(limits)
+                                : open_ports(options, limits, workers_by_nic, dhcp);
       !why_not.empty())
     return why_not;
-  if (const auto& own = workers.front()->port) {
+  if (!nics_.empty()) {
+    if (!is_on_port(*address) && !is_kernel_address(*address)) {
+      std::string ours;
+      for (const nic_group& nic : nics_)
+        ours += (ours.empty() ? "" : " or ") + to_string(nic.link.address.address);
+      return "cannot listen on " + options.host + ": the port's address is " + ours;
+    }
     const bool names_port = *address != ip_address{} && is_on_port(*address);
-    port_host_ = to_string(names_port ? *address : own->link.addresses().all()[0].address);
+    port_host_ = to_string(names_port ? *address : nics_.front().link.address.address);
     if (!is_on_port(*address))
       notices_.push_back("Clients do not use the NIC: " + options.host +
                          " is an address of the kernel");
@@ -75,7 +98,7 @@ result<> transport::bind(worker::listener_kind kind, const std::string& host, st
   const sockets::listen_result made = bind_address(kind, {*address, port});
   if (made.error != 0) return error_result(listen_error(kind, where, cause_of(made.error)));
   const std::string own = *address == ip_address{} ? port_host_ : to_string(*address);
-  bound_[static_cast<std::size_t>(kind)] = {port_of_our_own_ == nullptr ? host : own, made.port};
+  bound_[static_cast<std::size_t>(kind)] = {nics_.empty() ? host : own, made.port};
   return {};
 }
 
@@ -83,9 +106,8 @@ std::string transport::listens_on(worker::listener_kind kind) const {
   return config::join_host_port(bound(kind).host, bound(kind).port);
 }
 
-bool transport::is_on_port(const ip_address& address) const noexcept {
-  const auto& own = workers_.front()->port;
-  return own && (address == ip_address{} || own->link.addresses().find(address) != nullptr);
+bool transport::is_on_port(const ip_address& address) const {
+  return std::ranges::any_of(nics_, [&](const nic_group& nic) { return nic.has(address); });
 }
 
 std::uint8_t transport::dscp_of(worker::listener_kind kind) const noexcept {
@@ -112,11 +134,10 @@ sockets::listen_result transport::bind_address(worker::listener_kind kind, const
   endpoint wanted = at;
   if (is_on_port(at.address)) {
     const sockets::listen_result bound = bind_port(kind, at);
-    if (bound.error != 0 || !shares_address_) return bound;
-    const net::local_address* const only =
-        workers_.front()->port->link.addresses().find(at.address);
-    if (only != nullptr && only->announcer != net::announced_by::kernel) return bound;
-    take_from_kernel(bound.port, bound.port);
+    const auto is_shared = [&](const nic_group& nic) { return nic.shares(at.address); };
+    if (bound.error != 0 || std::ranges::none_of(nics_, is_shared)) return bound;
+    for (const nic_group& nic : nics_)
+      if (is_shared(nic)) take_from_kernel(nic, bound.port, bound.port);
     wanted.port = bound.port;
   } else if (kind == worker::listener_kind::route) {
     for (worker::worker* const one : workers_) one->dials.prefers_kernel = true;
@@ -160,6 +181,8 @@ sockets::listen_result transport::bind_port(worker::listener_kind kind, const en
                                                                     7422, 7222, 1883};
   const std::uint16_t number = at.port != 0 ? at.port : usual[static_cast<std::size_t>(kind)];
   for (worker::worker* const one : workers_) {
+    if (at.address != ip_address{} && one->port->link.addresses().find(at.address) == nullptr)
+      continue;
     if (!one->port->tcp.listen({at.address, number}, one->listeners.of(kind)))
       return {0, EADDRINUSE};
     one->listeners.port(kind) = number;
@@ -176,24 +199,17 @@ result<> transport::listen(worker::listener_kind kind) {
   return error_result(listen_error(kind, listens_on(kind), cause_of(error)));
 }
 
-std::vector<std::string> transport::news(std::span<worker::worker* const> workers, instant now) {
-  if (!news_ || now < next_reading_) return {};
+std::vector<std::string> transport::news(instant now) {
+  if (now < next_reading_) return {};
   next_reading_ = now + reading_interval;
-  count_losses();
-  port_reading seen;
-  for (const worker::worker* const one : workers) {
-    one->port->queue.show_counters(seen);
-    seen.partial_checksums += one->port->tcp.counts().checksum_partial.value();
-    const std::uint64_t conflicts = one->port->link.counts().arp_conflicts.value();
-    if (conflicts > 0) {
-      const net::address_conflict last = one->port->link.last_conflict();
-      seen.claimed = last.address;
-      seen.claimant = last.claimant;
-    }
-    seen.conflicts += conflicts;
+  std::vector<std::string> lines;
+  for (nic_group& nic : nics_) {
+    count_losses(nic);
+    for (std::string& line : nic.news.tell(read_counters(nic.workers), now))
+      lines.push_back(std::move(line));
+    if (std::string warning = limit_host_mtu(nic); !warning.empty())
+      lines.push_back(std::move(warning));
   }
-  std::vector<std::string> lines = news_->tell(seen, now);
-  if (std::string warning = limit_host_mtu(); !warning.empty()) lines.push_back(std::move(warning));
   return lines;
 }
 

@@ -2,8 +2,8 @@
 
 namespace wirebird::agent {
 
-std::string transport::open_port(const config::options&, const sockets::options&, const endpoint&,
-                                 std::span<worker::worker* const>, dhcp_session&) {
+std::string transport::open_ports(const config::options&, const sockets::options&,
+                                  std::span<const unsigned>, dhcp_sessions&) {
   return "--nic: this build has no DPDK; leave --nic out to use kernel sockets";
 }
 
@@ -11,20 +11,20 @@ std::string transport::losses() const {
   return "";
 }
 
-void transport::take_from_kernel(std::uint16_t, std::uint16_t) {}
+void transport::take_from_kernel(const nic_group&, std::uint16_t, std::uint16_t) {}
 
-void transport::count_losses() {}
+void transport::count_losses(const nic_group&) {}
 
-std::string transport::limit_host_mtu() {
+std::string transport::limit_host_mtu(const nic_group&) {
   return "";
 }
 
-nic_report transport::check_nic(instant) {
+std::vector<nic_report> transport::check_nics(instant) {
   return {};
 }
 
-int transport::descriptor() const noexcept {
-  return -1;
+std::vector<int> transport::descriptors() const {
+  return {};
 }
 
 std::string transport::fault() {

@@ -38,8 +38,9 @@ budget budget_of(const config::options& options, std::size_t workers, std::size_
   made.files = share_files(open_files, workers, monitored);
   made.found = found;
   made.is_asked = options.memory_limit != 0;
-  const std::size_t each =
-      options.nic.starts_with("virtio_user:") ? bytes_per_long_frame : bytes_per_frame;
+  const bool has_long_frames = std::ranges::any_of(
+      options.nics, [](const auto& device) { return device.nic.starts_with("virtio_user:"); });
+  const std::size_t each = has_long_frames ? bytes_per_long_frame : bytes_per_frame;
   const std::size_t frame_bytes = made.on_kernel_sockets ? 0 : worker::frames_per_queue * each;
   made.memory = share_memory(made.is_asked ? options.memory_limit : usable_of(found.bytes), workers,
                              frame_bytes);

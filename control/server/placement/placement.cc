@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstring>
 #include <functional>
+#include <numeric>
+#include <utility>
 
 namespace wirebird::agent {
 
@@ -56,8 +58,7 @@ placement as_listed(const machine& all, const std::vector<unsigned>& cores) {
 }
 
 /// The cores for workers in their order, without the one that stays free.
-machine candidates(const machine& all, const std::optional<unsigned>& nic_node,
-                   std::vector<std::string>& why) {
+machine usable_cores(const machine& all, std::vector<std::string>& why) {
   machine cores = first_threads(all);
   if (cores.size() < all.size())
     why.push_back("a core gets one worker, whatever its number of hardware threads");
@@ -69,6 +70,13 @@ machine candidates(const machine& all, const std::optional<unsigned>& nic_node,
   } else {
     why.push_back("only one core: it is shared with the kernel and the main thread");
   }
+  return cores;
+}
+
+/// The same with the cores of the NIC's node in front.
+machine candidates(const machine& all, const std::optional<unsigned>& nic_node,
+                   std::vector<std::string>& why) {
+  machine cores = usable_cores(all, why);
   if (!nic_node) {
     why.push_back("no NIC with a NUMA node: cores in the machine's order");
     return cores;
@@ -121,7 +129,79 @@ placement as_planned(const machine& all, const placement_request& wanted) {
   return made;
 }
 
+/// Hands out `count` cores at most. A NIC of an unknown node is near the nodes without a NIC.
+std::vector<machine> cores_by_nic(machine left, const std::vector<nic_location>& nics,
+                                  std::size_t count, bool uses_other_nodes) {
+  std::vector<machine> taken(nics.size());
+  const auto is_near = [&](const nic_location& nic, const hardware_thread& core) {
+    const auto is_there = [&](const nic_location& any) { return any.node == core.node; };
+    return nic.node ? is_there(nic) : std::ranges::none_of(nics, is_there);
+  };
+  const auto fill_up_to = [&](std::size_t most, bool from_any_node) {
+    for (std::size_t size = 0; size < most; ++size)
+      for (std::size_t i = 0; i < nics.size() && count > 0; ++i) {
+        const auto core = std::ranges::find_if(
+            left, [&](const auto& one) { return from_any_node || is_near(nics[i], one); });
+        if (taken[i].size() != size || core == left.end()) continue;
+        taken[i].push_back(*core);
+        left.erase(core);
+        --count;
+      }
+  };
+  fill_up_to(1, false);
+  fill_up_to(1, true);
+  fill_up_to(worker::workers_max, false);
+  if (uses_other_nodes) fill_up_to(worker::workers_max, true);
+  return taken;
+}
+
+/// Gives the next `count` workers to the NIC.
+void assign_workers(placement& made, const nic_location& nic, std::size_t count) {
+  const unsigned first = std::reduce(made.workers_by_nic.begin(), made.workers_by_nic.end());
+  made.workers_by_nic.push_back(static_cast<unsigned>(count));
+  made.why.push_back(nic.name + (nic.node ? " on node " + to_string(*nic.node) : "") + " has " +
+                     range_of_workers(first, count));
+}
+
 }  // namespace
+
+std::string range_of_workers(std::size_t first, std::size_t count) {
+  if (count == 1) return "worker " + to_string(first);
+  return "workers " + to_string(first) + " to " + to_string(first + count - 1);
+}
+
+placement divide_evenly(placement made, const std::vector<nic_location>& nics) {
+  const std::size_t count = std::max(made.workers.size(), nics.size());
+  made.pinned = false;
+  made.workers.resize(count);
+  for (std::size_t i = 0; i < nics.size(); ++i)
+    assign_workers(made, nics[i], (count + nics.size() - 1 - i) / nics.size());
+  return made;
+}
+
+placement plan(const machine& all, const placement_request& wanted,
+               const std::vector<nic_location>& nics) {
+  if (all.empty()) return plan(all, wanted);
+  placement made = wanted.cores.empty() ? placement{} : as_listed(all, wanted.cores);
+  if (!made.error.empty()) return made;
+  const machine cores =
+      wanted.cores.empty() ? usable_cores(all, made.why) : std::exchange(made.workers, {});
+  const std::size_t least = std::max<std::size_t>(wanted.workers.value_or(0), nics.size());
+  if (least > cores.size() || least > worker::workers_max) {
+    made.why.push_back(count_of(least, "worker") + " on " + count_of(cores.size(), "core") +
+                       ": not pinned, the scheduler decides");
+    made.workers.resize(least);
+    return divide_evenly(std::move(made), nics);
+  }
+  const std::vector<machine> taken = cores_by_nic(
+      cores, nics, wanted.workers ? least : worker::workers_max, wanted.workers.has_value());
+  for (std::size_t i = 0; i < nics.size(); ++i) {
+    made.workers.insert(made.workers.end(), taken[i].begin(), taken[i].end());
+    assign_workers(made, nics[i], taken[i].size());
+  }
+  made.others = left_over(all, made.workers);
+  return made;
+}
 
 placement plan(const machine& all, const placement_request& wanted) {
   if (all.empty()) return failed("cannot read the topology of this machine");

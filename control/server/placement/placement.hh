@@ -25,6 +25,8 @@ struct placement {
   /// CPUs for all other threads and for wirebird-control: those of cores without a worker, or else
   /// those without a worker of their own. Empty: all CPUs.
   std::vector<unsigned> others;
+  /// With several NICs: how many workers each has. Those of one NIC have consecutive numbers.
+  std::vector<unsigned> workers_by_nic;
   std::vector<std::string> why;
   std::string error;  ///< not empty: no other field is valid
 };
@@ -34,6 +36,20 @@ struct placement {
 /// the kernel, the main thread and helpers while there are others. More workers than cores are not
 /// pinned: a pinned one that shares its core would wait while another core idles.
 [[nodiscard]] placement plan(const machine&, const placement_request&);
+
+struct nic_location {
+  std::string name;
+  std::optional<unsigned> node;  ///< absent: unknown
+};
+
+/// The same for several NICs, in place of `nic_node`. The NICs take turns to choose a core of their
+/// node. A core of another node is used only if a NIC has no other, or if the operator asks for
+/// more workers.
+[[nodiscard]] placement plan(const machine&, const placement_request&,
+                             const std::vector<nic_location>&);
+
+/// Divides workers that run on any core evenly between the NICs. Each gets at least one.
+[[nodiscard]] placement divide_evenly(placement, const std::vector<nic_location>&);
 
 /// The plan for workers without cores of their own, which leaves room for other programs and a
 /// second broker. `workers`: the operator's number; absent: one less than there are cores, since
@@ -45,6 +61,9 @@ struct placement {
 /// Keeps the calling thread off the workers' CPUs. wirebird-control and the helpers start later and
 /// inherit that. returns: why not, or an empty text.
 [[nodiscard]] std::string leave_to_workers(const placement&);
+
+/// `worker 2` or `workers 2 to 5`.
+[[nodiscard]] std::string range_of_workers(std::size_t first, std::size_t count);
 
 /// The output of `--topology`: the machine, the plan, and its reasons.
 [[nodiscard]] std::string describe(const machine&, const placement&);

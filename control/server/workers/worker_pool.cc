@@ -103,9 +103,10 @@ bool worker_pool::probe() {
          std::ranges::all_of(workers_, [](const auto& each) { return each->thread.tell({}); });
 }
 
-void worker_pool::announce_addresses() {
-  if (!workers_.front()->thread.tell({.announces = true}))
-    log_.warning("the first worker is too far behind to announce our addresses");
+void worker_pool::announce_addresses(unsigned worker) {
+  if (!workers_[worker]->thread.tell({.announces = true}))
+    log_.warning("worker " + std::to_string(worker) +
+                 " is too far behind to announce our addresses");
 }
 
 bool worker_pool::have_obeyed() const {

@@ -48,8 +48,8 @@ class worker_pool {
   /// Sends an empty order without waiting. returns: false, and sends none, while a worker has not
   /// carried out the previous one.
   [[nodiscard]] bool probe();
-  /// The first worker announces the port's addresses again. It does not wait for that.
-  void announce_addresses();
+  /// The worker announces the addresses of its NIC again. This call does not wait for that.
+  void announce_addresses(unsigned worker);
   /// The sum over all workers.
   [[nodiscard]] broker::lame_duck_progress leave_progress() const;
   /// Turns waiting events into lines of the log and events for wirebird-control.

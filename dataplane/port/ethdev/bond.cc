@@ -27,8 +27,9 @@ constexpr auto read_lacp_member = rte_eth_bond_8023ad_slave_info;
 std::optional<std::uint16_t> make_bond(bond_mode mode, std::span<const ethdev> members) {
   const bool is_lacp = mode == bond_mode::lacp;
   const auto node = static_cast<std::uint8_t>(std::max(rte_eth_dev_socket_id(members[0].id), 0));
-  const int made = rte_eth_bond_create(
-      "net_bonding0", is_lacp ? BONDING_MODE_8023AD : BONDING_MODE_ACTIVE_BACKUP, node);
+  const int made =
+      rte_eth_bond_create(unused_device_name("net_bonding").c_str(),
+                          is_lacp ? BONDING_MODE_8023AD : BONDING_MODE_ACTIVE_BACKUP, node);
   if (made < 0) return std::nullopt;
   const auto bond = static_cast<std::uint16_t>(made);
   const auto add = [bond](const ethdev& each) { return add_bond_member(bond, each.id) == 0; };

@@ -38,6 +38,12 @@ std::optional<ethdev> ethdev::find(const std::string& name) {
   return found;
 }
 
+std::string unused_device_name(const std::string& driver) {
+  unsigned number = 0;
+  while (port_of_device(driver + std::to_string(number))) ++number;
+  return driver + std::to_string(number);
+}
+
 link_state ethdev::link() const {
   if (has_failed) return {.device = name, .has_failed = true};
   rte_eth_link now{};

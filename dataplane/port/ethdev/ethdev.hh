@@ -33,4 +33,7 @@ struct ethdev {
   void add_statistics(std::vector<nic_statistic>& into) const;
 };
 
+/// returns: the name of a virtual driver, followed by the lowest number that no device has.
+[[nodiscard]] std::string unused_device_name(const std::string& driver);
+
 }  // namespace wirebird::port

@@ -77,7 +77,8 @@ result<std::unique_ptr<driver>> nic::attach(const nic_spec& spec, const own_traf
   else if (spec.kind == nic_kind::vdev)
     fault = made->add_virtual(spec.name, spec.arguments, log);
   else
-    fault = made->add_virtual(xdp_device::name, xdp_device::arguments(spec, queues), log);
+    fault = made->add_virtual(unused_device_name("net_af_xdp"), xdp_device::arguments(spec, queues),
+                              log);
   if (!fault.empty()) return error_result(std::move(fault));
   return {std::move(made)};
 }
@@ -124,7 +125,7 @@ result<> nic::add_virtio_user(eal_log& log) {
   if (!opened) return error_result(shown(spec_) + ": " + opened.error);
   relay_ = std::move(opened.value);
   const std::string mac = spec_.mac.empty() ? to_string(macs_for(spec_.name).ours) : spec_.mac;
-  std::string fault = add_virtual("net_virtio_user0",
+  std::string fault = add_virtual(unused_device_name("net_virtio_user"),
                                   "path=" + relay_->driver_path() + ",mac=" + mac +
                                       ",queues=" + std::to_string(pairs) +
                                       ",queue_size=" + std::to_string(virtio_ring_entries(spec_)),
@@ -161,6 +162,8 @@ std::string nic::start(pools frames, const rss_key& key, eal_log& log) {
   if (fault.empty()) fault = configure(queues, key, log);
   if (fault.empty()) fault = set_mtu(log);
   if (!fault.empty()) return fault;
+  const bool is_xdp = spec_.kind == nic_kind::af_xdp;
+  const xdp_descriptors earlier = is_xdp ? own_xdp_descriptors({}) : xdp_descriptors{};
   int error = start_device(frames, log);
   rte_ether_addr address{};
   if (error == 0) error = rte_eth_macaddr_get(device_, &address);
@@ -169,7 +172,7 @@ std::string nic::start(pools frames, const rss_key& key, eal_log& log) {
   if (const result<> enough = check_free_frames(frames); !enough) return enough.error;
   facts_.limits = limits_of(members_, granted_, spec_, frames.front()->mempool());
   for (const auto& pool : frames) pool->flush_cache();
-  fault = spec_.kind == nic_kind::af_xdp ? take_over_xdp() : direct_traffic(queues, key);
+  fault = is_xdp ? take_over_xdp(earlier) : direct_traffic(queues, key);
   if (!fault.empty()) return fault;
   if (const result<> set = set_pause(log); !set) return set.error;
   if (xdp_ == nullptr) wait_for_link();

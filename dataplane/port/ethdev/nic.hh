@@ -66,7 +66,7 @@ class nic final : public driver {
   [[nodiscard]] int set_up_queues(pools);
   [[nodiscard]] int start_device(pools, eal_log&);
   [[nodiscard]] std::string direct_traffic(std::uint16_t queues, const rss_key&);
-  [[nodiscard]] std::string take_over_xdp();
+  [[nodiscard]] std::string take_over_xdp(const xdp_descriptors& earlier);
   [[nodiscard]] std::string copy_arp_from(const std::string& interface);
   result<> check_free_frames(pools) const;
   result<> add_virtio_user(eal_log&);

@@ -64,9 +64,9 @@ std::string nic::direct_traffic(std::uint16_t queues, const rss_key& key) {
   return {};
 }
 
-std::string nic::take_over_xdp() {
-  auto taken =
-      xdp_device::take_over(spec_, ours_, frame_bytes(spec_, facts_.capabilities.mtu), facts_);
+std::string nic::take_over_xdp(const xdp_descriptors& earlier) {
+  auto taken = xdp_device::take_over(spec_, ours_, own_xdp_descriptors(earlier),
+                                     frame_bytes(spec_, facts_.capabilities.mtu), facts_);
   if (!taken) return taken.error;
   xdp_ = std::move(taken.value);
   return copy_arp_from(spec_.name);

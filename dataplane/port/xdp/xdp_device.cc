@@ -35,13 +35,14 @@ std::string xdp_device::arguments(const nic_spec& spec, unsigned queues) {
 
 result<std::unique_ptr<xdp_device>> xdp_device::take_over(const nic_spec& spec,
                                                           const own_traffic& ours,
+                                                          const xdp_descriptors& opened,
                                                           std::uint32_t frame_bytes,
                                                           device_facts& facts) {
-  auto link = xdp_link::take_over(spec.name, ours);
+  auto link = xdp_link::take_over(spec.name, ours, opened.maps.empty() ? -1 : opened.maps.back());
   if (!link) return error_result(std::move(link.error));
   std::unique_ptr<xdp_device> made(new xdp_device);
   made->link_ = std::move(link.value);
-  made->sockets_ = own_xdp_sockets();
+  made->sockets_ = opened.sockets;
   const bool zero_copy = !made->sockets_.empty() && is_zero_copy(made->sockets_.front());
   facts.path = std::string("AF_XDP, ") + (made->link_->is_native() ? "native" : "generic") +
                (zero_copy ? ", zero copy" : ", copied") +

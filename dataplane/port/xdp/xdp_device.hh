@@ -5,6 +5,7 @@
 #include "dataplane/port/nic_spec.hh"
 #include "dataplane/port/own_traffic.hh"
 #include "dataplane/port/xdp/xdp_link.hh"
+#include "dataplane/port/xdp/xdp_sockets.hh"
 
 #include <cstdint>
 #include <memory>
@@ -17,7 +18,6 @@ namespace wirebird::port {
 /// sockets. Main thread; it must end before the driver is stopped.
 class xdp_device {
  public:
-  static constexpr const char* name = "net_af_xdp0";
   /// The driver fills a ring of this many frames for the kernel, whatever it is asked for
   /// (XSK_RING_CONS__DEFAULT_NUM_DESCS of libxdp); we take as many to receive and to send.
   static constexpr std::uint16_t ring_frames = 2048;
@@ -32,6 +32,7 @@ class xdp_device {
   /// Call it once the driver runs, with frames of `frame_bytes`. It completes `facts`.
   [[nodiscard]] static result<std::unique_ptr<xdp_device>> take_over(const nic_spec&,
                                                                      const own_traffic&,
+                                                                     const xdp_descriptors&,
                                                                      std::uint32_t frame_bytes,
                                                                      device_facts& facts);
 

@@ -2,7 +2,6 @@
 
 #include "dataplane/port/device/interface_facts.hh"
 #include "dataplane/port/xdp/bpf.hh"
-#include "dataplane/port/xdp/xdp_sockets.hh"
 #include "protocol/netlink.hh"
 
 #include <cerrno>
@@ -39,13 +38,12 @@ int detach(unsigned interface_index, std::uint32_t flags) {
 }  // namespace
 
 result<std::unique_ptr<xdp_link>> xdp_link::take_over(const std::string& interface,
-                                                      const own_traffic& wanted) {
+                                                      const own_traffic& wanted, int sockets) {
   const auto failure = [&](const std::string& what) {
     return error_result("interface " + interface + ": " + what);
   };
   const auto facts = facts_of_interface(interface);
   if (!facts || facts->xdp_program == 0) return failure("the driver's XDP program is gone");
-  const int sockets = own_sockets_map();
   if (sockets < 0) return failure("cannot find the driver's map of sockets: is /proc mounted?");
   auto program = xdp_program::load(sockets, wanted);
   if (!program) return failure(program.error);

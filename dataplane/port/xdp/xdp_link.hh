@@ -19,9 +19,9 @@ namespace wirebird::port {
 /// kernel's again. On the main thread; ends before the device.
 class xdp_link {
  public:
-  /// requires: DPDK has just put its program on the interface.
+  /// requires: DPDK has just put its program on the interface. `sockets`: its map, or -1.
   [[nodiscard]] static result<std::unique_ptr<xdp_link>> take_over(const std::string& interface,
-                                                                   const own_traffic&);
+                                                                   const own_traffic&, int sockets);
   xdp_link(const xdp_link&) = delete;
   xdp_link& operator=(const xdp_link&) = delete;
 

@@ -29,12 +29,13 @@ bool is_sockets_map(int descriptor) {
 }
 
 /// returns: the descriptors of this process that pass the test, in ascending order.
-std::vector<int> own_descriptors(bool (*is_wanted)(int)) {
+std::vector<int> own_descriptors(bool (*is_wanted)(int), const std::vector<int>& except) {
   std::vector<int> found;
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", ignored)) {
     const int descriptor = std::stoi(entry.path().filename());
-    if (is_wanted(descriptor)) found.push_back(descriptor);
+    if (is_wanted(descriptor) && std::ranges::count(except, descriptor) == 0)
+      found.push_back(descriptor);
   }
   std::ranges::sort(found);
   return found;
@@ -42,13 +43,9 @@ std::vector<int> own_descriptors(bool (*is_wanted)(int)) {
 
 }  // namespace
 
-std::vector<int> own_xdp_sockets() {
-  return own_descriptors(is_xdp_socket);
-}
-
-int own_sockets_map() {
-  const std::vector<int> maps = own_descriptors(is_sockets_map);
-  return maps.empty() ? -1 : maps.back();
+xdp_descriptors own_xdp_descriptors(const xdp_descriptors& earlier) {
+  return {own_descriptors(is_xdp_socket, earlier.sockets),
+          own_descriptors(is_sockets_map, earlier.maps)};
 }
 
 bool is_zero_copy(int xdp_socket) noexcept {

@@ -6,13 +6,15 @@
 
 namespace wirebird::port {
 
-/// The AF_XDP sockets of this process, in the order of their descriptors. DPDK's driver opens one
-/// per queue and does not show it; we want it to sleep on and to ask for losses. For start-up.
-[[nodiscard]] std::vector<int> own_xdp_sockets();
+/// Descriptors that DPDK's driver opens and does not show, in ascending order.
+struct xdp_descriptors {
+  std::vector<int> sockets;  ///< one per queue, to sleep on and to ask for losses
+  /// The BPF maps of those sockets. Opening a map by its id instead would take CAP_SYS_ADMIN.
+  std::vector<int> maps;
+};
 
-/// returns: the driver's descriptor of the BPF map in which it has entered those sockets, or -1.
-/// Opening the map by its id instead would take CAP_SYS_ADMIN.
-[[nodiscard]] int own_sockets_map();
+/// Those of this process, except for the `earlier` ones of other devices. For start-up.
+[[nodiscard]] xdp_descriptors own_xdp_descriptors(const xdp_descriptors& earlier);
 
 /// Whether the device reads and writes our frames itself; otherwise the kernel copies.
 [[nodiscard]] bool is_zero_copy(int xdp_socket) noexcept;

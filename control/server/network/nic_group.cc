@@ -1,0 +1,44 @@
+#include "control/server/network/nic_group.hh"
+
+#include <utility>
+
+namespace wirebird::agent {
+
+namespace {
+
+enum class path_to_peer : std::uint8_t { none, learned_router, gateway, route, direct, own };
+
+path_to_peer path_from(net::link_options link, const ip_address& peer) {
+  const net::address_plan plan(link);
+  if (plan.find(peer) != nullptr) return path_to_peer::own;
+  if (plan.is_neighbour(peer)) return path_to_peer::direct;
+  link.gateway = link.other_gateway = std::nullopt;
+  if (net::address_plan(link).next_hop(peer, {}) != nullptr) return path_to_peer::route;
+  if (plan.next_hop(peer, {}) != nullptr) return path_to_peer::gateway;
+  return !peer.is_v4() && plan.learns_router() ? path_to_peer::learned_router : path_to_peer::none;
+}
+
+}  // namespace
+
+bool nic_group::has(const ip_address& address) const {
+  return address == ip_address{} || net::address_plan(link).find(address) != nullptr;
+}
+
+bool nic_group::shares(const ip_address& address) const noexcept {
+  return link.is_shared && (address == ip_address{} || address == link.address.address);
+}
+
+std::vector<std::size_t> workers_that_reach(std::span<const nic_group> nics, const ip_address& peer,
+                                            worker::listener_kind kind) {
+  std::vector<std::size_t> numbers;
+  std::pair best(path_to_peer::none, false);
+  for (const nic_group& nic : nics) {
+    const std::pair rank(path_from(nic.link, peer), nic.workers.front()->listeners.port(kind) != 0);
+    if (rank < best) continue;
+    if (std::exchange(best, rank) != rank) numbers.clear();
+    for (const worker::worker* const one : nic.workers) numbers.push_back(one->number);
+  }
+  return numbers;
+}
+
+}  // namespace wirebird::agent

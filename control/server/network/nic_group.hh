@@ -1,0 +1,37 @@
+#pragma once
+
+#include "control/server/network/port_news.hh"
+#include "dataplane/net/address_plan.hh"
+#include "dataplane/worker/worker.hh"
+
+#include <cstddef>
+#include <memory>
+#include <span>
+#include <vector>
+
+namespace wirebird::agent {
+
+struct shared_port;
+
+/// One NIC and the workers that serve it. Main thread.
+struct nic_group {
+  std::span<worker::worker* const> workers;  ///< their numbers are consecutive
+  net::link_options link;
+  port_news news;
+  std::shared_ptr<shared_port> port;  ///< only builds with DPDK define the type
+
+  [[nodiscard]] unsigned first_worker() const noexcept { return workers.front()->number; }
+  /// Whether a listener on this address uses the NIC.
+  [[nodiscard]] bool has(const ip_address&) const;
+  /// Whether such a listener also needs a socket, because the kernel shares the address.
+  [[nodiscard]] bool shares(const ip_address&) const noexcept;
+};
+
+/// The numbers of the workers that should dial `peer`: those whose NIC is in its network, else has
+/// a route to it, else has a gateway. Among equal NICs, those that listen for this kind of link
+/// come first, because the peer may tell others the source address. Empty without NICs.
+[[nodiscard]] std::vector<std::size_t> workers_that_reach(std::span<const nic_group>,
+                                                          const ip_address& peer,
+                                                          worker::listener_kind);
+
+}  // namespace wirebird::agent

@@ -1,0 +1,51 @@
+#pragma once
+
+#include "control/server/network/nic_news.hh"
+#include "dataplane/port/port.hh"
+#include "dataplane/steering/steered_queue.hh"
+#include "dataplane/tcp/limits.hh"
+#include "dataplane/worker/worker.hh"
+
+#include <memory>
+#include <span>
+#include <utility>
+#include <vector>
+
+namespace wirebird::agent {
+
+/// A port and what its workers share. The only worker of a server uses the port's queue directly.
+struct shared_port {
+  shared_port(std::unique_ptr<port::port> opened, const steering::toeplitz::key& key,
+              const std::vector<ip_address>& ours, std::span<worker::worker* const> all,
+              std::size_t nic_count)
+      : nic(std::move(opened)),
+        workers(static_cast<unsigned>(all.size())),
+        director(nic->rss().key, ours, nic->rss().table),
+        follows_nic(director.serves(workers, tcp::limits::ephemeral_port_first,
+                                    tcp::limits::ephemeral_ports)),
+        frames(workers, nic->queues(), all.front()->number),
+        news(nic->device_name(), nic_count) {
+    if (!follows_nic) director = steering::flow_director(key, ours, workers);
+    // All workers of a server must have the same counters, even one that has a NIC to itself.
+    for (unsigned index = 0; index < workers && all[index]->mesh != nullptr; ++index)
+      views.push_back(std::make_unique<steering::steered_queue>(
+          index, nic->queue(index), all[index]->memory, frames, *all[index]->mesh, director));
+  }
+
+  [[nodiscard]] packet_queue& queue_of(unsigned index) const {
+    return views.empty() ? nic->queue(index) : *views[index];
+  }
+
+  std::unique_ptr<port::port> nic;
+  unsigned workers;
+  steering::flow_director director;
+  bool follows_nic;  ///< the NIC's key and table decide which worker gets a connection
+  steering::frame_mesh frames;
+  std::vector<std::unique_ptr<steering::steered_queue>> views;
+  nic_news news;
+  std::uint64_t events_seen = 0;
+  instant next_reading = instant::min();
+  instant next_statistics = instant::min();
+};
+
+}  // namespace wirebird::agent
