@@ -86,8 +86,7 @@ def check_partition(name):
     port = free_port()
     listener = f'leafnodes {{ listen: "127.0.0.1:{port}" }}'
     hub = Broker(more=listener, jetstream='domain: hub', name=name)
-    # A leaf connection carries no messages until it has sent its list of interest, so the first
-    # delivery after the partition may have to be repeated.
+    # A delivery while the leaf connection is being established may have to be repeated.
     edge = Broker(more=f'leafnodes {{ remotes: [{{url: "nats://127.0.0.1:{port}"}}] }}',
                   mqtt='js_domain: hub, ack_wait: "2s"', jetstream=None, name=name)
     device = edge.device_soon().subscribe('t', qos=1)

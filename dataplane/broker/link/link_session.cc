@@ -13,6 +13,9 @@ namespace wirebird::broker {
 
 namespace {
 
+/// A table of this size is listed within milliseconds, for which the peer's input can wait.
+constexpr std::size_t prompt_list_subscriptions_max = 16'384;
+
 template <typename Op>
 void append_operation(std::string& lines, const Op& op) {
   const std::size_t begin = lines.size();
@@ -90,6 +93,11 @@ bool link_session::register_link(const link_role& role) {
   if (is_account_edge(of) && role.account != nullptr) links_.fixed().cover(role.account->id);
   if (is_account_edge(of) && role.account == nullptr) links_.fixed().cover_all();
   links_.announcements().add(*this);
+  // The response to an early request would be lost, and a PONG would confirm interest in vain.
+  if (state_.interest.table().size() <= prompt_list_subscriptions_max) {
+    hold(pause_reason::first_list);
+    connection_->pause_reading();
+  }
   return true;
 }
 
@@ -165,6 +173,11 @@ void link_session::end_first_list(instant now) {
   if (std::exchange(output_form_.connection, this) != nullptr) return;
   if (number_) state_.routes.on_ready(*number_);
   on_interest_sent(now);
+  resume_after_first_list(now);
+}
+
+void link_session::resume_after_first_list(instant now) {
+  if (is_paused_for(pause_reason::first_list)) resume(pause_reason::first_list, now);
 }
 
 void link_session::on_progress(instant now) {
@@ -190,6 +203,8 @@ void link_session::upkeep(instant now) {
     if (is_open()) on_output(now);
     if (may_send_interest()) wake_upkeep();
   }
+  // A peer that does not read this server's list may be waiting to send its own.
+  if (is_open() && (is_withdrawn_ || !has_room_for_interest())) resume_after_first_list(now);
   if (has_lost_line_ && is_open()) close_for({}, "Out of Memory", now);
 }
 
@@ -220,6 +235,7 @@ void link_session::withdraw() {
   output_form_.connection = nullptr;
   links_.announcements().remove(*this);
   to_send_.reset();
+  if (is_paused_for(pause_reason::first_list)) wake_upkeep();
   if (number_) state_.routes.set_silent(*number_, true);
 }
 

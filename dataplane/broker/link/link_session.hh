@@ -214,6 +214,7 @@ class link_session : public publisher,
   /// Resumes input that has yielded, sends this server's interest, or forgets that of a closed
   /// link.
   void upkeep(instant now);
+  void resume_after_first_list(instant now);
   /// A successor must not overtake the last fan-out.
   [[nodiscard]] bool is_busy() const noexcept final { return is_paused_for(pause_reason::fanout); }
   void on_barrier_passed(barrier_wait, instant) final {}

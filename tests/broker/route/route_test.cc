@@ -366,5 +366,35 @@ TEST_F(route, interest_of_a_peer_takes_a_part_of_each_iteration) {
   EXPECT_EQ(known, subjects);
 }
 
+TEST_F(route, response_to_the_first_request_of_a_new_peer_is_delivered) {
+  client service = around.connect_quiet();
+  for (int i = 0; i < 200; ++i)
+    service.send("SUB s" + std::to_string(i) + " " + std::to_string(i) + "\r\n");
+  client peer{around, accept_route(around)};
+  peer.send("INFO {\"server_id\":\"PEER\"}\r\nRS+ $G inbox\r\nRMSG $G s0 inbox 0\r\n\r\n");
+  around.tasks.clock = sim::work_clock(overdue);
+  control.register_all();
+  for (int i = 0; service.take().empty(); ++i) {
+    ASSERT_LT(i, 10'000);
+    around.step();
+  }
+  service.send("PUB inbox 2\r\nhi\r\n");
+  EXPECT_TRUE(peer.take().ends_with("RMSG $G inbox 2\r\nhi\r\n"));
+}
+
+TEST_F(route, peer_that_does_not_read_the_first_list_is_still_read) {
+  around.options_.rules.max_pending = 8192;
+  around.broker_->apply(around.options_.rules, around.identity, false, around.now);
+  client reader = around.connect_quiet();
+  for (int i = 0; i < 2000; ++i)
+    reader.send("SUB s" + std::to_string(i) + " " + std::to_string(i) + "\r\n");
+  client peer{around, accept_route(around)};
+  peer.send("INFO {\"server_id\":\"PEER\"}\r\nRMSG $G s0 0\r\n\r\n");
+  peer.on_wire().stalled = true;
+  control.register_all();
+  around.settle();
+  EXPECT_EQ(reader.take(), "MSG s0 0 0\r\n\r\n");
+}
+
 }  // namespace
 }  // namespace wirebird::broker
