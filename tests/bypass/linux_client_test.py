@@ -137,7 +137,7 @@ def counters_after_traffic(program, nic, device, *more):
 
 
 def with_own_device(nic, device, *more):
-    if os.geteuid() != 0:
+    if not server.is_privileged():
         raise server.Skipped('important: it takes root to make network devices')
     return counters_after_traffic(os.environ['WIREBIRD_BINARY'], nic, device, *more)
 
@@ -152,14 +152,14 @@ def test_tap_without_offloads():
 
 
 def test_af_xdp():
-    if os.geteuid() == 0:
+    if server.is_privileged():
         shell('''ip link add name xdp up type veth peer name xdp_end
                  ethtool -K xdp_end tx off''')
     assert 'sent_segmented' in with_own_device('af_xdp:xdp', 'xdp_end', '--workers', '2')
 
 
 def test_virtio_with_tso_from_the_arena():
-    if os.geteuid() != 0:
+    if not server.is_privileged():
         raise server.Skipped('important: it takes root to make network devices')
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory())

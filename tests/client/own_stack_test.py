@@ -9,7 +9,7 @@ import sys
 
 from tests.client.driving import LONG, Library
 from tests.harness import (WIREBIRD, Server, Skipped, certificates, cleanup, expect,
-                           free_port, main, newest)
+                           free_port, is_privileged, main, newest)
 
 HOST, OWN = certificates.TAP_ADDRESS, '10.222.0.9/24'
 MEMIF = f'vdev:net_memif0,socket=/wirebird-test-{os.getpid()},role='
@@ -20,7 +20,7 @@ def command(line):
 
 
 def require_root():
-    if os.geteuid() != 0:
+    if not is_privileged():
         raise Skipped('important: network devices need root')
 
 

@@ -73,7 +73,7 @@ def ip(command):
 
 
 def make_bridge():
-    if not engines.is_root() or 'WIREBIRD_HAVE_PORT' not in os.environ:
+    if not server.is_privileged() or 'WIREBIRD_HAVE_PORT' not in os.environ:
         raise server.Skipped('a TAP device needs root and a build with DPDK')
     ip('link add wbengines address 02:00:00:00:00:01 up type bridge')
     nodes.cleanup.callback(ip, 'link delete wbengines')

@@ -10,7 +10,8 @@ import sys
 
 from tests.engine import engines
 from tests.engine.engines import NEWEST, Node, add_stream, store_message, store_when_heard
-from tests.harness import PATIENCE, Server, Skipped, cleanup, expect, folder, wait_for
+from tests.harness import (PATIENCE, Server, Skipped, cleanup, expect, folder, is_privileged,
+                           wait_for)
 from tests.harness.processes import status_of
 
 
@@ -18,7 +19,7 @@ class Disk:
     """A FUSE file system without caches, at `path`."""
 
     def __init__(self):
-        if not engines.is_root() or not shutil.which('bindfs') or not os.path.exists('/dev/fuse'):
+        if not is_privileged() or not shutil.which('bindfs') or not os.path.exists('/dev/fuse'):
             raise Skipped('important: a file system that hangs needs root, bindfs and /dev/fuse')
         self.path = folder()
         self.daemon = cleanup.enter_context(subprocess.Popen(
@@ -73,7 +74,7 @@ def test_hung_files_of_other_servers_neither_block_the_start_nor_hide_a_conflict
 
 if __name__ == '__main__':
     # Servers of other tests must not see these processes and mounts.
-    if engines.is_root() and os.getpid() != 1:
+    if is_privileged() and os.getpid() != 1:
         os.execvp('unshare', ['unshare', '--pid', '--mount-proc', '--kill-child', sys.executable,
                               *sys.orig_argv[1:]])
     engines.main(globals())

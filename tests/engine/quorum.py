@@ -5,8 +5,8 @@ import os
 import re
 import time
 
-from tests.engine import engines
-from tests.harness import PATIENCE, WIREBIRD, Server, folder, free_port, newest, repeat, wait_for
+from tests.harness import (PATIENCE, WIREBIRD, Server, folder, free_port, is_privileged, newest,
+                           repeat, wait_for)
 from tests.harness.nodes import SYSTEM
 
 ACCOUNTS = f'''system_account: SYS, authorization {{ timeout: 60 }}
@@ -20,7 +20,7 @@ ELECTIONS_SECONDS = 20  # one begins every 4 to 9 s
 def with_hosts(binary, hosts):
     """Returns a program of the same name, for which the file `hosts` is /etc/hosts."""
     path = folder() / os.path.basename(binary)
-    path.write_text(f'#!/bin/sh\nexec unshare {"-m" if engines.is_root() else "-rm"} sh -c '
+    path.write_text(f'#!/bin/sh\nexec unshare {"-m" if is_privileged() else "-rm"} sh -c '
                     '\'mount --bind "$0" /etc/hosts && exec "$@"\' '
                     f'"{hosts}" "{os.path.abspath(binary)}" "$@"\n')
     path.chmod(0o755)

@@ -4,7 +4,7 @@ import os
 import subprocess
 import time
 
-from tests.harness import PATIENCE, Skipped, certificates, expect, main, on_both
+from tests.harness import PATIENCE, Skipped, certificates, expect, is_privileged, main, on_both
 from tests.harness.programs import ROOT
 from tests.mqtt import mosquitto
 from tests.mqtt.brokers import Broker, accounts, exchange, wait_until_offline
@@ -65,7 +65,7 @@ def test_on_kernel_sockets(binary):
 
 
 def test_on_the_own_stack():
-    if os.geteuid() != 0 or 'WIREBIRD_HAVE_PORT' not in os.environ:
+    if not is_privileged() or 'WIREBIRD_HAVE_PORT' not in os.environ:
         raise Skipped('a TAP device needs root and a build with DPDK')
     host = certificates.TAP_ADDRESS
     for blocks in listeners():

@@ -288,7 +288,7 @@ def test_a_write_replaces_the_file_whole_or_not_at_all():
 def test_resolver_works_while_control_is_stopped():
     with Operator() as op:
         account = op.account()
-        node = op.start_with(lab.ours(), 'full', tap=os.geteuid() == 0)
+        node = op.start_with(lab.ours(), 'full', tap=server.is_privileged())
         admin = op.administrator(node)
         control = node.children()[0]
         os.kill(control, signal.SIGSTOP)

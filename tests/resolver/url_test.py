@@ -112,7 +112,7 @@ def test_start_needs_the_account_server(binary):
 
 
 def test_account_server_may_be_out_of_reach_until_the_nic_is_up():
-    if os.geteuid() != 0 or not os.path.exists('/dev/net/tun'):
+    if not server.is_privileged() or not os.path.exists('/dev/net/tun'):
         raise server.Skipped('important: a TAP device needs root')
     with Operator() as op:
         account = op.account()
