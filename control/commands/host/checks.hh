@@ -41,9 +41,14 @@ struct machine {
 [[nodiscard]] std::string kernel_parameters_command(const std::string& topic,
                                                     const std::string& parameters);
 
-/// Huge pages, isolated cores, IRQ affinity, the governor and the clock source.
+[[nodiscard]] finding check_c_states(const machine&);
+[[nodiscard]] finding check_numa_balancing(const machine&);
+[[nodiscard]] finding check_swap(const machine&);
+[[nodiscard]] finding check_pcie_link(const machine&, const pci_nic&);
+
+/// All checks that are not about one NIC.
 [[nodiscard]] std::vector<finding> check_cpus_and_memory(const machine&);
-/// IOMMU, driver, NUMA locality and queues of each NIC.
+/// IOMMU, driver, NUMA locality, queues and PCIe link of each NIC.
 [[nodiscard]] std::vector<finding> check_nics(const machine&);
 
 /// Whether DPDK would give the NIC physical addresses, which only huge pages have.

@@ -164,8 +164,10 @@ std::string kernel_parameters_command(const std::string& topic, const std::strin
 }
 
 std::vector<finding> check_cpus_and_memory(const machine& host) {
-  return {check_huge_pages(host), check_isolation(host.cpus), check_irqs(host),
-          check_governor(host), check_clock(host)};
+  return {check_huge_pages(host),     check_isolation(host.cpus),
+          check_irqs(host),           check_governor(host),
+          check_clock(host),          check_c_states(host),
+          check_numa_balancing(host), check_swap(host)};
 }
 
 }  // namespace wirebird::commands::host

@@ -121,7 +121,8 @@ std::vector<finding> check_nics(const machine& host) {
              "wirebird --nic af_xdp:INTERFACE  # or omit --nic"}};
   std::vector<finding> all;
   for (const pci_nic& nic : host.nics)
-    for (const auto check : {check_iommu, check_driver, check_numa, check_queues}) {
+    for (const auto check :
+         {check_iommu, check_driver, check_numa, check_queues, check_pcie_link}) {
       all.push_back(check(host, nic));
       all.back().nic = nic.address;
     }

@@ -17,6 +17,7 @@ from tests import harness as server
 from tests.control.commands.recorded_hosts import DEVICES, Tree, two_socket_server
 
 INTEL, NVIDIA = '0000:81:00.0', '0000:82:00.0'
+STALLS = 'c_states', 'numa_balancing', 'swap', 'pcie_link'
 PAGES = 'sys/devices/system/node/node1/hugepages/hugepages-2048kB'
 
 
@@ -61,7 +62,7 @@ def test_check_reports_every_topic_with_its_fix():
         assert {name: one['status'] for name, one in found.items()} == {
             'huge_pages': 'warn', 'isolated_cores': 'warn', 'irq_affinity': 'warn',
             'governor': 'warn', 'clock_source': 'warn', 'iommu': 'pass', 'driver': 'fail',
-            'numa': 'pass', 'queues': 'pass'}
+            'numa': 'pass', 'queues': 'pass'} | dict.fromkeys(STALLS, 'pass')
         assert found['huge_pages']['detail'] == 'node 1 has 0 MiB free and needs 288 MiB'
         assert found['irq_affinity']['detail'] == '2 IRQs may interrupt CPUs 4-7,12-15'
         assert 'isolcpus=managed_irq,domain,4-7,12-15 ' in found['isolated_cores']['fix']
@@ -74,6 +75,30 @@ def test_check_reports_every_topic_with_its_fix():
         assert '--cores 6-7' in findings(tree, INTEL, code=1)['isolated_cores']['detail']
 
 
+def test_check_names_what_stalls_a_worker_or_a_nic():
+    with machine() as tree:
+        cpu = 'sys/devices/system/cpu/cpu{}/'.format
+        for number in 0, 4, 5, 6, 7:
+            tree.write(cpu(number) + 'cpuidle/state1/latency', 2)
+            tree.write(cpu(number) + 'cpuidle/state2/latency', 170)
+        tree.write(cpu(6) + 'cpuidle/state2/disable', 1)
+        tree.write(cpu(7) + 'power/pm_qos_resume_latency_us', 10)
+        tree.write('proc/sys/kernel/numa_balancing', 1)
+        tree.write('proc/swaps', 'Filename Type Size Used Priority')
+        for which, lanes in ('current', 4), ('max', 16):
+            tree.write(f'{DEVICES}/{INTEL}/{which}_link_width', lanes)
+            tree.write(f'{DEVICES}/{INTEL}/{which}_link_speed', '16.0 GT/s PCIe')
+        assert statuses(tree, INTEL, code=1)['swap'] == 'pass'
+        tree.write('proc/swaps', 'Filename Type Size Used Priority\n/swap file 1024 0 -2')
+        found = findings(tree, INTEL, code=1)
+        assert [found[name]['status'] for name in STALLS] == ['warn'] * 4, found
+        assert found['c_states']['detail'] == 'CPUs 4-5 take up to 170 us to wake'
+        assert found['pcie_link']['detail'] == (
+            'x4 at 16.0 GT/s, but the NIC supports x16 at 16.0 GT/s')
+        tree.write(f'{DEVICES}/{INTEL}/current_link_speed', 'Unknown')
+        assert statuses(tree, INTEL, code=1)['pcie_link'] == 'pass'
+
+
 def test_check_reads_the_tree_of_an_emulated_machine():
     with machine(lambda tree: tree.load(pathlib.Path(__file__).with_name('qemu_q35.tree'))) as tree:
         found = findings(tree, 'eth0', code=1)
@@ -83,7 +108,7 @@ def test_check_reads_the_tree_of_an_emulated_machine():
         assert statuses(tree, '0000:41:00.0') == {
             'huge_pages': 'pass', 'isolated_cores': 'warn', 'irq_affinity': 'warn',
             'governor': 'pass', 'clock_source': 'pass', 'iommu': 'pass', 'driver': 'pass',
-            'numa': 'pass', 'queues': 'pass'}
+            'numa': 'pass', 'queues': 'pass'} | dict.fromkeys(STALLS, 'pass')
 
 
 def test_setup_does_what_the_dry_run_prints_and_undo_restores_it():
@@ -284,7 +309,7 @@ def test_undo_restores_nexthop_objects_and_the_settings_of_ethtool_tc_and_sysctl
             sysctl -qw net.ipv6.conf.ens1.addr_gen_mode=1 net.ipv4.conf.ens1.rp_filter=2 \\
                 net.ipv4.neigh.ens1.base_reachable_time_ms=12340 net.ipv6.conf.ens1.accept_ra=0
             ip link set ens1 up txqueuelen 77 allmulticast on alias uplink; ip link set eno1 up
-            sysctl -qw net.ipv6.conf.ens1.mtu=1300; echo 3 >$rps
+            sysctl -qw net.ipv6.conf.ens1.hop_limit=13; echo 3 >$rps
             ip address add 10.0.1.2/24 dev ens1; ip address add fd00:1::2/64 dev ens1 nodad
             ip address add 10.0.2.2/24 dev eno1
             ethtool -K ens1 tso off rx off gro on >&2; ethtool -L ens1 rx 2 tx 3
@@ -313,7 +338,7 @@ END
             state''')
         before, lost, after, repeated, _ = output.split('@\n')
         for setting in ('alias uplink', 'group 1,3/2', 'resilient', '2001:db8::/32 nhid 4',
-                        'tcp-segmentation-offload: off', 'RX:\t\t2', 'rp_filter:2', 'mtu:1300',
+                        'tcp-segmentation-offload: off', 'RX:\t\t2', 'rp_filter:2', 'hop_limit:13',
                         'qdisc tbf', 'rate 40Gbit', 'link 5:', 'Mirror to device eno1', 'bytecode'):
             assert setting in before and setting not in lost, setting
         for restored in (after, repeated):
