@@ -31,7 +31,8 @@ struct header_template {
   std::uint64_t version = 0;             ///< of the sink's routes and neighbours
   std::array<std::uint8_t, 54> bytes{};  ///< Ethernet, then IPv4 or IPv6
   bool is_v4 = false;
-  std::uint8_t dscp = 0;         ///< the only field that the sender sets, before the first datagram
+  std::uint8_t dscp = 0;         ///< set by the sender, before the first datagram
+  bool is_transient = false;     ///< likewise: it serves one datagram, such as a SYN-ACK or a reset
   std::size_t queued_until = 0;  ///< the position behind the flow's last frame in the sink's queue
 };
 

@@ -32,17 +32,21 @@ inline constexpr std::size_t reassemblies_max = 64;
 /// After this time TCP has sent the segment again.
 inline constexpr duration reassembly_time_max = std::chrono::seconds(3);
 
-/// Neighbours known or being asked for: a /22 network with every host connected. About 100 KiB.
-inline constexpr std::size_t neighbours_max = 1024;
-/// Entries that one eviction looks at, so that a flood pays a constant price per packet.
-inline constexpr std::size_t eviction_sample = 16;
-static_assert(eviction_sample <= neighbours_max);
+/// Neighbours that are protected from eviction: a /18 network with every host connected.
+inline constexpr std::size_t protected_neighbours_max = 16 * 1024;
+/// All neighbours, about 2 MiB. The additional entries match a full SYN queue.
+inline constexpr std::size_t neighbours_max = protected_neighbours_max + 4096;
+/// A neighbour keeps its protection for this long after a connection's last packet. An idle
+/// connection sends a keepalive probe every 15 s.
+inline constexpr duration neighbour_protected_for = std::chrono::seconds(60);
 
 /// Packets that wait for one neighbour's address: a first flight (RFC 1122 2.3.2.2 asks for at
 /// least the latest one; IW10 and a handshake fit).
 inline constexpr std::size_t waiting_frames_per_neighbour_max = 16;
-/// Packets that wait for any: 16 full queues, at most 512 KiB of frames whatever is unreachable.
-inline constexpr std::size_t waiting_frames_max = 256;
+/// Packets that wait for any: an eighth of a worker's frames, whatever is unreachable.
+inline constexpr std::size_t waiting_frames_max = 1024;
+/// Above this number, only the packets of connections may wait.
+inline constexpr std::size_t waiting_transient_frames_max = 768;
 static_assert(waiting_frames_per_neighbour_max <= waiting_frames_max);
 
 /// How long an answer is believed. RFC 1122 2.3.2.1 suggests a minute.
@@ -61,8 +65,11 @@ struct rate {
   std::uint32_t per_second;
   std::uint32_t burst;
 };
-/// New neighbours asked for: forged sources of a SYN flood must not become a broadcast storm.
-inline constexpr rate arp_resolutions{500, neighbours_max};
+/// Resolutions without an answer: forged sources of a SYN flood must not become a broadcast storm.
+inline constexpr rate arp_resolutions{500, 1024};
+/// Old neighbours asked to confirm their address: a message to all hosts must not double its
+/// packets, nor overflow the receive ring with the answers.
+inline constexpr rate neighbour_probes{1000, 128};
 /// Echo requests answered: any monitoring, no flood.
 inline constexpr rate icmp_echoes{1000, 200};
 /// ICMP errors sent (RFC 1812 4.3.2.8).

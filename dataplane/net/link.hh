@@ -26,7 +26,7 @@ namespace wirebird::net {
 /// Frames come in one by one and are at once either a TCP datagram for us, or answered, learnt
 /// from, or dropped with a counted reason. Datagrams go out with IP and Ethernet put in front, into
 /// a bounded queue that flush() gives to the port. Only fragments are copied. Constant time per
-/// frame; no heap memory after construction (about 300 KiB). All calls on the owning worker's
+/// frame; only the neighbour table allocates after construction. All calls on the owning worker's
 /// thread. What it is built from must outlive it.
 class link final : public datagram_sink {
  public:

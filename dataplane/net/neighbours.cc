@@ -1,7 +1,6 @@
 #include "dataplane/net/neighbours.hh"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 namespace wirebird::net {
@@ -21,14 +20,8 @@ neighbours::neighbours(neighbour_output& output, timer_wheel& timers, random& ra
       timers_(timers),
       counts_(counts),
       factors_(factors_from(random.next())),
-      entries_(std::make_unique<neighbour[]>(neighbours_max)),
+      slots_(slots, none),
       waiting_(waiting_frames_max) {
-  slots_.fill(none);
-  free_.reserve(neighbours_max);
-  for (std::size_t i = neighbours_max; i > 0; --i) {
-    entries_[i - 1].table = this;
-    free_.push_back(static_cast<index>(i - 1));
-  }
   for (std::size_t i = 0; i + 1 < waiting_.size(); ++i)
     waiting_[i].next = static_cast<index>(i + 1);
 }
@@ -39,6 +32,8 @@ std::size_t neighbours::slot_of(const ip_address& address) const noexcept {
   std::uint64_t sum = 0;
   for (std::size_t i = 0; i < factors_.size(); ++i)
     sum += factors_[i] * load_be32(address.octets.data() + 4 * i);
+  // Without this step, some seeds would place the consecutive addresses of a network in long runs.
+  sum = (sum ^ sum >> 32) * 0x9e3779b97f4a7c15U;
   return static_cast<std::size_t>(sum >> (64 - slot_bits));
 }
 
@@ -49,12 +44,22 @@ neighbours::neighbour* neighbours::lookup(const ip_address& address) noexcept {
 }
 
 neighbours::neighbour& neighbours::insert(const ip_address& address) noexcept {
-  const index place = free_.back();
-  free_.pop_back();
+  if (size_ == neighbours_max) {
+    counts_.neighbours_evicted.add();
+    drop_waiting(evictable_.front(), counts_.output_unresolved);
+    remove(evictable_.front());
+  } else if (free_.empty()) {
+    neighbour& added = entries_.emplace_back();
+    added.table = this;
+    added.place = static_cast<index>(size_);
+    free_.push_back(added);
+  }
+  neighbour& entry = free_.front();
+  move_to_back(evictable_, entry);
+  ++size_;
   std::size_t at = slot_of(address);
   while (slots_[at] != none) at = (at + 1) & (slots - 1);
-  slots_[at] = place;
-  neighbour& entry = entries_[place];
+  slots_[at] = entry.place;
   entry.address = address;
   entry.requests = 0;
   entry.used = instant::min();
@@ -62,9 +67,8 @@ neighbours::neighbour& neighbours::insert(const ip_address& address) noexcept {
 }
 
 void neighbours::unindex(const neighbour& entry) noexcept {
-  const auto place = static_cast<index>(&entry - entries_.get());
   std::size_t hole = slot_of(entry.address);
-  while (slots_[hole] != place) hole = (hole + 1) & (slots - 1);
+  while (slots_[hole] != entry.place) hole = (hole + 1) & (slots - 1);
   // Close the gap: an entry further on moves into the hole unless its own run begins behind it.
   for (std::size_t at = (hole + 1) & (slots - 1); slots_[at] != none; at = (at + 1) & (slots - 1)) {
     const std::size_t home = slot_of(entries_[slots_[at]].address);
@@ -76,48 +80,54 @@ void neighbours::unindex(const neighbour& entry) noexcept {
 }
 
 void neighbours::remove(neighbour& entry) noexcept {
-  if (entry.state == state::reachable || entry.state == state::probing) ++version_;
+  if (entry.used != instant::min()) ++version_;
   unindex(entry);
   entry.disarm();
   entry.state = state::unused;
-  free_.push_back(static_cast<index>(&entry - entries_.get()));
+  if (std::exchange(entry.is_protected, false)) --protected_count_;
+  move_to_back(free_, entry);
+  --size_;
 }
 
-neighbours::neighbour& neighbours::least_useful() noexcept {
-  // `used` only tells neighbours with an address apart; without one, the least advanced state goes.
-  const auto usefulness = [](const neighbour& entry) {
-    const bool has_address = entry.state == state::reachable || entry.state == state::probing;
-    return std::tuple(has_address ? state::reachable : entry.state, entry.used);
-  };
-  neighbour* victim = &entries_[hand_];
-  // Spread over the table: neighbours that came together lie together.
-  constexpr std::size_t stride = neighbours_max / eviction_sample;
-  for (std::size_t i = 1; i < eviction_sample; ++i) {
-    neighbour& other = entries_[(hand_ + i * stride) % neighbours_max];
-    if (usefulness(other) < usefulness(*victim)) victim = &other;
+void neighbours::move_to_back(list& to, neighbour& entry) noexcept {
+  entry.list_hook<list_tag>::unlink();
+  to.push_back(entry);
+}
+
+void neighbours::protect(neighbour& entry, instant now) noexcept {
+  entry.used = now;
+  if (!entry.is_protected && protected_count_ == protected_neighbours_max) {
+    neighbour& oldest = protected_.front();
+    if (now - oldest.used < neighbour_protected_for) return move_to_back(evictable_, entry);
+    oldest.is_protected = false;
+    --protected_count_;
+    move_to_back(evictable_, oldest);
   }
-  hand_ = (hand_ + 1) % neighbours_max;
-  return *victim;
+  if (!std::exchange(entry.is_protected, true)) ++protected_count_;
+  move_to_back(protected_, entry);
 }
 
 // --- resolution ---
 
-const mac_address* neighbours::find(const ip_address& address, instant now) noexcept {
+const mac_address* neighbours::find(const ip_address& address, instant now,
+                                    neighbour_use use) noexcept {
   neighbour* entry = lookup(address);
   if (entry == nullptr) return nullptr;
   if (entry->state != state::reachable && entry->state != state::probing) return nullptr;
-  entry->used = now;
-  if (entry->state == state::reachable && now - entry->since >= neighbour_fresh_for) {
+  if (use == neighbour_use::connection) protect(*entry, now);
+  found_valid_until_ = now + header_template_lifetime;
+  if (const instant old_at = entry->since + neighbour_fresh_for; now < old_at) {
+    found_valid_until_ = std::min(found_valid_until_, old_at);
+  } else if (entry->state == state::reachable && output_.has_room_for_probe() &&
+             probes_.allow(now)) {
     entry->state = state::probing;
     ask(*entry, entry->mac, now);
   }
-  found_valid_until_ = now + header_template_lifetime;
-  if (entry->state == state::reachable)
-    found_valid_until_ = std::min(found_valid_until_, entry->since + neighbour_fresh_for);
   return &entry->mac;
 }
 
-void neighbours::resolve(const ip_address& address, frame&& packet, instant now) noexcept {
+void neighbours::resolve(const ip_address& address, frame&& packet, instant now,
+                         neighbour_use use) noexcept {
   neighbour* entry = lookup(address);
   const bool held_down = entry != nullptr && entry->state == state::unreachable &&
                          now - entry->since < unreachable_for;
@@ -126,26 +136,18 @@ void neighbours::resolve(const ip_address& address, frame&& packet, instant now)
     return;
   }
   if (entry == nullptr || entry->state == state::unreachable) {
-    if (!resolutions_.allow(now)) {
+    if (!resolutions_for(use).allow(now)) {
       counts_.resolutions_rate_limited.add();
       return;
     }
-    if (entry == nullptr) {
-      if (free_.empty()) evict(least_useful());
-      entry = &insert(address);
-    }
+    if (entry == nullptr) entry = &insert(address);
+    entry->resolved_for = use;
     entry->state = state::resolving;
     entry->requests = 0;
     ask(*entry, broadcast_mac, now);
   }
-  entry->used = now;
-  enqueue(*entry, std::move(packet));
-}
-
-void neighbours::evict(neighbour& victim) noexcept {
-  counts_.neighbours_evicted.add();
-  drop_waiting(victim, counts_.output_unresolved);
-  remove(victim);
+  if (use == neighbour_use::connection) protect(*entry, now);
+  enqueue(*entry, std::move(packet), use);
 }
 
 void neighbours::ask(neighbour& entry, const mac_address& at, instant now) noexcept {
@@ -174,6 +176,7 @@ bool neighbours::update(const ip_address& address, const mac_address& mac, insta
   if (entry == nullptr) return false;
   const bool had_address = entry->state == state::reachable || entry->state == state::probing;
   if (!had_address) {
+    resolutions_for(entry->resolved_for).refund();
     counts_.neighbours_learnt.add();
   } else if (entry->mac != mac) {
     counts_.neighbours_moved.add();
@@ -184,16 +187,9 @@ bool neighbours::update(const ip_address& address, const mac_address& mac, insta
 }
 
 void neighbours::learn(const ip_address& address, const mac_address& mac, instant now) noexcept {
-  if (free_.empty()) {
-    neighbour& victim = least_useful();
-    const bool has_address = victim.state == state::reachable || victim.state == state::probing;
-    const bool in_use =
-        has_address && victim.used != instant::min() && now - victim.used < neighbour_fresh_for;
-    if (in_use) {
-      counts_.neighbours_refused.add();
-      return;
-    }
-    evict(victim);
+  if (size_ == neighbours_max && evictable_.front().waiting > 0) {
+    move_to_back(evictable_, evictable_.front());
+    return counts_.neighbours_refused.add();
   }
   counts_.neighbours_learnt.add();
   confirm(insert(address), mac, now);
@@ -210,12 +206,13 @@ void neighbours::confirm(neighbour& entry, const mac_address& mac, instant now) 
 
 // --- packets that wait ---
 
-void neighbours::enqueue(neighbour& entry, frame&& packet) noexcept {
+void neighbours::enqueue(neighbour& entry, frame&& packet, neighbour_use use) noexcept {
   if (entry.waiting == waiting_frames_per_neighbour_max) {
     counts_.output_unresolved.add();
     const frame oldest = dequeue(entry);
   }
-  if (free_waiting_ == none) {
+  if (waiting_count_ >=
+      (use == neighbour_use::connection ? waiting_frames_max : waiting_transient_frames_max)) {
     counts_.output_unresolved.add();
     return;
   }
@@ -228,6 +225,7 @@ void neighbours::enqueue(neighbour& entry, frame&& packet) noexcept {
     waiting_[entry.last_waiting].next = place;
   entry.last_waiting = place;
   ++entry.waiting;
+  ++waiting_count_;
 }
 
 frame neighbours::dequeue(neighbour& entry) noexcept {
@@ -236,6 +234,7 @@ frame neighbours::dequeue(neighbour& entry) noexcept {
   entry.first_waiting = std::exchange(first.next, free_waiting_);
   free_waiting_ = place;
   --entry.waiting;
+  --waiting_count_;
   return std::move(first.packet);
 }
 

@@ -26,6 +26,8 @@ class rate_limit {
     credit_ -= cost_;
     return true;
   }
+  /// Returns the token of an earlier event to the bucket.
+  void refund() noexcept { credit_ = std::min(credit_max_, credit_ + cost_); }
 
  private:
   duration cost_;

@@ -18,6 +18,10 @@ std::uint32_t ip_header_bytes_of(const datagram& packet) noexcept {
   return packet.destination.is_v4() ? ipv4_header_bytes : ipv6_header_bytes;
 }
 
+neighbour_use use_of(const header_template& headers) noexcept {
+  return headers.is_transient ? neighbour_use::transient : neighbour_use::connection;
+}
+
 /// Writes the IP header of `packet` for a payload of `size` bytes.
 void emit_ip(const datagram& packet, std::uint16_t size, std::uint16_t identification,
              std::uint8_t dscp, ipv4_checksum checksum, mutable_bytes into) noexcept {
@@ -71,7 +75,8 @@ transmitter::transmitter(const address_plan& plan, std::uint32_t mtu, packet_que
       identification_(static_cast<std::uint16_t>(random.next())),
       neighbours_(*this, timers, random, counts) {}
 
-void transmitter::send(datagram&& given, instant now, std::uint8_t dscp) noexcept {
+void transmitter::send(datagram&& given, instant now, std::uint8_t dscp,
+                       neighbour_use use) noexcept {
   datagram packet = std::move(given);
   if (packet.payload.size() + ip_header_bytes_of(packet) > mtu_)
     return counts_.output_too_big.add();
@@ -81,15 +86,16 @@ void transmitter::send(datagram&& given, instant now, std::uint8_t dscp) noexcep
     return counts_.output_no_route.add();
   }
   prepend_ip(packet, identification_++, dscp);
-  if (const mac_address* to = neighbours_.find(*hop, now))
+  if (const mac_address* to = neighbours_.find(*hop, now, use))
     transmit(std::move(packet.payload), *to);
   else
-    neighbours_.resolve(*hop, std::move(packet.payload), now);
+    neighbours_.resolve(*hop, std::move(packet.payload), now, use);
 }
 
 bool transmitter::rebuild(header_template& headers, const datagram& packet, instant now) noexcept {
   const ip_address* const hop = plan_.next_hop(packet.destination, now);
-  const mac_address* const to = hop != nullptr ? neighbours_.find(*hop, now) : nullptr;
+  const mac_address* const to =
+      hop != nullptr ? neighbours_.find(*hop, now, use_of(headers)) : nullptr;
   if (to == nullptr) return false;
   headers.valid_until = std::min(neighbours_.found_valid_until(), plan_.routes_valid_until(now));
   headers.version = version();
@@ -104,7 +110,7 @@ bool transmitter::rebuild(header_template& headers, const datagram& packet, inst
 void transmitter::send_with(header_template& headers, datagram&& packet, instant now) noexcept {
   const bool is_valid = now < headers.valid_until && headers.version == version();
   if (!is_valid && !rebuild(headers, packet, now))
-    return send(std::move(packet), now, headers.dscp);
+    return send(std::move(packet), now, headers.dscp, use_of(headers));
   frame payload = std::move(packet.payload);
   const std::uint32_t size = payload.size();
   const std::uint32_t total = size + (headers.is_v4 ? ipv4_header_bytes : ipv6_header_bytes);

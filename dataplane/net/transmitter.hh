@@ -31,7 +31,8 @@ class transmitter final : private neighbour_output {
               counters&);
 
   /// As link::output().
-  void send(datagram&&, instant now, std::uint8_t dscp = 0) noexcept;
+  void send(datagram&&, instant now, std::uint8_t dscp = 0,
+            neighbour_use = neighbour_use::transient) noexcept;
   /// As link::output_with().
   void send_with(header_template&, datagram&&, instant now) noexcept;
   /// Sends a message of ICMP or ICMPv6, as the family is, and computes its checksum.
@@ -61,6 +62,7 @@ class transmitter final : private neighbour_output {
  private:
   void request(const ip_address& wanted, const mac_address& ask) noexcept override;
   void transmit(frame&&, const mac_address& to) noexcept override;
+  [[nodiscard]] bool has_room_for_probe() const noexcept override { return transmit_.room() > 1; }
   void enqueue(frame&&, const ethernet_header&) noexcept;
   /// requires: the frame has all its headers.
   void enqueue(frame&&, header_template* flow = nullptr) noexcept;

@@ -55,6 +55,7 @@ bool emitter::send(const four_tuple& tuple, flow_cache& cache, segment& what, co
 
 bool emitter::send(const four_tuple& tuple, segment what, instant now) {
   flow_cache once;
+  once.headers.is_transient = true;
   return send(tuple, once, what, now);
 }
 

@@ -70,8 +70,8 @@ bool connection::emit_acks(instant now) {
     if (!emit_ack(now)) return false;
   if (keepalive_owed_) {
     // A number that the peer has acknowledged makes it say where it is (RFC 1122 4.2.3.6).
-    const sequence known = sending_.numbers().nxt - 1;
-    if (!env_.out.send(tuple, header(known, flag::ack, now), now)) return false;
+    segment probe = header(sending_.numbers().nxt - 1, flag::ack, now);
+    if (!env_.out.send(tuple, cache_, probe, now)) return false;
     env_.counts.keepalives.add();
     keepalive_owed_ = false;
   }

@@ -141,7 +141,7 @@ TEST_F(link_ipv6, segment_without_a_route_asks_for_a_router_once_a_second) {
 }
 
 TEST_F(link_ipv6, forged_sources_of_our_prefix_keep_no_neighbour_out) {
-  for (std::size_t i = 0; i < 2 * net::neighbours_max; ++i)
+  for (std::size_t i = 0; i < 2 * net::arp_resolutions.burst; ++i)
     segment_to("fd00::1:" + std::to_string(i));
   feed(in(icmpv6(peer, our_group, solicit(us, peer_mac))));
   feed(in(icmpv6(peer, us, advertise(0x40, peer, gateway_mac))));  // does not override

@@ -32,28 +32,29 @@ class neighbours_test : public ::testing::Test, private neighbour_output {
     transmitted_.push_back(to);
     EXPECT_EQ(load_be32(sent.bytes().data()), answering_) << "another neighbour's packet";
   }
+  bool has_room_for_probe() const noexcept override { return has_room_; }
 
   static ip_address at(ipv4_address host) { return ip_address::from_v4(host); }
   void advance(duration by) {
     now_ += by;
     timers_.advance(now_);
   }
-  void resolve(ipv4_address host) {
+  void resolve(ipv4_address host, neighbour_use use = neighbour_use::transient) {
     frame packet = pool_.take();
     store_be32(packet.append(4).data(), host);
-    table_.resolve(at(host), std::move(packet), now_);
+    table_.resolve(at(host), std::move(packet), now_, use);
   }
   /// returns: whether the host was known.
   bool answers(ipv4_address host, const mac_address& mac) {
     answering_ = host;
     return table_.update(at(host), mac, now_);
   }
-  /// Fills the table with neighbours that have just been used.
-  void fill_with_used(ipv4_address from = 1000) {
-    for (std::size_t i = 0; i < neighbours_max; ++i) {
-      const auto host = static_cast<ipv4_address>(from + i);
+  /// Each host asks for our address and then gets a packet.
+  void meet(ipv4_address from, std::size_t count, neighbour_use use) {
+    for (ipv4_address host = from; host < from + count; ++host) {
       table_.learn(at(host), mac_number(host), now_);
-      EXPECT_NE(table_.find(at(host), now_), nullptr);
+      const mac_address* const mac = table_.find(at(host), now_, use);
+      ASSERT_TRUE(mac != nullptr && *mac == mac_number(host));
     }
   }
   std::size_t found_of(ipv4_address from, std::size_t count) {
@@ -72,92 +73,83 @@ class neighbours_test : public ::testing::Test, private neighbour_output {
   std::vector<ipv4_address> requested_;
   std::vector<mac_address> transmitted_;
   ipv4_address answering_ = 0;
+  bool has_room_ = true;
   neighbours table_{*this, timers_, random_, counts_};
 };
 
-TEST_F(neighbours_test, a_full_table_still_finds_every_neighbour) {
-  fill_with_used();
-  EXPECT_EQ(table_.size(), neighbours_max);
-  for (std::size_t i = 0; i < neighbours_max; ++i) {
-    const auto host = static_cast<ipv4_address>(1000 + i);
-    const mac_address* mac = table_.find(at(host), now_);
-    ASSERT_NE(mac, nullptr);
-    EXPECT_EQ(*mac, mac_number(host));
+TEST_F(neighbours_test, resolves_16000_hosts_in_bursts_without_a_drop) {
+  for (ipv4_address from = 0; from < 16'000; from += 500) {
+    for (ipv4_address host = from; host < from + 500; ++host) resolve(host);
+    for (ipv4_address host = from; host < from + 500; ++host)
+      ASSERT_TRUE(answers(host, mac_number(host)));
   }
-  EXPECT_EQ(table_.find(at(999), now_), nullptr);
+  EXPECT_EQ(transmitted_.size(), 16'000U);
+  EXPECT_EQ(found_of(0, 16'000), 16'000U);
 }
 
-TEST_F(neighbours_test, hosts_that_only_ask_never_push_out_a_neighbour_in_use) {
-  fill_with_used();
-  for (ipv4_address host = 50000; host < 52000; ++host)
-    table_.learn(at(host), mac_number(host), now_);
-  EXPECT_EQ(found_of(1000, neighbours_max), neighbours_max);
-  EXPECT_EQ(counts_.neighbours_refused.value(), 2000U);
-  EXPECT_EQ(counts_.neighbours_evicted.value(), 0U);
-}
-
-TEST_F(neighbours_test, hosts_that_only_asked_go_before_a_neighbour_in_use) {
-  constexpr std::size_t used = 300;
-  for (ipv4_address host = 1000; host < 1000 + used; ++host) {
-    table_.learn(at(host), mac_number(host), now_);
-    EXPECT_NE(table_.find(at(host), now_), nullptr);
-  }
-  for (ipv4_address host = 50000; host < 60000; ++host)
-    table_.learn(at(host), mac_number(host), now_);
-  EXPECT_EQ(found_of(1000, used), used);
+TEST_F(neighbours_test, no_kind_of_scan_evicts_a_neighbour_in_use) {
+  meet(1000, protected_neighbours_max, neighbour_use::connection);
+  const std::uint64_t version = table_.version();
+  meet(100'000, neighbours_max, neighbour_use::transient);
+  EXPECT_EQ(table_.version(), version) << "cached headers stay valid";
+  meet(200'000, neighbours_max, neighbour_use::connection);
+  for (ipv4_address host = 300'000; host < 310'000; ++host, advance(2ms)) resolve(host);
   EXPECT_EQ(table_.size(), neighbours_max);
+  EXPECT_EQ(found_of(1000, protected_neighbours_max), protected_neighbours_max);
 }
 
-TEST_F(neighbours_test, neighbours_long_out_of_use_make_room_for_askers) {
-  fill_with_used();
-  advance(neighbour_fresh_for);
-  table_.learn(at(50000), mac_number(50000), now_);
-  EXPECT_NE(table_.find(at(50000), now_), nullptr);
-  EXPECT_EQ(counts_.neighbours_evicted.value(), 1U);
+TEST_F(neighbours_test, protection_passes_from_unused_neighbours_to_new_ones) {
+  meet(1000, protected_neighbours_max, neighbour_use::connection);
+  advance(neighbour_protected_for);
+  EXPECT_NE(table_.find(at(1000), now_, neighbour_use::connection), nullptr);
+  meet(50'000, protected_neighbours_max - 1, neighbour_use::connection);
+  meet(100'000, neighbours_max, neighbour_use::transient);
+  EXPECT_EQ(found_of(50'000, protected_neighbours_max), protected_neighbours_max - 1);
+  EXPECT_EQ(found_of(1000, 1), 1U);
+  EXPECT_EQ(found_of(1001, protected_neighbours_max), 0U);
 }
 
-TEST_F(neighbours_test, a_whole_generation_makes_room_for_the_next) {
-  fill_with_used(1000);
+TEST_F(neighbours_test, a_forgotten_neighbour_gives_up_its_protection) {
+  meet(1, 1, neighbour_use::connection);
   advance(neighbour_fresh_for);
-  fill_with_used(50000);
-  EXPECT_EQ(found_of(50000, neighbours_max), neighbours_max);
-  EXPECT_EQ(counts_.neighbours_evicted.value(), neighbours_max);
-}
-
-TEST_F(neighbours_test, a_place_taken_over_is_not_in_use_because_its_last_owner_was) {
-  table_.learn(at(1), mac_number(1), now_);
-  advance(neighbour_fresh_for);
-  EXPECT_NE(table_.find(at(1), now_), nullptr);
+  EXPECT_EQ(found_of(1, 1), 1U);
   for (unsigned i = 0; i < arp_requests_max; ++i) advance(arp_request_interval);
-  ASSERT_EQ(table_.size(), 0U) << "it was asked and kept silent";
-  table_.learn(at(2), mac_number(2), now_);
-  for (ipv4_address host = 1000; host < 1000 + neighbours_max - 1; ++host) {
-    table_.learn(at(host), mac_number(host), now_);
-    EXPECT_NE(table_.find(at(host), now_), nullptr);
-  }
-  table_.learn(at(3), mac_number(3), now_);
-  EXPECT_NE(table_.find(at(3), now_), nullptr);
-  EXPECT_EQ(table_.find(at(2), now_), nullptr);
+  ASSERT_EQ(table_.size(), 0U);
+  meet(2, 1, neighbour_use::transient);
+  meet(1000, protected_neighbours_max, neighbour_use::connection);
+  meet(100'000, neighbours_max, neighbour_use::transient);
+  EXPECT_EQ(found_of(0, 100'000), protected_neighbours_max);
 }
 
-TEST_F(neighbours_test, packets_of_an_evicted_neighbour_go_with_it) {
-  for (ipv4_address host = 1000; host < 1000 + neighbours_max; ++host) resolve(host);
-  ASSERT_EQ(waiting(), waiting_frames_max);
-  advance(10ms);
+TEST_F(neighbours_test, a_waiting_packet_is_evicted_by_another_packet_but_not_by_a_request) {
   resolve(1);
-  EXPECT_EQ(counts_.neighbours_evicted.value(), 1U);
+  resolve(2);
+  meet(1000, neighbours_max - 2, neighbour_use::transient);
+  table_.learn(at(3), mac_number(3), now_);
+  EXPECT_EQ(counts_.neighbours_refused.value(), 1U);
+  resolve(4);
+  EXPECT_FALSE(answers(2, mac_number(2)));
+  for (const ipv4_address host : {1U, 4U}) EXPECT_TRUE(answers(host, mac_number(host)));
+  EXPECT_EQ(transmitted_.size(), 2U);
+  EXPECT_EQ(waiting(), 0U);
+}
+
+TEST_F(neighbours_test, a_connection_resolves_its_neighbour_during_a_flood) {
+  for (ipv4_address host = 1000; host < 5000; ++host) resolve(host);
+  resolve(1, neighbour_use::connection);
   EXPECT_TRUE(answers(1, mac_number(1)));
   EXPECT_EQ(transmitted_.size(), 1U);
-  EXPECT_EQ(waiting(), waiting_frames_max - 1);
 }
 
-TEST_F(neighbours_test, a_packet_of_ours_gets_a_place_even_in_a_full_table) {
-  fill_with_used();
-  resolve(50000);
-  EXPECT_EQ(requested_, std::vector<ipv4_address>{50000});
-  EXPECT_TRUE(answers(50000, mac_number(5)));
-  EXPECT_EQ(transmitted_, std::vector<mac_address>{mac_number(5)});
-  EXPECT_EQ(table_.size(), neighbours_max);
+TEST_F(neighbours_test, old_neighbours_stay_usable_and_are_probed_a_few_at_a_time) {
+  meet(1000, 2000, neighbour_use::connection);
+  advance(neighbour_fresh_for);
+  has_room_ = false;
+  for (unsigned round = 0; round < 3; ++round, has_room_ = true, advance(200ms)) {
+    EXPECT_EQ(found_of(1000, 2000), 2000U);
+    EXPECT_EQ(requested_.size(), round * neighbour_probes.burst);
+    EXPECT_GT(table_.found_valid_until(), now_);
+  }
 }
 
 // Forged sources make us ask for hosts that do not exist: the table and the queue stay bounded, and
@@ -174,8 +166,8 @@ TEST_F(neighbours_test, flood_of_hosts_that_do_not_answer) {
     if (host % 10 == 0) advance(1ms);
   }
   EXPECT_EQ(found_of(1000, used), used);
-  EXPECT_LE(requested_.size(), arp_resolutions.burst + 2 * arp_resolutions.per_second +
-                                   2 * arp_requests_max * neighbours_max);
+  EXPECT_LE(requested_.size(),
+            arp_requests_max * (arp_resolutions.burst + 2 * arp_resolutions.per_second));
   EXPECT_GT(counts_.resolutions_rate_limited.value(), 0U);
   for (int i = 0; i < 5; ++i) advance(1s);
   EXPECT_EQ(waiting(), 0U) << "in the end they are all given up";
@@ -194,9 +186,9 @@ TEST_F(neighbours_test, new_questions_are_rate_limited_and_come_back) {
 
 TEST_F(neighbours_test, packets_waiting_in_all_are_bounded) {
   for (ipv4_address host = 1; host <= 100; ++host)
-    for (int i = 0; i < 5; ++i) resolve(host);
+    for (int i = 0; i < 15; ++i) resolve(host, neighbour_use::connection);
   EXPECT_EQ(waiting(), waiting_frames_max);
-  EXPECT_EQ(counts_.output_unresolved.value(), 500 - waiting_frames_max);
+  EXPECT_EQ(counts_.output_unresolved.value(), 1500 - waiting_frames_max);
   for (ipv4_address host = 1; host <= 100; ++host) EXPECT_TRUE(answers(host, mac_number(host)));
   EXPECT_EQ(waiting(), 0U);
   EXPECT_EQ(transmitted_.size(), waiting_frames_max);
@@ -221,7 +213,7 @@ TEST_F(neighbours_test, agrees_with_a_map_under_random_use) {
   random draw(seed);
   std::map<ipv4_address, mac_address> expected;
   for (int step = 0; step < 60000; ++step) {
-    const auto host = static_cast<ipv4_address>(0x0a000000 + draw.below(neighbours_max - 30));
+    const auto host = static_cast<ipv4_address>(0x0a000000 + draw.below(16'000));
     const mac_address mac = mac_number(static_cast<std::uint32_t>(draw.next()));
     if (answers(host, mac)) {
       expected[host] = mac;
@@ -232,8 +224,8 @@ TEST_F(neighbours_test, agrees_with_a_map_under_random_use) {
     if (draw.chance(1, 300)) {
       // Everything that is used gets stale, is asked, stays silent and is forgotten.
       advance(neighbour_fresh_for);
-      for (int i = 0; i < 200; ++i) {
-        const auto silent = static_cast<ipv4_address>(0x0a000000 + draw.below(neighbours_max - 30));
+      for (unsigned i = 0; i < neighbour_probes.burst; ++i) {
+        const auto silent = static_cast<ipv4_address>(0x0a000000 + draw.below(16'000));
         if (table_.find(at(silent), now_) != nullptr) expected.erase(silent);
       }
       for (unsigned i = 0; i < arp_requests_max; ++i) advance(arp_request_interval);
