@@ -25,10 +25,11 @@ siphash_key new_secret() {
   return {word(), word()};
 }
 
-net::link_options addresses_of(const nic_settings& settings) {
+net::link_options addresses_of(const nic_settings& settings, const port::nic_spec& nic) {
   const auto address = parse_interface_address(settings.ip);
   if (!address) throw failure(cause::invalid, "--ip " + settings.ip + ": ADDRESS/LENGTH is wanted");
   net::link_options options{.address = *address, .gateway = parse_ip(settings.gateway)};
+  options.routes = nic.routes;
   if (!settings.gateway.empty() && !options.gateway)
     throw failure(cause::invalid, "the gateway " + settings.gateway + " is not an IP address");
   if (const char* const fault = net::fault_of(options))
@@ -52,10 +53,9 @@ std::unique_ptr<port::port> open_port(const port::nic_spec& nic, const interface
 }  // namespace
 
 std::shared_ptr<own_stack> open_own_stack(const nic_settings& settings) {
-  const net::link_options addresses = addresses_of(settings);
   const auto nic = port::parse_nic_spec(settings.nic);
   if (!nic) throw failure(cause::invalid, nic.error);
-  return std::make_shared<port_stack>(*nic, addresses);
+  return std::make_shared<port_stack>(*nic, addresses_of(settings, *nic));
 }
 
 port_stack::port_stack(const port::nic_spec& nic, const net::link_options& addresses)

@@ -30,6 +30,7 @@ std::string address_fault(const config::nic_options& options, const port::nic_sp
   link.more_addresses = options.more_addresses;
   link.other_gateway = options.other_gateway;
   link.virtual_addresses = options.virtual_addresses;
+  link.routes = spec.routes;
   const char* const fault = net::fault_of(link);
   return fault != nullptr ? fault : "";
 }

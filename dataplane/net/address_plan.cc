@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <functional>
 
 namespace wirebird::net {
 
@@ -71,12 +72,17 @@ const char* fault_of(const link_options& options) noexcept {
     if (gateway && !plan.is_other_host(*gateway))
       return "the gateway's address must be one that another single host can have";
   }
+  for (const static_route& route : options.routes)
+    if (!plan.is_neighbour(route.gateway))
+      return "the gateway of each route= must be another host in a network of its device";
   if (options.mtu < mtu_min || options.mtu > mtu_max)
     return "the MTU must be between 576 and 9216 bytes";
   return nullptr;
 }
 
-address_plan::address_plan(const link_options& options) {
+address_plan::address_plan(const link_options& options) : routes_(options.routes) {
+  std::ranges::sort(routes_, std::greater{},
+                    [](const static_route& route) { return route.network.prefix_length; });
   ours_.push_back({options.address, options.is_shared ? announced_by::kernel : announced_by::us});
   for (const interface_address& one : options.more_addresses)
     ours_.push_back({one, announced_by::us});
@@ -120,9 +126,22 @@ bool address_plan::is_neighbour(const ip_address& address) const noexcept {
          (network_of(address) != nullptr || address == gateway_for(address));
 }
 
+const static_route* address_plan::route_to(const ip_address& to) const noexcept {
+  for (const static_route& route : routes_) {
+    if (route.gateway.is_v4() != to.is_v4() || !is_in(route.network, to)) continue;
+    const auto is_closer = [&](const local_address& one) {
+      return is_own_of_family(one, to) && is_in(one, to) &&
+             one.prefix_length >= route.network.prefix_length;
+    };
+    return is_ipv6_link_local(to) || std::ranges::any_of(ours_, is_closer) ? nullptr : &route;
+  }
+  return nullptr;
+}
+
 const ip_address* address_plan::next_hop(const ip_address& destination,
                                          instant now) const noexcept {
   if (!is_other_host(destination)) return nullptr;
+  if (const static_route* const route = route_to(destination)) return &route->gateway;
   if (network_of(destination) != nullptr) return &destination;
   if (const auto& gateway = gateway_for(destination)) return &*gateway;
   return !destination.is_v4() && now < router_.until ? &router_.address : nullptr;
@@ -131,7 +150,10 @@ const ip_address* address_plan::next_hop(const ip_address& destination,
 std::optional<ip_address> address_plan::source_for(const ip_address& peer) const noexcept {
   if (const local_address* const near = network_of(peer)) return near->address;
   // RFC 6724 5, rules 2 and 8. A gateway of IPv4 says more than the bits of a peer.
-  const ip_address like = peer.is_v4() ? gateway_v4_.value_or(peer) : peer;
+  ip_address like = peer.is_v4() ? gateway_v4_.value_or(peer) : peer;
+  if (const static_route* const route = route_to(peer);
+      route != nullptr && !is_ipv6_link_local(route->gateway))
+    like = route->gateway;
   const auto rank = [&like](const ip_address& ours) {
     return is_ipv6_link_local(ours) ? -1 : common_bits(ours, like);
   };

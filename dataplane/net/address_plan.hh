@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/address.hh"
+#include "dataplane/base/static_route.hh"
 #include "dataplane/base/time.hh"
 
 #include <cstdint>
@@ -21,6 +22,7 @@ struct link_options {
   std::optional<ip_address> other_gateway{};  ///< of the other family
   /// Of a load balancer that passes its packets on unchanged (direct server return).
   std::vector<ip_address> virtual_addresses{};
+  std::vector<static_route> routes{};
 };
 
 /// returns: one sentence on why a link cannot be had with these, for the operator; null when it
@@ -34,8 +36,8 @@ struct local_address : interface_address {
   announced_by announcer = announced_by::us;
 };
 
-/// Our addresses, and the way to all others. A question looks at each of our addresses at most
-/// twice. One worker; all() never changes, so any thread may read it.
+/// Our addresses, and the way to all others. A question takes time in proportion to the
+/// addresses and routes. One worker; all() never changes, so any thread may read it.
 class address_plan {
  public:
   explicit address_plan(const link_options&);
@@ -56,6 +58,9 @@ class address_plan {
   /// Whether it is another host that is reached without a gateway.
   [[nodiscard]] bool is_neighbour(const ip_address&) const noexcept;
 
+  /// returns: the static route with the longest matching prefix; null if there is none, or if one
+  /// of our networks matches at least as well.
+  [[nodiscard]] const static_route* route_to(const ip_address&) const noexcept;
   /// returns: `destination` or a gateway, valid until the next call; null without a route.
   [[nodiscard]] const ip_address* next_hop(const ip_address& destination,
                                            instant now) const noexcept;
@@ -87,6 +92,7 @@ class address_plan {
   }
 
   std::vector<local_address> ours_;
+  std::vector<static_route> routes_;  ///< the longest prefix first
   std::optional<ip_address> gateway_v4_;
   std::optional<ip_address> gateway_v6_;
   advertised_router router_;

@@ -22,7 +22,7 @@ if have_port
     'memory_plan.cc', 'ethdev/overtaken_packets.cc', 'device/interface_rss.cc',
     'ethdev/memif_queue.cc', 'ethdev/nic_traffic.cc', 'ethdev/redirect_import.cc',
     'ethdev/nic_running.cc', 'ethdev/receive_interrupt.cc', 'vhost/channel.cc',
-    'vhost/device_setup.cc', 'vhost/peer_socket.cc', 'vhost/relay.cc',
+    'vhost/device_setup.cc', 'vhost/peer_socket.cc', 'vhost/relay.cc', 'route_option.cc',
     include_directories: root_include,
     # DPDK calls its device events experimental, and in 23.11 the members of a bond.
     cpp_args: packet_path_args + ['-DALLOW_EXPERIMENTAL_API'],

@@ -1,5 +1,7 @@
 #include "dataplane/port/nic_spec.hh"
 
+#include "dataplane/port/route_option.hh"
+
 #include <algorithm>
 #include <bit>
 #include <charconv>
@@ -94,7 +96,8 @@ std::string unknown_option(std::string_view option, nic_kind kind) {
     own = "rx_ring=N, tx_ring=N, vf=ADDRESS, no_lro, driver.KEY=VALUE, vlan=N, host=INTERFACE, ";
   if (kind == nic_kind::virtio_user)
     own = "server, queues=N, mac=ADDRESS, rx_ring=N, tx_ring=N, no_lro, vlan=N, ";
-  return "unknown option " + std::string(option) + "; there are " + own + "mtu=N and no_offloads";
+  return "unknown option " + std::string(option) + "; there are " + own +
+         "route=NETWORK@GATEWAY, mtu=N and no_offloads";
 }
 
 /// `argument`: KEY=VALUE.
@@ -191,6 +194,8 @@ std::string read_option(std::string_view option, nic_spec& into) {
   const std::string_view key = cut(value, '=');
   if (option == "no_offloads") {
     into.offloads = false;
+  } else if (key == "route") {
+    return read_route(value, into.routes).error;
   } else if (key == "mtu") {
     const unsigned most = is_xdp ? xdp_mtu_max : jumbo_mtu_max;
     into.mtu = number(value, most);
@@ -279,13 +284,16 @@ std::string read_virtio_user(std::string_view text, nic_spec& into) {
 /// Names begin with the driver's, which DPDK looks for: `net_` and what follows.
 std::string read_vdev(std::string_view text, nic_spec& into) {
   into.name = cut(text, ',');
-  into.arguments = text;
-  constexpr std::string_view ours = ",peer_offloads";
-  if (const std::size_t at = (into.arguments + ',').find(std::string(ours) + ',');
-      at != std::string::npos) {
-    if (!into.name.starts_with("net_vhost")) return "peer_offloads is for net_vhost";
-    into.peer_offloads = true;
-    into.arguments.erase(at, ours.size());
+  while (!text.empty()) {
+    const std::string_view option = cut(text, ',');
+    if (option == "peer_offloads") {
+      if (!into.name.starts_with("net_vhost")) return "peer_offloads is for net_vhost";
+      into.peer_offloads = true;
+    } else if (option.starts_with("route=")) {
+      if (std::string fault = read_option(option, into); !fault.empty()) return fault;
+    } else {
+      into.arguments.append(into.arguments.empty() ? "" : ",").append(option);
+    }
   }
   const std::string_view name = into.name;
   if (!name.starts_with("net_") || !std::ranges::all_of(name, belongs_in_name))

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/result.hh"
+#include "dataplane/base/static_route.hh"
 
 #include <cstdint>
 #include <optional>
@@ -38,6 +39,7 @@ struct nic_spec {
   std::string arguments;             ///< for DPDK's driver: `KEY=VALUE`, separated by commas
   std::optional<std::uint32_t> mtu;  ///< 576 to 9216 bytes; on AF_XDP to 3300
   bool offloads = true;  ///< the device computes checksums and cuts segments, as far as it can
+  std::vector<static_route> routes{};
 
   // pci, vmbus, tap
   std::uint16_t vlan = 0;  ///< 1 to 4094: frames have this tag on the wire, and only there; 0: none
@@ -79,7 +81,7 @@ struct nic_spec {
 };
 
 /// Reads `tap:NAME`, `af_xdp:INTERFACE`, `pci:ADDRESS[+ADDRESS...]`, `vmbus:UUID`,
-/// `virtio_user:PATH` and `vdev:NAME[,ARGUMENTS]`; all but the last take the options of
+/// `virtio_user:PATH` and `vdev:NAME[,ARGUMENTS]`, with the options of
 /// docs/running.md. Refuses names that the kernel refuses or that would not arrive at the driver as
 /// written.
 [[nodiscard]] result<nic_spec> parse_nic_spec(std::string_view text);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/address.hh"
+#include "dataplane/base/static_route.hh"
 
 #include <algorithm>
 #include <optional>
@@ -19,6 +20,7 @@ struct own_traffic {
   std::vector<ip_address> more_addresses{};  ///< every packet to them is ours
   /// `address` comes from DHCP, so it is unknown while the port opens, and replies are ours.
   bool is_leased = false;
+  std::vector<static_route> routes{};  ///< for the kernel, like `gateway`
 
   /// The addresses that the kernel does not have.
   [[nodiscard]] std::vector<ip_address> unshared() const {

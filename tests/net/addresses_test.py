@@ -61,13 +61,13 @@ class Network:
 class Addressed(server.Server):
     """Two workers behind the device `wire`."""
 
-    def __init__(self, kind, flags):
-        super().__init__(server.WIREBIRD, '--nic', kind + ':wire', '--no-huge', '--cores', 'any',
-                         *flags, workers=2, wait=None, listen=False)
+    def __init__(self, kind, flags, options):
+        super().__init__(server.WIREBIRD, '--nic', kind + ':wire' + options, '--no-huge',
+                         '--cores', 'any', *flags, workers=2, wait=None, listen=False)
 
 
 @contextlib.contextmanager
-def site(kind, flags=ALL):
+def site(kind, flags=ALL, options=''):
     """Yields the server and the far network. With AF_XDP its kernel has the first address, too."""
     with Network():
         far, host = Network(), Network()
@@ -77,12 +77,12 @@ def site(kind, flags=ALL):
                      ip address add fd00:224::2/64 dev up0 nodad
                      ip route add default via 10.224.0.1; ip route add default via fd00:224::1''')
         if kind == 'tap':
-            one = Addressed(kind, flags)
+            one = Addressed(kind, flags, options)
         else:
             host.plug('wire')
             with host:
                 shell(f'ip address add {FIRST}/24 dev wire; ip route add default via 10.222.0.1')
-                one = Addressed(kind, flags)
+                one = Addressed(kind, flags, options)
         try:
             server.wait_for('the server to be ready', one.is_ready)
             shell('''cd /proc/sys/net; echo 1 | tee ipv4/ip_forward ipv6/conf/all/forwarding
@@ -165,6 +165,26 @@ def test_a_route_is_dialled_over_ipv6():
         with route:
             route.settimeout(server.PATIENCE)
             assert source[0] == SIX and route.recv(8) == b'CONNECT '
+
+
+def test_static_routes_carry_clients_and_dials_past_a_dead_default_gateway():
+    routes = (',route=10.0.0.0/8@10.222.0.77,route=10.224.0.0/24@10.223.0.1'
+              ',route=fd00:224::/48@fe80::1')
+    flags = (*ALL[:2], '--gateway', '10.222.0.77', '--cluster', 'nats://[::]:6222',
+             '--cluster_name', 'birds', '--routes', 'nats://10.224.0.2:6222')
+    with site('af_xdp', flags, routes) as (_, far), far:
+        with socket.create_server(('10.224.0.2', 6222)) as listener:
+            echo(FIRST)
+            echo(SIX)
+            listener.settimeout(server.PATIENCE)
+            route, source = listener.accept()
+            route.close()
+            server.expect(source[0], SECOND)
+
+
+def test_a_static_route_needs_a_gateway_on_the_link():
+    one = Addressed('tap', ALL, ',route=10.224.0.0/24@10.225.0.1')
+    assert one.wait_for_end() == 1 and 'the gateway of each route=' in one.log, one.log
 
 
 def test_af_xdp_takes_the_address_and_the_gateway_of_its_interface():

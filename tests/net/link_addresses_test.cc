@@ -70,6 +70,31 @@ TEST_F(link_addresses, source_lies_in_the_network_of_the_peer_or_of_the_gateway)
   EXPECT_FALSE(plan.source_for(ip("fd00::1")));
 }
 
+TEST_F(link_addresses, longest_prefix_chooses_the_next_hop_and_the_source) {
+  net::link_options routed = options();
+  routed.more_addresses.push_back({ip("fd00::10"), 64});
+  routed.routes = {{{ip("::"), 0}, ip("fe80::1")},
+                   {{ip("10.0.0.0"), 8}, ip("10.0.0.2")},
+                   {{ip("10.7.0.0"), 16}, ip("192.0.2.3")},
+                   {{ip("10.0.0.128"), 25}, ip("10.0.0.4")}};
+  ASSERT_EQ(net::fault_of(routed), nullptr);
+  const net::address_plan plan(routed);
+  using row = std::array<const char*, 3>;
+  for (const auto& [to, hop, source] :
+       {row{"10.8.0.1", "10.0.0.2", "10.0.0.10"}, row{"10.7.0.1", "192.0.2.3", "192.0.2.10"},
+        row{"10.0.0.127", "10.0.0.127", "10.0.0.10"}, row{"10.0.0.128", "10.0.0.4", "10.0.0.10"},
+        row{"203.0.113.9", "10.0.0.1", "10.0.0.10"}, row{"2001:db8::1", "fe80::1", "fd00::10"},
+        row{"fe80::9", "fe80::9", "fd00::10"}}) {
+    const ip_address destination = ip(to);
+    EXPECT_EQ(*plan.next_hop(destination, now_), ip(hop)) << to;
+    EXPECT_EQ(plan.source_for(destination), ip(source)) << to;
+  }
+  for (const char* const gateway : {"10.0.0.10", "10.0.0.255", "10.7.0.1"}) {
+    routed.routes.back().gateway = ip(gateway);
+    EXPECT_NE(net::fault_of(routed), nullptr) << gateway;
+  }
+}
+
 TEST_F(link_addresses, unusable_lists_are_refused) {
   net::link_options wrong = options();
   for (const char* const text : {"10.0.0.10", "224.0.0.1", "fd00::9"}) {

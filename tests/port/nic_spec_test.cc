@@ -58,6 +58,17 @@ TEST(nic_spec, pci_device_may_have_an_interface_for_the_host) {
   EXPECT_EQ(result.value->host, "lan0");
 }
 
+TEST(nic_spec, routes_are_limited_and_do_not_reach_the_driver) {
+  std::string text = "vdev:net_a,b=[1,2]";
+  for (std::size_t i = 0; i < static_routes_max; ++i)
+    text += ",route=10.1." + std::to_string(i) + ".0/24@10.0.0.1";
+  const auto full = parse_nic_spec(text + ",c=3");
+  ASSERT_TRUE(full.value) << full.error;
+  EXPECT_EQ(full.value->arguments, "b=[1,2],c=3");
+  EXPECT_EQ(full.value->routes.size(), static_routes_max);
+  EXPECT_TRUE(parse_nic_spec(text + ",route=::/0@fe80::1").error.ends_with("at most 64 routes"));
+}
+
 TEST(nic_spec, several_pci_addresses_make_a_bond) {
   const auto plain = parse_nic_spec("pci:01:00.0+0000:01:00.1");
   ASSERT_TRUE(plain.value) << plain.error;
@@ -121,6 +132,12 @@ TEST(nic_spec, refusals_say_what_is_wrong) {
         row{"pci:0a:1f.7,rx_ring=1000", "rx_ring is a power of two from 128 to 8192"},
         row{"virtio_user:/a,tx_ring=64", "tx_ring is a power of two"},
         row{"tap:a,rx_ring=512", "unknown option rx_ring"},
+        row{"tap:a,route", "is not NETWORK/LENGTH@GATEWAY"},
+        row{"tap:a,route=10.1.0.0/33@10.0.0.1", "is not NETWORK/LENGTH@GATEWAY"},
+        row{"vdev:net_a,route=10.1.0.0/16", "is not NETWORK/LENGTH@GATEWAY"},
+        row{"tap:a,route=10.1.0.0/16@fe80::1", "mixes IPv4 and IPv6"},
+        row{"tap:a,route=10.1.3.0/23@10.0.0.1", "its network is 10.1.2.0"},
+        row{"tap:a,route=::/0@fe80::1,route=::/0@fe80::2", "repeats the network"},
         row{"pci:0a:1f.7,pause", "pause is off, rx, tx or on"},
         row{"virtio_user:,server", "the path is missing"},
         row{"virtio_user:/a,queues=9", "from 1 to 8"},

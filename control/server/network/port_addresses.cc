@@ -124,7 +124,8 @@ port_addresses addresses_for(const config::nic_options& options, const port::nic
                .is_shared = is_shared,
                .more_addresses = options.more_addresses,
                .other_gateway = options.other_gateway,
-               .virtual_addresses = options.virtual_addresses};
+               .virtual_addresses = options.virtual_addresses,
+               .routes = nic.routes};
   if (!options.interface && !options.gateway) made.link.gateway = kernels_gateway_at(nic.name);
   if (const char* const fault = net::fault_of(made.link)) made.fault = fault;
   if (!nic.host.empty() && !first.address.is_v4())
@@ -142,7 +143,8 @@ port_addresses addresses_for(const config::nic_options& options, const port::nic
                   .is_shared = is_shared,
                   .gateway = has_ipv4_gateway ? options.gateway : std::nullopt,
                   .more_addresses = {made.all.begin() + 1, made.all.end()},
-                  .is_leased = options.dhcp};
+                  .is_leased = options.dhcp,
+                  .routes = nic.routes};
   return made;
 }
 

@@ -30,6 +30,10 @@ sockaddr address_from(std::uint32_t host_order) {
   return made;
 }
 
+sockaddr mask_of(unsigned prefix_length) {
+  return address_from(prefix_length == 0 ? 0 : ~std::uint32_t{0} << (32 - prefix_length));
+}
+
 }  // namespace
 
 interface_setter::interface_setter(const std::string& interface)
@@ -60,8 +64,7 @@ bool interface_setter::set_address(const interface_address& wanted) const {
   ifreq request = request_for(interface_);
   request.ifr_addr = address_from(wanted.address.v4());
   if (ioctl(socket_.get(), SIOCSIFADDR, &request) != 0) return false;
-  const unsigned length = wanted.prefix_length;
-  request.ifr_netmask = address_from(length == 0 ? 0 : ~std::uint32_t{0} << (32 - length));
+  request.ifr_netmask = mask_of(wanted.prefix_length);
   return ioctl(socket_.get(), SIOCSIFNETMASK, &request) == 0;
 }
 
@@ -72,11 +75,12 @@ bool interface_setter::bring_up() const {
   return ioctl(socket_.get(), SIOCSIFFLAGS, &request) == 0;
 }
 
-bool interface_setter::add_default_route(const ip_address& gateway) const {
+bool interface_setter::add_route(const static_route& wanted) const {
   std::string device = interface_;
   rtentry route{};
-  route.rt_dst = route.rt_genmask = address_from(0);
-  route.rt_gateway = address_from(gateway.v4());
+  route.rt_dst = address_from(wanted.network.address.v4());
+  route.rt_genmask = mask_of(wanted.network.prefix_length);
+  route.rt_gateway = address_from(wanted.gateway.v4());
   route.rt_flags = RTF_UP | RTF_GATEWAY;
   route.rt_dev = device.data();
   return ioctl(socket_.get(), SIOCADDRT, &route) == 0 || errno == EEXIST;

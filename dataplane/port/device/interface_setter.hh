@@ -2,6 +2,7 @@
 
 #include "dataplane/base/address.hh"
 #include "dataplane/base/owned_descriptor.hh"
+#include "dataplane/base/static_route.hh"
 
 #include <cstdint>
 #include <string>
@@ -22,8 +23,8 @@ class interface_setter {
   [[nodiscard]] bool lengthen_queue(int packets) const;
   [[nodiscard]] bool set_address(const interface_address&) const;
   [[nodiscard]] bool bring_up() const;
-  /// One that is there already stays as it is.
-  [[nodiscard]] bool add_default_route(const ip_address& gateway) const;
+  /// One that is there already stays as it is. requires: IPv4.
+  [[nodiscard]] bool add_route(const static_route&) const;
 
  private:
   std::string interface_;

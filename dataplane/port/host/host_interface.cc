@@ -3,6 +3,7 @@
 #include "dataplane/port/device/interface_facts.hh"
 #include "dataplane/port/device/interface_setter.hh"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
@@ -13,6 +14,21 @@
 #include <unistd.h>
 
 namespace wirebird::port {
+
+namespace {
+
+/// The kernel has only our first address, so it gets the routes whose gateway is in that network.
+bool add_kernel_routes(const interface_setter& interface, const own_traffic& ours) {
+  if (ours.gateway && !interface.add_route({{ip_address::from_v4(0), 0}, *ours.gateway}))
+    return false;
+  return std::ranges::all_of(ours.routes, [&](const static_route& route) {
+    const bool is_reachable = network_address({route.gateway, ours.address.prefix_length}) ==
+                              network_address(ours.address);
+    return !is_reachable || interface.add_route(route);
+  });
+}
+
+}  // namespace
 
 result<std::unique_ptr<host_interface>> host_interface::open(const std::string& name,
                                                              const mac_address& mac,
@@ -28,7 +44,7 @@ result<std::unique_ptr<host_interface>> host_interface::open(const std::string& 
   const bool is_set = descriptor >= 0 && ioctl(descriptor, TUNSETIFF, &request) == 0 &&
                       interface.set_mac(mac) && interface.set_mtu(mtu) &&
                       (!is_new || interface.set_address(ours.address)) && interface.bring_up() &&
-                      (!is_new || !ours.gateway || interface.add_default_route(*ours.gateway));
+                      (!is_new || add_kernel_routes(interface, ours));
   if (is_set) return {std::move(made)};
   return error_result("cannot make the host's interface " + name + ": " + std::strerror(errno));
 }
