@@ -91,6 +91,7 @@ std::string unknown_option(std::string_view option, nic_kind kind) {
   if (kind == nic_kind::pci)
     own =
         "rx_ring=N, tx_ring=N, pause=MODE, interrupts, bond=MODE, exclusive, lro, no_lro, "
+        "lacp_rate=RATE, speed=N, no_autoneg, fec=MODE, "
         "driver.KEY=VALUE, vlan=N, host=INTERFACE, ";
   if (kind == nic_kind::vmbus)
     own = "rx_ring=N, tx_ring=N, vf=ADDRESS, no_lro, driver.KEY=VALUE, vlan=N, host=INTERFACE, ";
@@ -113,11 +114,11 @@ std::string read_driver_argument(std::string_view argument, nic_spec& into) {
   return {};
 }
 
-pause_mode pause_named(std::string_view name) {
-  if (name == "off") return pause_mode::off;
-  if (name == "rx") return pause_mode::rx;
-  if (name == "tx") return pause_mode::tx;
-  return name == "on" ? pause_mode::on : pause_mode::unchanged;
+/// `names`: in the order of the enumerators that follow `unchanged`.
+template <typename Mode>
+Mode mode_named(std::string_view name, std::initializer_list<std::string_view> names) {
+  const auto found = std::ranges::find(names, name);
+  return found == names.end() ? Mode::unchanged : static_cast<Mode>(found - names.begin() + 1);
 }
 
 bool is_unicast_mac(std::string_view text) {
@@ -150,6 +151,30 @@ result<> read_virtio_option(std::string_view option, nic_spec& into) {
   return {};
 }
 
+/// The settings of a PCI device's link.
+std::string read_link_option(std::string_view option, nic_spec& into) {
+  std::string_view value = option;
+  const std::string_view key = cut(value, '=');
+  if (key == "pause") {
+    into.pause = mode_named<pause_mode>(value, {"off", "rx", "tx", "on"});
+    if (into.pause == pause_mode::unchanged) return "pause is off, rx, tx or on";
+  } else if (key == "fec") {
+    into.fec = mode_named<fec_mode>(value, {"off", "auto", "baser", "rs"});
+    if (into.fec == fec_mode::unchanged) return "fec is off, auto, baser or rs";
+  } else if (key == "speed") {
+    into.speed_mbps = number(value, UINT32_MAX).value_or(0);
+    if (into.speed_mbps == 0) return "speed is a number of Mbit/s, as in speed=25000";
+  } else if (option == "no_autoneg") {
+    into.autonegotiates = false;
+  } else if (key == "lacp_rate") {
+    if (value != "fast" && value != "slow") return "lacp_rate is fast or slow";
+    into.fast_lacp = value == "fast";
+  } else {
+    return unknown_option(option, into.kind);
+  }
+  return {};
+}
+
 /// The options that only PCI and VMBus devices have.
 std::string read_hardware_option(std::string_view option, nic_spec& into) {
   const bool is_pci = into.kind == nic_kind::pci;
@@ -169,9 +194,6 @@ std::string read_hardware_option(std::string_view option, nic_spec& into) {
     into.lro = false;
   } else if (is_pci && option == "interrupts") {
     into.interrupts = true;
-  } else if (is_pci && key == "pause") {
-    into.pause = pause_named(value);
-    if (into.pause == pause_mode::unchanged) return "pause is off, rx, tx or on";
   } else if (is_pci && key == "bond") {
     if (value != "lacp" && value != "active-backup") return "bond is active-backup or lacp";
     if (into.bond == bond_mode::none)
@@ -182,7 +204,7 @@ std::string read_hardware_option(std::string_view option, nic_spec& into) {
     if (!address) return "vf is the address of a PCI device, as in vf=0002:00:02.0";
     into.pci_addresses = {*address};
   } else {
-    return unknown_option(option, into.kind);
+    return is_pci ? read_link_option(option, into) : unknown_option(option, into.kind);
   }
   return {};
 }
@@ -251,10 +273,12 @@ std::string read_pci(std::string_view text, nic_spec& into) {
     into.pci_addresses.push_back(*address);
   }
   if (into.pci_addresses.size() > 1) into.bond = bond_mode::active_backup;
-  std::string fault = read_options(text, into);
-  if (fault.empty() && into.lro && !into.host.empty())
+  if (std::string fault = read_options(text, into); !fault.empty()) return fault;
+  if (into.fast_lacp && into.bond != bond_mode::lacp) return "lacp_rate needs bond=lacp";
+  if (!into.autonegotiates && into.speed_mbps == 0) return "no_autoneg needs speed=N";
+  if (into.lro && !into.host.empty())
     return "lro does not work with host=, because the kernel needs its segments as they were sent";
-  return fault;
+  return {};
 }
 
 std::string read_vmbus(std::string_view text, nic_spec& into) {

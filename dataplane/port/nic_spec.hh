@@ -26,6 +26,9 @@ enum class bond_mode : std::uint8_t { none, active_backup, lacp };
 /// Whether a NIC obeys pause frames (rx), and whether it sends them (tx).
 enum class pause_mode : std::uint8_t { unchanged, off, rx, tx, on };
 
+/// Forward error correction.
+enum class fec_mode : std::uint8_t { unchanged, off, automatic, baser, rs };
+
 /// Bytes of the largest IP packet, where neither `--nic` nor the device names another.
 inline constexpr std::uint32_t mtu_default = 1500;
 inline constexpr std::uint32_t jumbo_mtu_max = 9216;
@@ -57,6 +60,10 @@ struct nic_spec {
 
   // pci
   bond_mode bond = bond_mode::none;
+  std::optional<bool> fast_lacp{};  ///< from `lacp_rate=`
+  std::uint32_t speed_mbps = 0;     ///< the only speed that the link may have; 0: any
+  bool autonegotiates = true;
+  fec_mode fec = fec_mode::unchanged;
   bool exclusive = false;  ///< take all traffic of a NIC that the kernel's driver runs, too
   /// Else the kernel's interface on such a NIC; set by adopt_kernel_interface().
   std::string kernel_interface{};

@@ -43,11 +43,30 @@ def test_ring_sizes_and_pause_frames_reach_the_driver():
         deliver(IPV4, [1_000_000])
     with running('ice', ',rx_ring=8192') as bench:
         assert 'runs with rx_ring=4096 and tx_ring=1024' in bench.log
-        assert 'pause mode' not in bench.log
+        assert 'pause mode' not in bench.log and 'link speeds' not in bench.log
     with running('mlx5', ',lro,rx_ring=2048,pause=off') as bench:
         assert 'rings of 2048 and 1024' in bench.log and 'pause mode 0' in bench.log
     assert 'refuses the option pause' in refusal('ena', ',pause=on')
     assert 'has no receive interrupts' in refusal('gve', ',interrupts')
+
+
+def test_speed_and_fec_reach_the_driver():
+    fixed, speed_10g, speed_25g = 1, 1 << 8, 1 << 10
+    for options, speeds, fec in (('speed=10000,fec=off', speed_10g, 1),
+                                 ('speed=25000,fec=auto', speed_25g, 2),
+                                 ('speed=10000,no_autoneg,fec=baser', speed_10g | fixed, 4),
+                                 ('speed=25000,no_autoneg,fec=rs', speed_25g | fixed, 8)):
+        with running('ice', ',' + options, fake={'FEC': 'yes'}) as bench:
+            assert f'link speeds {speeds}\n' in bench.log and f'FEC modes {fec}\n' in bench.log
+            assert not bench.warnings()
+
+
+def test_a_speed_or_fec_mode_that_the_driver_lacks_is_reported():
+    for speed in 25, 100_000:
+        assert 'offers 10000, 25000 Mbit/s' in refusal('ice', f',speed={speed}')
+    assert 'refuses the option fec: Operation not supported' in refusal('ice', ',fec=rs')
+    with running('mlx5', ',speed=10000') as bench:
+        assert 'runs at 25000 Mbit/s: its driver has not applied speed=10000' in bench.warnings()[0]
 
 
 def test_more_queues_than_interrupts_fall_back_to_polling():

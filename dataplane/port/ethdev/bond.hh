@@ -20,6 +20,11 @@ namespace wirebird::port {
 /// all-multicast mode of the member that takes over. returns: false if the driver drops them.
 [[nodiscard]] bool pass_multicast(std::uint16_t bond, bond_mode);
 
+/// Asks the partner of a started LACP bond for an LACPDU every second, and stops using a member
+/// after 3 s without one. requires: no burst has been sent. returns: false if DPDK refuses.
+[[nodiscard]] bool use_fast_lacp(std::uint16_t bond, std::span<const ethdev> members,
+                                 std::uint16_t queues);
+
 /// Takes a member out of a running bond. Its port stays open, because a worker may be inside a
 /// burst on it. returns: false if the driver refuses.
 [[nodiscard]] bool remove_from_bond(std::uint16_t bond, const ethdev& member);

@@ -67,6 +67,14 @@ int ethdev::set_pause(pause_mode mode) const {
   return rte_eth_dev_flow_ctrl_set(id, &settings);
 }
 
+int ethdev::set_fec(fec_mode mode) const {
+  const rte_eth_fec_mode wanted = mode == fec_mode::rs      ? RTE_ETH_FEC_RS
+                                  : mode == fec_mode::baser ? RTE_ETH_FEC_BASER
+                                  : mode == fec_mode::off   ? RTE_ETH_FEC_NOFEC
+                                                            : RTE_ETH_FEC_AUTO;
+  return rte_eth_fec_set(id, RTE_ETH_FEC_MODE_TO_CAPA(wanted));
+}
+
 void ethdev::add_statistics(std::vector<nic_statistic>& into) const {
   const int count = has_failed ? 0 : rte_eth_xstats_get_names(id, nullptr, 0);
   if (count <= 0) return;

@@ -28,8 +28,9 @@ struct ethdev {
 
   /// Asking also restarts the negotiation of an SFP+ module on ixgbe.
   [[nodiscard]] link_state link() const;
-  /// requires: a started device. returns: a negative errno, or 0.
+  /// Both require a started device. returns: a negative errno, or 0.
   [[nodiscard]] int set_pause(pause_mode) const;
+  [[nodiscard]] int set_fec(fec_mode) const;
   void add_statistics(std::vector<nic_statistic>& into) const;
 };
 

@@ -8,10 +8,8 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <cstring>
 #include <set>
-#include <thread>
 
 #include <rte_dev.h>
 #include <rte_errno.h>
@@ -20,9 +18,6 @@
 namespace wirebird::port {
 
 namespace {
-
-constexpr auto link_poll = std::chrono::milliseconds(50);
-constexpr int link_polls_max = 100;  // five seconds: autonegotiation takes up to three
 
 /// `asked`: one of the sizes in `spec`.
 std::uint16_t ring_frames(const nic_spec& spec, std::uint16_t asked) noexcept {
@@ -159,6 +154,7 @@ std::string nic::start(pools frames, const rss_key& key, eal_log& log) {
   if (spec_.interrupts && spec_.bond != bond_mode::none)
     fall_back_to_polling("DPDK's bonding driver has none");
   std::string fault = choose_mtu(*frames.front());
+  if (fault.empty()) fault = choose_speed().error;
   if (fault.empty()) fault = configure(queues, key, log);
   if (fault.empty()) fault = set_mtu(log);
   if (!fault.empty()) return fault;
@@ -174,7 +170,7 @@ std::string nic::start(pools frames, const rss_key& key, eal_log& log) {
   for (const auto& pool : frames) pool->flush_cache();
   fault = is_xdp ? take_over_xdp(earlier) : direct_traffic(queues, key);
   if (!fault.empty()) return fault;
-  if (const result<> set = set_pause(log); !set) return set.error;
+  if (const result<> set = apply_link_options(queues, log); !set) return set.error;
   if (xdp_ == nullptr) wait_for_link();
   return make_queues(queues, log).error;
 }
@@ -195,15 +191,6 @@ int nic::start_device(pools frames, eal_log& log) {
   granted_.intr_conf.rxq = 0;
   error = rte_eth_dev_configure(device_, queues, queues, &granted_);
   return error != 0 ? error : attempt();
-}
-
-result<> nic::set_pause(eal_log& log) const {
-  if (spec_.pause == pause_mode::unchanged) return {};
-  log.clear();
-  for (const ethdev& each : members_)
-    if (const int error = each.set_pause(spec_.pause); error != 0)
-      return error_result(failure(spec_, "refuses the option pause", error, log));
-  return {};
 }
 
 result<> nic::make_queues(std::uint16_t count, eal_log& log) {
@@ -356,15 +343,6 @@ result<> nic::check_free_frames(pools frames) const {
                           ": try without lro, jumbo frames and driver arguments");
   }
   return {};
-}
-
-/// A cable may come later, so its absence is no error.
-void nic::wait_for_link() {
-  for (int poll = 0; poll < link_polls_max; ++poll) {
-    if (std::ranges::any_of(members_, [](const ethdev& each) { return each.link().is_up; })) return;
-    std::this_thread::sleep_for(link_poll);
-  }
-  facts_.add_notice(shown(spec_) + " has no link after five seconds; going on without");
 }
 
 nic::~nic() {

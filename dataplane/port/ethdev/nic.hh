@@ -70,7 +70,8 @@ class nic final : public driver {
   [[nodiscard]] std::string copy_arp_from(const std::string& interface);
   result<> check_free_frames(pools) const;
   result<> add_virtio_user(eal_log&);
-  result<> set_pause(eal_log&) const;
+  result<> choose_speed();
+  result<> apply_link_options(std::uint16_t queues, eal_log&) const;
   result<> make_queues(std::uint16_t count, eal_log&);
   result<> open_interrupts(eal_log&);
   void fall_back_to_polling(const std::string& reason);

@@ -97,6 +97,7 @@ int rte_eth_dev_info_get(uint16_t port, rte_eth_dev_info* info) {
   info->device = reinterpret_cast<rte_device*>(&nic());
   info->driver_name = port == fake::vf_port_id ? "mlx5_pci" : is.driver;
   info->dev_flags = &flags;
+  info->speed_capa = RTE_ETH_LINK_SPEED_10G | RTE_ETH_LINK_SPEED_25G;
   info->min_mtu = RTE_ETHER_MIN_MTU;
   info->max_mtu = is.mtu_max;
   info->max_rx_queues = info->max_tx_queues = is.queues_reported;
@@ -144,6 +145,7 @@ int rte_eth_dev_configure(uint16_t, uint16_t receive_queues, uint16_t send_queue
   });
   if (const int error = take_key(conf->rx_adv_conf.rss_conf); error != 0) return error;
   nic().conf = *conf;
+  if (conf->link_speeds != 0) fake::say("link speeds " + std::to_string(conf->link_speeds));
   nic().mtu = static_cast<std::uint16_t>(conf->rxmode.mtu);
   if (nic().kernel >= 0 && nic().mtu != nic().hardware_mtu)
     fake::say("the kernel's interface now has an MTU of " + std::to_string(nic().mtu));
@@ -296,6 +298,12 @@ int rte_eth_dev_flow_ctrl_set(uint16_t, rte_eth_fc_conf* settings) {
   return 0;
 }
 
+int rte_eth_fec_set(uint16_t, uint32_t modes) {
+  if (fake::setting("FAKE_NIC_FEC").empty()) return -ENOTSUP;
+  fake::say("FEC modes " + std::to_string(modes));
+  return 0;
+}
+
 int rte_eth_dev_rx_intr_ctl_q(uint16_t, uint16_t queue, int, int, void*) {
   const bool is_shared = fake::setting("FAKE_NIC_FURTHER_VECTORS") == "shared";
   return queue < interrupt_vectors() || is_shared ? 0 : -ENOTSUP;
@@ -326,7 +334,10 @@ int rte_eth_dev_set_mc_addr_list(uint16_t, rte_ether_addr* groups, uint32_t coun
 
 int rte_eth_link_get_nowait(uint16_t, rte_eth_link* link) {
   *link = {};
-  link->link_speed = RTE_ETH_SPEED_NUM_25G;
+  // mlx5 leaves the speed to the kernel's driver.
+  const bool is_slow = (nic().conf.link_speeds & RTE_ETH_LINK_SPEED_10G) != 0 &&
+                       std::strcmp(nic().is.driver, "mlx5_pci") != 0;
+  link->link_speed = is_slow ? RTE_ETH_SPEED_NUM_10G : RTE_ETH_SPEED_NUM_25G;
   link->link_status = nic().has_link ? RTE_ETH_LINK_UP : RTE_ETH_LINK_DOWN;
   return 0;
 }
