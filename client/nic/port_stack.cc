@@ -66,7 +66,7 @@ port_stack::port_stack(const port::nic_spec& nic, const net::link_options& addre
       choices_(std::random_device()()),
       local_{addresses.address.address, 0},
       link_(addresses, queue_, timers_, choices_),
-      tcp_({}, queue_.frames(), memory_, link_, timers_, new_secret(), choices_,
+      tcp_({.ecn = nic.ecn}, queue_.frames(), memory_, link_, timers_, new_secret(), choices_,
            queue_.capabilities(), tasks_) {
   link_.report_path_errors_to(tcp_);
 }

@@ -14,6 +14,9 @@ namespace wirebird {
 /// IP protocol numbers that we speak.
 enum class ip_protocol : std::uint8_t { icmp = 1, tcp = 6, icmpv6 = 58 };
 
+/// The ECN field of an IP header (RFC 3168 5).
+enum class ecn_field : std::uint8_t { not_ect, ect1, ect0, ce };
+
 /// The one word that net and tcp share: what an IP packet carries. The frame starts at the first
 /// byte of the carried protocol's header and ends at the IP packet's end (link padding is gone); on
 /// the way out it has room in front for IP and Ethernet.
@@ -22,6 +25,7 @@ struct datagram {
   ip_address destination;
   ip_protocol protocol{};
   frame payload;
+  ecn_field ecn = ecn_field::not_ect;
 };
 
 /// The Ethernet and IP headers of one flow, with its next hop resolved. The sender stores it; only

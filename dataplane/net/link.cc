@@ -64,18 +64,20 @@ std::optional<datagram> link::receive_ipv4(frame& packet, const ethernet_view& e
   if (plan_.find(ours) == nullptr) return ends_as(counts_.ipv4_not_for_us);
   if (ethernet.is_to_group()) return ends_as(counts_.ipv4_in_link_broadcast);
   if (!plan_.is_other_host(source) || source == ours) return ends_as(counts_.ipv4_source_wrong);
+  const auto ecn = static_cast<ecn_field>(view->traffic_class() & 3);
   if (view->is_fragment())
     return receive_fragment({{view->identification(), view->protocol(), source, ours},
                              view->fragment_offset() * 8U,
                              !view->more_fragments(),
-                             view->payload()},
+                             view->payload(),
+                             ecn == ecn_field::ce},
                             ethernet, now);
   packet.truncate(view->total_bytes());  // what follows is padding of a short frame
   switch (static_cast<ip_protocol>(view->protocol())) {
     case ip_protocol::tcp:
       counts_.tcp_delivered.add();
       packet.trim_front(view->header_bytes());
-      return datagram{source, ours, ip_protocol::tcp, std::move(packet)};
+      return datagram{source, ours, ip_protocol::tcp, std::move(packet), ecn};
     case ip_protocol::icmp:
       packet.trim_front(view->header_bytes());
       icmp_.on_icmp(std::move(packet), {ours, source, ethernet.source()}, now);
@@ -105,11 +107,13 @@ std::optional<datagram> link::receive_ipv6(frame& packet, const ethernet_view& e
   }
   if (!is_ours || ethernet.is_to_group()) return ends_as(counts_.ipv6_not_for_us);
   if (!plan_.is_other_host(source) || source == ours) return ends_as(counts_.ipv6_source_wrong);
+  const auto ecn = static_cast<ecn_field>(packet.bytes()[1] >> 4 & 3);
   if (ip->has_fragment_header)
     return receive_fragment({{ip->identification, ip->protocol, source, ours},
                              ip->fragment_offset,
                              !ip->more_fragments,
-                             ip->payload},
+                             ip->payload,
+                             ecn == ecn_field::ce},
                             ethernet, now);
   packet.truncate(ipv6_header_bytes + ip->header.payload_bytes);
   const auto header_bytes = static_cast<std::uint32_t>(packet.size() - ip->payload.size());
@@ -117,7 +121,7 @@ std::optional<datagram> link::receive_ipv6(frame& packet, const ethernet_view& e
     case ip_protocol::tcp:
       counts_.tcp_delivered.add();
       packet.trim_front(header_bytes);
-      return datagram{source, ours, ip_protocol::tcp, std::move(packet)};
+      return datagram{source, ours, ip_protocol::tcp, std::move(packet), ecn};
     case ip_protocol::icmpv6:
       packet.trim_front(header_bytes);
       icmp_.on_icmpv6(std::move(packet), *ip, {ours, source, ethernet.source()}, now);
@@ -135,13 +139,14 @@ std::optional<datagram> link::receive_fragment(const fragment& piece, const ethe
   if (protocol != ip_protocol::tcp && protocol != ip_protocol::icmp &&
       protocol != ip_protocol::icmpv6)
     return ends_as(counts_.fragments_refused);
-  const byte_view payload = fragments_.add(piece, now);
+  const auto [payload, is_marked] = fragments_.add(piece, now);
   if (payload.empty()) return std::nullopt;
   datagram whole{piece.key.source, piece.key.destination, protocol, out_.new_frame()};
   if (!whole.payload || whole.payload.tailroom() < payload.size())
     return ends_as(counts_.fragments_refused);
   std::ranges::copy(payload,
                     whole.payload.append(static_cast<std::uint32_t>(payload.size())).begin());
+  if (is_marked) whole.ecn = ecn_field::ce;
   prepend_ip(whole, 0);
   emit(parse(ethernet), whole.payload.prepend(ethernet_header_bytes));
   if (steering_ != nullptr && steering_->pass_on(whole.payload))

@@ -10,14 +10,15 @@ reassembly::reassembly(std::uint32_t mtu, counters& counts)
   for (partial_packet& one : packets_) one.bytes.resize(mtu);
 }
 
-byte_view reassembly::add(const fragment& piece, instant now) noexcept {
+reassembled reassembly::add(const fragment& piece, instant now) noexcept {
   const std::size_t size = piece.bytes.size();
   if (size == 0 || piece.offset + size > packets_.front().bytes.size() ||
       (!piece.is_last && size % block_bytes != 0)) {
     counts_.fragments_refused.add();
     return {};
   }
-  if (piece.offset == 0 && piece.is_last) return piece.bytes;  // alone (RFC 6946 4)
+  if (piece.offset == 0 && piece.is_last)
+    return {piece.bytes, piece.is_marked};  // alone (RFC 6946 4)
   partial_packet& packet = place_of(piece.key, now);
   if (!packet.take(piece)) {
     packet.received = 0;
@@ -30,7 +31,7 @@ byte_view reassembly::add(const fragment& piece, instant now) noexcept {
     return {};
   }
   counts_.reassemblies.add();
-  return {packet.bytes.data(), std::exchange(packet.received, 0)};
+  return {{packet.bytes.data(), std::exchange(packet.received, 0)}, packet.is_marked};
 }
 
 reassembly::partial_packet& reassembly::place_of(const fragment_key& key, instant now) noexcept {
@@ -44,7 +45,7 @@ reassembly::partial_packet& reassembly::place_of(const fragment_key& key, instan
   next.key = key;
   next.since = now;
   next.received = next.end = 0;
-  next.has_last = false;
+  next.has_last = next.is_marked = false;
   next.blocks.reset();
   return next;
 }
@@ -56,6 +57,7 @@ bool reassembly::partial_packet::take(const fragment& piece) noexcept {
   const std::size_t count = (size + block_bytes - 1) / block_bytes;
   const block_set covered = ~(~block_set{} << count) << (piece.offset / block_bytes);
   std::uint8_t* const place = bytes.data() + piece.offset;
+  is_marked = is_marked || piece.is_marked;
   // A network may repeat a fragment.
   if (const block_set known = covered & blocks; known.any())
     return known == covered && std::equal(piece.bytes.begin(), piece.bytes.end(), place);

@@ -27,6 +27,12 @@ struct fragment {
   std::uint32_t offset = 0;  ///< bytes
   bool is_last = false;
   byte_view bytes;
+  bool is_marked = false;  ///< with ECN's congestion mark
+};
+
+struct reassembled {
+  byte_view payload;
+  bool is_marked = false;  ///< one of its fragments was (RFC 3168 5.3)
 };
 
 /// Puts the fragments of IPv4 and IPv6 packets together, in memory of its own: it keeps no frame.
@@ -41,7 +47,7 @@ class reassembly {
 
   /// returns: the payload of the packet that this fragment completes, valid until the next call.
   /// Else no bytes; then the fragment is counted as kept or refused.
-  [[nodiscard]] byte_view add(const fragment&, instant now) noexcept;
+  [[nodiscard]] reassembled add(const fragment&, instant now) noexcept;
 
  private:
   /// Offsets count in these.
@@ -57,6 +63,7 @@ class reassembly {
     std::size_t received = 0;  ///< bytes; 0: the place is free
     std::size_t end = 0;       ///< behind the highest byte so far
     bool has_last = false;
+    bool is_marked = false;
     block_set blocks;
     std::vector<std::uint8_t> bytes;
   };

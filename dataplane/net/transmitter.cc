@@ -24,9 +24,10 @@ neighbour_use use_of(const header_template& headers) noexcept {
 
 /// Writes the IP header of `packet` for a payload of `size` bytes.
 void emit_ip(const datagram& packet, std::uint16_t size, std::uint16_t identification,
-             std::uint8_t dscp, ipv4_checksum checksum, mutable_bytes into) noexcept {
+             std::uint8_t dscp, ecn_field ecn, ipv4_checksum checksum,
+             mutable_bytes into) noexcept {
   const auto protocol = static_cast<std::uint8_t>(packet.protocol);
-  const auto traffic_class = static_cast<std::uint8_t>(dscp << 2);
+  const auto traffic_class = static_cast<std::uint8_t>(dscp << 2 | static_cast<int>(ecn));
   if (!packet.destination.is_v4()) {
     emit(ipv6_header{packet.source, packet.destination, size, protocol, ipv4_ttl}, into);
     return store_be16(into.data(), static_cast<std::uint16_t>(0x6000 | traffic_class << 4));
@@ -60,7 +61,7 @@ void prepend_ip(datagram& packet, std::uint16_t identification, std::uint8_t dsc
   check(payload.headroom() >= ip_header_bytes_of(packet) + ethernet_header_bytes,
         "a datagram without room for IP and Ethernet in front");
   const auto size = static_cast<std::uint16_t>(payload.size());
-  emit_ip(packet, size, identification, dscp,
+  emit_ip(packet, size, identification, dscp, packet.ecn,
           payload.marks().offload_checksums ? ipv4_checksum::by_port : ipv4_checksum::here,
           payload.prepend(ip_header_bytes_of(packet)));
 }
@@ -101,7 +102,7 @@ bool transmitter::rebuild(header_template& headers, const datagram& packet, inst
   headers.version = version();
   headers.is_v4 = packet.destination.is_v4();
   emit({*to, mac_, headers.is_v4 ? ethernet_type::ipv4 : ethernet_type::ipv6}, headers.bytes);
-  emit_ip(packet, 0, 0, headers.dscp, ipv4_checksum::by_port,
+  emit_ip(packet, 0, 0, headers.dscp, ecn_field::not_ect, ipv4_checksum::by_port,
           std::span(headers.bytes).subspan(ethernet_header_bytes));
   return true;
 }
@@ -117,12 +118,14 @@ void transmitter::send_with(header_template& headers, datagram&& packet, instant
   if (total > mtu_) return counts_.output_too_big.add();
   if (headers.is_v4) {
     std::uint8_t* const ip = prepend_template<ipv4_header_bytes>(headers, payload);
+    ip[1] |= static_cast<std::uint8_t>(packet.ecn);
     store_be16(ip + 2, static_cast<std::uint16_t>(total));
     store_be16(ip + 4, identification_++);
     if (!payload.marks().offload_checksums)
       store_be16(ip + 10, checksum_finish(checksum_add(0, {ip, ipv4_header_bytes})));
   } else {
     std::uint8_t* const ip = prepend_template<ipv6_header_bytes>(headers, payload);
+    ip[1] |= static_cast<std::uint8_t>(static_cast<unsigned>(packet.ecn) << 4);
     store_be16(ip + 4, static_cast<std::uint16_t>(size));
   }
   enqueue(std::move(payload), &headers);

@@ -98,7 +98,7 @@ std::string unknown_option(std::string_view option, nic_kind kind) {
   if (kind == nic_kind::virtio_user)
     own = "server, queues=N, mac=ADDRESS, rx_ring=N, tx_ring=N, no_lro, vlan=N, ";
   return "unknown option " + std::string(option) + "; there are " + own +
-         "route=NETWORK@GATEWAY, mtu=N and no_offloads";
+         "route=NETWORK@GATEWAY, ecn, mtu=N and no_offloads";
 }
 
 /// `argument`: KEY=VALUE.
@@ -216,6 +216,8 @@ std::string read_option(std::string_view option, nic_spec& into) {
   const std::string_view key = cut(value, '=');
   if (option == "no_offloads") {
     into.offloads = false;
+  } else if (option == "ecn") {
+    into.ecn = true;
   } else if (key == "route") {
     return read_route(value, into.routes).error;
   } else if (key == "mtu") {
@@ -313,7 +315,7 @@ std::string read_vdev(std::string_view text, nic_spec& into) {
     if (option == "peer_offloads") {
       if (!into.name.starts_with("net_vhost")) return "peer_offloads is for net_vhost";
       into.peer_offloads = true;
-    } else if (option.starts_with("route=")) {
+    } else if (option == "ecn" || option.starts_with("route=")) {
       if (std::string fault = read_option(option, into); !fault.empty()) return fault;
     } else {
       into.arguments.append(into.arguments.empty() ? "" : ",").append(option);

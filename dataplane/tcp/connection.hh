@@ -104,6 +104,7 @@ class connection final : public stream::connection,
   [[nodiscard]] bool check_syn(const segment&, instant now);
   [[nodiscard]] bool check_ack(const segment&, instant now);
   [[nodiscard]] bool take_ack(const segment&, instant now);
+  void take_ecn(const segment&) noexcept;
   [[nodiscard]] bool establish(const segment&, instant now);
   void on_fin_acknowledged(instant now);
   [[nodiscard]] bool take_text(const segment&, frame&& packet, instant now);
@@ -148,6 +149,7 @@ class connection final : public stream::connection,
   instant closed_at_{};                  ///< when close() was called
   sequence closed_una_;                  ///< SND.UNA then, or at the last close_timeout()
   unsigned keepalives_ = 0;              ///< unanswered
+  std::uint8_t ack_flags_ = flag::ack;   ///< with ECE from a congestion mark until the peer's CWR
   bool keepalive_owed_ = false;
   bool progress_ = false;  ///< acknowledgements to tell of
   std::optional<stream::end_reason> ended_;

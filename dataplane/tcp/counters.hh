@@ -54,13 +54,15 @@ struct counters {
   counter fast_retransmits;      ///< losses repaired without a timeout
   counter spurious_retransmits;  ///< spurious retransmissions; the window was restored
   counter reorderings;           ///< ACKs that told of a segment that others had overtaken
-  counter tail_probes;           ///< tail loss probes sent (RFC 8985)
-  counter duplicate_acks;        ///< duplicate ACKs received
-  counter zero_windows;          ///< times that a peer closed its window
-  counter window_probes;         ///< probes of a closed window
-  counter window_updates;        ///< ACKs sent only to open the peer's window
-  counter delayed_acks;          ///< ACKs sent by the delayed-ACK timer
-  counter keepalives;            ///< keepalive probes sent
+  counter ecn_marks;             ///< received packets with the congestion mark of ECN
+  counter ecn_reductions;  ///< reductions of a congestion window because the peer saw an ECN mark
+  counter tail_probes;     ///< tail loss probes sent (RFC 8985)
+  counter duplicate_acks;  ///< duplicate ACKs received
+  counter zero_windows;    ///< times that a peer closed its window
+  counter window_probes;   ///< probes of a closed window
+  counter window_updates;  ///< ACKs sent only to open the peer's window
+  counter delayed_acks;    ///< ACKs sent by the delayed-ACK timer
+  counter keepalives;      ///< keepalive probes sent
   counter path_errors_ignored;   ///< ICMP errors ignored: implausible (RFC 5927)
   counter path_errors_soft;      ///< ICMP errors without effect
   counter path_mtu_lowered;      ///< times that an ICMP error lowered the segment size
@@ -136,6 +138,8 @@ struct counters {
     visit("fast_retransmits", fast_retransmits.value());
     visit("spurious_retransmits", spurious_retransmits.value());
     visit("reorderings", reorderings.value());
+    visit("ecn_marks", ecn_marks.value());
+    visit("ecn_reductions", ecn_reductions.value());
     visit("tail_probes", tail_probes.value());
     visit("duplicate_acks", duplicate_acks.value());
     visit("zero_windows", zero_windows.value());

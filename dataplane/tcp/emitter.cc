@@ -24,7 +24,8 @@ frame emitter::begin(const four_tuple& tuple, segment& what, const flow_cache* s
   return packet;
 }
 
-void emitter::finish(const four_tuple& tuple, flow_cache& cache, frame&& packet, instant now) {
+void emitter::finish(const four_tuple& tuple, flow_cache& cache, frame&& packet, ecn_field ecn,
+                     instant now) {
   if (cache.checksum_seed == 0) {
     cache.checksum_seed = checksum_seed(tuple.local.address, tuple.remote.address);
     cache.headers.dscp = dscps_.of(tuple.local.port);
@@ -33,7 +34,7 @@ void emitter::finish(const four_tuple& tuple, flow_cache& cache, frame&& packet,
   counts_.segments_out.add();
   sink_.output_with(
       cache.headers,
-      {tuple.local.address, tuple.remote.address, ip_protocol::tcp, std::move(packet)}, now);
+      {tuple.local.address, tuple.remote.address, ip_protocol::tcp, std::move(packet), ecn}, now);
 }
 
 bool emitter::send(const four_tuple& tuple, flow_cache& cache, segment& what, const text& with,
@@ -49,7 +50,7 @@ bool emitter::send(const four_tuple& tuple, flow_cache& cache, segment& what, co
     with.queue.read(with.position, packet.append(with.size));
   }
   counts_.sent_bytes.add(with.size);
-  finish(tuple, cache, std::move(packet), now);
+  finish(tuple, cache, std::move(packet), what.ecn, now);
   return true;
 }
 
@@ -62,7 +63,7 @@ bool emitter::send(const four_tuple& tuple, segment what, instant now) {
 bool emitter::send(const four_tuple& tuple, flow_cache& cache, segment& what, instant now) {
   frame packet = begin(tuple, what, &cache);
   if (!packet) return false;
-  finish(tuple, cache, std::move(packet), now);
+  finish(tuple, cache, std::move(packet), what.ecn, now);
   return true;
 }
 

@@ -7,6 +7,7 @@
 #include "dataplane/tcp/dscp_table.hh"
 #include "dataplane/tcp/flow.hh"
 #include "dataplane/tcp/handshake/rate_limit.hh"
+#include "dataplane/tcp/options.hh"
 #include "dataplane/tcp/segments/segment.hh"
 
 #include <cstdint>
@@ -17,11 +18,12 @@ namespace wirebird::tcp {
 class emitter {
  public:
   emitter(frame_pool& frames, datagram_sink& sink, const port_capabilities& port,
-          unsigned resets_per_second, counters& counts) noexcept
+          const options& settings, counters& counts) noexcept
       : frames_(frames),
         sink_(sink),
         counts_(counts),
-        resets_per_second_(resets_per_second),
+        resets_per_second_(settings.resets_per_second),
+        uses_ecn_(settings.ecn),
         fills_checksums_(port.fills_checksums),
         sends_large_(port.sends_attached_text) {}
 
@@ -55,18 +57,20 @@ class emitter {
   [[nodiscard]] std::size_t room() const noexcept { return sink_.room(); }
   /// The largest MSS that a segment over this link and in one frame allows.
   [[nodiscard]] std::uint16_t mss(const four_tuple&) const noexcept;
+  [[nodiscard]] bool uses_ecn() const noexcept { return uses_ecn_; }
   [[nodiscard]] dscp_table& dscps() noexcept { return dscps_; }
 
  private:
   /// `single`: the flow's cache if the packet is a single segment, which may overtake; else null.
   [[nodiscard]] frame begin(const four_tuple&, segment& what, const flow_cache* single);
-  void finish(const four_tuple&, flow_cache&, frame&&, instant now);
+  void finish(const four_tuple&, flow_cache&, frame&&, ecn_field, instant now);
 
   frame_pool& frames_;
   datagram_sink& sink_;
   counters& counts_;
   rate_limit resets_;
   unsigned resets_per_second_;
+  bool uses_ecn_;
   bool fills_checksums_;
   bool sends_large_;
   dscp_table dscps_;

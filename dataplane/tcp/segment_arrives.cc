@@ -28,7 +28,7 @@ void connection::on_segment(const segment& arrived, frame&& packet, instant now)
 // pass every check.
 bool connection::is_expected(const segment& arrived) const noexcept {
   const send_variables& sent = sending_.numbers();
-  return state_ == state::established && (arrived.flags & ~flag::psh) == flag::ack &&
+  return state_ == state::established && (arrived.flags & ~(flag::psh | flag::ece)) == flag::ack &&
          arrived.seq == receiving_.next() && arrived.ack >= sent.una && arrived.ack <= sent.nxt &&
          (!agreed_.stamps ||
           (arrived.stamps && sequence{arrived.stamps->value} >= sequence{agreed_.ts_recent}));
@@ -155,6 +155,7 @@ bool connection::check_ack(const segment& arrived, instant now) {
   silent_since_ = never;
   heard_at_ = now;
   keepalives_ = 0;
+  if (agreed_.ecn) take_ecn(arrived);
   const sender::ack_effect effect = sending_.on_ack(arrived, now);
   if (effect.is_new) timers_.stop();
   if (effect.has_progress) {
@@ -163,6 +164,19 @@ bool connection::check_ack(const segment& arrived, instant now) {
   }
   if (effect.is_new && sending_.is_fin_acknowledged()) on_fin_acknowledged(now);
   return !is_over();
+}
+
+// RFC 3168 6.1.3. Neither ACK is delayed, because the peer's window may be a single segment.
+[[gnu::noinline]] void connection::take_ecn(const segment& arrived) noexcept {
+  if (arrived.has(flag::syn)) return;
+  sending_.on_ecn_feedback(arrived);
+  if (arrived.has(flag::cwr)) ack_flags_ = flag::ack;
+  if (arrived.payload_bytes == 0) return;
+  if (arrived.ecn == ecn_field::ce) {
+    env_.counts.ecn_marks.add();
+    ack_flags_ |= flag::ece;
+  }
+  if (arrived.ecn == ecn_field::ce || arrived.has(flag::cwr)) receiving_.owe_ack();
 }
 
 bool connection::establish(const segment& arrived, instant now) {

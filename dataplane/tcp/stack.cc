@@ -12,7 +12,7 @@ stack::stack(const options& settings, frame_pool& frames, arena& memory, datagra
              timer_wheel& wheel, const siphash_key& secret, random& dice,
              const port_capabilities& port, stream::scheduler& tasks)
     : options_(settings),
-      out_(frames, sink, port, settings.resets_per_second, counts_),
+      out_(frames, sink, port, settings, counts_),
       flows_(
           std::size_t{settings.connections_max} + settings.half_open_max + settings.time_wait_max,
           secret),
@@ -129,6 +129,7 @@ void stack::on_datagram(datagram&& packet, instant now) {
     return;
   }
   arrived->payload_bytes += packet.payload.attached_bytes();
+  arrived->ecn = packet.ecn;
   if (arrived->options_cut) counts_.options_cut.add();
   const four_tuple tuple{{packet.destination, arrived->destination_port},
                          {packet.source, arrived->source_port}};

@@ -28,6 +28,7 @@ void connection::send_step(instant now) {
 [[gnu::noinline]] bool connection::emit_syn(instant now) {
   if (!sending_.owes_syn()) return emit_acks(now);
   const bool answer = state_ == state::syn_received;
+  if (!answer && sending_.numbers().nxt != agreed_.iss) agreed_.ecn_withdrawn = true;
   const segment syn = write_syn(agreed_, tuple, env_.out, answer, receiving_.capacity(), now);
   if (!env_.out.send(tuple, syn, now)) return false;
   sending_.on_syn_sent(now);
@@ -37,12 +38,14 @@ void connection::send_step(instant now) {
 bool connection::emit_text(instant now) {
   auto from = sender::stage::repair;
   while (const auto next = sending_.next(from, now)) {
-    std::uint8_t flags = flag::ack;
+    std::uint8_t flags = ack_flags_;
     if (next->is_last && next->size > 0) flags |= flag::psh;
     if (next->fin) flags |= flag::fin;
     segment out = header(next->at, flags, now);
+    if (agreed_.ecn) sending_.mark_for_ecn(*next, out);
     const emitter::text text{output(), next->position, next->size, sending_.numbers().mss};
     if (!env_.out.send(tuple, cache_, out, text, now)) return false;
+    if (out.has(flag::cwr)) sending_.on_cwr_sent();
     timers_.cancel_delayed_ack();
     receiving_.on_ack_sent(false);
     if (sending_.on_sent(*next, now)) timers_.stop();
@@ -79,7 +82,7 @@ bool connection::emit_acks(instant now) {
 }
 
 [[gnu::noinline]] bool connection::emit_ack(instant now) {
-  segment out = header(sending_.numbers().nxt, flag::ack, now);
+  segment out = header(sending_.numbers().nxt, ack_flags_, now);
   constexpr std::uint8_t blocks_max = segment::sack_blocks_max;
   constexpr std::uint8_t beside_stamps_max = blocks_max - 1;
   const std::uint8_t room = agreed_.stamps ? beside_stamps_max : blocks_max;

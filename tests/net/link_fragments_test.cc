@@ -45,6 +45,17 @@ class link_fragments : public link_test, public ::testing::WithParamInterface<in
   }
 };
 
+TEST_P(link_fragments, keep_the_congestion_mark_of_any_fragment) {
+  for (std::size_t round = 0; round <= net::reassemblies_max; ++round) {
+    packet_bytes first = piece(0, 8);
+    if (round == 0) first[15] = GetParam() == 6 ? 0x30 : 0x03;
+    EXPECT_TRUE(segment_after(first).empty());
+    const auto whole = receive(piece(8, 100, last));
+    ASSERT_TRUE(whole);
+    EXPECT_EQ(whole->ecn, round == 0 ? ecn_field::ce : ecn_field::not_ect);
+  }
+}
+
 TEST_P(link_fragments, come_together_in_any_order_and_repeated) {
   std::array pieces{piece(0, 8), piece(8, 560), piece(560, 1456), piece(1456, 1459, last)};
   std::ranges::sort(pieces);

@@ -10,7 +10,7 @@ test('net_test', net_test, protocol: 'gtest')
 
 # The real binary, with Linux as its peer.
 if have_port
-  foreach name : ['addresses', 'dhcp', 'neighbours']
+  foreach name : ['addresses', 'dhcp', 'neighbours', 'ecn']
     test('net_' + name, find_program('python3'), args: files(name + '_test.py'),
       env: python_path + {'WIREBIRD_BINARY': wirebird_exe.full_path(),
         'LSAN_OPTIONS': 'print_suppressions=0:suppressions='

@@ -10,10 +10,6 @@ namespace wirebird::tcp {
 
 namespace {
 
-// RFC 3168 6.1: of ECN, which the stack refuses.
-constexpr std::uint8_t flag_ece = 0x40;
-constexpr std::uint8_t flag_cwr = 0x80;
-
 std::uint8_t flags_of(const std::string& letters) {
   std::uint8_t flags = 0;
   for (const char letter : letters) {
@@ -23,8 +19,8 @@ std::uint8_t flags_of(const std::string& letters) {
       case 'F': flags |= flag::fin; break;
       case 'R': flags |= flag::rst; break;
       case 'P': flags |= flag::psh; break;
-      case 'E': flags |= flag_ece; break;
-      case 'W': flags |= flag_cwr; break;
+      case 'E': flags |= flag::ece; break;
+      case 'W': flags |= flag::cwr; break;
       default: ADD_FAILURE() << "no such flag: " << letter;
     }
   }
@@ -38,8 +34,8 @@ std::string letters_of(const segment& from) {
   if (from.has(flag::fin)) letters += 'F';
   if (from.has(flag::rst)) letters += 'R';
   if (from.has(flag::psh)) letters += 'P';
-  if (from.has(flag_ece)) letters += 'E';
-  if (from.has(flag_cwr)) letters += 'W';
+  if (from.has(flag::ece)) letters += 'E';
+  if (from.has(flag::cwr)) letters += 'W';
   return letters;
 }
 
@@ -144,6 +140,7 @@ void dialogue::output(datagram&& packet, instant) {
   if (sent->has(flag::ack)) what.ack = sent->ack.value - peer_iss;
   what.text = as_text(bytes.subspan(sent->header_bytes));
   for (const slice& piece : packet.payload.attached()) what.text += as_text(piece.bytes());
+  what.ecn = packet.ecn;
   what.win = sent->window;
   what.mss = sent->mss;
   what.ws = sent->window_scale;
@@ -178,7 +175,7 @@ datagram dialogue::to_datagram(const spoken& what, std::uint16_t source_port) {
   emit(out, packet.append(emitted_bytes(out)));
   const auto size = static_cast<std::uint32_t>(what.text.size());
   if (size > 0) std::memcpy(packet.append(size).data(), what.text.data(), size);
-  datagram whole{peer_.address, here_.address, ip_protocol::tcp, std::move(packet)};
+  datagram whole{peer_.address, here_.address, ip_protocol::tcp, std::move(packet), what.ecn};
   fill_checksum(whole, false);
   return whole;
 }

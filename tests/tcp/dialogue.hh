@@ -35,6 +35,7 @@ struct spoken {
   std::optional<std::uint32_t> ts = {};
   std::optional<std::uint32_t> echo = {};
   std::vector<std::pair<std::uint32_t, std::uint32_t>> sack = {};
+  ecn_field ecn = ecn_field::not_ect;
 };
 [[nodiscard]] std::string describe(const spoken&);
 

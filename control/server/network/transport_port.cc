@@ -162,6 +162,7 @@ void transport::start_stacks(const opening_nic& opening, const config::options& 
   const std::span<worker::worker* const> workers = opening.workers;
   shared_port* const made = nics_.back().port.get();
   tcp::options settings;
+  settings.ecn = opening.spec.ecn;
   settings.steady_timeouts = 10;  // longer than the usual write deadline: see tcp/README.md
   // Large segments bring a usual window in one burst. The peer sends the next while that is read.
   settings.receive_buffer_bytes *= 2;

@@ -19,25 +19,28 @@ bool same_at(const std::uint8_t* one, const std::uint8_t* other, std::size_t at)
   return std::memcmp(one + at, other + at, Bytes) == 0;
 }
 
-/// Compares the Ethernet header, the traffic class, the addresses, the ports and the length of the
-/// TCP header. requires: plain_tcp_at() is `TcpAt` for `next`, and not 0 for `earlier`.
+/// Compares the Ethernet header, the traffic class, the addresses, the ports, ECE and the length of
+/// the TCP header. requires: plain_tcp_at() is `TcpAt` for `next`, and not 0 for `earlier`.
 template <std::uint32_t TcpAt>
 bool same_connection(const std::uint8_t* earlier, const std::uint8_t* next) noexcept {
   constexpr std::size_t address_bytes = TcpAt == tcp_at_ipv6 ? 32 : 8;
+  constexpr std::size_t flags_at = TcpAt + field::tcp_data_offset;
   return same_at<16>(earlier, next, 0) &&
          same_at<address_bytes + 4>(earlier, next, TcpAt - address_bytes) &&
-         same_at<1>(earlier, next, TcpAt + field::tcp_data_offset);
+         ((load_be16(earlier + flags_at) ^ load_be16(next + flags_at)) &
+          (0xff00 | tcp_flag::ece)) == 0;
 }
 
 /// Whether the frame holds a whole segment that may be merged: no option but timestamps, and no
-/// flag but ACK and PSH. If so, sets `layout`.
+/// flag but ACK, PSH and ECE. If so, sets `layout`.
 template <std::uint32_t TcpAt>
 [[gnu::always_inline]] inline bool is_ordinary(const frame& one, tcp_layout& layout) noexcept {
   constexpr bool is_ipv6 = TcpAt == tcp_at_ipv6;
   constexpr unsigned without_options = 0x5000U | tcp_flag::ack;
   constexpr unsigned with_timestamps = 0x8000U | tcp_flag::ack;
   const std::uint8_t* const at = one.bytes().data();
-  const unsigned kind = load_be16(at + TcpAt + field::tcp_data_offset) & ~unsigned{tcp_flag::psh};
+  const unsigned kind =
+      load_be16(at + TcpAt + field::tcp_data_offset) & ~unsigned{tcp_flag::psh | tcp_flag::ece};
   const std::uint32_t payload_at = TcpAt + (kind >> 12) * 4;
   const std::uint32_t end = is_ipv6 ? TcpAt + load_be16(at + field::ipv6_length)
                                     : ethernet_bytes + load_be16(at + field::ip_length);

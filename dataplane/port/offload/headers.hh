@@ -28,6 +28,7 @@ namespace tcp_flag {
 inline constexpr std::uint8_t fin = 0x01;
 inline constexpr std::uint8_t psh = 0x08;
 inline constexpr std::uint8_t ack = 0x10;
+inline constexpr std::uint8_t ece = 0x40;
 }  // namespace tcp_flag
 
 /// Where the parts of a TCP segment lie in its Ethernet frame.

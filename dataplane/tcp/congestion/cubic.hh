@@ -36,6 +36,8 @@ class cubic {
   void on_timeout(bool again) noexcept;
   /// The last on_loss() or on_timeout() was a false alarm (RFC 9438 4.9).
   void undo() noexcept;
+  /// An ECN mark has proved the congestion, so undo() must not go above the present threshold.
+  void keep_reduction() noexcept { before_ = {threshold_, threshold_, peak_}; }
   /// Nothing was sent for longer than the timeout (RFC 5681 4.1).
   void on_idle() noexcept;
 

@@ -17,6 +17,8 @@ void read_syn(const segment& syn, const four_tuple& tuple, const emitter& out,
   into.shift = syn.window_scale;
   if (into.shift) into.shift = std::min(*into.shift, limits::window_shift_max);
   into.sack_permitted = syn.sack_permitted;
+  // RFC 3168 6.1.1: a SYN offers ECN with ECE and CWR, and a SYN-ACK with ECE alone.
+  into.ecn = out.uses_ecn() && syn.has(flag::ece) && syn.has(flag::cwr) != syn.has(flag::ack);
   into.stamps = syn.stamps.has_value();
   if (syn.stamps) into.ts_recent = syn.stamps->value;
 }
@@ -29,6 +31,10 @@ segment write_syn(const handshake& from, const four_tuple& tuple, const emitter&
   if (answer) {
     syn.flags |= flag::ack;
     syn.ack = from.irs + 1;
+  }
+  if ((answer ? from.ecn : out.uses_ecn()) && !from.ecn_withdrawn) {
+    syn.flags |= flag::ece;
+    if (!answer) syn.flags |= flag::cwr;
   }
   syn.window = static_cast<std::uint16_t>(std::min(window, limits::window_unscaled_max));
   syn.mss = out.mss(tuple);

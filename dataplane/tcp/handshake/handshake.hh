@@ -17,8 +17,12 @@ struct handshake {
   std::optional<std::uint8_t> shift;  ///< the peer's window shift; nothing: no scaling either way
   bool sack_permitted = false;        ///< both sides may send SACK blocks
   bool stamps = false;                ///< both sides send timestamps
-  std::uint32_t ts_recent = 0;        ///< RFC 7323 TS.Recent
-  std::uint32_t ts_offset = 0;        ///< start of our timestamp clock
+  bool ecn = false;                   ///< both sides have offered ECN
+  /// A SYN was repeated without ECN, which the path may drop. The two sides may disagree now, so we
+  /// echo marks but send nothing that can be marked (RFC 3168 6.1.1).
+  bool ecn_withdrawn = false;
+  std::uint32_t ts_recent = 0;  ///< RFC 7323 TS.Recent
+  std::uint32_t ts_offset = 0;  ///< start of our timestamp clock
 };
 
 /// Our timestamp clock: milliseconds (RFC 7323 5.4 allows 1 ms to 1 s) from a private offset.

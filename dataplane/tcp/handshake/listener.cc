@@ -73,6 +73,7 @@ syn_queue::verdict syn_queue::on_segment(half_open& entry, const segment& arrive
   const sequence rcv_nxt = entry.agreed.irs + 1;
   if (arrived.has(flag::syn) && !arrived.has(flag::ack) && arrived.seq == entry.agreed.irs) {
     if (entry.agreed.stamps && arrived.stamps) entry.agreed.ts_recent = arrived.stamps->value;
+    if (!arrived.has(flag::ece)) entry.agreed.ecn_withdrawn = true;
     // The peer's SYN again: our answer was lost, or is on its way. The clock is not restarted.
     counts_.syn_acks_retransmitted.add();
     answer(entry, now);

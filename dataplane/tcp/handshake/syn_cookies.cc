@@ -49,6 +49,7 @@ segment syn_cookies::bake(const four_tuple& tuple, handshake& agreed, const emit
                           std::uint32_t window, instant now) noexcept {
   const std::uint64_t period = period_at(now);
   last_period_ = period;
+  agreed.ecn = false;
   if (!agreed.stamps) {
     agreed.shift.reset();
     agreed.sack_permitted = false;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/bytes.hh"
+#include "dataplane/base/datagram.hh"
 #include "dataplane/tcp/segments/seq.hh"
 
 #include <array>
@@ -11,13 +12,15 @@
 namespace wirebird::tcp {
 
 /// Control bits as they lie in the header. URG is parsed and ignored: urgent data is delivered in
-/// line (RFC 6093). ECE and CWR are never set: we do not negotiate ECN.
+/// line (RFC 6093).
 namespace flag {
 inline constexpr std::uint8_t fin = 0x01;
 inline constexpr std::uint8_t syn = 0x02;
 inline constexpr std::uint8_t rst = 0x04;
 inline constexpr std::uint8_t psh = 0x08;
 inline constexpr std::uint8_t ack = 0x10;
+inline constexpr std::uint8_t ece = 0x40;
+inline constexpr std::uint8_t cwr = 0x80;
 }  // namespace flag
 
 /// RFC 7323 3.2.
@@ -43,7 +46,8 @@ struct segment {
   sequence seq;
   sequence ack;
   std::uint8_t flags = 0;
-  std::uint16_t window = 0;  ///< as on the wire, not scaled
+  ecn_field ecn = ecn_field::not_ect;  ///< of its IP packet
+  std::uint16_t window = 0;            ///< as on the wire, not scaled
 
   std::optional<std::uint16_t> mss;
   std::optional<std::uint8_t> window_scale;

@@ -56,11 +56,30 @@ void loss_recovery::on_ack(const segment& arrived, std::uint32_t count, bool is_
       recovery_window_ = std::max(recovery_window_, pipe() + snd_.mss);
     return;
   }
-  if (count == 0) return;
+  if (count == 0 || (marked_until_ && phase_ == phase::open)) return;
   // A queue grows, too, while the pacer or the peer's window is what stops the sender.
   const bool fills_path = limited_ || pipe() >= congestion_.window() / 2;
   if (fills_path && news.once) congestion_.on_round_trip(snd_.una, snd_.nxt, now - news.once->at);
   congestion_.on_ack(count, limited_, rtt_.smoothed(), now);
+}
+
+// RFC 3168 6.1.2.
+void loss_recovery::on_ecn_feedback(const segment& arrived) noexcept {
+  if (marked_until_ && arrived.ack > *marked_until_) marked_until_.reset();
+  if (!arrived.has(flag::ece) || marked_until_ || arrived.ack < snd_.una) return;
+  if (phase_ == phase::open) {
+    counts_.ecn_reductions.add();
+    congestion_.on_loss();
+  }
+  congestion_.keep_reduction();
+  marked_until_ = snd_.nxt;
+  owes_cwr_ = true;
+}
+
+void loss_recovery::reduce_for_loss_at(sequence lost) noexcept {
+  if (marked_until_ && lost < *marked_until_) return;
+  congestion_.on_loss();
+  owes_cwr_ = agreed_.ecn;
 }
 
 void loss_recovery::examine(const segment& arrived, std::uint32_t count, bool is_duplicate,
@@ -100,7 +119,7 @@ void loss_recovery::read_blocks(const segment& arrived, arrivals& news, instant 
   const bool tells_nothing = arrived.sack_count == 0 && arrived.length() == 0 && news.bytes == 0;
   if (probe_.on_ack(snd_.una, twice || tells_nothing)) {
     // A loss that one segment has repaired is one all the same (RFC 8985 7.4.2).
-    congestion_.on_loss();
+    reduce_for_loss_at(snd_.una - 1);
   }
   if (twice && alarm_.on_duplicate(*twice)) on_false_alarm(now);
 }
@@ -174,7 +193,7 @@ void loss_recovery::find_losses(std::uint32_t known, instant now) {
 void loss_recovery::begin_recovery() noexcept {
   counts_.fast_retransmits.add();
   const std::uint32_t before = congestion_.window();
-  congestion_.on_loss();
+  reduce_for_loss_at(flight_.first_lost().begin);
   reduction_.begin(before, congestion_.threshold());
   recovery_window_ = pipe() + snd_.mss;
   recover_ = snd_.nxt;
@@ -192,6 +211,7 @@ void loss_recovery::on_timeout(bool again) noexcept {
   if (snd_.wnd == 0) return;
   const bool was_restarting = phase_ == phase::restarting;
   congestion_.on_timeout(was_restarting);
+  owes_cwr_ = agreed_.ecn;
   recover_ = snd_.nxt;
   phase_ = phase::restarting;
   by_duplicates_ = false;

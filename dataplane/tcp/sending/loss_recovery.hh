@@ -36,6 +36,10 @@ class loss_recovery {
 
   /// An acceptable ACK; SND.UNA has moved by `count`. `is_duplicate`: RFC 5681 2.
   void on_ack(const segment&, std::uint32_t count, bool is_duplicate, instant now);
+  /// The same ACK on a connection with ECN, before SND.UNA moves.
+  void on_ecn_feedback(const segment&) noexcept;
+  [[nodiscard]] bool owes_cwr() const noexcept { return owes_cwr_; }
+  void on_cwr_sent() noexcept { owes_cwr_ = false; }
   /// [begin, end) leaves; SND.NXT has not moved yet.
   void on_sent(sequence begin, sequence end, instant now);
   void on_tail_probe_sent(sequence begin, sequence end) noexcept {
@@ -110,6 +114,7 @@ class loss_recovery {
   /// Begins fast recovery when more than `known` bytes are lost.
   void find_losses(std::uint32_t known, instant now);
   void begin_recovery() noexcept;
+  void reduce_for_loss_at(sequence) noexcept;
   void end_phase() noexcept;
 
   const send_variables& snd_;
@@ -125,6 +130,9 @@ class loss_recovery {
   /// One past what was sent when the last loss was found; nothing once more than that is
   /// acknowledged, or it would lie ahead again 2^31 bytes later.
   std::optional<sequence> recover_;
+  /// SND.NXT when the peer last reported an ECN mark; nothing once more is acknowledged. Until then
+  /// the window does not grow, and neither marks nor losses of that data reduce it again.
+  std::optional<sequence> marked_until_;
   instant active_at_{};           ///< when text was sent or acknowledged last
   instant overtaken_at_ = never;  ///< when what is late counts as lost
   std::uint32_t recovery_window_ = 0;
@@ -133,7 +141,8 @@ class loss_recovery {
   phase phase_ = phase::open;
   doubt doubt_ = doubt::none;
   bool by_duplicates_ = false;  ///< the peer's ACKs had no SACK blocks when fast recovery began
-  bool limited_ = false;        ///< cwnd was what stopped the sender last
+  bool owes_cwr_ = false;
+  bool limited_ = false;  ///< cwnd was what stopped the sender last
 };
 
 }  // namespace wirebird::tcp

@@ -172,7 +172,9 @@ std::optional<sender::piece> sender::next_tail_probe() noexcept {
 std::optional<sender::piece> sender::next_text(instant now) noexcept {
   const std::uint32_t size = sendable();
   if (size > 0 && !pacer_.may_send(losses_.pace(), now)) return std::nullopt;
-  if (size == snd_.mss && env_.out.sends_large() && !black_hole_.is_searching())
+  // CWR leaves in a single segment, because some devices would copy it to all that they cut.
+  if (size == snd_.mss && env_.out.sends_large() && !black_hole_.is_searching() &&
+      !losses_.owes_cwr())
     return piece_at(stage::text, snd_.nxt, sendable_at_once(now));
   if (size > 0 || owes_fin()) return piece_at(stage::text, snd_.nxt, size);
   losses_.on_stopped();

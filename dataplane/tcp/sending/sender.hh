@@ -91,6 +91,18 @@ class sender {
   /// whether what is in flight goes again.
   [[nodiscard]] bool on_too_big(std::uint32_t mtu, instant now) noexcept;
 
+  // ECN, if the handshake has agreed on it.
+
+  /// Only new data can be marked or carry CWR (RFC 3168 6.1.2 to 6.1.6).
+  void mark_for_ecn(const piece& next, segment& out) const noexcept {
+    if (next.at != snd_.nxt || next.size == 0 || probe_owed_) return;
+    if (!agreed_.ecn_withdrawn) out.ecn = ecn_field::ect0;
+    if (losses_.owes_cwr()) out.flags |= flag::cwr;
+  }
+  void on_cwr_sent() noexcept { losses_.on_cwr_sent(); }
+  /// To be called before on_ack().
+  void on_ecn_feedback(const segment& arrived) noexcept { losses_.on_ecn_feedback(arrived); }
+
   // Timers of the connection.
 
   /// RFC 6298 5.4 to 5.7: everything in flight counts as lost and is sent again. A tail loss probe

@@ -114,6 +114,8 @@ script_line::spoken_segment script_line::segment() const {
       what.sack_ok = true;
     else if (name == "sack")
       what.sack = ranges_in(value);
+    else if (name == "ect" || name == "ce")
+      what.ecn = name == "ce" ? ecn_field::ce : ecn_field::ect0;
     else if (name == "port")
       result.port = static_cast<std::uint16_t>(number_in(value));
     else if (name == "ts") {

@@ -66,6 +66,10 @@ void script_run::set_options(const script_line& line) {
   for (const auto& [name, value] : line.words()) {
     if (name == "quick_acks")
       quick_acks = true;
+    else if (name == "ecn")
+      chosen.ecn = true;
+    else if (name == "tso")
+      device.sends_attached_text = true;
     else if (name == "receive_buffer")
       chosen.receive_buffer_bytes = number_in(value);
     else if (name == "half_open_max")
@@ -90,12 +94,14 @@ void script_run::set_options(const script_line& line) {
 
 // The words are those of the peer's SYN, and the window of its ACK.
 void script_run::open(const script_line& line) {
-  spoken syn;
+  spoken syn{.flags = "S"};
   const std::string mss = line.value_of("mss", "1000");
   if (mss != "none") syn.mss = static_cast<std::uint16_t>(number_in(mss));
   for (const auto& [name, value] : line.words()) {
     if (name == "sackOK")
       syn.sack_ok = true;
+    else if (name == "ecn")
+      syn.flags = "SEW";
     else if (name == "ws")
       syn.ws = static_cast<std::uint8_t>(number_in(value));
     else if (name == "ts")
@@ -103,10 +109,7 @@ void script_run::open(const script_line& line) {
     else if (name != "mss" && name != "win" && name != "rtt")
       throw std::invalid_argument("open has no '" + name + "'");
   }
-  send_from(peer_.port, [&] {
-    syn.flags = "S";
-    return syn;
-  }());
+  send(syn);
   ASSERT_EQ(said.size(), 1U) << story();
   our_clock_ = said.front().ts.value_or(0);
   said.clear();
@@ -148,6 +151,7 @@ std::string script_run::difference(const script_line::spoken_segment& wanted,
   if (what.ws && heard.ws != what.ws) return "window scale";
   if (what.sack_ok && !heard.sack_ok) return "sackOK";
   if (what.echo && heard.echo != what.echo) return "echo of the timestamp";
+  if (what.ecn != heard.ecn) return "ECN field";
   if (what.sack != heard.sack) return "SACK blocks";
   return "";
 }
