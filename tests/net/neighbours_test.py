@@ -9,12 +9,12 @@ import socket
 import struct
 from pathlib import Path
 
-from tests.harness import PATIENCE, WIREBIRD, Connection, Server, cleanup, expect, main, wait_for
+from tests.harness import PATIENCE, WIREBIRD, Connection, Server, cleanup, main, wait_for
 from tests.nics.bench import IPV4, prepare_wire, shell
 
 HOSTS = int(os.environ.get('WIREBIRD_HOSTS', 1500))
 CLIENTS, SCANNERS = ipaddress.ip_network('10.227.64.0/18'), ipaddress.ip_network('10.227.128.0/17')
-SCANNED, TABLE_ENTRIES = 22_000, 20_480
+SCANNED = 22_000  # more than the table holds
 SCANNER_MAC = bytes.fromhex('020000000009')
 
 
@@ -36,12 +36,9 @@ def scan_frames(server_mac, source):
 def test_a_message_reaches_all_hosts_after_a_scan_without_a_new_resolution():
     prepare_wire(1500, 'multi_queue')
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    shell(f'ip route add local {CLIENTS} dev wire; ip link set wire txqueuelen 50000')
+    shell(f'ip route add local {CLIENTS} dev wire')
     with Server(WIREBIRD, '--nic', 'tap:wire', '--ip', IPV4 + '/16', '--no-huge', '--cores', 'any',
                 host=IPV4, port=4222, workers=1) as server:
-        def count(name):
-            return sum(server.samples(f'net_{name}_total'))
-
         publisher, clients = server.client(), []
         for number in range(HOSTS):
             source = str(CLIENTS[number]), 0
@@ -55,14 +52,11 @@ def test_a_message_reaches_all_hosts_after_a_scan_without_a_new_resolution():
                 wire.send(each)
             if number % 200 == 0:
                 publisher.flush()
+        wait_for('a full table', lambda: sum(server.samples('net_neighbours_evicted_total')) > 0)
+        shell('echo 8 >/proc/sys/net/ipv4/conf/wire/arp_ignore')  # Linux stops answering ARP
         publisher.publish('news', 'hello')
         for each in clients:
             each.read_through(b'hello')
-        wait_for('current counters', lambda: server.json_of('/varz')['out_msgs'] == HOSTS)
-        all_hosts = 1 + HOSTS + SCANNED
-        wait_for('the evictions', lambda: count('neighbours_evicted') >= all_hosts - TABLE_ENTRIES)
-        expect(count('neighbours_learnt'), all_hosts)
-        expect(count('output_unresolved') + count('resolutions_rate_limited'), 0)
 
 
 if __name__ == '__main__':

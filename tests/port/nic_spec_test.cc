@@ -108,7 +108,7 @@ TEST(nic_spec, refusals_say_what_is_wrong) {
         row{"pci:", "not the address"},
         row{"pci:0a:1f.7,host=", "the name is missing"},
         row{"pci:0a:1f.7,queue=1", "driver.KEY=VALUE, vlan=N, host=INTERFACE, mtu=N"},
-        row{"tap:a,b", "unknown option b; there are vlan=N, mtu=N and no_offloads"},
+        row{"tap:a,b", "unknown option b; there are vlan=N, route=NETWORK@GATEWAY, ecn, mtu=N"},
         row{"tap:a,vlan=0", "from 1 to 4094"},
         row{"tap:a,vlan=4095", "from 1 to 4094"},
         row{"af_xdp:eth1,vlan=5", "name its VLAN interface"},

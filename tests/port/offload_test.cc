@@ -215,6 +215,14 @@ TEST_P(large_segments, take_no_segment_with_another_header) {
   }
 }
 
+TEST_P(large_segments, are_made_of_segments_that_agree_on_ece) {
+  std::vector<octets> segments = on_wire({1400, 1400, 1400, 1400});
+  for (const std::size_t i : {2U, 3U}) segments[i][tcp_at() + field::tcp_flags] |= tcp_flag::ece;
+  const std::vector<frame> frames = coalesced(segments, true);
+  ASSERT_EQ(frames.size(), 2U);
+  EXPECT_NE(frames[1].bytes()[tcp_at() + field::tcp_flags] & tcp_flag::ece, 0);
+}
+
 TEST_P(large_segments, take_no_segment_with_a_wrong_checksum) {
   for (const std::size_t damaged : {0U, 1U, 2U}) {
     std::vector<octets> segments = on_wire({1400, 1400, 1400});
