@@ -5,12 +5,14 @@ import shlex
 import subprocess
 import time
 
-from tests.harness import (PATIENCE, WIREBIRD, Server, Skipped, cleanup, folder, free_port, main,
+from tests.harness import (WIREBIRD, Server, Skipped, cleanup, expect, folder, free_port, main,
                            wait_for)
-from tests.nics.bench import IPV4, IPV6, OUR_IPV4, OUR_IPV6, add_device, deliver, shell
+from tests.nics.bench import IPV4, IPV6, add_device, deliver, shell
+from tests.nics.open_vswitch import Switch
 
 MEMBERS = '0000:3b:00.0', '0000:3b:00.1'
 ANNOUNCE_INTERVAL_S = 2
+SAME_KEY = 'other_config:lacp-aggregation-key=1'
 
 
 def start_server(options, addresses, environment=''):
@@ -30,36 +32,26 @@ def start_server(options, addresses, environment=''):
 
 
 def start_switch(ports):
-    """Connects the cables to a bridge, whose own interface has the addresses of the clients."""
-    home = folder()
-    environment = os.environ | {f'OVS_{name}DIR': str(home) for name in ('RUN', 'DB', 'SYSCONF')}
-
-    def run(line):
-        subprocess.run(line.split(), env=environment, check=True, timeout=2 * PATIENCE)
-
-    def start(line):
-        child = subprocess.Popen([*line.split(), '-voff', '-vconsole:emer'], env=environment)
-        cleanup.callback(cleanup.enter_context(child).kill)
-
     # The kernel must not answer on the cables itself.
     for cable in 'cable0', 'cable1':
         shell(f'ip link set {cable} arp off; echo 1 >/proc/sys/net/ipv6/conf/{cable}/disable_ipv6')
-    run('ovsdb-tool create')
-    start(f'ovsdb-server --remote=punix:{home}/db.sock')
-    run('ovs-vsctl --retry --no-wait init')
-    start('ovs-vswitchd --disable-system')
-    run(f'ovs-vsctl add-br switch -- set bridge switch datapath_type=netdev -- {ports}')
-    cleanup.callback(run, 'ovs-vsctl del-br switch')
-    shell(f'''ip address add {OUR_IPV4}/24 dev switch
-        ip address add {OUR_IPV6}/64 dev switch nodad
-        echo 20 | tee /proc/sys/net/ipv[46]/neigh/switch/mcast_solicit >/dev/null
-        ip link set switch up''')
+    return Switch(ports)
 
 
-def start_lacp_switch(server):
-    start_switch('add-bond switch bond cable0 cable1 lacp=active other_config:lacp-time=fast')
+def start_lacp_switch(server, rate='fast'):
+    # Open vSwitch stops aggregating with one member, so a spare lets a test remove a cable.
+    shell('ip tuntap add spare mode tap')
+    cleanup.callback(shell, 'ip link delete spare')
+    switch = start_switch(
+        f'add-bond switch bond cable0 cable1 spare lacp=active other_config:lacp-time={rate}' +
+        ''.join(f' -- set Interface {each} {SAME_KEY}' for each in ('cable0', 'cable1', 'spare')))
     for each in MEMBERS:
         server.wait_for_line(f"{each} carries the bond's traffic")
+    return switch
+
+
+def members_with_short_timeout(switch):
+    return switch.run('ovs-appctl lacp/show').count('partner state: activity timeout')
 
 
 def expect_new_clients(server, *hosts):
@@ -78,7 +70,7 @@ def expect_new_clients(server, *hosts):
 
 def test_lacp_before_and_after_the_loss_of_a_link():
     with start_server('bond=lacp', f'{IPV4}/24,{IPV6}/64') as server:
-        start_lacp_switch(server)
+        expect(members_with_short_timeout(start_lacp_switch(server)), 0)
         expect_new_clients(server, IPV4, IPV6)
         shell('ip link set cable0 carrier off')
         wait_for('the link to fail', lambda: server.samples('nic_link_up', MEMBERS[0]) == [0])
@@ -89,6 +81,20 @@ def test_lacp_with_only_ipv4_and_members_without_all_multicast_mode():
     with start_server('bond=lacp', f'{IPV4}/24', 'TAP_MEMBERS_NO_ALL_MULTICAST=1') as server:
         start_lacp_switch(server)
         expect_new_clients(server, IPV4)
+
+
+def test_fast_lacp_leaves_a_silent_member_and_takes_it_back():
+    with start_server('bond=lacp,lacp_rate=fast,speed=10000,no_autoneg', f'{IPV4}/24') as server:
+        switch = start_lacp_switch(server, 'slow')
+        wait_for('the short timeout', lambda: members_with_short_timeout(switch) == 2)
+        switch.run('ovs-vsctl del-bond-iface cable0')
+        # The default timeout of 90 s would exceed this wait.
+        wait_for('the timeout', lambda: server.samples('nic_link_active') == [0, 1])
+        expect(server.samples('nic_link_up'), [1, 1])
+        deliver(IPV4, [10, 20_000], subscribers=8)
+        switch.run(f'ovs-vsctl add-bond-iface bond cable0 -- set Interface cable0 {SAME_KEY}')
+        wait_for('both members', lambda: server.samples('nic_link_active') == [1, 1])
+        deliver(IPV4, [10, 20_000], subscribers=8)
 
 
 def test_active_backup_before_and_after_a_failover():

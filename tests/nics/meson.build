@@ -16,7 +16,7 @@ if have_port
   nics_environment.set('WIREBIRD_TAP_MEMBERS', tap_members.full_path())
   test('nics_bonds', find_program('python3'), args: files('bonds_test.py'), env: nics_environment,
     depends: [wirebird_exe, control_exe, tap_members], suite: ['system', 'nics'], timeout: 600)
-  foreach name : ['virtio_user', 'dscp', 'several']
+  foreach name : ['virtio_user', 'dscp', 'several', 'ovs_dpdk']
     test('nics_' + name, find_program('python3'), args: files(name + '_test.py'),
       depends: [wirebird_exe, control_exe, client_exe, wirebird_bench, vhost_switch],
       env: nics_environment, suite: ['system', 'nics'], timeout: 600)
