@@ -1,5 +1,6 @@
 #include "control/server/network/nic_group.hh"
 
+#include <tuple>
 #include <utility>
 
 namespace wirebird::agent {
@@ -8,12 +9,10 @@ namespace {
 
 enum class path_to_peer : std::uint8_t { none, learned_router, gateway, route, direct, own };
 
-path_to_peer path_from(net::link_options link, const ip_address& peer) {
-  const net::address_plan plan(link);
+path_to_peer path_from(const net::address_plan& plan, const ip_address& peer) {
   if (plan.find(peer) != nullptr) return path_to_peer::own;
   if (plan.is_neighbour(peer)) return path_to_peer::direct;
-  link.gateway = link.other_gateway = std::nullopt;
-  if (net::address_plan(link).next_hop(peer, {}) != nullptr) return path_to_peer::route;
+  if (plan.route_to(peer) != nullptr) return path_to_peer::route;
   if (plan.next_hop(peer, {}) != nullptr) return path_to_peer::gateway;
   return !peer.is_v4() && plan.learns_router() ? path_to_peer::learned_router : path_to_peer::none;
 }
@@ -31,9 +30,13 @@ bool nic_group::shares(const ip_address& address) const noexcept {
 std::vector<std::size_t> workers_that_reach(std::span<const nic_group> nics, const ip_address& peer,
                                             worker::listener_kind kind) {
   std::vector<std::size_t> numbers;
-  std::pair best(path_to_peer::none, false);
+  std::tuple best(path_to_peer::none, 0, false);
   for (const nic_group& nic : nics) {
-    const std::pair rank(path_from(nic.link, peer), nic.workers.front()->listeners.port(kind) != 0);
+    const net::address_plan plan(nic.link);
+    const static_route* const route = plan.route_to(peer);
+    const std::tuple rank(path_from(plan, peer),
+                          route != nullptr ? route->network.prefix_length : 0,
+                          nic.workers.front()->listeners.port(kind) != 0);
     if (rank < best) continue;
     if (std::exchange(best, rank) != rank) numbers.clear();
     for (const worker::worker* const one : nic.workers) numbers.push_back(one->number);
