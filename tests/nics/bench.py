@@ -27,7 +27,7 @@ def shell(command):
 
 def prepare_wire(mtu, flags=''):
     if os.environ.get('WIREBIRD_TEST_NETWORK') != 'own':
-        raise server.Skipped('important: a fake NIC needs root')
+        raise server.Skipped('important: a TAP device needs root')
     if 'wire' not in dict(socket.if_nameindex()).values():
         pathlib.Path('/proc/sys/net/ipv6/conf/default/accept_dad').write_text('0')
         shell(f'ip tuntap add wire mode tap {flags}; ip address add {OUR_IPV4}/24 dev wire\n'

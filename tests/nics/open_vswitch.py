@@ -8,6 +8,7 @@ from tests.harness import PATIENCE, Server, Skipped, cleanup, folder
 from tests.nics.bench import OUR_IPV4, OUR_IPV6, shell
 
 WITH_DPDK = '/usr/lib/openvswitch-switch-dpdk/ovs-vswitchd-dpdk'
+ENDS_WITH_TEST = 'setpriv', '--pdeathsig', 'KILL'  # even if the test is killed
 
 
 class Switch:
@@ -38,12 +39,11 @@ class Switch:
             ip link set switch up''')
 
     def run(self, line, *more):
-        return subprocess.check_output([*line.split(), *more], env=self.environment, text=True,
-                                       timeout=2 * PATIENCE)
+        return subprocess.check_output([*ENDS_WITH_TEST, *line.split(), *more], text=True,
+                                       env=self.environment, timeout=2 * PATIENCE)
 
     def spawn(self, *command):
-        """The process also ends if the test is killed."""
-        return Server('setpriv', '--pdeathsig', 'KILL', *command, '-voff', '-vconsole:warn',
+        return Server(*ENDS_WITH_TEST, *command, '-voff', '-vconsole:warn',
                       env=self.environment, listen=False, wait=None)
 
     def start(self):

@@ -94,13 +94,16 @@ def test_a_listener_on_one_address_uses_that_nic_alone():
 def test_links_leave_through_the_nic_that_reaches_their_peer():
     make_networks()
     beyond_gateway = '10.223.0.1'
-    sources = {PEERS[0]: HOSTS[0], PEERS[1]: HOSTS[1], beyond_gateway: HOSTS[1]}
+    sources = {PEERS[0]: HOSTS[0], PEERS[1]: HOSTS[1], beyond_gateway: HOSTS[1],
+               '10.224.1.1': HOSTS[0], '10.224.2.1': HOSTS[1]}
+    nics = [f'{TAPS[0]},route=10.224.0.0/16@{PEERS[0]}',
+            f'{TAPS[1]},route=10.224.2.0/24@{PEERS[1]},gateway={PEERS[1]}']
     capture = cleanup.enter_context(socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM,
                                                   socket.htons(3)))
     capture.settimeout(PATIENCE)
     missing = {(peer, port) for peer in sources for port in range(7001, 7005)}
     urls = [f'nats://{peer}:{port}' for peer, port in sorted(missing)]
-    with start([TAPS[0], f'{TAPS[1]},gateway={PEERS[1]}'], '--cores', 'any', workers=4,
+    with start(nics, '--cores', 'any', workers=4,
                wait='ready', config=f'cluster {{ name: c, port: 6222, routes: {urls} }}'):
         for _ in range(1000):
             packet = capture.recv(100)

@@ -107,7 +107,7 @@ TEST(nic_spec, refusals_say_what_is_wrong) {
         row{"pci:eth1", "not the address of a PCI device"},
         row{"pci:", "not the address"},
         row{"pci:0a:1f.7,host=", "the name is missing"},
-        row{"pci:0a:1f.7,queue=1", "driver.KEY=VALUE, vlan=N, host=INTERFACE, mtu=N"},
+        row{"pci:0a:1f.7,queue=1", "driver.KEY=VALUE, vlan=N, host=INTERFACE, route="},
         row{"tap:a,b", "unknown option b; there are vlan=N, route=NETWORK@GATEWAY, ecn, mtu=N"},
         row{"tap:a,vlan=0", "from 1 to 4094"},
         row{"tap:a,vlan=4095", "from 1 to 4094"},
