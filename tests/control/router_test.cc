@@ -24,6 +24,19 @@ TEST(router, requests_count_as_in_nats_server) {
   EXPECT_EQ(pages.requests(), expected);
 }
 
+TEST(nodez, names_a_saturated_worker_only_beside_an_idle_one) {
+  const auto status = [](std::vector<double> busy) {
+    snapshot from;
+    from.busy = std::move(busy);
+    return render(plan_nodez(query("")), from).body;
+  };
+  const std::string text = status({0.1, 0.5, 0.95, 0.7});
+  EXPECT_NE(text.find("\"saturated_worker\": 2"), std::string::npos) << text;
+  EXPECT_NE(text.find("\"idle_workers\": 1"), std::string::npos) << text;
+  for (const std::string& even : {status({}), status({1}), status({1, 0.3}), status({0.8, 0})})
+    EXPECT_EQ(even.find("imbalance"), std::string::npos) << even;
+}
+
 TEST(router, counts_are_restored_from_the_saved_state) {
   router before("");
   for (int i = 0; i < 3; ++i) static_cast<void>(answer(before, "/varz"));

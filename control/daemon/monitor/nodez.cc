@@ -36,6 +36,18 @@ void add_stalling_subscribers(json_text& out, const snapshot& from) {
   out.end_array();
 }
 
+void add_imbalance(json_text& out, const snapshot& from) {
+  constexpr double saturated_share = 0.9;
+  constexpr double idle_share = 0.2;
+  const auto busiest = std::ranges::max_element(from.busy);
+  const auto idle = std::ranges::count_if(from.busy, [](double one) { return one < idle_share; });
+  if (idle == 0 || *busiest < saturated_share) return;
+  out.begin_object("imbalance");
+  out.add("saturated_worker", busiest - from.busy.begin());
+  out.add("idle_workers", idle);
+  out.end_object();
+}
+
 page render_nodez(const snapshot& from) {
   std::uint64_t dropped = 0;
   for (const drop& each : drops)
@@ -59,6 +71,7 @@ page render_nodez(const snapshot& from) {
   out.add("dropped_msgs", dropped);
   out.add("warnings", from.cluster.warnings);
   out.add("configured_routes", from.cluster.urls);
+  add_imbalance(out, from);
   add_discovery(out, from);
   add_stalling_subscribers(out, from);
   add_engine_state(out, from);

@@ -35,6 +35,15 @@ function of_node(node, tier) {
   ].filter(Boolean);
 }
 
+function of_workers(node) {
+  const imbalance = node.status?.imbalance;
+  if (!imbalance || is_down(node)) return [];
+  const idle = imbalance.idle_workers;
+  return [finding('warn', `Worker ${imbalance.saturated_worker} on `, node_link(node),
+    ` is saturated while ${plural(idle, 'worker')} ${idle === 1 ? 'is' : 'are'} idle.`,
+    ' A connection stays on one worker: reconnect busy clients, or give them more connections.')];
+}
+
 function of_publishers(tier) {
   const total = tier.rate('in_msgs');
   return tier.clients('publishers')
@@ -87,7 +96,7 @@ function of_losses(node, tier) {
 
 export function findings(tier) {
   const all = [...tier.nodes.flatMap(node => of_node(node, tier)), ...storage_findings(tier),
-    ...of_publishers(tier), ...of_subjects(tier),
+    ...tier.nodes.flatMap(of_workers), ...of_publishers(tier), ...of_subjects(tier),
     ...tier.nodes.flatMap(node => of_losses(node, tier))];
   if (all.length === 0) all.push(finding('good', 'Nothing needs attention.'));
   const first = tone => all.filter(one => (one.tone === 'bad') === tone);

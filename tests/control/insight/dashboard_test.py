@@ -243,5 +243,20 @@ def test_monitor_allow_keeps_other_sites_from_reading_endpoints():
     assert visit(node).value('errors') == []
 
 
+def test_a_saturated_worker_beside_idle_ones_is_a_finding():
+    """router_test.cc shows that a server reports the imbalance in this form."""
+    page = visit(nodes.Node(nodes.BINARY, 'n1', workers=1))
+    page.wait_for_text('#state', '1 node')
+    page.value('''void (window.fetch = (real => async (target, options) => {
+        const response = await real(target, options);
+        if (!response.ok || !String(target).includes('tierz')) return response;
+        const tier = await response.json();
+        for (const {status = {}} of tier.nodes ?? [])
+          status.imbalance = {saturated_worker: 3, idle_workers: 2};
+        return Response.json(tier);
+      })(window.fetch))''')
+    page.wait_for_text('#findings', 'Worker 3 on n1 is saturated while 2 workers are idle')
+
+
 if __name__ == '__main__':
     nodes.main(globals())
