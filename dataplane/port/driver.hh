@@ -110,6 +110,8 @@ class driver {
   [[nodiscard]] virtual std::string map_for_dma(mutable_bytes) { return "it does not use DMA"; }
   /// Starts the traffic with a peer in another process, after the last map_for_dma().
   virtual void attach_peer() {}
+  /// As port::set_rss_table() says.
+  [[nodiscard]] virtual bool set_rss_table(std::span<const std::uint16_t>) { return false; }
   /// As port::take_ports() says. returns: what the device has refused, or an empty text.
   [[nodiscard]] virtual std::string take_ports(std::uint16_t /*first*/, std::uint16_t /*last*/) {
     return {};

@@ -286,6 +286,10 @@ const rss_layout& port::rss() const noexcept {
   return parts_->device->facts().rss;
 }
 
+bool port::set_rss_table(std::span<const std::uint16_t> queues) {
+  return answers(*parts_->watch) && parts_->device->set_rss_table(queues);
+}
+
 void port::take_ports(std::uint16_t first, std::uint16_t last) {
   if (parts_->host != nullptr)
     port_set(parts_->host_ports.data()).add(first, last);

@@ -98,6 +98,9 @@ class port {
   [[nodiscard]] const std::string& device_name() const noexcept;
   /// How the device spreads connections over the workers, as far as that can be read.
   [[nodiscard]] const rss_layout& rss() const noexcept;
+  /// Sets the queue of each entry. Main thread. requires: rss().is_writable. returns: whether the
+  /// device has accepted the table.
+  [[nodiscard]] bool set_rss_table(std::span<const std::uint16_t> queues);
   /// How packets get here, with MTU and granted offloads, for the log.
   [[nodiscard]] const std::string& path() const noexcept;
   /// One sentence when huge pages were wanted and ordinary ones are used; else empty.

@@ -90,16 +90,22 @@ result<rss_key> read_key(std::uint16_t device) {
 
 }  // namespace
 
+bool write_rss_table(std::uint16_t device, std::span<const std::uint16_t> queues) {
+  const auto entries = static_cast<std::uint16_t>(queues.size());
+  table wanted = empty_table(entries);
+  for (std::size_t entry = 0; entry < entries; ++entry) queue_in(wanted, entry) = queues[entry];
+  return rte_eth_dev_rss_reta_update(device, wanted.data(), entries) == 0;
+}
+
 spread spread_over_queues(std::uint16_t device, std::uint16_t queues, unsigned workers,
                           const rss_key& key) {
   rte_eth_dev_info info{};
   if (rte_eth_dev_info_get(device, &info) != 0) return {{}, "the device does not describe itself"};
   const std::uint16_t entries = std::min(info.reta_size, table_entries_max);
   if (entries == 0) return {};  // no table to fill: the device spreads by itself
-  table wanted = empty_table(entries);
-  for (std::size_t entry = 0; entry < entries; ++entry)
-    queue_in(wanted, entry) = static_cast<std::uint16_t>(entry % workers % queues);
-  static_cast<void>(rte_eth_dev_rss_reta_update(device, wanted.data(), entries));
+  std::vector<std::uint16_t> wanted = even_table(entries, workers);
+  for (std::uint16_t& entry : wanted) entry %= queues;
+  const bool is_written = write_rss_table(device, wanted);
   table taken = empty_table(entries);
   if (rte_eth_dev_rss_reta_query(device, taken.data(), entries) != 0)
     return {{}, "the device does not show the table of its queues"};
@@ -107,10 +113,12 @@ spread spread_over_queues(std::uint16_t device, std::uint16_t queues, unsigned w
   const result<rss_key> used = read_key(device);
   if (!used) return {{}, used.error};
   if (!std::has_single_bit(entries)) return {};
-  rss_layout layout{*used, even_table(entries, workers)};
-  for (std::size_t entry = 0; entry < entries; ++entry)
-    if (queue_in(taken, entry) != queue_in(wanted, entry))
-      layout.table[entry] = queue_in(taken, entry);
+  rss_layout layout{*used, even_table(entries, workers), is_written};
+  for (std::size_t entry = 0; entry < entries; ++entry) {
+    if (queue_in(taken, entry) == wanted[entry]) continue;
+    layout.table[entry] = queue_in(taken, entry);
+    layout.is_writable = false;
+  }
   return {std::move(layout), {}};
 }
 

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -11,7 +12,7 @@ struct rte_eth_dev_info;
 namespace wirebird::port {
 
 /// Receive side scaling: the device hashes the addresses and ports of a packet and looks up the
-/// queue in a table, so that a connection stays on one queue. Main thread, at start-up.
+/// queue in a table, so that a connection stays on one queue. Main thread.
 
 /// The hash's key; a device takes as much of its beginning as it has room for. Not made to be
 /// symmetric: a server sees one direction only.
@@ -25,6 +26,7 @@ bool ask_for_rss(rte_eth_conf& wanted, const rte_eth_dev_info& can, const rss_ke
 struct rss_layout {
   rss_key key{};
   std::vector<std::uint16_t> table{};  ///< its size is a power of two; empty: unknown
+  bool is_writable = false;            ///< the table can change while the device carries traffic
 };
 
 /// What a started device does about flows.
@@ -38,6 +40,9 @@ struct spread {
 /// and ignore it.
 [[nodiscard]] spread spread_over_queues(std::uint16_t device, std::uint16_t queues,
                                         unsigned workers, const rss_key& key);
+
+/// Sets the queue of each entry. returns: whether the device has accepted the table.
+[[nodiscard]] bool write_rss_table(std::uint16_t device, std::span<const std::uint16_t> queues);
 
 /// The table that mlx5 makes for a flow rule, by repeating the rule's queues.
 [[nodiscard]] rss_layout layout_of_flow_rules(std::uint16_t device, unsigned queues,

@@ -119,7 +119,7 @@ bool transport::is_for_another(listener& from, const accepted_socket& socket) no
   if (from.is_inbox()) return false;
   const auto found = std::ranges::find(shared_, &from.user(), &shared_listener::user);
   if (found == shared_.end()) return false;
-  const std::size_t turn = found->others->next();
+  const std::size_t turn = found->others->next(host_.tasks.now());
   if (turn == found->self || !found->others->hand_over(turn, socket.descriptor)) return false;
   host_.counts.accepted_for_workers.add();
   return true;

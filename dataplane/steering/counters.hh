@@ -12,6 +12,7 @@ struct counters {
   counter received;          ///< frames received from other workers
   counter received_dropped;  ///< frames from other workers dropped: no free frame
   counter sent_for_others;   ///< frames sent for workers without a port queue
+  counter syns_diverted;     ///< SYNs given to another worker than the RSS hash selects
 
   template <typename Visitor>
   void for_each(Visitor&& visit) const {
@@ -21,6 +22,7 @@ struct counters {
     visit("received", received);
     visit("received_dropped", received_dropped);
     visit("sent_for_others", sent_for_others);
+    visit("syns_diverted", syns_diverted);
   }
 };
 

@@ -51,10 +51,15 @@ bool flow_director::serves(unsigned workers, std::uint16_t first_port, unsigned 
   return true;
 }
 
-unsigned flow_director::worker_of(const endpoint& remote, const endpoint& local) const noexcept {
-  const std::uint32_t hash = remote.address.is_v4() ? hash_(hashed_bytes<4>(remote, local))
-                                                    : hash_(hashed_bytes<16>(remote, local));
-  return table_[hash & (table_.size() - 1)];
+std::uint32_t flow_director::hash_of(const endpoint& remote, const endpoint& local) const noexcept {
+  return remote.address.is_v4() ? hash_(hashed_bytes<4>(remote, local))
+                                : hash_(hashed_bytes<16>(remote, local));
+}
+
+inline direction flow_director::of_flow(const endpoint& remote, const endpoint& local,
+                                        bool opens) const noexcept {
+  const std::uint32_t hash = hash_of(remote, local);
+  return {direction::kind::worker, worker_of(hash), hash, true, opens, local.port};
 }
 
 bool flow_director::is_ours(const ip_address& address) const noexcept {
@@ -91,7 +96,7 @@ direction flow_director::of_ipv4(byte_view packet) const noexcept {
   const auto icmp = net::icmp_view::of(inside);
   const auto error = icmp ? net::parse_tcp_error(*icmp) : std::nullopt;
   if (!error) return {};
-  return {direction::kind::worker, worker_of(error->remote, error->local)};
+  return of_flow(error->remote, error->local);
 }
 
 direction flow_director::of_ipv6(byte_view packet) const noexcept {
@@ -100,8 +105,7 @@ direction flow_director::of_ipv6(byte_view packet) const noexcept {
   if (ip->has_fragment_header) return {direction::kind::worker, reassembler};
   if (ip->protocol == static_cast<std::uint8_t>(ip_protocol::tcp))
     return of_tcp(ip->header.source, ip->header.destination, ip->payload);
-  if (const auto error = net::parse_tcp_error(*ip))
-    return {direction::kind::worker, worker_of(error->remote, error->local)};
+  if (const auto error = net::parse_tcp_error(*ip)) return of_flow(error->remote, error->local);
   const auto type = net::icmpv6_type_of(*ip);
   if (!type || !net::is_discovery(*type) || type == net::icmpv6_type::listener_query) return {};
   if (std::ranges::all_of(ours_, &ip_address::is_v4)) return {};
@@ -114,8 +118,11 @@ direction flow_director::of_ipv6(byte_view packet) const noexcept {
 direction flow_director::of_tcp(const ip_address& from, const ip_address& to,
                                 byte_view segment) const noexcept {
   if (segment.size() < 4) return {};
-  return {direction::kind::worker,
-          worker_of({from, load_be16(segment.data())}, {to, load_be16(segment.data() + 2)})};
+  constexpr std::size_t flags_at = 13;
+  constexpr unsigned syn = 0x02;
+  constexpr unsigned ack = 0x10;
+  return of_flow({from, load_be16(segment.data())}, {to, load_be16(segment.data() + 2)},
+                 segment.size() > flags_at && (segment[flags_at] & (syn | ack)) == syn);
 }
 
 }  // namespace wirebird::steering

@@ -19,11 +19,16 @@ struct direction {
   };
   kind to = kind::here;
   unsigned worker = 0;
+  // For flow_table.
+  std::uint32_t hash = 0;
+  bool has_hash = false;  ///< the frame belongs to a connection
+  bool is_syn = false;
+  std::uint16_t local_port = 0;
 };
 
-/// Which worker has a connection: a hash of its 4-tuple says so, everywhere and for ever, so
-/// nothing is shared and any worker can tell for any frame. The same hash as the card's, where it
-/// has one. Immutable: any thread.
+/// Finds the home worker of a connection from a hash of its 4-tuple, which is the NIC's hash where
+/// it has one. The home worker serves the connection unless a flow_table chooses another.
+/// Immutable: any thread.
 class flow_director {
  public:
   /// Entries of the table that turns hashes into workers, where no card has one.
@@ -44,7 +49,13 @@ class flow_director {
   /// dial from. A key or a table that we have not chosen may fail this.
   [[nodiscard]] bool serves(unsigned workers, std::uint16_t first_port, unsigned ports) const;
 
-  [[nodiscard]] unsigned worker_of(const endpoint& remote, const endpoint& local) const noexcept;
+  [[nodiscard]] std::uint32_t hash_of(const endpoint& remote, const endpoint& local) const noexcept;
+  [[nodiscard]] unsigned worker_of(std::uint32_t hash) const noexcept {
+    return table_[hash & (table_.size() - 1)];
+  }
+  [[nodiscard]] unsigned worker_of(const endpoint& remote, const endpoint& local) const noexcept {
+    return worker_of(hash_of(remote, local));
+  }
   /// Of a whole Ethernet frame. TCP goes to its connection's worker; so does an ICMP error, by the
   /// segment that it quotes. ARP and neighbour discovery that concern us are for all workers. What
   /// cannot be read, or is not for us, is dropped with a counted reason wherever it is. Constant
@@ -57,6 +68,8 @@ class flow_director {
   [[nodiscard]] direction of_ipv6(byte_view packet) const noexcept;
   [[nodiscard]] direction of_tcp(const ip_address& from, const ip_address& to,
                                  byte_view segment) const noexcept;
+  [[nodiscard]] direction of_flow(const endpoint& remote, const endpoint& local,
+                                  bool opens = false) const noexcept;
   [[nodiscard]] bool is_ours(const ip_address&) const noexcept;
 
   toeplitz hash_;

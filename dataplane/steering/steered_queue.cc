@@ -80,13 +80,23 @@ std::size_t steered_queue::take_from(unsigned giver, std::span<frame> into) noex
   return count;
 }
 
+[[gnu::always_inline]] inline direction steered_queue::direction_of(
+    const frame& received) noexcept {
+  direction way = director_.of(received.bytes());
+  if (flows_ == nullptr || !way.has_hash) return way;
+  const unsigned home = std::exchange(way.worker, flows_->owner_of(way));
+  if (way.is_syn && way.worker != home) counts_.syns_diverted.add();
+  if (votes_ != nullptr) votes_->count(self_, way.hash, way.worker);
+  return way;
+}
+
 std::size_t steered_queue::poll_device(std::span<frame> into) noexcept {
   std::array<frame, burst_frames> burst;
   const std::size_t received =
       device_.receive(std::span(burst).first(std::min(into.size(), burst.size())));
   std::size_t count = 0;
   for (frame& one : std::span(burst).first(received)) {
-    const direction way = director_.of(one.bytes());
+    const direction way = direction_of(one);
     if (way.to == direction::kind::worker && way.worker != self_) {
       hand_over(std::move(one), way.worker);
       continue;
@@ -98,7 +108,7 @@ std::size_t steered_queue::poll_device(std::span<frame> into) noexcept {
 }
 
 bool steered_queue::pass_on(frame& whole) noexcept {
-  const direction way = director_.of(whole.bytes());
+  const direction way = direction_of(whole);
   if (way.to != direction::kind::worker || way.worker == self_) return false;
   hand_over(std::move(whole), way.worker);
   wake_workers();

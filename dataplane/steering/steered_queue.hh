@@ -7,7 +7,9 @@
 #include "dataplane/net/frame_steering.hh"
 #include "dataplane/steering/counters.hh"
 #include "dataplane/steering/flow_director.hh"
+#include "dataplane/steering/flow_table.hh"
 #include "dataplane/steering/frame_mesh.hh"
+#include "dataplane/steering/rss_votes.hh"
 
 #include <array>
 #include <cstddef>
@@ -24,6 +26,13 @@ class steered_queue final : public packet_queue, public net::frame_steering {
   /// `device`: the worker's queue of the port, or only its frames when it has none. All outlive it.
   steered_queue(unsigned worker, packet_queue& device, arena& memory, frame_mesh& frames,
                 crossing::mesh& bells, const flow_director& director);
+
+  /// Before the worker starts; without it, every connection stays on its home worker. `votes` is
+  /// null if the NIC's table is fixed. Both outlive the queue.
+  void place_by(flow_table& flows, rss_votes* votes) noexcept {
+    flows_ = &flows;
+    votes_ = votes;
+  }
 
   [[nodiscard]] std::size_t receive(std::span<frame> into) noexcept override;
   [[nodiscard]] std::size_t send(std::span<frame> from) noexcept override;
@@ -53,6 +62,7 @@ class steered_queue final : public packet_queue, public net::frame_steering {
 
  private:
   [[nodiscard]] bool has_queue() const noexcept { return self_ < mesh_.queues(); }
+  [[nodiscard]] direction direction_of(const frame&) noexcept;
   void take_back() noexcept;
   [[nodiscard]] std::size_t take_in(std::span<frame> into) noexcept;
   [[nodiscard]] std::size_t take_from(unsigned giver, std::span<frame> into) noexcept;
@@ -69,6 +79,8 @@ class steered_queue final : public packet_queue, public net::frame_steering {
   frame_mesh& mesh_;
   crossing::mesh& bells_;
   const flow_director& director_;
+  flow_table* flows_ = nullptr;
+  rss_votes* votes_ = nullptr;
   std::array<frame, burst_frames> to_send_;  ///< of others, copied, that the device has not taken
   std::size_t waiting_ = 0;                  ///< how many
   crossing::worker_set touched_;             ///< were given something and are not woken yet

@@ -45,6 +45,7 @@ bool demux::insert(flow& entry) noexcept {
   while (slots_[at].entry != nullptr) at = (at + 1) & mask_;
   slots_[at] = {&entry, entry.hash};
   ++used_;
+  if (observer != nullptr) observer->on_flow_added(entry.tuple.remote, entry.tuple.local);
   return true;
 }
 
@@ -81,6 +82,7 @@ void demux::erase(flow& entry) noexcept {
   }
   slots_[hole] = {};
   --used_;
+  if (observer != nullptr) observer->on_flow_removed(entry.tuple.remote, entry.tuple.local);
 }
 
 }  // namespace wirebird::tcp

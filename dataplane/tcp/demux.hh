@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/flow_observer.hh"
 #include "dataplane/base/siphash.hh"
 #include "dataplane/tcp/flow.hh"
 
@@ -32,6 +33,8 @@ class demux {
   void erase(flow&) noexcept;
 
   [[nodiscard]] std::size_t size() const noexcept { return used_; }
+
+  flow_observer* observer = nullptr;  ///< set before the first flow, if at all
 
  private:
   struct slot {

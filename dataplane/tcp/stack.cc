@@ -186,6 +186,8 @@ void stack::answer_with_cookie(const four_tuple& tuple, const segment& syn, inst
   agreed.ts_offset = isns_.timestamp_offset(tuple);
   read_syn(syn, tuple, out_, agreed);
   const segment answer = cookies_.bake(tuple, agreed, out_, options_.receive_buffer_bytes, now);
+  if (flows_.observer != nullptr)
+    flows_.observer->on_cookie_sent(tuple.remote, tuple.local, now + 2 * limits::cookie_period);
   if (out_.send(tuple, answer, now))
     counts_.syn_cookies_sent.add();
   else

@@ -35,6 +35,8 @@ class stack final : public path_error_sink {
   [[nodiscard]] bool listen(const endpoint& local, stream::acceptor&);
   /// Connections to this port are background work.
   void serve_in_background(std::uint16_t port) noexcept { env_.background_port = port; }
+  /// Before the first connection. The observer outlives the stack.
+  void report_flows_to(flow_observer& observer) noexcept { flows_.observer = &observer; }
   /// No new connections on this port; half-open ones are forgotten, others live on.
   void stop_listening(std::uint16_t port);
   /// The same for all ports.

@@ -16,6 +16,7 @@
 #include "dataplane/worker/dialers.hh"
 #include "dataplane/worker/listeners.hh"
 #include "dataplane/worker/load_meter.hh"
+#include "dataplane/worker/load_reporter.hh"
 #include "dataplane/worker/monitoring.hh"
 #include "dataplane/worker/proxy_stages.hh"
 #include "dataplane/worker/route_channel.hh"
@@ -124,6 +125,7 @@ struct worker {
   std::optional<sockets::transport> sockets;  ///< absent only in simulations
   dialers dials;
   load_meter load;
+  load_reporter reporter;
   std::optional<status_writer> status;  ///< with a monitoring port, likewise the next
   std::optional<monitoring> http;
 };

@@ -26,6 +26,9 @@ if have_port
       env: nics_environment, depends: [wirebird_exe, control_exe, fake_nic],
       suite: ['system', 'nics'], timeout: 600)
   endforeach
+  test('nics_spread', find_program('python3'), args: files('spread_test.py'),
+    env: nics_environment, depends: [wirebird_exe, control_exe, fake_nic],
+    suite: ['system', 'nics'], timeout: 600)
   test('nics_verify', find_program('python3'), args: files('verify_test.py'),
     env: nics_environment, suite: ['system', 'nics'], timeout: 600,
     depends: [wirebird_exe, control_exe, client_exe, wirebird_bench, fake_nic])

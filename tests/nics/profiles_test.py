@@ -58,8 +58,8 @@ def carries_traffic(profile):
         assert bench.metric('nic_driver_errors_total') == 0
         if hashes_as_we_do:
             assert 'spread by the card' in bench.log
-            # Only ARP and neighbour discovery may change workers.
-            assert bench.metric('steering_steered_total') < 50
+            # Only ARP, neighbour discovery and diverted connections may change workers.
+            assert bench.misdirected_frames() < 50
         unexpected = [line for line in bench.warnings() if ' lost ' not in line
                       and line not in notices]
         assert not unexpected, unexpected

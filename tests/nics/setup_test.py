@@ -206,7 +206,7 @@ def test_mlx5_leaves_the_host_its_traffic_and_its_mtu():
             deliver(IPV6, [200_000])
             assert host_answers(bench)
             assert bench.metric('port_received_bytes_total') > 400_000
-            assert bench.metric('steering_steered_total') < 50
+            assert bench.misdirected_frames() < 50
             assert not bench.warnings()
 
 

@@ -156,5 +156,30 @@ TEST(placement, says_in_short_what_it_costs) {
             "1 worker on any CPU; it sleeps while no message is likely (--idle adaptive)");
 }
 
+TEST(placement, each_nic_gets_the_cores_of_its_node) {
+  const std::vector<nic_location> nics{{"a", 2}, {"b", 0}};
+  const machine all = synthetic(3, 3, 1);
+  const placement made = plan(all, {}, nics);
+  EXPECT_EQ(numbers(made), (list{6, 7, 8, 1, 2}));
+  EXPECT_EQ(made.workers_by_nic, (list{3, 2}));
+  EXPECT_EQ(made.why.back(), "b on node 0 has workers 3 to 4");
+  EXPECT_EQ(numbers(plan(all, {3, {}, {}}, nics)), (list{6, 7, 1}));
+  EXPECT_EQ(numbers(plan(all, {6, {}, {}}, nics)), (list{6, 7, 8, 1, 2, 3}));
+  EXPECT_EQ(numbers(plan(all, {4, {0, 8, 1, 2}, {}}, nics)), (list{8, 0, 1, 2}));
+  EXPECT_EQ(plan(synthetic(3, 48, 1), {}, nics).workers_by_nic, (list{32, 32}));
+}
+
+TEST(placement, every_nic_gets_a_worker) {
+  const machine all = synthetic(2, 4, 1);
+  EXPECT_EQ(numbers(plan(all, {}, {{"a", 1}, {"b", 1}})), (list{4, 6, 5, 7}));
+  EXPECT_EQ(numbers(plan(all, {}, {{"a", {}}, {"b", 0}})), (list{4, 5, 6, 7, 1, 2, 3}));
+  const std::vector<nic_location> nics{{"a", 0}, {"b", 1}};
+  EXPECT_EQ(plan(all, {3, {4, 5, 6}, {}}, nics).workers_by_nic, (list{1, 2}));
+  EXPECT_EQ(plan(synthetic(1, 1, 1), {}, nics).workers_by_nic, (list{1, 1}));
+  const placement crowded = plan(all, {9, {}, {}}, nics);
+  EXPECT_FALSE(crowded.pinned);
+  EXPECT_EQ(crowded.workers_by_nic, (list{5, 4}));
+}
+
 }  // namespace
 }  // namespace wirebird::agent

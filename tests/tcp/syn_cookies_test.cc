@@ -35,6 +35,31 @@ TEST_F(syn_cookies_test, take_over_when_the_syn_queue_is_full_and_keep_nothing) 
   expect_silence();
 }
 
+TEST_F(syn_cookies_test, an_observer_learns_of_cookies_and_of_every_state_of_a_flow) {
+  struct counting_observer final : flow_observer {
+    void on_flow_added(const endpoint&, const endpoint&) noexcept override { ++flows; }
+    void on_flow_removed(const endpoint&, const endpoint&) noexcept override { --flows; }
+    void on_cookie_sent(const endpoint& remote, const endpoint&, instant) noexcept override {
+      cookie_port = remote.port;
+    }
+    int flows = 0;
+    int cookie_port = 0;
+  } seen;
+  start({.half_open_max = 1});
+  stack_->report_flows_to(seen);
+  establish();
+  send_from(1000, {.flags = "S"});
+  send_from(1001, {.flags = "S"});
+  EXPECT_EQ(seen.cookie_port, 1001);
+  open_connection->close(clock_.now());
+  iterate();
+  send({.flags = "AF", .seq = 1, .ack = 2});
+  EXPECT_EQ(stack_->time_waits(), 1U);
+  EXPECT_EQ(seen.flows, 2);
+  skip_for(10min);
+  EXPECT_EQ(seen.flows, 0);
+}
+
 TEST_F(syn_cookies_test, timestamps_carry_sack_and_the_window_shift) {
   const spoken answer = ask({.mss = 1460, .ws = 3, .sack_ok = true, .ts = 100});
   EXPECT_TRUE(answer.ws && answer.sack_ok && answer.ts);

@@ -39,7 +39,7 @@ std::string cluster::serve(protocol::link_kind kind, const link_policy& policy,
 
 std::string cluster::open(const config::options& options, transport& connections,
                           const std::vector<worker::worker*>& workers) {
-  routes_.open(workers, connections.nics());
+  routes_.open(workers, connections.nics(), connections.loads());
   std::string why_not;
   if (options.cluster.port) {
     name_ = options.cluster.name;

@@ -66,7 +66,9 @@ bool is_quiet_end(std::string_view reason) {
 
 }  // namespace
 
-void route_registry::open(std::vector<worker::worker*> workers, std::span<const nic_group> nics) {
+void route_registry::open(std::vector<worker::worker*> workers, std::span<const nic_group> nics,
+                          worker_loads* loads) {
+  loads_ = loads;
   nics_ = nics;
   workers_ = std::move(workers);
   late_orders_.resize(workers_.size());
@@ -156,10 +158,17 @@ void route_registry::obey(const plane::route_texts& order) {
 std::size_t route_registry::dialling_worker(const plane::dial_route& order,
                                             const dial_terms& terms) {
   const std::size_t turn = terms.worker ? *terms.worker : next_worker_++;
-  const std::optional<ip_address> peer = parse_ip(order.address);
-  if (!peer || nics_.size() < 2) return turn % workers_.size();
-  const auto suitable = workers_that_reach(nics_, *peer, worker::listener_of(order.kind));
-  return suitable[turn % suitable.size()];
+  std::size_t chosen = turn % workers_.size();
+  if (const auto peer = parse_ip(order.address); peer && nics_.size() > 1) {
+    const auto suitable = workers_that_reach(nics_, *peer, worker::listener_of(order.kind));
+    chosen = suitable[turn % suitable.size()];
+  }
+  if (terms.worker || loads_ == nullptr) return chosen;
+  worker_loads::candidates same_nic{.count = static_cast<unsigned>(workers_.size())};
+  for (const nic_group& nic : nics_)
+    if (nic.first_worker() <= chosen)
+      same_nic = {nic.first_worker(), static_cast<unsigned>(nic.workers.size())};
+  return loads_->choose(static_cast<unsigned>(chosen), same_nic, worker::read_clock());
 }
 
 void route_registry::obey(const plane::dial_route& order) {

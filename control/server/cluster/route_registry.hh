@@ -50,8 +50,8 @@ class route_registry {
 
   explicit route_registry(log& sink) : log_(sink) {}
 
-  /// Before the workers run; they and the NICs outlive this.
-  void open(std::vector<worker::worker*>, std::span<const nic_group> = {});
+  /// Before the workers run; they, the NICs and the loads outlive this.
+  void open(std::vector<worker::worker*>, std::span<const nic_group> = {}, worker_loads* = nullptr);
   /// The server has links of this kind. After open(), before the workers run. The policy outlives
   /// every other call.
   void serve(protocol::link_kind, const link_policy&);
@@ -148,6 +148,7 @@ class route_registry {
   log& log_;
   std::vector<worker::worker*> workers_;
   std::span<const nic_group> nics_;
+  worker_loads* loads_ = nullptr;
   std::array<const link_policy*, protocol::link_kinds> policies_{};  ///< null: no such links
   std::array<std::size_t, protocol::link_kinds> counts_{};
   route_logins logins_;

@@ -18,7 +18,7 @@ struct nic_group {
   std::span<worker::worker* const> workers;  ///< their numbers are consecutive
   net::link_options link;
   port_news news;
-  std::shared_ptr<shared_port> port;  ///< only builds with DPDK define the type
+  std::shared_ptr<shared_port> port;
 
   [[nodiscard]] unsigned first_worker() const noexcept { return workers.front()->number; }
   /// Whether a listener on this address uses the NIC.

@@ -7,6 +7,7 @@
 #include "dataplane/worker/worker.hh"
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <utility>
 #include <vector>
@@ -32,6 +33,28 @@ struct shared_port {
           index, nic->queue(index), all[index]->memory, frames, *all[index]->mesh, director));
   }
 
+  /// Lets new connections avoid busy workers. requires: several workers.
+  void place_by(worker_loads& loads, port::nic_kind kind) {
+    // A TAP device delivers a connection to the queue on which it was last answered.
+    const bool takes_turns = kind == port::nic_kind::tap || nic->queues() == 1;
+    if (follows_nic && nic->rss().is_writable) votes.emplace(nic->rss().table, nic->queues());
+    // Otherwise a diverted connection is copied between workers for as long as it lasts.
+    const unsigned percent_min = takes_turns || votes ? 0 : 25;
+    flows.emplace(director, loads,
+                  steering::flow_table::options{{frames.first_worker(), workers, percent_min},
+                                                takes_turns,
+                                                tcp::limits::ephemeral_port_first,
+                                                worker::read_clock});
+    for (const auto& view : views) view->place_by(*flows, votes ? &*votes : nullptr);
+  }
+
+  /// Makes the NIC deliver diverted connections to their workers. Call it regularly.
+  void update_rss_table(instant now) {
+    if (votes && votes->update_table() && rss_write_at == never) rss_write_at = now;
+    if (now < rss_write_at) return;
+    rss_write_at = nic->set_rss_table(votes->table()) ? never : now + std::chrono::minutes(1);
+  }
+
   [[nodiscard]] packet_queue& queue_of(unsigned index) const {
     return views.empty() ? nic->queue(index) : *views[index];
   }
@@ -39,8 +62,11 @@ struct shared_port {
   std::unique_ptr<port::port> nic;
   unsigned workers;
   steering::flow_director director;
-  bool follows_nic;  ///< the NIC's key and table decide which worker gets a connection
+  bool follows_nic;  ///< the NIC's key and table decide the home worker of a connection
   steering::frame_mesh frames;
+  std::optional<steering::flow_table> flows;
+  std::optional<steering::rss_votes> votes;
+  instant rss_write_at = never;
   std::vector<std::unique_ptr<steering::steered_queue>> views;
   nic_news news;
   std::uint64_t events_seen = 0;

@@ -1,6 +1,7 @@
 #include "control/server/network/transport.hh"
 
 #include "control/config/host_port.hh"
+#include "control/server/network/shared_port.hh"
 #include "control/server/placement/on_node.hh"
 #include "control/server/process/listen_address.hh"
 
@@ -44,6 +45,11 @@ int duplicate(int descriptor, int& copy) {
   return copy < 0 ? errno : 0;
 }
 
+/// The data connections of a route have to reach every worker, and monitoring adds no load.
+bool avoids_busy_workers(worker::listener_kind kind) noexcept {
+  return kind != worker::listener_kind::route && kind != worker::listener_kind::monitoring;
+}
+
 port_reading read_counters(std::span<worker::worker* const> workers) {
   port_reading seen;
   for (const worker::worker* const one : workers) {
@@ -70,6 +76,10 @@ std::string transport::open(const config::options& options, const sockets::optio
   client_dscp_ = options.client_dscp;
   route_dscp_ = options.route_dscp;
   workers_.assign(workers.begin(), workers.end());
+  if (workers.size() > 1) {
+    loads_ = std::make_unique<worker_loads>(workers.size());
+    for (worker::worker* const one : workers) one->reporter.report_to(*loads_, one->number);
+  }
   if (std::string why_not = options.nics.empty()
                                 ? open_sockets(limits)
                                 : open_ports(options, limits, workers_by_nic, dhcp);
@@ -162,7 +172,9 @@ int transport::share_listener(worker::listener_kind kind, int descriptor) {
   const auto precedence = kind == worker::listener_kind::monitoring ? sockets::precedence::second
                                                                     : sockets::precedence::first;
   auto& balancer = balancers_[static_cast<std::size_t>(kind)];
-  if (workers_.size() > 1) balancer = std::make_unique<sockets::accept_balancer>(workers_.size());
+  if (workers_.size() > 1)
+    balancer = std::make_unique<sockets::accept_balancer>(
+        workers_.size(), avoids_busy_workers(kind) ? loads_.get() : nullptr);
   int error = balancer != nullptr ? balancer->error() : 0;
   for (std::size_t i = 0; i < workers_.size() && error == 0; ++i) {
     int own = descriptor;
@@ -189,6 +201,9 @@ sockets::listen_result transport::bind_port(worker::listener_kind kind, const en
     one->port->tcp.dscps().set(number, dscp_of(kind));
     if (kind == worker::listener_kind::monitoring) one->port->tcp.serve_in_background(number);
   }
+  for (const nic_group& nic : nics_)
+    if (nic.port->flows && nic.has(at.address))
+      nic.port->flows->add_listener(number, avoids_busy_workers(kind));
   return {number, 0};
 }
 

@@ -54,6 +54,8 @@ class transport {
   /// A description of each NIC for the log.
   [[nodiscard]] const std::vector<std::string>& paths() const noexcept { return paths_; }
   [[nodiscard]] std::span<const nic_group> nics() const noexcept { return nics_; }
+  /// Null with one worker.
+  [[nodiscard]] worker_loads* loads() noexcept { return loads_.get(); }
   /// Warnings for the operator about a transport that works.
   [[nodiscard]] const std::vector<std::string>& notices() const noexcept { return notices_; }
   /// New warnings since the last call. Call it regularly on the main thread while the workers run:
@@ -93,6 +95,7 @@ class transport {
   [[nodiscard]] static std::string limit_host_mtu(const nic_group&);
 
   std::vector<worker::worker*> workers_;
+  std::unique_ptr<worker_loads> loads_;
   sockets::kernel_buffers buffers_;
   std::uint8_t client_dscp_ = 0;
   std::uint8_t route_dscp_ = 0;

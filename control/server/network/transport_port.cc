@@ -144,6 +144,7 @@ std::string transport::add_nic(opening_nic& opening, std::size_t nic_count) {
   const on_node here(workers.front()->node);
   const auto made = std::make_shared<shared_port>(std::move(opening.device), opening.key, ours.all,
                                                   workers, nic_count);
+  if (workers.size() > 1) made->place_by(*loads_, opening.spec.kind);
   nics_.push_back({workers, ours.link, port_news(nic.device_name()), made});
   std::string& path = paths_.emplace_back(nic.device_name() + ": " + nic.path());
   if (workers.size() > 1)
@@ -179,6 +180,7 @@ void transport::start_stacks(const opening_nic& opening, const config::options& 
                                   one.choices, one.secret, one.tasks);
     path.tcp.dscps().set_dialled(route_dscp_);
     dial_over_port(one, number, made->director);
+    if (made->flows) path.tcp.report_flows_to(*made->flows);
     if (workers.size() > 1 && number == steering::flow_director::reassembler)
       path.link.pass_reassembled_to(*made->views[number]);
     queue.annotate_from(path.tcp);
@@ -232,6 +234,7 @@ std::vector<nic_report> transport::check_nics(instant now) {
     shared_port& opened = *group.port;
     opened.events_seen = opened.nic->event_count();
     opened.next_reading = now + nic_reading_interval;
+    opened.update_rss_table(now);
     if (now >= opened.next_statistics) {
       opened.next_statistics = now + nic_statistics_interval;
       opened.news.set_statistics(opened.nic->statistics());

@@ -11,6 +11,9 @@ namespace wirebird::port {
 driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
   const std::string_view driver = info.driver_name != nullptr ? info.driver_name : "";
   driver_quirks found;
+  // Other drivers may disturb traffic. For example, hn_rss_reta_update turns RSS off for a moment.
+  found.updates_rss_live = driver == "net_ixgbe" || driver == "net_i40e" || driver == "net_ice" ||
+                           driver == "net_iavf" || driver == "net_bnxt" || driver == "net_ena";
   if (driver == "net_iavf") {
     // It reports 256, and iavf_dev_configure fails above 16 unless the PF grants large VFs.
     found.queues_max = 16;

@@ -29,6 +29,8 @@ struct driver_quirks {
   bool reserves_descriptors_for_lro = false;
   /// It can send from a buffer outside the frame pool that crosses pages.
   bool sends_external_buffers = true;
+  /// It rewrites its RSS table without interrupting traffic.
+  bool updates_rss_live = false;
   /// See memif_queue.hh.
   bool unmaps_rings_during_bursts = false;
 };

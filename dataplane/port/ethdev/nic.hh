@@ -51,6 +51,9 @@ class nic final : public driver {
   [[nodiscard]] arp_copies* arp() const noexcept override { return arp_.get(); }
   [[nodiscard]] std::string map_for_dma(mutable_bytes) override;
   void attach_peer() override;
+  [[nodiscard]] bool set_rss_table(std::span<const std::uint16_t> queues) override {
+    return write_rss_table(device_, queues);
+  }
   [[nodiscard]] std::string take_ports(std::uint16_t first, std::uint16_t last) override;
 
  private:

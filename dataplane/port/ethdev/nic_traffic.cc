@@ -41,6 +41,8 @@ std::string nic::direct_traffic(std::uint16_t queues, const rss_key& key) {
   if (granted_.rxmode.mq_mode == RTE_ETH_MQ_RX_RSS) {
     const spread done = spread_over_queues(device_, queues, workers_, key);
     facts_.rss = done.layout;
+    if (spec_.bond != bond_mode::none || !members_.front().quirks.updates_rss_live)
+      facts_.rss.is_writable = false;
     if (!done.fault.empty())
       facts_.add_notice(shown(spec_) + ": " + done.fault +
                         "; connections reach their worker by another");

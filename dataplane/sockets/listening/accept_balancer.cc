@@ -7,7 +7,7 @@
 
 namespace wirebird::sockets {
 
-accept_balancer::accept_balancer(std::size_t workers) {
+accept_balancer::accept_balancer(std::size_t workers, worker_loads* loads) : loads_(loads) {
   for (std::size_t i = 0; i < workers && error_ == 0; ++i) {
     int both[2] = {-1, -1};
     if (pipe2(both, O_NONBLOCK | O_CLOEXEC) != 0) error_ = errno;
@@ -21,6 +21,12 @@ accept_balancer::~accept_balancer() {
     close(each.out);
     close(each.in);
   }
+}
+
+std::size_t accept_balancer::next(instant now) noexcept {
+  const auto workers = static_cast<unsigned>(pipes_.size());
+  const auto turn = static_cast<unsigned>(next_.fetch_add(1, std::memory_order_relaxed) % workers);
+  return loads_ != nullptr ? loads_->choose(turn, {.count = workers}, now) : turn;
 }
 
 // pipe(7): writes of up to PIPE_BUF bytes are whole or not at all, whatever else writes.

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/base/worker_loads.hh"
+
 #include <atomic>
 #include <cstddef>
 #include <vector>
@@ -13,7 +15,8 @@ namespace wirebird::sockets {
 /// Made on the main thread; outlives the transports. What is still in a pipe at the end is closed.
 class accept_balancer {
  public:
-  explicit accept_balancer(std::size_t workers);
+  /// With `loads`, which outlives it, a busy worker passes its turn to an idle one.
+  explicit accept_balancer(std::size_t workers, worker_loads* loads = nullptr);
   ~accept_balancer();
   accept_balancer(const accept_balancer&) = delete;
   accept_balancer& operator=(const accept_balancer&) = delete;
@@ -24,9 +27,7 @@ class accept_balancer {
   [[nodiscard]] int inbox(std::size_t worker) const noexcept { return pipes_[worker].out; }
 
   /// Any thread. returns: the worker that has the turn.
-  [[nodiscard]] std::size_t next() noexcept {
-    return next_.fetch_add(1, std::memory_order_relaxed) % pipes_.size();
-  }
+  [[nodiscard]] std::size_t next(instant now) noexcept;
   /// Any thread, never waits. returns: false when the worker has thousands waiting already; the
   /// descriptor stays the caller's.
   [[nodiscard]] bool hand_over(std::size_t worker, int descriptor) noexcept;
@@ -37,6 +38,7 @@ class accept_balancer {
     int in = -1;
   };
   std::vector<ends> pipes_;
+  worker_loads* loads_;
   std::atomic<std::size_t> next_{0};
   int error_ = 0;
 };
