@@ -2,7 +2,7 @@
 simulator_registry_sources = []
 foreach name : ['server/cluster/route_registry', 'server/cluster/route_registry_data',
     'server/cluster/data_connections', 'server/cluster/route_logins', 'server/cluster/link_policy',
-    'common/host_port', 'os/task_threads']
+    'common/host_port', 'os/task_threads', 'server/network/nic_group']
   simulator_registry_sources += files('../../control' / name + '.cc')
 endforeach
 
