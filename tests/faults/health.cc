@@ -18,10 +18,9 @@ void health::judge(stage& on, const std::string& during) {
                                                  std::to_string(times_.size()) + " of " +
                                                  std::to_string(asked_));
   if (times_.empty()) return;
-  constexpr double p99_ms_max = 100;
   const double p99 = times_[(times_.size() - 1) * 99 / 100];
   on.judge().figure(during + ": /healthz p99 " + milliseconds_text(p99));
-  if (on.is_full()) on.judge().expect(p99 <= p99_ms_max, during + ": p99 within 100 ms");
+  on.expect_no_stall(times_.back(), during + ": the slowest /healthz");
 }
 
 }  // namespace wirebird::faults

@@ -9,7 +9,7 @@
 namespace wirebird::faults {
 
 /// Looks at /healthz during a fault, as a load balancer does: always answered, and in full size
-/// 99 of 100 times within 100 ms. For scenarios with_monitoring().
+/// without a stall. For scenarios with_monitoring().
 class health {
  public:
   void look(stage& on);

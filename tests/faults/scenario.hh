@@ -12,14 +12,8 @@ namespace wirebird::faults {
 class stage;
 
 /// ci: seconds, on a busy machine, often with sanitizers: behaviour is judged, times are shown.
-/// full: what the table of faults says, on a quiet machine with a release build: all is judged.
+/// full: what the table of faults says, with a release build: stalls are judged too.
 enum class run_size : std::uint8_t { ci, full };
-
-/// What the fault may cost the probe; judged in full size.
-struct probe_limits {
-  double rate_least = 0.9;  ///< of the probe's 5,000 messages a second
-  bool may_stall = false;   ///< the fault interrupts the probe's own path
-};
 
 /// One fault and what must be true of it. `run` makes the fault and judges what is its own; the
 /// stage does what all have in common.
@@ -29,8 +23,8 @@ struct scenario {
   /// Lines of a configuration file for the broker; empty: none.
   std::string (*configuration)(run_size) = nullptr;
   void (*run)(stage&) = nullptr;
-  probe_limits limits = {};
-  bool only_by_name = false;  ///< not one of the table: played when it is named
+  bool interrupts_probe = false;  ///< the fault cuts the probe's own path
+  bool only_by_name = false;      ///< not one of the table: played when it is named
   /// Whether the probe has fresh connections: not where logins are what there is too much of.
   bool newcomers = true;
   /// In full size the worker has a CPU of its own (own_cpu.hh): what is judged is what the broker

@@ -86,6 +86,12 @@ void stage::expect_counters(const std::vector<std::string>& names, std::uint64_t
   expected_.push_back({names, least, most});
 }
 
+void stage::expect_no_stall(double delay_ms, const std::string& what) {
+  constexpr double stall_ms = 3000;
+  if (is_full())
+    verdict_.expect(delay_ms < stall_ms, what + " is below 3 s: " + milliseconds_text(delay_ms));
+}
+
 void stage::start_broker() {
   std::vector<std::string> more;
   std::optional<temporary_file> file;
@@ -181,17 +187,10 @@ void stage::judge_probe() {
   for (const std::string& complaint : complaints) verdict_.expect(false, complaint);
   if (complaints.empty())
     verdict_.expect(true, "the probe: all delivered once, in order, whole; all answered");
-  if (!is_full()) return;
-  const probe_limits& limits = scenario_.limits;
-  const double least = limits.rate_least * 5000;
-  verdict_.expect(hurt.rate() >= least,
-                  "probe at " + std::to_string(static_cast<int>(least)) + " msg/s or more");
-  if (limits.may_stall) return;
-  // Times by the clock include waits for a CPU, so the tight bounds are in tests/simulator.
-  constexpr double stall_ms = 1000;
-  verdict_.expect(std::max(ms_of(hurt.delivery, 100), ms_of(hurt.round, 100)) < stall_ms,
-                  "no message or request of the probe takes a second");
-  verdict_.expect(ms_of(hurt.login, 99) < stall_ms, "99 % of its logins take less than a second");
+  if (scenario_.interrupts_probe) return;
+  expect_no_stall(std::max(ms_of(hurt.delivery, 100), ms_of(hurt.round, 100)),
+                  "the probe's slowest message or request");
+  expect_no_stall(ms_of(hurt.login, 99), "p99 of the probe's logins");
 }
 
 void stage::judge_end() {

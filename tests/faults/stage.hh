@@ -46,6 +46,8 @@ class stage {
   [[nodiscard]] verdict& judge() { return verdict_; }
   /// The broker's log of this moment.
   [[nodiscard]] std::string log() { return broker_->child().output(); }
+  /// Times by the clock include waits for a CPU, so only a stall of seconds fails, at full size.
+  void expect_no_stall(double delay_ms, const std::string& what);
   /// To be judged when the broker has ended: the sum of these counters must be in this range.
   void expect_counters(const std::vector<std::string>& names, std::uint64_t least,
                        std::uint64_t most);

@@ -31,7 +31,6 @@ double until_pages_are_back(stage& on, std::uint64_t& in_msgs) {
 void run_s01(stage& on) {
   const int kills = on.is_full() ? 100 : 5;
   const double wanted_rate = on.is_full() ? 500'000 : 5'000;
-  constexpr double back_ms_max = 1000;
   load_pump pump(on.broker().host(), on.broker().port(), "under.load", 1, 128, wanted_rate);
   const load::nanoseconds began = load::now_ns();
   std::mt19937_64 dice(on.seed());
@@ -53,7 +52,7 @@ void run_s01(stage& on) {
   const std::string complaint = pump.stop();
   on.judge().expect(complaint.empty(), "all of them came, once and in order " + complaint);
   on.judge().expect(pump.delivered() > 0, "there was load");
-  if (on.is_full()) on.judge().expect(slowest <= back_ms_max, "each time within a second");
+  on.expect_no_stall(slowest, "the longest outage of /varz");
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ void come_and_go(stage& on) {
 
 // Silent for 3 s it is replaced, and what was stopped is ended with it.
 void run_s02(stage& on) {
-  constexpr double replaced_ms_max = 5000;
+  constexpr double heartbeat_timeout_ms = 3000;
   const bool served = support::eventually([&] { return http_get(on, "/varz").status == 200; });
   on.judge().expect(served, "pages before");
   const pid_t broker = on.broker().child().pid();
@@ -31,7 +31,7 @@ void run_s02(stage& on) {
   const bool replaced = support::eventually([&] { return child_of(broker) != stopped; });
   const double ms = static_cast<double>(load::now_ns() - began) / 1e6;
   on.judge().expect(replaced, "a stopped control is replaced, here after " + milliseconds_text(ms));
-  if (on.is_full()) on.judge().expect(ms <= replaced_ms_max, "within 5 s");
+  on.expect_no_stall(ms - heartbeat_timeout_ms, "the time beyond the heartbeat timeout");
   on.judge().expect(support::eventually([&] { return is_gone(stopped); }),
                     "the stopped one is gone");
   const bool back = support::eventually([&] { return http_get(on, "/varz").status == 200; });

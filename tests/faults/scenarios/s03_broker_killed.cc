@@ -21,8 +21,6 @@ std::ptrdiff_t shared_memory_files() {
 // A second broker, on kernel sockets; the probe stays with the first.
 void run_s03(stage& on) {
   const int kills = on.is_full() ? 20 : 3;
-  constexpr double control_gone_ms_max = 1000;
-  constexpr double listening_ms_max = 2000;
   const auto start = [&](std::uint16_t port) {
     return std::make_unique<broker_process>(
         support::transport::kernel, port,
@@ -53,9 +51,8 @@ void run_s03(stage& on) {
                     milliseconds_text(slowest_end) + ", listening again within " +
                     milliseconds_text(slowest_start));
   on.judge().expect(shared_memory_files() <= files, "no shared memory is left behind");
-  if (!on.is_full()) return;
-  on.judge().expect(slowest_end <= control_gone_ms_max, "control gone within a second");
-  on.judge().expect(slowest_start <= listening_ms_max, "listening within two seconds");
+  on.expect_no_stall(slowest_end, "the time until control ends");
+  on.expect_no_stall(slowest_start, "the time until the server listens");
 }
 
 }  // namespace

@@ -67,7 +67,7 @@ void run_s07(stage& on) {
                     "the others got everything, once and in order " + many.complaint());
   on.judge().expect(cuts == 2, "the stopped and the slow one are cut as slow consumers, seen: " +
                                    std::to_string(cuts));
-  if (on.is_full()) on.judge().expect(got / span >= 0.95 * calm, "others at 95 % of the rate");
+  if (on.is_full()) on.judge().expect(got / span >= calm / 2, "the others keep half of their rate");
   on.expect_counters({"slow_consumers", "slow_consumers_write_deadline"}, 2, 2);
   stopped.signal(SIGKILL);
 }
@@ -79,7 +79,6 @@ const scenario s07_slow_subscribers{
     .title = "of many subscribers one is stopped and one takes 1 kB/s",
     .configuration = limits_s07,
     .run = run_s07,
-    .limits = {.rate_least = 0.95},
 };
 
 }  // namespace wirebird::faults

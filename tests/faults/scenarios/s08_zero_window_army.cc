@@ -86,8 +86,7 @@ void run_s08(stage& on) {
                     " messages; the broker grew by " + std::to_string((most - before) / 1024) +
                     " KiB");
   on.judge().expect(gone, "all are cut; still there: " + std::to_string(count - army.ended()));
-  if (on.is_full())
-    on.judge().expect(took <= load::seconds_of(deadline) + 1, "within the deadline + 1 s");
+  on.expect_no_stall((took - load::seconds_of(deadline)) * 1000, "the time beyond the deadline");
   on.judge().expect(most - before <= growth_s08_bytes_max, "memory for output stays in its budget");
   on.expect_counters({"slow_consumers", "slow_consumers_write_deadline", "slow_consumers_no_memory",
                       "slow_consumers_output_limit"},

@@ -146,12 +146,9 @@ void compare_times(stage& on) {
     unknown.push_back(login_ms(on, kind::unknown_user));
     wrong.push_back(login_ms(on, kind::wrong_password));
   }
-  const auto median = [](std::vector<double>& of) {
-    std::ranges::sort(of);
-    return of[of.size() / 2];
-  };
-  const double one = median(unknown);
-  const double other = median(wrong);
+  // The shortest time is the one that a busy machine distorts least.
+  const double one = std::ranges::min(unknown);
+  const double other = std::ranges::min(wrong);
   on.judge().figure("an unknown user takes " + milliseconds_text(one) + ", a wrong password " +
                     milliseconds_text(other));
   constexpr double ratio_max = 1.1;

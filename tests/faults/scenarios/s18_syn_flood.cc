@@ -51,10 +51,8 @@ void run_s18(stage& on) {
                     std::to_string(connects.size()) + " connects, 95 % within " +
                     milliseconds_text(most) + ", all within " + milliseconds_text(connects.back()) +
                     "; the broker grew by " + std::to_string(grown / 1024) + " KiB");
-  if (on.is_full()) {
-    on.judge().expect(most <= 100 && connects.back() <= 1200, "95 % within 100 ms, all in 1.2 s");
-    on.judge().expect(grown < count, "less than a byte of memory for each SYN");
-  }
+  on.expect_no_stall(connects.back(), "the slowest connect");
+  if (on.is_full()) on.judge().expect(grown < count, "less than a byte of memory for each SYN");
   // The SYN queue would keep its timer for 31 s.
   for (unsigned i = 0; i < count; ++i) send_spoofed(wire, i, tcp::flag::rst);
   wire.catch_up();

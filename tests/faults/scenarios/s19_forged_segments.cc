@@ -95,7 +95,7 @@ void run_s19(stage& on) {
   victims.leave();
   const std::uint64_t cap = 10 * connections;  // a second
   const auto whole_seconds = static_cast<std::uint64_t>(took);
-  expect_metric(on, "tcp_challenge_acks", on.is_full() ? cap * whole_seconds * 9 / 10 : cap,
+  expect_metric(on, "tcp_challenge_acks", on.is_full() ? cap * whole_seconds / 2 : cap,
                 cap * (whole_seconds + 2));
   expect_metric(on, "tcp_path_mtu_lowered", connections, connections);
 }

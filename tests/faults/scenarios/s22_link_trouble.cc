@@ -82,7 +82,7 @@ const scenario s22_link_trouble{
     .title = "the link flaps, the MTU shrinks in silence, strangers announce addresses",
     .configuration = limits_s22,
     .run = run_s22,
-    .limits = {.may_stall = true},
+    .interrupts_probe = true,
     .newcomers = false,
     .on_veth = true,
 };
