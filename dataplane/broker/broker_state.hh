@@ -44,9 +44,11 @@ struct broker_state : flow_state {
   subject_mapper mapper{*this, names, choices};
   batch_output output{*this, linked, peers};
   peer_choice choice{peers.self(), routes, linked, output.links, choices};
-  fanout fanouts{*this, tasks, interest, peers, output, choice, choices};
+  fanout fanouts{{tasks, interest, peers, output, choice, choices, counts, messages, memory_use,
+                  flushes, marks, recent, is_shut_down}};
   /// The bridge publishes latency reports, and such a report may be a response that it has to take.
-  own_messages own{*this, interest, output, fanouts, bridge};
+  own_messages own{{tasks, counts.import_messages_lost, interest, output, fanouts, bridge,
+                    message_builder(*this)}};
   latency_tracker latency;
   account_bridge bridge;
   routed_responses rerouted{*this, interest, fanouts, bridge};

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/base/time.hh"
+#include "dataplane/stream/scheduler.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -12,22 +12,15 @@
 namespace wirebird::broker {
 
 using namespace std::chrono_literals;
+using stream::policy::changes_per_step, stream::policy::narrow_steps,
+    stream::policy::slots_per_step;
 
-// The size of steps.
-/// A fan-out to so many subscribers is never spread over iterations.
-inline constexpr std::size_t narrow_steps = 64;
-/// After this time a busy publisher's message may use the whole lane, so that quiet publishers
-/// cannot starve it.
-inline constexpr duration busy_wait_max = 1ms;
 /// A new block of output for the messages of a busy publisher has at least this size.
 inline constexpr std::uint32_t busy_outlet_bytes = 4096;
 /// Messages that are so many bytes together are written once for all subscribers with the same sid;
 /// fewer are copied to each.
 inline constexpr std::size_t shared_text_min = 512;
-/// Changes of the subject table, and slots of a walk over it, between two readings of the clock.
-inline constexpr std::size_t changes_per_step = 16;
-inline constexpr std::uint32_t slots_per_step = 32;
-/// returns: for how many ordinary subscriptions this one counts in such limits. The table has a
+/// returns: for how many ordinary subscriptions this one counts in a step. The table has a
 /// node for each token of a pattern, and a pattern can have thousands of tokens.
 [[nodiscard]] constexpr std::size_t table_work_of(std::string_view pattern) noexcept {
   return pattern.size() < 64 ? 1

@@ -1,7 +1,5 @@
 #include "dataplane/stream/scheduler.hh"
 
-#include <utility>
-
 namespace wirebird::stream {
 
 void scheduler::wake_deferred() noexcept {

@@ -7,13 +7,15 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 /// How a worker divides its time.
 ///
-/// An iteration polls the lanes and transports, which wake tasks. Interactive tasks run first, for
-/// a long slice at most. The iteration's deadline is then one slice away, or as far as interactive
-/// work took. Until that deadline, the class that has used the least time runs its tasks in turn.
+/// An iteration polls the lanes and transports, which wake tasks. Lanes and interactive tasks run
+/// first, for a long slice at most. The deadline then moves once: it is one slice away, or as far
+/// as that first part took. Until then, the class that has used the least time runs its tasks.
 /// One step runs even after the deadline, so every class progresses on a slow or preempted worker.
+/// Each task defines the size of its step, unless several tasks share a size below.
 ///
 /// Back-pressure decides whether a task may run: a paused connection is not woken for its input.
 namespace wirebird::stream {
@@ -43,6 +45,22 @@ inline constexpr unsigned prompt_transitions = 4;
 inline constexpr unsigned prompt_outputs = 8;
 /// Steps that free much memory get this many shares of time, so that input cannot outrun them.
 inline constexpr int urgent_shares = 6;
+/// A read that costs more than its predecessors ends this long after the deadline.
+inline constexpr duration overrun_max = long_slice / 2;
+/// Narrow deliveries between two readings of the clock, and the bytes that count as one delivery.
+inline constexpr std::ptrdiff_t untimed_deliveries = 512;
+inline constexpr std::size_t bytes_per_delivery = 512;
+/// A fan-out to more subscribers is wide, and reads the clock after each stride of this length.
+inline constexpr std::size_t narrow_steps = 64;
+/// Changes of the subject table, and slots of a walk over it, between two readings of the clock.
+inline constexpr std::size_t changes_per_step = 16;
+inline constexpr std::uint32_t slots_per_step = 32;
+/// Timers of sessions that fire in one iteration. A login timeout takes up to 50 us.
+inline constexpr std::size_t timers_max = 2;
+/// After this time a busy publisher may use a whole lane, so that quiet ones cannot starve it.
+inline constexpr duration busy_wait_max = 1ms;
+/// A publisher of repeated messages waits at most so long for room on all its lanes at once.
+inline constexpr duration lane_wait_max = 10ms;
 
 /// A direction of a connection is busy above 2 MB/s, after a burst of 16 KiB. Small batches do not
 /// count, so a client that awaits each reply stays quiet. A message of output counts as 1 KiB.
@@ -177,6 +195,9 @@ class scheduler {
 
   // For the running step.
   [[nodiscard]] bool has_time() noexcept { return read_clock() < deadline_; }
+  [[nodiscard]] bool is_overdue() noexcept {
+    return is_overdue_ = !has_time() && time_ - deadline_ >= policy::overrun_max;
+  }
   [[nodiscard]] bool is_interactive() const noexcept { return running_ == work_class::interactive; }
   /// Whether the bytes that a handler is being offered come from a busy connection.
   [[nodiscard]] bool is_input_busy() const noexcept { return is_input_busy_; }
@@ -232,6 +253,7 @@ class scheduler {
   bool is_urgent_ = false;
   bool is_short_of_memory_ = false;
   bool is_preempted_ = false;
+  bool is_overdue_ = false;  ///< the last result of is_overdue()
   work_class running_ = work_class::interactive;
 };
 
@@ -264,7 +286,7 @@ class input_meter {
   [[nodiscard]] std::size_t quantum(const scheduler&) const noexcept;
 
   /// Calls `offer`, which passes `bytes` new bytes to the handler and returns false if the handler
-  /// has paused. The time of such a step says nothing about the cost of a byte.
+  /// has paused. Such a step shows the cost of a byte only if the pause was for lack of time.
   void measure(scheduler& tasks, std::size_t bytes, const auto& offer) {
     active_until_ = tasks.now_ + policy::active_time;
     rate_.add(bytes, tasks.now_);
@@ -273,7 +295,8 @@ class input_meter {
     if (!tasks.is_input_busy_ && tasks.running_ != work_class::background)
       tasks.quiet_until_ = active_until_;
     const instant began = is_timed ? tasks.read_clock() : instant{};
-    if (offer() && is_timed) learn_cost(bytes, tasks.read_clock() - began);
+    if ((offer() || std::exchange(tasks.is_overdue_, false)) && is_timed)
+      learn_cost(bytes, tasks.read_clock() - began);
     tasks.is_input_busy_ = false;
   }
 

@@ -23,11 +23,6 @@ inline constexpr std::size_t receive_bytes_max = std::size_t{48} * 1024;
 /// output.
 inline constexpr std::size_t early_ack_bytes_min = std::size_t{96} * 1024;
 
-/// Timers that fire in one iteration. The most expensive one, a login timeout with its error line,
-/// takes 20 to 50 us. So timers that are due for many clients at once do not delay the others for
-/// long.
-inline constexpr std::size_t timers_max = 2;
-
 /// Timers of ARP and TCP that fire in one iteration. Each received frame may arm one for an ACK, so
 /// as many may fire; each only notes what to send, which takes 0.1 us.
 inline constexpr std::size_t port_timers_max = receive_frames_max;

@@ -60,7 +60,7 @@ bool iterate(worker& self, instant now) {
   tasks.run_interactive();
   if (self.http) self.http->poll(now);
   if (self.status) self.status->run_commands(self, now);
-  self.timers.advance(now, timers_max);
+  self.timers.advance(now, stream::policy::timers_max);
   if (self.port) self.port_timers.advance(now, port_timers_max);
   self.broker.poll(now);
   tasks.run([&] {

@@ -34,8 +34,7 @@ class engine_backlog : public testing::Test, private remote_publishers {
     link.flush(around.now);
   }
   bool drops(const offered_publishes& next) {
-    return link.overflow().decide(next, {.does_not_wait = true}, around.now + 1min) ==
-           overflow_action::drop;
+    return link.overflow().drops(next, {.does_not_wait = true}, around.now + 1min);
   }
   void stop_publisher(const publisher_address&, const laggard&, instant) override {}
   void release_publishers(std::uint64_t, std::uint64_t) override {}

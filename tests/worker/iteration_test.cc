@@ -101,9 +101,10 @@ TEST(timers, that_are_due_at_once_fire_over_several_iterations) {
   silent_events events;
   const instant now(std::chrono::hours(1));
   worker self({std::size_t{64} << 20, {1, 2}, 3, now}, rules, identity, ids, events);
-  std::vector<counted_timer> many(2 * timers_max + 1);
+  std::vector<counted_timer> many(2 * stream::policy::timers_max + 1);
   for (counted_timer& each : many) self.timers.arm(each, now);
-  for (const std::size_t expected : {timers_max, 2 * timers_max, 2 * timers_max + 1}) {
+  for (const std::size_t expected : {stream::policy::timers_max, 2 * stream::policy::timers_max,
+                                     2 * stream::policy::timers_max + 1}) {
     static_cast<void>(iterate(self, now));
     EXPECT_EQ(std::ranges::count(many, 1U, &counted_timer::fired),
               static_cast<std::ptrdiff_t>(expected));

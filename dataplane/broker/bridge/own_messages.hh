@@ -13,14 +13,22 @@ namespace wirebird::broker {
 class account_bridge;
 class batch_output;
 class fanout;
-struct flow_state;
 
 /// Messages that the server itself publishes in an account. Streams export them like any other
 /// message; mappings and service imports do not apply. One worker.
 class own_messages final : private stream::task {
  public:
-  own_messages(flow_state& flow, subscriptions& interest, batch_output& output, fanout& fanouts,
-               account_bridge& bridge) noexcept;
+  struct collaborators {
+    stream::scheduler& tasks;
+    counter& lost_messages;
+    subscriptions& interest;
+    batch_output& output;
+    fanout& fanouts;
+    account_bridge& bridge;
+    message_builder builder;
+  };
+
+  explicit own_messages(collaborators with) noexcept : with_(std::move(with)) {}
 
   /// requires: a subject without white space, and that no fan-out is running.
   void publish(account_state&, std::string_view subject, std::string_view payload, instant now);
@@ -36,12 +44,7 @@ class own_messages final : private stream::task {
     std::string payload;
   };
 
-  flow_state& flow_;
-  subscriptions& interest_;
-  batch_output& output_;
-  fanout& fanouts_;
-  account_bridge& bridge_;
-  message_builder builder_;
+  collaborators with_;
   std::vector<posted> posted_;
 };
 

@@ -112,6 +112,7 @@ void client_session::on_info(std::string_view json, instant now) {
 void client_session::refuse_operation(counter& count, std::string_view text,
                                       std::string_view log_text, instant now) {
   count.add();
+  yield_if_late(1, upkeep_);
   state_.events.on_refusal(identity(), log_text);
   state_.traces.on_refusal(text);
   if (!terms_.is_mqtt) reply(std::string("-ERR '").append(text).append("'\r\n"), now);
@@ -221,6 +222,7 @@ void client_session::finish_unsubscribe(instant now) {
 
 void client_session::on_ping(instant now) {
   keepalive_.on_ping(now);
+  yield_if_late(1, upkeep_);
   if (barrier_.passes(barrier_wait::pong, *state_.progress)) {
     pong(now);
     return;

@@ -64,9 +64,9 @@ struct flow_state {
   counters counts;
   local_accounts tenants;
   std::vector<char> subject_buffer;  ///< for a transformed subject, until the next transform
-  stored_message_pool messages;
   heap_rules heap;
   memory_budget memory_use;
+  stored_message_pool messages{memory, memory_use};
   hash_index<publisher> by_id;
   bool is_shut_down = false;     ///< no connection of this worker publishes any more
   std::size_t input_drains = 0;  ///< connections that process their last input

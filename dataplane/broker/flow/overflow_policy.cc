@@ -1,6 +1,5 @@
 #include "dataplane/broker/flow/overflow_policy.hh"
 
-#include "dataplane/broker/flow/held_messages.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/flow/publisher_names.hh"
 #include "dataplane/broker/flow/wait_ids.hh"
@@ -26,15 +25,12 @@ bool is_engine_traffic(const offered_publishes& next) noexcept {
 
 }  // namespace
 
-overflow_action overflow_policy::decide(const offered_publishes& next, const publisher_ref& from,
-                                        instant now) {
-  using enum overflow_action;
-  if (owner_.has_policy()) return owner_.held_->empty() && !owner_.would_lag(0) ? write : hold;
-  if (owner_.is_engine()) return drops_for_engine(next, from, now) ? drop : write;
-  if (!drops_instead_of_waiting(from)) return write;
+bool overflow_policy::drops(const offered_publishes& next, const publisher_ref& from, instant now) {
+  if (owner_.is_engine()) return drops_for_engine(next, from, now);
+  if (!drops_instead_of_waiting(from)) return false;
   with_.counts.policy_dropped_msgs.add(next.count);
   with_.counts.policy_dropped_bytes.add(next.bytes);
-  return drop;
+  return true;
 }
 
 /// All streams share the link, so it cannot be closed like a slow consumer. Messages are dropped
@@ -79,11 +75,20 @@ duration overflow_policy::alive_for(instant now) const noexcept {
   return owner_.waiting_bytes() == 0 ? most : owner_.waits_since() + most - now;
 }
 
+bool overflow_policy::is_over_limit() const noexcept {
+  std::uint64_t limit = with_.rules.max_pending;
+  if (is_waited_for_ || held_ != nullptr) limit += owner_.flow_.under_way_max(has_paced_link_);
+  if (held_ == nullptr) return output().size() > limit && !owner_.is_engine();
+  // Only replies, which cannot be dropped, take it so far.
+  return output().size() + held_->reply_bytes() > limit + owner_.flow_.limits.max_payload;
+}
+
 unsigned overflow_policy::level() const noexcept {
   if (!owner_.lags()) return 0;
   const std::uint64_t lag = owner_.marks_->lag;
   // The levels leave half of the room up to the subscriber's limit for what is still under way.
-  const std::uint64_t room = with_.rules.max_pending / 4 + owner_.under_way_max();
+  const std::uint64_t room =
+      with_.rules.max_pending / 4 + owner_.flow_.under_way_max(has_paced_link_);
   const std::uint64_t step =
       1 + std::min({level_bytes_max, lag / 2, room / 2 / (backlog_levels - 1)});
   return static_cast<unsigned>(
@@ -111,13 +116,12 @@ void overflow_policy::throttle(const publisher_ref& from, std::uint64_t bytes, i
   on_backlog(now);
   has_paced_link_ = has_paced_link_ || from.at_peer != 0;
   if (owner_.is_engine()) return throttle_for_engine(from, bytes, now);
-  bool& is_waited_for = owner_.is_waited_for_;
   if (drops_instead_of_waiting(from)) {
-    is_waited_for = true;  // so the message that has made it lag may exceed `max_pending`
+    is_waited_for_ = true;  // so the message that has made it lag may exceed `max_pending`
     return;
   }
   pace_.on_lag(output().end_position(), now);
-  if (is_light(from, bytes) && (is_waited_for || output().size() <= with_.rules.max_pending))
+  if (is_light(from, bytes) && (is_waited_for_ || output().size() <= with_.rules.max_pending))
     return owner_.check_pending(now);
 
   // A link never waits as a publisher, so it is part of no cycle and needs no levels.
@@ -129,15 +133,15 @@ void overflow_policy::throttle(const publisher_ref& from, std::uint64_t bytes, i
                      pace_.rate(output().begin_position(), now), pace_.offered(),
                      from.is_watched() ? allowed : std::min(allowed, first_wait_max)};
   if (allowed <= duration::zero()) {
-    is_waited_for = false;
+    is_waited_for_ = false;
   } else if (level() < from_level && !from.does_not_wait) {
-    is_waited_for = true;  // from a higher level on
+    is_waited_for_ = true;  // from a higher level on
   } else if (request_wait(from, self, bytes, now)) {
-    is_waited_for = true;
+    is_waited_for_ = true;
     stall_.on_wait(stall_meter::cause::backlog, self.wait_max, now);
   } else {
-    is_waited_for = owner_.is_prompt() || has_local_waiters();
-    if (!is_waited_for) stall_.on_released(stall_meter::cause::backlog);
+    is_waited_for_ = owner_.is_prompt() || has_local_waiters();
+    if (!is_waited_for_) stall_.on_released(stall_meter::cause::backlog);
   }
   owner_.check_pending(now);
 }
@@ -146,7 +150,7 @@ bool overflow_policy::is_engine_output_full(bool is_stalled) const noexcept {
   const std::uint64_t lag = owner_.marks_->lag;
   const std::uint64_t half_of_free = lag * lag_fraction_of_free / 2;
   return output().size() > std::min(std::max(with_.rules.max_pending, 2 * lag), half_of_free) +
-                               (is_stalled ? 0 : owner_.under_way_max());
+                               (is_stalled ? 0 : owner_.flow_.under_way_max(has_paced_link_));
 }
 
 void overflow_policy::throttle_for_engine(publisher_ref from, std::uint64_t bytes, instant now) {
@@ -169,7 +173,7 @@ bool overflow_policy::request_wait(const publisher_ref& from, const laggard& sel
   with_.stopped.on_lag(self.subscriber);
   if (from.at_peer != 0 && from.does_not_wait) return false;
   if (from.here != nullptr) return from.here->wait_for(self, from.at_peer, now);
-  if (from.remote == 0) return owner_.is_waited_for_;  // this was the publisher's last message
+  if (from.remote == 0) return is_waited_for_;  // this was the publisher's last message
   if (from.does_not_wait) return false;
   group.workers |= std::uint64_t{1} << from.worker;
   with_.elsewhere.stop_publisher({from.remote, from.at_peer, from.worker}, self, now);
@@ -187,6 +191,7 @@ void overflow_policy::owe_pace_to(const publisher_address& one) noexcept {
 }
 
 void overflow_policy::on_progress(instant now) {
+  if (held_ != nullptr) follow_policy(now);
   if (output().size() > owner_.marks_->backlog) {
     pace_.on_progress(output().begin_position(), now);
   } else {
@@ -205,8 +210,14 @@ void overflow_policy::on_progress(instant now) {
   }
 }
 
+void overflow_policy::stop() {
+  held_.reset();
+  release_publishers();
+  stall_.stop();
+}
+
 void overflow_policy::release_publishers() {
-  owner_.is_waited_for_ = false;
+  is_waited_for_ = false;
   for (unsigned each = 0; has_waiters_; ++each) release_group(each);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/flow/backlog_pace.hh"
+#include "dataplane/broker/flow/held_messages.hh"
 #include "dataplane/broker/flow/light_publishers.hh"
 #include "dataplane/broker/flow/stall_meter.hh"
 #include "dataplane/broker/flow/subscriber.hh"
@@ -18,10 +19,8 @@ struct offered_publishes {
   std::size_t bytes = 0;  ///< of their headers and payloads
 };
 
-enum class overflow_action : std::uint8_t { write, hold, drop };
-
 /// Decides what happens when messages arrive faster than one subscriber takes them: its publishers
-/// wait, or the messages are held or dropped. A subscriber creates it with its first backlog.
+/// wait, or the messages are held or dropped. A subscriber creates it when it first needs it.
 ///
 /// Light publishers do not wait. Any other publisher waits only for a backlog of a higher level
 /// than its own, because a client that blocks in a write stops reading. So waits lead to the source
@@ -41,21 +40,38 @@ class overflow_policy {
   overflow_policy(subscriber& owner, const collaborators& with)
       : owner_(owner), with_(with), stall_(owner, with.timers) {}
 
-  /// Counts the messages that it drops. Their publisher gets no 503.
-  [[nodiscard]] overflow_action decide(const offered_publishes&, const publisher_ref&, instant now);
+  /// Whether a link that lags drops and counts these messages. Their publisher gets no 503.
+  [[nodiscard]] bool drops(const offered_publishes&, const publisher_ref&, instant now);
   /// The subscriber lags and has got messages of this publisher, which may have to wait.
   void throttle(const publisher_ref&, std::uint64_t bytes, instant now);
   void on_backlog(instant now);
   void on_progress(instant now);
-  void release_publishers();
+  /// The subscriber closes.
+  void stop();
   /// The publisher is informed when the backlog has gone, unless a later one takes its place.
   void owe_pace_to(const publisher_address&) noexcept;
   [[nodiscard]] std::uint64_t known_rate() const noexcept { return pace_.known_rate(); }
   [[nodiscard]] unsigned wait_level() const noexcept;
-  [[nodiscard]] bool has_paced_link() const noexcept { return has_paced_link_; }
+  [[nodiscard]] bool is_over_limit() const noexcept;
   [[nodiscard]] stall_meter& stall() noexcept { return stall_; }
   /// returns: when the output that is being timed must have been taken whole.
   [[nodiscard]] instant strict_deadline(bool restarts, instant now);
+
+  // Slow-consumer policies, in overflow_policy_held.cc. All but the first require has_policy().
+  /// requires: an open client that has or gets a policy. lifetime: `hash` outlives it.
+  void set_policy(const auth::slow_consumer_rule&, const subject_hash& hash, instant now);
+  [[nodiscard]] const held_messages& held() const noexcept { return *held_; }
+  [[nodiscard]] bool must_hold() const noexcept { return !held_->empty() || owner_.would_lag(0); }
+  /// Keeps the message until the output has room, and drops what the policy says.
+  void hold_message(const offered_message&, instant now);
+  /// Puts a reply behind the held messages. returns: false if there are none.
+  [[nodiscard]] bool hold_reply(std::string_view bytes, instant now);
+  /// Refills the output after the peer has taken some.
+  void follow_policy(instant now);
+  /// Makes would_lag() say whether a message must be held.
+  void set_policy_marks() noexcept;
+  /// Writes so many bytes of the held messages and all replies, and drops the rest.
+  void write_all_held(std::uint64_t bytes_max, instant now);
 
  private:
   /// The bytes that have entered a link to the storage engine although they could be dropped.
@@ -76,8 +92,9 @@ class overflow_policy {
   [[nodiscard]] unsigned level() const noexcept;
   [[nodiscard]] bool is_light(const publisher_ref&, std::uint64_t bytes);
   [[nodiscard]] bool has_local_waiters() const noexcept;
+  void release_publishers();
   void release_group(unsigned of_level);
-  [[nodiscard]] const stream::send_queue& output() const noexcept { return *owner_.output_; }
+  [[nodiscard]] stream::send_queue& output() const noexcept { return *owner_.output_; }
   /// returns: the time until the subscriber counts as stopped, which may be negative.
   [[nodiscard]] duration alive_for(instant now) const noexcept;
   [[nodiscard]] bool drops_instead_of_waiting(const publisher_ref&) const noexcept;
@@ -86,6 +103,14 @@ class overflow_policy {
   void throttle_for_engine(publisher_ref, std::uint64_t bytes, instant now);
   /// returns: whether the publisher waits, as far as this worker knows.
   bool request_wait(const publisher_ref&, const laggard&, std::uint64_t bytes, instant now);
+  /// returns: the size of the output beyond which messages are held.
+  [[nodiscard]] std::uint64_t policy_window() const noexcept;
+  [[nodiscard]] hold_limits limits_of_hold() const noexcept;
+  /// Replies are written instead. returns: false if there is no memory for that.
+  [[nodiscard]] bool drop_first_held(instant now);
+  void count_dropped(const drop_totals&, instant now);
+  /// Writes held messages until the output exceeds this size. returns: false if memory ran out.
+  [[nodiscard]] bool write_held(std::uint64_t output_max, instant now);
 
   subscriber& owner_;
   collaborators with_;
@@ -93,6 +118,7 @@ class overflow_policy {
   light_publishers light_;
   stall_meter stall_;
   std::array<waiting_group, backlog_levels + 1> groups_{};  ///< by publisher_ref::level()
+  bool is_waited_for_ = false;  ///< the subscriber lags, and its last publisher waits
   bool has_waiters_ = false;
   bool has_paced_link_ = false;
   /// A few are enough: one publisher that continues takes a stopped subscriber to its limit.
@@ -101,6 +127,7 @@ class overflow_policy {
   std::uint64_t due_position_ = 0;  ///< the output up to here must be taken by `due_at_`
   instant due_at_{};
   std::unique_ptr<engine_reserve> engine_;
+  std::unique_ptr<held_messages> held_;  ///< null: the policy is `disconnect`
 };
 
 }  // namespace wirebird::broker

@@ -1,6 +1,7 @@
 #include "dataplane/broker/flow/publisher.hh"
 
 #include "dataplane/broker/flow/output_trace.hh"
+#include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/wait_ids.hh"
 #include "dataplane/broker/limits.hh"
 #include "protocol/writer.hh"
@@ -64,7 +65,7 @@ void publisher::reply(std::string_view bytes, instant now) {
     trace_reply(*this, bytes);
   if (flow_.memory_use.output_is_full()) [[unlikely]]
     flow_.replies_lack_room = true;
-  if (has_policy() && pending_replies_ == nullptr && hold_reply(bytes, now)) [[unlikely]]
+  if (has_policy() && pending_replies_ == nullptr && overflow().hold_reply(bytes, now)) [[unlikely]]
     return;
   if (pending_replies_ == nullptr && output().append_copy(as_bytes(bytes))) {
     on_output(now);

@@ -1,6 +1,5 @@
 #include "dataplane/broker/flow/subscriber.hh"
 
-#include "dataplane/broker/flow/held_messages.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/limits.hh"
@@ -72,14 +71,8 @@ void subscriber::on_output(instant now) {
 }
 
 void subscriber::check_pending(instant now) {
-  std::uint64_t pending = output_->size();
-  std::uint64_t under_way = is_waited_for_ ? under_way_max() : 0;
-  if (has_policy()) [[unlikely]] {
-    // Only replies, which cannot be dropped, take it so far.
-    pending += held_->reply_bytes();
-    under_way = under_way_max() + flow_.limits.max_payload;
-  }
-  if (pending > flow_.rules.max_pending + under_way && !is_engine())
+  if (overflow_ != nullptr ? overflow_->is_over_limit()
+                           : output_->size() > flow_.rules.max_pending && !is_engine())
     close_as_slow(flow_.counts.slow_consumers, close_reason::slow_consumer_pending_bytes, now);
 }
 
@@ -87,7 +80,7 @@ void subscriber::charge_output() noexcept {
   memory_budget& budget = flow_.memory_use;
   release_output_charge();
   if (output_->empty() || !budget.is_divided()) return;
-  charged_bytes_ = output_->pinned_bytes() + (has_policy() ? held_->shared_bytes() : 0);
+  charged_bytes_ = output_->pinned_bytes() + (has_policy() ? overflow_->held().shared_bytes() : 0);
   charged_to_ = terms_.account;
   budget.on_output(charged_to_, 0, charged_bytes_);
   if (terms_.account == nullptr) return;
@@ -108,11 +101,9 @@ void subscriber::release_output_charge() noexcept {
 void subscriber::on_progress(instant now) {
   progress_at_ = now;
   if (charged_bytes_ != 0) charge_output();
-  if (has_policy()) [[unlikely]]
-    follow_policy(now);
-  if (output_->empty()) list_hook<waiting_tag>::unlink();
   if (overflow_ != nullptr) [[unlikely]]
     overflow_->on_progress(now);
+  if (output_->empty()) list_hook<waiting_tag>::unlink();
 }
 
 void subscriber::on_delivery_failed(instant now) {
@@ -141,7 +132,7 @@ void subscriber::flush(instant now) {
   if (!is_open() || output_->empty()) return;
   if (flow_.memory_use.is_divided()) charge_output();
   if (has_policy()) [[unlikely]]
-    set_policy_marks();
+    overflow_->set_policy_marks();
   if (output_->size() > marks_->backlog) [[unlikely]]
     overflow().on_backlog(now);
   flow_.eviction.add(*this);
@@ -156,8 +147,13 @@ overflow_policy& subscriber::overflow() {
   return *overflow_;
 }
 
-std::uint64_t subscriber::under_way_max() const noexcept {
-  return flow_.under_way_max(overflow_ != nullptr && overflow_->has_paced_link());
+protocol::slow_consumer_policy subscriber::policy() const noexcept {
+  return has_policy() ? overflow_->held().rule().policy
+                      : protocol::slow_consumer_policy::disconnect;
+}
+
+std::size_t subscriber::pending_bytes() const noexcept {
+  return output_->size() + (has_policy() ? overflow_->held().bytes() : 0);
 }
 
 unsigned subscriber::wait_level() const noexcept {
@@ -216,8 +212,8 @@ duration subscriber::silence_max() const noexcept {
 void subscriber::on_write_watch(instant now) {
   const bool was_stalled = flow_.stalls.was_stalled_at(write_watch_.deadline());
   if (has_policy()) {
-    follow_policy(now);
-    if (!held_->rule().has_write_deadline) return;
+    overflow_->follow_policy(now);
+    if (!overflow_->held().rule().has_write_deadline) return;
   }
   if (is_engine()) return;  // only unanswered PINGs end its link
   // Nothing waits: the next flush that leaves something arms the timer again.
@@ -237,7 +233,7 @@ void subscriber::on_write_watch(instant now) {
 void subscriber::close(close_reason reason, instant now) {
   if (!is_open()) return;
   close_outlet();
-  if (has_policy()) write_all_held(held_bytes_at_close_max, now);
+  if (has_policy()) overflow_->write_all_held(held_bytes_at_close_max, now);
   on_closing(reason, now);
   connection_->close(now);
 }
@@ -266,13 +262,11 @@ void subscriber::close_as_slow(counter& count, close_reason reason, instant now)
 void subscriber::stop_output() {
   phase_ = phase::closing;
   pacing_ = nullptr;
-  held_.reset();
+  has_policy_ = false;
   release_output_charge();
   write_watch_.disarm();
   list_hook<waiting_tag>::unlink();
-  if (overflow_ == nullptr) return;
-  overflow_->release_publishers();
-  overflow_->stall().stop();
+  if (overflow_ != nullptr) overflow_->stop();
 }
 
 void subscriber::use_connection(stream::connection& next) noexcept {

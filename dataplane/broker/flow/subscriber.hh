@@ -23,18 +23,13 @@
 namespace wirebird::auth {
 struct flow_rules;
 struct permissions;
-struct slow_consumer_rule;
 }  // namespace wirebird::auth
 
 namespace wirebird::broker {
 
-class held_messages;
 class overflow_policy;
 class reply_permits;
-class subject_hash;
-struct hold_limits;
 struct live_packets;
-struct offered_message;
 struct outgoing_message;
 
 /// Which messages a subscriber gets, and in which form.
@@ -117,11 +112,9 @@ class subscriber : public stream::handler,
   }
   [[nodiscard]] bool lags() const noexcept { return is_open() && would_lag(0) && !has_policy(); }
   /// It has a slow-consumer policy other than `disconnect`, so no publisher waits for it.
-  [[nodiscard]] bool has_policy() const noexcept { return held_ != nullptr; }
+  [[nodiscard]] bool has_policy() const noexcept { return has_policy_; }
   /// Deliveries consult it only if the subscriber lags or has_policy().
   [[nodiscard]] overflow_policy& overflow();
-  /// Keeps the message until the output has room, and drops what the policy says.
-  void hold_message(const offered_message&, instant now);
   [[nodiscard]] protocol::slow_consumer_policy policy() const noexcept;
   [[nodiscard]] const drop_totals& dropped() const noexcept { return dropped_; }
   /// returns: how long publishers may wait for it in one stall, or duration::max().
@@ -188,14 +181,8 @@ class subscriber : public stream::handler,
   /// much is pending.
   void on_output(instant now);
 
-  // subscriber_policy.cc
-  /// requires: an open client. lifetime: `hash` outlives it.
-  void set_policy(const auth::slow_consumer_rule&, const subject_hash& hash, instant now);
   /// Its output, and the memory of its held messages.
   [[nodiscard]] std::size_t pending_bytes() const noexcept;
-  /// Puts a reply behind the held messages. returns: false if there are none. requires:
-  /// has_policy().
-  [[nodiscard]] bool hold_reply(std::string_view bytes, instant now);
   /// dropped() has grown. Called within a fan-out.
   virtual void on_dropped(instant /*now*/) {}
   /// returns: null without a user.
@@ -236,23 +223,6 @@ class subscriber : public stream::handler,
   void release_output_charge() noexcept;
   void close_as_slow(counter&, close_reason, instant now);
 
-  // subscriber_policy.cc. All require has_policy().
-  /// returns: the size of the output beyond which messages are held.
-  [[nodiscard]] std::uint64_t policy_window() const noexcept;
-  /// Makes would_lag() say whether a message must be held.
-  void set_policy_marks() noexcept;
-  [[nodiscard]] hold_limits limits_of_hold() const noexcept;
-  /// Replies are written instead. returns: false if there is no memory for that.
-  [[nodiscard]] bool drop_first_held(instant now);
-  void count_dropped(const drop_totals&, instant now);
-  /// Writes held messages until the output exceeds this size. returns: false if memory ran out.
-  [[nodiscard]] bool write_held(std::uint64_t output_max, instant now);
-  /// Writes so many bytes of them and all replies, and drops the rest.
-  void write_all_held(std::uint64_t bytes_max, instant now);
-  /// Refills the output after the peer has taken some.
-  void follow_policy(instant now);
-
-  [[nodiscard]] std::uint64_t under_way_max() const noexcept;
   /// returns: bytes a second that it can take; 0: it does not keep up.
   [[nodiscard]] std::uint64_t shown_rate() const noexcept;
   /// Output that its transport was not offered yet does not show a slow subscriber.
@@ -275,13 +245,12 @@ class subscriber : public stream::handler,
   std::uint64_t flushed_to_ = 0;  ///< position in output()
   instant unflushed_since_{};     ///< when the oldest unflushed message had been received
   write_watch write_watch_{*this};
-  std::unique_ptr<overflow_policy> overflow_;  ///< null: it never had a backlog
-  std::unique_ptr<held_messages> held_;        ///< null: its policy is `disconnect`
+  std::unique_ptr<overflow_policy> overflow_;  ///< null: it never had a backlog or a policy
   drop_totals dropped_;
   std::uint32_t unflushed_messages_ = 0;
   subscriber_kind kind_;
   phase phase_ = phase::open;
-  bool is_waited_for_ = false;  ///< it lags, and its last publisher waits
+  bool has_policy_ = false;
 };
 
 inline bool subscriber::open_outlet(std::size_t bytes) {

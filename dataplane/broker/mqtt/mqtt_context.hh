@@ -5,9 +5,9 @@
 #include "protocol/mqtt/property_headers.hh"
 #include "protocol/mqtt/records.hh"
 
+#include <deque>
 #include <functional>
 #include <map>
-#include <vector>
 
 namespace wirebird::broker {
 
@@ -55,7 +55,7 @@ class mqtt_context : private timer, private stream::task {
   void on_timer(instant) override;
   void when_known(std::uint64_t change, const continuation&);
 
-  std::vector<continuation> soon_;
+  std::deque<continuation> soon_;
   std::multimap<instant, continuation> later_;
   std::uint64_t names_ = 0;
 };

@@ -45,9 +45,12 @@ void mqtt_context::on_timer(instant time) {
 
 void mqtt_context::step(instant time) {
   now = time;
-  do {
-    for (const continuation& each : std::exchange(soon_, {})) each();
-  } while (!soon_.empty() && state.tasks.has_time());
+  for (unsigned steps = 1; !soon_.empty(); ++steps) {
+    if (steps % stream::policy::untimed_steps == 0 && !state.tasks.has_time())
+      return state.tasks.wake(*this);
+    std::exchange(soon_.front(), {})();
+    soon_.pop_front();
+  }
 }
 
 std::string mqtt_context::short_hash(std::string_view text) const {

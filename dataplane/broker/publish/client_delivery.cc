@@ -1,7 +1,6 @@
 #include "dataplane/broker/publish/client_delivery.hh"
 
 #include "dataplane/auth/permission.hh"
-#include "dataplane/broker/flow/held_messages.hh"
 #include "dataplane/broker/flow/output_trace.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
@@ -181,8 +180,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   subscriber& target = *by.owner;
   const instant now = flow_.batch.now;
   target.close_outlet();
-  const bool is_held = target.has_policy() &&
-                       target.overflow().decide({}, message.from, now) == overflow_action::hold;
+  const bool is_held = target.has_policy() && target.overflow().must_hold();
   const bool is_written = !is_held && make_room_and_write(by, message, shown);
   if (!is_written && !target.has_policy()) {
     target.on_delivery_failed(now);
@@ -230,10 +228,11 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
   const instant now = flow_.batch.now;
   const std::uint32_t bytes = line.total_size + 2;
   const std::uint32_t skipped = message.item.body_bytes - bytes;
-  if (message.item.is_large() && message.store(flow_))
-    target.hold_message({line, {}, &message.stored, message.stored_offset() + skipped}, now);
+  if (message.item.is_large() && message.store(flow_.messages))
+    target.overflow().hold_message({line, {}, &message.stored, message.stored_offset() + skipped},
+                                   now);
   else
-    target.hold_message({line, {message.item.body + skipped, bytes}}, now);
+    target.overflow().hold_message({line, {message.item.body + skipped, bytes}}, now);
 }
 
 void client_delivery::permit_reply(const subscriber& target, std::string_view reply, instant now) {

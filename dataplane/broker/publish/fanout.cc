@@ -32,17 +32,6 @@ std::size_t count_reporters(const destinations& to) noexcept {
   return !first.empty() && protocol::take_argument(queues) == first;
 }
 
-fanout::fanout(flow_state& flow, stream::scheduler& tasks, subscriptions& interest,
-               worker_links& lanes, batch_output& output, peer_choice& peers,
-               random& choices) noexcept
-    : flow_(flow),
-      tasks_(tasks),
-      interest_(interest),
-      lanes_(lanes),
-      output_(output),
-      peers_(peers),
-      choices_(choices) {}
-
 fanout::~fanout() {
   while (!unfinished_.empty()) delete &unfinished_.pop_front();
 }
@@ -85,12 +74,12 @@ fanout::~fanout() {
   bool is_for_plain = true;
   if (those.queues || message.from.link != nullptr) {
     if (!those.queues || !those.queues->empty()) {
-      output_.enter(message, now);
+      with_.output.enter(message, now);
       is_for_plain = serve_groups_of_link(at, message, those.queues);
     }
     at.steps = is_for_plain ? plan.plain().size() : 0;
   }
-  if (is_for_plain) peers_.add_plain(to_, message, plan);
+  if (is_for_plain) with_.peers.add_plain(to_, message, plan);
   if (message.item.count > 1 && (to_.workers != 0 || !to_.elsewhere.empty()))
     send_repeats(at, message, now);
   was_taken_ = !run(at, message, to_, now) || at.is_taken;
@@ -99,8 +88,8 @@ fanout::~fanout() {
 
 [[gnu::noinline]] void fanout::send_repeats(cursor& at, publication& message, instant now) {
   enter(at, message, now);
-  if (!holds(*message.from.here) && output_.lanes.reserve(message, to_))
-    at.is_taken = output_.lanes.send(message, to_, 0);
+  if (!holds(*message.from.here) && with_.output.lanes.reserve(message, to_))
+    at.is_taken = with_.output.lanes.send(message, to_, 0);
   else
     message.item.count = 1;
 }
@@ -112,7 +101,7 @@ fanout::~fanout() {
   const bool is_gateway = peer.of == link_class::gateway;
   // The link's worker adds the prefix of a reply, guards JetStream and renames requesters.
   const bool needs_owner =
-      is_gateway ? !item.reply.empty() && !flow_.recent->empty()
+      is_gateway ? !item.reply.empty() && !with_.recent->empty()
                  : item.subject.starts_with('$') ||
                        (item.has_headers() && may_name_special_header(item.headers()));
   const std::string_view account = is_gateway ? message.from.account->name : std::string_view();
@@ -124,17 +113,17 @@ fanout::~fanout() {
   // Members behind routes come first, and a peer with plain interest needs a single line.
   if (plan.plain_peers() > 0 || plan.group(0).weight > 0) return false;
   const auto members = plan.link_members(0);
-  const random before = choices_;
-  if (const std::optional<destination> chosen = peers_.member_at_link(message, members)) {
+  const random before = with_.choices;
+  if (const std::optional<destination> chosen = with_.peers.member_at_link(message, members)) {
     const auto entry = std::ranges::find(
         members, chosen->peer, [](const subscription* one) { return peer_of(*one).number; });
     if (append_to_link(message, peer_of(**entry), chosen->group, asks)) {
-      if (asks && chosen->worker() != lanes_.self())
-        message.from.here->note_change(lanes_.note_question());
+      if (asks && chosen->worker() != with_.lanes.self())
+        message.from.here->note_change(with_.lanes.note_question());
       return true;
     }
   }
-  choices_ = before;  // the budgeted fan-out draws the same member
+  with_.choices = before;  // the budgeted fan-out draws the same member
   return false;
 }
 
@@ -163,7 +152,8 @@ void fanout::advance(cursor& at, publication& message, destinations& to, std::si
   const auto plain = at.plan->plain();
   std::size_t step = std::exchange(at.done, end);
   if (step < plain.size()) {
-    if (output_.clients.to_each(plain.subspan(step, std::min(end, plain.size()) - step), message))
+    if (with_.output.clients.to_each(plain.subspan(step, std::min(end, plain.size()) - step),
+                                     message))
       at.is_taken = true;
     step = plain.size();
   }
@@ -180,17 +170,17 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
   if (at.has_filtered_member || wants_no_responders(message))
     return send_and_await(at, message, to);
   at.is_taken = true;
-  return output_.lanes.send(message, to, at.question);
+  return with_.output.lanes.send(message, to, at.question);
 }
 
 [[gnu::always_inline]] inline bool fanout::offer_to(subscription& member, cursor& at,
                                                     publication& message, destinations& to) {
   if (member.kind == subscriber_kind::client) {
-    if (!output_.clients.to(member, message)) return false;
+    if (!with_.output.clients.to(member, message)) return false;
     at.is_taken = true;
     return true;
   }
-  if (!peers_.add(to, peers_.member_at(member))) return false;
+  if (!with_.peers.add(to, with_.peers.member_at(member))) return false;
   (member.filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
   return true;
 }
@@ -199,9 +189,9 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
                                            std::size_t index, bool with_routes) {
   const group_members all = at.plan->group(index);
   const auto offer = [&](subscription& one) { return offer_to(one, at, message, to); };
-  if (serve_one(with_routes ? all : all.clients(), choices_, offer)) [[likely]]
+  if (serve_one(with_routes ? all : all.clients(), with_.choices, offer)) [[likely]]
     return true;
-  if (!peers_.add(to, peers_.member_at_link(message, at.plan->link_members(index))))
+  if (!with_.peers.add(to, with_.peers.member_at_link(message, at.plan->link_members(index))))
     return serve_last_resort(at, message, to, index, with_routes);
   at.has_unfiltered_member = true;
   return true;
@@ -212,8 +202,9 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
   const auto offer = [&](subscription& one) {
     return (with_routes || one.kind != subscriber_kind::route) && offer_to(one, at, message, to);
   };
-  if (serve_any(at.plan->standby(index), choices_, offer)) return true;
-  if (!with_routes || !peers_.add(to, peers_.member_at_silent_peer(at.plan->group(index))))
+  if (serve_any(at.plan->standby(index), with_.choices, offer)) return true;
+  if (!with_routes ||
+      !with_.peers.add(to, with_.peers.member_at_silent_peer(at.plan->group(index))))
     return false;
   at.has_unfiltered_member = true;
   return true;
@@ -225,7 +216,7 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
   const bool with_routes = contains(message.receivers(), link_class::route);
   const auto serve = [&](std::size_t index) {
     if (!serve_group(at, message, to_, index, with_routes) && !with_routes && queues)
-      peers_.add(to_, peers_.member_in_cluster(message, plan, index));
+      with_.peers.add(to_, with_.peers.member_in_cluster(message, plan, index));
     at.has_filtered_member = false;  // a link waits for no other worker
   };
   if (!queues) {
@@ -250,10 +241,10 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
         plan.link_members(index).empty())
       return serve(index);
     // A leaf node with plain interest already has the message.
-    if (!peers_.add(to_,
-                    peers_.member_at_link(message, plan.link_members(index), UINT64_MAX, &plan)) &&
+    if (!with_.peers.add(to_, with_.peers.member_at_link(message, plan.link_members(index),
+                                                         UINT64_MAX, &plan)) &&
         !serve_last_resort(at, message, to_, index, false))
-      peers_.add(to_, peers_.member_in_cluster(message, plan, index));
+      with_.peers.add(to_, with_.peers.member_in_cluster(message, plan, index));
     at.has_filtered_member = false;
   });
   return is_for_plain;
@@ -268,7 +259,7 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
     if (peers > 0 && peers % narrow_steps == 0 && yields(message)) break;
     auto end = begin + 1;
     while (end != list.end() && end->peer == begin->peer) ++end;
-    if (output_.links.to({begin, end}, message)) at.is_taken = true;
+    if (with_.output.links.to({begin, end}, message)) at.is_taken = true;
     begin = end;
   }
   list.erase(list.begin(), begin);
@@ -278,17 +269,17 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
 [[gnu::noinline]] bool fanout::send_and_await(cursor& at, publication& message, destinations& to) {
   // Only subscribers of other workers can answer, and they may be gone when the message arrives.
   if (!std::exchange(at.is_taken, true) && wants_no_responders(message))
-    at.question = lanes_.requests().ask(count_reporters(to));
+    at.question = with_.lanes.requests().ask(count_reporters(to));
   if (std::ranges::any_of(to.elsewhere, &destination::is_link)) at.has_remote_link = true;
-  if (!output_.lanes.send(message, to, at.question)) return false;
+  if (!with_.output.lanes.send(message, to, at.question)) return false;
   publisher* const from = message.from.here;
   if (from == nullptr || (at.question == 0 && !at.has_filtered_member)) return true;
-  from->note_change(lanes_.note_question());
+  from->note_change(with_.lanes.note_question());
   // A 503, or another member's message, precedes everything that the client sends later.
   const bool is_sure =
       at.has_unfiltered_member || at.plan->sure_workers() != 0 || at.has_remote_link;
   if (at.has_filtered_member || !is_sure) {
-    lanes_.close_outlets();
+    with_.lanes.close_outlets();
     from->wait_for_responders();
   }
   return true;
@@ -301,8 +292,8 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
     if (wants_no_responders(message))
       no_responders_->send_no_responders(*message.from.here, item.subject, item.reply, now);
   } else if (at.question != 0) {
-    lanes_.tell_no_responders(at.lane,
-                              {message.from.remote, at.question, item.reply, item.subject});
+    with_.lanes.tell_no_responders(at.lane,
+                                   {message.from.remote, at.question, item.reply, item.subject});
   }
 }
 

@@ -13,14 +13,17 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 namespace wirebird::broker {
 
-struct unfinished_tag;
+/// Links the unfinished fan-outs of one waiter.
+struct waiter_chain {
+  waiter_chain* older = nullptr;
+  waiter_chain* newer = nullptr;
+};
 
 /// What waits while a fan-out is unfinished. The fan-outs of one waiter finish in their order.
 enum class waiter : std::uint8_t {
@@ -60,14 +63,28 @@ class no_responders_sink {
 /// task continues it. Until it is finished its publisher reads nothing, so its messages keep their
 /// order. A client that subscribes meanwhile does not get the message; a subscription that is
 /// retired meanwhile is skipped. A message for a full lane waits in the same way. So does a wide
-/// message from another worker, and its lane waits with it. One worker.
+/// message from another worker, and its lane waits with it. A narrow fan-out is never split, but
+/// its publisher or lane waits for an empty one if the step is overdue. One worker.
 class fanout final : private stream::task {
  public:
-  fanout(flow_state&, stream::scheduler&, subscriptions&, worker_links&, batch_output&,
-         peer_choice&, random&) noexcept;
+  struct collaborators {
+    stream::scheduler& tasks;
+    subscriptions& interest;
+    worker_links& lanes;
+    batch_output& output;
+    peer_choice& peers;
+    random& choices;
+    counters& counts;
+    stored_message_pool& messages;
+    const memory_budget& memory_use;
+    flush_queue& flushes;
+    const backlog_marks& marks;
+    const std::unique_ptr<recent_interest>& recent;
+    const bool& is_shut_down;
+  };
+
+  explicit fanout(const collaborators& with) noexcept : with_(with) {}
   ~fanout() override;
-  fanout(const fanout&) = delete;
-  fanout& operator=(const fanout&) = delete;
   /// Before the first message.
   void answer_through(no_responders_sink& sink) noexcept { no_responders_ = &sink; }
 
@@ -96,18 +113,20 @@ class fanout final : private stream::task {
                              unsigned lane, std::uint64_t question, instant now);
   /// Retries the fan-outs that wait for room on a lane. Once per iteration.
   void poll(instant now) {
-    if (has_unfinished()) resume(false, now);
+    if (!blocked_.empty()) retry_blocked(now);
   }
   /// The publisher is gone; its messages are still delivered.
   void forget(const publisher&) noexcept;
 
   /// Whether this connection waits for the fan-out that was begun last.
-  [[nodiscard]] bool holds(const publisher& one) const noexcept { return last_waiting_ == &one; }
+  [[nodiscard]] bool holds(const publisher& one) const noexcept {
+    return last_waiting_ != nullptr && last_waiting_->message.from.here == &one;
+  }
   /// The repeated messages of one item may have so many bytes. An item then fits a record, its
   /// narrow fan-out is a short step, and it adds little to the output of a subscriber that lags.
   [[nodiscard]] std::size_t item_bytes_max() const noexcept {
     return std::min<std::size_t>(
-        {arena::block_bytes_max, lanes_.record_bytes(), flow_.marks.backlog});
+        {arena::block_bytes_max, with_.lanes.record_bytes(), with_.marks.backlog});
   }
   /// Whether no message has to wait for an older one, which append() and append_arrived() require.
   [[nodiscard]] bool may_append() const noexcept { return confirmed_.empty(); }
@@ -137,7 +156,12 @@ class fanout final : private stream::task {
       return steps > 0 && steps > plan->plain().size();
     }
   };
-  struct unfinished final : list_hook<unfinished_tag>, confirmed_fanouts::entry {
+  struct age_tag;
+  struct queue_tag;
+  struct unfinished final : list_hook<age_tag>,
+                            list_hook<queue_tag>,
+                            waiter_chain,
+                            confirmed_fanouts::entry {
     cursor at;
     destinations to;
     match_ref plan;                        ///< keeps that of `at`
@@ -146,11 +170,13 @@ class fanout final : private stream::task {
     std::size_t places = 0;                ///< of unattended_fanouts_max
     std::uint64_t number = 0;              ///< see oldest()
 
+    [[nodiscard]] bool needs_time() const noexcept {
+      return at.done < at.steps || !to.own_links.empty();
+    }
     /// Copies the names, which may lie in received bytes or in the subject table. The first
     /// destinations of both lists already have copies.
     void keep_names(std::size_t own_links, std::size_t elsewhere);
   };
-  static constexpr std::size_t idle_max = 64;
 
   [[nodiscard]] static bool wants_no_responders(const publication& message) noexcept {
     return !message.item.reply.empty() && message.from.here != nullptr &&
@@ -202,11 +228,14 @@ class fanout final : private stream::task {
   void on_not_taken(const cursor&, const publication&, instant now);
 
   // fanout_unfinished.cc
-  /// returns: whether the fan-out is finished.
+  /// returns: whether the fan-out is finished, and its lane may continue.
   bool run(cursor&, publication&, destinations&, instant now);
-  void step(instant now) override { resume(true, now); }
-  /// Continues unfinished fan-outs, oldest first; without `has_time`, only their writes to lanes.
-  void resume(bool has_time, instant now);
+  void step(instant now) override;
+  void retry_blocked(instant now);
+  /// returns: whether the fan-out is finished, and has been deleted.
+  bool resume(unfinished&, instant now);
+  /// Queues the fan-out for what it needs next, unless that is the end of an older one.
+  void enqueue(unfinished&) noexcept;
   /// Asked between two strides. returns: true if the task has to continue the stored message.
   [[nodiscard]] bool yields(publication&);
   /// Takes one stride, and more while there is time. returns: whether nothing is left.
@@ -223,29 +252,24 @@ class fanout final : private stream::task {
   void track_confirmed(unfinished&) noexcept;
   void enter(const cursor& at, publication& message, instant now) {
     if (at.steps > narrow_steps)
-      output_.enter_as_bulk(message, now);
+      with_.output.enter_as_bulk(message, now);
     else
-      output_.enter(message, now);
+      with_.output.enter(message, now);
   }
-  void recycle(unfinished&) noexcept;
+  void finish(unfinished&, instant now);
 
-  flow_state& flow_;
-  stream::scheduler& tasks_;
-  subscriptions& interest_;
-  worker_links& lanes_;
-  batch_output& output_;
-  peer_choice& peers_;
-  random& choices_;
+  collaborators with_;
   no_responders_sink* no_responders_ = nullptr;
   confirmed_fanouts confirmed_;
-  destinations to_;                                        ///< of the item that is being published
-  const publisher* last_waiting_ = nullptr;                ///< see holds()
-  intrusive_list<unfinished, unfinished_tag> unfinished_;  ///< oldest first
-  std::vector<std::unique_ptr<unfinished>> idle_;          ///< for reuse
-  std::vector<std::size_t> named_;                         ///< for reuse
+  destinations to_;                                 ///< of the item that is being published
+  unfinished* last_waiting_ = nullptr;              ///< see holds()
+  intrusive_list<unfinished, age_tag> unfinished_;  ///< oldest first
+  intrusive_list<unfinished, queue_tag> runnable_;  ///< these wait for time
+  intrusive_list<unfinished, queue_tag> blocked_;   ///< these wait for a lane or for flushes
+  std::vector<std::size_t> named_;                  ///< for reuse
   std::size_t unattended_ = 0;  ///< places of unfinished fan-outs without a waiter
-  std::uint64_t passes_ = 0;    ///< of resume() over the unfinished fan-outs
-  bool was_taken_ = false;      ///< the last result of the budgeted fan-out
+  std::ptrdiff_t untimed_ = stream::policy::untimed_deliveries;  ///< until run() reads the clock
+  bool was_taken_ = false;  ///< the last result of the budgeted fan-out
 };
 
 }  // namespace wirebird::broker

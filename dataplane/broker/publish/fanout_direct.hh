@@ -14,8 +14,10 @@ namespace wirebird::broker {
 inline std::optional<std::size_t> fanout::append_to_plain(const publication& message,
                                                           const match_result& plan) {
   const auto plain = plan.plain();
+  if ((untimed_ -= std::ssize(plain)) < 0) [[unlikely]]
+    return 0;
   subscription* const* const end = plain.data() + plain.size();
-  subscription* const* const next = output_.clients.append(plain.data(), end, message.item);
+  subscription* const* const next = with_.output.clients.append(plain.data(), end, message.item);
   if (next == end) [[likely]]
     return std::nullopt;
   return static_cast<std::size_t>(next - plan.plain().data());
@@ -32,7 +34,7 @@ bool fanout::append(publication& message, match_result& plan, std::string_view q
   if (FromRoute && has_group &&
       (plan.groups() == 0 || !protocol::equal_texts(plan.first_group_name(), queues)))
     return continue_budgeted(0);
-  output_.enter(message, now);
+  with_.output.enter(message, now);
   bool is_taken = !plan.plain().empty();
   if (is_taken)
     if (const auto done = append_to_plain(message, plan)) return continue_budgeted(*done);
@@ -42,24 +44,25 @@ bool fanout::append(publication& message, match_result& plan, std::string_view q
     if (members.all.empty()) [[unlikely]]
       return append_to_link_member(message, plan, asks()) || continue_budgeted(plan.plain().size());
     // If the budgeted fan-out continues, it draws the same member.
-    const random before = choices_;
-    subscription* const* const drawn = &members.all[draw_member(members, choices_)];
+    const random before = with_.choices;
+    subscription* const* const drawn = &members.all[draw_member(members, with_.choices)];
     const auto draw_again = [&] {
-      choices_ = before;
+      with_.choices = before;
       return continue_budgeted(plan.plain().size());
     };
     if ((*drawn)->kind != subscriber_kind::client) {
-      const std::optional<destination> member = peers_.member_at(**drawn);
+      const std::optional<destination> member = with_.peers.member_at(**drawn);
       const bool is_asking = asks();
       if (!member || (*drawn)->filtered || (is_asking && plan.plain_peers() > 0) ||
-          (!FromRoute && plan.has_servers() && peers_.may_merge_with_plain(*member, plan)))
+          (!FromRoute && plan.has_servers() && with_.peers.may_merge_with_plain(*member, plan)))
         return draw_again();
       return append_to_peers<FromRoute>(message, plan, &*member, is_taken, is_asking, now);
     }
-    if (output_.clients.append(drawn, drawn + 1, message.item) == drawn) return draw_again();
+    if (with_.output.clients.append(drawn, drawn + 1, message.item) == drawn) return draw_again();
     is_taken = true;
   }
   if (plan.plain_peers() == 0) return true;
+  untimed_ -= plan.plain_peers();
   const bool is_asking = asks();
   if (is_asking && plan.plain_peers() > 1) return continue_budgeted(0);
   return append_to_peers<FromRoute>(message, plan, nullptr, is_taken, is_asking, now);
@@ -75,26 +78,26 @@ bool fanout::append_to_peers(publication& message, match_result& plan, const des
       if (group.empty() && peer == clients_of_worker(worker_of_peer(peer)))
         to_.workers |= std::uint64_t{1} << worker_of_peer(peer);
       else
-        peers_.add(to_, destination{peer, group});
+        with_.peers.add(to_, destination{peer, group});
       return;
     }
     is_taken = true;
-    if (asks && worker_of_peer(peer) != lanes_.self())
-      message.from.here->note_change(lanes_.note_question());
+    if (asks && worker_of_peer(peer) != with_.lanes.self())
+      message.from.here->note_change(with_.lanes.note_question());
   };
   for (std::uint64_t left = plan.workers(); left != 0; left &= left - 1) {
     const auto worker = static_cast<unsigned>(std::countr_zero(left));
-    note(output_.lanes.append(worker, message, {}, asks), clients_of_worker(worker), {});
+    note(with_.output.lanes.append(worker, message, {}, asks), clients_of_worker(worker), {});
   }
   if (member != nullptr)
     note(!FromRoute && member->is_link()
              ? append_text(message, member->peer,
                            {message.item, message.from.account->name, member->group}, asks)
-             : output_.lanes.append(member->worker(), message, member->group, asks),
+             : with_.output.lanes.append(member->worker(), message, member->group, asks),
          member->peer, member->group);
   // The line for a queue group reaches the peer's plain subscriptions too.
   if (!FromRoute && plan.has_servers())
-    peers_.for_each_route(plan, [&](std::uint64_t peer) {
+    with_.peers.for_each_route(plan, [&](std::uint64_t peer) {
       if (member == nullptr || member->peer != peer)
         note(append_text(message, peer, {message.item, message.from.account->name, {}}, asks), peer,
              {});
@@ -103,7 +106,7 @@ bool fanout::append_to_peers(publication& message, match_result& plan, const des
     peer_choice::for_each_link(message, plan, [&](const link_peer& peer) {
       note(append_to_link(message, peer, {}, asks), peer.number, {});
     });
-  if (is_complete && (FromRoute || is_taken)) [[likely]]
+  if (is_complete && (FromRoute || is_taken) && untimed_ >= 0) [[likely]]
     return true;
   publish_to_rest(message, plan, is_taken, now);
   return false;
@@ -112,11 +115,11 @@ bool fanout::append_to_peers(publication& message, match_result& plan, const des
 inline bool fanout::append_text(const publication& message, std::uint64_t peer,
                                 const link_text& text, bool asks) {
   const protocol::batch_item& item = message.item;
-  char* const room =
-      worker_of_peer(peer) == lanes_.self()
-          ? output_.links.take(peer, text.bytes(), item.has_headers(),
-                               outlet::tally_of(1, item.total_size))
-          : output_.lanes.take_for_link(peer, message, text.bytes(), text.account.empty(), asks);
+  char* const room = worker_of_peer(peer) == with_.lanes.self()
+                         ? with_.output.links.take(peer, text.bytes(), item.has_headers(),
+                                                   outlet::tally_of(1, item.total_size))
+                         : with_.output.lanes.take_for_link(peer, message, text.bytes(),
+                                                            text.account.empty(), asks);
   if (room == nullptr) return false;
   text.write(room);
   return true;
@@ -125,15 +128,15 @@ inline bool fanout::append_text(const publication& message, std::uint64_t peer,
 inline std::optional<std::size_t> fanout::append_arrived(publication& message,
                                                          const match_result& plan,
                                                          std::string_view group, instant now) {
-  output_.enter(message, now);
+  with_.output.enter(message, now);
   if (group.empty()) return plan.plain().empty() ? 0 : append_to_plain(message, plan);
   if (plan.groups() == 0 || !protocol::equal_texts(plan.first_group_name(), group)) return 0;
   const group_members members = plan.group(0).own_clients();
   if (members.all.empty()) return 0;
-  const random before = choices_;
-  subscription* const* const drawn = &members.all[draw_member(members, choices_)];
-  if (output_.clients.append(drawn, drawn + 1, message.item) != drawn) return std::nullopt;
-  choices_ = before;
+  const random before = with_.choices;
+  subscription* const* const drawn = &members.all[draw_member(members, with_.choices)];
+  if (with_.output.clients.append(drawn, drawn + 1, message.item) != drawn) return std::nullopt;
+  with_.choices = before;
   return 0;
 }
 

@@ -10,9 +10,9 @@ namespace wirebird::broker {
 
 bool fanout::admits_unattended(const publication& message) noexcept {
   const std::size_t held = message.from.account->unattended_places;
-  if (!flow_.is_shut_down && (held == 0 || held + unattended_ < unattended_fanouts_max))
+  if (!with_.is_shut_down && (held == 0 || held + unattended_ < unattended_fanouts_max))
     return true;
-  flow_.counts.import_messages_lost.add(message.item.count);
+  with_.counts.import_messages_lost.add(message.item.count);
   return false;
 }
 
@@ -20,7 +20,7 @@ bool fanout::admits_unattended(const publication& message) noexcept {
                                    instant now) {
   // A large payload for a single subscriber is not shared.
   if (message.item.is_large() && at.steps + to.own_links.size() > 1)
-    static_cast<void>(message.store(flow_));
+    static_cast<void>(message.store(with_.messages));
   if (at.waits == waiter::none) at.yields_lanes = message.from.account->unattended_places > 0;
   const bool is_behind = at.waits == waiter::connection && holds(*message.from.here);
   // A few links come first, so that other messages for them need not wait for a wide fan-out.
@@ -29,11 +29,19 @@ bool fanout::admits_unattended(const publication& message) noexcept {
     enter(at, message, now);
     static_cast<void>(send_to_links(at, message, to.own_links));
   }
+  if (at.steps <= narrow_steps)
+    untimed_ -= static_cast<std::ptrdiff_t>(
+        (1 + at.steps + to.own_links.size()) *
+        (1 + message.item.bodies_bytes() / stream::policy::bytes_per_delivery));
   const bool must_wait = is_behind || (!may_append() && follows_confirmed(at, to));
-  if ((must_wait && message.store(flow_)) || !take_turn(at, message, to, now))
+  if ((must_wait && message.store(with_.messages)) || !take_turn(at, message, to, now))
     return !defer(at, message, to);
   if (!at.is_taken) on_not_taken(at, message, now);
-  return true;
+  if (untimed_ >= 0) return true;
+  untimed_ = stream::policy::untimed_deliveries;
+  if (at.waits == waiter::none || !with_.tasks.is_overdue()) return true;
+  cursor empty{.plan = at.plan, .waits = at.waits, .is_taken = true, .lane = at.lane};
+  return defer(empty, message, to) && at.waits != waiter::lane;
 }
 
 [[gnu::noinline]] bool fanout::follows_confirmed(const cursor& at,
@@ -49,9 +57,7 @@ void fanout::track_confirmed(unfinished& one) noexcept {
 
 bool fanout::yields(publication& message) {
   // Without memory to store the message, it is delivered to all subscribers now.
-  if (tasks_.has_time() || !message.store(flow_)) return false;
-  tasks_.wake(*this, stream::work_class::input);
-  return true;
+  return !with_.tasks.has_time() && message.store(with_.messages);
 }
 
 bool fanout::take_turn(cursor& at, publication& message, destinations& to, instant now) {
@@ -64,18 +70,16 @@ bool fanout::take_turn(cursor& at, publication& message, destinations& to, insta
   if (!to.empty() && !hand_over(at, message, to)) return false;
   // The publisher waits now, because a full lane would split its next repeated messages. Other
   // publishers may always keep one of the lanes full, so this wait has a limit.
-  constexpr duration lane_wait_max = 10 * busy_wait_max;
   if (message.item.count > 1 && at.waits == waiter::connection && at.plan->remote_width() > 0 &&
-      now - message.received < lane_wait_max &&
-      !output_.lanes.has_room_for_wide(at.plan->workers()) && message.store(flow_))
+      now - message.received < stream::policy::lane_wait_max &&
+      !with_.output.lanes.has_room_for_wide(at.plan->workers()))
     return false;
-  if (at.steps <= narrow_steps || at.waits != waiter::connection || !flow_.flushes.is_behind())
+  if (at.steps <= narrow_steps || at.waits != waiter::connection || !with_.flushes.is_behind())
     return true;
   // Sharing a text is far cheaper than sending it, so the publisher waits for the flushes.
   const auto bytes =
       static_cast<duration::rep>(at.steps * message.item.count * message.item.body_bytes);
-  return now - message.received >= bytes * stream::policy::wide_pause_per_byte ||
-         !message.store(flow_);
+  return now - message.received >= bytes * stream::policy::wide_pause_per_byte;
 }
 
 void fanout::unfinished::keep_names(std::size_t own_links, std::size_t elsewhere) {
@@ -100,18 +104,13 @@ void fanout::unfinished::keep_names(std::size_t own_links, std::size_t elsewhere
 }
 
 [[gnu::noinline]] bool fanout::defer(cursor& at, publication& message, destinations& to) {
-  if (!message.store(flow_)) {
+  if ((at.done < at.steps || !to.empty()) && !message.store(with_.messages)) {
     to.clear();
-    flow_.counts.worker_messages_no_memory.add(message.item.count);
+    with_.counts.worker_messages_no_memory.add(message.item.count);
     return false;
   }
-  std::unique_ptr<unfinished> kept;
-  if (idle_.empty()) {
-    kept = std::make_unique<unfinished>();
-  } else {
-    kept = std::move(idle_.back());
-    idle_.pop_back();
-  }
+  auto* const kept = new unfinished;
+  unfinished_.push_back(*kept);
   kept->message = message.view();
   if (message.from.link != nullptr) kept->message.from.link = &(kept->source = *message.from.link);
   if (message.from.trace != nullptr) ++message.from.trace->unfinished_fanouts;
@@ -119,86 +118,93 @@ void fanout::unfinished::keep_names(std::size_t own_links, std::size_t elsewhere
   kept->at = at;
   std::swap(kept->to, to);
   kept->keep_names(0, 0);
-  kept->number = interest_.next_walk();
-  if (at.waits == waiter::connection) last_waiting_ = message.from.here;
-  if (at.waits == waiter::none) {
+  kept->number = with_.interest.next_walk();
+  if (at.waits == waiter::connection) {
+    if (holds(*message.from.here)) kept->older = last_waiting_;
+    last_waiting_ = kept;
+  } else if (at.waits == waiter::none) {
+    kept->older = std::exchange(message.from.account->last_unattended, kept);
     // All places together stand for the arena's share for output.
     const std::size_t place_bytes =
-        std::max<std::size_t>(flow_.memory_use.shares().output / unattended_fanouts_max, 1);
+        std::max<std::size_t>(with_.memory_use.shares().output / unattended_fanouts_max, 1);
     const std::size_t bytes = std::max(message.stored->block_bytes(), kept->names.front().size());
     kept->places = (bytes + place_bytes - 1) / place_bytes;
     unattended_ += kept->places;
     message.from.account->unattended_places += kept->places;
   }
-  flow_.counts.fanouts_split.add();
+  with_.counts.fanouts_split.add();
   track_confirmed(*kept);
-  unfinished_.push_back(*kept.release());
+  if (kept->older != nullptr) kept->older->newer = kept;
+  enqueue(*kept);
   return true;
 }
 
-void fanout::recycle(unfinished& done) noexcept {
-  std::unique_ptr<unfinished> owned(&done);
-  unattended_ -= done.places;
-  done.message.from.account->unattended_places -= std::exchange(done.places, 0);
-  if (message_trace* const trace = done.message.from.trace) --trace->unfinished_fanouts;
-  done.message = {};
-  done.plan = {};
-  done.to.clear();
-  done.names.clear();
-  if (idle_.size() < idle_max) idle_.push_back(std::move(owned));
+void fanout::enqueue(unfinished& one) noexcept {
+  one.at.yields_lanes = one.older != nullptr;
+  if (one.list_hook<queue_tag>::is_linked()) return;
+  if (one.older != nullptr && (one.at.waits != waiter::none || !one.needs_time())) return;
+  if (!one.needs_time()) return blocked_.push_back(one);
+  runnable_.push_back(one);
+  with_.tasks.wake(*this, stream::work_class::input);
 }
 
-void fanout::resume(bool has_time, instant now) {
-  intrusive_list<unfinished, unfinished_tag> waiting;
-  waiting.splice_back(unfinished_);
-  // The fan-outs of one connection stand side by side, because it was paused after them.
-  const auto connection_of = [](const unfinished& one) {
-    return one.at.waits == waiter::connection ? one.message.from.here : nullptr;
-  };
-  const publisher* blocked = nullptr;
-  ++passes_;
-  while (!waiting.empty()) {
-    unfinished& one = waiting.pop_front();
-    publisher* const connection = connection_of(one);
-    const bool is_unattended = one.at.waits == waiter::none;
-    account_state* const account = one.message.from.account;
-    one.at.yields_lanes = is_unattended && account->blocked_in_pass == passes_;
-    const bool is_behind = connection != nullptr && connection == blocked;
-    const std::size_t before = one.at.done;
-    const std::size_t own_links = one.to.own_links.size();
-    const std::size_t elsewhere = one.to.elsewhere.size();
-    if (now - one.message.received >= busy_wait_max) one.message.from.is_busy = false;
-    const bool needs_time = one.at.done < one.at.steps || own_links > 0;
-    const bool may_run = !is_behind && (has_time || !needs_time);
-    if (!is_behind && !may_run) tasks_.wake(*this, stream::work_class::input);
-    const bool is_finished = may_run && take_turn(one.at, one.message, one.to, now);
-    if (may_run && needs_time) has_time = tasks_.has_time();
-    output_.end();
-    if (may_run && needs_time) track_confirmed(one);
-    if (!is_finished) {
-      // The lists only grow until the last step; then they are sorted.
-      if (one.at.done < one.at.steps)
-        one.keep_names(own_links, elsewhere);
-      else if (one.at.done != before)
-        one.keep_names(0, 0);
-      blocked = connection;
-      if (is_unattended) account->blocked_in_pass = passes_;
-      unfinished_.push_back(one);
-      continue;
-    }
-    if (!one.at.is_taken) on_not_taken(one.at, one.message, now);
-    if (one.at.waits == waiter::lane) lanes_.on_arrived_done(one.at.lane);
-    if (connection != nullptr &&
-        (waiting.empty() || connection_of(waiting.front()) != connection)) {
-      if (holds(*connection)) last_waiting_ = nullptr;
-      connection->on_fanout_finished(now);
-    }
-    recycle(one);
+void fanout::step(instant now) {
+  while (!runnable_.empty()) {
+    if (unfinished& one = runnable_.front(); !resume(one, now) && !one.needs_time())
+      enqueue(runnable_.pop_front());
+    if (!runnable_.empty() && !with_.tasks.has_time())
+      return with_.tasks.wake(*this, stream::work_class::input);
   }
 }
 
+void fanout::retry_blocked(instant now) {
+  intrusive_list<unfinished, queue_tag> tried;
+  for (std::size_t n = 1; !blocked_.empty() && (n % narrow_steps != 0 || with_.tasks.has_time());
+       ++n)
+    if (unfinished& one = blocked_.pop_front(); !resume(one, now)) tried.push_back(one);
+  // The worker must not sleep before it has tried all.
+  if (!blocked_.empty()) with_.tasks.wake(*this, stream::work_class::input);
+  blocked_.splice_back(tried);
+}
+
+bool fanout::resume(unfinished& one, instant now) {
+  const std::size_t before = one.at.done;
+  const std::size_t own_links = one.to.own_links.size();
+  const std::size_t elsewhere = one.to.elsewhere.size();
+  if (now - one.message.received >= stream::policy::busy_wait_max) one.message.from.is_busy = false;
+  const bool is_finished = take_turn(one.at, one.message, one.to, now);
+  with_.output.end();
+  track_confirmed(one);
+  if (is_finished)
+    finish(one, now);
+  else if (one.at.done < one.at.steps)  // the lists only grow until the last step sorts them
+    one.keep_names(own_links, elsewhere);
+  else if (one.at.done != before)
+    one.keep_names(0, 0);
+  return is_finished;
+}
+
+void fanout::finish(unfinished& done, instant now) {
+  const publisher_ref& from = done.message.from;
+  if (!done.at.is_taken) on_not_taken(done.at, done.message, now);
+  if (done.at.waits == waiter::lane) with_.lanes.on_arrived_done(done.at.lane);
+  if (last_waiting_ == &done) last_waiting_ = nullptr;
+  const auto [older, newer] = static_cast<waiter_chain&>(done);
+  if (from.account->last_unattended == &done) from.account->last_unattended = older;
+  if (older != nullptr) older->newer = newer;
+  if (newer != nullptr) {
+    newer->older = older;
+    enqueue(static_cast<unfinished&>(*newer));
+  } else if (done.at.waits == waiter::connection && from.here != nullptr) {
+    from.here->on_fanout_finished(now);
+  }
+  unattended_ -= done.places;
+  from.account->unattended_places -= done.places;
+  if (from.trace != nullptr) --from.trace->unfinished_fanouts;
+  delete &done;
+}
+
 void fanout::forget(const publisher& gone) noexcept {
-  if (holds(gone)) last_waiting_ = nullptr;
   unfinished_.for_each([&](unfinished& one) {
     if (one.message.from.here == &gone) one.message.from.here = nullptr;
   });

@@ -100,8 +100,8 @@ bool link_delivery::write(const target& at, const publication& message) {
   const instant now = flow_.batch.now;
   link.close_outlet();
   if (link.lags() &&
-      link.overflow().decide({at.subject, item.reply, item.count, item.content_bytes()},
-                             message.from, now) == overflow_action::drop)
+      link.overflow().drops({at.subject, item.reply, item.count, item.content_bytes()},
+                            message.from, now))
     return true;
   if (!make_room(link)) return false;
   if (paced_link* const pacing = link.pacing()) pacing->before_messages(flow_.batch.from);

@@ -1,6 +1,5 @@
 #include "dataplane/broker/publish/mqtt_delivery.hh"
 
-#include "dataplane/broker/flow/held_messages.hh"
 #include "dataplane/broker/flow/output_trace.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
@@ -202,8 +201,7 @@ bool mqtt_delivery::deliver_one(subscription& by, const publication& message,
   subscriber& target = *by.owner;
   const instant now = flow_.batch.now;
   const std::uint32_t size = message.item.total_size - message.item.header_size;
-  const bool is_behind = target.has_policy() &&
-                         target.overflow().decide({}, message.from, now) == overflow_action::hold;
+  const bool is_behind = target.has_policy() && target.overflow().must_hold();
   const bool has_room =
       !is_behind &&
       (!flow_.memory_use.output_is_full() || flow_.eviction.make_room(now) ||
@@ -214,7 +212,7 @@ bool mqtt_delivery::deliver_one(subscription& by, const publication& message,
     writer_.on_written(target, *message.from.account, 1, size);
   } else if (target.has_policy()) {
     const protocol::message_op key{.subject = subject_, .sid = by.sid(), .total_size = size};
-    target.hold_message({.line = key, .tail = packet, .hides_line = true}, now);
+    target.overflow().hold_message({.line = key, .tail = packet, .hides_line = true}, now);
   } else {
     target.on_delivery_failed(now);
     return false;

@@ -58,7 +58,12 @@ struct publication {
   }
 
   /// Makes the body independent of the received bytes. returns: false when the arena has no room.
-  [[nodiscard]] bool store(flow_state&);
+  [[nodiscard, gnu::noinline]] bool store(stored_message_pool& pool) {
+    if (stored) return true;
+    stored = pool.copy_of({item.body, item.bodies_bytes()});
+    if (stored) item.body = stored->text();
+    return stored != nullptr;
+  }
   /// Subscribers refer to the stored body. Below large_size, a copy costs less than sharing.
   [[nodiscard]] bool is_shared() const noexcept { return item.is_large() && stored != nullptr; }
   /// returns: the position of the body in the stored text.

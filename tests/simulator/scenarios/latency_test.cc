@@ -210,6 +210,24 @@ TEST(latency, one_client_subscribes_to_many_subjects_at_once) {
   run.healthy.finish();
 }
 
+TEST(latency, cheap_input_turns_expensive) {
+  for (const std::string kind : {"repeated", "alternating", "unmatched"}) {
+    SCOPED_TRACE(kind);
+    fault_run run;
+    for (int i = 0; i < 60; ++i) run.sim.connect(0).send("SUB narrow.* a\r\n");
+    run.sim.run(5ms);
+    std::string input = repeated(untracked_publish("nowhere", 60'000), 50);
+    for (int i = 0; i < (kind == "unmatched" ? 30'000 : 2000); ++i)
+      input += untracked_publish(kind == "unmatched"                ? std::to_string(i)
+                                 : kind == "repeated" || i % 2 == 0 ? "narrow.a"
+                                                                    : "narrow.b",
+                                 16);
+    run.sim.connect(0).send(input);
+    run.sim.run(50ms);
+    run.healthy.finish();
+  }
+}
+
 TEST(latency, publishers_fill_the_receive_ring) {
   simulation sim(1, {{.wire = {.bytes_per_second = 3'125'000'000}}});
   const std::string ticks = repeated(untracked_publish("tick", 64), 2000);

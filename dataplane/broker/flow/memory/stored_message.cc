@@ -1,5 +1,6 @@
 #include "dataplane/broker/flow/memory/stored_message.hh"
 
+#include "dataplane/broker/flow/memory/memory_budget.hh"
 #include "protocol/writer.hh"
 
 #include <algorithm>
@@ -120,6 +121,12 @@ stored_handle stored_message_pool::take() {
   stored_handle taken(idle_.back().release(), {this});
   idle_.pop_back();
   return taken;
+}
+
+stored_handle stored_message_pool::copy_of(std::string_view bodies) {
+  if (budget_.output_is_full() && !budget_.may_use_spare(bodies.size())) return nullptr;
+  stored_handle made = take();
+  return made->copy(bodies, memory_) ? std::move(made) : nullptr;
 }
 
 stored_handle share(const stored_handle& held) noexcept {

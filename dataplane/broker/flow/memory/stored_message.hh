@@ -89,6 +89,7 @@ class stored_message {
   std::uint32_t more_holders_ = 0;  ///< besides the one that gives it back last
 };
 
+class memory_budget;
 class stored_message_pool;
 
 /// Returns a stored message to its pool.
@@ -102,12 +103,18 @@ using stored_handle = std::unique_ptr<stored_message, give_back_message>;
 
 class stored_message_pool {
  public:
+  stored_message_pool(arena& memory, const memory_budget& budget) noexcept
+      : memory_(memory), budget_(budget) {}
   [[nodiscard]] stored_handle take();
+  /// returns: null if the memory for output has no room.
+  [[nodiscard]] stored_handle copy_of(std::string_view bodies);
 
  private:
   friend struct give_back_message;
   static constexpr std::size_t idle_max = 64;
 
+  arena& memory_;
+  const memory_budget& budget_;
   std::vector<std::unique_ptr<stored_message>> idle_;
 };
 
