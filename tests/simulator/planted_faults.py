@@ -36,6 +36,10 @@ FAULTS = {
     'stale_gateway_interest': ('broker/route/gateway_session.cc',
                                'gateway_session::append_interest_line',
                                'if (told.members == 0) return;', 'no stale interest|queue groups'),
+    'no_light_publishers': ('broker/flow/light_publishers.cc', 'light_publishers::admits',
+                            'return false;', 'light publishers'),
+    'lost_release': ('broker/flow/waiting_publishers.cc', 'waiting_publishers::on_caught_up',
+                     'return;', 'no standstill'),
     'ignored_fence': ('broker/route/data_flow.cc', 'data_flow::on_fence_line',
                       'return op.word == protocol::flow_word::after;', 'no loss|publisher order'),
 }

@@ -21,6 +21,7 @@ checker::checker(simulation& world) : world_(world) {
   add_delivery_rules(*this);
   add_order_rule(*this);
   add_progress_rules(*this);
+  add_pressure_rules(*this);
   add_mqtt_rules(*this);
   add_planned_stop_rule(*this);
 }
@@ -37,7 +38,7 @@ void checker::fail(const std::string& rule_name, const std::string& description)
   if (is_violated(rule_name)) return;
   violated_.push_back(rule_name);
   for (const expected_failure& each : expected_failures())
-    if (each.rule_name == rule_name && (each.test.empty() || each.test == running_test())) return;
+    if (each.rule_name == rule_name && each.test == running_test()) return;
   has_failed_ = true;
   ADD_FAILURE() << "seed " << world_.seed << " violates \"" << rule_name << "\" at "
                 << (world_.now() - timeline::start) / 1.0s << " s: " << description;
@@ -55,6 +56,12 @@ void checker::on_delivery(const delivery& arrived) {
   if (!what.first_delivered) what.first_delivered = arrived.at;
   if (!to.queue.empty()) what.members.push_back(&to);
   if (to.request != nullptr) ++to.request->responses;
+}
+
+void checker::on_pong(const client& to, instant asked) {
+  for (const auto& [name, each] : rules_)
+    if (const std::string wrong = each->on_pong(world_, to, asked); !wrong.empty())
+      fail(name, describe(to) + " " + wrong);
 }
 
 void checker::on_client_closed(const client& closed) {

@@ -15,6 +15,7 @@ class rule {
   virtual ~rule() = default;
   /// Called before the history records the delivery.
   virtual std::string on_delivery(const simulation&, const delivery&) { return ""; }
+  virtual std::string on_pong(const simulation&, const client&, instant /*asked*/) { return ""; }
   /// Called when the traffic of a period has ended. After a violation it is called again for a
   /// while, because a message may only be late.
   [[nodiscard]] virtual std::string at_rest(const simulation&) const { return ""; }
@@ -32,6 +33,7 @@ class checker {
   [[nodiscard]] bool has_failed() const { return has_failed_; }
 
   void on_delivery(const delivery&);
+  void on_pong(const client&, instant asked);
   void on_client_closed(const client&);
   /// The scenario breaks or adds a link.
   void on_link_fault();
@@ -67,10 +69,12 @@ void add_progress_rules(checker&);
 void add_mqtt_rules(checker&);
 /// The rule about requests during lame duck mode, in planned_stop_rule.cc.
 void add_planned_stop_rule(checker&);
+/// The rules about who waits for a slow subscriber, in pressure_rules.cc.
+void add_pressure_rules(checker&);
 
 /// A known fault of the product.
 struct expected_failure {
-  std::string_view test;  ///< `suite.name`; empty: the rule may fail in any test
+  std::string_view test;  ///< `suite.name`
   std::string_view rule_name;
   std::string_view cause;
 };

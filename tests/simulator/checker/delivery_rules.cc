@@ -1,12 +1,34 @@
 // The numbers are those of the guarantees in docs/architecture.md.
+#include "protocol/subject.hh"
 #include "tests/simulator/simulation.hh"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 
 namespace wirebird::simulator {
 
 namespace {
+
+/// Whether a server may have chosen this queue member for the message, and then found it gone.
+bool may_have_missed(const history& record, const message& sent, const subscription& member) {
+  if (member.queue.empty() || member.ended < record.period_start ||
+      !protocol::matches(member.subject, record.subject_in(member.owner->account, sent)))
+    return false;
+  const node& home = member.owner->home;
+  if (&home != &sent.publisher->home) return member.ended || record.has_link_fault;
+  if (member.end_confirmed < sent.sent) return false;
+  return (member.ended || home.is_leaving()) && home.count("queue_members_vanished") > 0;
+}
+
+/// Whether a leaf connection may lie between the two, with a choice of nodes on the way.
+bool has_several_paths(const simulation& world, const node& from, const node& to) {
+  if (from.options.cluster == to.options.cluster || (!from.options.hub && !to.options.hub))
+    return false;
+  std::set<unsigned> clusters;
+  for (const auto& each : world.nodes) clusters.insert(each->options.cluster);
+  return clusters.size() < world.nodes.size();
+}
 
 /// Guarantee 1. A service import replaces the reply subject and adds a header.
 class intact_rule final : public rule {
@@ -29,8 +51,11 @@ class addressed_rule final : public rule {
   std::string on_delivery(const simulation& world, const delivery& got) override {
     if (got.to.end_confirmed < got.what.sent) return "was sent after a confirmed UNSUB";
     // A peer that returns a queue message does not name its publisher, so `echo` cannot apply.
-    if (got.what.publisher == got.to.owner && world.nodes.size() > 1 && !got.to.queue.empty() &&
-        world.record.has_lost_a_member(got.to.queue))
+    if (got.what.publisher == got.to.owner && !got.to.owner->options.has_echo &&
+        std::ranges::any_of(world.record.subscriptions, [&](const subscription& each) {
+          return each.queue == got.to.queue && &each.owner->home != &got.to.owner->home &&
+                 may_have_missed(world.record, got.what, each);
+        }))
       return "";
     return world.record.matches(got.what, got.to) ? "" : "does not match";
   }
@@ -51,10 +76,6 @@ class at_most_once_rule final : public rule {
 /// Guarantee 3. Within a cluster, a publisher's messages keep their order across subjects too.
 /// MQTT keeps the order for each QoS.
 class publisher_order_rule final : public rule {
- public:
-  explicit publisher_order_rule(bool is_for_detours) : is_for_detours_(is_for_detours) {}
-
- private:
   std::string on_delivery(const simulation& world, const delivery& got) override {
     const client& from = *got.what.publisher;
     const bool is_near = from.home.options.cluster == got.to.owner->home.options.cluster;
@@ -64,35 +85,34 @@ class publisher_order_rule final : public rule {
       newest = got.what.number;
       return "";
     }
-    if (may_take_detour(world, got) != is_for_detours_) return "";
+    if (may_take_detour(world, got)) return "";
     return "was overtaken by #" + std::to_string(newest);
   }
 
-  bool is_for_detours_;
   std::map<std::tuple<std::size_t, std::size_t, unsigned, std::string_view>, std::size_t> newest_;
 };
 
 }  // namespace
 
 bool may_take_detour(const simulation& world, const delivery& got) {
-  const bool is_near =
-      got.what.publisher->home.options.cluster == got.to.owner->home.options.cluster;
-  // Several nodes of a hub may lead to one queue member.
-  if (!got.to.queue.empty()) return !is_near || world.record.has_lost_a_member(got.to.queue);
+  const history& record = world.record;
+  const node& from = got.what.publisher->home;
+  const node& to = got.to.owner->home;
+  if (!got.to.queue.empty() && has_several_paths(world, from, to)) return true;
   // Behind a link, a redirected message also reaches subscriptions that its node did not know yet.
-  return !is_near && world.record.period_start < got.to.sent &&
-         std::ranges::any_of(world.record.subscriptions, [&](const subscription& each) {
-           return !each.queue.empty() && each.ended && world.record.period_start < each.ended &&
-                  world.record.matches(got.what, each);
-         });
+  const bool is_new_behind_link =
+      from.options.cluster != to.options.cluster && record.period_start < got.to.sent;
+  return std::ranges::any_of(record.subscriptions, [&](const subscription& each) {
+    return (each.queue == got.to.queue || is_new_behind_link) &&
+           may_have_missed(record, got.what, each);
+  });
 }
 
 void add_delivery_rules(checker& all) {
   all.add("intact", std::make_unique<intact_rule>());
   all.add("addressed", std::make_unique<addressed_rule>());
   all.add("at most once", std::make_unique<at_most_once_rule>());
-  all.add("publisher order", std::make_unique<publisher_order_rule>(false));
-  all.add("order after a detour", std::make_unique<publisher_order_rule>(true));
+  all.add("publisher order", std::make_unique<publisher_order_rule>());
 }
 
 }  // namespace wirebird::simulator

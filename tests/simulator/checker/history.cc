@@ -52,14 +52,6 @@ bool history::matches(const message& sent, const subscription& to) const {
   return !subject.empty() && protocol::matches(to.subject, subject);
 }
 
-bool history::has_lost_a_member(const std::string& queue) const {
-  for (const subscription& each : subscriptions)
-    if (each.queue == queue && period_start < each.ended &&
-        (each.ended || each.owner->home.is_leaving()))
-      return true;
-  return has_link_fault;
-}
-
 std::string payload_of(const message& sent) {
   static const std::string letters = [] {
     std::string made(8191, ' ');

@@ -90,8 +90,6 @@ class history {
   [[nodiscard]] std::string subject_in(const std::string& account, const message&) const;
   /// Whether subject, account and `echo` let the subscription receive the message.
   [[nodiscard]] bool matches(const message&, const subscription&) const;
-  /// Whether a message of this period may have taken a detour, because its queue member had gone.
-  [[nodiscard]] bool has_lost_a_member(const std::string& queue) const;
 
   std::deque<message> messages;
   std::deque<subscription> subscriptions;

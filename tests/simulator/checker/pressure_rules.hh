@@ -3,7 +3,7 @@
 #include "tests/simulator/clients/nats_client.hh"
 #include "tests/simulator/simulation.hh"
 
-/// The rules of back-pressure. A scenario adds them for the clients that must not suffer.
+/// Tighter bounds than those of pressure_rules.cc, which a scenario adds for single clients.
 namespace wirebird::simulator {
 
 /// Each flush of the publisher is answered in time.

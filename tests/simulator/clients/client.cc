@@ -56,11 +56,13 @@ void client::send(std::string_view bytes) {
 }
 
 void client::stop_reading() {
-  has_stopped_reading_ = true;
+  reads_since_ = never;
 }
 
 void client::resume_reading() {
-  if (std::exchange(has_stopped_reading_, false)) wake();
+  if (reads_since_ != never) return;
+  reads_since_ = time_.now();
+  wake();
 }
 
 void client::close() {
@@ -81,7 +83,7 @@ void client::reset() {
 }
 
 bool client::may_read() const {
-  return !has_stopped_reading_ && time_.now() >= next_read_ &&
+  return reads_since_ != never && time_.now() >= next_read_ &&
          !(blocks_in_writes && backlog() >= send_buffer_bytes);
 }
 

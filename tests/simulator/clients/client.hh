@@ -35,6 +35,8 @@ class client : protected actor, private stream::handler {
   /// returns: the bytes that the server's TCP has acknowledged.
   [[nodiscard]] std::uint64_t acknowledged_bytes() const { return acknowledged_bytes_; }
   [[nodiscard]] std::uint64_t backlog() const { return sent_bytes_ - acknowledged_bytes_; }
+  /// returns: the end of its last stop_reading(); `never` while that lasts.
+  [[nodiscard]] instant reads_since() const { return reads_since_; }
 
   // For simulation::settle().
   /// Sends what the server answers only after all earlier input.
@@ -79,7 +81,7 @@ class client : protected actor, private stream::handler {
   std::uint64_t sent_bytes_ = 0;
   std::uint64_t acknowledged_bytes_ = 0;
   instant next_read_{};
-  bool has_stopped_reading_ = false;
+  instant reads_since_{};
   bool is_paused_ = false;
   bool has_left_ = false;
   bool was_closed_ = false;

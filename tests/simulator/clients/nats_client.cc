@@ -122,6 +122,7 @@ void nats_client::on_pong() {
   const open_ping answered = std::move(pings_.front());
   pings_.pop_front();
   longest_ping = std::max(longest_ping, time_.now() - answered.sent);
+  world_.checks.on_pong(*this, answered.sent);
   const moment now = world_.record.stamp();
   for (moment* const each : answered.confirms) *each = now;
   if (answered.on_pong) answered.on_pong();

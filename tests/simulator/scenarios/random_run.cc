@@ -174,7 +174,8 @@ void random_run::break_something() {
   sim.add_node(old.options);
 }
 
-/// Each client floods the next one, which reads slowly, so their waits form a cycle.
+/// Each client floods the next one, which reads slowly, so their waits form a cycle. A light
+/// publisher adds to one of the backlogs.
 void random_run::play_back_pressure() {
   std::vector<nats_client*> ring;
   for (std::size_t i = 0; ring.size() < 2; i = (i + 1) % sim.nodes.size()) {
@@ -186,7 +187,12 @@ void random_run::play_back_pressure() {
   sim.settle();
   ring[0]->flood("bulk.2", 3000, 600);
   ring[1]->flood("bulk.1", 6000, 300);
-  sim.run(20ms);
+  nats_client& light = sim.connect(any_running_node());
+  for (unsigned left = one_in(2) ? 1 : 20; left > 0; --left) {
+    sim.run(20ms);
+    light.publish("bulk.1");
+    light.ping();
+  }
   const bool breaks = one_in(3);
   for (nats_client* const each : ring) each->may_be_closed = breaks;
   play_period(breaks ? turmoil::broken_links : turmoil::delays, 60);
