@@ -114,7 +114,7 @@ void stage::start_broker() {
 }
 
 void stage::play() {
-  const milliseconds baseline = is_full() ? seconds(20) : seconds(1);
+  const milliseconds baseline = is_full() ? seconds(3) : seconds(1);
   std::optional<awake_cpus> awake;
   if (is_full() && !awake.emplace().is_granted())
     verdict_.figure("idle CPUs may halt, because /dev/cpu_dma_latency is not writable");
@@ -128,7 +128,7 @@ void stage::play() {
   probe_->enter(phase::fault);
   scenario_.run(*this);
   probe_->enter(phase::quiet);
-  wait_until_passed(is_full() ? seconds(5) : milliseconds(500));
+  wait_until_passed(milliseconds(500));
   probe_->stop(10 * load::nanoseconds_per_second);
   judge_probe();
   probe_.reset();

@@ -41,6 +41,10 @@ class stage {
     return setting_.where == support::transport::kernel;
   }
   [[nodiscard]] double minutes() const { return setting_.minutes; }
+  /// returns: how long a scenario without an end of its own repeats its fault.
+  [[nodiscard]] seconds repeat_time(seconds in_ci) const {
+    return is_full() ? seconds(static_cast<seconds::rep>(60 * minutes())) : in_ci;
+  }
   [[nodiscard]] std::uint64_t seed() const { return setting_.seed; }
   [[nodiscard]] broker_process& broker() { return *broker_; }
   [[nodiscard]] verdict& judge() { return verdict_; }

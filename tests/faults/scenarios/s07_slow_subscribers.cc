@@ -4,6 +4,7 @@
 #include "tests/faults/scenarios.hh"
 #include "tests/faults/stage.hh"
 
+#include <algorithm>
 #include <filesystem>
 
 #include <signal.h>
@@ -42,7 +43,6 @@ void run_s07(stage& on) {
   support::require_eventually("the subscriber",
                               [&stopped] { return stopped.output().find("subscribed") == 0; });
   trickle slow(host, port, "s7", 1000);
-  // The rate that they get without a fault is the measure.
   many.run(rate, second);
   const double calm = static_cast<double>(many.delivered()) / static_cast<double>(others);
 
@@ -52,8 +52,15 @@ void run_s07(stage& on) {
   load::nanoseconds first_cut = 0;
   std::size_t cuts = 0;
   const std::uint64_t before = many.delivered();
-  while (cuts < 2 && load::now_ns() < began + (on.is_full() ? 60 : 14) * second) {
+  // The slow subscriber reaches its limit after a number of messages, however long those take.
+  const std::uint64_t messages_max = on.is_full() ? 24'400 : 7500;
+  load::nanoseconds last_progress = began;
+  load::nanoseconds longest_pause = 0;
+  while (cuts < 2 && many.published() < messages_max && longest_pause < 20 * second) {
+    const std::uint64_t delivered = many.delivered();
     many.run(rate, second / 4);
+    if (many.delivered() > delivered) last_progress = load::now_ns();
+    longest_pause = std::max(longest_pause, load::now_ns() - last_progress);
     cuts = count_of(on.log(), slow_line);
     if (cuts > 0 && first_cut == 0) first_cut = load::now_ns();
   }
@@ -67,7 +74,7 @@ void run_s07(stage& on) {
                     "the others got everything, once and in order " + many.complaint());
   on.judge().expect(cuts == 2, "the stopped and the slow one are cut as slow consumers, seen: " +
                                    std::to_string(cuts));
-  if (on.is_full()) on.judge().expect(got / span >= calm / 2, "the others keep half of their rate");
+  on.expect_no_stall(load::seconds_of(longest_pause) * 1000, "the longest pause of the others");
   on.expect_counters({"slow_consumers", "slow_consumers_write_deadline"}, 2, 2);
   stopped.signal(SIGKILL);
 }

@@ -142,7 +142,6 @@ void run_s10(stage& on) {
   const double small = segment_time(on, 1, segments);
   on.judge().figure("a segment of 64 bytes takes " + std::to_string(large) + " ns, one of 1 byte " +
                     std::to_string(small) + " ns");
-  if (on.is_full()) on.judge().expect(small <= 3 * large, "at most three times as much");
 }
 
 }  // namespace

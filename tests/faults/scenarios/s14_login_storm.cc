@@ -1,4 +1,3 @@
-#include "tests/faults/busy_threads.hh"
 #include "tests/faults/clients/crowd.hh"
 #include "tests/faults/clients/load_pump.hh"
 #include "tests/faults/control_plane.hh"
@@ -10,9 +9,6 @@
 #include <algorithm>
 #include <string>
 #include <string_view>
-#include <vector>
-
-#include <unistd.h>
 
 namespace wirebird::faults {
 
@@ -139,47 +135,31 @@ double login_ms(stage& on, kind which) {
 
 /// The time of an answer does not tell whether a user exists.
 void compare_times(stage& on) {
-  const std::size_t times = on.is_full() ? 41 : 5;
-  std::vector<double> unknown;
-  std::vector<double> wrong;
-  for (std::size_t i = 0; i < times; ++i) {
-    unknown.push_back(login_ms(on, kind::unknown_user));
-    wrong.push_back(login_ms(on, kind::wrong_password));
+  // The shortest time is the one that a busy machine distorts least, and more samples improve it.
+  double one = login_ms(on, kind::unknown_user);
+  double other = login_ms(on, kind::wrong_password);
+  const auto are_alike = [&] { return std::max(one, other) <= 1.1 * std::min(one, other); };
+  for (int i = 1; on.is_full() ? i < 10 || (i < 200 && !are_alike()) : i < 5; ++i) {
+    one = std::min(one, login_ms(on, kind::unknown_user));
+    other = std::min(other, login_ms(on, kind::wrong_password));
   }
-  // The shortest time is the one that a busy machine distorts least.
-  const double one = std::ranges::min(unknown);
-  const double other = std::ranges::min(wrong);
   on.judge().figure("an unknown user takes " + milliseconds_text(one) + ", a wrong password " +
                     milliseconds_text(other));
-  constexpr double ratio_max = 1.1;
-  if (on.is_full())
-    on.judge().expect(one <= ratio_max * other && other <= ratio_max * one, "within 10 per cent");
-}
-
-/// As many as wirebird has: the processors that its one worker leaves.
-std::size_t bcrypt_threads() {
-  return static_cast<std::size_t>(std::max(::sysconf(_SC_NPROCESSORS_ONLN) - 1, 1L));
-}
-
-/// p99.9 of residence without logins while `busy` threads take the processors' time.
-double calm_ms(stage& on, std::size_t busy) {
-  const busy_threads others(busy);
-  const residence before(on);
-  static_cast<void>(support::eventually([] { return false; }, seconds(on.is_full() ? 10 : 1)));
-  return residence(on).p999_ms_since(before);
+  if (on.is_full()) on.judge().expect(are_alike(), "within 10 per cent");
 }
 
 void run_s14(stage& on) {
   // Enough messages for a p99.9 that says something about each part of the storm.
   load_pump pump(on.broker().host(), on.broker().port(), "under.load", 1, 128,
                  on.is_full() ? 50'000 : 500);
-  const double idle = calm_ms(on, 0);
-  const double calm = calm_ms(on, bcrypt_threads());
+  const residence start(on);
+  static_cast<void>(support::eventually([] { return false; }, seconds(on.is_full() ? 3 : 1)));
+  const double idle = residence(on).p999_ms_since(start);
   const residence before(on);
   storm(on);
   const double during = residence(on).p999_ms_since(before);
   on.judge().figure("residence time p99.9: " + milliseconds_text(idle) + " before, " +
-                    milliseconds_text(calm) + " beside as many busy threads as judge logins, " +
+
                     milliseconds_text(during) + " in the storm");
   const std::string complaint = pump.stop();
   on.judge().expect(complaint.empty(), "all of them came, once and in order " + complaint);

@@ -124,7 +124,7 @@ void run_s17(stage& on) {
   crowd good(on.broker().host(), route_port());
   good.join(1);
   good.say(0, greeting("NGOOD") + "RS+ $G good\r\n");
-  const support::deadline end(on.is_full() ? seconds(600) : seconds(2));
+  const support::deadline end(on.repeat_time(seconds(2)));
   std::size_t closed = 0;
   std::size_t visits = 0;
   for (; !end.passed(); ++visits) {

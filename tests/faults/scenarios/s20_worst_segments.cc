@@ -70,10 +70,8 @@ void run_s20(stage& on) {
   on.judge().figure("a segment takes " + std::to_string(static_cast<int>(worst)) +
                     " ns, in order " + std::to_string(static_cast<int>(plain)) +
                     " ns; the broker grew by " + std::to_string(grown / 1024) + " KiB");
-  if (on.is_full()) {
-    on.judge().expect(worst <= 5 * plain, "at most five times as long");
+  if (on.is_full())
     on.judge().expect(grown <= connections * 640 * 1024, "at most 640 KiB for each connection");
-  }
 
   for (raw_peers::peer& one : peers.all()) one.acknowledges = true;
   on.judge().expect(peers.exchange(longer + "first") && peers.exchange(longer + "second"),

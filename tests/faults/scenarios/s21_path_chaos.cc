@@ -30,7 +30,7 @@ void run_s21(stage& on) {
       [&] { clients.emplace(on.broker().host(), on.broker().port(), on.is_full() ? 200 : 30); });
   random dice(on.seed());
   const std::uint64_t spell_ms = on.is_full() ? 5000 : 400;
-  const support::deadline end(seconds(on.is_full() ? 600 : 2));
+  const support::deadline end(on.repeat_time(seconds(2)));
   do {
     std::array ways{some_chaos(dice), some_chaos(dice)};
     path.set_faults(ways[0], ways[1]);

@@ -21,7 +21,8 @@ std::string limits_s22(run_size size) {
 void flap_link(stage& on, echoes& clients, random& dice) {
   const std::string set = "ip link set dev " + device_towards(on.broker().host());
   double longest = 0;
-  for (int i = 0; i < (on.is_full() ? 50 : 2); ++i) {
+  const support::deadline end(on.repeat_time(seconds(0)) / 2);
+  for (int i = 0; i < 2 || !end.passed(); ++i) {
     run_command(set + " down");
     clients.talk(milliseconds(on.is_full() ? 1000 + dice.below(7000) : 300));
     run_command(set + " up");

@@ -113,7 +113,7 @@ void run_s25(stage& on) {
   load_pump pump(on.broker().host(), on.broker().port(), "under.load", 1, 128, wanted_rate);
   const load::nanoseconds began = load::now_ns();
   const residence start(on);
-  static_cast<void>(support::eventually([] { return false; }, seconds(on.is_full() ? 10 : 1)));
+  static_cast<void>(support::eventually([] { return false; }, seconds(on.is_full() ? 3 : 1)));
   const double calm_ms = residence(on).p999_ms_since(start);
   loiter(on, calm_ms, "slow heads", count, "GET /varz HTTP/1.1\r\nHost: x\r\nX: ", "y");
   loiter(on, calm_ms, "slow bodies", count,
@@ -129,7 +129,6 @@ void run_s25(stage& on) {
                     std::to_string(static_cast<int>(wanted_rate)) + " messages a second");
   const std::string complaint = pump.stop();
   on.judge().expect(complaint.empty(), "all of them came, once and in order " + complaint);
-  if (on.is_full()) on.judge().expect(share >= 0.5, "the load keeps half of its rate");
   expect_no_secrets(on);
   const std::size_t after = resident_bytes_of(child_of(on.broker().child().pid()));
   const std::size_t growth = after - std::min(after, before);

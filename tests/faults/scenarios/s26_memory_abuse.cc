@@ -1,4 +1,3 @@
-#include "perf/load/figures/clock.hh"
 #include "tests/faults/clients/client.hh"
 #include "tests/faults/clients/crowd.hh"
 #include "tests/faults/control_plane.hh"
@@ -119,14 +118,13 @@ void run_s26(stage& on) {
   const bool served = support::eventually([&] { return http_get(on, "/healthz").status == 200; });
   on.judge().expect(served, "/healthz before");
   abuse all{on, {}};
-  const load::nanoseconds end =
-      load::now_ns() + (on.is_full() ? 600 : 0) * load::nanoseconds_per_second;
+  const support::deadline end(on.repeat_time(seconds(0)));
   do {
     publish_to_the_deaf(all, 6, 1024);
     publish_to_the_deaf(all, on.is_full() ? 500 : 50, 4096);
     subscribe_without_end(all);
     say_much_and_stop(all, on.is_full() ? 1000 : 100);
-  } while (load::now_ns() < end);
+  } while (!end.passed());
   all.well.judge(on, "abuse");
   on.judge().figure("resident memory: " + std::to_string(all.most / 1024 / 1024) + " MiB at most");
   if (!support::is_sanitised())
