@@ -12,6 +12,16 @@ namespace {
 constexpr protocol::limits internal_limits{control_line_bytes_max, 999'999'999};
 /// A buffer that is empty keeps no more memory than this.
 constexpr std::size_t idle_buffer_bytes = 64 * 1024;
+/// Bytes that the session gets between two readings of the clock.
+constexpr std::size_t offer_bytes_max = 8 * 1024;
+/// No publisher waits for this client, so a larger backlog is read even after the deadline.
+constexpr std::size_t unread_bytes_max = 1024 * 1024;
+
+/// Moves the rest of a buffer to its front, so seldom that the cost for each byte is constant.
+void compact_buffer(std::string& bytes, std::size_t& done) {
+  if (done >= bytes.size() / 2) bytes.erase(0, std::exchange(done, 0));
+  if (bytes.empty() && bytes.capacity() > idle_buffer_bytes) bytes.shrink_to_fit();
+}
 
 void append_client_operation(std::string& out, const auto& operation) {
   const std::size_t before = out.size();
@@ -94,11 +104,13 @@ void internal_client::run() {
     offered_.clear();
     unsent_.clear();
     received_.clear();
+    sent_bytes_ = read_bytes_ = 0;
     is_closed_ = is_paused_ = false;
     on_disconnected();
   }
-  for (std::string* const each : {&unsent_, &received_})
-    if (each->empty() && each->capacity() > idle_buffer_bytes) each->shrink_to_fit();
+  compact_buffer(unsent_, sent_bytes_);
+  compact_buffer(received_, read_bytes_);
+  if (!received_.empty()) schedule();
 }
 
 /// A send queue has whole messages only.
@@ -106,40 +118,46 @@ void internal_client::read_received() {
   static constexpr protocol::limits any{UINT32_MAX / 2, internal_limits.max_payload};
   session_->on_progress(context_.now);
   protocol::parser parser(protocol::role::reads_server, any);
-  for (std::string_view input = received_; !input.empty();) {
+  std::string_view input = std::string_view(received_).substr(read_bytes_);
+  read_bytes_ = received_.size();
+  for (unsigned messages = 0; !input.empty();) {
     const protocol::event found = parser.next(input);
     if (found == protocol::event::message) {
       const protocol::message_op& line = parser.message();
       const std::string_view content = input.substr(0, line.total_size);
       on_message(mqtt::number_in(line.sid), {line.subject, content.substr(line.header_size),
                                              content.substr(0, line.header_size), line.reply});
+      const std::size_t unread = input.size() - content.size() - 2;  // behind the CRLF
+      if (++messages % stream::policy::untimed_steps == 0 && unread <= unread_bytes_max &&
+          !context_.state.tasks.has_time()) {
+        read_bytes_ -= unread;
+        break;
+      }
     } else if (found != protocol::event::payload && found != protocol::event::need_more) {
       // The broker had no memory for a subscription, so deliveries would be missing.
       session_->close(close_reason::storage_failure, context_.now);
       break;
     }
   }
-  received_.clear();
 }
 
 void internal_client::offer_unsent() {
-  std::size_t done = 0;
-  while (!is_paused_ && !is_closed_ && (done < unsent_.size() || !offered_.empty())) {
+  const std::size_t began = sent_bytes_;
+  while (!is_paused_ && !is_closed_ && (unsent_bytes() > 0 || !offered_.empty())) {
     if (offered_.empty()) {
-      const auto size = static_cast<std::uint32_t>(
-          std::min<std::size_t>(unsent_.size() - done, arena::block_bytes_max));
+      if (sent_bytes_ > began && !context_.state.tasks.has_time()) return schedule();
+      const auto size = static_cast<std::uint32_t>(std::min(unsent_bytes(), offer_bytes_max));
       buffer* const block = context_.state.memory.take(size);
       if (block == nullptr) {
         context_.after(memory_budget::retry_time, [this] { schedule(); });
         break;
       }
-      std::memcpy(block->bytes, unsent_.data() + done, size);
+      std::memcpy(block->bytes, unsent_.data() + sent_bytes_, size);
       offered_.push_back(slice(*block, block->bytes, size));
-      done += size;
+      sent_bytes_ += size;
     }
     session_->on_bytes(offered_, context_.now);
   }
-  unsent_.erase(0, done);
 }
 
 }  // namespace wirebird::broker

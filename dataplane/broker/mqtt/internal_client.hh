@@ -14,7 +14,8 @@ struct internal_message {
 
 /// A NATS client within the worker, whose connection is a pair of buffers. Mappings, imports, links
 /// and `no responders` apply to it as to any client, so it reaches JetStream wherever that runs.
-/// Bytes move only in a continuation, so its functions may be called at any time.
+/// Bytes move only in a continuation, so its functions may be called at any time. A continuation
+/// ends at the deadline of the iteration.
 class internal_client : private stream::connection {
  public:
   /// Does nothing if the account or the server has ended.
@@ -31,7 +32,7 @@ class internal_client : private stream::connection {
       : connection(shared.state.memory), context_(shared), account_(in) {}
   ~internal_client() = default;
 
-  [[nodiscard]] std::size_t unsent_bytes() const noexcept { return unsent_.size(); }
+  [[nodiscard]] std::size_t unsent_bytes() const noexcept { return unsent_.size() - sent_bytes_; }
 
   virtual void on_connected() = 0;
   virtual void on_message(std::uint64_t sid, const internal_message&) = 0;
@@ -44,6 +45,9 @@ class internal_client : private stream::connection {
   void resume_reading() noexcept override;
   void close(instant) override;
   void abort(instant now) override { close(now); }
+  [[nodiscard]] stream::pending_input pending() const noexcept override {
+    return {.bytes = unsent_bytes()};
+  }
   [[nodiscard]] endpoint remote() const noexcept override { return {}; }
   [[nodiscard]] endpoint local() const noexcept override { return {}; }
 
@@ -57,6 +61,8 @@ class internal_client : private stream::connection {
   client_session* session_ = nullptr;
   std::string unsent_;
   std::string received_;
+  std::size_t sent_bytes_ = 0;  ///< at the front of `unsent_`
+  std::size_t read_bytes_ = 0;  ///< at the front of `received_`
   slice_queue offered_;
   bool is_scheduled_ = false;
   bool is_paused_ = false;
