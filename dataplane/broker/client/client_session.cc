@@ -11,7 +11,7 @@ client_session::client_session(client_state& shared, stream::connection& connect
     : publisher(shared, connection, subscriber_kind::client, id, now),
       state_(shared),
       start_(now),
-      subscriptions_(shared),
+      subscriptions_(shared.for_subscriptions),
       info_known_(shared.info_number),
       input_(shared.limits_before_connect) {
   terms_.is_websocket = connection.websocket() != nullptr;

@@ -3,6 +3,7 @@
 #include "dataplane/base/address.hh"
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/broker/broker_state.hh"
+#include "dataplane/broker/client/client_subscriptions.hh"
 #include "dataplane/broker/client/logins.hh"
 #include "dataplane/broker/client/stream_shadows.hh"
 #include "dataplane/broker/client/surplus_clients.hh"
@@ -53,6 +54,8 @@ struct client_state : broker_state {
   class logins logins;
   intrusive_list<client_login, review_tag> reviews;  ///< whose subscriptions are being checked
   stream_shadows shadows;
+  client_subscriptions::collaborators for_subscriptions{tasks,   heap,  tenants, interest,
+                                                        shadows, peers, bridge,  identity};
   surplus_clients surplus{*this};
   message_builder mapped;  ///< the messages that a client publishes, after a subject mapping
   std::function<void(client_session&)> destroy;      ///< for a session of which nothing is left

@@ -1,7 +1,9 @@
 #include "dataplane/broker/client/client_subscriptions.hh"
 
-#include "dataplane/broker/client/client_state.hh"
+#include "dataplane/broker/bridge/account_bridge.hh"
+#include "dataplane/broker/client/stream_shadows.hh"
 #include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/peers/worker_links.hh"
 #include "dataplane/broker/subjects/account.hh"
 
 #include <algorithm>
@@ -16,11 +18,11 @@ client_subscriptions::~client_subscriptions() {
 
 std::size_t client_subscriptions::bytes_of(std::string_view subject, std::string_view queue,
                                            std::string_view sid) const noexcept {
-  return subscription_bytes(subject, queue, sid, state_.peers.workers());
+  return subscription_bytes(subject, queue, sid, with_.peers.workers());
 }
 
 std::uint64_t client_subscriptions::hash_of(std::string_view sid) const noexcept {
-  return state_.interest.hash()(sid);
+  return with_.interest.hash()(sid);
 }
 
 subscription* client_subscriptions::find(std::string_view sid, std::uint64_t hash) const noexcept {
@@ -31,9 +33,9 @@ bool client_subscriptions::has_room_for(const subscriber& owner,
                                         const protocol::subscribe_op& op) const noexcept {
   const delivery_terms& terms = owner.terms();
   const std::size_t of_account =
-      terms.is_control ? 0 : state_.tenants.charged_heap_bytes(*terms.account);
-  return state_.heap.may_take(std::max(held_bytes_, of_account),
-                              bytes_of(op.subject, op.queue, op.sid));
+      terms.is_control ? 0 : with_.tenants.charged_heap_bytes(*terms.account);
+  return with_.heap.may_take(std::max(held_bytes_, of_account),
+                             bytes_of(op.subject, op.queue, op.sid));
 }
 
 void client_subscriptions::hold(const subscriber& owner, std::size_t bytes) noexcept {
@@ -50,13 +52,13 @@ void client_subscriptions::add(subscriber& owner, const protocol::subscribe_op& 
   made.owner = &owner;
   made.filtered = filtered;
   // In lame duck mode a new member begins on standby; queue_handover activates it if necessary.
-  if (!op.queue.empty() && state_.identity->ldm) made.weight = 0;
+  if (!op.queue.empty() && with_.identity->ldm) made.weight = 0;
   // As for a shadow, a maximum keeps it off the paths that write MSG without a check.
   if (owner.terms().is_mqtt) made.max = UINT32_MAX;
   by_sid_.insert(hash, made);
   account_state& account = *owner.terms().account;
   std::string key;
-  state_.interest.add(made, table_subject(op.subject, account.id, key), op.queue);
+  with_.interest.add(made, table_subject(op.subject, account.id, key), op.queue);
   hold(owner, held_bytes_ + bytes_of(op.subject, op.queue, op.sid));
   if (!owner.terms().is_control) ++account.subscriptions;
   follow_imports(made);
@@ -64,7 +66,7 @@ void client_subscriptions::add(subscriber& owner, const protocol::subscribe_op& 
 
 void client_subscriptions::follow_imports(subscription& one) {
   std::size_t bytes = held_bytes_;
-  state_.shadows.update(one, one.owner->terms().account->streams, bytes);
+  with_.shadows.update(one, one.owner->terms().account->streams, bytes);
   hold(*one.owner, bytes);
 }
 
@@ -76,23 +78,23 @@ void client_subscriptions::remove(subscription& leaving) {
       held_bytes_ - bytes_of(plain_subject(leaving.subject->text()), queue, leaving.sid());
   const delivery_terms& terms = leaving.owner->terms();
   if (!terms.is_control) --terms.account->subscriptions;
-  state_.bridge.on_unsubscribed(*terms.account);
+  with_.bridge.on_unsubscribed(*terms.account);
   if (queue.empty())
-    state_.bridge.pulls().on_unsubscribed(leaving.owner->id(),
-                                          plain_subject(leaving.subject->text()));
-  state_.shadows.update(leaving, {}, bytes);
+    with_.bridge.pulls().on_unsubscribed(leaving.owner->id(),
+                                         plain_subject(leaving.subject->text()));
+  with_.shadows.update(leaving, {}, bytes);
   hold(*leaving.owner, bytes);
-  state_.interest.retire(leaving);
+  with_.interest.retire(leaving);
 }
 
 void client_subscriptions::remove_some() {
-  if (state_.peers.is_backed_up()) return;  // other workers hear of each subscription that goes
+  if (with_.peers.is_backed_up()) return;  // other workers hear of each subscription that goes
   for (std::size_t work = 0; by_sid_.size() > 0;) {
     subscription& next = by_sid_.any(remove_cursor_);
     work += table_work_of(next.subject->text());
     remove(next);
     if (work < changes_per_step) continue;
-    if (!state_.tasks.has_time()) return;
+    if (!with_.tasks.has_time()) return;
     work = 0;
   }
 }

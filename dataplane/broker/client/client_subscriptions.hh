@@ -1,9 +1,13 @@
 #pragma once
 
+#include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/subjects/hash_index.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 #include "dataplane/broker/summaries.hh"
+#include "dataplane/broker/tenants/local_accounts.hh"
+#include "dataplane/stream/scheduler.hh"
 #include "protocol/ops.hh"
+#include "protocol/server_info.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -11,12 +15,27 @@
 
 namespace wirebird::broker {
 
-struct client_state;
+class account_bridge;
+class stream_shadows;
+class subscriptions;
+class worker_links;
 
 /// The subscriptions of one client by sid, and the heap memory that they use. Lives in its session.
 class client_subscriptions {
  public:
-  explicit client_subscriptions(client_state& shared) noexcept : state_(shared) {}
+  /// All clients of a worker share one instance, which outlives them.
+  struct collaborators {
+    stream::scheduler& tasks;
+    heap_rules& heap;
+    local_accounts& tenants;
+    subscriptions& interest;
+    stream_shadows& shadows;
+    worker_links& peers;
+    account_bridge& bridge;
+    const protocol::server_info* const& identity;
+  };
+
+  explicit client_subscriptions(const collaborators& with) noexcept : with_(with) {}
   ~client_subscriptions();
   client_subscriptions(const client_subscriptions&) = delete;
   client_subscriptions& operator=(const client_subscriptions&) = delete;
@@ -52,7 +71,7 @@ class client_subscriptions {
   /// Sets held_bytes_, and changes the sum of the owner's account by as much.
   void hold(const subscriber& owner, std::size_t bytes) noexcept;
 
-  client_state& state_;
+  const collaborators& with_;
   hash_index<subscription> by_sid_;
   std::size_t held_bytes_ = 0;
   std::size_t remove_cursor_ = 0;

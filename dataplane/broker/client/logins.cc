@@ -15,7 +15,7 @@ constexpr std::uint64_t nonce_context = 0x65636e6f6e;  // "nonce"
 
 }  // namespace
 
-logins::logins(const options& rules, const hash_index<publisher>& connections, counters& counts,
+logins::logins(const options& rules, const connection_index& connections, counters& counts,
                timer_wheel& timers, stream::scheduler& tasks, const siphash_key& secret) noexcept
     : rules_(rules),
       connections_(connections),
@@ -68,8 +68,7 @@ bool logins::advance(instant now) {
   const std::optional<auth::login_answer> answer = service_->next_answer();
   if (answer) {
     --unanswered_;
-    const auto has_asked = [id = answer->client](const publisher& one) { return one.id() == id; };
-    publisher* const asker = connections_.find(flow_state::hash_of_id(answer->client), has_asked);
+    publisher* const asker = connections_.find(answer->client);
     login_party* const party = asker == nullptr ? nullptr : asker->party();
     pending_login* const login = party == nullptr ? nullptr : party->pending();
     if (login == nullptr || !login->awaits(answer->attempt))

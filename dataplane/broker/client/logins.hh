@@ -6,7 +6,7 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/client/pending_login.hh"
-#include "dataplane/broker/subjects/hash_index.hh"
+#include "dataplane/broker/flow/connection_index.hh"
 #include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>
@@ -36,7 +36,7 @@ class auth_client {
 /// The logins of one worker that are being judged. One worker.
 class logins final : private timer, private stream::task {
  public:
-  logins(const options&, const hash_index<publisher>& connections, counters&, timer_wheel&,
+  logins(const options&, const connection_index& connections, counters&, timer_wheel&,
          stream::scheduler&, const siphash_key& secret) noexcept;
 
   void use(auth_client&) noexcept;
@@ -63,7 +63,7 @@ class logins final : private timer, private stream::task {
   void postpone(pending_login&, instant now);
 
   const options& rules_;
-  const hash_index<publisher>& connections_;
+  const connection_index& connections_;
   counters& counts_;
   timer_wheel& timers_;
   stream::scheduler& tasks_;

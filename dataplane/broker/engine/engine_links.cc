@@ -9,19 +9,17 @@
 
 namespace wirebird::broker {
 
-engine_links::engine_links(broker_state& shared, links& all) noexcept
-    : state_(shared), links_(all) {}
+engine_links::engine_links(collaborators with) noexcept : with_(std::move(with)) {}
 
 engine_links::~engine_links() = default;
 
 stream::handler* engine_links::on_accepted(stream::connection& connection, instant now) {
-  if (state_.is_shut_down) return nullptr;
-  if (api_ == nullptr) api_ = std::make_unique<engine_api>(state_, *gate_);
+  if (with_.is_shut_down) return nullptr;
+  if (api_ == nullptr) api_ = with_.make_api(*gate_);
   if (servers_ == nullptr) servers_ = std::make_unique<server_table>(*gate_);
-  const std::uint64_t id = state_.ids.next_client_id();
-  auto made = std::make_unique<engine_session>(*this, *gate_, state_, links_, connection, id, now);
+  auto made = with_.make_session(*this, *gate_, connection, now);
   if (!made->greet(connection.local(), now)) return nullptr;
-  state_.by_id.insert(broker_state::hash_of_id(id), *made);
+  with_.by_id.insert(*made);
   ++connected_;
   return sessions_.emplace_back(std::move(made)).get();
 }
@@ -39,7 +37,7 @@ void engine_links::on_snapshot(instant now) {
     for (const auto& each : sessions_) each->follow_reload(now);
   if (gate_->is_starting.load()) return;
   for (const std::uint64_t id : std::exchange(held_clients_, {}))
-    if (publisher* const client = state_.find_publisher(id)) client->on_engine_ready(now);
+    if (publisher* const client = with_.by_id.find(id)) client->on_engine_ready(now);
 }
 
 void engine_links::poll(instant now) {
@@ -50,7 +48,7 @@ void engine_links::poll(instant now) {
 }
 
 void engine_links::destroy(engine_session& gone) {
-  state_.by_id.erase(broker_state::hash_of_id(gone.id()), gone);
+  with_.by_id.erase(gone);
   std::erase_if(sessions_, [&gone](const auto& each) { return each.get() == &gone; });
 }
 

@@ -5,24 +5,33 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <vector>
 
 namespace wirebird::broker {
 
+class connection_index;
 class engine_api;
 class engine_session;
-class links;
 class publisher;
 class server_table;
-struct broker_state;
 struct engine_gate;
 
 /// Accepts and keeps one worker's connections from the storage engine. They do not depend on
 /// wirebird-control. On the worker's thread.
 class engine_links final : public stream::acceptor {
  public:
-  engine_links(broker_state&, links&) noexcept;
+  struct collaborators {
+    connection_index& by_id;
+    const bool& is_shut_down;
+    std::function<std::unique_ptr<engine_api>(engine_gate&)> make_api;
+    std::function<std::unique_ptr<engine_session>(engine_links&, engine_gate&, stream::connection&,
+                                                  instant)>
+        make_session;
+  };
+
+  explicit engine_links(collaborators) noexcept;
   ~engine_links();
   engine_links(const engine_links&) = delete;
   engine_links& operator=(const engine_links&) = delete;
@@ -55,8 +64,7 @@ class engine_links final : public stream::acceptor {
   void destroy(engine_session&);
 
  private:
-  broker_state& state_;
-  links& links_;
+  collaborators with_;
   engine_gate* gate_ = nullptr;
   std::unique_ptr<engine_api> api_;
   std::unique_ptr<server_table> servers_;

@@ -66,12 +66,4 @@ std::uint64_t flow_state::under_way_max(bool has_paced_link) const noexcept {
   return std::min(local + elsewhere->under_way_max() + on_routes, share / under_way_fraction);
 }
 
-std::uint64_t flow_state::hash_of_id(std::uint64_t id) noexcept {
-  return id * 0x9e3779b97f4a7c15 >> 32;  // 2^64 over the golden ratio: ids come in sequence
-}
-
-publisher* flow_state::find_publisher(std::uint64_t id) const noexcept {
-  return by_id.find(hash_of_id(id), [id](const publisher& one) { return one.id() == id; });
-}
-
 }  // namespace wirebird::broker

@@ -6,6 +6,7 @@
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/events.hh"
 #include "dataplane/broker/flow/backlog_marks.hh"
+#include "dataplane/broker/flow/connection_index.hh"
 #include "dataplane/broker/flow/flush_queue.hh"
 #include "dataplane/broker/flow/flushed_ages.hh"
 #include "dataplane/broker/flow/memory/eviction.hh"
@@ -18,7 +19,6 @@
 #include "dataplane/broker/flow/stall_detector.hh"
 #include "dataplane/broker/flow/waiting_publishers.hh"
 #include "dataplane/broker/options.hh"
-#include "dataplane/broker/subjects/hash_index.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
 #include "protocol/limits.hh"
 
@@ -51,8 +51,9 @@ struct flow_state {
   [[nodiscard]] std::uint64_t under_way_max(bool has_paced_link) const noexcept;
 
   /// returns: the connection with this id, or null.
-  [[nodiscard]] publisher* find_publisher(std::uint64_t id) const noexcept;
-  [[nodiscard]] static std::uint64_t hash_of_id(std::uint64_t id) noexcept;
+  [[nodiscard]] publisher* find_publisher(std::uint64_t id) const noexcept {
+    return by_id.find(id);
+  }
 
   options rules;
   protocol::limits limits;  ///< of `rules`, as enforced
@@ -67,7 +68,7 @@ struct flow_state {
   heap_rules heap;
   memory_budget memory_use;
   stored_message_pool messages{memory, memory_use};
-  hash_index<publisher> by_id;
+  connection_index by_id;
   bool is_shut_down = false;     ///< no connection of this worker publishes any more
   std::size_t input_drains = 0;  ///< connections that process their last input
   /// Counts the changes of this worker's interest that routes may announce.

@@ -18,42 +18,42 @@ accepted_leaf* as_accepted(leaf_session& one) noexcept {
 
 }  // namespace
 
-leaves::leaves(client_state& shared, links& shared_links) : state_(shared), links_(shared_links) {
-  state_.arrivals.leaf_joins = this;
+leaves::leaves(collaborators with) : with_(std::move(with)) {
+  with_.arrivals.leaf_joins = this;
 }
 
 leaves::~leaves() {
-  state_.arrivals.leaf_joins = nullptr;
+  with_.arrivals.leaf_joins = nullptr;
 }
 
 leaf_session& leaves::add(std::unique_ptr<leaf_session> made) {
   made->position = sessions_.size();
-  state_.by_id.insert(broker_state::hash_of_id(made->id()), *made);
+  with_.by_id.insert(*made);
   ++connected_;
   return *sessions_.emplace_back(std::move(made));
 }
 
 void leaves::destroy(leaf_session& gone) {
   const std::size_t position = gone.position;
-  state_.by_id.erase(broker_state::hash_of_id(gone.id()), gone);
+  with_.by_id.erase(gone);
   std::swap(sessions_[position], sessions_.back());
   sessions_[position]->position = position;
   sessions_.pop_back();
 }
 
 leaf_session* leaves::find(std::uint64_t link) const noexcept {
-  publisher* const found = state_.find_publisher(link);
+  publisher* const found = with_.by_id.find(link);
   const bool is_leaf = found != nullptr && is_leaf_connection(found->terms().link);
   return is_leaf ? static_cast<leaf_session*>(found) : nullptr;
 }
 
 stream::handler* leaves::on_accepted(stream::connection& connection, instant now) {
-  if (state_.rules.leaf == nullptr || state_.is_shut_down) return nullptr;
-  if (!state_.heap.is_full()) {
-    auto made = std::make_unique<accepted_leaf>(*this, state_, links_, connection, now);
+  if (with_.rules.leaf == nullptr || with_.is_shut_down) return nullptr;
+  if (!with_.heap.is_full()) {
+    auto made = with_.make_accepted(*this, connection, now);
     if (made->greet(now)) return &add(std::move(made));
   }
-  state_.counts.connections_no_memory.add();
+  with_.counts.connections_no_memory.add();
   return nullptr;
 }
 
@@ -64,7 +64,7 @@ void leaves::on_accepted_joined(accepted_leaf& joined, instant now) {
     by_duplicate_key_.extract(other).mapped()->close_as_duplicate(now);
   }
   by_duplicate_key_.emplace(key, &joined);
-  state_.peers.tell_leaf_joined(joined.id(), key);
+  with_.peers.tell_leaf_joined(joined.id(), key);
 }
 
 /// Of two connections on different workers, the one that was accepted later stays.
@@ -74,7 +74,7 @@ void leaves::on_leaf_joined(std::uint64_t link, std::string_view key, instant no
   if (own->second->id() < link)
     by_duplicate_key_.extract(own).mapped()->close_as_duplicate(now);
   else
-    state_.peers.tell_leaf_joined(own->second->id(), key);
+    with_.peers.tell_leaf_joined(own->second->id(), key);
 }
 
 void leaves::on_accepted_closed(const accepted_leaf& closed) noexcept {
@@ -90,12 +90,11 @@ void leaves::set_info(std::string_view json, instant /*now*/) {
 }
 
 void leaves::follow_snapshot(bool has_other_accounts, instant now) {
-  const std::vector<std::string>& current = state_.identity->websocket.connect_urls;
+  const std::vector<std::string>& current = with_.identity->websocket.connect_urls;
   if (std::exchange(websocket_urls_, current) != current) tell_urls(true);
   // A resolver loads thousands of accounts one by one, and most concern no open connection.
-  const bool has_other_rules =
-      std::exchange(reviewed_rules_, state_.rules.leaf) != state_.rules.leaf;
-  const std::string& cluster = state_.identity->cluster;
+  const bool has_other_rules = std::exchange(reviewed_rules_, with_.rules.leaf) != with_.rules.leaf;
+  const std::string& cluster = with_.identity->cluster;
   if (std::exchange(reviewed_cluster_, cluster) == cluster && !has_other_rules &&
       !has_other_accounts)
     return;
@@ -106,7 +105,7 @@ void leaves::follow_snapshot(bool has_other_accounts, instant now) {
 void leaves::review_later(const auth::user_mapping& successors) noexcept {
   if (sessions_.empty()) return;
   successors_ = &successors;
-  state_.tasks.wake(*this);
+  with_.tasks.wake(*this);
 }
 
 void leaves::tell_urls(bool over_websocket_only) {
@@ -116,9 +115,9 @@ void leaves::tell_urls(bool over_websocket_only) {
 }
 
 const leaf_remote* leaves::find_remote(std::string_view key) const noexcept {
-  if (state_.rules.leaf == nullptr) return nullptr;
-  const auto found = state_.rules.leaf->remotes.find(key);
-  return found == state_.rules.leaf->remotes.end() ? nullptr : &found->second;
+  if (with_.rules.leaf == nullptr) return nullptr;
+  const auto found = with_.rules.leaf->remotes.find(key);
+  return found == with_.rules.leaf->remotes.end() ? nullptr : &found->second;
 }
 
 void leaves::expect(std::uint64_t dial, std::string_view connect_json, std::string_view remote) {
@@ -135,20 +134,19 @@ stream::handler* leaves::on_dialled(std::uint64_t dial, stream::connection& conn
   const auto found = dials_.find(dial);
   if (found == dials_.end()) return nullptr;
   const leaf_remote* const remote = find_remote(found->second.remote);
-  if (remote == nullptr || state_.is_shut_down) {
+  if (remote == nullptr || with_.is_shut_down) {
     on_dial_failed(dial, "the remote is not wanted any more", now);
     return nullptr;
   }
   if (found->second.secure) {
     auto& reader = found->second.reader;
     reader = std::make_unique<first_info_reader>(*this, connection, dial);
-    reader->start(state_.timers, now + remote->first_info_timeout);
+    reader->start(with_.timers, now + remote->first_info_timeout);
     return reader.get();
   }
   expected_dial expected = std::move(dials_.extract(found).mapped());
-  auto made = std::make_unique<dialled_leaf>(*this, state_, links_, connection, dial,
-                                             std::move(expected.remote), *remote,
-                                             std::move(expected.login), now);
+  auto made = with_.make_dialled(*this, connection, dial, std::move(expected.remote), *remote,
+                                 std::move(expected.login), now);
   dialled_leaf& session = *made;
   add(std::move(made));
   if (expected.first_info.empty()) return &session;
@@ -224,7 +222,7 @@ bool leaves::list_some(subscription_walk& walk, std::size_t slots, subscription_
 }
 
 std::size_t leaves::subscriptions() const noexcept {
-  return state_.leaf_subscriptions;
+  return with_.leaf_subscriptions;
 }
 
 std::size_t leaves::connections() const noexcept {

@@ -25,8 +25,8 @@
 namespace wirebird::broker {
 
 class accepted_leaf;
+class dialled_leaf;
 class leaf_session;
-struct client_state;
 
 /// Of a hub's INFO in clear.
 inline constexpr std::uint32_t first_info_bytes_max = 32 * 1024;
@@ -42,7 +42,27 @@ inline constexpr std::string_view no_first_info = "no INFO within first_info_tim
 /// The leaf connections of one worker, accepted and dialled. On the worker's thread.
 class leaves final : public link_host, private leaf_join_listener, private stream::task {
  public:
-  leaves(client_state&, links&);
+  struct collaborators {
+    const options& rules;
+    const protocol::server_info* const& identity;
+    timer_wheel& timers;
+    stream::scheduler& tasks;
+    heap_rules& heap;
+    counters& counts;
+    connection_index& by_id;
+    worker_links& peers;
+    lane_reader& arrivals;
+    const std::size_t& leaf_subscriptions;
+    const bool& is_shut_down;
+    std::function<std::unique_ptr<accepted_leaf>(leaves&, stream::connection&, instant)>
+        make_accepted;
+    std::function<std::unique_ptr<dialled_leaf>(leaves&, stream::connection&, std::uint64_t dial,
+                                                std::string key, const leaf_remote&,
+                                                std::string login, instant)>
+        make_dialled;
+  };
+
+  explicit leaves(collaborators);
   ~leaves() override;
   leaves(const leaves&) = delete;
   leaves& operator=(const leaves&) = delete;
@@ -122,8 +142,7 @@ class leaves final : public link_host, private leaf_join_listener, private strea
   void review(const auth::user_mapping* successors, instant now);
   void tell_urls(bool over_websocket_only);
 
-  client_state& state_;
-  links& links_;
+  collaborators with_;
   route_sink* sink_ = nullptr;
   const auth::user_mapping* successors_ = nullptr;
   std::shared_ptr<const leaf_rules> reviewed_rules_;

@@ -1,6 +1,5 @@
 #include "dataplane/broker/link/links.hh"
 
-#include "dataplane/broker/broker_state.hh"
 #include "dataplane/broker/link/fixed_interest.hh"
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/publish/message_builder.hh"
@@ -24,22 +23,21 @@ protocol::limits limits_for(const arena& memory) noexcept {
 
 }  // namespace
 
-links::links(broker_state& shared, crossing::ending_links* ending)
-    : state_(shared),
-      own_ending_(ending == nullptr ? std::make_unique<crossing::ending_links>() : nullptr),
-      ending_(ending == nullptr ? *own_ending_ : *ending),
-      limits_(limits_for(shared.memory)),
-      announcer_(shared.interest, shared.linked, shared.tasks),
-      fixed_(std::make_unique<fixed_interest>(shared)),
-      mapped_(std::make_unique<message_builder>(shared)) {}
+links::links(collaborators with, std::unique_ptr<fixed_interest> fixed)
+    : with_(std::move(with)),
+      own_ending_(with_.ending == nullptr ? std::make_unique<crossing::ending_links>() : nullptr),
+      ending_(with_.ending == nullptr ? *own_ending_ : *with_.ending),
+      limits_(limits_for(with_.memory)),
+      announcer_(with_.interest, with_.linked, with_.tasks),
+      fixed_(std::move(fixed)) {}
 
 links::~links() = default;
 
 s2::stage& links::compression() {
   // Clients can fill the heap up to its limit, and that must not close links.
   if (compression_ == nullptr)
-    compression_ = std::make_unique<s2::stage>(state_.memory, state_.timers, state_.tasks,
-                                               [this] { return state_.heap.is_overfull(); });
+    compression_ = std::make_unique<s2::stage>(with_.memory, with_.timers, with_.tasks,
+                                               [this] { return with_.heap.is_overfull(); });
   return *compression_;
 }
 
@@ -48,14 +46,14 @@ void links::add(link_session& link) noexcept {
 }
 
 std::optional<unsigned> links::add_route(link_session& link) noexcept {
-  const std::optional<unsigned> number = state_.routes.take_number();
+  const std::optional<unsigned> number = with_.routes.take_number();
   if (number) route_ids_[*number] = link.id();
   return number;
 }
 
 void links::remove_route(unsigned number) {
   route_ids_[number] = 0;
-  state_.routes.on_forgotten(number);
+  with_.routes.on_forgotten(number);
 }
 
 void links::sweep() {
@@ -88,10 +86,10 @@ void links::follow_accounts() {
 
 void links::list(std::uint64_t link, std::string_view table_subject, std::string_view queue,
                  subscription_sink& sink) const {
-  const publisher* const session = state_.find_publisher(link);
+  const publisher* const session = with_.by_id.find(link);
   if (session == nullptr || !session->is_open() || table_subject.starts_with(reply_target_mark))
     return;
-  const account_state& account = state_.tenants[account_of(table_subject)];
+  const account_state& account = with_.tenants[account_of(table_subject)];
   const std::string_view subject = plain_subject(table_subject);
   std::string sid = std::string(account.name).append(" ").append(subject);
   if (!queue.empty()) sid.append(" ").append(queue);
@@ -113,7 +111,7 @@ bool links::list_some(subject_walk& walk, std::uint32_t slots, subscription_sink
         list(peer.link, group.subject->text(), group.text(), sink);
     }
   };
-  return state_.interest.table().visit_some(walk, slots, list_plain, list_group);
+  return with_.interest.table().visit_some(walk, slots, list_plain, list_group);
 }
 
 }  // namespace wirebird::broker

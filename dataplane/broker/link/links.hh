@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/link/announcer.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
@@ -20,10 +21,13 @@ class stage;
 
 namespace wirebird::broker {
 
+class connection_index;
 class fixed_interest;
+class heap_rules;
 class link_session;
+class local_accounts;
 class message_builder;
-struct broker_state;
+class route_table;
 struct any_link_tag;
 
 /// What the links of one worker to other servers share, whatever their kind: the numbers of routes
@@ -31,8 +35,21 @@ struct any_link_tag;
 /// outlives all of them.
 class links final {
  public:
-  /// `ending` is null for a single worker.
-  links(broker_state&, crossing::ending_links* ending);
+  struct collaborators {
+    arena& memory;
+    timer_wheel& timers;
+    stream::scheduler& tasks;
+    heap_rules& heap;
+    const connection_index& by_id;
+    local_accounts& tenants;
+    subscriptions& interest;
+    link_interest& linked;
+    route_table& routes;
+    crossing::ending_links* ending;  ///< null for a single worker
+    std::unique_ptr<message_builder> mapped;
+  };
+
+  links(collaborators, std::unique_ptr<fixed_interest>);
   ~links();
   links(const links&) = delete;
   links& operator=(const links&) = delete;
@@ -66,7 +83,7 @@ class links final {
   /// Made for the first compressed link.
   [[nodiscard]] s2::stage& compression();
   /// For the copy of a message with its mapped subject.
-  [[nodiscard]] message_builder& mapped() noexcept { return *mapped_; }
+  [[nodiscard]] message_builder& mapped() noexcept { return *with_.mapped; }
   /// For one line of interest.
   [[nodiscard]] std::string& line() noexcept { return line_; }
 
@@ -75,14 +92,13 @@ class links final {
   void list(std::uint64_t link, std::string_view table_subject, std::string_view queue,
             subscription_sink& sink) const;
 
-  broker_state& state_;
+  collaborators with_;
   std::unique_ptr<crossing::ending_links> own_ending_;
   crossing::ending_links& ending_;
   protocol::limits limits_;
   announcer announcer_;
   std::unique_ptr<fixed_interest> fixed_;
   std::unique_ptr<s2::stage> compression_;
-  std::unique_ptr<message_builder> mapped_;
   intrusive_list<link_session, any_link_tag> all_;
   std::array<std::uint64_t, routes_max> route_ids_{};  ///< by number; 0 for those of other workers
   std::string line_;

@@ -1,8 +1,7 @@
 #include "dataplane/broker/route/routes.hh"
 
-#include "dataplane/broker/broker_state.hh"
 #include "dataplane/broker/limits.hh"
-#include "dataplane/broker/route/gateway_session.hh"
+#include "dataplane/broker/route/route_session.hh"
 #include "protocol/route/info.hh"
 
 #include <algorithm>
@@ -12,9 +11,9 @@
 
 namespace wirebird::broker {
 
-routes::routes(broker_state& shared, links& all_links, protocol::link_kind of) noexcept
-    : state_(shared), links_(all_links), kind_(of) {
-  if (of == protocol::link_kind::route) state_.arrivals.route_signals = this;
+routes::routes(collaborators with, links& all_links, protocol::link_kind of) noexcept
+    : with_(std::move(with)), links_(all_links), kind_(of) {
+  if (of == protocol::link_kind::route) with_.arrivals.route_signals = this;
 }
 
 routes::~routes() = default;
@@ -28,7 +27,7 @@ void routes::set_info(std::string_view json, instant now) {
   info_line_ = "INFO " + std::string(json) + " \r\n";
   if (protocol::route_info self;
       kind_ == protocol::link_kind::route && protocol::read_info(json, self))
-    state_.names = {self.server_name, self.cluster};
+    with_.names = {self.server_name, self.cluster};
   if (!is_first) return;
   for (const auto& each : sessions_)
     if (each->is_open() && !each->greet(info_line_, now)) each->close_for({}, "Out of Memory", now);
@@ -59,27 +58,23 @@ stream::handler* routes::add(stream::connection& connection, const expected_dial
                              instant now) {
   const auto counted = std::ranges::count_if(
       sessions_, [](const auto& each) { return !each->is_data_connection(); });
-  if (sink_ == nullptr || state_.is_shut_down ||
+  if (sink_ == nullptr || with_.is_shut_down ||
       std::cmp_greater_equal(counted, route_connections_max))
     return nullptr;
   const std::uint64_t dial = dialled.number;
   const std::string lines = dialled.connect_line + info_line_;
-  const std::uint64_t id = state_.ids.next_client_id();
-  std::unique_ptr<route_session> made =
-      kind_ == protocol::link_kind::gateway
-          ? std::make_unique<gateway_session>(*this, state_, links_, connection, id, dial, now)
-          : std::make_unique<route_session>(*this, state_, links_, connection, id, dial, now);
+  auto made = with_.make_session(*this, connection, dial, now);
   made->expect_server(dialled.server_id);
   if (!lines.empty() && !made->greet(lines, now)) return nullptr;
   if (!sink_->on_route_opened(made->name())) return nullptr;
-  state_.by_id.insert(broker_state::hash_of_id(id), *made);
+  with_.by_id.insert(*made);
   ++connected_;
   sessions_.push_back(std::move(made));
   return sessions_.back().get();
 }
 
 route_session* routes::find(std::uint64_t route) const noexcept {
-  publisher* const found = state_.find_publisher(route);
+  publisher* const found = with_.by_id.find(route);
   const link_class own =
       kind_ == protocol::link_kind::gateway ? link_class::gateway : link_class::route;
   const bool is_own = found != nullptr && found->terms().link == own;
@@ -104,7 +99,7 @@ void routes::close(std::uint64_t route, std::string_view error_text, std::string
 }
 
 void routes::follow_compression(instant now) {
-  for (const auto& each : sessions_) each->follow_compression(state_.rules.route.compression, now);
+  for (const auto& each : sessions_) each->follow_compression(with_.rules.route.compression, now);
 }
 
 void routes::shutdown(instant now) {
@@ -129,7 +124,7 @@ void routes::poll(instant now) {
 
 void routes::destroy(std::size_t place) {
   route_session& gone = *sessions_[place];
-  state_.by_id.erase(broker_state::hash_of_id(gone.id()), gone);
+  with_.by_id.erase(gone);
   std::swap(sessions_[place], sessions_.back());
   sessions_.pop_back();
 }
@@ -151,10 +146,10 @@ void routes::on_confirmed(const route_session& confirmed) noexcept {
 }
 
 void routes::send_signal(unsigned worker, const crossing::route_signal& signal, instant now) {
-  if (worker == state_.worker)
+  if (worker == with_.peers.self())
     on_signal(signal, now);
   else
-    state_.peers.send_signal(worker, signal);
+    with_.peers.send_signal(worker, signal);
 }
 
 void routes::on_signal(const crossing::route_signal& signal, instant now) {

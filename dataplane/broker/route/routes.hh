@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,14 +19,27 @@
 namespace wirebird::broker {
 
 class route_session;
-struct broker_state;
+class worker_links;
+struct server_names;
 
 /// The routes of one worker, or its gateways: accepts and keeps the connections. Decides nothing:
 /// wirebird-control says what INFO and CONNECT contain and which connections stay. On the worker's
 /// thread, between or within iterations.
 class routes final : public link_host, private route_signal_listener {
  public:
-  routes(broker_state& shared, links&, protocol::link_kind) noexcept;
+  struct collaborators {
+    const options& rules;
+    connection_index& by_id;
+    worker_links& peers;
+    lane_reader& arrivals;
+    server_names& names;
+    const bool& is_shut_down;
+    std::function<std::unique_ptr<route_session>(routes&, stream::connection&, std::uint64_t dial,
+                                                 instant)>
+        make_session;
+  };
+
+  routes(collaborators, links&, protocol::link_kind) noexcept;
   ~routes();
   routes(const routes&) = delete;
   routes& operator=(const routes&) = delete;
@@ -101,7 +115,7 @@ class routes final : public link_host, private route_signal_listener {
   [[nodiscard]] stream::handler* add(stream::connection&, const expected_dial&, instant now);
   void destroy(std::size_t place);
 
-  broker_state& state_;
+  collaborators with_;
   links& links_;
   protocol::link_kind kind_;
   route_sink* sink_ = nullptr;  ///< null: this server has no cluster
