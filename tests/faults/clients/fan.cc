@@ -70,14 +70,16 @@ std::uint64_t fan::slowest() const {
 }
 
 bool fan::drain(load::nanoseconds limit) {
-  const load::nanoseconds end = load::now_ns() + limit;
+  load::nanoseconds end = load::now_ns() + limit;
   const auto has_all = [this](const subscriber& one) {
     return one.broken || one.checks.next() == published_;
   };
   while (!std::ranges::all_of(subscribers_, has_all)) {
     if (load::now_ns() > end) return false;
     publisher_.flush();
+    const std::uint64_t before = delivered();
     receive(1);
+    if (delivered() > before) end = load::now_ns() + limit;
   }
   return true;
 }

@@ -24,7 +24,7 @@ class fan {
   /// fast as the broker reads, but at most about `window` messages ahead of the slowest subscriber:
   /// without that it would only show when slow consumers are cut. returns: messages published.
   std::uint64_t run(double rate, load::nanoseconds span);
-  /// Receives until all have everything. returns: whether they got it in time.
+  /// Receives until all have everything. returns: false if nothing arrived for `limit`.
   bool drain(load::nanoseconds limit);
 
   [[nodiscard]] std::uint64_t published() const { return published_; }

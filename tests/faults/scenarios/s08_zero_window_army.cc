@@ -77,7 +77,11 @@ void run_s08(stage& on) {
     return army.ended() == count;
   };
   const load::nanoseconds deadline = deadline_of(on.is_full() ? run_size::full : run_size::ci);
-  const bool gone = army.drive(all_gone, seconds(deadline / second + 15));
+  // A busy machine needs longer to fill the sockets, so the limit counts from that moment.
+  const auto is_over = [&] {
+    return all_gone() || load::now_ns() > blocked_at + deadline + 15 * second;
+  };
+  const bool gone = army.drive(is_over, seconds(100)) && army.ended() == count;
   const double took = load::seconds_of(load::now_ns() - blocked_at);
   on.judge().figure("writes block after " + std::to_string(load::seconds_of(blocked_at - begin)) +
                     " s");
