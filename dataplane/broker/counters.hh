@@ -18,6 +18,7 @@ struct counters {
   counter system_out_bytes;  ///< headers and payload of messages written in the system account
 
   counter connections;            ///< client connections accepted
+  counter info_lines;             ///< INFO lines for clients, including those of a handshake
   counter connections_exceeded;   ///< connections refused: max_connections
   counter connections_no_memory;  ///< connections refused or closed: no memory for INFO or CONNECT
   counter subscriptions_added;    ///< subscriptions made by SUB
@@ -141,6 +142,7 @@ struct counters {
     visit("system_out_msgs", system_out_msgs);
     visit("system_out_bytes", system_out_bytes);
     visit("connections", connections);
+    visit("info_lines", info_lines);
     visit("connections_exceeded", connections_exceeded);
     visit("connections_no_memory", connections_no_memory);
     visit("subscriptions_added", subscriptions_added);

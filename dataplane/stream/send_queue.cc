@@ -90,7 +90,7 @@ void send_queue::append(slice piece) {
   entries_.push_back(std::move(piece));
 }
 
-bool send_queue::append_end_of(const send_queue& other, std::size_t count) {
+[[gnu::flatten]] bool send_queue::append_end_of(const send_queue& other, std::size_t count) {
   debug_check(other.size() >= count);
   if (pinned_bytes_ > 2 * bytes_ + pinned_excess_max) return false;
   std::size_t index = other.entries_.size();

@@ -78,10 +78,12 @@ inline void client_input::parse(client_session& owner, const slice& piece, std::
     case protocol::event::connect: owner.on_connect(parser.json().json, now); break;
     case protocol::event::info: owner.on_info(parser.json().json, now); break;
     case protocol::event::publish: begin_message(owner, now); break;
-    case protocol::event::subscribe:
-      owner.yield_if_late(table_work_of(parser.subscribe().subject), owner.upkeep_);
+    case protocol::event::subscribe: {
+      const std::size_t work = table_work_of(parser.subscribe().subject);
       owner.on_subscribe(parser.subscribe(), now);
+      owner.yield_if_late(work, owner.upkeep_);
       break;
+    }
     case protocol::event::unsubscribe: owner.on_unsubscribe(parser.unsubscribe(), now); break;
     case protocol::event::ping: owner.on_ping(now); break;
     case protocol::event::pong: owner.keepalive_.on_pong(now); break;

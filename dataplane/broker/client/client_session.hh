@@ -163,7 +163,7 @@ class client_session final : public publisher {
   [[nodiscard]] publication begin_publishing(instant now) noexcept;
   /// Publishes as many messages as go together, and leaves their number in the item.
   void publish(publication&, match_result& plan, instant now);
-  /// Prepares the next item after a budgeted fan-out, and pauses the client if that is unfinished.
+  /// Prepares the next item after a sliced fan-out, and pauses the client if that is unfinished.
   void on_fanout(publication&, instant now);
   /// Publishes a message that arrived in pieces, or in another spelling.
   void publish_gathered(stored_handle, instant now);

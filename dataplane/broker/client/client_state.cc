@@ -43,7 +43,8 @@ const login_rules& client_state::login_of(const client_session& client) const no
   return client.terms().is_websocket ? rules.websocket_login : rules.login;
 }
 
-std::string client_state::info_line(const client_session& client, info_purpose purpose) const {
+std::string client_state::info_line(const client_session& client, info_purpose purpose) {
+  counts.info_lines.add();
   const login_rules& login = login_of(client);
   protocol::server_info info = *identity;
   info.ldm = info.ldm || purpose == info_purpose::leave;

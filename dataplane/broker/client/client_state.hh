@@ -38,8 +38,7 @@ struct client_state : broker_state {
   /// Another snapshot of the configuration applies from now on. Between iterations.
   void apply(const options&, const protocol::server_info&);
   /// returns: INFO for one client.
-  [[nodiscard]] std::string info_line(const client_session&,
-                                      info_purpose = info_purpose::state) const;
+  [[nodiscard]] std::string info_line(const client_session&, info_purpose = info_purpose::state);
   /// returns: the rules of the listener that the client came through.
   [[nodiscard]] const login_rules& login_of(const client_session&) const noexcept;
   /// returns: the client with this id, or null.

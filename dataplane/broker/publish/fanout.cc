@@ -48,7 +48,7 @@ fanout::~fanout() {
   if (!plan.is_direct() || !message.suits_outlets() || !may_append() ||
       those.waits != waiter::connection || holds(*message.from.here) ||
       (!is_from_route && (source != nullptr || those.queues)))
-    return publish_budgeted(message, plan, those, 0, now);
+    return publish_sliced(message, plan, those, 0, now);
   std::uint32_t done = 1;
   was_taken_ = true;
   while ((is_from_route ? append<true>(message, plan, *those.queues, now)
@@ -61,9 +61,9 @@ fanout::~fanout() {
   return was_taken_ || done > 1;
 }
 
-[[gnu::noinline]] bool fanout::publish_budgeted(publication& message, match_result& plan,
-                                                const audience& those, std::size_t done,
-                                                instant now) {
+[[gnu::noinline]] bool fanout::publish_sliced(publication& message, match_result& plan,
+                                              const audience& those, std::size_t done,
+                                              instant now) {
   const match_ref kept(plan);
   if (those.waits == waiter::none && !admits_unattended(message)) return true;
   cursor at{.plan = &plan,
@@ -123,7 +123,7 @@ fanout::~fanout() {
       return true;
     }
   }
-  with_.choices = before;  // the budgeted fan-out draws the same member
+  with_.choices = before;  // the sliced fan-out draws the same member
   return false;
 }
 

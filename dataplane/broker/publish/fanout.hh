@@ -56,7 +56,7 @@ class no_responders_sink {
 /// Delivers the items of clients, links and lanes within one account: to each plain subscription,
 /// to one member of each queue group, and then to the destinations that peer_choice has named.
 ///
-/// Most messages only pass through outlets (append). The budgeted fan-out takes the items that are
+/// Most messages only pass through outlets (append). The sliced fan-out takes the items that are
 /// wide, large, repeated or traced, and continues wherever an outlet cannot take a message.
 ///
 /// A wide fan-out serves narrow_steps subscribers at a time while the scheduler has time, and a
@@ -95,7 +95,7 @@ class fanout final : private stream::task {
   bool publish(publication&, match_result& plan, const audience&, instant now);
   /// The inner loop of publish(), which readers call directly for ordinary messages; it is defined
   /// in fanout_direct.hh. `queues`: those that a route has named. returns: true if outlets have
-  /// taken the message, so that nothing else has changed. Otherwise the budgeted fan-out has
+  /// taken the message, so that nothing else has changed. Otherwise the sliced fan-out has
   /// continued, and any connection may be paused or closed. requires: message.suits_outlets(),
   /// plan.is_direct(), no change of the table since the match, and no unfinished fan-out of the
   /// publisher.
@@ -189,7 +189,7 @@ class fanout final : private stream::task {
   [[nodiscard]] bool append_to_peers(publication&, match_result& plan, const destination* member,
                                      bool is_taken, bool asks, instant now);
   /// Writes the final bytes for a link of any worker. returns: false if the message has to take the
-  /// budgeted fan-out to this link. So does the next function.
+  /// sliced fan-out to this link. So does the next function.
   [[nodiscard]] bool append_text(const publication&, std::uint64_t peer, const link_text&,
                                  bool asks);
   [[nodiscard]] bool append_to_link(const publication&, const link_peer&, std::string_view group,
@@ -201,8 +201,8 @@ class fanout final : private stream::task {
 
   // fanout.cc
   /// Publishes the item after `done` plain subscriptions have got it. returns: as publish().
-  bool publish_budgeted(publication&, match_result& plan, const audience&, std::size_t done,
-                        instant now);
+  bool publish_sliced(publication&, match_result& plan, const audience&, std::size_t done,
+                      instant now);
   /// Sends it to the destinations in `to_`, which outlets could not serve.
   void publish_to_rest(publication&, match_result& plan, bool is_taken, instant now);
   /// Sends repeated messages to the other workers before any subscriber here can confirm them. If
@@ -269,7 +269,7 @@ class fanout final : private stream::task {
   std::vector<std::size_t> named_;                  ///< for reuse
   std::size_t unattended_ = 0;  ///< places of unfinished fan-outs without a waiter
   std::ptrdiff_t untimed_ = stream::policy::untimed_deliveries;  ///< until run() reads the clock
-  bool was_taken_ = false;  ///< the last result of the budgeted fan-out
+  bool was_taken_ = false;  ///< the last result of the sliced fan-out
 };
 
 }  // namespace wirebird::broker

@@ -26,29 +26,29 @@ inline std::optional<std::size_t> fanout::append_to_plain(const publication& mes
 template <bool FromRoute>
 bool fanout::append(publication& message, match_result& plan, std::string_view queues,
                     instant now) {
-  const auto continue_budgeted = [&](std::size_t done) {
-    publish_budgeted(message, plan, FromRoute ? audience{queues} : audience{}, done, now);
+  const auto continue_sliced = [&](std::size_t done) {
+    publish_sliced(message, plan, FromRoute ? audience{queues} : audience{}, done, now);
     return false;
   };
   const bool has_group = FromRoute ? !queues.empty() : plan.groups() > 0;
   if (FromRoute && has_group &&
       (plan.groups() == 0 || !protocol::equal_texts(plan.first_group_name(), queues)))
-    return continue_budgeted(0);
+    return continue_sliced(0);
   with_.output.enter(message, now);
   bool is_taken = !plan.plain().empty();
   if (is_taken)
-    if (const auto done = append_to_plain(message, plan)) return continue_budgeted(*done);
+    if (const auto done = append_to_plain(message, plan)) return continue_sliced(*done);
   const auto asks = [&] { return !FromRoute && !is_taken && wants_no_responders(message); };
   if (has_group) {
     const group_members members = FromRoute ? plan.group(0).clients() : plan.group(0);
     if (members.all.empty()) [[unlikely]]
-      return append_to_link_member(message, plan, asks()) || continue_budgeted(plan.plain().size());
-    // If the budgeted fan-out continues, it draws the same member.
+      return append_to_link_member(message, plan, asks()) || continue_sliced(plan.plain().size());
+    // If the sliced fan-out continues, it draws the same member.
     const random before = with_.choices;
     subscription* const* const drawn = &members.all[draw_member(members, with_.choices)];
     const auto draw_again = [&] {
       with_.choices = before;
-      return continue_budgeted(plan.plain().size());
+      return continue_sliced(plan.plain().size());
     };
     if ((*drawn)->kind != subscriber_kind::client) {
       const std::optional<destination> member = with_.peers.member_at(**drawn);
@@ -64,7 +64,7 @@ bool fanout::append(publication& message, match_result& plan, std::string_view q
   if (plan.plain_peers() == 0) return true;
   untimed_ -= plan.plain_peers();
   const bool is_asking = asks();
-  if (is_asking && plan.plain_peers() > 1) return continue_budgeted(0);
+  if (is_asking && plan.plain_peers() > 1) return continue_sliced(0);
   return append_to_peers<FromRoute>(message, plan, nullptr, is_taken, is_asking, now);
 }
 

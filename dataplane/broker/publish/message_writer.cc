@@ -1,7 +1,6 @@
 #include "dataplane/broker/publish/message_writer.hh"
 
 #include "dataplane/broker/flow/overflow_policy.hh"
-#include "dataplane/broker/flow/traffic_counts.hh"
 #include "protocol/put_text.hh"
 
 #include <algorithm>
@@ -102,14 +101,9 @@ bool message_writer::write_one(subscriber& target, const publication& message) {
   return true;
 }
 
-void message_writer::on_written(subscriber& target, account_state& account, std::size_t messages,
-                                std::size_t bytes) {
+void message_writer::throttle(subscriber& target, std::size_t messages, std::size_t bytes) const {
   const open_batch& batch = flow_.batch;
-  count_output(flow_.counts, account, target.terms().link, messages, bytes);
-  target.on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now);
-  if (target.lags()) [[unlikely]]
-    target.overflow().throttle(batch.from, bytes + messages * usual_line_bytes, batch.now);
-  target.after_messages(batch);
+  target.overflow().throttle(batch.from, bytes + messages * usual_line_bytes, batch.now);
 }
 
 }  // namespace wirebird::broker

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/flow/traffic_counts.hh"
 #include "dataplane/broker/publish/publication.hh"
 
 #include <cstddef>
@@ -41,9 +42,19 @@ class message_writer {
   [[nodiscard]] bool write_one(subscriber& target, const publication&);
 
   /// Counts messages that were not written through the outlet, and applies back-pressure.
-  void on_written(subscriber& target, account_state&, std::size_t messages, std::size_t bytes);
+  [[gnu::always_inline]] void on_written(subscriber& target, account_state& account,
+                                         std::size_t messages, std::size_t bytes) {
+    const open_batch& batch = flow_.batch;
+    count_output(flow_.counts, account, target.terms().link, messages, bytes);
+    target.on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now);
+    if (target.lags()) [[unlikely]]
+      throttle(target, messages, bytes);
+    target.after_messages(batch);
+  }
 
  private:
+  void throttle(subscriber& target, std::size_t messages, std::size_t bytes) const;
+
   /// For moves of a fixed width, and for the size of a message that has lost its headers.
   static constexpr std::size_t front_padding = 32;
 

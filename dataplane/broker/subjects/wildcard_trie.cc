@@ -1,5 +1,6 @@
 #include "dataplane/broker/subjects/wildcard_trie.hh"
 
+#include "dataplane/base/random.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "protocol/short_text.hh"
 #include "protocol/subject.hh"
@@ -27,7 +28,8 @@ trie_node* wildcard_trie::child(const trie_node& parent, std::string_view token)
 trie_node& wildcard_trie::make_child(trie_node& parent, std::string_view token) {
   trie_node& made = trie_node::make(token);
   made.parent = &parent;
-  made.id = ++last_id_;
+  // Consecutive ids would fill the segments of `edges_` so evenly that all split at the same time.
+  made.id = random(++last_id_).next();
   ++nodes_;
   if (token == "*") {
     parent.star = &made;

@@ -118,8 +118,9 @@ void client::on_bytes(slice_queue& unread, instant now) {
   wake_at(next_read_);
 }
 
-void client::on_progress(instant) {
+void client::on_progress(instant now) {
   if (connection_ == nullptr || connection_->pending().has_end) return;
+  if (acknowledged_bytes_ == 0) reads_since_ = std::max(reads_since_, now);
   acknowledged_bytes_ = sent_bytes_ - connection_->output().size();
   if (is_open()) on_writable();
   if (is_paused_) wake();

@@ -35,7 +35,7 @@ class client : protected actor, private stream::handler {
   /// returns: the bytes that the server's TCP has acknowledged.
   [[nodiscard]] std::uint64_t acknowledged_bytes() const { return acknowledged_bytes_; }
   [[nodiscard]] std::uint64_t backlog() const { return sent_bytes_ - acknowledged_bytes_; }
-  /// returns: the end of its last stop_reading(); `never` while that lasts.
+  /// returns: the end of its handshake or of its last stop_reading(); `never` during the latter.
   [[nodiscard]] instant reads_since() const { return reads_since_; }
 
   // For simulation::settle().

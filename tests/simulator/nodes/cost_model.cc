@@ -36,7 +36,8 @@ void cost_model::charge_for(const worker::worker& self, const nic_queue& queue,
   charge("cache_miss", 300, of.match_cache_misses);
   charge("subscription_change", 400, of.subscriptions_added, of.subscriptions_removed);
   charge("refused_subscription", 50'000, of.subscriptions_no_memory);  // of the longest subject
-  charge("opened_connection", 4500, of.connections);
+  charge("opened_connection", 3000, of.connections);
+  charge("info_line", 1500, of.info_lines);
   charge("closed_connection", 1000, tcp.ended_server_closed, tcp.ended_server_reset,
          tcp.ended_peer_closed, tcp.ended_peer_reset);
 }

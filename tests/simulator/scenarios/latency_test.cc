@@ -214,7 +214,7 @@ TEST(latency, cheap_input_turns_expensive) {
   for (const std::string kind : {"repeated", "alternating", "unmatched"}) {
     SCOPED_TRACE(kind);
     fault_run run;
-    for (int i = 0; i < 60; ++i) run.sim.connect(0).send("SUB narrow.* a\r\n");
+    for (int i = 0; i < 60; ++i, run.sim.run(20us)) run.sim.connect(0).send("SUB narrow.* a\r\n");
     run.sim.run(5ms);
     std::string input = repeated(untracked_publish("nowhere", 60'000), 50);
     for (int i = 0; i < (kind == "unmatched" ? 30'000 : 2000); ++i)
