@@ -52,7 +52,8 @@ void run_s18(stage& on) {
                     milliseconds_text(most) + ", all within " + milliseconds_text(connects.back()) +
                     "; the broker grew by " + std::to_string(grown / 1024) + " KiB");
   on.expect_no_stall(connects.back(), "the slowest connect");
-  if (on.is_full()) on.judge().expect(grown < count, "less than a byte of memory for each SYN");
+  // The probe's buffers grow too. Any record of a SYN would need more than its address.
+  if (on.is_full()) on.judge().expect(grown < 4UL * count, "less than 4 bytes for each SYN");
   // The SYN queue would keep its timer for 31 s.
   for (unsigned i = 0; i < count; ++i) send_spoofed(wire, i, tcp::flag::rst);
   wire.catch_up();

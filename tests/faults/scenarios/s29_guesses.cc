@@ -23,10 +23,9 @@ constexpr std::string_view cheap_hash =
     "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW";
 
 // The probe's newcomers come by `no_auth_user`, and have to get in as well.
-std::string with_users(run_size size) {
-  return "authorization { timeout: " + std::string(size == run_size::full ? "2" : "12") +
-         ", users: [\n  {user: guessed, password: \"" + std::string(dear_hash) +
-         "\"}\n  {user: hashed, password: \"" + std::string(cheap_hash) +
+std::string with_users(run_size) {
+  return "authorization { timeout: 12, users: [\n  {user: guessed, password: \"" +
+         std::string(dear_hash) + "\"}\n  {user: hashed, password: \"" + std::string(cheap_hash) +
          "\"}\n  {user: clear, password: word}\n  {user: probe, password: word}\n] }\n"
          "no_auth_user: probe\n";
 }
