@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstring>
 
 namespace wirebird::protocol {
 namespace {
@@ -10,6 +11,14 @@ namespace {
 constexpr std::size_t arguments_max = 5;
 
 using argument_list = std::array<std::string_view, arguments_max>;
+
+/// Whether none of the next eight bytes is a space or a control character below it.
+bool is_within_argument(const char* at) noexcept {
+  constexpr std::uint64_t ones = 0x0101'0101'0101'0101;
+  std::uint64_t word = 0;
+  std::memcpy(&word, at, sizeof word);
+  return ((word - ones * (' ' + 1)) & ~word & ones * 0x80) == 0;
+}
 
 /// returns: how many arguments there are; 0 (which no operation takes) also when there are more
 /// than `arguments_max` or a CR stands among them.
@@ -21,6 +30,7 @@ std::size_t split(std::string_view line, argument_list& arguments) noexcept {
     while (at != end && is_blank(*at)) ++at;
     if (at == end) return count;
     const char* const begin = at;
+    while (end - at >= 8 && is_within_argument(at)) at += 8;
     while (at != end && !is_blank(*at) && *at != '\r') ++at;
     if (count == arguments_max || (at != end && *at == '\r')) return 0;
     arguments[count++] = {begin, static_cast<std::size_t>(at - begin)};
