@@ -59,8 +59,10 @@ class no_standstill_rule final : public rule {
     if (got.at.time - since <= pause_max || got.what.qos || got.to.qos ||
         world.record.has_link_fault)
       return "";
-    for (const auto& each : world.clients)
+    for (const auto& each : world.clients) {
+      if (each->blocks_in_writes && each->backlog() > 0) return "";
       since = std::clamp(each->reads_since(), since, world.now());
+    }
     if (unexplained_wait(world, since) <= pause_max) return "";
     return "came after " + std::to_string((world.now() - since) / 1ms) + " ms without a delivery";
   }
