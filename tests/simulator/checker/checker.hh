@@ -69,7 +69,7 @@ void add_progress_rules(checker&);
 void add_mqtt_rules(checker&);
 /// The rule about requests during lame duck mode, in planned_stop_rule.cc.
 void add_planned_stop_rule(checker&);
-/// The rules about who waits for a slow subscriber, in pressure_rules.cc.
+/// The rules about waits for a slow subscriber, in pressure_rules.cc.
 void add_pressure_rules(checker&);
 
 /// A known fault of the product.

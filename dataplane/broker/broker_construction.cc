@@ -1,0 +1,77 @@
+// Gives each host of links its collaborators and the means to make its sessions.
+#include "dataplane/broker/broker.hh"
+#include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/engine/engine_api.hh"
+#include "dataplane/broker/engine/engine_session.hh"
+#include "dataplane/broker/lame_duck/lame_duck.hh"
+#include "dataplane/broker/lame_duck/queue_handover.hh"
+#include "dataplane/broker/leaf/accepted_leaf.hh"
+#include "dataplane/broker/leaf/dialled_leaf.hh"
+#include "dataplane/broker/link/fixed_interest.hh"
+#include "dataplane/broker/mqtt/mqtt_service.hh"
+#include "dataplane/broker/route/gateway_session.hh"
+
+#include <utility>
+
+namespace wirebird::broker {
+
+namespace {
+
+links make_links(client_state& of, crossing::ending_links* ending) {
+  return {{of.memory, of.timers, of.tasks, of.heap, of.by_id, of.tenants, of.interest, of.linked,
+           of.routes, ending, std::make_unique<message_builder>(of)},
+          std::make_unique<fixed_interest>(of)};
+}
+
+template <typename Session>
+routes make_routes(client_state& of, links& all, protocol::link_kind kind) {
+  const auto make_session = [&](routes& host, stream::connection& peer, std::uint64_t dial,
+                                instant now) {
+    return std::make_unique<Session>(host, of, all, peer, of.ids.next_client_id(), dial, now);
+  };
+  return {{of.rules, of.by_id, of.peers, of.arrivals, of.names, of.is_shut_down, make_session},
+          all,
+          kind};
+}
+
+engine_links make_engine_links(client_state& of, links& all) {
+  const auto make_api = [&](engine_gate& gate) { return std::make_unique<engine_api>(of, gate); };
+  const auto make_session = [&](engine_links& host, engine_gate& gate, stream::connection& peer,
+                                instant now) {
+    return std::make_unique<engine_session>(host, gate, of, all, peer, of.ids.next_client_id(),
+                                            now);
+  };
+  return engine_links({of.by_id, of.is_shut_down, make_api, make_session});
+}
+
+leaves make_leaves(client_state& of, links& all) {
+  const auto make_accepted = [&](leaves& host, stream::connection& peer, instant now) {
+    return std::make_unique<accepted_leaf>(host, of, all, peer, now);
+  };
+  const auto make_dialled = [&](leaves& host, auto&&... rest) {
+    return std::make_unique<dialled_leaf>(host, of, all, std::forward<decltype(rest)>(rest)...);
+  };
+  return leaves({of.rules, of.identity, of.timers, of.tasks, of.heap, of.counts, of.by_id, of.peers,
+                 of.arrivals, of.leaf_subscriptions, of.is_shut_down, make_accepted, make_dialled});
+}
+
+}  // namespace
+
+broker::broker(const options& rules, const protocol::server_info& identity, arena& memory,
+               timer_wheel& timers, stream::scheduler& tasks, random& choices,
+               const siphash_key& secret, id_source& ids, event_sink& events,
+               const crossing::peer_workers& place)
+    : state_(std::make_unique<client_state>(rules, identity, memory, timers, tasks, choices, secret,
+                                            ids, events, place)),
+      links_(make_links(*state_, place.ending)),
+      routes_(make_routes<route_session>(*state_, links_, protocol::link_kind::route)),
+      gateways_(make_routes<gateway_session>(*state_, links_, protocol::link_kind::gateway)),
+      engine_(make_engine_links(*state_, links_)),
+      leaves_(make_leaves(*state_, links_)) {
+  state_->destroy = [this](client_session& gone) { destroy(gone); };
+  state_->on_client_moving = [this](std::uint64_t client, instant now) {
+    handover().add_moving_client(client, now);
+  };
+}
+
+}  // namespace wirebird::broker
