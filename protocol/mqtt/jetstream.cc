@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <utility>
 
 namespace wirebird::protocol::mqtt {
 
@@ -32,6 +33,30 @@ std::string_view take_json_element(std::string_view& rest) noexcept {
   return element;
 }
 
+/// Reads the usual spelling of the most frequent response without the JSON parser.
+[[gnu::flatten]] bool read_plain_publish_ack(std::string_view json, api_response& into) {
+  const auto skip = [&json](std::string_view front) {
+    const bool is_there = json.starts_with(front);
+    if (is_there) json.remove_prefix(front.size());
+    return is_there;
+  };
+  const auto take_name = [&json] {
+    std::size_t size = 0;
+    while (size < json.size() && json[size] > '"' && json[size] <= 'z' && json[size] != '\\')
+      ++size;
+    return std::exchange(json, json.substr(size)).substr(0, size);
+  };
+  if (!skip(R"({"stream":")") || take_name().empty()) return false;
+  const std::string_view domain = skip(R"(","domain":")") ? take_name() : std::string_view();
+  if (!skip(R"(","seq":)") || !json.ends_with('}')) return false;
+  std::uint64_t sequence = 0;
+  const auto [end, error] = std::from_chars(json.data(), &json.back(), sequence);
+  if (error != std::errc() || end != &json.back()) return false;
+  into.sequence = sequence;
+  into.domain = domain;
+  return true;
+}
+
 }  // namespace
 
 raw_members split_object(std::string_view json) {
@@ -47,9 +72,13 @@ raw_members split_object(std::string_view json) {
   return all;
 }
 
-std::uint64_t number_in(std::string_view text, int base) noexcept {
+[[gnu::flatten]] std::uint64_t number_in(std::string_view text, int base) noexcept {
   std::uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number, base);
+  // A constant base selects the fast conversion.
+  if (base == 10)
+    std::from_chars(text.data(), text.data() + text.size(), number);
+  else
+    std::from_chars(text.data(), text.data() + text.size(), number, base);
   return number;
 }
 
@@ -61,6 +90,7 @@ api_response read_response(std::string_view header_block, std::string_view json)
   if (json.empty() && headers(header_block).status() == "503")
     return {api_error::no_responders, "JetStream is not available"};
   api_response response{.json = json};
+  if (read_plain_publish_ack(json, response)) return response;
   stream_message& message = response.message;
   std::uint64_t status = 0;
   std::uint64_t code = 0;
@@ -81,6 +111,20 @@ api_response read_response(std::string_view header_block, std::string_view json)
   message.headers = from_base64(message.headers);
   message.payload = from_base64(message.payload);
   return response;
+}
+
+consumer_state read_consumer_state(std::string_view json) {
+  consumer_state found;
+  const std::array of_delivered{json_member{"stream_seq", &found.delivered}};
+  const std::array of_floor{json_member{"stream_seq", &found.ack_floor}};
+  const json_members delivered_members{of_delivered};
+  const json_members floor_members{of_floor};
+  const std::array wanted{json_member{"num_pending", &found.undelivered},
+                          json_member{"num_ack_pending", &found.unacknowledged},
+                          json_member{"delivered", &delivered_members},
+                          json_member{"ack_floor", &floor_members},
+                          json_member{"push_bound", &found.has_subscriber}};
+  return !json.empty() && read_json_object(json, wanted) ? found : consumer_state();
 }
 
 std::optional<delivery_info> read_ack_subject(std::string_view subject) noexcept {

@@ -67,6 +67,17 @@ struct api_response {
 
 [[nodiscard]] api_response read_response(std::string_view header_block, std::string_view json);
 
+/// From the response to CONSUMER.INFO.
+struct consumer_state {
+  std::uint64_t undelivered = 0;
+  std::uint64_t unacknowledged = 0;
+  std::uint64_t delivered = 0;  ///< this and the next are sequences of the stream
+  std::uint64_t ack_floor = 0;
+  bool has_subscriber = false;
+};
+
+[[nodiscard]] consumer_state read_consumer_state(std::string_view json);
+
 /// What the reply subject of a consumer's message says.
 struct delivery_info {
   std::uint64_t deliveries = 0;

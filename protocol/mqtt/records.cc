@@ -33,7 +33,8 @@ header_writer& header_writer::add(std::string_view name, std::string_view value)
   return *this;
 }
 
-std::string_view header_value(std::string_view block, std::string_view name) noexcept {
+[[gnu::noinline]] std::string_view header_value(std::string_view block,
+                                                std::string_view name) noexcept {
   for (const auto& each : headers(block))
     if (each.name == name) return each.value;
   return {};
@@ -53,8 +54,10 @@ std::string_view publish_headers(const message& of, std::string& buffer) {
   return buffer.assign(plain.substr(0, plain.size() - 2)).append(of.properties).append("\r\n");
 }
 
-std::uint8_t qos_in(std::string_view header_block) noexcept {
+[[gnu::flatten]] std::uint8_t qos_in(std::string_view header_block) noexcept {
   if (header_block.empty() || header_block == publish_headers(0)) return 0;
+  if (header_block == publish_headers(1)) return 1;
+  if (header_block == publish_headers(2)) return 2;
   const std::uint64_t qos = number_in(header_value(header_block, publish_header).substr(0, 1));
   return static_cast<std::uint8_t>(std::min<std::uint64_t>(qos, 2));
 }

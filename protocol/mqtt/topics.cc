@@ -12,11 +12,21 @@ namespace {
 /// No other topic has a single slash beside other characters of a token.
 constexpr std::string_view escaped_space = "/%20";
 
-bool convert_levels(std::string_view topic, bool allows_wildcards, std::string& subject) {
+bool is_plain_ascii(char letter) noexcept {
+  return static_cast<signed char>(letter) > 0;
+}
+
+[[gnu::flatten]] bool convert_levels(std::string_view topic, bool allows_wildcards,
+                                     std::string& subject) {
   subject.resize(escaped_space.size() * topic.size() + 1);
   char* out = subject.data();
   const char* level = out;
+  bool needs_validation = false;
   for (const char letter : topic) {
+    if (letter > '/' && letter < '\x7f') [[likely]] {
+      *out++ = letter;
+      continue;
+    }
     switch (letter) {
       case '/':
         if (out == level) *out++ = '/';
@@ -38,17 +48,27 @@ bool convert_levels(std::string_view topic, bool allows_wildcards, std::string& 
       case '\n':
       case '\f':
       case '\x7f': return false;
-      default: *out++ = letter;
+      default: *out++ = letter; needs_validation |= !is_plain_ascii(letter);
     }
   }
   if (out == level) *out++ = '/';
   subject.resize(static_cast<std::size_t>(out - subject.data()));
-  return !topic.empty() && is_valid_text(topic);
+  return !topic.empty() && (!needs_validation || is_valid_text(topic));
+}
+
+[[gnu::noinline]] bool is_valid_unicode(std::string_view text) noexcept {
+  while (!text.empty()) {
+    const auto first = static_cast<std::uint8_t>(text.front());
+    const std::size_t size = first < 0x80 ? 1 : utf8_length(text);
+    if (first == 0 || size == 0) return false;
+    text.remove_prefix(size);
+  }
+  return true;
 }
 
 /// Whether the subject has a slash that no topic produces. Such a slash is dropped, so decoding
 /// spaces in that subject would give a topic a second subject, which its permissions do not cover.
-bool has_stray_slash(std::string_view subject) noexcept {
+[[gnu::noinline]] bool has_stray_slash(std::string_view subject) noexcept {
   for (const std::string_view token : tokens(subject)) {
     if (token == "/") continue;
     for (auto at = token.find('/'); at != std::string_view::npos; at = token.find('/', at + 2))
@@ -89,12 +109,8 @@ std::optional<std::uint64_t> skip_protobuf_field(std::string_view& rest) noexcep
 }  // namespace
 
 bool is_valid_text(std::string_view text) noexcept {
-  while (!text.empty()) {
-    const auto first = static_cast<std::uint8_t>(text.front());
-    const std::size_t size = first < 0x80 ? 1 : utf8_length(text);
-    if (first == 0 || size == 0) return false;
-    text.remove_prefix(size);
-  }
+  for (const char letter : text)
+    if (!is_plain_ascii(letter)) return is_valid_unicode(text);
   return true;
 }
 
@@ -142,7 +158,7 @@ std::string queue_of(std::string_view pattern) {
   return queue;
 }
 
-sparkplug_kind sparkplug_kind_of(std::string_view subject) noexcept {
+sparkplug_kind parse_sparkplug_subject(std::string_view subject) noexcept {
   using enum sparkplug_kind;
   constexpr std::string_view root = "spBv1//0.";
   const bool is_certificate = subject.starts_with(certificate_prefix);

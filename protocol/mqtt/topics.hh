@@ -47,7 +47,11 @@ enum class sparkplug_kind : std::uint8_t { none, birth, death, birth_certificate
 /// The server retains each birth below this subject.
 inline constexpr std::string_view certificate_prefix = "$sparkplug.certificates.";
 
-[[nodiscard]] sparkplug_kind sparkplug_kind_of(std::string_view subject) noexcept;
+[[nodiscard]] sparkplug_kind parse_sparkplug_subject(std::string_view subject) noexcept;
+[[nodiscard]] inline sparkplug_kind sparkplug_kind_of(std::string_view subject) noexcept {
+  return subject.starts_with('s') || subject.starts_with('$') ? parse_sparkplug_subject(subject)
+                                                              : sparkplug_kind::none;
+}
 /// returns: the Protocol Buffers message with this time in its field 1; unchanged if malformed.
 [[nodiscard]] std::string with_timestamp(std::string_view payload, std::uint64_t unix_ms);
 

@@ -148,5 +148,18 @@ TEST(mqtt_ledger, stays_bounded_and_never_reuses_an_open_identifier) {
   EXPECT_LT(ledger.text(false).size(), 100U);
 }
 
+TEST(mqtt_responses, the_spelling_of_an_acknowledgement_does_not_matter) {
+  for (const std::string json :
+       {R"({"stream":"$MQTT_msgs","seq":7})", R"({"stream":"s","domain":"hub","seq":7})",
+        R"({"stream":"s","domain":"a\u0026b","seq":7})", R"({"stream":"s","seq":-7})",
+        R"({"stream":"s","seq":7,"duplicate":true})", R"({"stream":"s","seq":})",
+        R"({"stream":"s","seq":)", R"({"stream":"s","seq":99999999999999999999})"}) {
+    const auto fields = [](const api_response& of) {
+      return std::tuple(of.error, of.sequence, of.domain, of.is_duplicate);
+    };
+    EXPECT_EQ(fields(read_response({}, json)), fields(read_response({}, " " + json))) << json;
+  }
+}
+
 }  // namespace
 }  // namespace wirebird::protocol::mqtt
