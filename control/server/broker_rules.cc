@@ -6,6 +6,7 @@
 #include "control/server/login/login_delegate.hh"
 #include "control/server/network/sha256.hh"
 #include "dataplane/broker/mqtt/mqtt_rules.hh"
+#include "dataplane/tls/admission.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -52,6 +53,12 @@ void add_mqtt_rules(broker::options& rules, const config::options& options,
   made->own_domain = options.jetstream.domain;
   made->account_domains = options.jetstream.default_domains;
   made->sha256 = sha256;
+  const auto settings_of = [](const auto& block) { return block ? block->rules : tls::settings(); };
+  made->admits_certificate =
+      [own = settings_of(from.tls), web = settings_of(options.websocket.tls)](
+          const stream::peer_certificate* shown, auth::connection_kind kind) {
+        return tls::objection_to(shown, kind == auth::mqtt ? own : web, false).empty();
+      };
   if (!logins.by_tokens && !logins.callout && !from.logins.has_credentials() &&
       (logins.kinds_by_certificate & auth::mqtt) == 0)
     for (const auth::user& each : logins.users) made->users.emplace(each.name, each.may);

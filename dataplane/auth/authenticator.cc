@@ -35,6 +35,7 @@ secret usual_hash(const rules& of) {
 authenticator::authenticator(std::shared_ptr<const rules> given, std::uint64_t generation)
     : rules_(std::move(given)), generation_(generation) {
   const auto holder = std::make_shared<user>();
+  holder->password = rules_->token;
   holder->may = rules_->token_may;
   token_holder_ = holder;
   for (const user& one : rules_->users) (one.key ? by_key_ : by_name_).emplace(one.name, &one);
@@ -90,6 +91,17 @@ std::optional<login_answer> authenticator::judge_at_once(const login_question& a
   const finding found = look_at(asked);
   if (found.hash != nullptr) return std::nullopt;
   return answer(asked, found);
+}
+
+std::shared_ptr<const user> authenticator::judge_again(const login_question& asked,
+                                                       const user* before) const {
+  const finding found = look_at(asked);
+  // The user of a listener's token has no password, and a reload cannot change that token.
+  if (found.user != nullptr && found.hash != nullptr &&
+      (before == nullptr || before->name != found.user->name ||
+       before->password.reveal() != found.user->password.reveal()))
+    return nullptr;
+  return answer(asked, found).user;
 }
 
 unsigned authenticator::bcrypt_cost(const login_question& asked) const {

@@ -18,7 +18,7 @@ namespace wirebird::auth {
 /// Judges logins by the rules of one configuration: which user a client is, or none.
 ///
 /// The only place that decides this. The rules do not change, so any thread may ask at any time. An
-/// answer may take as long as bcrypt takes, so workers do not ask here.
+/// answer may take as long as bcrypt takes, so workers call only judge_again().
 class authenticator {
  public:
   /// `generation`: of the configuration that the rules are from. requires: some listener has
@@ -28,6 +28,10 @@ class authenticator {
   [[nodiscard]] login_answer judge(const login_question&) const;
   /// The same answer where it needs no bcrypt: microseconds. Nothing: judge() computes a hash.
   [[nodiscard]] std::optional<login_answer> judge_at_once(const login_question&) const;
+  /// For a login that an earlier configuration has accepted as `before`, which may be null. It
+  /// computes no hash, so a hash has to be unchanged. returns: the user; null if it is refused.
+  [[nodiscard]] std::shared_ptr<const user> judge_again(const login_question&,
+                                                        const user* before) const;
   /// The cost of the hash that judge() computes, from 4 on: 2^cost rounds. 0: none.
   [[nodiscard]] unsigned bcrypt_cost(const login_question&) const;
   /// Whether a user token or an auth callout decides, so that judge() need not be asked.

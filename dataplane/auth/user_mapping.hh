@@ -12,9 +12,11 @@
 
 namespace wirebird::auth {
 
+class authenticator;
+
 /// Maps the users of earlier configurations to those of the next one, for clients that have logged
 /// in. Immutable once it is filled; any thread.
-class user_mapping {
+class user_mapping : public std::enable_shared_from_this<user_mapping> {
  public:
   struct successor {
     std::shared_ptr<const auth::user> user;  ///< null: the new configuration has no such user
@@ -59,6 +61,8 @@ class user_mapping {
     return !std::ranges::binary_search(pinned_, one->account) ||
            (!issuer.empty() && !std::ranges::binary_search(pinned_, issuer));
   }
+
+  std::shared_ptr<const authenticator> judge;  ///< of the new configuration; may be null
 
  private:
   std::vector<std::string> pinned_;

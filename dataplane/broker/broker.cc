@@ -174,7 +174,7 @@ void broker::review(const auth::user_mapping& successors) noexcept {
   successors_ = &successors;
   reviews_again_ = false;
   leaves_.review_later(successors);
-  if (mqtt_ != nullptr) mqtt_->review_retained_messages();
+  if (mqtt_ != nullptr) mqtt_->review(successors);
   to_review_ = sessions_.size();
   state_->tasks.wake(reviewing_, stream::work_class::background);
 }

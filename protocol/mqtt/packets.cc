@@ -65,6 +65,16 @@ bool has_wildcard_within_level(std::string_view filter) noexcept {
   return false;
 }
 
+bool is_reason_for(packet_type type, reason_code reason) noexcept {
+  using enum packet_type;
+  if (reason == reason_code::success) return true;
+  if (type == pubrel || type == pubcomp) return reason == reason_code::packet_id_not_found;
+  if (type == disconnect)
+    return reason == reason_code{4} || reason >= reason_code::unspecified_error;
+  constexpr std::string_view of_publish = "\x10\x80\x83\x87\x90\x91\x97\x99";
+  return of_publish.find(static_cast<char>(reason)) != std::string_view::npos;
+}
+
 connect_packet read_connect_fields(field_reader& fields, version level) {
   const bool is_version_3_1 = level == version::v3_1;
   const unsigned flags = fields.byte();
@@ -114,7 +124,7 @@ fixed_header read_fixed_header(std::string_view input, version level) noexcept {
   const packet_type type = type_of(input.front());
   const packet_form& form = packet_forms[static_cast<std::size_t>(type)];
   if (!form.is_from_client && (type != packet_type::auth || level != version::v5))
-    return {.error = "received unknown packet type"};
+    return {.error_code = reason_code::protocol_error, .error = "received unknown packet type"};
   // MQTT 3.1 sets DUP on any repeated packet, and leaves the other flags of most packets undefined.
   if (form.flags != any_value && form.flags != (input.front() & 0xf) && level != version::v3_1)
     return {.error = "invalid fixed header flags"};
@@ -146,7 +156,10 @@ publish_packet read_publish(std::uint8_t flags, std::string_view body, version l
   field_reader fields(body);
   publish_packet packet{.flags = publish_flags::of(flags), .topic = fields.text()};
   if (packet.flags.qos > 0) packet.id = fields.number();
-  if (level == version::v5) packet.properties = fields.property_section();
+  if (level == version::v5) {
+    packet.properties = fields.property_section();
+    if (packet.flags.qos == 0 && packet.flags.is_duplicate) packet.error = "QoS 0 cannot have DUP";
+  }
   packet.payload = fields.rest();
   if (packet.flags.qos > 2)
     packet.error = "QoS=3 is invalid in MQTT";
@@ -173,7 +186,9 @@ filter_packet read_filters(packet_type type, std::string_view body, version leve
     if (fields.is_cut()) return {.error = "topic filter exceeds remaining length"};
     if (filter.empty()) return {.error = "topic filter cannot be empty"};
     if (!is_valid_text(filter)) return {.error = "invalid utf8 or null character in topic filter"};
-    if (qos > 2) return {.error = "subscribe QoS value must be 0, 1 or 2"};
+    if (qos > 2)
+      return {.error = "subscribe QoS value must be 0, 1 or 2",
+              .error_code = reason_code::protocol_error};
     if (bits >= 0x40) return {.error = "reserved subscription options are set"};
     const filter_options options{properties.subscription_id.value_or(0), (bits & 4U) != 0,
                                  (bits & 8U) != 0};
@@ -188,7 +203,9 @@ filter_packet read_filters(packet_type type, std::string_view body, version leve
     if (level == version::v5 && has_wildcard_within_level(filter))
       packet.filters.back().subject.clear();
   }
-  if (packet.filters.empty()) packet.error = "packet must contain at least 1 topic filter";
+  if (packet.filters.empty())
+    return {.error = "packet must contain at least 1 topic filter",
+            .error_code = reason_code::protocol_error};
   return packet;
 }
 
@@ -196,14 +213,19 @@ std::uint16_t read_packet_id(std::string_view body) noexcept {
   return body.size() < 2 ? std::uint16_t{0} : field_reader(body).number();
 }
 
-packet_outcome read_outcome(std::string_view rest, property_place place) {
+packet_outcome read_outcome(std::string_view rest, packet_type type) {
   if (rest.empty()) return {};
+  const auto place = type == packet_type::disconnect ? property_place::disconnect
+                                                     : property_place::acknowledgement;
   field_reader fields(rest);
   packet_outcome outcome{static_cast<reason_code>(fields.byte())};
   if (!fields.rest().empty())
     outcome.properties = read_properties(fields.property_section(), place);
   if (fields.is_cut() || !fields.rest().empty())
     outcome.properties.error = "the properties do not match the remaining length";
+  if (outcome.properties.error.empty() && !is_reason_for(type, outcome.code))
+    outcome.properties = {.error = "the reason code is not defined for this packet",
+                          .error_code = reason_code::protocol_error};
   return outcome;
 }
 
@@ -266,12 +288,17 @@ std::string filter_ack_packet(packet_type type, const filter_packet& outcome, ve
   return packet;
 }
 
-void append_publish_front(std::string& out, publish_flags flags, std::uint16_t id,
-                          std::string_view topic, std::size_t payload_size) {
-  append_fixed_header(out, packet_type::publish, flags.bits(),
-                      topic.size() + payload_size + (flags.qos > 0 ? 4 : 2));
-  append_uint16(out, topic.size());
-  out.append(topic);
+[[gnu::flatten]] void append_publish_front(std::string& out, publish_flags flags, std::uint16_t id,
+                                           std::string_view topic, std::size_t payload_size) {
+  std::array<char, fixed_header_bytes_max + 2> front{};
+  char* end = front.data();
+  *end++ = static_cast<char>(static_cast<unsigned>(packet_type::publish) << 4U | flags.bits());
+  std::size_t size = (topic.size() + payload_size + (flags.qos > 0 ? 4 : 2)) & body_bytes_max;
+  for (; size >= 0x80; size >>= 7U) *end++ = static_cast<char>(size | 0x80U);
+  *end++ = static_cast<char>(size);
+  *end++ = static_cast<char>(topic.size() >> 8U);
+  *end++ = static_cast<char>(topic.size());
+  out.append(front.data(), static_cast<std::size_t>(end - front.data())).append(topic);
   if (flags.qos > 0) append_uint16(out, id);
 }
 

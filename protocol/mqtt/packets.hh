@@ -57,6 +57,7 @@ struct fixed_header {
   packet_type type{};
   std::uint8_t flags = 0;
   std::uint8_t size = 0;  ///< of this header; 0 if it is incomplete or invalid
+  reason_code error_code = reason_code::malformed_packet;
   std::uint32_t body_size = 0;
   std::string_view error{};
 
@@ -137,7 +138,7 @@ struct server_limits {
                                           version = version::v3_1_1) noexcept;
 [[nodiscard]] filter_packet read_filters(packet_type, std::string_view body,
                                          version = version::v3_1_1);
-[[nodiscard]] packet_outcome read_outcome(std::string_view rest, property_place);
+[[nodiscard]] packet_outcome read_outcome(std::string_view rest, packet_type);
 /// returns: 0 if the identifier is missing or invalid.
 [[nodiscard]] std::uint16_t read_packet_id(std::string_view body) noexcept;
 

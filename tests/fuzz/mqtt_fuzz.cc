@@ -99,7 +99,7 @@ void read_packets(std::string_view input, mqtt::version level) {
         if (!mqtt::queue_of(each.subject).empty()) check_subject(mqtt::without_share(each.subject));
       }
     } else {
-      static_cast<void>(mqtt::read_outcome(body, mqtt::property_place::disconnect));
+      static_cast<void>(mqtt::read_outcome(body, header.type));
     }
   }
 }

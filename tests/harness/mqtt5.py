@@ -56,15 +56,16 @@ def split_section(data):
     return found, data[end:]
 
 
-def connect_packet(name='', login=None, clean=True, will=None, keep_alive=0, **properties):
-    """`login` is both the user and the password. `will` is (topic, body, qos, retain, dict)."""
+def connect_packet(name='', login=None, clean=True, will=None, keep_alive=0, password=None,
+                   **properties):
+    """The default password is the user `login`. `will` is (topic, body, qos, retain, dict)."""
     flags, rest = 2 * clean, string(name)
     if will:
         flags |= 4 | will[2] << 3 | will[3] << 5
         rest += section(will[4]) + string(will[0]) + string(will[1])
     if login:
         flags |= 0xc0
-        rest += 2 * string(login)
+        rest += string(login) + string(login if password is None else password)
     return packet(mqtt.CONNECT, string('MQTT'), bytes([5, flags]), word(keep_alive),
                   section(properties), rest)
 

@@ -1,7 +1,7 @@
 """Messages with QoS 1 and 2 that reach a subscriber's account without their stored copy."""
 
 from tests.harness import expect, main, settle
-from tests.harness.mqtt import PUBACK
+from tests.harness.mqtt import PUBACK, PUBCOMP, PUBREC, PUBREL, publish_packet
 from tests.mqtt.brokers import Broker, accounts
 from tests.mqtt.lines import Sites
 
@@ -50,6 +50,25 @@ def test_a_leaf_connection_keeps_the_stored_copy_in_its_domain():
     watchers, source = watch(sites.hub), edge.device()
     settle([edge.client()], [sites.hub.client()])
     check(watchers, lambda *message: source.publish('t/a', *message), sites.hub.device())
+
+
+def test_the_streams_of_another_domain_acknowledge_nothing():
+    sites = Sites()
+    edge, source = sites.edge(jetstream='domain: edge'), sites.hub.device()
+    edge.device()
+    watcher = sites.hub.client().subscribe('t')
+    settle([watcher], [edge.client()])
+    # The stream of the edge accepts the first message, and refuses the second as a repetition.
+    for body in '12':
+        answers = sites.hub.client().subscribe('$MQTT.JSA.*.MS.*')
+        with sites.hub.engine_stopped():
+            source.send(publish_packet('t', body, 2, id=7))
+            while '$MQTT_qos2in' not in answers.take().body:
+                pass
+            expect(source.ping().replies, [])
+        source.reply(PUBREC)
+        source.answer(PUBREL, 7).reply(PUBCOMP)
+        expect(watcher.take().body, body)
 
 
 def test_an_import_at_the_hub_reaches_a_leaf_node():

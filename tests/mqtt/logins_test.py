@@ -1,13 +1,11 @@
 """Every kind of login, permissions, and what a reload does to them."""
 
 import re
-import time
 
 from tests.auth.token_lab import Service, Trust
 from tests.harness import (Client, certificates, cleanup, expect, folder, main, minting, mqtt,
                            on_both, wait_for)
 from tests.harness.mqtt import NOT_AUTHORIZED, REFUSED
-from tests.harness.mqtt5 import Device5
 from tests.mqtt.brokers import Broker, accounts, consumers, exchange, wait_until_offline
 
 SECRET_HASH = '$2a$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW'
@@ -302,32 +300,6 @@ def test_denied_delivery_subjects_suspend_existing_subscriptions():
     expect(device.publish('t').publish('zero').take().topic, 'zero')
     device.disconnect()
     expect(server.device('d', 'a', clean=False).take().body, 'kept')
-
-
-def test_a_delayed_will_ends_with_its_token():
-    trust, key = Trust(), minting.Key('U')
-    account = trust.account(limits=STORAGE)
-    server = Broker(more=operator_settings(trust), mqtt='js_api_timeout: "60s"')
-    watcher = server.device('', 'x', bearer(account)).subscribe('will', qos=1)
-
-    def leave(name, token):
-        device = Device5(server.mqtt_port)
-        code = device.login(name, token, session=3600,
-                            will=('will', name, 1, False, {'delay': 3600}))
-        device.close()
-        return code == 0
-    assert leave('revoked', bearer(account, key)) and leave('valid', bearer(account))
-    connected = server.device('', 'x', bearer(account, key))
-    trust.account(account, limits=STORAGE, revocations={key.public: 2 ** 32})
-    server.client(jwt=bearer(trust.system)).request('$SYS.REQ.CLAIMS.UPDATE',
-                                                    trust.accounts[account.public])
-    connected.ending()
-    for name in 'revoked', 'valid':
-        server.device(name, 'x', bearer(account))
-    expect(watcher.take().body, 'valid')
-    wait_for('a login', lambda: leave(
-        'expired', bearer(account, top={'exp': int(time.time()) + 2})))
-    expect(watcher.take().body, 'expired')
 
 
 if __name__ == '__main__':

@@ -1,11 +1,13 @@
 """Shared subscriptions as queue groups, with both versions of MQTT."""
 
 import json
+import time
 
 from tests.engine import engines
 from tests.harness import WIREBIRD, expect, main, settle, wait_for
+from tests.harness.mqtt import PUBACK
 from tests.mqtt.brokers import (Broker, accounts, cluster, consumers, count_of, hash_of,
-                                wait_until_offline)
+                                wait_until_acknowledged, wait_until_offline)
 from tests.mqtt.lines import Sites
 
 OPTIONS = 'ack_wait: "1h", js_api_timeout: "60s", stream_replicas: 1'
@@ -45,6 +47,7 @@ def test_on_one_node():
 
 def test_on_three_nodes():
     share_jobs(nodes := cluster(3 * [WIREBIRD], OPTIONS))
+    share_with_mixed_qos(nodes)
     # A login on another node discards or publishes a delayed will.
     watcher = nodes[0].device().subscribe('will', qos=1)
     for name in 'resumed', 'new':
@@ -96,8 +99,9 @@ def test_a_denied_message_waits_for_a_member_with_the_permission():
     wait_for('the group without a receiver', lambda: group('h')['ack_floor']['stream_seq'] == 2)
     assert group('h')['delivered']['consumer_seq'] < 40
     wait_for('further offers', lambda: group('g')['delivered']['consumer_seq'] > 22)
+    back = server.device('away', 'a', clean=False).unsubscribe('nothing')
     device.disconnect()
-    expect((server.device('away', 'a', clean=False).take().body, device.messages), ('x', []))
+    expect((back.take().body, device.messages), ('x', []))
 
 
 def test_a_member_joins_while_the_last_one_leaves():
@@ -109,8 +113,8 @@ def test_a_member_joins_while_the_last_one_leaves():
     while 'no message found' not in replies.take().body:
         pass
     sites.hub.device('d', clean=False).subscribe('$share/g/t', qos=1).disconnect()
+    wait_until_offline(client := sites.hub.client(), None)
     near.publish('t', 'x', 1)
-    client = sites.hub.client()
     wait_for('the end of the old member', lambda: count_of(client, '$MQTT_sess') == 3)
     expect(sites.hub.device('d', clean=False).take().body, 'x')
 
@@ -135,6 +139,118 @@ def test_a_group_gets_the_messages_of_a_service_import():
     member = server.device(user='b').subscribe('$share/g/t', qos=1)
     server.device(user='a').publish('t', 'x', 1)
     expect(member.take().body, 'x')
+
+
+def publish_jobs(*sources):
+    for job in JOBS:
+        sources[int(job) % len(sources)].publish('t', job, 1 + int(job) // 7 % 2)
+
+
+def finish_jobs(members, client):
+    """A stored duplicate has arrived when the consumer has all acknowledgements."""
+    expect_each_job_once(members)
+    wait_until_acknowledged(client)
+    expect_each_job_once(members)
+    for each in members:
+        each.messages.clear()
+
+
+def share_with_mixed_qos(nodes):
+    clients, sources = [each.client() for each in nodes], [each.device() for each in nodes]
+    members = [nodes[0].device().subscribe('$share/g/t'),
+               nodes[-1].client().subscribe('t g', '1')]
+    other_group = nodes[-1].client().subscribe('t h')
+
+    def run_jobs(*more):
+        settle(clients, clients)
+        publish_jobs(*sources)
+        expect_each_job_once([*members, *more])
+        expect({each.qos for each in members[0].messages} - {0}, set())
+        finish_jobs([*members, *more], clients[0])
+        finish_jobs([other_group], clients[0])
+    run_jobs()
+    run_jobs(reliable := nodes[-1].device5('d', session=3600).subscribe('$share/g/t', qos=1))
+    members[-1].send('UNSUB 1\r\n')
+    members.pop().flush()
+    members.append(nodes[-1].device5().subscribe('$share/g/t'))
+    reliable.disconnect()
+    run_jobs()
+    run_jobs(reliable := nodes[0].device5('d', clean=False))
+    reliable.acknowledges = False
+    publish_jobs(*sources)
+    expect_each_job_once([*members, reliable])
+    reliable.close()
+    expect_each_job_once(members)
+    wait_for('the end of the consumer', lambda: not consumers(clients[0]))
+    for group in members, [other_group]:
+        finish_jobs(group, clients[0])
+    run_jobs()
+
+
+def test_members_with_mixed_qos():
+    share_with_mixed_qos([Broker(mqtt=OPTIONS, workers=3)])
+
+
+def test_a_nats_member_gets_what_a_reload_denies_to_the_device():
+    server = Broker(mqtt=OPTIONS, workers=1, more=accounts(
+        'permissions: {subscribe: {deny: "x.y"}}', 'imports: [{service: {account: B, subject: t}}]',
+        'exports: [{service: t}]'))
+    service, exporter = server.client('a').subscribe('t g'), server.client('b').subscribe('t')
+    device, source = server.device(user='u').subscribe('$share/g/+', qos=1), server.device(user='a')
+    publish_jobs(source)
+    finish_jobs([device, service], server.client('a'))
+    expect_each_job_once([exporter])
+    assert server.reload_with('x.y', 't')
+    device.subscribe('after/the/reload')
+    publish_jobs(source)
+    expect_each_job_once([service])
+
+
+def test_a_leaf_connection_that_blocks_the_stored_copies():
+    sites = Sites()
+    client, local = sites.hub.client(), sites.hub.device()
+    members = [sites.hub.device().subscribe('$share/g/t', qos=qos) for qos in (1, 1, 0)]
+    edge = sites.edge('deny_exports: "$MQTT.msgs.>"', jetstream='domain: edge')
+    source = edge.device()
+    settle([edge.client()], [client])
+    for sources in [source, local], [local], [source]:
+        publish_jobs(*sources)
+        finish_jobs(members, client)
+
+
+def test_members_on_both_sides_of_a_leaf_connection():
+    sites = Sites()
+    servers = sites.hub, sites.edge()
+    members = [each.device5().subscribe('$share/g/t', qos=1) for each in 2 * servers]
+    clients = [each.client() for each in servers]
+    settle(clients, clients)
+    publish_jobs(*(each.device() for each in servers))
+    finish_jobs(members, clients[0])
+
+
+def test_a_forwarded_message_is_paired_with_the_copy_of_another_member():
+    server = Broker(mqtt=OPTIONS, workers=3)
+    client = server.client()
+    members = [server.device().subscribe('$share/g/+', qos=qos) for qos in (1, 1, 1, 0)]
+    for job in JOBS:
+        for subject in ('$MQTT.msgs.t', 't') if job in JOBS[:30] else ('unstored',):
+            client.publish(subject, job, headers={'Nmqtt-Pub': '1'})
+    finish_jobs(members, client)
+
+
+def test_a_slow_member_does_not_get_what_another_has_taken_over():
+    server = Broker(mqtt='ack_wait: "200ms", js_api_timeout: "60s"', workers=1)
+    (slow := server.device5(receive=1).subscribe('$share/g/t', qos=1)).acknowledges = False
+    client, other = server.client(), server.device()
+    other.publish('t', 'sent', 1).publish('t', 'queued', 1)
+    first = slow.take()
+    other.subscribe('$share/g/t', qos=1)
+    other.wait(lambda: len({each.body for each in other.messages}) == 2)
+    wait_until_acknowledged(client)
+    slow.subscribe('last', qos=1)
+    time.sleep(0.25)  # the last offer to the slow member has to be older than ack_wait
+    other.publish('last', 'x', 1)
+    expect(slow.answer(PUBACK, first.id).take().topic, 'last')
 
 
 if __name__ == '__main__':

@@ -29,11 +29,18 @@ def test_reason_codes():
             (publish_packet('t', type='x' * 40_000), 0x95), (b'\xf0\0', 0x82),
             (publish_packet('t', user=1025 * [('', '')]), 0x97),
             (mqtt.publish_packet('t', b'\4\1\1\1\1'), 0x82),
-            (mqtt.publish_packet('t', b'\5'), 0x81),
+            (mqtt.publish_packet('t', b'\5'), 0x81), (packet(mqtt.PINGRESP), 0x82),
+            (mqtt.publish_packet('t', b'\0', dup=True), 0x81),
+            (packet(mqtt.PUBACK, word(1), b'\xff'), 0x82), (packet(mqtt.DISCONNECT, b'\1'), 0x82),
+            (packet(mqtt.SUBSCRIBE, word(1), b'\0'), 0x82),
+            (packet(mqtt.SUBSCRIBE, word(1), b'\0', string('t'), b'\3'), 0x82),
             (packet(mqtt.SUBSCRIBE, word(1), b'\0', string('$share/g/t'), b'\4'), 0x82),
             (packet(mqtt.DISCONNECT, b'\0', mqtt5.section({'session': 1})), 0x82)):
         (device := server.device5(login='a')).send(data)
         expect((data[:30], device.reason()), (data[:30], code))
+    for qos, answer in (1, mqtt.PUBREC), (2, mqtt.PUBACK), (2, mqtt.PUBCOMP):
+        (device := server.device5(login='a').subscribe('q', qos=2)).acknowledges = False
+        expect(device.answer(answer, device.publish('q', '', qos).take().id).reason(), 0x82)
     device = server.device5(login='u', clean=False)
     expect(device.granted('t', 'x', '#/t', 't+', '$share/g'), [0, 0x87, 0x8f, 0x8f, 0x8f])
     expect(device.unsubscribe('t', 'x').codes, [0, 0x11])
@@ -107,13 +114,14 @@ def test_the_limits_of_a_client():
     device.acknowledges = False
     device.subscribe('t/+', qos=2).flush()
     first, second = device.take(), device.take()
+    waiting, replaced = {f't/{number}' for number in range(4)} - {first.topic, second.topic}
     device.answer(mqtt.PUBREC, first.id).reply(mqtt.PUBREL)
     for qos in range(3):
         source.publish('t/large', 'x' * 40, qos)
-    source.publish('t/last', 'x', 1).publish('t/3', 'new', 0, True)
-    expect(device.take()[:2], ('t/3', 'new'))
+    source.publish('t/last', 'x', 1).publish(replaced, 'new', 0, True)
+    expect(device.take()[:2], (replaced, 'new'))
     expect(device.flush().messages, [])
-    expect(device.answer(mqtt.PUBCOMP, first.id).take().topic, 't/2')
+    expect(device.answer(mqtt.PUBCOMP, first.id).take().topic, waiting)
     device.send(packet(mqtt.PUBREC, word(second.id), b'\x80'))
     expect((device.take().topic, device.flush().replies), ('t/last', []))
 
@@ -164,7 +172,10 @@ def test_a_server_without_version_5_opens_the_store(binary=None):
     (new := before.device5('new', session=3600)).granted('t', qos=1, options=12, identifier=9)
     new.disconnect()
     wait_until_offline(before.client(), None)
-    before.device5().publish('t', 'x', 1, True, user=UNSAFE, expiry=3600, response='r')
+    source = before.device5('source', session=3600)
+    source.publish('t', 'x', 1, True, user=UNSAFE, expiry=3600, response='r')
+    source.send(publish_packet('open', 'y', 2, number=9, user=UNSAFE, correlation=b'c'))
+    source.reply(mqtt.PUBREC)
     before.is_ended_by_test = True
     before.stop()
     other = Broker(binary or newest(), mqtt=OPTIONS, store=before.store)
@@ -172,6 +183,9 @@ def test_a_server_without_version_5_opens_the_store(binary=None):
         (device := other.dial()).send(mqtt.connect_packet(name, clean=False))
         expect(device.take()[:3], ('t', 'x', 1))
         device.disconnect()
+    watcher = other.client().subscribe('open')
+    other.device('source', clean=False).answer(mqtt.PUBREL, 9).reply(mqtt.PUBCOMP)
+    expect(watcher.take().body, 'y')
     other.wait_for_retained('t', {'t': 'x'})
     other.is_ended_by_test = True
     other.stop()
@@ -227,12 +241,16 @@ def test_expiry_and_quota_of_unfinished_exchanges():
     device.acknowledges = False
     source.publish('t', 'released', 2)
     device.answer(mqtt.PUBREC, released := device.take().id).reply(mqtt.PUBREL)
-    source.publish('t', 'begun', 1, expiry=4)
-    device.take()
+    # On a busy machine, the message may expire before its delivery.
+    for _ in range(30):
+        source.publish('t', 'begun', 1, expiry=1).publish('t', 'next', 1)
+        if (message := device.take()).body == 'begun':
+            break
+        device.answer(mqtt.PUBACK, message.id)
     device.leave()
     source.send(publish_packet('late', 'x', 2, number=99, expiry=1))
     source.reply(mqtt.PUBREC)
-    server.device5(session=60, will=('clock', '', 0, False, {'delay': 4})).close()
+    server.device5(session=60, will=('clock', '', 0, False, {'delay': 1})).close()
     client.take()
     source.answer(mqtt.PUBREL, 99).reply(mqtt.PUBCOMP)
     source.publish('clock')

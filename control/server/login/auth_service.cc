@@ -56,6 +56,7 @@ std::shared_ptr<const auth::user_mapping> auth_service::judge_by(
   helper_->judge_by(judge_);
   helper_->start();
   auth::user_mapping successors = judge_->map_users(before);
+  successors.judge = judge_;
   successors.pin(config::admitted_accounts(options));
   return std::make_shared<const auth::user_mapping>(std::move(successors));
 }

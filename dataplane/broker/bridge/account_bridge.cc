@@ -64,6 +64,15 @@ bool account_bridge::publish(publication& message, match_result& targets,
   return spread(message, targets, way);
 }
 
+void account_bridge::publish_to(const audience& those, publication& message, match_result& targets,
+                                const session_summary& client, instant now) {
+  passage way{*message.from.account, &client, those.waits, now};
+  if (targets.has_responses()) static_cast<void>(take_responses(message, way));
+  for (const service_target* const service : targets.services())
+    static_cast<void>(forward(message, *service, false, way));
+  static_cast<void>(fanouts_.publish(message, targets, those, now));
+}
+
 void account_bridge::import_from_link(const publication& message, const match_result& targets,
                                       const session_summary& link, instant now) {
   passage way{*message.from.account, &link, waiter::connection, now};

@@ -45,6 +45,9 @@ class account_bridge final : public no_responders_sink {
   /// returns: whether a subscriber has taken it or still may.
   [[nodiscard]] bool publish(publication&, match_result& targets, const session_summary& client,
                              instant now);
+  /// The same for a part of the subscribers in its own account.
+  void publish_to(const audience&, publication&, match_result& targets,
+                  const session_summary& client, instant now);
   /// Passes a single message of a leaf node through the service imports among its targets. The
   /// link waits if fanout::holds() says so.
   void import_from_link(const publication&, const match_result& targets,

@@ -22,6 +22,8 @@ class client_dialect {
   virtual void parse(const slice& piece, std::string_view& input, instant now) = 0;
   /// The client has joined its account.
   virtual void on_login(instant now) = 0;
+  /// The subscriptions have been checked against new permissions.
+  virtual void on_permissions_changed(instant now) = 0;
   /// Called where a NATS client would get its PONG.
   virtual void on_workers_caught_up(instant now) = 0;
   /// As subscriber::withhold().

@@ -50,6 +50,7 @@ class client_login final : public login_party, public list_hook<review_tag> {
 
   /// returns: null before the login.
   [[nodiscard]] const auth::user* user() const noexcept { return user_.get(); }
+  [[nodiscard]] std::shared_ptr<const auth::user> shared_user() const noexcept { return user_; }
   /// returns: an empty text unless a trusted proxy has signed the connection.
   [[nodiscard]] std::string_view proxy_key() const noexcept {
     return proxy_ == nullptr ? std::string_view() : proxy_->text;

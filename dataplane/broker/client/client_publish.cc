@@ -187,15 +187,18 @@ inline bool client_session::publish_as_named(publication& next, match_result& pl
   return true;
 }
 
-void client_session::publish_checked(publication& next, instant now) {
+void client_session::publish_checked(publication& next, const audience& those, instant now) {
   next.from = begin_publishing(now).from;
   next.received = now;
   const match_ref plan = next.match(state_.interest);
   if (!state_.routed.empty() && state_.rerouted.publish_with_prefix(next, now)) {
     // The response to another cluster has gone its own way.
   } else if (plan->crosses_accounts()) {
-    publish_across(next, *plan, now);
-  } else if (!state_.fanouts.publish(next, *plan, {}, now)) {
+    if (!those.queues)
+      publish_across(next, *plan, now);
+    else if (has_connection())
+      state_.bridge.publish_to(those, next, *plan, summary(), now);
+  } else if (!state_.fanouts.publish(next, *plan, those, now)) {
     note_if_unmatched(next, *plan);
   }
   on_fanout(next, now);

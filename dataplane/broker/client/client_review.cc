@@ -162,6 +162,7 @@ void client_login::revoke(subscription& refused, instant now) {
 }
 
 void client_login::on_reviewed(instant now) {
+  if (owner_.dialect_ != nullptr) owner_.dialect_->on_permissions_changed(now);
   owner_.note_change(owner_.state_.peers.barriers().changes());
   owner_.resume(pause_reason::review, now);
 }

@@ -54,7 +54,7 @@ class client_session final : public publisher {
   /// For an internal client. lifetime: the limits outlive it.
   void set_limits(const protocol::limits& of_parser) noexcept { input_.set_limits(of_parser); }
   /// Publishes a single message whose mapping and permission have been dealt with.
-  void publish_checked(publication&, instant now);
+  void publish_checked(publication&, const audience&, instant now);
 
   // stream::handler and subscriber.
   void on_bytes(slice_queue& unread, instant now) override;

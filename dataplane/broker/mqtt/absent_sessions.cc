@@ -16,7 +16,6 @@ void absent_sessions::watch(const std::string& hash, std::uint64_t sequence, std
                             delayed_will will) {
   if (expiry == 0 && !will.publish) return;
   const mqtt_context& context = store_.context();
-  if (is_shutting_down_ || !context.state.heap.may_take(heap_bytes(), 0)) publish_delayed(will);
   if (is_shutting_down_ || context.state.heap.is_full()) return publish_delayed(will);
   on_claim(hash, sequence);
   const instant expires_at =
@@ -81,6 +80,10 @@ void absent_sessions::on_record(const std::string& hash, const mqtt::api_respons
   const instant now = store_.context().now;
   entry& own = entries_.at(hash);
   const auto record = mqtt::read_session(found.message.payload);
+  // An earlier attempt to expire the session is still waiting for JetStream.
+  if (const auto open = store_.sessions.find(hash);
+      !own.will.publish && open != store_.sessions.end() && open->second->client() == nullptr)
+    return schedule(hash, now + 5s);
   // A write of the last connection may have succeeded without an answer.
   const bool is_same =
       record && (found.message.sequence == own.sequence ||

@@ -7,7 +7,6 @@ namespace wirebird::broker {
 
 namespace {
 
-/// How long a stored copy may take to reach JetStream. On a slow line, it follows the live copies.
 constexpr duration copy_lag_min = 500ms;
 constexpr duration copy_lag_per_byte = std::chrono::microseconds(8);
 constexpr duration copy_lag_max = 5s;
@@ -33,6 +32,12 @@ std::size_t content_hash(std::size_t topic, std::string_view subject,
 }
 
 }  // namespace
+
+duration stored_copy_lag(std::size_t held_bytes, const options& rules) noexcept {
+  if (held_bytes >= rules.max_pending / 8) return copy_lag_min;
+  return std::min(copy_lag_min + copy_lag_per_byte * static_cast<std::int64_t>(held_bytes),
+                  copy_lag_max);
+}
 
 mqtt_context& live_copies::context() const noexcept {
   return session_.store().context();
@@ -157,7 +162,7 @@ void live_copies::check() {
   }
   duration lag = copy_lag_min;
   if (held_bytes_ + held_.size() * held_copy_bytes < context().state.rules.max_pending / 8)
-    lag = std::min(lag + copy_lag_per_byte * static_cast<std::int64_t>(held_bytes_), copy_lag_max);
+    lag = stored_copy_lag(held_bytes_, context().state.rules);
   const instant arrived_by = context().now - lag;
   std::set<std::string> sids;
   for (auto each = held_.begin(); each != held_.end() && each->arrived_at <= arrived_by; ++each)
@@ -187,9 +192,9 @@ void live_copies::check_consumer(const std::string& sid, instant arrived_by,
       std::ranges::count_if(session_.deliveries.ledger.entries(),
                             [&](const auto& each) { return each.second.consumer == name; }));
   const auto on_info = [=, this, before = stored_count_](const mqtt::api_response& info) {
-    mqtt::raw_members members = mqtt::split_object(info.json);
-    if (!info.is_outage() && mqtt::number_in(members["num_pending"]) == 0 &&
-        mqtt::number_in(members["num_ack_pending"]) <= received + stored_count_ - before)
+    const mqtt::consumer_state consumer = mqtt::read_consumer_state(info.json);
+    if (!info.is_outage() && consumer.undelivered == 0 &&
+        consumer.unacknowledged <= received + stored_count_ - before)
       release(sid, arrived_by);
     done();
   };

@@ -7,6 +7,10 @@
 
 namespace wirebird::broker {
 
+/// returns: how long a stored copy may take to reach JetStream. On a slow line, it follows the live
+/// copies, of which `held_bytes` are waiting.
+[[nodiscard]] duration stored_copy_lag(std::size_t held_bytes, const options&) noexcept;
+
 /// A subscription with a consumer usually gets a message with QoS 1 or 2 twice: live from the
 /// fan-out, and stored from JetStream. A forwarded message may lack the stored copy. This pairs the
 /// copies by their content, and sends a live copy with QoS 0 once JetStream has confirmed that the

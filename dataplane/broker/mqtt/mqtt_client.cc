@@ -76,9 +76,11 @@ void mqtt_client::process_packet(const mqtt::fixed_header& header, std::string_v
 void mqtt_client::on_acknowledgement(mqtt::packet_type type, std::string_view body) {
   const std::uint16_t id = mqtt::read_packet_id(body);
   if (id == 0) return reject("packet identifier cannot be 0");
+  if (is_version_5() && !suits_delivery(type, id))
+    return reject("the acknowledgement does not match the QoS of its message",
+                  mqtt::reason_code::protocol_error);
   if (body.size() > 2) {
-    const auto [code, properties] =
-        mqtt::read_outcome(body.substr(2), mqtt::property_place::acknowledgement);
+    const auto [code, properties] = mqtt::read_outcome(body.substr(2), type);
     if (!properties.error.empty()) return reject(properties.error, properties.error_code);
     // No PUBREL follows a refusal.
     if (type == mqtt::packet_type::pubrec && code >= mqtt::reason_code::unspecified_error)
@@ -86,6 +88,15 @@ void mqtt_client::on_acknowledgement(mqtt::packet_type type, std::string_view bo
   }
   if (type == mqtt::packet_type::pubrel) return run_alone([this, id] { release(id); });
   session_->deliveries.on_acknowledged(type, id);
+}
+
+bool mqtt_client::suits_delivery(mqtt::packet_type type, std::uint16_t id) const {
+  using enum mqtt::packet_type;
+  using stage = mqtt::delivery_ledger::stage;
+  const auto* const known = session_->deliveries.ledger.find(id);
+  if (type == pubrel || known == nullptr) return true;
+  if (known->at == stage::released) return type != puback;
+  return known->at != stage::sent || type == (known->qos == 1 ? puback : pubrec);
 }
 
 void mqtt_client::on_connect(const mqtt::connect_packet& packet) {
@@ -128,6 +139,7 @@ void mqtt_client::on_connect(const mqtt::connect_packet& packet) {
     connects_ = service_.rules().connects;
     ticket_ = connects_->enter(static_cast<std::uint32_t>(std::hash<std::string>()(key)));
   }
+  if (is_version_5() && v5_->will_delay > 0) keep_login_for_will();
   owner_.log_in(now);
 }
 
@@ -242,7 +254,7 @@ void mqtt_client::watch_pings() {
 }
 
 void mqtt_client::on_disconnect(std::string_view body) {
-  const auto [code, properties] = mqtt::read_outcome(body, mqtt::property_place::disconnect);
+  const auto [code, properties] = mqtt::read_outcome(body, mqtt::packet_type::disconnect);
   if (!properties.error.empty()) return reject(properties.error, properties.error_code);
   if (session_expiry_ == 0 && properties.session_expiry.value_or(0) != 0)
     return reject("DISCONNECT cannot extend a session whose expiry interval is 0",

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/mqtt/departed_login.hh"
 #include "dataplane/broker/mqtt/mqtt_service.hh"
 #include "dataplane/broker/mqtt/mqtt_session.hh"
 #include "dataplane/broker/mqtt/packet_reader.hh"
@@ -23,6 +24,7 @@ class mqtt_client final : public client_dialect, private timer {
 
   void parse(const slice& piece, std::string_view& input, instant now) override;
   void on_login(instant now) override;
+  void on_permissions_changed(instant now) override;
   void on_workers_caught_up(instant now) override;
   [[nodiscard]] bool withhold(const live_packets&, instant now) override;
   void encode(const outgoing_message&, std::string& packets, instant now) override;
@@ -72,6 +74,7 @@ class mqtt_client final : public client_dialect, private timer {
   [[nodiscard]] bool may_use_consumers() const noexcept;
   /// For a stored message, which has not passed the checks of the fan-out.
   [[nodiscard]] bool may_receive(std::string_view sid, std::string_view subject) const noexcept;
+  [[nodiscard]] bool may_receive_all(std::string_view sid) const noexcept;
   /// returns: the subjects that its permissions deny to this queue group.
   [[nodiscard]] std::vector<std::string> denied_subjects(std::string_view queue) const;
   /// Whether a live message has overtaken the retained message of this subject.
@@ -85,6 +88,7 @@ class mqtt_client final : public client_dialect, private timer {
   void end_answer();
   /// The live messages of the subscription bypass the session, unless they are being withheld.
   void settle(std::string_view sid) noexcept;
+  [[nodiscard]] bool awaits_connack() const noexcept { return phase_ < phase::connected; }
   [[nodiscard]] bool has_disconnected() const noexcept { return phase_ == phase::disconnected; }
   /// The device sends nothing beyond what has arrived.
   [[nodiscard]] bool has_ended() const noexcept {
@@ -137,6 +141,7 @@ class mqtt_client final : public client_dialect, private timer {
     std::uint16_t receive_maximum = 0;
     bool has_assigned_id = false;
     std::uint32_t will_delay = 0;
+    std::shared_ptr<departed_login> will_login;  ///< null unless the will has a delay
     std::optional<std::uint32_t> will_expiry;
     std::map<std::uint16_t, std::string> aliases;  ///< subjects
     std::string inbox;  ///< with the number of a request, it is the reply subject
@@ -189,6 +194,8 @@ class mqtt_client final : public client_dialect, private timer {
   void answer_pings_up_to(std::uint32_t number);
   void watch_pings();
   void on_acknowledgement(mqtt::packet_type, std::string_view body);
+  /// Whether the delivery with this identifier, if any, can be answered with this packet.
+  [[nodiscard]] bool suits_delivery(mqtt::packet_type, std::uint16_t id) const;
   void on_disconnect(std::string_view body);
   void send_last_packet(close_reason);
   void on_timer(instant now) override;
@@ -240,6 +247,7 @@ class mqtt_client final : public client_dialect, private timer {
   // mqtt_client_will.cc
   /// returns: false if that has closed the client.
   [[nodiscard]] bool read_will(const mqtt::connect_packet&);
+  void keep_login_for_will();
   void publish_will();
 
   client_session& owner_;

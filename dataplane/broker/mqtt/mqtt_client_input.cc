@@ -82,7 +82,8 @@ bool mqtt_client::admits(const mqtt::fixed_header& header) {
 
 void mqtt_client::gather(const slice& piece, std::string_view& input) {
   const mqtt::fixed_header header = reader_.read_header(input, version_);
-  if (!header.error.empty()) return refuse_input([this, header] { reject(header.error); });
+  if (!header.error.empty())
+    return refuse_input([this, header] { reject(header.error, header.error_code); });
   if (header.size == 0 || !admits(header)) return;
   const auto progress = reader_.read_body(owner_, header, piece, input, service_.now);
   if (progress == packet_reader::progress::no_memory) owner_.pause_for_memory(service_.now);

@@ -18,6 +18,17 @@ bool is_stored_already(const mqtt::api_response& response) noexcept {
          response.description == "maximum messages per subject exceeded";
 }
 
+/// An error does not name its domain, so the stream behind a leaf connection may have sent it while
+/// the write to the own stream is still under way.
+void confirm_unreleased(mqtt_store& store, const std::string& subject, instant until,
+                        const response_handler& done) {
+  store.load_last(mqtt::unreleased_stream, subject, [=, &store](const mqtt::api_response& found) {
+    if (found.error != mqtt::api_error::message_not_found || store.context().now >= until)
+      return done(found);
+    store.context().after(10ms, [=, &store] { confirm_unreleased(store, subject, until, done); });
+  });
+}
+
 }  // namespace
 
 void mqtt_client::on_publish(const mqtt::fixed_header& header, std::string_view& input) {
@@ -44,8 +55,9 @@ void mqtt_client::on_publish(const mqtt::fixed_header& header, std::string_view&
 }
 
 /// Packets that differ only in their payload become one item, as the messages of a NATS client do.
-std::size_t mqtt_client::publish_repeats(std::string_view input, std::size_t packet_size,
-                                         std::size_t payload_size) {
+[[gnu::flatten]] std::size_t mqtt_client::publish_repeats(std::string_view input,
+                                                          std::size_t packet_size,
+                                                          std::size_t payload_size) {
   constexpr std::size_t digits_max = 4;
   constexpr std::size_t slack_bytes = 64;
   client_state& state = service_.state;
@@ -163,11 +175,13 @@ void mqtt_client::publish_one(const mqtt::publish_packet& packet, std::string pr
       service_.store_for_exporters(store.account(), message, {}, await(true));
   } else if (is_permitted) {
     ++session_->unreleased;
-    store.append(
-        {session_->unreleased_subject(std::to_string(packet.id)), message.payload, headers},
-        [next = await(true)](const mqtt::api_response& response) {
-          next(is_stored_already(response) ? mqtt::api_response() : response);
-        });
+    const std::string subject = session_->unreleased_subject(std::to_string(packet.id));
+    store.append({subject, message.payload, headers}, [&store, subject, next = await(true)](
+                                                          const mqtt::api_response& response) {
+      if (!is_stored_already(response)) return next(response);
+      const mqtt_context& context = store.context();
+      confirm_unreleased(store, subject, context.now + context.rules().api_timeout, next);
+    });
   }
   run_steps();
   if (store.is_busy()) store.when_free(wait_for_store());

@@ -59,7 +59,7 @@ mqtt::reason_code mqtt_client::subscribe(std::string_view subject, const std::st
                  ? not_authorized
                  : quota_exceeded;
     if (owner_.login_ != nullptr) owner_.login_->restart_review();
-    found->has_consumer = qos > 0;
+    found->has_consumer = qos > 0 || mqtt::is_shared(sid);
     found->is_mqtt_5 = is_version_5();
   }
   if (withheld_ == nullptr) withheld_ = std::make_unique<withheld_messages>();
@@ -69,7 +69,7 @@ mqtt::reason_code mqtt_client::subscribe(std::string_view subject, const std::st
 }
 
 void mqtt_client::set_qos(std::string_view sid, std::uint8_t qos) noexcept {
-  if (subscription* const known = find(sid)) known->has_consumer = qos > 0;
+  if (subscription* const known = find(sid)) known->has_consumer = qos > 0 || mqtt::is_shared(sid);
 }
 
 void mqtt_client::unsubscribe(std::string_view sid) {
@@ -100,6 +100,16 @@ bool mqtt_client::may_receive(std::string_view sid, std::string_view subject) co
          auth::may_deliver(may->subscribe, subject, queue);
 }
 
+bool mqtt_client::may_receive_all(std::string_view sid) const noexcept {
+  const subscription* const by = find(sid);
+  return by != nullptr && !by->filtered;
+}
+
+void mqtt_client::on_permissions_changed(instant now) {
+  service_.now = now;
+  if (session_ != nullptr) session_->review_groups();
+}
+
 std::vector<std::string> mqtt_client::denied_subjects(std::string_view queue) const {
   std::vector<std::string> subjects;
   if (owner_.terms_.may == nullptr) return subjects;
@@ -111,7 +121,9 @@ std::vector<std::string> mqtt_client::denied_subjects(std::string_view queue) co
 
 bool mqtt_client::withhold(const live_packets& live, instant now) {
   service_.now = now;
-  if (live.copy != stored_copy::none) return session_->copies().on_live(live);
+  if (live.copy != stored_copy::none)
+    return mqtt::is_shared(live.sid) ? session_->copies_of_group(live.sid).on_live(*session_, live)
+                                     : session_->copies().on_live(live);
   if (session_->catch_up != nullptr) session_->catch_up->on_delivered(live.subject);
   if (withheld_ == nullptr || !withheld_->sids.contains(live.sid)) return false;
   const std::string_view packets = live.bytes;

@@ -1,6 +1,5 @@
 // The will of an MQTT client. The client may be gone by the time that a fan-out can begin, so its
 // store publishes the will.
-#include "dataplane/auth/callout_subject.hh"
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/retained_messages.hh"
@@ -17,8 +16,8 @@ struct last_will {
     will.subject =
         from == nullptr ? std::string() : service->mapped(store->account(), will.subject);
     if (will.subject.empty()) return;
-    if ((may && !auth::may_publish(*may, will.subject)) ||
-        (session == nullptr && is_revoked(will.subject)))
+    if ((user != nullptr && user->may && !auth::may_publish(*user->may, will.subject)) ||
+        (login != nullptr && !login->may_publish(*service, store->account(), will.subject)))
       return refuse(will.subject);
     if (expiry) will.properties.insert(0, mqtt::expiry_line(*expiry, service->unix_ms()));
     service->publish(*from, will);
@@ -26,34 +25,6 @@ struct last_will {
     if (will.flags.qos == 0) return;
     store->append_for_consumers(will, await(session));
     service->store_for_exporters(store->account(), will, {}, await(session));
-  }
-
-  /// Whether a reload or an update of the account during the delay has removed the user or its
-  /// permission.
-  [[nodiscard]] bool is_revoked(std::string_view subject) const {
-    if (const auth::account_logins* const logins = account_logins()) {
-      if (auth::status_of(*token, *logins) != auth::token_status::valid) return true;
-      const auto defaults = auth::permissions_in(*logins, std::nullopt);
-      return token->has_default_permissions && defaults && !auth::may_publish(*defaults, subject);
-    }
-    const auto& users = service->rules().users;
-    if (!has_configured_user || users.empty()) return false;
-    const auto user = users.find(message.user);
-    return user == users.end() || (user->second && !auth::may_publish(*user->second, subject));
-  }
-
-  /// returns: null unless both the user and the account have a token.
-  [[nodiscard]] const auth::account_logins* account_logins() const noexcept {
-    const auto& account = store->account().defined;
-    return token == nullptr || account == nullptr ? nullptr : account->logins.get();
-  }
-
-  /// A connected client would be closed at this time, which also publishes its will.
-  [[nodiscard]] instant login_end() const noexcept {
-    if (token == nullptr) return never;
-    const auth::account_logins* const logins = account_logins();
-    return std::min(token->instant_of(token->ends),
-                    token->instant_of(logins == nullptr ? 0 : logins->expires));
   }
 
   [[nodiscard]] response_handler await(mqtt_session* session) const {
@@ -73,10 +44,9 @@ struct last_will {
   mqtt_store* store;
   mqtt::message message;  ///< before any mapping
   std::function<void(std::string_view subject)> refuse;
-  std::optional<auth::permissions> may{};
+  std::shared_ptr<const auth::user> user{};
   std::optional<std::uint32_t> expiry{};
-  std::shared_ptr<const auth::token_login> token{};
-  bool has_configured_user = false;
+  std::shared_ptr<departed_login> login{};  ///< null unless the will is delayed
 };
 
 }  // namespace
@@ -103,6 +73,17 @@ bool mqtt_client::read_will(const mqtt::connect_packet& packet) {
   return read_topic(will.topic, will_->subject);
 }
 
+void mqtt_client::keep_login_for_will() {
+  v5_->will_login = std::make_shared<departed_login>();
+  auth::login_question& question = v5_->will_login->question;
+  question.kind = owner_.terms_.is_websocket ? auth::mqtt_websocket : auth::mqtt;
+  add_credentials(question, *owner_.connect_);
+  const stream::tls_facts* const tls = owner_.connection_->tls();
+  if (tls == nullptr || tls->peer == nullptr) return;
+  question.certificate = {tls->peer->names(), tls->peer->subject};
+  v5_->will_login->certificate.emplace().key_digest = tls->peer->key_digest;
+}
+
 void mqtt_client::publish_will() {
   const auto refuse_will = [&state = service_.state, client = owner_.identity(),
                             name = owner_.connect_->name,
@@ -116,24 +97,26 @@ void mqtt_client::publish_will() {
   if (is_version_5()) will_->properties.append(publisher_line());
   note_retain(*will_);
   last_will will{&service_, &session_->store(), std::move(*will_), refuse_will};
-  if (owner_.terms_.may != nullptr) will.may = *owner_.terms_.may;
-  will.has_configured_user = service_.rules().users.contains(will.message.user);
-  if (is_version_5()) {
-    if (owner_.login_ != nullptr && owner_.login_->user() != nullptr)
-      will.token = owner_.login_->user()->token;
-    will.expiry = v5_->will_expiry;
+  if (owner_.login_ != nullptr) will.user = owner_.login_->shared_user();
+  if (is_version_5()) will.expiry = v5_->will_expiry;
+  if (is_version_5() && v5_->will_delay > 0 && session_->expiry_seconds() > 0) {
+    will.login = std::move(v5_->will_login);
+    will.login->user = will.user;
     const std::chrono::seconds delay(std::min(v5_->will_delay, session_->expiry_seconds()));
     constexpr std::size_t overhead_bytes = 1024;
     const mqtt::message& kept = will.message;
-    const std::size_t bytes =
-        overhead_bytes + kept.subject.size() + kept.properties.size() + kept.payload.size();
+    const std::size_t bytes = overhead_bytes + will.login->bytes() + owner_.connect_->name.size() +
+                              kept.user.size() + kept.subject.size() + kept.properties.size() +
+                              kept.payload.size();
     const client_state& state = service_.state;
-    if (delay > 0s &&
-        state.heap.may_take(state.tenants.charged_heap_bytes(owner_.account()), bytes)) {
+    // Beyond half of the heap, the connected devices of all accounts would be restricted.
+    if (heap_rules::fits(state.rules.heap_bytes_max / 2, heap_bytes(),
+                         state.tenants.charged_heap_bytes(owner_.account()), bytes)) {
       const auto charge = std::make_shared<heap_charge>();
       charge->set(owner_.account().record, bytes);
-      return session_->delay_will({[will, charge] { will.publish(nullptr); },
-                                   std::min<instant>(service_.now + delay, will.login_end())});
+      return session_->delay_will(
+          {[will, charge] { will.publish(nullptr); },
+           std::min<instant>(service_.now + delay, will.login->end(owner_.account()))});
     }
   }
   service_.soon(

@@ -3,10 +3,12 @@
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/mqtt/connect_queue.hh"
+#include "dataplane/stream/tls_facts.hh"
 #include "protocol/broker_options.hh"
 
 #include <array>
 #include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string_view>
@@ -56,6 +58,8 @@ struct mqtt_rules : protocol::broker_mqtt_options {
   std::vector<std::pair<std::string, std::string>> account_domains;  ///< `default_js_domain`
   /// The users that keep their retained messages at a reload. Empty: all do.
   std::map<std::string, std::optional<auth::permissions>> users;
+  /// Applies `pinned_certs` of the listener. The certificate may be null. Empty: any is admitted.
+  std::function<bool(const stream::peer_certificate*, auth::connection_kind)> admits_certificate;
   std::array<std::uint8_t, 32> (*sha256)(std::string_view) = nullptr;
   std::shared_ptr<recent_takeovers> takeovers = std::make_shared<recent_takeovers>();
   std::shared_ptr<connect_queue> connects = std::make_shared<connect_queue>();

@@ -85,7 +85,12 @@ void mqtt_service::publish(client_session& from, const mqtt::message& message,
   auto made =
       builder_.rebuild(bare, message.subject, reply, mqtt::publish_headers(message, headers));
   if (!made) return state.counts.deliveries_no_memory.add();
-  from.publish_checked(*made, now);
+  std::optional<std::string> queues;
+  if (message.flags.qos > 0)
+    if (const match_ref plan = state.interest.match(message.subject, from.account().id);
+        plan->groups() > 0)
+      queues = store_of(from.account()).groups.choose_live_queues(message, *plan);
+  from.publish_checked(*made, {queues}, now);
 }
 
 void mqtt_service::store_for_exporters(const account_state& account, const mqtt::message& message,
@@ -121,7 +126,8 @@ void mqtt_service::store_for_exporters(const account_state& account, const mqtt:
   on_stored({});
 }
 
-void mqtt_service::review_retained_messages() {
+void mqtt_service::review(const auth::user_mapping& successors) {
+  last_reload_ = successors.weak_from_this().lock();
   soon([this] {
     for (auto& [account, store] : stores_) delete_forbidden_retained(store);
   });

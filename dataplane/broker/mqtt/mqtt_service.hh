@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/auth/user_mapping.hh"
 #include "dataplane/broker/mqtt/mqtt_store.hh"
 
 namespace wirebird::broker {
@@ -22,7 +23,11 @@ class mqtt_service final : public mqtt_context {
   /// returns: the subject after the account's mappings; empty if they drop the message.
   [[nodiscard]] std::string mapped(const account_state&, std::string_view subject);
   /// After a reload.
-  void review_retained_messages();
+  void review(const auth::user_mapping&);
+  /// returns: null before the first review().
+  [[nodiscard]] const auth::user_mapping* last_reload() const noexcept {
+    return last_reload_.get();
+  }
   /// Publishes delayed wills and deletes the consumers of clean sessions, because this server may
   /// never return.
   void prepare_shutdown(instant);
@@ -35,6 +40,7 @@ class mqtt_service final : public mqtt_context {
   void delete_clean_consumers();
 
   std::map<account_id, mqtt_store> stores_;
+  std::shared_ptr<const auth::user_mapping> last_reload_;
   message_builder builder_{state};
 };
 

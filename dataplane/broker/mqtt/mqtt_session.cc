@@ -133,6 +133,7 @@ void mqtt_session::write_record(std::uint64_t replaced, bool claims, response_ha
 
 void mqtt_session::stop_deliveries() {
   for (const auto& [sid, number] : std::exchange(listeners_, {})) store_.stop_listening(number);
+  review_groups();
 }
 
 void mqtt_session::end() {
@@ -142,6 +143,7 @@ void mqtt_session::end() {
   client_ = nullptr;
   ++store_.context().state.input_drains;  // a shutdown waits for the will and the last write
   stop_deliveries();
+  while (!memberships_.empty()) remove_membership(std::string(memberships_.begin()->first));
   deliveries.return_shared();
   if (record_.may_expire() && sequence_ != 0) {
     record_.ended_at = store_.context().unix_ms();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/mqtt/group_copies.hh"
 #include "dataplane/broker/mqtt/live_copies.hh"
 #include "dataplane/broker/mqtt/retained_catch_up.hh"
 #include "dataplane/broker/mqtt/shared_group.hh"
@@ -89,6 +90,19 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   /// Creates those consumers again, which does no harm to existing ones.
   void restore_clean_consumers();
   [[nodiscard]] live_copies& copies();
+  /// requires: the client has this shared subscription.
+  [[nodiscard]] group_copies& copies_of_group(std::string_view sid) const {
+    return *memberships_.find(sid)->second.copies;
+  }
+  /// Whether the session has, or is about to have, QoS 1 in this shared subscription.
+  [[nodiscard]] bool uses_group_consumer(const std::string& sid) const {
+    return groups_.contains(sid);
+  }
+  [[nodiscard]] bool has_joined_group(const std::string& sid) const {
+    return groups_.contains(sid) && groups_.at(sid);
+  }
+  /// After a change of the client's permissions.
+  void review_groups();
   /// Leaves the shared subscriptions if this is a clean session.
   void leave_clean_groups(const continuation& done);
   /// The permissions of the client deny this message of a group's consumer.
@@ -130,6 +144,13 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
     bool has_changed = false;
     bool has_joined = false;  ///< a shared subscription
     bool is_acknowledged = false;
+  };
+
+  /// A shared subscription of the client, with any QoS.
+  struct membership {
+    std::string hash;
+    group_copies* copies;
+    std::uint64_t announcement = 0;  ///< see group_directory::announce_consumer()
   };
 
   /// The state of a connection that does not own its session yet.
@@ -178,6 +199,8 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   void add_filters();
   void await_retain_flags();
   void end_filter_request();
+  /// The same when all workers know what the store has subscribed to and sent so far.
+  void end_request_after_workers();
   void finish_batch();
   void grant_filter(const mqtt::topic_filter&);
   void refuse_filter(mqtt::topic_filter&, mqtt::reason_code);
@@ -202,6 +225,10 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   // mqtt_session_groups.cc
   [[nodiscard]] shared_group group_of(const std::string& sid) const;
   [[nodiscard]] shared_group::member member_of(const std::string& sid) const;
+  /// Subscribes the client. returns: the reason code for SUBACK.
+  [[nodiscard]] mqtt::reason_code add_membership(const filter_part&);
+  void remove_membership(const std::string& sid);
+  void update_announcement(const std::string& sid);
   void join_group(const std::string& sid);
   void leave_group(const std::string& sid, int attempts = 5);
   void when_groups_left(const continuation&);
@@ -226,6 +253,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   /// The sids of the groups that may list this session, and whether this connection has joined
   /// them.
   std::map<std::string, bool> groups_;
+  std::map<std::string, membership, std::less<>> memberships_;  ///< by sid
   std::unique_ptr<delayed_will> will_;
   unsigned open_leaves_ = 0;
   unsigned open_work_ = 0;  ///< see before_successor()

@@ -101,7 +101,9 @@ void mqtt_session::add_filters() {
                                                                                : success;
     if (mqtt::without_share(filter.subject).starts_with("$MQTT.")) outcome = not_authorized;
     for (const filter_part& part : parts)
-      if (outcome == success) outcome = client_->subscribe(part.subject, part.sid, part.qos);
+      if (outcome == success)
+        outcome =
+            is_shared ? add_membership(part) : client_->subscribe(part.subject, part.sid, part.qos);
     if (outcome != success) {
       refuse_filter(filter, outcome);
       continue;
@@ -133,6 +135,10 @@ void mqtt_session::add_filters() {
 void mqtt_session::await_retain_flags() {
   store_.request_retain_flags();
   ++job_->open_requests;
+  end_request_after_workers();
+}
+
+void mqtt_session::end_request_after_workers() {
   // The store subscribes in a continuation, which precedes this one.
   store_.context().soon(while_connected([this] {
     store_.context().after_other_workers(while_connected([this] { end_filter_request(); }));
@@ -148,7 +154,7 @@ void mqtt_session::end_filter_request() {
 void mqtt_session::finish_batch() {
   job_->requested.clear();
   const auto exists = [this](const filter_part& part) {
-    if (mqtt::is_shared(part.sid)) return groups_.contains(part.sid) && groups_.at(part.sid);
+    if (mqtt::is_shared(part.sid)) return has_joined_group(part.sid);
     return record_.consumers.contains(part.sid);
   };
   for (const std::size_t index : std::exchange(job_->batch, {})) {
@@ -183,7 +189,10 @@ void mqtt_session::refuse_filter(mqtt::topic_filter& filter, mqtt::reason_code r
   const bool is_new = known == record_.filters.end();
   if (is_new) record_.options.erase(filter.subject);
   for (const filter_part& part : parts_of(filter)) {
-    if (is_new || !client_->is_subscribed(filter.subject)) client_->unsubscribe(part.sid);
+    if (is_new || !client_->is_subscribed(filter.subject)) {
+      client_->unsubscribe(part.sid);
+      remove_membership(part.sid);
+    }
     if (is_new || known->second == 0) stop_storing(part.sid);
   }
 }
@@ -193,8 +202,9 @@ void mqtt_session::stop_listening(const std::string& sid) {
 }
 
 void mqtt_session::stop_storing(const std::string& sid) {
-  drop_consumer(sid);
+  if (!mqtt::is_shared(sid)) return drop_consumer(sid);
   if (groups_.erase(sid) > 0) leave_group(sid);
+  update_announcement(sid);
 }
 
 void mqtt_session::drop_consumer(const std::string& sid) {
@@ -322,6 +332,7 @@ void mqtt_session::unsubscribe(const std::vector<mqtt::filter_packet>& packets) 
         filter.qos = static_cast<std::uint8_t>(mqtt::reason_code::no_subscription_existed);
       for (const filter_part& part : parts_of(filter)) {
         client_->unsubscribe(part.sid);
+        remove_membership(part.sid);
         stop_storing(part.sid);
         if (catch_up != nullptr) catch_up->remove(part.sid);
       }

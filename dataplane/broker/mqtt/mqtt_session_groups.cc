@@ -1,4 +1,5 @@
-// The membership of a session in shared subscriptions with QoS 1.
+// The membership of a session in shared subscriptions. While a member with QoS 1 gives the group
+// a consumer, the members with QoS 0 read from that consumer too.
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/mqtt_session.hh"
 #include "protocol/mqtt/topics.hh"
@@ -19,11 +20,51 @@ std::map<std::string, bool> mqtt_session::groups_in(const mqtt::session_record& 
 }
 
 shared_group::member mqtt_session::member_of(const std::string& sid) const {
-  return {hash_, client_->denied_subjects(mqtt::queue_of(sid))};
+  return {uses_group_consumer(sid) ? hash_ : std::string(),
+          client_->denied_subjects(mqtt::queue_of(sid))};
 }
 
 void mqtt_session::decline_shared(const std::string& sid, const internal_message& message) {
   group_of(sid).decline(member_of(sid), message);
+}
+
+mqtt::reason_code mqtt_session::add_membership(const filter_part& part) {
+  constexpr std::size_t memberships_max = 2048;
+  const bool is_new = !memberships_.contains(part.sid);
+  if (is_new && memberships_.size() >= memberships_max) return mqtt::reason_code::quota_exceeded;
+  const mqtt::reason_code outcome = client_->subscribe(part.subject, part.sid, part.qos);
+  if (!is_new || outcome != mqtt::reason_code::success) return outcome;
+  const std::string hash = group_of(part.sid).hash();
+  group_copies& added = store_.groups.add_member(hash);
+  memberships_.emplace(part.sid, membership{hash, &added});
+  if (part.qos == 0) {
+    ++job_->open_requests;
+    added.find_consumer(while_connected([this] { end_filter_request(); }));
+  }
+  return outcome;
+}
+
+void mqtt_session::remove_membership(const std::string& sid) {
+  if (!memberships_.contains(sid)) return;
+  stop_listening(sid);
+  update_announcement(sid);
+  store_.groups.remove_member(memberships_.extract(sid).mapped().hash);
+}
+
+void mqtt_session::update_announcement(const std::string& sid) {
+  const auto found = memberships_.find(sid);
+  if (found == memberships_.end()) return;
+  membership& own = found->second;
+  const bool takes_all = client_ != nullptr && client_->takes_messages() && has_joined_group(sid) &&
+                         client_->may_receive_all(sid) && client_->may_use_consumers();
+  if (takes_all == (own.announcement != 0)) return;
+  if (!takes_all) return store_.stop_listening(std::exchange(own.announcement, 0));
+  own.announcement =
+      store_.groups.announce_consumer(own.hash, group_of(sid).subject(), mqtt::queue_of(sid));
+}
+
+void mqtt_session::review_groups() {
+  for (const auto& [sid, each] : memberships_) update_announcement(sid);
 }
 
 void mqtt_session::join_group(const std::string& sid) {
@@ -33,8 +74,11 @@ void mqtt_session::join_group(const std::string& sid) {
     if (client_ == nullptr || (response.is_outage() && !fail_unless_ended(action, response)))
       return;
     if (response.failed() && !response.is_outage()) client_->report(action, response);
-    if (!response.failed()) groups_[sid] = job_->has_joined = true;
-    end_filter_request();
+    if (response.failed()) return end_filter_request();
+    groups_[sid] = job_->has_joined = true;
+    store_.groups.broadcast(group_of(sid).hash(), {group_event::consumer_created});
+    update_announcement(sid);
+    end_request_after_workers();
   };
   if (groups_.size() >= groups_max && !groups_.contains(sid))
     return on_joined({mqtt::api_error::other, "the session has too many shared subscriptions"});
@@ -69,18 +113,22 @@ void mqtt_session::when_groups_left(const continuation& next) {
 void mqtt_session::leave_clean_groups(const continuation& done) {
   if (record_.is_clean && sequence_ != 0)
     for (const auto& [sid, is_joined] : std::exchange(groups_, {})) leave_group(sid);
+  review_groups();
   when_groups_left(done);
 }
 
 void mqtt_session::listen_to_group(const std::string& sid) {
-  if (!groups_.contains(sid) || listeners_.contains(sid) || !client_->takes_messages()) return;
-  renew_consumers_later();
+  if (uses_group_consumer(sid)) renew_consumers_later();
+  if (listeners_.contains(sid) || !client_->takes_messages()) return;
   const shared_group group = group_of(sid);
   const auto on_message = [this, sid,
                            consumer = group.consumer()](const internal_message& message) {
-    if (client_->takes_messages() && client_->is_subscribed(sid) && client_->may_use_consumers())
-      return deliveries.on_message(sid, consumer, 1, message);
+    const std::uint8_t qos = has_joined_group(sid) ? 1 : 0;
+    if (client_->takes_messages() && client_->is_subscribed(sid) &&
+        (qos == 0 || client_->may_use_consumers()))
+      return deliveries.on_shared_message(sid, consumer, qos, message);
     stop_listening(sid);
+    update_announcement(sid);
     return_to_group(store_, message.reply);
   };
   listeners_[sid] = store_.listen(group.deliver_subject(), on_message, shared_group::queue);

@@ -108,6 +108,8 @@ void mqtt_store::watch_deadlines() {
 void mqtt_store::finish(std::uint64_t number, const mqtt::api_response& response) {
   const auto found = requests_.find(number);
   if (found == requests_.end() || is_from_stranger(found->second.serves, response)) return;
+  if (found->second.serves == purpose::session && !response.failed())
+    storing_domain_ = response.domain;
   // Later requests have waited behind this one, so their time starts now. Only the deadline of the
   // oldest request is checked, and each request passes its deadline on.
   if (const auto next = std::next(found); next != requests_.end())
@@ -131,9 +133,11 @@ bool mqtt_store::is_from_stranger(purpose serves, const mqtt::api_response& resp
   if (response.failed()) return response.error == mqtt::api_error::other && response.json.empty();
   if (serves == purpose::api) return false;
   if (response.sequence == 0) return true;
+  // The other streams have the same subjects in each domain, and leaf connections pass those.
+  if (serves == purpose::message) return storing_domain_ && response.domain != *storing_domain_;
   // The session stream of a server without a domain also takes the records of all domains. A
   // mapping of the API may have led to the stream of another domain than ours.
-  return serves == purpose::session && !domain_.empty() && response.domain != domain_ &&
+  return !domain_.empty() && response.domain != domain_ &&
          streams.session_prefix() != mqtt::session_stream.subject(response.domain + ".");
 }
 

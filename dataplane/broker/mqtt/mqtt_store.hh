@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/mqtt/absent_sessions.hh"
+#include "dataplane/broker/mqtt/group_directory.hh"
 #include "dataplane/broker/mqtt/internal_client.hh"
 #include "dataplane/broker/mqtt/retained_reader.hh"
 #include "dataplane/broker/mqtt/session_handover.hh"
@@ -99,6 +100,7 @@ class mqtt_store final : public internal_client {
   stream_setup streams{*this};
   session_handover handover{*this};
   absent_sessions absent{*this};
+  group_directory groups{*this};
   retained_reader retained{*this};
   /// The sessions that have a client or unfinished work, by the hash of the client ID. They add and
   /// remove themselves.
@@ -129,6 +131,7 @@ class mqtt_store final : public internal_client {
   std::string id_;
   std::string reply_prefix_;
   std::string domain_;
+  std::optional<std::string> storing_domain_;  ///< that has acknowledged the last session record
   std::string api_prefix_ = "$JS.API.";
   std::string reply_;  ///< for reuse
   std::map<std::uint64_t, open_request> requests_;

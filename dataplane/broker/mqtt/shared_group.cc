@@ -17,15 +17,21 @@ struct member_marker {
   std::string sid;
   std::string owner;  ///< the store that has written it
   std::vector<std::string> denied;
+  std::uint64_t drains_until = 0;  ///< in Unix milliseconds; 0 unless it stands for a drain
 };
 
 member_marker read_member_marker(std::string_view json) {
   member_marker found;
   const std::array wanted{protocol::json_member{"sid", &found.sid},
                           protocol::json_member{"owner", &found.owner},
-                          protocol::json_member{"denied", &found.denied}};
+                          protocol::json_member{"denied", &found.denied},
+                          protocol::json_member{"drains_until", &found.drains_until}};
   if (!protocol::read_json_object(json, wanted)) return {};
   return found;
+}
+
+bool is_worth_draining(const mqtt::consumer_state& consumer) noexcept {
+  return consumer.has_subscriber && consumer.undelivered + consumer.unacknowledged > 0;
 }
 
 /// Deletes the marker if its session is no member, and then responds with `message_not_found`.
@@ -57,7 +63,8 @@ void verify_marker(mqtt_store& store, const mqtt::stream_message& stored,
 shared_group::shared_group(mqtt_store& store, const std::string& sid, std::string subject)
     : store_(&store),
       sid_(sid),
-      hash_(store.context().short_hash(sid) + store.context().short_hash(sid + " ")),
+      hash_(store.context().short_hash(sid) +
+            store.context().short_hash(sid + " " + store.streams.session_prefix())),
       subject_(std::move(subject)) {}
 
 std::string shared_group::consumer() const {
@@ -142,8 +149,9 @@ void shared_group::find_member(const std::string& subject, std::uint64_t from,
     if (found.failed() || found.message.sequence < from) return done(found);
     const std::uint64_t next = found.message.sequence + 1;
     const auto denies = [&](const std::string& rule) { return protocol::matches(rule, subject); };
+    const member_marker marker = read_member_marker(found.message.payload);
     if (!subject.empty() &&
-        std::ranges::any_of(read_member_marker(found.message.payload).denied, denies))
+        (marker.drains_until != 0 || std::ranges::any_of(marker.denied, denies)))
       return self.find_member(subject, next, done);
     verify_marker(*self.store_, found.message, [=](const mqtt::api_response& verdict) {
       if (verdict.error != mqtt::api_error::message_not_found) return done(verdict);
@@ -156,13 +164,64 @@ void shared_group::find_member(const std::string& subject, std::uint64_t from,
 void shared_group::leave(const std::string& member_hash, const response_handler& done) const {
   const auto on_other = [self = *this, done](const mqtt::api_response& other) {
     if (other.error != mqtt::api_error::message_not_found) return done(other);
-    self.delete_if_empty(done);
+    self.drain(done);
   };
   store_->purge(mqtt::session_stream, marker_of(member_hash),
                 [self = *this, on_other, done](const mqtt::api_response& purged) {
                   if (purged.failed()) return done(purged);
                   self.find_member({}, 1, on_other);
                 });
+}
+
+/// The marker belongs to no session. It lets remove_orphans() find the consumer after a crash, and
+/// a later drain removes it, which ends this one.
+void shared_group::drain(const response_handler& done) const {
+  constexpr std::uint64_t orphan_after_ms = 30 * 60 * 1000;
+  if (!store_->has_members(deliver_subject(), queue)) return delete_if_empty(done);
+  const auto on_stream = [self = *this, done](const mqtt::api_response& info) {
+    if (info.failed()) return done(info);
+    mqtt_context& context = self.store_->context();
+    const drain_progress progress{self.marker_of(context.unique_name()),
+                                  mqtt::number_at(info.json, "state", "last_seq"), 0, context.now};
+    protocol::json_object_writer out;
+    out.add("sid", self.sid_);
+    out.add("drains_until", context.unix_ms() + orphan_after_ms);
+    self.store_->append_session({progress.marker, std::move(out).finish()}, {},
+                                [self, progress, done](const mqtt::api_response& stored) {
+                                  if (stored.failed() && !stored.is_outage())
+                                    return self.delete_if_empty(done);
+                                  self.check_drain_later(progress);
+                                  done(stored);
+                                });
+  };
+  const auto on_consumer = [self = *this, on_stream, done](const mqtt::api_response& info) {
+    if (info.is_outage()) return done(info);
+    if (!is_worth_draining(mqtt::read_consumer_state(info.json))) return self.delete_if_empty(done);
+    self.store_->call("STREAM.INFO", mqtt::message_stream, {}, on_stream);
+  };
+  store_->call("CONSUMER.INFO", mqtt::message_stream, {}, on_consumer, consumer());
+}
+
+void shared_group::check_drain_later(const drain_progress& progress) const {
+  const auto on_consumer = [self = *this, progress](const mqtt::api_response& info) {
+    const mqtt_context& context = self.store_->context();
+    const mqtt::consumer_state state = mqtt::read_consumer_state(info.json);
+    drain_progress next = progress;
+    if (std::exchange(next.ack_floor, state.ack_floor) != state.ack_floor)
+      next.advanced_at = context.now;
+    if (context.now - next.advanced_at < 2 * context.rules().ack_wait &&
+        (info.is_outage() || (is_worth_draining(state) && state.ack_floor < next.last_sequence)))
+      return self.check_drain_later(next);
+    self.store_->purge(mqtt::session_stream, next.marker,
+                       [self](const auto&) { self.delete_if_empty([](const auto&) {}); });
+  };
+  const auto on_marker = [self = *this, on_consumer](const mqtt::api_response& found) {
+    if (found.error != mqtt::api_error::message_not_found)
+      self.store_->call("CONSUMER.INFO", mqtt::message_stream, {}, on_consumer, self.consumer());
+  };
+  store_->context().after(250ms, [store = store_, marker = progress.marker, on_marker] {
+    store->when_free([=] { store->load_last(mqtt::session_stream, marker, on_marker); });
+  });
 }
 
 /// Both this function and join() write their own marker before they look for that of the other, so
@@ -175,7 +234,11 @@ void shared_group::delete_if_empty(const response_handler& done) const {
   };
   const auto on_member = [self = *this, finish](const mqtt::api_response& found) {
     if (found.error != mqtt::api_error::message_not_found) return finish(found);
-    self.store_->call("CONSUMER.DELETE", mqtt::message_stream, {}, finish, self.consumer());
+    const auto on_deleted = [self, finish](const mqtt::api_response& outcome) {
+      self.store_->groups.broadcast(self.hash_, {group_event::consumer_deleted});
+      finish(outcome);
+    };
+    self.store_->call("CONSUMER.DELETE", mqtt::message_stream, {}, on_deleted, self.consumer());
   };
   store_->append_session(
       {marker}, {}, [self = *this, finish, on_member](const mqtt::api_response& stored) {
@@ -200,6 +263,7 @@ void shared_group::decline(const member& by, const internal_message& message) co
     return_to_group(*store, reply, delay);
   };
   const std::string subject(message.subject.substr(mqtt::message_stream.prefix.size()));
+  if (by.hash.empty()) return find_member(subject, 1, on_member);
   // A reload may have changed the permissions since the member has joined.
   write_marker(by, [self = *this, subject, on_member](const auto&) {
     self.find_member(subject, 1, on_member);
@@ -209,13 +273,15 @@ void shared_group::decline(const member& by, const internal_message& message) co
 void shared_group::remove_orphans(mqtt_store& store, std::uint64_t from) {
   const auto on_marker = [&store, from](const mqtt::api_response& found) {
     if (found.failed() || found.message.sequence < from) return;
-    const shared_group group(store, read_member_marker(found.message.payload).sid, {});
+    const member_marker marker = read_member_marker(found.message.payload);
+    const shared_group group(store, marker.sid, {});
     const auto go_on = [&store, next = found.message.sequence + 1](const mqtt::api_response&) {
       remove_orphans(store, next);
     };
+    if (store.context().unix_ms() < marker.drains_until) return go_on(found);
     verify_marker(store, found.message, [group, go_on](const mqtt::api_response& verdict) {
       if (verdict.error != mqtt::api_error::message_not_found) return go_on(verdict);
-      group.delete_if_empty(go_on);
+      group.drain(go_on);
     });
   };
   store.when_free([&store, from, on_marker] {

@@ -10,6 +10,14 @@ namespace {
 /// About what the ledger and its index need for one identifier.
 constexpr std::size_t ledger_entry_bytes = 320;
 
+/// The result may lie in `buffer`.
+std::string_view outgoing_payload(const mqtt_context& context, std::string_view subject,
+                                  std::string_view payload, std::string& buffer) {
+  if (mqtt::sparkplug_kind_of(subject) != mqtt::sparkplug_kind::death) return payload;
+  buffer = with_time_of_death(payload, context.state.rules, context.now);
+  return buffer;
+}
+
 }  // namespace
 
 void stored_deliveries::acknowledge(std::string_view ack_subject) {
@@ -36,12 +44,7 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   const std::string_view subject = message.subject.substr(mqtt::message_stream.prefix.size());
   qos = std::min(qos, mqtt::qos_in(message.headers));
   std::uint16_t id = ledger.id_of(consumer, info->sequence);
-  if (qos == 0) return acknowledge(message.reply);
-  if (!client.may_receive(sid, subject)) {
-    const bool suits_others =
-        mqtt::is_shared(sid) && !mqtt::is_hidden_from(sid, subject) && mqtt::is_valid_text(subject);
-    return suits_others ? session_.decline_shared(sid, message) : acknowledge(message.reply);
-  }
+  if (qos == 0 || !client.may_receive(sid, subject)) return acknowledge(message.reply);
   if (id == 0 && !mqtt::is_shared(sid)) session_.copies().on_stored(sid, subject, message.payload);
   if (session_.catch_up != nullptr) session_.catch_up->on_delivered(subject);
   if (id == 0 && ledger.was_received(consumer, *info))
@@ -50,10 +53,8 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   if (!may_queue(message.payload.size())) return;
 
   std::string stamped;
-  std::string_view payload = message.payload;
-  if (const mqtt_context& context = session_.store().context();
-      mqtt::sparkplug_kind_of(subject) == mqtt::sparkplug_kind::death)
-    payload = stamped = with_time_of_death(payload, context.state.rules, context.now);
+  const std::string_view payload =
+      outgoing_payload(session_.store().context(), subject, message.payload, stamped);
   const outgoing_message outgoing{sid, subject, message.headers, payload};
   if (id == 0) {
     id = ledger.add({consumer, *info, qos, stage::queued, std::string(message.reply)});
@@ -71,6 +72,37 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   }
 }
 
+void stored_deliveries::on_shared_message(const std::string& sid, const std::string& consumer,
+                                          std::uint8_t qos, const internal_message& message) {
+  const auto info = mqtt::read_ack_subject(message.reply);
+  if (!info || !message.subject.starts_with(mqtt::message_stream.prefix)) return;
+  const std::string_view subject = message.subject.substr(mqtt::message_stream.prefix.size());
+  if (mqtt::qos_in(message.headers) == 0 || mqtt::is_hidden_from(sid, subject) ||
+      !mqtt::is_valid_text(subject))
+    return acknowledge(message.reply);
+  mqtt_client& client = *session_.client();
+  if (!client.may_receive(sid, subject)) return session_.decline_shared(sid, message);
+  session_.copies_of_group(sid).on_stored(subject, message.payload, info->deliveries > 1);
+  const mqtt_context& context = session_.store().context();
+  if (qos > 0) {
+    on_message(sid, consumer, qos, message);
+    const std::uint16_t id =
+        quota_ == nullptr ? std::uint16_t{0} : ledger.id_of(consumer, info->sequence);
+    if (id != 0 && ledger.find(id)->at == stage::queued)
+      quota_->offer_ends[id] = context.now + context.rules().ack_wait;
+    return;
+  }
+  // Without acknowledgements, only the output of the client can slow a backlog down.
+  if (client.output_bytes() > context.state.rules.max_pending / 4)
+    return return_to_group(session_.store(), message.reply, 1s);
+  acknowledge(message.reply);
+  if (mqtt::has_expired(mqtt::expiry_in(message.headers), context.unix_ms())) return;
+  std::string stamped;
+  const std::string_view payload = outgoing_payload(context, subject, message.payload, stamped);
+  const std::string packet = client.packet_for({sid, subject, message.headers, payload}, {}, 0);
+  if (!packet.empty()) client.send_message(packet, payload.size());
+}
+
 void stored_deliveries::discard(std::uint16_t id) {
   acknowledge(ledger.find(id)->ack_subject);
   ledger.erase(id);
@@ -78,6 +110,11 @@ void stored_deliveries::discard(std::uint16_t id) {
 
 bool stored_deliveries::has_quota() const noexcept {
   return quota_ == nullptr || quota_->used.size() < session_.client()->receive_maximum();
+}
+
+bool stored_deliveries::take_offer_end(std::uint16_t id) {
+  const auto end = quota_->offer_ends.extract(id);
+  return end && end.mapped() <= session_.store().context().now;
 }
 
 void stored_deliveries::use_quota(std::uint16_t id) {
@@ -183,6 +220,10 @@ void stored_deliveries::send_queued() {
        queue_.pop_front()) {
     queued_packet& next = queue_.front();
     queued_bytes_ -= next.bytes.size();
+    if (quota_ != nullptr && take_offer_end(next.id)) {
+      ledger.erase(next.id);
+      continue;
+    }
     if (next.expiry != 0) {
       const std::uint32_t left =
           mqtt::seconds_until(next.expiry, session_.store().context().unix_ms());
@@ -294,54 +335,6 @@ void stored_deliveries::resume() {
     --in_flight_;  // `max_ack_pending` applies only until PUBREC
   }
   for (const auto& [id, each] : ledger.entries()) send_pubrel(id);
-}
-
-void stored_deliveries::recover(const std::vector<std::string>& consumers,
-                                const continuation& listen, continuation done) {
-  hold();
-  recovery_ = std::make_unique<recovery>(recovery{std::move(done), consumers.size()});
-  std::map<std::string, std::vector<std::uint64_t>> known;
-  for (const auto& [id, each] : ledger.entries())
-    known[each.consumer].push_back(each.message.sequence);
-  for (const std::string& name : consumers) {
-    const auto on_requested = [this, name, listen](const unacknowledged_messages& open) {
-      // New messages would overtake the unacknowledged ones, so the device has to connect again.
-      if (open.outage.failed() &&
-          !session_.fail_unless_ended("repeat unacknowledged messages", open.outage))
-        return;
-      if (open.count > 0) recovery_->missing[name] = open;
-      if (--recovery_->open_requests > 0) return;
-      listen();
-      watch_recovery();
-    };
-    request_redelivery(session_.store(), name, std::move(known[name]),
-                       session_.while_connected(on_requested));
-  }
-}
-
-void stored_deliveries::count_recovered(const std::string& consumer, std::uint64_t sequence) {
-  const auto found = recovery_->missing.find(consumer);
-  if (found == recovery_->missing.end()) return;
-  recovery_->has_progress = true;
-  if (sequence > found->second.last_sequence || --found->second.count == 0)
-    recovery_->missing.erase(found);
-  if (recovery_->missing.empty())
-    session_.store().context().soon(session_.while_connected([this] { watch_recovery(); }));
-}
-
-/// A missing message may have been deleted or acknowledged meanwhile, so silence ends the wait.
-void stored_deliveries::watch_recovery() {
-  if (recovery_ == nullptr) return;
-  if (!recovery_->missing.empty() && std::exchange(recovery_->has_progress, false) &&
-      session_.client()->takes_messages())
-    return session_.store().context().after(1s,
-                                            session_.while_connected([this] { watch_recovery(); }));
-  const auto rank = [this](const queued_packet& packet) {
-    const mqtt::delivery_info& message = ledger.entries().at(packet.id).message;
-    return std::pair(message.deliveries == 1, message.sequence);
-  };
-  queue_.sort([rank](const auto& left, const auto& right) { return rank(left) < rank(right); });
-  session_.when_saved(std::exchange(recovery_, {})->done);
 }
 
 void stored_deliveries::hand_over() {

@@ -20,6 +20,9 @@ class stored_deliveries {
   /// A message of the consumer of a subscription with this QoS.
   void on_message(const std::string& sid, const std::string& consumer, std::uint8_t qos,
                   const internal_message&);
+  /// The same for the consumer of a shared subscription, in which the session may have QoS 0.
+  void on_shared_message(const std::string& sid, const std::string& consumer, std::uint8_t qos,
+                         const internal_message&);
   void send_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
   /// A live message of this topic is sent, so a retained one that still waits is outdated.
   void drop_waiting_retained(std::string_view topic);
@@ -66,6 +69,8 @@ class stored_deliveries {
   struct send_quota {
     std::set<std::uint16_t> used;  ///< until PUBACK or PUBCOMP
     std::multimap<std::string, waiting_retained, std::less<>> retained;  ///< by topic
+    /// When JetStream offers each queued message of a shared subscription to another member.
+    std::map<std::uint16_t, instant> offer_ends;
     std::size_t unsent_retained = 0;  ///< with QoS 2, which wait for the ledger
   };
   struct recovery {
@@ -82,6 +87,8 @@ class stored_deliveries {
   /// Ends a delivery that the client does not get.
   void discard(std::uint16_t id);
   [[nodiscard]] bool has_quota() const noexcept;
+  /// Forgets the offer. returns: whether it has ended.
+  [[nodiscard]] bool take_offer_end(std::uint16_t id);
   void use_quota(std::uint16_t id);
   void write_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
   void send_queued();

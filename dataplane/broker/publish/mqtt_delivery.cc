@@ -28,19 +28,23 @@ bool is_from_other_cluster(const publication& message) noexcept {
 
 /// Whether `$MQTT_msgs` of the message's account gets a message with QoS 1 or 2 too. The header
 /// with the QoS remains when a stream, a service import or a NATS client passes a message on.
-stored_copy copy_in_own_account(const publication& message, std::string_view subject,
-                                std::string_view headers) {
+[[gnu::noinline]] stored_copy copy_in_own_account(const publication& message,
+                                                  std::string_view subject,
+                                                  std::string_view headers) {
   using enum stored_copy;
-  if (!mqtt::header_value(headers, "Nats-Stream").empty()) return none;
+  const auto has_header = [headers](std::string_view name) {
+    return headers.size() > mqtt::publish_headers(0).size() &&
+           !mqtt::header_value(headers, name).empty();
+  };
+  if (has_header("Nats-Stream")) return none;
   // Only the request of a device has both a reply subject and a stored copy.
   if (const std::string_view reply = protocol::bare_reply(message.item.reply);
       !reply.empty() && (reply.starts_with("_R_.") || reply.starts_with("$JS.ACK.") ||
-                         mqtt::header_value(headers, mqtt::response_header).empty()))
+                         !has_header(mqtt::response_header)))
     return none;
   const account_state& account = *message.from.account;
-  const bool is_imported =
-      message.from.is_imported || !mqtt::header_value(headers, "Nats-Request-Info").empty();
-  if (is_imported && !mqtt::header_value(headers, mqtt::response_header).empty()) return none;
+  const bool is_imported = message.from.is_imported || has_header("Nats-Request-Info");
+  if (is_imported && has_header(mqtt::response_header)) return none;
   if (!is_imported || has_mappings(account))
     return claims_stored_copy(headers) && !is_from_other_cluster(message) ? certain : possible;
   // A service import may carry the stored copy too.
@@ -87,14 +91,6 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
   stored_copy copy = by.has_consumer ? copy_ : stored_copy::none;
   if (copy != stored_copy::none && target.terms().account != message.from.account)
     copy = copy_in_importer(*target.terms().account, *message.from.account, subject);
-  // Another member may get the stored copy, so a shared subscription cannot pair the copies.
-  if (copy != stored_copy::none && by.group != nullptr) {
-    // After a service import, a duplicate is better than a loss.
-    const std::string_view headers = headers_of(message, pieces_);
-    const bool is_imported = message.from.is_imported || mentions_request_info(headers);
-    if (copy == stored_copy::certain || (!is_imported && claims_stored_copy(headers))) return true;
-    copy = stored_copy::none;
-  }
   const auto withholds = [&](stored_copy of) {
     return target.withhold({by.sid(), subject, packets_, of, published_qos_}, flow_.batch.now);
   };
@@ -124,7 +120,8 @@ inline bool mqtt_delivery::prepare(const publication& message, std::string_view 
   copy_ = published_qos_ == 0 ? stored_copy::none : copy_in_own_account(message, subject, headers);
   last_ = nullptr;
   if (subject != subject_) {
-    subject_ = subject;
+    subject_.clear();
+    subject_.append(subject);
     mqtt::topic_of_subject(subject, topic_);
     // A client has to close its connection on such a topic.
     if (!mqtt::is_valid_text(topic_)) topic_.clear();
@@ -154,7 +151,7 @@ inline bool mqtt_delivery::prepare(const publication& message, std::string_view 
                           {reply, protocol::routed_prefix_bytes + shown.reply.size()}, now);
 }
 
-void mqtt_delivery::encode(const publication& message, std::string_view subject) {
+[[gnu::flatten]] void mqtt_delivery::encode(const publication& message, std::string_view subject) {
   is_encoded_ = true;
   if (!prepare(message, subject)) return;
   const protocol::batch_item& item = message.item;
@@ -174,6 +171,7 @@ void mqtt_delivery::encode(const publication& message, std::string_view subject)
   mqtt::append_publish_front(packets_, {.retains = retains}, 0, topic_, size);
   const std::size_t front = packets_.size();
   packets_.append(first, size);
+  if (item.count == 1) return;
   packets_.resize(item.count * (front + size));
   for (std::size_t i = 1; i < item.count; ++i) {
     char* const packet = packets_.data() + i * (front + size);

@@ -111,6 +111,10 @@ class match_result {
   [[nodiscard]] std::string_view first_group_name() const noexcept {
     return group_ends_.front().name;
   }
+  /// requires: as group() and group_named().
+  [[nodiscard]] std::string_view group_name(std::size_t index) const noexcept {
+    return group_ends_[index].name;
+  }
   [[nodiscard]] account_id account() const noexcept { return account_; }
   /// The account's service imports that match.
   [[nodiscard]] std::span<const service_target* const> services() const noexcept {

@@ -1,0 +1,65 @@
+#include "dataplane/broker/mqtt/departed_login.hh"
+
+#include "dataplane/auth/authenticator.hh"
+#include "dataplane/auth/callout_subject.hh"
+
+namespace wirebird::broker {
+
+namespace {
+
+/// returns: null unless the account has a JWT.
+const auth::account_logins* token_rules_of(const account_state& account) noexcept {
+  return account.defined == nullptr ? nullptr : account.defined->logins.get();
+}
+
+}  // namespace
+
+bool departed_login::may_publish(const mqtt_service& service, const account_state& account,
+                                 std::string_view subject) const {
+  if (const auto& admits = service.rules().admits_certificate;
+      admits && !admits(certificate ? &*certificate : nullptr, question.kind))
+    return false;
+  const auth::user_mapping* const reload = service.last_reload();
+  if (user != nullptr && user->token != nullptr) {
+    if (reload != nullptr && (reload->is_unpinned(user.get()) || reload->distrusts(nullptr, true)))
+      return false;
+    const auth::account_logins* const of_account = token_rules_of(account);
+    if (of_account == nullptr) return true;
+    if (auth::status_of(*user->token, *of_account) != auth::token_status::valid) return false;
+    const auto defaults = auth::permissions_in(*of_account, std::nullopt);
+    return !user->token->has_default_permissions || !defaults ||
+           auth::may_publish(*defaults, subject);
+  }
+  const options& rules = service.state.rules;
+  const bool needs_login = rules.mqtt_login.required || (question.kind == auth::mqtt_websocket &&
+                                                         rules.websocket_login.required);
+  if (reload == nullptr || reload->judge == nullptr || !needs_login) return true;
+  const auto present = reload->judge->judge_again(question, user.get());
+  return present != nullptr && service.state.tenants.find(present->account) == &account &&
+         (!present->may || auth::may_publish(*present->may, subject));
+}
+
+instant departed_login::end(const account_state& account) const noexcept {
+  if (user == nullptr || user->token == nullptr) return never;
+  const auth::account_logins* const of_account = token_rules_of(account);
+  return std::min(user->token->instant_of(user->token->ends),
+                  user->token->instant_of(of_account == nullptr ? 0 : of_account->expires));
+}
+
+std::size_t departed_login::bytes() const noexcept {
+  // The password is also kept as a token.
+  std::size_t sum = sizeof(*this) + question.said.user.size() +
+                    2 * question.said.password.reveal().size() +
+                    question.certificate.subject.size();
+  for (const std::string& name : question.certificate.alternatives)
+    sum += sizeof(name) + name.size();
+  // The clients of a configured user share its permissions.
+  if (user == nullptr || user->token == nullptr || !user->may) return sum;
+  const auth::permissions& may = *user->may;
+  for (const auto* const list :
+       {&may.publish.allow, &may.publish.deny, &may.subscribe.allow, &may.subscribe.deny})
+    for (const auth::subject_rule& rule : *list) sum += sizeof(rule) + rule.subject.size();
+  return sum;
+}
+
+}  // namespace wirebird::broker
