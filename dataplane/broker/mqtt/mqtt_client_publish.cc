@@ -72,8 +72,8 @@ void mqtt_client::on_publish(const mqtt::fixed_header& header, std::string_view&
   std::array<char, 40> front{};
   char* end = protocol::put(
       std::to_chars(front.data(), front.data() + digits_max, item.header_size).ptr, " ");
-  end = protocol::put(
-      protocol::put(std::to_chars(end, end + digits_max, item.total_size).ptr, "\r\n"), headers);
+  end = protocol::put(std::to_chars(end, end + digits_max, item.total_size).ptr, "\r\n");
+  end += headers.copy(end, headers.size());
   const auto front_size = static_cast<std::size_t>(end - front.data());
   item.body_bytes = item.stride = static_cast<std::uint32_t>(front_size + payload_size + 2);
 
