@@ -41,19 +41,29 @@ void put(std::string& to, Number value) {
   to.append(reinterpret_cast<const char*>(&value), sizeof value);
 }
 
+constexpr std::size_t field_words_max = 2500;
+
+/// Random words from which fields are cut, which is far cheaper than drawing each of their words.
+std::string random_words(std::mt19937_64& dice) {
+  std::string words;
+  // Large enough never to be the id of one of the probe's clients.
+  for (std::size_t i = 0; i < 2 * field_words_max; ++i) put(words, dice() | std::uint64_t{1} << 50);
+  return words;
+}
+
 /// A message whose head is good, most of the time, and whose fields may be.
-std::string generated(std::mt19937_64& dice) {
+std::string generated(std::mt19937_64& dice, const std::string& words) {
   std::string packet;
   put(packet, static_cast<std::uint16_t>(dice() % 20));
   put(packet, static_cast<std::uint16_t>(dice() % 4));
   put(packet, static_cast<std::uint32_t>(dice()));
   for (std::uint64_t fields = dice() % 4; fields > 0; --fields) {
-    const std::uint32_t size = dice() % 8 == 0 ? static_cast<std::uint32_t>(dice() % 20'000) : 8;
+    const std::uint32_t size =
+        dice() % 8 == 0 ? static_cast<std::uint32_t>(dice() % (8 * field_words_max)) : 8;
     put(packet, static_cast<std::uint16_t>(dice() % 8));
     put(packet, std::uint16_t{0});
     put(packet, dice() % 16 == 0 ? static_cast<std::uint32_t>(dice()) : size);
-    // Large enough never to be the id of one of the probe's clients.
-    for (std::uint32_t at = 0; at < size; at += 8) put(packet, dice() | std::uint64_t{1} << 50);
+    packet.append(words, 8 * (dice() % field_words_max), (size + 7UL) / 8 * 8);
   }
   if (dice() % 8 == 0) packet.resize(dice() % (packet.size() + 1));
   if (dice() % 8 == 0 && !packet.empty())
@@ -69,8 +79,9 @@ bool is_lame_duck(std::string_view packet) {
 std::uint64_t attack(const load::descriptor& link, std::mt19937_64& dice, std::uint64_t count) {
   std::array<char, 40'000> heard;
   std::uint64_t said = 0;
+  const std::string words = random_words(dice);
   for (std::uint64_t i = 0; i < count; ++i) {
-    const std::string packet = generated(dice);
+    const std::string packet = generated(dice, words);
     if (packet.empty()) continue;        // that is how a link ends
     if (is_lame_duck(packet)) continue;  // that is how a server ends
     if (::send(link.number(), packet.data(), packet.size(), MSG_NOSIGNAL) > 0) ++said;
