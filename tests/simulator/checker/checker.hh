@@ -56,8 +56,8 @@ class checker {
   bool has_failed_ = false;
 };
 
-/// Whether the choice of a queue member may have sent the message along another path than usual.
-[[nodiscard]] bool may_take_detour(const simulation&, const delivery&);
+/// Whether the choice of a queue member may have sent either message along an unusual path.
+[[nodiscard]] bool may_take_detour(const simulation&, const delivery&, const message& overtaker);
 
 /// The rules about each single delivery, in delivery_rules.cc.
 void add_delivery_rules(checker&);

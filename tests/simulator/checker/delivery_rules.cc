@@ -85,7 +85,7 @@ class publisher_order_rule final : public rule {
       newest = got.what.number;
       return "";
     }
-    if (may_take_detour(world, got)) return "";
+    if (may_take_detour(world, got, world.record.messages[newest])) return "";
     return "was overtaken by #" + std::to_string(newest);
   }
 
@@ -94,7 +94,7 @@ class publisher_order_rule final : public rule {
 
 }  // namespace
 
-bool may_take_detour(const simulation& world, const delivery& got) {
+bool may_take_detour(const simulation& world, const delivery& got, const message& overtaker) {
   const history& record = world.record;
   const node& from = got.what.publisher->home;
   const node& to = got.to.owner->home;
@@ -104,7 +104,7 @@ bool may_take_detour(const simulation& world, const delivery& got) {
       from.options.cluster != to.options.cluster && record.period_start < got.to.sent;
   return std::ranges::any_of(record.subscriptions, [&](const subscription& each) {
     return (each.queue == got.to.queue || is_new_behind_link) &&
-           may_have_missed(record, got.what, each);
+           (may_have_missed(record, got.what, each) || may_have_missed(record, overtaker, each));
   });
 }
 

@@ -32,7 +32,7 @@ class confirmed_order_rule final : public rule {
     const auto later = std::ranges::upper_bound(delivered, sent.number, {}, &progress::number);
     const moment confirmed =
         std::min(sent.confirmed, later == delivered.end() ? moment{} : later->at);
-    return confirmed < newest->sent && !may_take_detour(world, got)
+    return confirmed < newest->sent && !may_take_detour(world, got, *newest)
                ? "was overtaken by " + describe(*newest)
                : "";
   }
