@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Shows that the simulator's random runs find faults that are planted in the product.
+"""Shows that the simulator finds faults that are planted in the product.
 
     tests/simulator/planted_faults.py BUILD [FAULT...]
 
-BUILD must have tests/simulator/random_test. The script links that program again with changed copies
-of a few sources, in which an environment variable switches one fault on.
+BUILD must have random_test and pressure_test of tests/simulator. The script links them again with
+changed copies of a few sources, in which an environment variable switches one fault on.
 """
 
 import os
@@ -17,6 +17,9 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = 'tests/simulator/random_test'
 SEEDS = 300
+PRESSURE_TESTS = 'tests/simulator/pressure_test.p/scenarios_pressure_test.cc.o'
+# These faults need longer backlogs than most random runs have.
+PRESSURE_FAULTS = {'no_light_publishers', 'lost_release'}
 ARRIVALS = 'broker/arrivals/arrived_messages.cc'
 # The file below dataplane/, the function, its new first statement, and the rules that may find it.
 FAULTS = {
@@ -75,13 +78,14 @@ def link_with_faults(build: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
         subprocess.run([*step[:step.index('-MD')], '-O0', '-g0', '-w', '-c', str(copy), '-o',
                         objects[-1]], cwd=build, check=True)
     output = link.index('-o') + 1
-    link[output:output + 1] = [str(folder / 'planted'), *objects]
+    link[output:output + 1] = [str(folder / 'planted'), PRESSURE_TESTS, *objects]
     subprocess.run(link, cwd=build, check=True)
     return folder / 'planted'
 
 
 def first_finding(program: pathlib.Path, name: str) -> str | None:
-    with subprocess.Popen([program, '--gtest_filter=*.keep_every_guarantee'],
+    tests = '*pressure*' if name in PRESSURE_FAULTS else '*.keep_every_guarantee'
+    with subprocess.Popen([program, f'--gtest_filter={tests}'],
                           env={**os.environ, name: '1', 'WIREBIRD_SEEDS': f'1-{SEEDS}'},
                           stdout=subprocess.PIPE, text=True, errors='replace') as running:
         for line in running.stdout or []:
