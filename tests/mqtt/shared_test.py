@@ -253,5 +253,13 @@ def test_a_slow_member_does_not_get_what_another_has_taken_over():
     expect(slow.answer(PUBACK, first.id).take().topic, 'last')
 
 
+def test_a_wildcard_subscription_announces_no_consumer():
+    server = Broker(mqtt=OPTIONS, more=accounts('permissions: {subscribe: {deny: ["$MQTT.>", t]}}'))
+    service = server.client('a').subscribe('t g')
+    other = server.client('u').subscribe('*.*.*.t consumer:0123456789abcdefg')
+    server.device(user='a').publish('t', 'stored', 1).publish('t', 'live')
+    expect((service.take().body, other.flush().messages), ('stored', []))
+
+
 if __name__ == '__main__':
     main(globals())

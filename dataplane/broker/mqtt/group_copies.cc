@@ -198,11 +198,13 @@ void group_copies::release(instant arrived_by) {
       return;
     const auto member = next.member.lock();
     mqtt_client* const client = member == nullptr ? nullptr : member->client();
-    if (client == nullptr) continue;
+    if (client == nullptr || !client->may_receive(next.sid, next.subject)) {
+      store_.context().state.counts.deliveries_refused.add();
+      continue;
+    }
     if (client->awaits_connack()) return;
     if (is_forwarded) note_outcome(next.receipt.topic, unpaired);
-    if (client->may_receive(next.sid, next.subject))
-      client->send_message(next.packet, next.payload_bytes);
+    client->send_message(next.packet, next.payload_bytes);
   }
 }
 

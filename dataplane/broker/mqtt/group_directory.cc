@@ -110,6 +110,13 @@ std::optional<std::string> group_directory::choose_live_queues(const mqtt::messa
     const std::string_view name = announced->group_name(i);
     constexpr std::size_t queue_at = announcement_mark.size() + shared_group::hash_size;
     if (name.size() <= queue_at || !name.starts_with(announcement_mark)) continue;
+    // Permissions that deny these subjects still admit a subscription that begins with wildcards.
+    const auto has_prefix = [this](const subscription* one) {
+      return plain_subject(one->group->subject->text()).starts_with(announcement_prefix_);
+    };
+    if (std::ranges::none_of(announced->group(i).all, has_prefix) &&
+        std::ranges::none_of(announced->link_members(i), has_prefix))
+      continue;
     served.insert(name.substr(queue_at));
     broadcast(std::string(name.substr(announcement_mark.size(), shared_group::hash_size)),
               group_receipt::of(group_event::live_dropped, message.subject, message.payload));

@@ -82,8 +82,10 @@ void stored_deliveries::on_shared_message(const std::string& sid, const std::str
     return acknowledge(message.reply);
   mqtt_client& client = *session_.client();
   if (!client.may_receive(sid, subject)) return session_.decline_shared(sid, message);
-  session_.copies_of_group(sid).on_stored(subject, message.payload, info->deliveries > 1);
   const mqtt_context& context = session_.store().context();
+  // No live copy follows a message of a backlog, so it counts like a redelivery.
+  const bool is_old = info->time / 1'000'000 + 2000 < context.unix_ms();
+  session_.copies_of_group(sid).on_stored(subject, message.payload, is_old || info->deliveries > 1);
   if (qos > 0) {
     on_message(sid, consumer, qos, message);
     const std::uint16_t id =
