@@ -45,10 +45,10 @@ inline constexpr duration postponed_login_pause = 10ms;
 inline constexpr std::size_t postponed_logins_per_turn = 32;
 
 // Routes to other servers of the cluster.
-/// Of all workers together: one bit each in a set of routes.
-inline constexpr std::size_t routes_max = 128;
+/// Of all workers together.
+inline constexpr std::size_t routes_max = 4096;
 /// Connections to the cluster port of one worker, with those that are not registered.
-inline constexpr std::size_t route_connections_max = 2 * routes_max;
+inline constexpr std::size_t route_connections_max = 256;
 /// The largest window of a connection between Wirebird servers: 160 MB/s over a path of 100 ms.
 inline constexpr std::uint64_t route_window_bytes_max = std::uint64_t{16} << 20U;
 /// The first PING measures the round trip: at most this long after the registration.

@@ -9,7 +9,7 @@ namespace {
 struct interest_head {
   record_kind kind;
   bool filtered;
-  std::optional<std::uint8_t> route;
+  std::optional<std::uint16_t> route;
   std::uint32_t members;
   std::uint32_t subject_bytes;
   std::uint32_t queue_bytes;
@@ -19,7 +19,7 @@ struct link_interest_head {
   record_kind kind;
   std::uint8_t of;
   bool is_import;
-  std::uint8_t route;
+  std::uint16_t route;
   std::uint32_t rank;
   std::uint32_t members;
   std::uint32_t origin_bytes;

@@ -37,7 +37,7 @@ struct interest {
   std::string_view queue;     ///< empty: plain subscriptions
   std::uint32_t members = 0;  ///< subscriptions it stands for now; 0: none any more
   bool filtered = false;      ///< all of the plain ones, or any of a group, may refuse a message
-  std::optional<std::uint8_t> route{};  ///< its number; nothing for clients
+  std::optional<std::uint16_t> route{};  ///< its number; nothing for clients
 };
 
 /// Interest of one holder on a link of the sender. Without a subject, only its rank has changed.
@@ -51,7 +51,7 @@ struct link_interest {
   std::string_view origin;
   std::string_view subject;
   std::string_view queue;
-  std::uint8_t route = 0;   ///< number of the route, if the holder is behind one
+  std::uint16_t route = 0;  ///< number of the route, if the holder is behind one
   bool takes_text = false;  ///< other workers may write its messages in their final form
 };
 
@@ -62,7 +62,7 @@ struct leaf_joined {
 
 struct route_state {
   std::uint64_t peer = 0;     ///< number of its holder of interest; 0: the route has closed
-  std::uint8_t route = 0;     ///< its number
+  std::uint16_t route = 0;    ///< its number
   bool is_forgotten = false;  ///< all of its interest was withdrawn before this record
   bool has_flow = false;      ///< the peer speaks FLOW, so the route may have data connections
   bool is_silent = false;     ///< queue groups avoid the peer

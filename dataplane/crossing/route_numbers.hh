@@ -11,9 +11,12 @@ namespace wirebird::crossing {
 /// Assigns each route a small number that has the same meaning on all workers. A number becomes
 /// free only after every worker has released it, so no subject table can still hold the interest
 /// of an earlier route under that number. Any worker.
+///
+/// Memory order: release() and take() are sequentially consistent read-modify-write operations on
+/// one counter, so every worker's release happens before the next take, on arm64 too.
 class route_numbers {
  public:
-  static constexpr std::size_t count = 128;
+  static constexpr std::size_t count = 4096;
 
   /// returns: nothing if all numbers are in use.
   [[nodiscard]] std::optional<unsigned> take(std::size_t workers) noexcept {

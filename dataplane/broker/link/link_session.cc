@@ -77,7 +77,7 @@ bool link_session::register_link(const link_role& role) {
                  number_);
   if (number_)
     state_.routes.on_registered({.peer = wanted_.own()->number,
-                                 .route = static_cast<std::uint8_t>(*number_),
+                                 .route = static_cast<std::uint16_t>(*number_),
                                  .has_flow = role.has_flow,
                                  .link = id()});
   if (is_withdrawn_) return true;

@@ -75,7 +75,7 @@ class route_table {
     change(closed);
   }
   /// requires: the subject table has no interest of the route any more.
-  void on_forgotten(unsigned route) { change({0, static_cast<std::uint8_t>(route), true}); }
+  void on_forgotten(unsigned route) { change({0, static_cast<std::uint16_t>(route), true}); }
 
   void apply(const crossing::route_state& changed) noexcept {
     const unsigned route = changed.route;
@@ -91,7 +91,7 @@ class route_table {
   }
 
  private:
-  static_assert(routes_max == route_set::capacity);
+  static_assert(routes_max <= route_set::capacity);
   static_assert(routes_max == crossing::route_numbers::count);
 
   static constexpr unsigned route_silence = 1;

@@ -38,7 +38,7 @@ void worker_links::on_link_interest(const link_peer& peer, const interest_change
                                        peer.origin_name,
                                        changed.subject,
                                        changed.queue,
-                                       static_cast<std::uint8_t>(peer.route),
+                                       static_cast<std::uint16_t>(peer.route),
                                        peer.takes_text};
   for (worker_link& each : links_.all) push_surely(each, record);
 }

@@ -80,7 +80,7 @@ void match_result::set_literal(bool may_be_reserved) noexcept {
                steps() + links_.size() <= narrow_steps && std::ranges::all_of(links_, takes_text) &&
                workers_ == sure_workers_ && remote_width_ == 0 &&
                (groups_ == 0 || (groups_ == 1 && is_direct_group()));
-  plain_peers_ = static_cast<std::uint8_t>(fan_out() - steps());
+  plain_peers_ = static_cast<std::uint16_t>(fan_out() - steps());
 }
 
 void match_result::add_links(std::span<queue_group* const> unnamed, bool with_cluster) {

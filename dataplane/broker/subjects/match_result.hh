@@ -137,7 +137,7 @@ class match_result {
   [[nodiscard]] std::size_t bytes() const noexcept {
     return (targets_.capacity() + links_.capacity() + link_members_.capacity()) * sizeof(void*) +
            group_ends_.capacity() * sizeof(group_ends_[0]) + services_.capacity() * sizeof(void*) +
-           found_groups_.capacity() * sizeof(found_groups_[0]);
+           found_groups_.capacity() * sizeof(found_groups_[0]) + routes_.heap_bytes();
   }
   /// Frees room that an earlier use of this object needed. requires: finish(), and no span in use.
   void trim();
@@ -179,7 +179,7 @@ class match_result {
   std::uint32_t groups_ = 0;
   std::uint32_t references_ = 0;
   bool is_direct_ = false;
-  std::uint8_t plain_peers_ = 0;
+  std::uint16_t plain_peers_ = 0;
   bool has_servers_ = false;
   bool is_literal_ = false;
   bool crosses_accounts_ = false;

@@ -68,10 +68,10 @@ struct subscription final : with_text<subscription> {
   std::uint32_t max = 0;             ///< of `delivered`, set by UNSUB; 0: none
   std::uint32_t position = 0;        ///< in its list in the table
   std::uint32_t weight = 1;          ///< members it stands for
+  std::uint16_t number = 0;          ///< of the worker or the route that it stands for
   subscriber_kind kind = subscriber_kind::client;
-  std::uint8_t number = 0;  ///< of the worker or the route that it stands for
-  bool filtered = false;    ///< a message that matches may be refused
-  bool retired = false;     ///< no longer in the table; fan-outs that list it skip it
+  bool filtered : 1 = false;  ///< a message that matches may be refused
+  bool retired : 1 = false;   ///< no longer in the table; fan-outs that list it skip it
   [[nodiscard]] std::string_view sid() const noexcept { return text(); }
   /// A queue member on standby is not announced, and gets only what no other member can take.
   [[nodiscard]] bool is_standby() const noexcept { return weight == 0; }

@@ -235,7 +235,7 @@ void subscriptions::set_interest(unsigned worker, const interest_change& told) {
 
 bool subscriptions::set_route_interest(unsigned route, std::string_view subject,
                                        std::string_view queue, std::uint32_t members) {
-  const interest_change wanted{subject, queue, members, false, static_cast<std::uint8_t>(route)};
+  const interest_change wanted{subject, queue, members, false, static_cast<std::uint16_t>(route)};
   const bool is_change = set_routed(route, wanted);
   if (others_ != nullptr && (is_change || !queue.empty())) others_->on_interest(wanted);
   return is_change;
@@ -279,7 +279,7 @@ void subscriptions::set_group(subscriber_kind kind, unsigned number, const inter
   }
   subscription& made = subscription::make({});
   made.kind = kind;
-  made.number = static_cast<std::uint8_t>(number);
+  made.number = static_cast<std::uint16_t>(number);
   made.weight = told.weight();
   made.filtered = told.filtered;
   made.delivered = remotes_.size();  // unused otherwise: its place in remotes_

@@ -34,7 +34,7 @@ struct interest_change {
   /// of them to each other as a power of two.
   std::uint32_t members = 0;
   bool filtered = false;  ///< all plain subscriptions, or any member, may refuse a message
-  std::optional<std::uint8_t> route{};  ///< whose peer wants it; otherwise clients do
+  std::optional<std::uint16_t> route{};  ///< whose peer wants it; otherwise clients do
 
   [[nodiscard]] std::uint32_t weight() const noexcept {
     return members == standby_only ? 0 : members;

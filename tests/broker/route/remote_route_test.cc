@@ -4,6 +4,7 @@
 #include "tests/broker/route/route_peers.hh"
 
 #include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -104,6 +105,32 @@ TEST_F(remote_route, that_lags_makes_the_publisher_wait_and_loses_nothing) {
   peer.on_wire().drain();
   settle();
   EXPECT_TRUE(peer.take() == expected);
+}
+
+TEST_F(remote_route, is_one_of_hundreds_on_both_workers) {
+  here.broker_->cluster_routes().set_info(R"({"server_id":"US"})", here.now);
+  registrar own_control{here};
+  constexpr std::size_t count = 300;
+  std::vector<client> peers;
+  peers.reserve(count);
+  for (std::size_t i = 0; i < count; ++i) {
+    auto& host = i % 2 == 0 ? here : there;
+    peers.push_back(client{host, accept_route(host)});
+    peers[i].send("INFO {\"server_id\":\"PEER\"}\r\n");
+    (i % 2 == 0 ? own_control : control).register_all();
+    peers[i].send("RS+ $G all\r\nRS+ $G " + std::to_string(i) + " q 1\r\n");
+    if (i % 3 == 0) peers[i].send("RS- $G all\r\n");
+    settle();
+    static_cast<void>(peers[i].take());
+  }
+  writer.send("PUB all 0\r\n\r\n");
+  settle();
+  for (std::size_t i = 0; i < count; ++i) {
+    ASSERT_EQ(peers[i].take(), i % 3 == 0 ? "" : "RMSG $G all 0\r\n\r\n") << i;
+    writer.send("PUB " + std::to_string(i) + " 0\r\n\r\n");
+    settle();
+    ASSERT_EQ(peers[i].take(), "RMSG $G " + std::to_string(i) + " | q 0\r\n\r\n");
+  }
 }
 
 TEST_F(remote_route, gives_its_number_to_a_later_one_without_its_interest) {
