@@ -19,7 +19,7 @@ namespace {
 
 links make_links(client_state& of, crossing::ending_links* ending) {
   return {{of.memory, of.timers, of.tasks, of.heap, of.by_id, of.tenants, of.interest, of.linked,
-           of.routes, ending, std::make_unique<message_builder>(of)},
+           of.mirror, of.routes, ending, std::make_unique<message_builder>(of)},
           std::make_unique<fixed_interest>(of)};
 }
 

@@ -27,9 +27,10 @@ broker_state::broker_state(const options& rules_, const protocol::server_info& i
       secret(secret_),
       ids(ids_),
       names{identity.server_name, identity.cluster},
+      directory(place.interest, place.hash_key, place.self),
       interest(place.others.empty() ? secret_ : place.hash_key, counts),
       linked(interest, place.self),
-      peers(*this, place),
+      peers(*this, place, directory),
       routes(*this, peers, place.routes),
       latency(*this, interest, own, names, choices,
               worker_name(secret_, identity.server_id, place.self)),
@@ -40,10 +41,12 @@ broker_state::broker_state(const options& rules_, const protocol::server_info& i
   elsewhere = &peers;
   progress = &peers.barriers();
   interest.limit_exports(rules.route.exports);
-  if (rules.gateway.is_on()) interest.note_in(*(recent = std::make_unique<recent_interest>()));
+  if (rules.gateway.is_on())
+    interest.note_in(*(recent = std::make_unique<recent_interest>(place.interest)));
   interest.use(tenants, place.self);
   if (peers.alone()) return;
   flushes.publish_first(peers);
+  interest.follow(directory);
   interest.listen(peers);
   linked.listen(peers);
 }

@@ -37,9 +37,11 @@ struct broker_state : flow_state {
   id_source& ids;
   server_names names;
   traffic_insight traffic{secret, tenants, counts};
+  shared_interest directory;
   subscriptions interest;
   link_interest linked;
   worker_links peers;
+  interest_mirror mirror{peers.alone() ? nullptr : &directory, interest, linked, tasks};
   route_table routes;
   subject_mapper mapper{*this, names, choices};
   batch_output output{*this, linked, peers};
@@ -55,7 +57,7 @@ struct broker_state : flow_state {
   tracer traces;
   arrived_messages arrived{
       {*this, interest, linked, peers, output, choice, fanouts, bridge, traces, choices}};
-  lane_reader arrivals{*this, interest, linked, routes, peers.table(), tasks, arrived};
+  lane_reader arrivals{*this, interest, linked, mirror, routes, peers.table(), tasks, arrived};
   std::size_t leaf_subscriptions = 0;  ///< of the peers of this worker's open leaf connections
 };
 

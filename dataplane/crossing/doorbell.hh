@@ -67,6 +67,10 @@ class doorbell {
   // Other workers, after they have published a record.
   void ring() noexcept {
     std::atomic_thread_fence(std::memory_order_seq_cst);
+    ring_after_fence();
+  }
+  /// One sequentially consistent fence serves any number of doorbells.
+  void ring_after_fence() noexcept {
     if (owner_ != nullptr && asleep_.load(std::memory_order_relaxed) &&
         asleep_.exchange(false, std::memory_order_acq_rel))
       owner_->wake();

@@ -59,9 +59,9 @@ class lane {
     producer_waits_.store(true, std::memory_order_relaxed);
     std::atomic_thread_fence(std::memory_order_seq_cst);
   }
-  /// Consumer, after having taken records. returns: whether the producer has to be woken now.
+  /// Consumer, after its acknowledgement and a sequentially consistent fence.
+  /// returns: whether the producer has to be woken now.
   [[nodiscard]] bool producer_waits() noexcept {
-    std::atomic_thread_fence(std::memory_order_seq_cst);
     return producer_waits_.load(std::memory_order_relaxed) &&
            producer_waits_.exchange(false, std::memory_order_acq_rel);
   }

@@ -5,7 +5,9 @@
 namespace wirebird::crossing {
 
 mesh::mesh(std::size_t workers, std::size_t bytes_per_ring, std::size_t detached_bytes_max)
-    : detached_bytes_max_(detached_bytes_max), senders_(workers) {
+    : detached_bytes_max_(detached_bytes_max),
+      interest_(std::make_unique<interest_directory>(workers)),
+      senders_(workers) {
   check(workers > 0 && workers <= workers_max, "1 to 64 workers");
   for (unsigned from = 0; from < workers; ++from) {
     doorbells_.push_back(std::make_unique<doorbell>(from, *cpus_));
@@ -23,7 +25,8 @@ peer_workers mesh::peers_of(std::size_t worker) noexcept {
                      hash_key_,
                      &routes_,
                      &ending_,
-                     clock_.get()};
+                     clock_.get(),
+                     interest_.get()};
   for (std::size_t other = 0; other < workers(); ++other)
     if (other != worker)
       place.others.push_back({static_cast<unsigned>(other), &lane_between(worker, other),

@@ -3,6 +3,7 @@
 #include "dataplane/base/siphash.hh"
 #include "dataplane/crossing/doorbell.hh"
 #include "dataplane/crossing/ending_links.hh"
+#include "dataplane/crossing/interest_directory.hh"
 #include "dataplane/crossing/lane.hh"
 #include "dataplane/crossing/lane_clock.hh"
 #include "dataplane/crossing/route_numbers.hh"
@@ -39,6 +40,7 @@ struct peer_workers {
   route_numbers* routes = nullptr;
   ending_links* ending = nullptr;
   lane_clock* clock = nullptr;
+  interest_directory* interest = nullptr;
 };
 
 /// The lanes and bells between all workers of a process: one lane for every ordered pair. Made on
@@ -91,6 +93,7 @@ class mesh {
   ending_links ending_;
   std::unique_ptr<lane_clock> clock_ = std::make_unique<lane_clock>();
   std::unique_ptr<workers_by_cpu> cpus_ = std::make_unique<workers_by_cpu>();
+  std::unique_ptr<interest_directory> interest_;
   std::vector<shared_worker_set> senders_;  ///< by receiver
   std::vector<std::unique_ptr<doorbell>> doorbells_;
   std::vector<std::unique_ptr<lane>> lanes_;  ///< by from * workers + to; null from one to itself

@@ -28,6 +28,15 @@ struct link_interest_head {
   std::uint64_t peer;
   std::uint64_t link;
   bool takes_text;
+  bool is_shared;
+};
+
+struct mirrored_head {
+  record_kind kind;
+  bool is_wanted;
+  std::uint32_t subject_bytes;
+  std::uint64_t epoch;
+  interest_holder holder;
 };
 
 struct leaf_joined_head {
@@ -136,6 +145,14 @@ std::size_t size_of(const detached&) noexcept {
   return sizeof(plain_record<detached>);
 }
 
+std::size_t size_of(const mirrored_interest& what) noexcept {
+  return sizeof(mirrored_head) + what.subject.size();
+}
+
+std::size_t size_of(const fence&) noexcept {
+  return sizeof(record_kind);
+}
+
 void write(mutable_bytes into, const interest& what) noexcept {
   appender out(into);
   out.head(interest_head{record_kind::interest, what.filtered, what.route, what.members,
@@ -149,7 +166,7 @@ void write(mutable_bytes into, const link_interest& what) noexcept {
   out.head(link_interest_head{record_kind::link_interest, what.of, what.is_import, what.route,
                               what.rank, what.members, bytes_of(what.origin),
                               bytes_of(what.subject), bytes_of(what.queue), what.peer, what.link,
-                              what.takes_text});
+                              what.takes_text, what.is_shared});
   out.text(what.origin);
   out.text(what.subject);
   out.text(what.queue);
@@ -193,10 +210,21 @@ void write(mutable_bytes into, const detached& what) noexcept {
   appender(into).head(plain_record<detached>{record_kind::detached, what});
 }
 
-record_kind kind_of(byte_view record) noexcept {
-  record_kind kind{};
-  std::memcpy(&kind, record.data(), sizeof kind);
-  return kind;
+void write(mutable_bytes into, const mirrored_interest& what) noexcept {
+  appender out(into);
+  out.head(mirrored_head{record_kind::mirrored, what.is_wanted, bytes_of(what.subject), what.epoch,
+                         what.holder});
+  out.text(what.subject);
+}
+
+void write(mutable_bytes into, const fence&) noexcept {
+  appender(into).head(record_kind::fence);
+}
+
+mirrored_interest read_mirrored(byte_view record) noexcept {
+  extractor in(record);
+  const auto head = in.head<mirrored_head>();
+  return {head.holder, head.epoch, head.is_wanted, in.text(head.subject_bytes)};
 }
 
 interest read_interest(byte_view record) noexcept {
@@ -216,10 +244,10 @@ link_interest read_link_interest(byte_view record) noexcept {
   const auto head = in.head<link_interest_head>();
   const std::string_view origin = in.text(head.origin_bytes);
   const std::string_view subject = in.text(head.subject_bytes);
-  return {head.peer,      head.link,      head.of,
-          head.is_import, head.rank,      head.members,
-          origin,         subject,        in.text(head.queue_bytes),
-          head.route,     head.takes_text};
+  return {head.peer,      head.link,       head.of,
+          head.is_import, head.rank,       head.members,
+          origin,         subject,         in.text(head.queue_bytes),
+          head.route,     head.takes_text, head.is_shared};
 }
 
 leaf_joined read_leaf_joined(byte_view record) noexcept {

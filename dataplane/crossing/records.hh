@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/bytes.hh"
+#include "dataplane/crossing/interest_table.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -23,6 +24,17 @@ enum class record_kind : std::uint8_t {
   route_state,    ///< a route of the sender has been registered, or has closed
   route_signal,   ///< from one connection of a route to another
   detached,       ///< the address of a record of another kind
+  mirrored,       ///< a change of shared interest, for a worker that keeps a copy
+  fence,          ///< has no effect besides its acknowledgement
+};
+
+struct fence {};
+
+struct mirrored_interest {
+  interest_holder holder;
+  std::uint64_t epoch = 0;  ///< of the mirror set, read after the change
+  bool is_wanted = false;
+  std::string_view subject;
 };
 
 /// A record in the sender's memory, which stays unchanged until this one is acknowledged.
@@ -40,7 +52,7 @@ struct interest {
   std::optional<std::uint16_t> route{};  ///< its number; nothing for clients
 };
 
-/// Interest of one holder on a link of the sender. Without a subject, only its rank has changed.
+/// Interest of one holder on a link of the sender. Without a subject, it only describes the holder.
 struct link_interest {
   std::uint64_t peer = 0;  ///< number of the holder
   std::uint64_t link = 0;  ///< connection id
@@ -53,6 +65,7 @@ struct link_interest {
   std::string_view queue;
   std::uint16_t route = 0;  ///< number of the route, if the holder is behind one
   bool takes_text = false;  ///< other workers may write its messages in their final form
+  bool is_shared = false;   ///< the holder may appear in the interest directory
 };
 
 struct leaf_joined {
@@ -128,6 +141,8 @@ struct pace {
 [[nodiscard]] std::size_t size_of(const resume&) noexcept;
 [[nodiscard]] std::size_t size_of(const pace&) noexcept;
 [[nodiscard]] std::size_t size_of(const detached&) noexcept;
+[[nodiscard]] std::size_t size_of(const mirrored_interest&) noexcept;
+[[nodiscard]] std::size_t size_of(const fence&) noexcept;
 /// requires: into.size() is size_of().
 void write(mutable_bytes into, const interest&) noexcept;
 void write(mutable_bytes into, const link_interest&) noexcept;
@@ -139,9 +154,13 @@ void write(mutable_bytes into, const backpressure&) noexcept;
 void write(mutable_bytes into, const resume&) noexcept;
 void write(mutable_bytes into, const pace&) noexcept;
 void write(mutable_bytes into, const detached&) noexcept;
+void write(mutable_bytes into, const mirrored_interest&) noexcept;
+void write(mutable_bytes into, const fence&) noexcept;
 
 /// requires: a record that write() made; for the others below, of this kind.
-[[nodiscard]] record_kind kind_of(byte_view record) noexcept;
+[[nodiscard]] inline record_kind kind_of(byte_view record) noexcept {
+  return record_kind{record.front()};
+}
 [[nodiscard]] interest read_interest(byte_view record) noexcept;
 [[nodiscard]] link_interest read_link_interest(byte_view record) noexcept;
 [[nodiscard]] leaf_joined read_leaf_joined(byte_view record) noexcept;
@@ -152,5 +171,6 @@ void write(mutable_bytes into, const detached&) noexcept;
 [[nodiscard]] resume read_resume(byte_view record) noexcept;
 [[nodiscard]] pace read_pace(byte_view record) noexcept;
 [[nodiscard]] detached read_detached(byte_view record) noexcept;
+[[nodiscard]] mirrored_interest read_mirrored(byte_view record) noexcept;
 
 }  // namespace wirebird::crossing

@@ -130,7 +130,7 @@ TEST(heap, estimated_memory_of_a_subscription_is_right) {
       const std::string number = std::to_string(i);
       const std::string named = number + subject;
       one.send("SUB " + named + " " + queue + " " + number + "\r\n");
-      said += subscription_bytes(named, queue, number, 1);
+      said += subscription_bytes(named, queue, number, {});
     }
     return static_cast<double>(heap_bytes() - before) / static_cast<double>(said);
   };

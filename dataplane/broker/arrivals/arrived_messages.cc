@@ -10,6 +10,9 @@
 namespace wirebird::broker {
 namespace {
 
+/// A shorter record has too few messages for their cache misses to overlap.
+constexpr std::uint32_t prefetched_bytes_min = 768;
+
 template <typename Structure>
 Structure take_structure(const char*& at) noexcept {
   Structure value;
@@ -45,14 +48,14 @@ std::string_view take_text(const char*& at, std::size_t bytes) noexcept {
 
 [[gnu::flatten]] bool arrived_messages::deliver(worker_link& from, byte_view record, instant now) {
   const char* const begin = as_text(record).data();
-  const char* at = begin;
-  const auto head = take_structure<lane_batch>(at);
+  const auto& head = *static_cast<const lane_batch*>(static_cast<const void*>(begin));
+  const char* at = begin + sizeof head;
   publication message;
   set_publisher(message, head, take_text(at, head.source_bytes), now);
   const char* const end = begin + head.bytes;
   if (from.read_bytes != 0)
     at = begin + from.read_bytes;
-  else if (with_.interest.cache().needs_prefetch())
+  else if (head.bytes >= prefetched_bytes_min && with_.interest.cache().needs_prefetch())
     prefetch_plans(with_.interest.cache(), at, end);
   lane_ = &from;
   messages_ = 0;
@@ -67,15 +70,18 @@ std::string_view take_text(const char*& at, std::size_t bytes) noexcept {
     else
       break;
   }
-  with_.output.end();
+  with_.output.end_record();
   with_.flow.counts.worker_messages_received.add(messages_);
-  if (head.trace != nullptr) with_.traces.settle(now);
+  if (head.trace != nullptr) {
+    close_outlets();
+    with_.traces.settle(now);
+  }
   from.read_bytes = at == end ? 0 : static_cast<std::uint32_t>(at - begin);
   return at == end;
 }
 
-[[gnu::noinline]] void arrived_messages::set_publisher(publication& message, const lane_batch& head,
-                                                       std::string_view source, instant now) {
+inline void arrived_messages::set_publisher(publication& message, const lane_batch& head,
+                                            std::string_view source, instant now) {
   origin_ = {head.origin_worker, head.origin, head.tried};
   message.received = head.received;
   publisher_ref& from = message.from;

@@ -32,6 +32,8 @@ class arrived_messages {
 
   /// returns: false if the lane has stalled before the end of the record.
   [[nodiscard]] bool deliver(worker_link& from, byte_view record, instant now);
+  /// Must follow the last deliver(), before the worker does anything else.
+  void close_outlets() { with_.output.end(); }
   /// One target of a request that was published on this worker has no responder.
   void on_no_responders(const crossing::no_responders&, instant now);
 

@@ -24,6 +24,7 @@ std::size_t further_table_work(byte_view record) noexcept {
 }  // namespace
 
 bool lane_reader::receive_from_all(instant now) {
+  interest_.refresh();
   if (has_no_records()) return false;
   const crossing::worker_set read = take_turn(now);
   report_congestion(read, now);
@@ -38,7 +39,9 @@ bool lane_reader::receive_from_all(instant now) {
 [[gnu::noinline]] bool lane_reader::admit_more(publisher& reader, std::size_t unread_bytes,
                                                instant now) {
   reader.set_admitted_bytes(lanes_.all.empty() ? SIZE_MAX : unread_bytes);
-  if (lanes_.all.empty() || has_no_records()) return true;
+  if (lanes_.all.empty()) return true;
+  interest_.refresh();
+  if (has_no_records()) return true;
   // After a turn that has left records, the lanes continue in the next iteration.
   if (merge_.empty()) take_turn(now);
   if (!merge_.empty() && reader.is_open()) {
@@ -51,10 +54,14 @@ bool lane_reader::receive_from_all(instant now) {
 crossing::worker_set lane_reader::take_turn(instant now) {
   crossing::worker_set read;
   std::size_t taken = 0;
-  for (merge_.start(); !merge_.empty();) {
+  bool has_outlets = false;
+  merge_.start();
+  interest_.refresh();
+  while (!merge_.empty()) {
     worker_link& from = merge_.oldest_lane();
     if (from.is_stalled) break;
     if (taken >= bytes_per_step) {
+      if (std::exchange(has_outlets, false)) messages_.close_outlets();
       if (!tasks_.has_time()) break;
       taken = 0;
     }
@@ -62,11 +69,19 @@ crossing::worker_set lane_reader::take_turn(instant now) {
     if (crossing::kind_of(record) == crossing::record_kind::detached)
       record = crossing::read_detached(record).record;
     taken += std::max(record.size(), record_cost_bytes);
-    taken += record_cost_bytes * further_table_work(record);
     read.add(from.to.worker);
-    if (!apply(from, record, now)) break;
+    if (crossing::kind_of(record) == crossing::record_kind::message) [[likely]] {
+      if (record[offsetof(lane_batch, is_busy)] == 0) quiet_senders_.add(from.to.worker);
+      has_outlets = true;
+      if (!messages_.deliver(from, record, now)) break;  // the record has to be read again
+    } else {
+      if (std::exchange(has_outlets, false)) messages_.close_outlets();
+      taken += record_cost_bytes * further_table_work(record);
+      apply(from, record, now);
+    }
     merge_.pop();
   }
+  if (has_outlets) messages_.close_outlets();
   lanes_.unacknowledged.add(read);
   return read;
 }
@@ -76,13 +91,16 @@ void lane_reader::report_congestion(crossing::worker_set lanes, instant now) noe
     earlier_quiet_senders_ = std::exchange(quiet_senders_, {});
     period_end_ = now + stream::policy::active_time;
   }
+  crossing::worker_set quiet = quiet_senders_;
+  quiet.add(earlier_quiet_senders_);
+  if (tasks_.has_quiet_clients()) quiet.add(lanes_.self);
+  const bool is_behind = !merge_.empty() || flow_.flushes.is_behind();
   for (const unsigned worker : lanes) {
     worker_link& from = lanes_[worker];
-    crossing::worker_set delayed = quiet_senders_;
-    delayed.add(earlier_quiet_senders_);
+    crossing::worker_set delayed = quiet;
     delayed.remove(worker);
-    from.to.in->set_delays_quiet_clients(!delayed.empty() || tasks_.has_quiet_clients());
-    const unsigned congestion = from.is_stalled || !merge_.empty() || flow_.flushes.is_behind()
+    from.to.in->set_delays_quiet_clients(!delayed.empty());
+    const unsigned congestion = from.is_stalled || is_behind
                                     ? std::min(from.congestion + 1, congestion_max)
                                     : std::max(from.congestion, 1U) - 1;
     if (std::exchange(from.congestion, congestion) != congestion)
@@ -90,17 +108,16 @@ void lane_reader::report_congestion(crossing::worker_set lanes, instant now) noe
   }
 }
 
-bool lane_reader::apply(worker_link& from, byte_view record, instant now) {
+[[gnu::noinline]] void lane_reader::apply(const worker_link& from, byte_view record, instant now) {
   switch (crossing::kind_of(record)) {
-    case crossing::record_kind::message:
-      if (record[offsetof(lane_batch, is_busy)] == 0) quiet_senders_.add(from.to.worker);
-      return messages_.deliver(from, record, now);
     case crossing::record_kind::interest: {
       const crossing::interest change = crossing::read_interest(record);
       interest_.set_interest(from.to.worker, {change.subject, change.queue, change.members,
                                               change.filtered, change.route});
       break;
     }
+    case crossing::record_kind::mirrored: mirror_.apply(crossing::read_mirrored(record)); break;
+    case crossing::record_kind::fence: break;
     case crossing::record_kind::no_responders:
       messages_.on_no_responders(crossing::read_no_responders(record), now);
       break;
@@ -125,9 +142,9 @@ bool lane_reader::apply(worker_link& from, byte_view record, instant now) {
     case crossing::record_kind::route_signal:
       route_signals->on_signal(crossing::read_route_signal(record), now);
       break;
-    case crossing::record_kind::detached: check(false, "a detached record holds no address");
+    case crossing::record_kind::message:
+    case crossing::record_kind::detached: check(false, "take_turn() handles these records");
   }
-  return true;
 }
 
 void lane_reader::on_link_interest(unsigned worker, const crossing::link_interest& change) {
@@ -137,6 +154,7 @@ void lane_reader::on_link_interest(unsigned worker, const crossing::link_interes
                  .worker = static_cast<std::uint8_t>(worker),
                  .is_import = change.is_import,
                  .takes_text = change.takes_text,
+                 .is_shared = change.is_shared,
                  .rank = change.rank,
                  .route = change.route,
                  .origin_name = std::string(change.origin)},

@@ -6,6 +6,7 @@
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/peers/route_table.hh"
 #include "dataplane/broker/peers/worker_links.hh"
+#include "dataplane/broker/subjects/interest_mirror.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -35,11 +36,13 @@ class route_signal_listener {
 /// this worker's connections waits for all older records (crossing/README.md). One worker.
 class lane_reader {
  public:
-  lane_reader(flow_state& flow, subscriptions& interest, link_interest& linked, route_table& routes,
-              link_table& lanes, stream::scheduler& tasks, arrived_messages& messages) noexcept
+  lane_reader(flow_state& flow, subscriptions& interest, link_interest& linked,
+              interest_mirror& mirror, route_table& routes, link_table& lanes,
+              stream::scheduler& tasks, arrived_messages& messages) noexcept
       : flow_(flow),
         interest_(interest),
         linked_(linked),
+        mirror_(mirror),
         routes_(routes),
         lanes_(lanes),
         tasks_(tasks),
@@ -78,8 +81,8 @@ class lane_reader {
   /// returns: the lanes that it has read.
   crossing::worker_set take_turn(instant now);
   void report_congestion(crossing::worker_set lanes, instant now) noexcept;
-  /// returns: false if the lane has stalled within the record, which then has to be read again.
-  [[nodiscard]] bool apply(worker_link&, byte_view record, instant now);
+  /// Applies a record without messages.
+  void apply(const worker_link&, byte_view record, instant now);
   void on_link_interest(unsigned worker, const crossing::link_interest&);
   void on_backpressure(const crossing::backpressure&, instant now);
   void on_pace(const crossing::pace&, instant now);
@@ -87,6 +90,7 @@ class lane_reader {
   flow_state& flow_;
   subscriptions& interest_;
   link_interest& linked_;
+  interest_mirror& mirror_;
   route_table& routes_;
   link_table& lanes_;
   stream::scheduler& tasks_;

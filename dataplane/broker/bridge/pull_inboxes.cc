@@ -20,7 +20,8 @@ std::string pull_inboxes::subscription_for(std::uint64_t connection, account_id 
   for (const subscription* const one : found->plain())
     if (!one->retired && !one->is_shadow && one->owner->id() == connection) consider(*one);
   for (const subscription* const one : found->links())
-    if (!one->retired && !peer_of(*one).is_import && peer_of(*one).link == connection)
+    if (!one->retired && peer_of(*one).is_here && !peer_of(*one).is_import &&
+        peer_of(*one).link == connection)
       consider(*one);
   return std::string(longest);
 }

@@ -164,6 +164,7 @@ void client_session::on_subscribe(const protocol::subscribe_op& op, instant now)
       return;
     }
     subscriptions_.add(*this, op, hash, may == auth::subscribe_verdict::filtered);
+    needs_fence_ = terms_.is_mqtt;
     on_interest_changed();
   }
   acknowledge(now);
@@ -223,6 +224,10 @@ void client_session::finish_unsubscribe(instant now) {
 void client_session::on_ping(instant now) {
   keepalive_.on_ping(now);
   yield_if_late(1, upkeep_);
+  // A message that has missed the new subscription must be retained before the client's lookup.
+  if (needs_fence_) note_change(state_.peers.send_fence());
+  needs_fence_ = false;
+  if (!state_.peers.alone()) state_.interest.refresh();  // for the input behind the PING
   if (barrier_.passes(barrier_wait::pong, *state_.progress)) {
     pong(now);
     return;

@@ -236,6 +236,7 @@ class client_session final : public publisher {
   bool is_member_ : 1 = false;              ///< it has joined account()
   bool is_counted_in_account_ : 1 = false;  ///< towards the limit of connections
   bool is_asked_to_leave_ : 1 = false;
+  bool needs_fence_ : 1 = false;  ///< MQTT: it has subscribed since its last barrier
   client_input input_;
   client_meter meter_;
   stream::job<client_session, &client_session::upkeep> upkeep_{*this};

@@ -24,7 +24,7 @@ client_state::client_state(const options& rules_, const protocol::server_info& i
       identity(&identity_),
       limits_before_connect(limits_of_strangers(limits)),
       logins(rules, by_id, counts, timers_, tasks_, secret_),
-      shadows(interest, peers.workers()),
+      shadows(interest, peers.charged_copies()),
       mapped(*this) {}
 
 void client_state::apply(const options& next, const protocol::server_info& next_identity) {

@@ -18,7 +18,7 @@ client_subscriptions::~client_subscriptions() {
 
 std::size_t client_subscriptions::bytes_of(std::string_view subject, std::string_view queue,
                                            std::string_view sid) const noexcept {
-  return subscription_bytes(subject, queue, sid, with_.peers.workers());
+  return subscription_bytes(subject, queue, sid, with_.peers.charged_copies());
 }
 
 std::uint64_t client_subscriptions::hash_of(std::string_view sid) const noexcept {

@@ -38,7 +38,7 @@ void stream_shadows::update(subscription& original, std::span<const stream_sourc
     made.weight = original.weight;
     interest_.add(made, table_subject(exported, source.exporter, key), queue);
     after.push_back({&made, source,
-                     sizeof(shadow) + subscription_bytes(exported, queue, made.text(), workers_)});
+                     sizeof(shadow) + subscription_bytes(exported, queue, made.text(), copies_)});
     heap_bytes += after.back().heap_bytes;
   }
   for (const shadow& gone : before) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 #include "dataplane/broker/tenants/account_state.hh"
 
@@ -13,9 +14,8 @@ namespace wirebird::broker {
 /// The shadows of the subscriptions on one worker (subjects/shadow.hh).
 class stream_shadows {
  public:
-  /// `workers`: all that keep a copy of the table.
-  stream_shadows(subscriptions& interest, std::size_t workers) noexcept
-      : interest_(interest), workers_(workers) {}
+  stream_shadows(subscriptions& interest, interest_copies copies) noexcept
+      : interest_(interest), copies_(copies) {}
 
   /// Gives a subscription one shadow for each of these imports that it overlaps, and no other.
   /// Shadows that it already has stay, so they miss no message. Adjusts `heap_bytes` by the memory
@@ -30,7 +30,7 @@ class stream_shadows {
   };
 
   subscriptions& interest_;
-  std::size_t workers_;
+  interest_copies copies_;
   std::unordered_map<const subscription*, std::vector<shadow>> by_original_;
 };
 

@@ -49,6 +49,7 @@ struct open_batch {
   instant received{};
   instant now{};
   bool is_bulk = false;             ///< the output of wide fan-outs need not be flushed at once
+  bool has_links = false;           ///< among `opened`
   std::vector<subscriber*> opened;  ///< may list a connection twice
 };
 

@@ -3,6 +3,7 @@
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/subjects/account.hh"
+#include "dataplane/broker/subjects/interest_mirror.hh"
 
 #include <algorithm>
 #include <utility>
@@ -15,6 +16,13 @@ namespace {
 constexpr std::uint64_t announced_weight_max = 999'999'999;
 /// A walk can stop after so many slots of the table.
 constexpr std::uint32_t slots_per_stride = 8;
+/// A new link may have so many entries copied even if the heap is nearly full.
+constexpr std::size_t small_mirror_entries = 2048;
+
+interest_mirror::scope scope_of(const interest_view& view) noexcept {
+  const account_state* const only = view.link->only_account();
+  return {view.shown, only == nullptr ? std::nullopt : std::optional(only->id)};
+}
 
 /// Subjects whose interest follows rules of its own.
 enum class subject_role : std::uint8_t { usual, loop_detection, gateway_reply };
@@ -79,9 +87,9 @@ bool is_saturated(const subject_table& table, const share_change& changed) {
 
 }  // namespace
 
-announcer::announcer(subscriptions& interest, const link_interest& linked,
-                     stream::scheduler& tasks) noexcept
-    : interest_(interest), linked_(linked), tasks_(tasks) {}
+announcer::announcer(subscriptions& interest, const link_interest& linked, interest_mirror& mirror,
+                     const heap_rules& heap, stream::scheduler& tasks) noexcept
+    : interest_(interest), linked_(linked), mirror_(mirror), heap_(heap), tasks_(tasks) {}
 
 announcer::~announcer() {
   interest_.announce_through(nullptr, false);
@@ -102,6 +110,7 @@ void announcer::listen(link_session& link) {
   link.audience_place = into.views.size();
   into.views.push_back(link.view());
   into.shown |= shown_for(link.view(), subject_role::loop_detection);
+  mirror_.retain(scope_of(link.view()));
   ++listeners_;
   if (link.view().of == link_class::route) ++routes_;
   update_listening();
@@ -118,6 +127,7 @@ void announcer::remove(link_session& link) noexcept {
   const account_state* const account = link.only_account();
   std::vector<interest_view>& views =
       (account == nullptr ? everywhere_ : by_account_[account->id]).views;
+  mirror_.release(scope_of(views[*place]));
   if (*place + 1 < views.size()) {
     views[*place] = views.back();
     views[*place].link->audience_place = place;
@@ -211,8 +221,26 @@ void announcer::send_tally(link_session& link, std::string_view table_subject,
   send(tally_.members(shown, view.origin, own_side_of(view, role)), {});
 }
 
+bool announcer::fill_mirror() {
+  // An eighth of the heap stays free for the clients and for the established links.
+  if (mirror_.filled() < small_mirror_entries || heap_.may_take(0, heap_bytes() / 7))
+    return mirror_.fill_some();
+  bool has_failed = false;
+  const auto fail_incomplete = [&](const audience& links) {
+    for (const interest_view& view : links.views) {
+      if (mirror_.is_complete(scope_of(view))) continue;
+      view.link->fail_first_list();
+      has_failed = true;
+    }
+  };
+  fail_incomplete(everywhere_);
+  for (const auto& [account, links] : by_account_) fail_incomplete(links);
+  return !has_failed && mirror_.fill_some();
+}
+
 template <typename ForEachLink>
 bool announcer::walk_some(subject_walk& walk, std::uint32_t slots, ForEachLink&& for_each_link) {
+  if (!fill_mirror()) return false;
   const subject_table& table = interest_.table();
   const auto send = [&](std::string_view subject, std::string_view queue, const auto& count) {
     bool is_counted = false;

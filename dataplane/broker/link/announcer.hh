@@ -15,6 +15,8 @@
 
 namespace wirebird::broker {
 
+class heap_rules;
+class interest_mirror;
 class link_session;
 class link_interest;
 struct first_list_tag;
@@ -44,7 +46,8 @@ struct interest_view {
 /// walks, so thousands of them that connect together need only a few.
 class announcer final : private share_listener, private stream::task {
  public:
-  announcer(subscriptions&, const link_interest&, stream::scheduler&) noexcept;
+  announcer(subscriptions&, const link_interest&, interest_mirror&, const heap_rules&,
+            stream::scheduler&) noexcept;
   ~announcer() override;
   announcer(const announcer&) = delete;
   announcer& operator=(const announcer&) = delete;
@@ -75,6 +78,9 @@ class announcer final : private share_listener, private stream::task {
   void listen(link_session&);
   void update_listening() noexcept;
   void begin_shared_walk();
+  /// Continues the mirror, or closes its new links if the heap is nearly full. returns: whether it
+  /// is complete.
+  [[nodiscard]] bool fill_mirror();
   /// Calls `for_each_link(account, send)` for what the next slots hold; that calls `send(link)`.
   template <typename ForEachLink>
   [[nodiscard]] bool walk_some(subject_walk&, std::uint32_t slots, ForEachLink&& for_each_link);
@@ -83,6 +89,8 @@ class announcer final : private share_listener, private stream::task {
 
   subscriptions& interest_;
   const link_interest& linked_;
+  interest_mirror& mirror_;
+  const heap_rules& heap_;
   stream::scheduler& tasks_;
   audience everywhere_;  ///< links that carry all accounts
   std::unordered_map<account_id, audience> by_account_;

@@ -102,6 +102,11 @@ class link_session : public publisher,
   /// The peer knows all interest, so it gets messages from now on: requests follow the interest in
   /// their replies.
   void end_first_list(instant now);
+  /// Closes the link in a later step, because memory is too short for its first list.
+  void fail_first_list() noexcept {
+    has_lost_line_ = true;
+    wake_upkeep();
+  }
   std::optional<std::size_t> audience_place;
 
   // For links.
@@ -267,7 +272,7 @@ class link_session : public publisher,
   interest_view view_;
   link_source source_;
   publisher_ref sender_{.here = this, .link = &source_, .does_not_wait = true};
-  interest_charges charges_{state_, state_.peers.workers()};
+  interest_charges charges_{state_, state_.peers.charged_copies()};
   /// The peer's interest in accounts that a reload may still add here; it is not sent again then.
   std::map<std::string, waiting_interest, std::less<>> unknown_accounts_;
   account_state* last_account_ = nullptr;  ///< that the peer named

@@ -28,7 +28,7 @@ links::links(collaborators with, std::unique_ptr<fixed_interest> fixed)
       own_ending_(with_.ending == nullptr ? std::make_unique<crossing::ending_links>() : nullptr),
       ending_(with_.ending == nullptr ? *own_ending_ : *with_.ending),
       limits_(limits_for(with_.memory)),
-      announcer_(with_.interest, with_.linked, with_.tasks),
+      announcer_(with_.interest, with_.linked, with_.mirror, with_.heap, with_.tasks),
       fixed_(std::move(fixed)) {}
 
 links::~links() = default;

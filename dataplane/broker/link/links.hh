@@ -44,6 +44,7 @@ class links final {
     local_accounts& tenants;
     subscriptions& interest;
     link_interest& linked;
+    interest_mirror& mirror;
     route_table& routes;
     crossing::ending_links* ending;  ///< null for a single worker
     std::unique_ptr<message_builder> mapped;

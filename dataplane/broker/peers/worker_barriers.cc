@@ -1,5 +1,7 @@
 #include "dataplane/broker/peers/worker_barriers.hh"
 
+#include <utility>
+
 namespace wirebird::broker {
 
 void worker_barriers::ask_for_room(worker_link& to) noexcept {
@@ -14,38 +16,39 @@ void worker_barriers::wait_for_lanes(barrier& waiting) {
 
 void worker_barriers::wait_until_known(barrier& waiting) {
   for_changes_.push_back(waiting);
-  if (marked_ == known_) mark_sent();
+  request(changes_);
 }
 
 /// All workers must take the records sent up to now.
 void worker_barriers::mark_sent() noexcept {
-  for (const worker_link& each : links_.all)
-    if (!each.backlog.empty()) return;  // check_known() tries again
   marked_ = changes_;
-  for (worker_link& each : links_.all) {
-    each.barrier = each.to.out->ring.produced();
-    ask_for_room(each);
-  }
+  behind_mark_ = std::exchange(links_.unconfirmed, {});
+  behind_mark_.add(links_.unreleased);
+  for (const unsigned worker : behind_mark_)
+    links_[worker].barrier = links_[worker].to.out->ring.produced();
 }
 
-void worker_barriers::check_known(instant now) {
-  if (marked_ == known_) {
-    if (!for_changes_.empty() || requested_ > known_) mark_sent();
-    return;
-  }
-  for (worker_link& each : links_.all) {
-    if (each.to.out->ring.consumed() >= each.barrier) continue;
-    ask_for_room(each);
-    return;
+bool worker_barriers::check_mark() noexcept {
+  for (const unsigned worker : behind_mark_) {
+    worker_link& to = links_[worker];
+    if (to.to.out->ring.consumed() < to.barrier) {
+      ask_for_room(to);
+      if (to.consumed_seen < to.barrier) return false;
+    }
+    behind_mark_.remove(worker);
   }
   known_ = marked_;
+  return true;
+}
+
+void worker_barriers::on_known(instant now) {
   intrusive_list<barrier, crossing_tag> all;
   all.splice_back(for_changes_);
   while (!all.empty()) {
     barrier& one = all.pop_front();
     if (!one.on_known(*this, now)) for_changes_.push_back(one);
   }
-  if (!for_changes_.empty() || requested_ > known_) mark_sent();
+  if (!for_changes_.empty()) request(changes_);
 }
 
 bool worker_barriers::is_caught_up() const noexcept {
@@ -69,17 +72,20 @@ void worker_barriers::wait_until_caught_up(barrier& waiting) {
 }
 
 void worker_barriers::mark_arrived() noexcept {
-  for (worker_link& each : links_.all) each.arrived = each.to.in->ring.arrived();
+  arriving_ = links_.senders->members();
+  arriving_.add(links_.unread);
+  for (const unsigned worker : arriving_)
+    links_[worker].arrived = links_[worker].to.in->ring.arrived();
 }
 
-void worker_barriers::check_arrived(instant now) {
+void worker_barriers::check_arrival_mark(instant now) {
   if (for_arrivals_.empty()) {
     // All connections that waited for the present mark may have been closed.
-    if (for_next_arrivals_.empty()) return;
     for_arrivals_.splice_back(for_next_arrivals_);
     mark_arrived();
   }
-  for (const worker_link& each : links_.all) {
+  for (const unsigned worker : arriving_) {
+    const worker_link& each = links_[worker];
     // The last record taken from a stalled lane is not delivered yet.
     const std::uint64_t taken = each.to.in->ring.taken();
     if (taken < each.arrived || (each.is_stalled && taken == each.arrived)) return;

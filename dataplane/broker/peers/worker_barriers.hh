@@ -6,6 +6,7 @@
 #include "dataplane/broker/flow/other_workers.hh"
 #include "dataplane/broker/peers/worker_link.hh"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace wirebird::broker {
@@ -23,7 +24,7 @@ class worker_barriers final : public worker_progress {
   [[nodiscard]] std::uint64_t changes() const noexcept { return changes_; }
 
   /// Makes is_known() become true for this change although no connection waits for it.
-  void request(std::uint64_t change) noexcept { requested_ = change; }
+  void request(std::uint64_t change) noexcept { requested_ = std::max(requested_, change); }
 
   [[nodiscard]] bool is_known(std::uint64_t change) const noexcept override {
     return change <= known_;
@@ -33,23 +34,40 @@ class worker_barriers final : public worker_progress {
   void wait_until_caught_up(barrier&) override;
   void wait_for_lanes(barrier&) override;
 
+  /// Whether a change has to become known, and no mark is set.
+  [[nodiscard]] bool wants_mark() const noexcept {
+    return marked_ == known_ && requested_ > known_;
+  }
+
   // Once per iteration, in this order.
-  void check_arrived(instant now);
+  void check_arrived(instant now) {
+    if (!for_arrivals_.empty() || !for_next_arrivals_.empty()) check_arrival_mark(now);
+  }
+  /// requires: no lane has a backlog or an open record.
+  void mark_if_wanted() noexcept {
+    if (wants_mark()) mark_sent();
+  }
+  /// returns: whether more changes have become known. Then on_known() must follow.
+  [[nodiscard]] bool pass_mark() noexcept { return marked_ != known_ && check_mark(); }
+  void on_known(instant now);
   void on_lanes_free(instant now);
-  void check_known(instant now);
 
   /// Asks the other worker to wake this one when it has taken records.
   void ask_for_room(worker_link&) noexcept;
 
  private:
   void mark_sent() noexcept;
+  [[nodiscard]] bool check_mark() noexcept;
   void mark_arrived() noexcept;
+  void check_arrival_mark(instant now);
 
   link_table& links_;
   std::uint64_t changes_ = 0;
   std::uint64_t requested_ = 0;
   std::uint64_t known_ = 0;   ///< all workers know changes up to this one
   std::uint64_t marked_ = 0;  ///< the last change in front of the mark; known_ without a mark
+  crossing::worker_set behind_mark_;  ///< may not have taken the records in front of the mark
+  crossing::worker_set arriving_;     ///< had records for this worker at the mark of arrivals
   intrusive_list<barrier, crossing_tag> for_lanes_;
   intrusive_list<barrier, crossing_tag> for_changes_;
   intrusive_list<barrier, crossing_tag> for_arrivals_;       ///< wait for the present mark

@@ -63,13 +63,14 @@ struct worker_link {
 struct link_table {
   explicit link_table(const crossing::peer_workers& place)
       : self(place.self), all(place.others.size()), clock(place.clock), senders(place.senders) {
-    for (std::size_t i = 0; i < all.size(); ++i) all[i].to = place.others[i];
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      all[i].to = place.others[i];
+      by_worker[all[i].to.worker] = &all[i];
+    }
   }
 
   /// requires: `worker` is another worker.
-  [[nodiscard]] worker_link& operator[](unsigned worker) noexcept {
-    return all[worker > self ? worker - 1 : worker];
-  }
+  [[nodiscard]] worker_link& operator[](unsigned worker) noexcept { return *by_worker[worker]; }
 
   unsigned self;
   std::vector<worker_link> all;
@@ -79,8 +80,10 @@ struct link_table {
   crossing::worker_set unacknowledged;   ///< records were taken from them
   crossing::worker_set unreleased;       ///< were sent records that they may not read yet
   crossing::worker_set written;          ///< have got released records in this iteration
-  crossing::worker_set holding;          ///< have a backlog, kept messages or detached records
-  crossing::worker_set awaited;          ///< were asked to wake this worker when they take records
+  crossing::worker_set unconfirmed;  ///< have got released records since the last barrier's mark
+  crossing::worker_set holding;      ///< have a backlog, kept messages or detached records
+  crossing::worker_set awaited;      ///< were asked to wake this worker when they take records
+  std::array<worker_link*, crossing::mesh::workers_max> by_worker{};
 };
 
 }  // namespace wirebird::broker

@@ -9,42 +9,19 @@
 
 namespace wirebird::broker {
 
-worker_links::worker_links(flow_state& shared, const crossing::peer_workers& place)
-    : state_(shared), links_(place), detached_bytes_max_(place.detached_bytes_max) {
+worker_links::worker_links(flow_state& shared, const crossing::peer_workers& place,
+                           shared_interest& interest)
+    : state_(shared),
+      links_(place),
+      shared_(interest),
+      charged_copies_(interest_copies::of(shared.rules, workers())),
+      detached_bytes_max_(place.detached_bytes_max) {
   if (alone()) return;
   // A record also fits the ring itself, for when no more records can be detached.
   const std::size_t half_ring = links_.all.front().to.out->ring.record_bytes_max();
   lane_bytes_ = 2 * half_ring + detached_bytes_max_;
   record_bytes_ = std::min(lane_bytes_ / records_per_lane, half_ring * 3 / 4);
-}
-
-void worker_links::on_interest(const interest_change& changed) {
-  if (!changed.route) ++state_.interest_changes;
-  barriers_.next_change();
-  for (worker_link& each : links_.all)
-    push_surely(each, crossing::interest{changed.subject, changed.queue, changed.members,
-                                         changed.filtered, changed.route});
-}
-
-void worker_links::on_link_interest(const link_peer& peer, const interest_change& changed) {
-  if (contains(interest_shown_to(link_class::route), peer.of)) ++state_.interest_changes;
-  barriers_.next_change();
-  const crossing::link_interest record{peer.number,
-                                       peer.link,
-                                       static_cast<std::uint8_t>(peer.of),
-                                       peer.is_import,
-                                       peer.rank,
-                                       changed.members,
-                                       peer.origin_name,
-                                       changed.subject,
-                                       changed.queue,
-                                       static_cast<std::uint16_t>(peer.route),
-                                       peer.takes_text};
-  for (worker_link& each : links_.all) push_surely(each, record);
-}
-
-void worker_links::tell_route_state(const crossing::route_state& changed) {
-  for (worker_link& each : links_.all) push_surely(each, changed);
+  short_record_bytes_ = std::min(record_bytes_, detached_record_bytes_min - 1);
 }
 
 void worker_links::tell_no_responders(unsigned worker, const crossing::no_responders& report) {
@@ -98,35 +75,38 @@ bool worker_links::open_outlet(unsigned worker, std::size_t bytes, bool is_busy,
   mutable_bytes room;
   // Interest in the backlog goes first.
   if (to.backlog.empty() && may_refer && !(is_busy && is_full_for_busy(to))) {
-    const std::size_t wanted = is_busy && referred == 0 && to.has_long_batches
-                                   ? record_bytes_
-                                   : std::min(record_bytes_, detached_record_bytes_min - 1);
+    const std::size_t wanted =
+        is_busy && referred == 0 && to.has_long_batches ? record_bytes_ : short_record_bytes_;
     if (wanted > bytes) room = reserve(to, wanted);
     if (room.empty()) room = reserve(to, bytes);
   }
-  if (room.empty()) {
-    barriers_.ask_for_room(to);
-    state_.counts.worker_queues_full.add();
-    return false;
-  }
-  char* const begin = reinterpret_cast<char*>(room.data());
-  outlets_[worker] = {begin, begin + room.size(), begin};
-  opened_.add(worker);
-  return true;
+  if (begin_outlet(worker, room)) return true;
+  barriers_.ask_for_room(to);
+  state_.counts.worker_queues_full.add();
+  return false;
 }
 
 void worker_links::close_outlet(unsigned worker) noexcept {
   if (outlets_[worker].begin == nullptr) return;
-  const lane_outlet written = std::exchange(outlets_[worker], {});
   opened_.remove(worker);
+  commit_outlet(worker);
+}
+
+[[gnu::noinline, gnu::flatten]] void worker_links::close_opened() noexcept {
+  for (const unsigned worker : std::exchange(opened_, {})) commit_outlet(worker);
+}
+
+void worker_links::commit_outlet(unsigned worker) noexcept {
+  lane_outlet& written = outlets_[worker];
   const auto bytes = static_cast<std::uint32_t>(written.at - written.begin);
   std::memcpy(written.begin + offsetof(lane_batch, bytes), &bytes, sizeof bytes);
   worker_link& to = links_[worker];
-  to.has_long_batches = 2 * bytes >= std::min(record_bytes_, detached_record_bytes_min);
+  to.has_long_batches = 2 * bytes > short_record_bytes_;
   if (!to.is_detaching) to.to.out->shorten(bytes);
   unreleased_bytes_ += bytes;
   commit(to);
   state_.counts.worker_messages_sent.add(written.messages);
+  written = {};
 }
 
 bool worker_links::has_room_for_deliveries(unsigned worker) noexcept {
@@ -212,6 +192,7 @@ void worker_links::on_arrived_done(unsigned worker) noexcept {
 }
 
 void worker_links::resume(instant now) {
+  shared_.directory().table.free_returned(self());
   barriers_.check_arrived(now);
   links_.awaited = {};
   for (const unsigned worker : links_.holding) {
@@ -220,36 +201,47 @@ void worker_links::resume(instant now) {
     push_backlog(to);
     if (to.backlog.empty() && to.kept.empty() && to.detached.empty()) links_.holding.remove(worker);
   }
-  if (backed_up_ == 0) barriers_.on_lanes_free(now);
-  barriers_.check_known(now);
+  if (backed_up_ == 0) barriers_.mark_if_wanted();
+  if (barriers_.pass_mark()) {
+    finish_removals(nullptr);  // before the PONGs that confirm them
+    barriers_.on_known(now);
+  }
+  if (!is_backed_up()) barriers_.on_lanes_free(now);
 }
 
 void worker_links::release_records() noexcept {
   // A client may be closed within a batch, whose earlier messages lie in the open records.
-  for (const unsigned worker : opened_) close_outlet(worker);
+  if (!opened_.empty()) close_opened();
   for (const unsigned worker : links_.unreleased) links_[worker].to.out->publish();
   links_.clock->release(self());
+  links_.unconfirmed.add(links_.unreleased);
   links_.written.add(std::exchange(links_.unreleased, {}));
   unreleased_bytes_ = 0;
 }
 
-void worker_links::acknowledge() noexcept {
-  for (const unsigned worker : links_.unacknowledged) {
+[[gnu::noinline]] void worker_links::acknowledge() noexcept {
+  // on_arrived_done() adds a stalled lane again.
+  const crossing::worker_set lanes = std::exchange(links_.unacknowledged, {});
+  for (const unsigned worker : lanes)
+    if (!links_[worker].is_stalled) links_[worker].to.in->ring.acknowledge();
+  std::atomic_thread_fence(std::memory_order_seq_cst);
+  for (const unsigned worker : lanes) {
     const worker_link& from = links_[worker];
-    if (from.is_stalled) continue;
-    from.to.in->ring.acknowledge();
-    if (from.to.in->producer_waits()) from.to.wakes->ring();
-    links_.unacknowledged.remove(worker);
+    if (!from.is_stalled && from.to.in->producer_waits()) from.to.wakes->ring();
   }
 }
 
 void worker_links::wake_peers() noexcept {
   publish();
-  for (const unsigned worker : std::exchange(links_.written, {})) links_[worker].to.wakes->ring();
+  if (links_.written.empty()) return;
+  std::atomic_thread_fence(std::memory_order_seq_cst);
+  for (const unsigned worker : std::exchange(links_.written, {}))
+    links_[worker].to.wakes->ring_after_fence();
 }
 
 bool worker_links::has_news() noexcept {
   if (alone()) return false;
+  if (backed_up_ == 0 && barriers_.wants_mark()) return true;
   links_.unread.add(links_.senders->take());
   for (const unsigned worker : links_.unread) {
     // The producer of a record that is not released yet rings the doorbell afterwards.

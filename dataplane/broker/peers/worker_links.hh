@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/flow/other_workers.hh"
 #include "dataplane/broker/flow/wait_rule.hh"
 #include "dataplane/broker/peers/pending_requests.hh"
@@ -14,8 +15,10 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 namespace wirebird::broker {
@@ -25,16 +28,16 @@ struct flow_state;
 /// This worker's ends of the lanes to all others: it tells them what its clients subscribe to,
 /// and gives out room for records of messages. lane_reader applies what they send.
 ///
-/// Interest and messages share one lane per pair of workers, so a request never overtakes the SUB
-/// of its inbox. A full lane makes publishers wait, each with its message, and clients that
-/// subscribe. Workers take records off their lanes all the same, so two workers never wait for each
-/// other. One worker; for a single worker it costs a comparison per message.
+/// Interest is in the directory, or on the same lane, before any later message, so a request never
+/// overtakes the SUB of its inbox. A full lane makes publishers wait, each with its message, and
+/// clients that subscribe. Workers take records off their lanes all the same, so two workers never
+/// wait for each other. One worker; for a single worker it costs a comparison per message.
 class worker_links final : public interest_listener,
                            public link_interest_listener,
                            public lane_writer,
                            public remote_publishers {
  public:
-  worker_links(flow_state&, const crossing::peer_workers&);
+  worker_links(flow_state&, const crossing::peer_workers&, shared_interest&);
   worker_links(const worker_links&) = delete;
   worker_links& operator=(const worker_links&) = delete;
 
@@ -43,6 +46,7 @@ class worker_links final : public interest_listener,
   [[nodiscard]] bool alone() const noexcept { return links_.all.empty(); }
   /// returns: the number of workers, this one included.
   [[nodiscard]] std::size_t workers() const noexcept { return links_.all.size() + 1; }
+  [[nodiscard]] interest_copies charged_copies() const noexcept { return charged_copies_; }
   [[nodiscard]] link_table& table() noexcept { return links_; }
   [[nodiscard]] pending_requests& requests() noexcept { return requests_; }
   [[nodiscard]] worker_barriers& barriers() noexcept { return barriers_; }
@@ -51,13 +55,17 @@ class worker_links final : public interest_listener,
   void on_interest(const interest_change&) override;
   void on_link_interest(const link_peer&, const interest_change&) override;
   void tell_route_state(const crossing::route_state&);
+  /// returns: a change that is known once all workers have passed on what they have matched by now.
+  [[nodiscard]] std::uint64_t send_fence();
   void send_signal(unsigned worker, const crossing::route_signal& signal) {
     push_surely(links_[worker], signal);
   }
   /// Calls the leaf_join_listener of all other workers.
   void tell_leaf_joined(std::uint64_t link, std::string_view identity);
-  /// Changes of interest wait for room on a lane: clients that cause more of them have to wait.
-  [[nodiscard]] bool is_backed_up() const noexcept { return backed_up_ > 0; }
+  /// Changes of interest wait for other workers: clients that cause more of them have to wait.
+  [[nodiscard]] bool is_backed_up() const noexcept {
+    return backed_up_ > 0 || removals_.size() >= removals_max;
+  }
 
   // Messages.
   /// A request is on a lane. returns: its number among the changes.
@@ -71,9 +79,18 @@ class worker_links final : public interest_listener,
   /// full; the other worker then wakes this one.
   [[nodiscard]] bool open_outlet(unsigned worker, std::size_t bytes, bool is_busy,
                                  std::size_t referred);
+  /// The usual case of open_outlet() for a thin batch: a short record in the ring itself.
+  /// returns: false if open_outlet() has to decide.
+  [[nodiscard]] bool open_short_outlet(unsigned worker, std::size_t bytes, bool is_busy) noexcept {
+    const worker_link& to = links_[worker];
+    if (outlets_[worker].begin != nullptr || bytes > short_record_bytes_ || !to.backlog.empty() ||
+        (is_busy && (to.has_long_batches || is_full_for_busy(to))))
+      return false;
+    return begin_outlet(worker, to.to.out->reserve(short_record_bytes_));
+  }
   void close_outlet(unsigned worker) noexcept;
   void close_outlets() noexcept {
-    for (const unsigned worker : opened_) close_outlet(worker);
+    if (!opened_.empty()) close_opened();
     if (unreleased_bytes_ >= released_early_bytes) release_records();
   }
   /// A lane is also full for a wide message when its records cause too many deliveries, because all
@@ -130,6 +147,22 @@ class worker_links final : public interest_listener,
   /// Detached records of all lanes together: enough for two lanes at full speed.
   static constexpr std::size_t detached_total_max = 2 * crossing::mesh::lane_bytes;
 
+  /// Delayed removals are finished in one step, which this number keeps short.
+  static constexpr std::size_t removals_max = 256;
+
+  /// The class and the number of a holder, and a subject.
+  using removal = std::tuple<link_class, std::uint64_t, std::string>;
+
+  // Interest (worker_links_interest.cc).
+  [[nodiscard]] crossing::interest_holder holder_of(link_class,
+                                                    std::uint64_t number) const noexcept;
+  template <typename Record>
+  void replicate(const Record&, bool adds_interest);
+  void change_shared(std::string_view subject, const crossing::interest_holder&, bool is_wanted);
+  void update_mirrors(std::string_view subject, const crossing::interest_holder&, bool is_wanted);
+  /// Finishes all delayed removals of a holder that is `gone`, or with null those that are due.
+  void finish_removals(const crossing::interest_holder* gone);
+
   /// returns: false when there is no room now.
   template <typename Record>
   [[nodiscard]] bool push(worker_link&, const Record&) noexcept;
@@ -140,6 +173,17 @@ class worker_links final : public interest_listener,
   template <typename Record>
   void push_surely(worker_link&, const Record&);
   [[nodiscard]] mutable_bytes add_to_backlog(worker_link&, std::size_t size);
+  /// returns: false if the room is empty.
+  [[nodiscard]] bool begin_outlet(unsigned worker, mutable_bytes room) noexcept {
+    if (room.empty()) return false;
+    lane_outlet& out = outlets_[worker];
+    out.at = out.begin = reinterpret_cast<char*>(room.data());
+    out.end = out.begin + room.size();
+    opened_.add(worker);
+    return true;
+  }
+  void close_opened() noexcept;
+  void commit_outlet(unsigned worker) noexcept;
   void release_records() noexcept;
   void acknowledge() noexcept;
   void push_backlog(worker_link&);
@@ -160,10 +204,16 @@ class worker_links final : public interest_listener,
   flow_state& state_;
   link_table links_;
   worker_barriers barriers_{links_};
+  shared_interest& shared_;
+  interest_copies charged_copies_;
+  std::uint64_t last_replicated_ = 0;  ///< the last change that added interest through the lanes
+  /// Shared interest that has ended, but stays in the directory until all workers know a change.
+  std::map<removal, std::uint64_t> removals_;
   std::size_t backed_up_ = 0;   ///< links with a backlog
   std::size_t lane_bytes_ = 0;  ///< in the ring and outside
   std::size_t record_bytes_ = arena::block_bytes_max;
-  std::size_t detached_bytes_max_;  ///< of one lane
+  std::size_t short_record_bytes_ = 0;  ///< such a record is never detached
+  std::size_t detached_bytes_max_;      ///< of one lane
   std::size_t detached_total_ = 0;
   std::size_t unreleased_bytes_ = 0;  ///< in records of messages
   pending_requests requests_;

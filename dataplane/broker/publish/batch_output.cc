@@ -17,13 +17,20 @@ bool is_same_publisher(const publisher_ref& one, const publisher_ref& other) noe
 
 [[gnu::noinline]] void batch_output::join(const publication& message, bool is_bulk, instant now) {
   open_batch& batch = flow_.batch;
+  instant received = message.received;
   if (is_open_) {
     if (batch.is_bulk == is_bulk && is_same_publisher(batch.from, message.from)) return;
     end();
+  } else if (!batch.opened.empty()) {  // see end_record()
+    if (is_anonymous(message.from, is_bulk) && message.from.account == batch.from.account &&
+        message.from.is_busy == batch.from.is_busy)
+      received = std::min(received, batch.received);
+    else
+      end();
   }
   is_open_ = true;
   batch.from = message.from;
-  batch.received = message.received;
+  batch.received = received;
   batch.now = now;
   batch.is_bulk = is_bulk;
 }
@@ -48,7 +55,7 @@ void subscriber::commit_outlet() {
     each->after_messages(batch);
   }
   batch.opened.clear();
-  batch.from.is_busy = false;
+  batch.has_links = batch.from.is_busy = false;
   workers_.close_outlets();
 }
 

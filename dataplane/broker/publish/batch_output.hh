@@ -31,6 +31,16 @@ class batch_output {
   void enter_as_bulk(const publication& message, instant now) { join(message, true, now); }
   /// Closes all outlets.
   void end();
+  /// Ends the batch of a lane's record, but leaves the outlets of clients open if they do not
+  /// depend on its publisher. So many thin batches open a subscriber's outlet only once. end() must
+  /// still follow.
+  void end_record() {
+    const open_batch& batch = flow_.batch;
+    if (batch.has_links || !is_anonymous(batch.from, batch.is_bulk)) return end();
+    ++number_;
+    is_open_ = false;
+    workers_.close_outlets();
+  }
   /// Changes at the end of each batch. No connection or configuration changes within a batch.
   [[nodiscard]] std::uint64_t number() const noexcept { return number_; }
 
@@ -39,6 +49,10 @@ class batch_output {
   lane_delivery lanes;
 
  private:
+  /// Whether clients neither check the publisher for `echo` nor report their pace to it.
+  [[nodiscard]] static bool is_anonymous(const publisher_ref& from, bool is_bulk) noexcept {
+    return from.here == nullptr && !from.is_watched() && !is_bulk;
+  }
   void join(const publication&, bool is_bulk, instant now);
 
   flow_state& flow_;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
+#include <new>
 
 namespace wirebird::broker {
 namespace {
@@ -18,6 +19,10 @@ template <typename Structure>
 char* put_structure(char* at, const Structure& value) noexcept {
   std::memcpy(at, &value, sizeof value);
   return at + sizeof value;
+}
+
+std::size_t batch_head_bytes(const publisher_ref& from) noexcept {
+  return sizeof(lane_batch) + (from.link == nullptr ? 0 : from.link->text.size());
 }
 
 std::size_t item_front_bytes(const protocol::batch_item& item) noexcept {
@@ -143,33 +148,52 @@ bool lane_delivery::send_item(const publication& message, const assignment& to) 
 [[gnu::noinline]] bool lane_delivery::open(unsigned worker, const publication& message,
                                            const message_origin& origin, std::size_t item_bytes) {
   const publisher_ref& from = message.from;
-  const std::string_view source = from.link == nullptr ? std::string_view() : from.link->text;
   const bool is_large = message.item.is_large();
   // A redirected message cannot wait, so it may use the whole lane.
   const bool is_busy = from.is_busy && origin.tried == 0;
-  if (!lanes_.open_outlet(worker, sizeof(lane_batch) + source.size() + item_bytes, is_busy,
+  if (!lanes_.open_outlet(worker, batch_head_bytes(from) + item_bytes, is_busy,
                           is_large ? message.item.total_size : 0))
     return false;
-  lane_batch head{.origin_worker = static_cast<std::uint8_t>(origin.worker),
-                  .pace_flags = from.pace_flags,
-                  .does_not_wait = from.does_not_wait,
-                  .is_imported = from.is_imported,
-                  .is_busy = is_busy,
-                  .source_bytes = static_cast<std::uint16_t>(source.size()),
-                  .account = from.account->id,
-                  .origin = origin.connection,
-                  .at_peer = from.at_peer,
-                  .received = message.received,
-                  .tried = origin.tried,
-                  .trace = from.trace == nullptr ? nullptr : &from.trace->record()};
+  lane_batch& head = write_head(lanes_.outlet_to(worker), message, origin, is_busy);
   if (is_large) {
     head.pieces = message.stored->pieces().data();
     head.piece_count = static_cast<std::uint32_t>(message.stored->pieces().size());
     head.body_offset = message.stored_offset();
   }
-  lane_outlet& out = lanes_.outlet_to(worker);
-  out.at = protocol::put(put_structure(out.at, head), source);
   return true;
+}
+
+[[gnu::noinline, gnu::flatten]] bool lane_delivery::open_for_small(unsigned worker,
+                                                                   const publication& message,
+                                                                   std::size_t item_bytes) {
+  const publisher_ref& from = message.from;
+  if (!lanes_.open_short_outlet(worker, batch_head_bytes(from) + item_bytes, from.is_busy))
+    return open(worker, message, origin_of(message), item_bytes);
+  write_head(lanes_.outlet_to(worker), message, origin_of(message), from.is_busy);
+  return true;
+}
+
+lane_batch& lane_delivery::write_head(lane_outlet& out, const publication& message,
+                                      const message_origin& origin, bool is_busy) noexcept {
+  const publisher_ref& from = message.from;
+  auto* const head =
+      new (out.at) lane_batch{.origin_worker = static_cast<std::uint8_t>(origin.worker),
+                              .pace_flags = from.pace_flags,
+                              .does_not_wait = from.does_not_wait,
+                              .is_imported = from.is_imported,
+                              .is_busy = is_busy,
+                              .account = from.account->id,
+                              .origin = origin.connection,
+                              .at_peer = from.at_peer,
+                              .received = message.received,
+                              .tried = origin.tried,
+                              .trace = from.trace == nullptr ? nullptr : &from.trace->record()};
+  out.at += sizeof(lane_batch);
+  if (from.link != nullptr) {
+    head->source_bytes = static_cast<std::uint16_t>(from.link->text.size());
+    out.at = protocol::put(out.at, from.link->text);
+  }
+  return *head;
 }
 
 void lane_delivery::write(lane_outlet& out, const publication& message, const assignment& to,

@@ -111,7 +111,7 @@ class lane_delivery {
   [[nodiscard]] char* take(unsigned worker, const publication& message, std::size_t bytes) {
     lane_outlet& out = lanes_.outlet_to(worker);
     if (static_cast<std::size_t>(out.end - out.at) < bytes) [[unlikely]]
-      if (!open(worker, message, origin_of(message), bytes)) return nullptr;
+      if (!open_for_small(worker, message, bytes)) return nullptr;
     ++out.messages;
     char* const at = out.at;
     if (at == nullptr) __builtin_unreachable();
@@ -124,6 +124,11 @@ class lane_delivery {
   [[nodiscard]] bool send_alone(const publication&, const assignment&, const message_origin&);
   [[nodiscard]] bool open(unsigned worker, const publication&, const message_origin&,
                           std::size_t item_bytes);
+  /// The same for a small message of this worker.
+  [[nodiscard]] bool open_for_small(unsigned worker, const publication&, std::size_t item_bytes);
+  /// Begins the record in an outlet that has just been opened.
+  static lane_batch& write_head(lane_outlet&, const publication&, const message_origin&,
+                                bool is_busy) noexcept;
   /// `bodies_bytes` is 0 if the record refers to the stored message.
   static void write(lane_outlet&, const publication&, const assignment&,
                     std::size_t bodies_bytes) noexcept;

@@ -48,6 +48,7 @@ bool link_delivery::is_verbatim(const link_output& link,
 }
 
 [[gnu::noinline]] bool link_delivery::open(subscriber& link, bool has_headers, std::size_t bytes) {
+  flow_.batch.has_links = true;
   if (paced_link* const pacing = link.pacing()) pacing->before_messages(flow_.batch.from);
   return writer_.takes_unchecked(link, has_headers, bytes) && link.open_outlet(bytes);
 }

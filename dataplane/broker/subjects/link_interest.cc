@@ -33,10 +33,14 @@ link_peer& link_interest::add(link_peer described) {
   return *own_[index];
 }
 
-void link_interest::remove(const link_peer& gone) {
+void link_interest::remove(link_peer& gone) {
   debug_check(gone.entries.empty());
   const std::uint64_t number = gone.number;
   if (gone.is_here) {
+    if (std::exchange(gone.is_shared, false)) {
+      --shared_peers_;
+      others_->on_link_interest(gone, {});
+    }
     own_[number % own_max] = nullptr;
     unused_.push_back(number % own_max);
   }
@@ -67,11 +71,27 @@ std::uint32_t link_interest::members(const link_peer& peer, std::string_view sub
   return known == nullptr ? 0 : members(*known);
 }
 
-void link_interest::insert(link_peer& peer, const interest_change& told) {
+subscription& link_interest::make_entry(link_peer& peer) {
   const void* const address = &peer;
   subscription& made =
       subscription::make({reinterpret_cast<const char*>(&address), sizeof address});
   made.kind = subscriber_kind::link;
+  return made;
+}
+
+/// Only a peer without entries may begin, so that each entry is removed in the way it was added.
+void link_interest::begin_sharing(link_peer& peer) {
+  if (others_ == nullptr || !peer.is_here || peer.is_shared || shared_peers_ == shared_peers_max ||
+      !(is_leaf_connection(peer.of) || peer.of == link_class::gateway))
+    return;
+  peer.is_shared = true;
+  ++shared_peers_;
+  others_->on_link_interest(peer, {});
+}
+
+void link_interest::insert(link_peer& peer, const interest_change& told) {
+  if (peer.entries.empty()) begin_sharing(peer);
+  subscription& made = make_entry(peer);
   made.weight = told.weight();
   made.max = told.members;
   made.delivered = peer.entries.size();  // unused otherwise: its place there
@@ -93,7 +113,8 @@ std::uint32_t link_interest::set(link_peer& peer, const interest_change& told) {
   subscription* const known = find(peer, told.subject, told.queue);
   const std::uint32_t before = known == nullptr ? 0 : members(*known);
   if (before == told.members) return before;
-  if (told.members > before && is_account_edge(peer.of)) interest_.note_recent(told.subject);
+  if (told.members > before && peer.is_here && is_account_edge(peer.of))
+    interest_.note_recent(told.subject);
   const std::uint32_t weight_before = known == nullptr ? 0 : known->weight;
   if (known == nullptr) {
     insert(peer, told);
@@ -143,14 +164,15 @@ bool link_interest::forget_some(link_peer& peer, std::uint32_t& count) {
 void link_interest::apply(link_peer described, const interest_change& told) {
   const std::uint32_t rank = described.rank;
   const std::uint64_t number = described.number;
+  const bool is_shared = std::exchange(described.is_shared, false);
   described.is_here = false;
   described.origin = origin_of(described);
-  const auto [place, is_new] = peers_.try_emplace(number, std::move(described));
-  link_peer& peer = place->second;
-  if (is_new && peer.of == link_class::gateway) interest_.note_all_recent();
+  link_peer& peer = peers_.try_emplace(number, std::move(described)).first->second;
+  if (std::exchange(peer.is_shared, is_shared) != is_shared)
+    interest_.set_stand_in(number, is_shared ? &make_entry(peer) : nullptr);
   peer.rank = rank;
   if (!told.subject.empty()) set(peer, told);
-  if (peer.entries.empty()) remove(peer);
+  if (peer.entries.empty() && !is_shared) remove(peer);
 }
 
 }  // namespace wirebird::broker

@@ -14,7 +14,7 @@ namespace wirebird::broker {
 /// Passes changes of link interest on to the other workers.
 class link_interest_listener {
  public:
-  /// An empty subject says that only the peer's rank has changed.
+  /// An empty subject says that only the peer's `rank` or `is_shared` has changed.
   virtual void on_link_interest(const link_peer&, const interest_change&) = 0;
 
  protected:
@@ -26,7 +26,8 @@ class link_interest_listener {
 /// The clients of the cluster's few servers need one bit per route in the subject table. There can
 /// be thousands of leaf nodes, and their interest must keep its class and origin. So each peer has
 /// one entry per subject and queue group, of kind `link`. Plain interest stands in a group with an
-/// empty name, which costs subjects without such interest nothing.
+/// empty name, which costs subjects without such interest nothing. For a shared peer of another
+/// worker, the table has the entries that the directory covers only while they are mirrored.
 class link_interest {
  public:
   link_interest(subscriptions& interest, unsigned worker) noexcept
@@ -46,7 +47,7 @@ class link_interest {
   /// Adds a peer of this worker. It stays at its address until remove().
   [[nodiscard]] link_peer& add(link_peer described);
   /// requires: it has no entries.
-  void remove(const link_peer&);
+  void remove(link_peer&);
   /// returns: null if it has been removed. requires: a number that add() gave on this worker.
   [[nodiscard]] const link_peer* find(std::uint64_t number) const noexcept {
     const link_peer* const found = own_[number % own_max];
@@ -71,15 +72,23 @@ class link_interest {
   void apply(link_peer described, const interest_change&);
 
   /// No link of any worker has such interest.
-  [[nodiscard]] bool empty() const noexcept { return entries_.size() == 0; }
+  [[nodiscard]] bool empty() const noexcept {
+    return entries_.size() == 0 && !interest_.has_stand_ins();
+  }
 
  private:
   /// The low bits of a number are the index in `own_`.
   static constexpr std::uint64_t own_max = std::uint64_t{1} << 28U;
+  /// A change in the directory copies all holders of its subject, so their number has a limit. With
+  /// so many leaf nodes on each worker, every worker mirrors their interest anyway.
+  static constexpr std::size_t shared_peers_max = 16;
 
   [[nodiscard]] static std::uint64_t hash_of(const link_peer&, const queue_group&) noexcept;
   [[nodiscard]] subscription* find(const link_peer&, std::string_view subject,
                                    std::string_view queue) const noexcept;
+  /// returns: a subscription that stands for the peer, and is in no table.
+  [[nodiscard]] static subscription& make_entry(link_peer&);
+  void begin_sharing(link_peer&);
   void insert(link_peer&, const interest_change&);
   void erase(link_peer&, subscription&);
   [[nodiscard]] std::uint64_t origin_of(const link_peer&) const noexcept;
@@ -91,6 +100,7 @@ class link_interest {
   hash_index<subscription> entries_;                    ///< by peer and group
   std::vector<link_peer*> own_;      ///< the peers of this worker; null where unused
   std::vector<std::size_t> unused_;  ///< indexes in `own_`
+  std::size_t shared_peers_ = 0;     ///< of this worker
   std::uint64_t added_ = 0;
 };
 

@@ -26,6 +26,7 @@ struct link_peer {
   bool is_here = true;       ///< its link is on this worker
   bool is_import = false;    ///< it stands for a stream import
   bool takes_text = false;   ///< a publisher's worker may write its messages in their final form
+  bool is_shared = false;    ///< its interest is shared where shared_interest::covers() allows it
   std::uint32_t rank = 0;    ///< of gateways, the lowest serves a queue group
   std::uint64_t origin = 0;  ///< see link_interest::origin_of()
   unsigned route = 0;        ///< for routed_leaf: number of the route

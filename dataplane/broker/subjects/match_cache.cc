@@ -52,15 +52,26 @@ std::uint16_t match_cache::bucket_of(std::string_view subject, account_id accoun
   return static_cast<std::uint16_t>(hash_(first == ">" ? "*" : first, account) & (buckets - 1));
 }
 
-bool match_cache::is_right(const slot& at) const noexcept {
+inline bool match_cache::is_current(const match_key& key, match_result& result,
+                                    std::uint32_t literal_version) const noexcept {
+  return (key.more_tokens != 0 ||
+          shared_interest::version_in(shared_->literal_cell(key.hash)) == literal_version) &&
+         shared_->is_current(result.stamp());
+}
+
+inline bool match_cache::is_right(const slot& at) const noexcept {
+  if (at.right_at < refreshed_at_ && !is_current(at.key(), *at.result, at.literal_version))
+    return false;
   if (at.right_at >= std::max(last_change_[at.bucket], last_change_[at.any_bucket])) return true;
-  if (changes_ - at.right_at > changes_kept) return false;
+  const std::uint64_t last = changes_ / pattern_step;
+  std::uint64_t number = at.right_at / pattern_step;
+  if (last - number > changes_kept) return false;
   const match_key key = at.key();
   // The text of a slot is followed by enough memory for this read.
   const protocol::byte_vector start = protocol::load_vector(key.text.data());
   const unsigned text_bits = bits_of_first(key.text.size());
-  for (std::uint64_t number = at.right_at + 1; number <= changes_; ++number) {
-    const change& made = log_[number % changes_kept];
+  while (number != last) {
+    const change& made = log_[++number % changes_kept];
     if ((~protocol::bits_of(made.start == start) & made.literal_bits & text_bits) != 0) continue;
     if (made.bucket != at.bucket && made.bucket != at.any_bucket) continue;
     if (made.account == key.account && affects(made.pattern, key)) return false;
@@ -81,6 +92,7 @@ bool match_cache::is_right(const slot& at) const noexcept {
                                                         match_result& result) {
   const std::size_t size = key.text.size();
   if (size > subject_bytes_max) return;
+  if (shared_ != nullptr && !is_current(key, result, shared_->last_version())) return;
   match_ref kept(result);  // its only other holder may be dropped below
   result.trim();
   if (result.bytes() > bytes_max / 4) return;
@@ -93,6 +105,7 @@ bool match_cache::is_right(const slot& at) const noexcept {
   slot& at = slots_[number];
   at.shape = shape_of(key);
   at.right_at = changes_;
+  if (shared_ != nullptr) at.literal_version = shared_->last_version();
   at.result = std::move(kept);
   if (size > short_text_max) at.long_text = std::make_unique_for_overwrite<char[]>(size);
   key.text.copy(size > short_text_max ? at.long_text.get() : at.short_text.data(), size);
@@ -157,8 +170,8 @@ void match_cache::on_literal_change(const match_key& subject) {
 }
 
 void match_cache::on_pattern_change(std::string_view pattern, account_id account) {
-  ++changes_;
-  change& made = log_[changes_ % changes_kept];
+  changes_ += pattern_step;
+  change& made = log_[changes_ / pattern_step % changes_kept];
   made.pattern.assign(pattern);
   pattern.copy(reinterpret_cast<char*>(&made.start), sizeof made.start);
   made.literal_bits = bits_of_first(pattern.find_first_of("*>"));

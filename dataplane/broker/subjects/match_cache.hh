@@ -36,6 +36,9 @@ using permitting_rules = std::array<std::uint64_t, 2>;
 ///   patterns since then are matched against its key, and only a match, or more than
 ///   changes_kept of them, drops it.
 ///
+/// Other workers change shared interest without notice. After any such change, each result is
+/// checked against the cells of the directory that it depends on, before its next use.
+///
 /// A key is admitted when it is missed for the second time, so subjects that are used once
 /// (inboxes) neither cost an entry nor push one out. The slots are dense and are found through a
 /// sparse index, so collisions cause few misses. One worker.
@@ -44,6 +47,16 @@ class match_cache {
   explicit match_cache(const subject_hash& hash);
   match_cache(const match_cache&) = delete;
   match_cache& operator=(const match_cache&) = delete;
+
+  /// `shared` outlives the cache.
+  void follow(const shared_interest& shared) noexcept { shared_ = &shared; }
+  /// Makes the changes of shared interest up to now effective. requires: follow().
+  void refresh() noexcept {
+    const std::uint64_t changes = shared_->directory().changes;
+    if (changes == shared_changes_) return;
+    shared_changes_ = changes;
+    refreshed_at_ = ++changes_;
+  }
 
   /// returns: the result kept for this key if it is still right, or null.
   [[nodiscard]] match_result* find(const match_key& key) {
@@ -72,6 +85,7 @@ class match_cache {
     return last_found_ == nullptr ? nullptr : &last_found_->permitted_by;
   }
   /// Offers a result for a key that find() did not know. requires: the result is still right.
+  /// After follow(), a subject must be the last one that was looked up in the shared interest.
   void offer(const match_key& key, match_result& result) {
     std::array<std::uint16_t, 2>& missed = cell_of(key.hash).missed;
     const std::uint16_t tag = tag_of(key.hash);
@@ -101,6 +115,9 @@ class match_cache {
 
  private:
   static constexpr std::size_t cells = 2 * slots;
+  /// A pattern advances changes_ by this step, and refresh() by one. When many of those add up to a
+  /// step, an old pattern of the log is checked again, which is harmless.
+  static constexpr std::uint64_t pattern_step = 65'536;
   static constexpr std::size_t buckets = 1024;
   static constexpr std::size_t resident_slots_max = 256;
   static constexpr std::size_t short_text_max = 64;
@@ -114,6 +131,7 @@ class match_cache {
     std::uint16_t bucket = 0;      ///< of the first token
     std::uint16_t any_bucket = 0;  ///< of its account's patterns that begin with a wildcard
     std::array<char, short_text_max> short_text{};
+    std::uint32_t literal_version = 0;  ///< see shared_interest::version_in()
     std::unique_ptr<char[]> long_text;
     permitting_rules permitted_by{};
     std::uint32_t hash = 0;     ///< the bits that select the cell and the tag
@@ -161,6 +179,9 @@ class match_cache {
   [[nodiscard]] bool is_right(const slot&) const noexcept;
   /// returns: whether the result is still right; if not, it is dropped.
   [[nodiscard]] bool revalidate(slot&) noexcept;
+  /// Whether the shared interest is as it was when the result was made.
+  [[nodiscard]] bool is_current(const match_key&, match_result&,
+                                std::uint32_t literal_version) const noexcept;
   void admit(const match_key&, match_result&);
   /// Drops the result, and has its key admitted again at the next miss.
   void invalidate(slot&) noexcept;
@@ -170,9 +191,12 @@ class match_cache {
 
   const subject_hash& hash_;
   std::vector<cell> index_;
-  std::vector<slot> slots_;  ///< grows within its capacity, so unused slots are never touched
-  std::uint64_t changes_ = 0;
+  std::vector<slot> slots_;    ///< grows within its capacity, so unused slots are never touched
+  std::uint64_t changes_ = 0;  ///< see pattern_step
   slot* last_found_ = nullptr;
+  const shared_interest* shared_ = nullptr;  ///< null for a single worker
+  std::uint64_t shared_changes_ = 0;         ///< the directory's count at the last refresh()
+  std::uint64_t refreshed_at_ = 0;
   std::vector<std::uint16_t> free_slots_;
   std::array<change, changes_kept> log_;
   std::array<std::uint64_t, buckets> last_change_{};  ///< per bucket

@@ -56,6 +56,24 @@ void match_result::finish(bool with_cluster) {
   }
 }
 
+void match_result::add_holder(const crossing::interest_holder& holder, subscription* stand_in,
+                              bool with_cluster) {
+  const link_class of{holder.of};
+  if (of == link_class::none) {
+    const std::uint64_t worker = std::uint64_t{1} << holder.worker;
+    workers_ |= worker;
+    if (!holder.filtered) sure_workers_ |= worker;
+  } else if (of != link_class::route) {
+    const auto number_of = [](const subscription* one) { return peer_of(*one).number; };
+    const auto at = std::ranges::lower_bound(links_, holder.number, {}, number_of);
+    if (at == links_.end() || number_of(*at) != holder.number) links_.insert(at, stand_in);
+    has_servers_ = true;
+  } else if (with_cluster) {
+    routes_.add(static_cast<unsigned>(holder.number));
+    has_servers_ = true;
+  }
+}
+
 void match_result::set_account(account_id account, std::uint64_t own_worker) noexcept {
   account_ = account;
   has_responses_ = crosses_accounts_ = (workers_ & own_worker) != 0;

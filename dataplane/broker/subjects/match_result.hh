@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/subjects/account.hh"
+#include "dataplane/broker/subjects/shared_interest.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 #include "protocol/short_text.hh"
 
@@ -60,7 +61,8 @@ class match_result {
   [[nodiscard]] std::size_t remote_width() const noexcept { return remote_width_; }
   /// Routes whose peers have matching plain subscriptions.
   [[nodiscard]] const route_set& routes() const noexcept { return routes_; }
-  /// Plain link interest except behind routes, by ascending number of the peer.
+  /// Plain link interest except behind routes, by ascending number of the peer. The entry of
+  /// another worker's peer may have no subject.
   [[nodiscard]] std::span<subscription* const> links() const noexcept { return links_; }
   /// Whether a message for plain subscriptions goes to this peer.
   /// requires: nothing was retired since the match.
@@ -125,6 +127,8 @@ class match_result {
   /// One of the two above holds.
   [[nodiscard]] bool crosses_accounts() const noexcept { return crosses_accounts_; }
 
+  [[nodiscard]] pattern_stamp& stamp() noexcept { return stamp_; }
+
   /// Loads what a delivery reads first. A literal subscription comes first, and is the least used.
   [[gnu::always_inline]] void prefetch() const noexcept {
     __builtin_prefetch(&routes_);
@@ -147,6 +151,9 @@ class match_result {
   void add(const subject_entry& matching);
   /// `with_cluster`: false leaves out what the peers of routes want.
   void finish(bool with_cluster);
+  /// Adds shared interest. `stand_in` is null for clients and routes.
+  void add_holder(const crossing::interest_holder&, subscription* stand_in, bool with_cluster);
+  void add_remote_width(std::size_t width) noexcept { remote_width_ += width; }
   /// `own_worker`: the bit of this worker, which stands for its interest in responses.
   void set_account(account_id, std::uint64_t own_worker) noexcept;
   void add_service(const service_target&);
@@ -178,8 +185,8 @@ class match_result {
   std::uint32_t plain_ = 0;
   std::uint32_t groups_ = 0;
   std::uint32_t references_ = 0;
-  bool is_direct_ = false;
   std::uint16_t plain_peers_ = 0;
+  bool is_direct_ = false;
   bool has_servers_ = false;
   bool is_literal_ = false;
   bool crosses_accounts_ = false;
@@ -190,6 +197,7 @@ class match_result {
   std::vector<group_end> group_ends_;
   std::uint64_t sure_workers_ = 0;
   std::size_t remote_width_ = 0;
+  pattern_stamp stamp_;
   std::vector<queue_group*> found_groups_;  ///< while filling
   std::vector<const service_target*> services_;
   class match_pool* home_ = nullptr;

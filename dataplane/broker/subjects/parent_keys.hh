@@ -30,7 +30,7 @@ class parent_keys {
       const std::string_view text = without_tail(subject.text, tokens);
       if (text.empty()) continue;
       if (match_result* const found = cache_.find(key_of(text, subject.account, tokens))) {
-        std::swap(tokens, tail_tokens_.front());
+        if (&tokens != tail_tokens_.data()) std::swap(tokens, tail_tokens_.front());
         return found;
       }
     }

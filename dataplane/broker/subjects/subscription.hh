@@ -58,9 +58,10 @@ struct subscription final : with_text<subscription> {
   /// It stands for an importer's subscription in the exporter's account (shadow.hh).
   bool is_shadow = false;
   bool has_shadows = false;
-  bool has_consumer = false;         ///< MQTT: messages with QoS 1 and 2 reach it through JetStream
-  bool is_new : 1 = false;           ///< MQTT: its session orders live and retained messages
-  bool is_mqtt_5 : 1 = false;        ///< its owner encodes the packets
+  bool has_consumer : 1 = false;  ///< MQTT: messages with QoS 1 and 2 reach it through JetStream
+  bool is_new : 1 = false;        ///< MQTT: its session orders live and retained messages
+  bool is_mqtt_5 : 1 = false;     ///< its owner encodes the packets
+  subscriber_kind kind = subscriber_kind::client;
   subscriber* owner = nullptr;       ///< not to be followed once retired
   subject_entry* subject = nullptr;  ///< null when not in the table
   queue_group* group = nullptr;      ///< null: plain
@@ -69,9 +70,8 @@ struct subscription final : with_text<subscription> {
   std::uint32_t position = 0;        ///< in its list in the table
   std::uint32_t weight = 1;          ///< members it stands for
   std::uint16_t number = 0;          ///< of the worker or the route that it stands for
-  subscriber_kind kind = subscriber_kind::client;
-  bool filtered : 1 = false;  ///< a message that matches may be refused
-  bool retired : 1 = false;   ///< no longer in the table; fan-outs that list it skip it
+  bool filtered = false;             ///< a message that matches may be refused
+  bool retired = false;              ///< no longer in the table; fan-outs that list it skip it
   [[nodiscard]] std::string_view sid() const noexcept { return text(); }
   /// A queue member on standby is not announced, and gets only what no other member can take.
   [[nodiscard]] bool is_standby() const noexcept { return weight == 0; }

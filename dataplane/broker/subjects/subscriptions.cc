@@ -48,6 +48,7 @@ subscriptions::~subscriptions() {
     take_out(*remotes_.back());
     remotes_.pop_back();
   }
+  while (has_stand_ins()) set_stand_in(stand_ins_.begin()->first, nullptr);
   table_.forget_peers();
   release_all_retired();
 }
@@ -75,6 +76,7 @@ void subscriptions::add_own_interest(std::string_view subject, account_id accoun
   own_worker_ = std::uint64_t{1} << worker_;
   std::string buffer;
   const interest_change wanted{table_subject(subject, account, buffer), {}, 1};
+  note_recent(wanted.subject);
   set_interest(worker_, wanted);
   if (others_ != nullptr) others_->on_interest(wanted);
 }
@@ -177,6 +179,22 @@ void subscriptions::take_out(subscription& removed) {
   retired_.push_back({&removed, walks_});
 }
 
+void subscriptions::set_stand_in(std::uint64_t peer, subscription* entry) {
+  if (entry != nullptr) {
+    stand_ins_.emplace(peer, entry);
+    return;
+  }
+  // The peer has left the directory, so no cached plan that lists the entry is current.
+  subscription* const gone = stand_ins_.extract(peer).mapped();
+  gone->retired = true;
+  retired_.push_back({gone, walks_});
+}
+
+subscription* subscriptions::stand_in_for(std::uint64_t peer) const noexcept {
+  const auto found = stand_ins_.find(peer);
+  return found == stand_ins_.end() ? nullptr : found->second;
+}
+
 void subscriptions::add_remote(subscription& made, std::string_view subject,
                                std::string_view queue) {
   table_.add_remote(made, subject, queue);
@@ -217,7 +235,6 @@ void subscriptions::set_interest(unsigned worker, const interest_change& told) {
     set_routed(*told.route, told);
     return;
   }
-  if (told.members > 0) note_recent(told.subject);
   const std::uint32_t before =
       cluster_ == nullptr ? 0 : table_.count_clients(told.subject, told.queue);
   if (told.queue.empty()) {
@@ -236,6 +253,7 @@ void subscriptions::set_interest(unsigned worker, const interest_change& told) {
 bool subscriptions::set_route_interest(unsigned route, std::string_view subject,
                                        std::string_view queue, std::uint32_t members) {
   const interest_change wanted{subject, queue, members, false, static_cast<std::uint16_t>(route)};
+  own_routes_.add(route);
   const bool is_change = set_routed(route, wanted);
   if (others_ != nullptr && (is_change || !queue.empty())) others_->on_interest(wanted);
   return is_change;
@@ -257,6 +275,7 @@ bool subscriptions::forget_some(unsigned route, subject_walk& walk, std::uint32_
       });
   for (const auto& [subject, queue] : wanted)
     static_cast<void>(set_route_interest(route, subject, queue, 0));
+  if (is_at_end) own_routes_.remove(route);
   return is_at_end;
 }
 
@@ -291,12 +310,33 @@ void subscriptions::set_group(subscriber_kind kind, unsigned number, const inter
                                                                         std::uint64_t hash,
                                                                         account_id account) {
   const match_key key{subject, hash, account};
-  const bool may_share = !table_.may_have_literal(hash);
-  match_result* const shared = may_share ? parents_.find(key) : nullptr;
-  if (shared == nullptr) return *(uncached_ = search(key, may_share));
+  const bool may_share =
+      !table_.may_have_literal(hash) && (shared_ == nullptr || !has_shared_literal(key));
+  match_result* const of_parent = may_share ? parents_.find(key) : nullptr;
+  if (of_parent == nullptr) return *(uncached_ = search(key, may_share));
   counts_.match_cache_hits.add();
-  cache_.offer(key, *shared);
-  return *shared;
+  cache_.offer(key, *of_parent);
+  return *of_parent;
+}
+
+bool subscriptions::has_shared_literal(const match_key& key) noexcept {
+  if (shared_->has_literal(key.text, key.hash, key.account)) return true;
+  refresh();  // a pattern that has just replaced the literal subject must be in the parent's plan
+  return false;
+}
+
+void subscriptions::add_shared(const shared_interest::matches& found, match_result& result,
+                               bool with_cluster) const {
+  result.stamp() = found.patterns;
+  result.add_remote_width(found.width);
+  for (const crossing::interest_holder& holder : found.holders) {
+    if (contains(classes(link_class::none, link_class::route), link_class{holder.of}))
+      result.add_holder(holder, nullptr, with_cluster);
+    else if (subscription* const stand_in = stand_in_for(holder.number))
+      result.add_holder(holder, stand_in, with_cluster);
+    else
+      result.stamp() = pattern_stamp::never_current();  // the peer is still on a lane
+  }
 }
 
 [[gnu::noinline]] match_ref subscriptions::search(const match_key& key, bool may_share) {
@@ -305,9 +345,16 @@ void subscriptions::set_group(subscriber_kind kind, unsigned number, const inter
   counts_.match_cache_misses.add();
   match_ref result = pool_.take();
   const bool has_export_rules = exports_ != nullptr && !exports_->deny.empty();
-  const std::size_t uncompared =
-      table_.match(table_subject(subject, key.account, key_), key.hash, *result,
-                   !has_export_rules || auth::may_deliver(*exports_, subject, {}));
+  const bool with_cluster = !has_export_rules || auth::may_deliver(*exports_, subject, {});
+  std::size_t uncompared =
+      table_.match(table_subject(subject, key.account, key_), key.hash, *result, with_cluster);
+  if (shared_ != nullptr) {
+    const shared_interest::matches& found = shared_->match(subject, key.hash, key.account);
+    refresh();  // later messages must not get older plans than this one
+    add_shared(found, *result, with_cluster);
+    uncompared = std::min(uncompared, found.uncompared);
+    may_share = may_share && !found.has_literal;
+  }
   result->set_account(key.account, own_worker_);
   const bool has_imports = services_ != nullptr && services_->find_services(subject, *result);
   if (protocol::is_literal(subject)) result->set_literal(may_be_reserved(subject));

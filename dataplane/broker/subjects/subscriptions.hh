@@ -19,6 +19,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace wirebird::broker {
@@ -94,15 +96,33 @@ class subscriptions {
   subscriptions(const subscriptions&) = delete;
   subscriptions& operator=(const subscriptions&) = delete;
 
+  /// While this object exists, changes are not announced to links.
+  class silence {
+   public:
+    explicit silence(subscriptions& of) noexcept
+        : of_(of), links_(std::exchange(of.cluster_, nullptr)) {}
+    ~silence() { of_.cluster_ = links_; }
+    silence(const silence&) = delete;
+    silence& operator=(const silence&) = delete;
+
+   private:
+    subscriptions& of_;
+    share_listener* links_;
+  };
+
+  /// Matches include the shared interest of other workers from now on. `shared` outlives this.
+  void follow(shared_interest& shared) noexcept {
+    shared_ = &shared;
+    cache_.follow(shared);
+  }
+  /// Must come between the arrival of a message and its match. requires: follow().
+  void refresh() noexcept { cache_.refresh(); }
   /// `others` hears what the clients of this worker, and the peers of its routes, want.
   void listen(interest_listener& others) noexcept { others_ = &others; }
   /// `recent` hears of new interest of clients and leaf nodes; only servers with gateways need it.
   void note_in(recent_interest& recent) noexcept { recent_ = &recent; }
   void note_recent(std::string_view subject) noexcept {
     if (recent_ != nullptr) recent_->note(subject);
-  }
-  void note_all_recent() noexcept {
-    if (recent_ != nullptr) recent_->note_all();
   }
   /// `links` hears of all shares, of that of routes only `with_routes`; null: none does.
   void announce_through(share_listener* links, bool with_routes) noexcept {
@@ -142,10 +162,20 @@ class subscriptions {
   /// The route has closed: forgets what its peer wanted in the next `slots` of the table. `walk`:
   /// new for each closed route. returns: whether all is forgotten.
   [[nodiscard]] bool forget_some(unsigned route, subject_walk& walk, std::uint32_t slots);
+  /// Whether the interest of this route comes from set_route_interest().
+  [[nodiscard]] bool owns_route(unsigned route) const noexcept {
+    return own_routes_.contains(route);
+  }
   // For link_interest, which makes entries of its own.
   void add_remote(subscription&, std::string_view subject, std::string_view queue);
   void set_remote_width(unsigned worker, const interest_change&);
   void take_out(subscription&);
+  /// Takes over the entry that stands for a shared peer of another worker in plans. Null retires
+  /// it.
+  void set_stand_in(std::uint64_t peer, subscription*);
+  /// returns: null if the peer is unknown.
+  [[nodiscard]] subscription* stand_in_for(std::uint64_t peer) const noexcept;
+  [[nodiscard]] bool has_stand_ins() const noexcept { return !stand_ins_.empty(); }
   void tell_links(const share_change& changed) {
     if (cluster_ != nullptr) cluster_->on_share(changed);
   }
@@ -192,6 +222,8 @@ class subscriptions {
   [[nodiscard]] match_result& match_anew(std::string_view subject, std::uint64_t hash, account_id);
   /// Searches the table, and offers the result to the cache.
   [[nodiscard]] match_ref search(const match_key& subject, bool may_share);
+  [[nodiscard]] bool has_shared_literal(const match_key&) noexcept;
+  void add_shared(const shared_interest::matches&, match_result&, bool with_cluster) const;
   /// See reply_targets.hh. These results are not cached.
   [[nodiscard]] match_ref match_routed_reply(std::string_view subject, account_id);
 
@@ -227,7 +259,10 @@ class subscriptions {
   parent_keys parents_{hash_, cache_};
   counters& counts_;
   ring_queue<retired_one> retired_;
-  std::vector<subscription*> remotes_;  ///< stand for members elsewhere
+  std::vector<subscription*> remotes_;                          ///< stand for members elsewhere
+  std::unordered_map<std::uint64_t, subscription*> stand_ins_;  ///< by the number of the peer
+  route_set own_routes_;
+  shared_interest* shared_ = nullptr;
   interest_listener* others_ = nullptr;
   share_listener* cluster_ = nullptr;
   bool announces_routes_ = false;

@@ -13,8 +13,8 @@ class small_lanes : public two_workers {
   // Subscribes until an interest record finds no room; the other worker is stalled meanwhile.
   void fill(client& subscriber) {
     for (int i = 0; here.counts().worker_queues_full.value() == 0 && i < 1000; ++i)
-      subscriber.send("SUB " + std::string(100, 'f') + std::to_string(i) + " " + std::to_string(i) +
-                      "\r\n");
+      subscriber.send("SUB *." + std::string(100, 'f') + std::to_string(i) + " " +
+                      std::to_string(i) + "\r\n");
     ASSERT_EQ(here.counts().worker_queues_full.value(), 1U);
   }
   /// The records that the other worker will read next.
@@ -54,7 +54,7 @@ TEST_F(small_lanes, pong_waits_for_interest_that_waits_for_room) {
   client first = here.connect_quiet();
   client subscriber = here.connect_quiet();
   settle();
-  first.send("SUB a 1\r\n");
+  first.send("SUB a q 1\r\n");
   fill(subscriber);
   first.on_wire().send("PING\r\n");
   here.step();

@@ -80,13 +80,13 @@ TEST_F(smallest_rings, take_a_burst_of_many_times_their_size_and_then_push_back)
 
 TEST_F(smallest_rings, a_worker_stays_awake_for_an_acknowledgement_that_came_before_it_asked) {
   client subscriber = here.connect_quiet();
-  subscriber.send("SUB a 1\r\n");
-  there.settle();
-  subscriber.on_wire().send("SUB b 2\r\nPING\r\n");
+  subscriber.send("SUB a q 1\r\n");
+  settle();
+  subscriber.on_wire().send("SUB b q 2\r\nPING\r\n");
   here.step();
   EXPECT_FALSE(here.broker_->has_news()) << "the other worker will ring";
   client second = here.connect_quiet();
-  second.send("SUB c 3\r\nPING\r\n");
+  second.send("SUB c q 3\r\nPING\r\n");
   there.settle();  // It acknowledges both, but only the first is in front of the present mark.
   here.step();
   EXPECT_EQ(subscriber.take(), "PONG\r\n");

@@ -60,6 +60,9 @@ class three_workers : public testing::Test {
   template <typename Leave>
   std::string ask_while(Leave leave, const std::string& what) {
     world& here = all[0];
+    for (int i = 0; i < 2; ++i) asker.send("PUB service 0\r\n\r\n");  // caches the plan
+    settle();
+    static_cast<void>(right.take());
     here.begin_step();
     leave();
     asker.on_wire().send_admitted(what);

@@ -33,10 +33,10 @@ TEST_F(two_workers, request_to_vanished_subscriber_gets_503) {
   asker.send("SUB inbox 9\r\n");
   settle();
   // At the same time, one worker removes the subscription and the other sends a message for it.
-  here.begin_step();
-  taker.send("UNSUB 1\r\n");
-  asker.on_wire().send_admitted("PUB service inbox 2\r\nhi\r\n");
-  here.end_step();
+  there.begin_step();
+  asker.send("PUB service inbox 2\r\nhi\r\n");
+  taker.on_wire().reset();
+  there.end_step();
   EXPECT_EQ(asker.take(), "");
   settle();
   EXPECT_EQ(asker.take(), no_responders);

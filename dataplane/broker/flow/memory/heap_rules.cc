@@ -1,8 +1,11 @@
 #include "dataplane/broker/flow/memory/heap_rules.hh"
 
+#include "dataplane/broker/subjects/shared_interest.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 #include "dataplane/broker/subjects/wildcard_trie.hh"
 #include "protocol/subject.hh"
+
+#include <algorithm>
 
 namespace wirebird::broker {
 
@@ -20,14 +23,24 @@ constexpr std::size_t bytes_of(std::size_t text_bytes) noexcept {
 
 }  // namespace
 
+interest_copies interest_copies::of(const options& rules, std::size_t workers) noexcept {
+  // Each worker with a link has a copy of shared interest, and only leaf nodes are numerous.
+  constexpr std::uint8_t usual_copies_max = 8;
+  const auto all = static_cast<std::uint8_t>(workers);
+  return {all, rules.leaf != nullptr ? all : std::min(all, usual_copies_max)};
+}
+
 std::size_t subscription_bytes(std::string_view subject, std::string_view queue,
-                               std::string_view sid, std::size_t workers) noexcept {
+                               std::string_view sid, interest_copies copies) noexcept {
   std::size_t shared = bytes_of<subject_entry>(subject.size());
   if (!queue.empty()) shared += bytes_of<queue_group>(queue.size());
   if (protocol::has_wildcard(subject))
     shared +=
         protocol::count_tokens(subject) * bytes_of<trie_node>(0) + subject.size() + index_bytes;
-  return bytes_of<subscription>(sid.size()) + workers * shared;
+  const bool has_fewer =
+      copies.shared < copies.replicated && queue.empty() && shared_interest::covers(subject);
+  return bytes_of<subscription>(sid.size()) +
+         shared * (has_fewer ? copies.shared : copies.replicated);
 }
 
 }  // namespace wirebird::broker

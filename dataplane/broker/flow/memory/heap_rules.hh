@@ -8,11 +8,19 @@
 
 namespace wirebird::broker {
 
+/// For how many copies a subject is charged. The numbers never change, although links come and go.
+struct interest_copies {
+  [[nodiscard]] static interest_copies of(const options&, std::size_t workers) noexcept;
+
+  std::uint8_t replicated = 1;
+  std::uint8_t shared = 1;
+};
+
 /// returns: heap memory of one subscription if no other has its subject: the subscription, its
-/// entries in the indexes, and on each of `workers` the subject, its queue group and, for a
-/// pattern, a node of the trie per token. `queue`: empty for a plain subscription.
+/// entries in the indexes, and the copies of the subject, its queue group and,
+/// for a pattern, a node of the trie per token. `queue`: empty for a plain subscription.
 [[nodiscard]] std::size_t subscription_bytes(std::string_view subject, std::string_view queue,
-                                             std::string_view sid, std::size_t workers) noexcept;
+                                             std::string_view sid, interest_copies) noexcept;
 
 /// Limits what clients hold outside the arena: subscriptions, texts of CONNECT, reply permits,
 /// lists of output. `options::heap_bytes_max` is for the heap of the whole process.

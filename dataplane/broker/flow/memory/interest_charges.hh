@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/flow/memory/heap_charge.hh"
+#include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/tenants/account_state.hh"
 
 #include <cstddef>
@@ -16,9 +17,8 @@ struct flow_state;
 /// messages. Lives in the link's session.
 class interest_charges {
  public:
-  /// `workers`: each has a copy of the interest.
-  interest_charges(flow_state& shared, std::size_t workers) noexcept
-      : flow_(shared), workers_(workers) {}
+  interest_charges(flow_state& shared, interest_copies copies) noexcept
+      : flow_(shared), copies_(copies) {}
 
   /// Whether the account may hold this interest, too. Counts a refusal, and logs the first.
   [[nodiscard]] bool admits(const account_state&, std::string_view subject, std::string_view queue);
@@ -36,7 +36,7 @@ class interest_charges {
   };
 
   flow_state& flow_;
-  std::size_t workers_;
+  interest_copies copies_;
   std::unordered_map<account_id, share> by_account_;
 };
 
