@@ -6,9 +6,11 @@
 #include "dataplane/worker/worker_thread.hh"
 #include "tests/worker/loopback.hh"
 
+#include <array>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 #include <fcntl.h>
@@ -126,6 +128,48 @@ TEST_P(several_workers, a_pong_means_that_every_worker_knows_the_subscription) {
     ASSERT_TRUE(subscriber.sees("MSG " + subject + " 1 2\r\nok\r\n")) << round;
     subscriber.send("UNSUB 1\r\n");
   }
+}
+
+/// Adds and removes literal, wildcard and queue subscriptions, and checks each change by a request.
+void churn_subscriptions(client& subscriber, client& requester, const std::string& prefix) {
+  for (unsigned round = 0; round < 30; ++round) {
+    // The subjects repeat, so the requester's worker has cached plans to invalidate.
+    const std::string parent = prefix + std::to_string(round % 2);
+    const char* const ending = std::array{".a", ".*", ".a group"}[round % 3];
+    const std::string request = "PUB " + parent + ".a " + prefix + "inbox 0\r\n\r\n";
+    subscriber.forget();
+    subscriber.send("SUB common 2\r\nSUB " + parent + ending + " 1\r\nPING\r\n");
+    ASSERT_TRUE(subscriber.sees("PONG\r\n"));
+    requester.send("PUB common 0\r\n\r\n" + request);
+    ASSERT_TRUE(subscriber.sees("MSG " + parent + ".a 1 ")) << round;
+
+    subscriber.forget();
+    subscriber.send("UNSUB 1\r\nUNSUB 2\r\nPING\r\n");
+    ASSERT_TRUE(subscriber.sees("PONG\r\n"));
+    requester.forget();
+    requester.send(request);
+    ASSERT_TRUE(requester.sees("NATS/1.0 503")) << round;
+  }
+}
+
+TEST_P(several_workers, interest_stays_exact_while_all_workers_change_subscriptions) {
+  const unsigned count = GetParam().workers;
+  const auto prefix_of = [](unsigned pair) { return std::to_string(pair) + "."; };
+  std::vector<std::unique_ptr<client>> clients;
+  for (unsigned i = 0; i < 2 * count; ++i) {
+    client& added = *clients.emplace_back(std::make_unique<client>(port_));
+    added.send("CONNECT {\"verbose\":false,\"headers\":true,\"no_responders\":true}\r\n");
+    added.send("SUB " + prefix_of(i) + "inbox 9\r\nPING\r\n");
+    ASSERT_TRUE(added.sees("PONG\r\n"));
+  }
+  std::vector<std::thread> pairs;
+  pairs.reserve(count);
+  for (unsigned i = 0; i < count; ++i)
+    pairs.emplace_back([&, i] {
+      churn_subscriptions(*clients[count + (i + 1) % count], *clients[i], prefix_of(i));
+    });
+  for (std::thread& each : pairs) each.join();
+  EXPECT_GT(crossed(), 0U);
 }
 
 TEST_P(several_workers, end_together_and_leave_nothing) {

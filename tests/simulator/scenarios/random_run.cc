@@ -36,9 +36,9 @@ std::size_t random_run::any_running_node() {
 }
 
 std::string random_run::any_subject(bool may_be_wild) {
-  static constexpr std::array endings{".x", ".y", ".x.y", ".*", ".>"};
+  static constexpr std::array endings{".x", ".y", ".x.y", ".*", ".>", ".*.y"};
   const std::string first = may_be_wild && one_in(6) ? "imported.a" : one_in(2) ? "a" : "b";
-  return first + endings[below(may_be_wild ? 5 : 3)];
+  return first + endings[below(may_be_wild ? 6 : 3)];
 }
 
 nats_client& random_run::connect(std::size_t node) {

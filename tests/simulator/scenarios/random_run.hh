@@ -12,6 +12,7 @@ class random_run {
   void play();
 
   simulation sim;
+  unsigned first_node_workers = 0;  ///< 0: a random number, as for the other nodes
   std::uint64_t messages_on_data_connections = 0;
 
  private:

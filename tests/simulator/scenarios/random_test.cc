@@ -54,6 +54,15 @@ TEST(random_runs, a_seed_determines_every_frame) {
   }
 }
 
+TEST(many_workers, keep_every_guarantee) {
+  const auto [first, last] = support::seeds_up_to(6);
+  for (std::uint64_t seed = first; seed <= std::min(last, first + 99); ++seed) {
+    random_run one(seed);
+    one.first_node_workers = seed % 2 == 0 ? 64 : 16;
+    one.play();
+  }
+}
+
 TEST(many_workers, pass_messages_between_all_pairs) {
   simulation sim(1, {{.workers = 64}});
   std::vector<nats_client*> all;

@@ -8,6 +8,7 @@ node_options random_run::any_node(unsigned workers_max) {
   static constexpr std::array<std::size_t, 5> lanes{0, 0, 1024, 4096, 16384};
   static constexpr std::array slowdowns{1U, 1U, 10U, 100U};
   node_options made{.workers = 1 + below(workers_max), .has_mqtt = has_mqtt_};
+  if (sim.nodes.empty() && first_node_workers != 0) made.workers = first_node_workers;
   made.queues = one_in(3) || made.workers > 8 ? 1 + below(std::min(made.workers, 4U)) : 0;
   made.lane_bytes = any_of(lanes);
   made.detached_lane_bytes = one_in(2) ? 16384 : 0;
