@@ -15,6 +15,9 @@ message_path = executable('message_path', 'counts/message_path.cc', 'counts/mixe
 segment_path = executable('segment_path', 'counts/segment_path.cc',
   include_directories: root_include, implicit_include_directories: false, cpp_args: off_path_args,
   dependencies: tcp_dep, build_by_default: false)
+executable('scaling_path', 'counts/scaling_path.cc',
+  include_directories: root_include, implicit_include_directories: false, cpp_args: off_path_args,
+  link_with: mixed_traffic_lib, dependencies: [broker_dep, threads_dep], build_by_default: false)
 subdir('nic')
 
 # Counts are exact, so a busy machine cannot fail these tests. The baselines are for this build.

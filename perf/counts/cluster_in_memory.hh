@@ -70,7 +70,7 @@ template <std::size_t Index>
 
 inline constexpr auto worker_frames = []<std::size_t... Index>(std::index_sequence<Index...>) {
   return std::array{&as_worker<Index>...};
-}(std::make_index_sequence<16>());
+}(std::make_index_sequence<64>());
 
 class cluster_in_memory {
  public:
