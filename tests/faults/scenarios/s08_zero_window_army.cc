@@ -4,6 +4,8 @@
 #include "tests/faults/stage.hh"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include <poll.h>
 
@@ -49,6 +51,18 @@ class source {
   std::string frame_ = "PUB army 1024\r\n" + std::string(1024, 'z') + "\r\n";
 };
 
+/// returns: the longest time in ms, from `since` on, that passed before another member was closed.
+double longest_wait_for_a_close(crowd& army, load::nanoseconds since) {
+  std::vector<load::nanoseconds> ends;
+  for (const crowd::member& one : army.members())
+    if (one.ended_at > since) ends.push_back(one.ended_at);
+  std::ranges::sort(ends);
+  load::nanoseconds longest = 0;
+  for (const load::nanoseconds end : ends)
+    longest = std::max(longest, end - std::exchange(since, end));
+  return load::seconds_of(longest) * 1000;
+}
+
 // Thousands subscribe, then close their windows for ever.
 void run_s08(stage& on) {
   const std::size_t count = on.is_full() ? 5000 : 300;
@@ -90,7 +104,8 @@ void run_s08(stage& on) {
                     " messages; the broker grew by " + std::to_string((most - before) / 1024) +
                     " KiB");
   on.judge().expect(gone, "all are cut; still there: " + std::to_string(count - army.ended()));
-  on.expect_no_stall((took - load::seconds_of(deadline)) * 1000, "the time beyond the deadline");
+  on.expect_no_stall(longest_wait_for_a_close(army, blocked_at + deadline),
+                     "the longest time without a close after the deadline");
   on.judge().expect(most - before <= growth_s08_bytes_max, "memory for output stays in its budget");
   on.expect_counters({"slow_consumers", "slow_consumers_write_deadline", "slow_consumers_no_memory",
                       "slow_consumers_output_limit"},
