@@ -6,7 +6,7 @@ foreach name : ['server/cluster/route_registry', 'server/cluster/route_registry_
   simulator_registry_sources += files('../../control' / name + '.cc')
 endforeach
 
-simulator_deps = [worker_dep, steering_dep, login_dep, sodium_dep, gtest_dep]
+simulator_deps = [worker_dep, steering_dep, login_dep, sodium_dep, gtest_without_main_dep]
 # Unlike other tests, the simulator computes all the time, so it is optimised in every build.
 simulator_args = march_args + (get_option('optimization') == '3' ? ['-O2'] : [])
 simulator_libs = []
@@ -29,7 +29,8 @@ foreach name, sources : {
   simulator_libs += static_library('simulator_' + name, sources, cpp_args: simulator_args,
     dependencies: simulator_deps, override_options: in_groups)
 endforeach
-simulator_dep = declare_dependency(link_with: simulator_libs, dependencies: simulator_deps)
+simulator_dep = declare_dependency(link_with: simulator_libs,
+  dependencies: [simulator_deps, gtest_dep])
 
 # Each scenarios/NAME_test.cc is the program NAME_test and the test simulated_NAME.
 foreach name : [
@@ -50,3 +51,8 @@ if cpp.has_header('valgrind/callgrind.h')
   executable('metered_latency', 'scenarios/latency_test.cc', 'scenarios/iteration_meter.cc',
     cpp_args: simulator_args, dependencies: simulator_dep, build_by_default: false)
 endif
+
+link_load_lib = static_library('simulator_link_load', 'scenarios/link_load.cc',
+  cpp_args: simulator_args, link_with: mixed_traffic_lib, dependencies: simulator_deps)
+executable('simulated_link', 'scenarios/simulated_link.cc', cpp_args: simulator_args,
+  link_with: [link_load_lib, simulator_libs], dependencies: simulator_deps)

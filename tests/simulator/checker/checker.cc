@@ -12,6 +12,7 @@ namespace {
 
 std::string running_test() {
   const testing::TestInfo* const test = testing::UnitTest::GetInstance()->current_test_info();
+  if (test == nullptr) return "no test";
   return std::string(test->test_suite_name()) + "." + test->name();
 }
 

@@ -1,0 +1,46 @@
+// Runs one load on a simulated wire and prints its figures as JSON, for perf/line_rate.
+#include "tests/simulator/scenarios/link_load.hh"
+
+#include <charconv>
+#include <iostream>
+#include <map>
+#include <span>
+
+int main(int count, char** words) {
+  using namespace wirebird::simulator;
+  std::map<std::string_view, unsigned> given{
+      {"fan_out", 0},     {"pairs", 0},        {"publishers", 8}, {"gigabits", 10},
+      {"workers", 1},     {"queues", 0},       {"quiet", 16},     {"quiet_bytes", 16},
+      {"interval_us", 0}, {"burst_writes", 1}, {"delay_us", 3},   {"warm_up_ms", 30},
+      {"length_ms", 60},  {"limits", 1},       {"reported_percent", 100}, {"completions", 32}};
+  for (const std::string_view word : std::span(words, static_cast<std::size_t>(count)).subspan(1)) {
+    const std::size_t equals = word.find('=');
+    const auto found = given.find(word.substr(0, equals));
+    if (found != given.end() &&
+        std::from_chars(word.begin() + (equals + 1), word.end(), found->second).ec == std::errc{} &&
+        given["publishers"] > 0 && given["gigabits"] > 0 && given["workers"] > 0)
+      continue;
+    std::cerr << "simulated_link: unknown name or bad number: " << word << "\nArguments:";
+    for (const auto& [name, value] : given) std::cerr << ' ' << name << '=' << value;
+    std::cerr << '\n';
+    return 2;
+  }
+  link_load load{.publishers = given["publishers"],
+                 .gigabits = given["gigabits"],
+                 .server = {.workers = given["workers"], .queues = given["queues"]},
+                 .quiet_clients = given["quiet"],
+                 .quiet_bytes = given["quiet_bytes"],
+                 .interval = given["interval_us"] * 1us,
+                 .burst_writes = given["burst_writes"],
+                 .publisher_delay = given["delay_us"] * 1us,
+                 .warm_up = given["warm_up_ms"] * 1ms,
+                 .length = given["length_ms"] * 1ms};
+  if (given["fan_out"] != 0) load.kind = link_load::traffic::fan_out;
+  if (given["pairs"] != 0) load.kind = link_load::traffic::pairs;
+  const link_figures seen = measure(load);
+  std::cout << R"({"median": )" << seen.median / 1us << R"(, "p99": )" << seen.p99 / 1us
+            << R"(, "longest": )" << seen.longest / 1us << R"(, "iteration": )"
+            << seen.longest_iteration / 1us << R"(, "rate": )" << seen.deliveries_per_second
+            << R"(, "gigabits": )" << seen.delivered_gigabits << R"(, "drops": )" << seen.ring_drops
+            << "}\n";
+}
