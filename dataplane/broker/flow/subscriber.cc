@@ -123,7 +123,7 @@ void subscriber::evict(instant now) {
 void subscriber::flush(instant now) {
   flow_.flushes.before_flush(*this, unflushed_messages_, now);
   // Everything flushed before is acknowledged, so the time without progress begins here.
-  if (output_->begin_position() == flushed_to_) progress_at_ = now;
+  if (output_->begin_position() >= flushed_to_) progress_at_ = now;
   flushed_to_ = output_->end_position();
   if (unflushed_messages_ > 0) flow_.flushed.add(unflushed_since_, unflushed_messages_);
   unflushed_messages_ = 0;

@@ -229,7 +229,8 @@ class subscriber : public stream::handler,
   [[nodiscard]] bool is_prompt() const noexcept { return waiting_bytes() <= marks_->backlog; }
   /// Output that was flushed and is not acknowledged.
   [[nodiscard]] std::uint64_t waiting_bytes() const noexcept {
-    return flushed_to_ - output_->begin_position();
+    // A transport may send output before its flush.
+    return flushed_to_ - std::min(flushed_to_, output_->begin_position());
   }
 
   outlet outlet_;
