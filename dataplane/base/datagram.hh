@@ -37,6 +37,7 @@ struct header_template {
   bool is_v4 = false;
   std::uint8_t dscp = 0;         ///< set by the sender, before the first datagram
   bool is_transient = false;     ///< likewise: it serves one datagram, such as a SYN-ACK or a reset
+  bool is_interactive = false;   ///< the sender sets it while it sends a short reply
   std::size_t queued_until = 0;  ///< the position behind the flow's last frame in the sink's queue
 };
 
@@ -54,9 +55,13 @@ class datagram_sink {
   /// Datagrams that would be queued without a drop now; a sender stops at 0 and goes on in the next
   /// iteration.
   [[nodiscard]] virtual std::size_t room() const noexcept = 0;
-  /// Whether the flow's next datagram would overtake a backlog, and so needs no room(). It must not
-  /// have attached payload.
-  [[nodiscard]] virtual bool may_overtake(const header_template&) const noexcept { return false; }
+  /// The same for datagrams without attached payload, which a backlog of large ones does not stop.
+  [[nodiscard]] virtual std::size_t room_for_small() const noexcept { return room(); }
+  /// Whether the flow's next datagram would overtake a backlog, and so needs no room.
+  [[nodiscard]] virtual bool may_overtake(const header_template&,
+                                          bool /*is_large*/) const noexcept {
+    return false;
+  }
   /// Largest IP packet that the link carries, bytes (1500 on Ethernet).
   [[nodiscard]] virtual std::uint32_t mtu() const noexcept = 0;
 

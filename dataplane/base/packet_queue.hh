@@ -5,6 +5,7 @@
 #include "dataplane/base/time.hh"
 
 #include <cstddef>
+#include <optional>
 #include <span>
 
 namespace wirebird {
@@ -13,12 +14,13 @@ class counter_visitor;
 
 /// What a port's hardware or driver does for us; what it does not, net and tcp do in software.
 struct port_capabilities {
-  bool verifies_checksums = false;   ///< receive side
-  bool fills_checksums = false;      ///< transmit side
-  bool segments_tcp = false;         ///< TSO
-  bool sends_attached_text = false;  ///< see frame; the port segments it, with or without TSO
-  bool sends_bursts = true;          ///< false: each frame takes a system call
-  std::uint32_t mtu = 1500;          ///< largest IP packet, bytes
+  bool verifies_checksums = false;    ///< receive side
+  bool fills_checksums = false;       ///< transmit side
+  bool segments_tcp = false;          ///< TSO
+  bool sends_attached_text = false;   ///< see frame; the port segments it, with or without TSO
+  bool sends_bursts = true;           ///< false: each frame takes a system call
+  std::uint32_t mtu = 1500;           ///< largest IP packet, bytes
+  std::uint32_t receive_ring = 1024;  ///< frames of each queue that TCP may count on
 };
 
 /// One worker's queue pair of a port: the only thing a worker knows of a NIC. Implemented over DPDK
@@ -51,6 +53,8 @@ class packet_queue {
   /// At most so many frames that have left are still missing in frames(): a card's driver takes
   /// them back when it needs their places.
   [[nodiscard]] virtual std::size_t sent_frames_kept() const noexcept { return 0; }
+  /// returns: bytes that are certain to wait in the send ring; nothing if the device cannot tell.
+  [[nodiscard]] virtual std::optional<std::size_t> unsent_bytes() noexcept { return std::nullopt; }
   /// Any thread: shows what this queue, and those behind it, have counted; always the same counters
   /// in the same order, for every worker of a port.
   virtual void show_counters(counter_visitor&) const {}

@@ -13,8 +13,13 @@ namespace wirebird::net {
 /// most 2 MiB of frames.
 inline constexpr std::size_t transmit_frames_max = 1024;
 static_assert((transmit_frames_max & (transmit_frames_max - 1)) == 0, "a ring, indexed by mask");
-/// Text of large segments in that queue: less than a millisecond of the kernel's work.
+/// Text of large segments in that queue: less than a millisecond of the kernel's work. A
+/// send_limit lowers it.
 inline constexpr std::size_t transmit_attached_bytes_max = 2 * 1024 * 1024;
+/// Bytes that may overtake that queue before it has to move.
+inline constexpr std::size_t overtaking_bytes_max = 64 * 1024;
+/// What the wire adds to a frame: the preamble, a VLAN tag, the check sequence and the gap.
+inline constexpr std::uint32_t frame_overhead_bytes = 28;
 
 /// Frames of the pool that senders leave alone, so that the port can still refill its receive
 /// descriptors and ARP can still answer: two bursts.

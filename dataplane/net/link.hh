@@ -46,8 +46,12 @@ class link final : public datagram_sink {
   }
   /// Also stops at the last frames of the pool, which are kept for receiving.
   [[nodiscard]] std::size_t room() const noexcept override { return out_.room(); }
-  [[nodiscard]] bool may_overtake(const header_template& headers) const noexcept override {
-    return out_.may_overtake(headers);
+  [[nodiscard]] std::size_t room_for_small() const noexcept override {
+    return out_.room_for_small();
+  }
+  [[nodiscard]] bool may_overtake(const header_template& headers,
+                                  bool is_large) const noexcept override {
+    return out_.may_overtake(headers, is_large);
   }
   [[nodiscard]] std::uint32_t mtu() const noexcept override { return out_.mtu(); }
 
@@ -59,7 +63,8 @@ class link final : public datagram_sink {
   /// Gives queued frames to the port; what the port does not take stays queued.
   /// returns: whether there is reason to flush again soon: false while the port takes nothing, as
   /// one does whose link is down.
-  bool flush() noexcept { return out_.flush(); }
+  bool flush(std::size_t allowed_bytes = SIZE_MAX) noexcept { return out_.flush(allowed_bytes); }
+  [[nodiscard]] transmit_queue& queued() noexcept { return out_.queued(); }
   [[nodiscard]] bool has_queued() const noexcept { return out_.has_queued(); }
 
   /// Tells the link that we have our addresses (RFC 5227 2.3), now and after two seconds, and asks

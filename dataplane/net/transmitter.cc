@@ -182,19 +182,20 @@ void transmitter::ask_for_router(instant now) noexcept {
     send_to_group({icmpv6_type::router_solicitation}, {}, all_routers);
 }
 
-std::size_t transmitter::room() const noexcept {
+std::size_t transmitter::room_for_small() const noexcept {
   const std::size_t frames = queue_.frames().available();
-  if (frames <= frames_kept_for_receive || transmit_.has_much_text()) return 0;
+  if (frames <= frames_kept_for_receive) return 0;
   return std::min(transmit_.room(), frames - frames_kept_for_receive);
 }
 
-bool transmitter::may_overtake(const header_template& flow) const noexcept {
-  return transmit_.may_overtake(flow.queued_until) &&
+bool transmitter::may_overtake(const header_template& flow, bool is_large) const noexcept {
+  return transmit_.may_overtake(flow, is_large) &&
          queue_.frames().available() > frames_kept_for_receive;
 }
 
-bool transmitter::flush() noexcept {
-  const std::size_t sent = transmit_.flush_into(queue_);
+bool transmitter::flush(std::size_t allowed_bytes) noexcept {
+  if (transmit_.empty()) return true;
+  const std::size_t sent = transmit_.flush_into(queue_, allowed_bytes);
   counts_.frames_sent.add(sent);
   return sent > 0 || transmit_.empty();
 }
@@ -224,8 +225,8 @@ void transmitter::enqueue(frame&& packet, const ethernet_header& header) noexcep
 
 void transmitter::enqueue(frame&& packet, header_template* flow) noexcept {
   frame leaving = std::move(packet);
-  const bool overtakes = flow != nullptr && transmit_.may_overtake(flow->queued_until) &&
-                         leaving.attached_bytes() == 0;
+  const bool overtakes =
+      flow != nullptr && transmit_.may_overtake(*flow, leaving.attached_bytes() > 0);
   if (!overtakes && transmit_.room() == 0) {
     counts_.transmit_queue_full.add();
     return;

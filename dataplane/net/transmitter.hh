@@ -49,9 +49,13 @@ class transmitter final : private neighbour_output {
   void ask_for_router(instant now) noexcept;
 
   /// As those of link.
-  [[nodiscard]] std::size_t room() const noexcept;
-  [[nodiscard]] bool may_overtake(const header_template&) const noexcept;
-  bool flush() noexcept;
+  [[nodiscard]] std::size_t room() const noexcept {
+    return transmit_.has_much_text() ? 0 : room_for_small();
+  }
+  [[nodiscard]] std::size_t room_for_small() const noexcept;
+  [[nodiscard]] bool may_overtake(const header_template&, bool is_large) const noexcept;
+  bool flush(std::size_t allowed_bytes = SIZE_MAX) noexcept;
+  [[nodiscard]] transmit_queue& queued() noexcept { return transmit_; }
   [[nodiscard]] bool has_queued() const noexcept { return !transmit_.empty(); }
 
   [[nodiscard]] const mac_address& mac() const noexcept { return mac_; }

@@ -43,6 +43,8 @@ class driver_queue {
   };
   /// requires: 1 to burst_frames packets.
   [[nodiscard]] virtual send_result send(std::span<leaving_packet>, counters&) noexcept = 0;
+  /// As packet_queue::unsent_bytes().
+  [[nodiscard]] virtual std::optional<std::size_t> unsent_bytes() noexcept { return std::nullopt; }
 
   /// Before any other call: the pool that the queue was started with.
   virtual void use_pool(frame_pool_dpdk&) noexcept {}
@@ -99,6 +101,9 @@ class driver {
   /// Call it at least once a second: it also runs the driver's timers. Empty: it has no link to
   /// lose.
   [[nodiscard]] virtual std::vector<link_state> links() const { return {}; }
+  /// returns: the rate that these links cannot exceed together; 0 if there is none or it is
+  /// unknown.
+  [[nodiscard]] virtual std::uint32_t wire_mbps(std::span<const link_state>) const { return 0; }
   [[nodiscard]] virtual std::vector<nic_statistic> statistics() const { return {}; }
   /// Lets a bond continue without the members in device_events::failed. It fails if no other member
   /// has a link.

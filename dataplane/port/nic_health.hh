@@ -32,6 +32,7 @@ struct driver_errors {
 struct nic_health {
   std::vector<link_state> links;  ///< always in the same order; empty while a reset lasts
   std::uint64_t resets = 0;       ///< since the start, that the driver handles by itself
+  std::uint32_t wire_mbps = 0;    ///< see driver::wire_mbps()
   bool is_resetting = false;
   driver_errors errors;
 };

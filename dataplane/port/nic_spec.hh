@@ -43,7 +43,8 @@ struct nic_spec {
   std::optional<std::uint32_t> mtu;  ///< 576 to 9216 bytes; on AF_XDP to 3300
   bool offloads = true;  ///< the device computes checksums and cuts segments, as far as it can
   std::vector<static_route> routes{};
-  bool ecn = false;  ///< TCP negotiates explicit congestion notification
+  bool limits_sending = true;  ///< the send ring holds only what the link needs
+  bool ecn = false;            ///< TCP negotiates explicit congestion notification
 
   // pci, vmbus, tap
   std::uint16_t vlan = 0;  ///< 1 to 4094: frames have this tag on the wire, and only there; 0: none

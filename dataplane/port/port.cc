@@ -342,6 +342,7 @@ nic_health port::health(instant time) {
   now.is_resetting = events.is_resetting;
   if (answers(*parts_->watch)) {
     now.links = parts_->device->links();
+    now.wire_mbps = parts_->device->wire_mbps(now.links);
     if (now.links.empty())
       now.links = {{.device = parts_->name, .is_up = true, .is_active = true, .speed_mbps = 0}};
   }

@@ -49,6 +49,9 @@ class port_queue final : public lone_queue {
   void wake() noexcept override;
   void wake_by(int descriptor) noexcept override { guest_ = descriptor; }
   [[nodiscard]] bool give_back() noexcept override;
+  [[nodiscard]] std::optional<std::size_t> unsent_bytes() noexcept override {
+    return place_.queue != nullptr ? place_.queue->unsent_bytes() : std::nullopt;
+  }
   /// Also of frames that another worker has sent: it answers a ping in the frame that it came in.
   [[nodiscard]] std::size_t sent_frames_kept() const noexcept override {
     return device_.sent_frames_kept;

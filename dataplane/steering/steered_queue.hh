@@ -47,6 +47,10 @@ class steered_queue final : public packet_queue, public net::frame_steering {
   void wake_by(int descriptor) noexcept override { device_.wake_by(descriptor); }
   [[nodiscard]] bool has_moved() const noexcept override { return moved_ || waiting_ > 0; }
   [[nodiscard]] bool give_back() noexcept override;
+  /// A worker without a queue cannot see the ring, and would starve one that waits for it.
+  [[nodiscard]] std::optional<std::size_t> unsent_bytes() noexcept override {
+    return mesh_.queues() < mesh_.workers() ? std::nullopt : device_.unsent_bytes();
+  }
   [[nodiscard]] std::size_t sent_frames_kept() const noexcept override {
     return device_.sent_frames_kept();
   }

@@ -9,6 +9,11 @@ void scheduler::wake_deferred() noexcept {
   }
 }
 
+void scheduler::after_lanes() noexcept {
+  if (deadline_ != never && has_quiet_clients())
+    lane_time_ = read_clock() - (deadline_ - policy::long_slice);
+}
+
 void scheduler::continue_interactive(instant entered) {
   task_list& queue = queues_[index_of(work_class::interactive)];
   // Only a new reading ends the loop, so that cheap steps also run after the deadline.
@@ -42,6 +47,8 @@ void scheduler::take_turn() {
     deadline_ =
         began + (carries_messages ? std::clamp(interactive, slice(), policy::long_slice) : slice());
   }
+  if (next == index_of(work_class::input) && lane_time_ > duration::zero())
+    deadline_ = std::min(deadline_, began + slice() - lane_time_);
   has_run_ = true;
   running_ = static_cast<work_class>(next);
   do {

@@ -91,7 +91,7 @@ inline constexpr std::uint64_t unflushed_fraction_of_pending = 16;
 }  // namespace policy
 
 /// The real time in a worker's thread, and a deterministic time in a simulation. Only differences
-/// between its readings have a meaning.
+/// between readings have a meaning, also between those of different workers.
 class work_clock {
  public:
   [[nodiscard]] virtual instant read() noexcept = 0;
@@ -141,10 +141,14 @@ class scheduler {
     now_ = now;
     ++iteration_;
     deadline_ = never;
+    lane_time_ = {};
     transitions_ = outputs_ = 0;
     has_run_ = is_sliced_ = false;
     if (!deferred_.empty()) wake_deferred();
   }
+  /// The lanes had records. Beside quiet clients their time counts against the slice of input,
+  /// because workers would otherwise lengthen each other's iterations.
+  void after_lanes() noexcept;
   void run_interactive() {
     if (!has(work_class::interactive)) return;
     has_run_ = true;
@@ -165,6 +169,7 @@ class scheduler {
   }
   [[nodiscard]] bool has(work_class of) const noexcept { return !queues_[index_of(of)].empty(); }
   [[nodiscard]] bool has_run() const noexcept { return has_run_; }
+  [[nodiscard]] instant exact_time() const noexcept { return clock_.read(); }
   [[nodiscard]] instant now() const noexcept { return now_; }
   [[nodiscard]] std::uint64_t iteration() const noexcept { return iteration_; }
 
@@ -243,6 +248,7 @@ class scheduler {
   instant time_{};            ///< the last reading of the clock
   instant deadline_ = never;  ///< set by the first reading of an iteration
   duration charged_{};
+  duration lane_time_{};
   std::uint64_t iteration_ = 0;
   unsigned transitions_ = 0;
   unsigned outputs_ = 0;
@@ -266,6 +272,7 @@ class rate_meter {
     busy_until_ = std::min(std::max(busy_until_, now - policy::busy_burst) + added,
                            now + policy::busy_time_max);
   }
+  void saturate(instant now) noexcept { busy_until_ = now + policy::busy_time_max; }
   [[nodiscard]] bool is_busy(instant now) const noexcept { return now <= busy_until_; }
 
  private:
@@ -277,6 +284,8 @@ class input_meter {
  public:
   /// A connection is still opening until its peer has been answered.
   void on_output() noexcept { is_answered_ = active_until_ != instant::min(); }
+  /// The peer keeps filling its window, so it is busy however little the window lets through.
+  void on_throttled(instant now) noexcept { rate_.saturate(now); }
   [[nodiscard]] work_class class_at(instant now, bool is_ending) const noexcept {
     if (rate_.is_busy(now)) return work_class::input;
     const bool is_active = is_answered_ && now < active_until_ && !is_ending;

@@ -126,11 +126,14 @@ inline bool connection::deliver(instant now) {
     user().on_progress(now);
   }
   if (has_user()) {
-    const std::uint32_t read_bytes = receiving_.offer(user(), now);
+    const auto [seen_bytes, read_bytes] = receiving_.offer(user(), now);
     if (receiving_.has_backlog()) env_.tasks.wake(*this, class_at(now));
-    if (read_bytes > 0 && !is_over()) {
-      receiving_.grow_window(read_bytes, sending_.shortest_round_trip(), now);
+    if ((seen_bytes > 0 || read_bytes > 0) && !is_over()) {
+      if (receiving_.uses_credit(seen_bytes)) renew_credit(now);
+      if (read_bytes > 0) receiving_.grow_window(read_bytes, sending_.shortest_round_trip(), now);
       if (receiving_.opens_window(sending_.numbers().mss)) owe_output();
+      // The peer's window must not stay closed until our own backlog has its turn.
+      if (waits_for_port()) static_cast<void>(emit_acks(now));
     }
     if (receiving_.tells_end_of_stream()) user().on_end_of_stream(now);
   }
@@ -175,7 +178,13 @@ stream::pending_input connection::pending() const noexcept {
 void connection::flush(instant now) {
   if (is_over()) return drop_output();
   receiving_.meter.on_output();
+  is_flush_sent_ = false;
+  const bool is_small = output().size() < stream::policy::large_output_bytes;
+  // New output neither costs a waiting sender its place nor lets it pass the others.
+  if (!is_small && waits_for_port()) return;
+  cache_.headers.is_interactive = is_small && env_.tasks.is_interactive();
   if (!emit(now)) owe_output();
+  cache_.headers.is_interactive = false;
 }
 
 void connection::resume_reading() noexcept {

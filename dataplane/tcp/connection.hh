@@ -88,6 +88,12 @@ class connection final : public stream::connection,
   void enter_time_wait(instant now);
   void become_ready() noexcept { env_.tasks.wake(*this); }
   void owe_output() noexcept;
+  [[nodiscard]] bool waits_for_port() const noexcept {
+    return !env_.blocked.empty() && send_task_.is_queued();
+  }
+  void renew_credit(instant now) noexcept {
+    receiving_.renew_credit({sending_.numbers().mss, sending_.shortest_round_trip()}, now);
+  }
   void reset(instant now);
   /// Input was thrown away unread, and our last bytes have arrived: a RST says so, the end.
   void end_with_loss(instant now);
@@ -97,6 +103,7 @@ class connection final : public stream::connection,
 
   // segment_arrives.cc
   [[nodiscard]] bool is_expected(const segment&) const noexcept;
+  [[nodiscard]] bool is_gathering() const noexcept;
   void arrives_in_syn_sent(const segment&, instant now);
   [[nodiscard]] bool check_stamps(const segment&, instant now);
   [[nodiscard]] bool check_sequence(const segment&, instant now);
@@ -150,6 +157,7 @@ class connection final : public stream::connection,
   sequence closed_una_;                  ///< SND.UNA then, or at the last close_timeout()
   unsigned keepalives_ = 0;              ///< unanswered
   std::uint8_t ack_flags_ = flag::ack;   ///< with ECE from a congestion mark until the peer's CWR
+  bool is_flush_sent_ = false;           ///< all output up to the last flush() has been sent
   bool keepalive_owed_ = false;
   bool progress_ = false;  ///< acknowledgements to tell of
   std::optional<stream::end_reason> ended_;

@@ -8,8 +8,9 @@
 
 namespace wirebird::tcp {
 
-frame emitter::begin(const four_tuple& tuple, segment& what, const flow_cache* single) {
-  if (sink_.room() == 0 && (single == nullptr || !sink_.may_overtake(single->headers))) {
+frame emitter::begin(const four_tuple& tuple, segment& what, const flow_cache& cache,
+                     bool is_large) {
+  if ((is_large ? room() : room_for_small()) == 0 && !sink_.may_overtake(cache.headers, is_large)) {
     counts_.sends_delayed_queue_full.add();
     return {};
   }
@@ -39,7 +40,7 @@ void emitter::finish(const four_tuple& tuple, flow_cache& cache, frame&& packet,
 
 bool emitter::send(const four_tuple& tuple, flow_cache& cache, segment& what, const text& with,
                    instant now) {
-  frame packet = begin(tuple, what, with.size > with.mss ? nullptr : &cache);
+  frame packet = begin(tuple, what, cache, with.size > with.mss);
   if (!packet) return false;
   if (with.size > with.mss) {
     packet.marks().segment_bytes = static_cast<std::uint16_t>(with.mss);
@@ -61,7 +62,7 @@ bool emitter::send(const four_tuple& tuple, segment what, instant now) {
 }
 
 bool emitter::send(const four_tuple& tuple, flow_cache& cache, segment& what, instant now) {
-  frame packet = begin(tuple, what, &cache);
+  frame packet = begin(tuple, what, cache, false);
   if (!packet) return false;
   finish(tuple, cache, std::move(packet), what.ecn, now);
   return true;

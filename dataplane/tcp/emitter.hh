@@ -55,15 +55,17 @@ class emitter {
   [[nodiscard]] bool sends_large() const noexcept { return sends_large_; }
   /// Segments the sink would take now.
   [[nodiscard]] std::size_t room() const noexcept { return sink_.room(); }
+  [[nodiscard]] std::size_t room_for_small() const noexcept { return sink_.room_for_small(); }
   /// The largest MSS that a segment over this link and in one frame allows.
   [[nodiscard]] std::uint16_t mss(const four_tuple&) const noexcept;
   [[nodiscard]] bool uses_ecn() const noexcept { return uses_ecn_; }
   [[nodiscard]] dscp_table& dscps() noexcept { return dscps_; }
 
+  std::uint32_t large_bytes_max = frame::attached_bytes_max;  ///< the payload of a large segment
+
  private:
-  /// `single`: the flow's cache if the packet is a single segment, which may overtake; else null.
-  [[nodiscard]] frame begin(const four_tuple&, segment& what, const flow_cache* single);
   void finish(const four_tuple&, flow_cache&, frame&&, ecn_field, instant now);
+  [[nodiscard]] frame begin(const four_tuple&, segment& what, const flow_cache&, bool is_large);
 
   frame_pool& frames_;
   datagram_sink& sink_;

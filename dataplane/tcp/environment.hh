@@ -5,6 +5,7 @@
 #include "dataplane/base/slice_queue.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/stream/scheduler.hh"
+#include "dataplane/tcp/congestion/receive_credit.hh"
 #include "dataplane/tcp/counters.hh"
 #include "dataplane/tcp/demux.hh"
 #include "dataplane/tcp/emitter.hh"
@@ -44,7 +45,13 @@ struct environment {
   std::uint16_t background_port = 0;                ///< see stack::serve_in_background()
   slice_queue offered{};  ///< the part of a backlog that its handler is reading
   duration uncharged{};   ///< of this iteration's sends; a lone message must not read the clock
+  receive_credit credit{settings.receive_ring_frames};
 
+  /// Wakes the first sender that waits for room. Its step wakes the next one.
+  void wake_blocked() noexcept {
+    if (!blocked.empty() && out.room() > 0)
+      tasks.wake(blocked.pop_front(), stream::work_class::send);
+  }
   void charge_send() noexcept {
     uncharged += settings.send_cost;
     if (uncharged >= stream::policy::short_slice / 8) tasks.charge(std::exchange(uncharged, {}));

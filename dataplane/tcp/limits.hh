@@ -99,6 +99,8 @@ inline constexpr std::size_t spent_cookies_max = 64 * 1024;
 /// A window grows up to this where the path is long: 100 MB/s over 40 ms.
 inline constexpr std::uint32_t receive_window_max = 4 * 1024 * 1024;
 static_assert(receive_window_max <= window_unscaled_max << window_shift);
+/// A peer that has used up its window this often counts as busy.
+inline constexpr std::uint8_t full_windows_of_busy_peer = 2;
 /// Memory that a byte of receive window can pin, as frames and blocks are never quite full.
 inline constexpr std::uint32_t footprint_per_byte = 2;
 /// Text that handlers have not read, or that lies behind a gap, has memory of its own, this part of

@@ -11,6 +11,8 @@ namespace wirebird::tcp {
 struct options {
   /// In-order bytes that a session may leave unread before the peer's window is closed.
   std::uint32_t receive_buffer_bytes = 256 * 1024;
+  /// The frames of the NIC's receive ring, which all windows share; 0: windows are independent.
+  std::uint32_t receive_ring_frames = 0;
 
   duration rto_initial = std::chrono::seconds(1);  ///< RFC 6298 2.1
   duration rto_min = std::chrono::milliseconds(200);

@@ -20,8 +20,16 @@ void connection::on_segment(const segment& arrived, frame&& packet, instant now)
     check_fin(now);
   }
   if (is_over()) return;
-  if (receiving_.owes_ack() || (sending_.is_open() && sending_.has_work())) owe_output();
+  if (receiving_.owes_ack() || (sending_.is_open() && sending_.has_work() && !is_gathering()))
+    owe_output();
   settle_timers(now);
+}
+
+// While more input waits, the handler gathers output for a later flush. If each ACK released that
+// output, it would leave in small packets, which bring still more ACKs.
+bool connection::is_gathering() const noexcept {
+  return is_flush_sent_ && state_ == state::established && !sending_.has_lost() &&
+         env_.tasks.has(stream::work_class::input);
 }
 
 // Header prediction (RFC 7323 5.6): the next segment of an established connection, which would
@@ -56,6 +64,7 @@ void connection::arrives_in_syn_sent(const segment& arrived, instant now) {
   stamped_at_ = now;
   if (acks) {
     sending_.on_syn_acknowledged(arrived, now);
+    renew_credit(now);
     silent_since_ = never;
     timers_.stop();
     set_state(state::established);
@@ -191,6 +200,7 @@ bool connection::establish(const segment& arrived, instant now) {
   (active ? env_.counts.connected : env_.counts.accepted).add();
   stamped_at_ = now;
   sending_.on_syn_acknowledged(arrived, now);
+  renew_credit(now);
   timers_.stop();
   if (active) progress_ = true;
   become_ready();

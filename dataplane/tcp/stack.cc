@@ -17,7 +17,8 @@ stack::stack(const options& settings, frame_pool& frames, arena& memory, datagra
           std::size_t{settings.connections_max} + settings.half_open_max + settings.time_wait_max,
           secret),
       time_waits_(settings.time_wait_max, settings.time_wait, flows_, wheel, counts_),
-      syns_(settings.half_open_max, settings.receive_buffer_bytes, flows_, out_, wheel, counts_),
+      syns_(settings.half_open_max, receive_credit::first_window(settings), flows_, out_, wheel,
+            counts_),
       isns_(secret),
       cookies_(secret),
       spent_(limits::spent_cookies_max),
@@ -185,9 +186,10 @@ void stack::answer_with_cookie(const four_tuple& tuple, const segment& syn, inst
   handshake agreed;
   agreed.ts_offset = isns_.timestamp_offset(tuple);
   read_syn(syn, tuple, out_, agreed);
-  const segment answer = cookies_.bake(tuple, agreed, out_, options_.receive_buffer_bytes, now);
   if (flows_.observer != nullptr)
     flows_.observer->on_cookie_sent(tuple.remote, tuple.local, now + 2 * limits::cookie_period);
+  const segment answer =
+      cookies_.bake(tuple, agreed, out_, receive_credit::first_window(options_), now);
   if (out_.send(tuple, answer, now))
     counts_.syn_cookies_sent.add();
   else
@@ -283,9 +285,8 @@ void stack::flush(instant now) {
                                  env_.memory.used_bytes() < env_.memory.limit_bytes() / 2;
   env_.uncharged = {};
   if (!owes_segments()) return;
-  for (std::size_t woken = 0; !env_.blocked.empty() && woken < out_.room(); ++woken)
-    env_.tasks.wake(env_.blocked.pop_front(), stream::work_class::send);
-  while (!env_.owing.empty() && out_.room() > 0)
+  env_.wake_blocked();
+  while (!env_.owing.empty() && out_.room_for_small() > 0)
     static_cast<connection::send_task&>(env_.owing.pop_front()).owner.send_owed(now);
   if (owes_segments()) counts_.sends_delayed_queue_full.add();
 }

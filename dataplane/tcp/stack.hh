@@ -48,6 +48,7 @@ class stack final : public path_error_sink {
                                             stream::handler& user, instant now);
 
   [[nodiscard]] dscp_table& dscps() noexcept { return out_.dscps(); }
+  void limit_large_segments(std::uint32_t bytes) noexcept { out_.large_bytes_max = bytes; }
 
   /// connect() opens nothing more.
   [[nodiscard]] bool is_full() const noexcept { return used_ >= options_.connections_max; }

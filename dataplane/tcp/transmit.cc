@@ -13,7 +13,12 @@ void connection::send_step(instant now) {
   if (env_.out.room() == 0) return env_.blocked.push_back(send_task_);
   if (output().size() >= stream::policy::large_output_bytes) env_.tasks.mark_urgent();
   // A sender that has filled the port lines up behind those that it has blocked.
-  if (!emit(now)) env_.tasks.defer(send_task_, stream::work_class::send);
+  if (emit(now))
+    env_.wake_blocked();
+  else if (env_.out.room() == 0)
+    env_.blocked.push_back(send_task_);
+  else
+    env_.tasks.defer(send_task_, stream::work_class::send);
 }
 
 [[gnu::noinline, gnu::flatten]] bool connection::emit(instant now) {
@@ -29,7 +34,8 @@ void connection::send_step(instant now) {
   if (!sending_.owes_syn()) return emit_acks(now);
   const bool answer = state_ == state::syn_received;
   if (!answer && sending_.numbers().nxt != agreed_.iss) agreed_.ecn_withdrawn = true;
-  const segment syn = write_syn(agreed_, tuple, env_.out, answer, receiving_.capacity(), now);
+  const segment syn =
+      write_syn(agreed_, tuple, env_.out, answer, receive_credit::first_window(env_.settings), now);
   if (!env_.out.send(tuple, syn, now)) return false;
   sending_.on_syn_sent(now);
   return true;
@@ -51,6 +57,7 @@ bool connection::emit_text(instant now) {
     if (sending_.on_sent(*next, now)) timers_.stop();
     if (next->what == sender::stage::text && next->is_last) {
       sending_.on_all_sent();
+      is_flush_sent_ = true;
       break;
     }
   }

@@ -81,6 +81,9 @@ class capture_queue final : public packet_queue {
   void wake_by(int descriptor) noexcept override { real_.wake_by(descriptor); }
   [[nodiscard]] bool has_moved() const noexcept override { return real_.has_moved(); }
   [[nodiscard]] bool give_back() noexcept override { return real_.give_back(); }
+  [[nodiscard]] std::optional<std::size_t> unsent_bytes() noexcept override {
+    return real_.unsent_bytes();
+  }
   [[nodiscard]] std::size_t sent_frames_kept() const noexcept override {
     return real_.sent_frames_kept();
   }

@@ -42,6 +42,26 @@ std::size_t receive(port_path& port, stream::scheduler& tasks, instant now) {
   return bytes;
 }
 
+[[gnu::noinline]] bool send_within(net::send_limit& limit, port_path& port,
+                                   stream::scheduler& tasks) {
+  net::transmit_queue& queued = port.link.queued();
+  const std::size_t before = queued.wire_bytes();
+  const net::send_limit::allowance allowed =
+      limit.allow(tasks.exact_time(), tasks.has_quiet_clients(), port.queue.unsent_bytes());
+  queued.set_bytes_max(allowed.queue_bytes);
+  port.tcp.limit_large_segments(allowed.segment_bytes);
+  const bool has_sent = port.link.flush(allowed.ring_bytes);
+  limit.on_sent(before - queued.wire_bytes(), queued.is_held());
+  return has_sent;
+}
+
+/// returns: as net::link::flush().
+bool send(port_path& port, stream::scheduler& tasks) {
+  if (!port.link.has_queued()) return true;
+  if (!port.limit || port.limit->exempts(port.link.queued().wire_bytes())) return port.link.flush();
+  return send_within(*port.limit, port, tasks);
+}
+
 }  // namespace
 
 bool iterate(worker& self, instant now) {
@@ -50,6 +70,7 @@ bool iterate(worker& self, instant now) {
   // Other workers' records come first, so that they take effect before the operations of our own
   // clients.
   bool busy = self.broker.receive(now);
+  if (busy) tasks.after_lanes();
   std::size_t received_bytes = 0;
   if (self.port) {
     received_bytes = receive(*self.port, tasks, now);
@@ -68,14 +89,14 @@ bool iterate(worker& self, instant now) {
     if (!self.port) return;
     if (received_bytes >= early_ack_bytes_min && !tasks.has(stream::work_class::input))
       self.port->tcp.flush(now);
-    if (self.port->link.has_queued()) self.port->link.flush();
+    send(*self.port, tasks);
   });
   self.broker.commit();
   self.listeners.flush();
   if (self.port) {
     self.port->tcp.flush(now);
-    // Frames that wait because the port has no link are not work.
-    if (self.port->link.flush())
+    // Frames that wait because the link is full or down are not work.
+    if (send(*self.port, tasks))
       busy = busy || self.port->tcp.owes_segments() || self.port->link.has_queued();
   }
   return busy || tasks.has_run() || self.broker.has_work();

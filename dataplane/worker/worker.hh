@@ -9,6 +9,7 @@
 #include "dataplane/broker/broker.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "dataplane/net/link.hh"
+#include "dataplane/net/send_limit.hh"
 #include "dataplane/sockets/transport.hh"
 #include "dataplane/tcp/stack.hh"
 #include "dataplane/worker/capture.hh"
@@ -51,9 +52,14 @@ struct port_path {
   port_path(const net::link_options&, const tcp::options&, packet_queue&, arena&, timer_wheel&,
             random&, const siphash_key& secret, stream::scheduler&);
 
+  [[nodiscard]] bool waits_for_wire() const noexcept {
+    return link.has_queued() && limit && limit->is_due_soon();
+  }
+
   packet_queue& queue;
   net::link link;
   tcp::stack tcp;
+  std::optional<net::send_limit> limit;  ///< without one, the send ring takes all that fits
   counter frames_in;
   std::array<frame, burst_frames> burst;  ///< empty between iterations
 };

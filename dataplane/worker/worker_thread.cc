@@ -174,6 +174,7 @@ void worker_thread::sleep(duration time) {
     self_.sockets->wait(time);
     return;
   }
+  if (self_.port->waits_for_wire()) return;
   // A port does not signal that it accepts frames again.
   if (self_.port->link.has_queued()) time = std::min(time, held_frames_rest_max);
   if (self_.sockets && !self_.sockets->prepare_to_sleep()) return;

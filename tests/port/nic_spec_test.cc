@@ -8,6 +8,11 @@
 namespace wirebird::port {
 namespace {
 
+TEST(nic_spec, turns_the_send_limit_off) {
+  EXPECT_TRUE(parse_nic_spec("af_xdp:eth0").value->limits_sending);
+  EXPECT_FALSE(parse_nic_spec("af_xdp:eth0,no_send_limit").value->limits_sending);
+}
+
 TEST(nic_spec, tap_with_a_name_is_read) {
   for (const std::string_view name : {"wirebird0", "a", "x.y-z_0", "fifteen-bytes-0"}) {
     const auto result = parse_nic_spec("tap:" + std::string(name));

@@ -56,3 +56,5 @@ link_load_lib = static_library('simulator_link_load', 'scenarios/link_load.cc',
   cpp_args: simulator_args, link_with: mixed_traffic_lib, dependencies: simulator_deps)
 executable('simulated_link', 'scenarios/simulated_link.cc', cpp_args: simulator_args,
   link_with: [link_load_lib, simulator_libs], dependencies: simulator_deps)
+test('simulated_full_link', executable('link_test', 'scenarios/link_test.cc', cpp_args: test_args,
+  link_with: link_load_lib, dependencies: simulator_dep), suite: 'unit', timeout: 300)

@@ -29,6 +29,9 @@ struct wire_options {
   std::size_t switch_buffer_bytes = std::size_t{16} << 20U;  ///< towards the host; the rest drops
   std::size_t receive_ring = 1024;                           ///< frames of each queue
   std::size_t send_ring = 1024;                              ///< packets of each queue
+  unsigned reported_percent = 100;  ///< of its rate, which the NIC reports as its speed
+  /// The newest packets of a send ring, whose completion the NIC may not have reported yet.
+  std::size_t unreported_packets = 32;
 };
 
 /// What the switch does to frames, in 1/1000.
@@ -59,6 +62,7 @@ struct node_options {
   bool has_mqtt = false;
   bool has_engine = false;                          ///< it accepts the links of a storage_engine
   std::uint32_t receive_buffer_bytes = 512 * 1024;  ///< of each connection, as in transport_port.cc
+  bool limits_rings = true;  ///< false: without the send limit and the receive credit
 };
 
 /// `subject` of the exporter appears in the importer's account behind `prefix`.

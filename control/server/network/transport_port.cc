@@ -167,6 +167,9 @@ void transport::start_stacks(const opening_nic& opening, const config::options& 
   settings.steady_timeouts = 10;  // longer than the usual write deadline: see tcp/README.md
   // Large segments bring a usual window in one burst. The peer sends the next while that is read.
   settings.receive_buffer_bytes *= 2;
+  // Workers without a queue receive through the rings of the others.
+  settings.receive_ring_frames = std::max(
+      1U, made->nic->queue(0).capabilities().receive_ring * made->nic->queues() / made->workers);
   // A frame for a TAP device takes about 10 us, because the worker runs the kernel's stack for it.
   if (opening.spec.kind == port::nic_kind::tap) settings.send_cost = std::chrono::microseconds(10);
   // More than max_connections, so that clients cannot use up the connections for monitoring.
@@ -178,6 +181,8 @@ void transport::start_stacks(const opening_nic& opening, const config::options& 
     auto& queue = one.capture_of.emplace(made->queue_of(number));
     auto& path = one.port.emplace(ours.link, settings, queue, one.memory, one.port_timers,
                                   one.choices, one.secret, one.tasks);
+    if (opening.spec.limits_sending && queue.capabilities().sends_bursts)
+      path.limit.emplace(made->wire);
     path.tcp.dscps().set_dialled(route_dscp_);
     dial_over_port(one, number, made->director);
     if (made->flows) path.tcp.report_flows_to(*made->flows);
@@ -239,7 +244,9 @@ std::vector<nic_report> transport::check_nics(instant now) {
       opened.next_statistics = now + nic_statistics_interval;
       opened.news.set_statistics(opened.nic->statistics());
     }
-    reports.push_back(opened.news.tell(opened.nic->health(now), now));
+    const port::nic_health health = opened.nic->health(now);
+    opened.wire.speed_mbps.store(health.wire_mbps, std::memory_order_relaxed);
+    reports.push_back(opened.news.tell(health, now));
   }
   return reports;
 }

@@ -69,4 +69,14 @@ unsigned receive_queues_of(const std::string& name) {
                                       : 1;
 }
 
+std::uint32_t wire_mbps_of(const std::string& name) {
+  ethtool_cmd link{};
+  link.cmd = ETHTOOL_GSET;
+  // Virtual devices cannot negotiate, except for the emulated ones, which claim 1 Gbit/s.
+  if (!ask_ethtool(name, &link) || (link.supported & (SUPPORTED_Autoneg | SUPPORTED_FIBRE)) == 0)
+    return 0;
+  const std::uint32_t speed = ethtool_cmd_speed(&link);
+  return speed > SPEED_1000 && speed != UINT32_MAX ? speed : 0;
+}
+
 }  // namespace wirebird::port

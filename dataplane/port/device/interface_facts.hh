@@ -30,4 +30,7 @@ struct interface_facts {
 /// returns: how many receive queues the interface has, 1 where its driver does not say.
 [[nodiscard]] unsigned receive_queues_of(const std::string& name);
 
+/// returns: the speed of a physical link; 0 for a virtual one, which can exceed what it reports.
+[[nodiscard]] std::uint32_t wire_mbps_of(const std::string& name);
+
 }  // namespace wirebird::port

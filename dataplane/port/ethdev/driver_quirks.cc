@@ -14,6 +14,9 @@ driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
   // Other drivers may disturb traffic. For example, hn_rss_reta_update turns RSS off for a moment.
   found.updates_rss_live = driver == "net_ixgbe" || driver == "net_i40e" || driver == "net_ice" ||
                            driver == "net_iavf" || driver == "net_bnxt" || driver == "net_ena";
+  for (const std::string_view each :
+       {"net_e1000_em", "net_ena", "net_gve", "net_netvsc", "net_virtio", "net_vmxnet3"})
+    if (driver == each) found.has_nominal_speed = true;
   if (driver == "net_iavf") {
     // It reports 256, and iavf_dev_configure fails above 16 unless the PF grants large VFs.
     found.queues_max = 16;
@@ -39,6 +42,7 @@ driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
     }
   } else if (driver.starts_with("mlx5")) {
     found.reserves_descriptors_for_lro = true;  // mlx5_rxq_new
+    found.frees_on_status = true;               // mlx5_tx_descriptor_status
   } else if (driver == "net_memif") {
     found.unmaps_rings_during_bursts = true;  // memif_disconnect
   } else if (driver == "net_netvsc") {

@@ -31,6 +31,10 @@ struct driver_quirks {
   bool sends_external_buffers = true;
   /// It rewrites its RSS table without interrupting traffic.
   bool updates_rss_live = false;
+  /// The device is usually emulated, and can be faster than the speed that it reports.
+  bool has_nominal_speed = false;
+  /// It frees sent mbufs in rte_eth_tx_descriptor_status(), and has no rte_eth_tx_done_cleanup().
+  bool frees_on_status = false;
   /// See memif_queue.hh.
   bool unmaps_rings_during_bursts = false;
 };

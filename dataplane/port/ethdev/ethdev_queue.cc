@@ -25,6 +25,8 @@ namespace {
 constexpr std::uint32_t polls_per_empty_burst = 64;
 /// Lent blocks are reclaimed after so many bytes, while they are still in the cache.
 constexpr std::uint32_t reclaim_bytes = 128 * 1024;
+/// Intel and mlx5 NICs report completions only after so many descriptors.
+constexpr std::size_t unreported_buffers = 32;
 /// A burst ends when it has so many mbufs, so that the NIC can start.
 constexpr std::size_t burst_buffers_max = 128;
 
@@ -273,6 +275,9 @@ driver_queue::send_result ethdev_queue::send(std::span<leaving_packet> packets,
 
   send_result result{.taken = sent};
   if (sent == count && partial_bytes > 0) result = {sent - 1U, send_end::done, partial_bytes};
+  if (backlog_)
+    for (std::size_t i = 0; i < sent; ++i)
+      backlog_->on_sent(i < result.taken ? packets[i].counted_bytes : partial_bytes);
   for (std::size_t i = 0; i < sent; ++i) {
     if (!packets[i].data) continue;
     counts.sent_zero_copy_bytes.add(lent_bytes[i]);
@@ -338,7 +343,19 @@ void ethdev_queue::reclaim() noexcept {
   // may walk the whole ring, so an idle queue asks at growing intervals.
   const bool is_due = std::exchange(lent_since_reclaim_, 0) >= reclaim_bytes ||
                       std::has_single_bit(polls_since_send_);
-  if (!is_due || !has_cleanup_ || loans_ == nullptr || !loans_->has_loans()) return;
+  if (is_due && has_cleanup_ && loans_ != nullptr && loans_->has_loans()) clean_up();
+}
+
+std::optional<std::size_t> ethdev_queue::unsent_bytes() noexcept {
+  if (backlog_) return backlog_->bytes();
+  if (loans_ == nullptr) return std::nullopt;
+  if (has_cleanup_ && loans_->bytes_beyond(unreported_buffers) > 0) clean_up();
+  if (!has_cleanup_) return std::nullopt;
+  return loans_->bytes_beyond(unreported_buffers);
+}
+
+void ethdev_queue::clean_up() noexcept {
+  lent_since_reclaim_ = 0;
   const cleanup_function cleanup =
       place_.cleanup != nullptr ? place_.cleanup : rte_eth_tx_done_cleanup;
   has_cleanup_ = cleanup(place_.device, place_.index, 0) >= 0;

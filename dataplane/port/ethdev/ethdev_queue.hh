@@ -3,6 +3,7 @@
 #include "dataplane/port/driver.hh"
 #include "dataplane/port/ethdev/overtaken_packets.hh"
 #include "dataplane/port/ethdev/receive_interrupt.hh"
+#include "dataplane/port/vhost/send_backlog.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -38,12 +39,14 @@ class ethdev_queue final : public driver_queue {
 
   [[nodiscard]] std::size_t receive(std::span<frame> into, counters&) noexcept override;
   [[nodiscard]] send_result send(std::span<leaving_packet>, counters&) noexcept override;
+  [[nodiscard]] std::optional<std::size_t> unsent_bytes() noexcept override;
   void use_pool(frame_pool_dpdk&) noexcept override;
   void use_arena(arena&, byte_view mapped) override;
   void release_lent_blocks() noexcept override;
   [[nodiscard]] bool prepare_to_sleep() noexcept override;
   [[nodiscard]] int descriptor() const noexcept override { return place_.descriptor; }
 
+  void use_backlog(vhost::send_backlog backlog) { backlog_ = std::move(backlog); }
   /// Lets the queue's interrupt wake the worker. returns: a negative errno, or 0.
   [[nodiscard]] int use_interrupt(std::mutex& mask);
   /// Before the device stops.
@@ -63,6 +66,7 @@ class ethdev_queue final : public driver_queue {
   [[nodiscard]] bool gives_up_on(std::uint16_t buffers, counters&) noexcept;
   void lower_limit(std::uint16_t refused_buffers) noexcept;
   void reclaim() noexcept;
+  void clean_up() noexcept;
 
   place place_;
   /// Any mbuf of the pool, not owned: memif looks at the first one even of an empty burst.
@@ -81,6 +85,7 @@ class ethdev_queue final : public driver_queue {
   /// Longer chains that were segmented in software since the ring was last seen to be full.
   std::uint16_t suspects_ = 0;
 
+  std::optional<vhost::send_backlog> backlog_;
   overtaken_packets overtaken_;
   std::shared_ptr<receive_interrupt> interrupt_;
 };

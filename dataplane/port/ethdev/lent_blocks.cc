@@ -26,6 +26,7 @@ lent_blocks::lent_blocks(byte_view mapped, buffer_home* clearing_home)
 void lent_blocks::lend(slice piece, rte_mbuf& carrier) noexcept {
   loan& taken = *std::exchange(free_, free_->next_free);
   ++outstanding_;
+  outstanding_bytes_ += piece.size();
   auto* const bytes = const_cast<std::uint8_t*>(piece.data());
   const auto size = static_cast<std::uint16_t>(piece.size());
   if (clearing_home_ != nullptr && size >= piece.footprint() / 4)
@@ -57,6 +58,7 @@ void lent_blocks::on_freed(void*, void* opaque) noexcept {
 }
 
 void lent_blocks::end_loan(loan& ended) noexcept {
+  outstanding_bytes_ -= ended.piece.size();
   ended.piece = slice();
   ended.next_free = std::exchange(free_, &ended);
   --outstanding_;

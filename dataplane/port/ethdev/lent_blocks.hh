@@ -42,6 +42,10 @@ class lent_blocks final : private buffer_home {
   /// Drops all references, for an arena that ends before the device. requires: nothing is written
   /// to the arena any more.
   void release_all() noexcept;
+  /// returns: the lent bytes, without those of `count` loans of the mean size.
+  [[nodiscard]] std::size_t bytes_beyond(std::size_t count) const noexcept {
+    return outstanding_ > count ? outstanding_bytes_ / outstanding_ * (outstanding_ - count) : 0;
+  }
 
  private:
   struct loan {
@@ -60,6 +64,7 @@ class lent_blocks final : private buffer_home {
   std::vector<loan> loans_;
   loan* free_ = nullptr;
   std::atomic<loan*> deferred_{nullptr};
+  std::size_t outstanding_bytes_ = 0;
   std::size_t outstanding_ = 0;
 };
 

@@ -39,6 +39,10 @@ std::string failure(const nic_spec& spec, const std::string& what, int error, ea
   return shown(spec) + " " + what + ": " + cause;
 }
 
+int free_by_status(std::uint16_t device, std::uint16_t queue, std::uint32_t /*count*/) {
+  return rte_eth_tx_descriptor_status(device, queue, 0);
+}
+
 std::string too_few_interrupts(std::size_t queues) {
   return "its driver has too few for " + std::to_string(queues) + " queues";
 }
@@ -195,6 +199,8 @@ int nic::start_device(pools frames, eal_log& log) {
 
 result<> nic::make_queues(std::uint16_t count, eal_log& log) {
   const bool fills_ip_checksum = (granted_.txmode.offloads & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) != 0;
+  const bool frees_on_status =
+      spec_.bond == bond_mode::none && members_.front().quirks.frees_on_status;
   for (std::uint16_t index = 0; index < count; ++index)
     queues_.emplace_back(
         ethdev_queue::place{.device = device_,
@@ -203,8 +209,12 @@ result<> nic::make_queues(std::uint16_t count, eal_log& log) {
                             .verifies_checksums = facts_.capabilities.verifies_checksums,
                             .fills_ip_checksum = fills_ip_checksum,
                             .limits = facts_.limits,
+                            .cleanup = frees_on_status ? free_by_status : nullptr,
                             .is_read_by_core = relay_ != nullptr,
                             .copies_large_segments = spec_.peer_offloads});
+  for (std::uint16_t index = 0; relay_ != nullptr && index < count; ++index)
+    if (const std::uint16_t* const used = relay_->sent_index(index))
+      queues_[index].use_backlog({*used, virtio_ring_entries(spec_)});
   if (quirks_of(members_.front().info).unmaps_rings_during_bursts) {
     for (ethdev_queue& each : queues_) memif_queues_.push_back(std::make_unique<memif_queue>(each));
     if (!memif_queue::activate_guard())
@@ -313,6 +323,9 @@ int nic::set_up_queues(pools frames) {
                         ", the nearest sizes that it has");
     facts_.sent_frames_kept = send_ring * members_.size();
   }
+  // A longer ring is a reserve for bursts, which larger windows would use up.
+  facts_.capabilities.receive_ring =
+      std::min({receive_ring, ring_frames(spec_, spec_.receive_ring), frame_budget::ring_entries});
   // virtio frees sent buffers once all but this many entries are done. By default that is so late
   // that lent blocks have left the cache.
   rte_eth_txconf early_free = members_.front().info.default_txconf;

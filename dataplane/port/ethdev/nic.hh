@@ -46,6 +46,7 @@ class nic final : public driver {
   [[nodiscard]] device_losses losses() const override;
   [[nodiscard]] std::unique_ptr<device_watch> watch() const override;
   [[nodiscard]] std::vector<link_state> links() const override;
+  [[nodiscard]] std::uint32_t wire_mbps(std::span<const link_state>) const override;
   [[nodiscard]] std::vector<nic_statistic> statistics() const override;
   result<> remove_members(std::uint32_t failed) override;
   [[nodiscard]] arp_copies* arp() const noexcept override { return arp_.get(); }

@@ -42,6 +42,20 @@ std::vector<link_state> nic::links() const {
   return all;
 }
 
+std::uint32_t nic::wire_mbps(std::span<const link_state> all) const {
+  if (spec_.kind == nic_kind::af_xdp) return wire_mbps_of(spec_.name);
+  if (!spec_.is_hardware() ||
+      std::ranges::any_of(members_, &driver_quirks::has_nominal_speed, &ethdev::quirks))
+    return 0;
+  std::uint32_t sum = 0;
+  for (const link_state& each : all) {
+    if (!each.is_active) continue;
+    if (each.speed_mbps == 0) return 0;
+    sum += each.speed_mbps;
+  }
+  return sum;
+}
+
 result<> nic::remove_members(std::uint32_t failed) {
   for (std::size_t i = 0; spec_.bond != bond_mode::none && i < members_.size(); ++i) {
     if ((failed >> i & 1) == 0 || std::exchange(members_[i].has_failed, true)) continue;

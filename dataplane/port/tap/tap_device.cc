@@ -98,6 +98,8 @@ std::string tap_device::start(pools frames, const rss_key&, eal_log&) {
                          .segments_tcp = spec_.offloads,
                          .sends_bursts = false,
                          .mtu = spec_.mtu.value_or(mtu_default)};
+  // The kernel's queue counts a large segment as one packet.
+  if (spec_.offloads) facts_.capabilities.receive_ring *= 16;
   facts_.limits.tso_mss_min = 1;
   facts_.path = "TAP";
   return {};

@@ -95,6 +95,11 @@ result<> device_setup::share(mutable_bytes memory) {
   return {};
 }
 
+const std::uint16_t* device_setup::sent_index(unsigned queue) const {
+  const std::uint64_t used_ring = rings_.at(2 * queue + 1).addresses[2];
+  return used_ring == 0 ? nullptr : std::bit_cast<const std::uint16_t*>(used_ring) + 1;
+}
+
 void device_setup::send_memory(channel& peer) const {
   std::vector<std::uint64_t> words(1);
   std::vector<int> files;

@@ -22,6 +22,8 @@ class device_setup {
   void serve(message, channel& driver, std::uint64_t features);
   /// Replaces `memory` by zeroed pages that back ends map, too. requires: whole pages.
   result<> share(mutable_bytes memory);
+  /// returns: the used index of a queue's send ring; null until the driver has set it up.
+  [[nodiscard]] const std::uint16_t* sent_index(unsigned queue) const;
 
   /// Sets up a back end, so that it continues where its predecessor stopped.
   /// requires: the driver has started the device; `features` is the result of negotiate().

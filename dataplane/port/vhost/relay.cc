@@ -97,6 +97,12 @@ result<> relay::share(mutable_bytes memory) {
   return setup_.share(memory);
 }
 
+const std::uint16_t* relay::sent_index(unsigned queue) {
+  const std::lock_guard held(lock_);
+  serve_driver();
+  return setup_.sent_index(queue);
+}
+
 void relay::attach() {
   const std::lock_guard held(lock_);
   serve_driver();

@@ -30,6 +30,8 @@ class relay {
   [[nodiscard]] std::string driver_path() const { return folder_ + "/driver"; }
   /// As device_setup::share(). Before attach().
   result<> share(mutable_bytes memory);
+  /// As device_setup::sent_index().
+  [[nodiscard]] const std::uint16_t* sent_index(unsigned queue);
   /// Back ends get the device from now on. requires: the driver has started it.
   void attach();
   /// Before the driver frees its rings.

@@ -13,7 +13,8 @@ receiver::receiver(environment& env, const handshake& agreed) noexcept
 
 void receiver::start() noexcept {
   next_ = acked_ = agreed_.irs + 1;
-  edge_ = next_ + std::min(buffer_.capacity(), limits::window_unscaled_max);
+  edge_ =
+      next_ + std::min(receive_credit::first_window(env_.settings), limits::window_unscaled_max);
 }
 
 // RFC 9293 3.10.7.4, seventh. What lies in front of RCV.NXT has been here; what lies beyond the
@@ -112,8 +113,10 @@ receiver::taken receiver::keep(sequence seq, slice bytes, bool copy) {
   if (quick) --quick_acks_;
   // RFC 5681 4.2: at once when a gap closes, else every second segment, whatever its size: a peer
   // that sends small ones counts them in segments, too. "At once" is after the burst.
-  const bool at_once =
-      repairs || kept.refused || quick || unacked_segments_ >= limits::segments_per_ack;
+  // A peer that waits for its window gains nothing from an ACK before its input is read.
+  const bool awaits_turn = full_windows_ == limits::full_windows_of_busy_peer && !paused_;
+  const bool at_once = repairs || kept.refused || quick ||
+                       (unacked_segments_ >= limits::segments_per_ack && !awaits_turn);
   if (at_once) ack_owed_ = true;
   if (kept.in_order == 0) return taken::nothing;
   return at_once ? taken::text : taken::lone_text;
@@ -160,14 +163,14 @@ stream::pending_input receiver::pending() const noexcept {
   return {fresh_ || paused_ ? buffer_.unread_bytes() : 0, end_of_stream_};
 }
 
-std::uint32_t receiver::offer(stream::handler& user, instant now) {
-  if (!has_backlog()) return 0;
+receiver::offered receiver::offer(stream::handler& user, instant now) {
+  if (!has_backlog()) return {};
   const std::uint32_t before = buffer_.unread_bytes();
   std::size_t bytes = before - left_bytes_;
   if (bytes > stream::policy::small_batch_bytes) bytes = std::min(bytes, meter.quantum(env_.tasks));
   const auto withheld = static_cast<std::uint32_t>(before - left_bytes_ - bytes);
   fresh_ = withheld > 0;
-  if (before == 0) return 0;
+  if (before == 0) return {};
   offering_ = true;
   withheld_bytes_ = withheld;
   meter.measure(env_.tasks, bytes, [&] {
@@ -185,7 +188,8 @@ std::uint32_t receiver::offer(stream::handler& user, instant now) {
     ++complete_reads_;
   discard();
   settle();
-  return before - std::min(before, buffer_.unread_bytes());
+  const std::uint32_t read_bytes = before - std::min(before, buffer_.unread_bytes());
+  return {paused_ ? read_bytes : static_cast<std::uint32_t>(bytes), read_bytes};
 }
 
 void receiver::settle() {
@@ -224,7 +228,8 @@ receiver::~receiver() {
 
 // Behind a backlog, a window that opened with every quantum would make the peer's segments small.
 std::uint32_t receiver::window_step(std::uint32_t mss) const noexcept {
-  return has_backlog() ? buffer_.capacity() / 4 : std::min(buffer_.capacity() / 2, mss);
+  const std::uint32_t window = std::min(buffer_.capacity(), credit_.window());
+  return has_backlog() ? window / 4 : std::min(window / 2, mss);
 }
 
 std::uint16_t receiver::advertise(std::uint32_t mss) noexcept {
@@ -236,17 +241,34 @@ std::uint16_t receiver::advertise(std::uint32_t mss) noexcept {
 
 /// Where the right edge could be: behind what is free, and within what the field can say.
 sequence receiver::possible_edge() const noexcept {
-  return next_ + std::min(buffer_.free_bytes(), limits::window_unscaled_max << shift());
+  // The beginning of a message takes no credit, because the message may be larger than the credit.
+  const std::uint32_t allowed = credit_.window() + left_bytes_;
+  return next_ + std::min({buffer_.free_bytes(), allowed - std::min(allowed, unread_bytes()),
+                           limits::window_unscaled_max << shift()});
 }
 
 bool receiver::opens_window(std::uint32_t mss) noexcept {
-  const std::uint32_t half = buffer_.capacity() / 2;
-  const std::uint32_t grows = bytes_between(edge_, possible_edge());
+  const std::uint32_t low =
+      credit_.window() < buffer_.capacity() ? credit_.window() / 2 : buffer_.capacity() / 8;
   const std::uint32_t left = bytes_between(next_, edge_);
-  if (left >= std::max(2 * mss, half / 4) || grows < window_step(mss)) return false;
+  if (left >= std::max(2 * mss, low) || bytes_between(edge_, possible_edge()) < window_step(mss)) {
+    // The ACK that has waited for this read is due even without a larger window.
+    return unacked_segments_ >= limits::segments_per_ack && !std::exchange(ack_owed_, true);
+  }
   env_.counts.window_updates.add();
   ack_owed_ = true;
   return true;
+}
+
+[[gnu::noinline]] void receiver::renew_credit(const receive_credit::path& over,
+                                              instant now) noexcept {
+  if (bytes_between(next_, edge_) >= over.mss || credit_.window() >= buffer_.capacity())
+    full_windows_ /= 2;
+  else if (full_windows_ < limits::full_windows_of_busy_peer)
+    ++full_windows_;
+  else
+    meter.on_throttled(now);
+  env_.credit.renew(credit_, over, env_.tasks.has_quiet_clients(), now);
 }
 
 void receiver::grow_window(std::uint32_t read_bytes, duration round_trip, instant now) noexcept {

@@ -57,9 +57,13 @@ class receiver {
   void pause() noexcept { paused_ = true; }
   /// returns: whether there is something to offer.
   [[nodiscard]] bool resume() noexcept;
+  struct offered {
+    std::uint32_t seen_bytes =
+        0;  ///< new ones, which the handler has read or left until more arrive
+    std::uint32_t read_bytes = 0;
+  };
   /// Offers unread text: one quantum of new bytes.
-  /// returns: how many bytes the handler has read.
-  [[nodiscard]] std::uint32_t offer(stream::handler&, instant now);
+  [[nodiscard]] offered offer(stream::handler&, instant now);
   [[nodiscard]] stream::pending_input pending() const noexcept;
   /// Copies input that has to wait out of its frames and large segments, if those are scarce.
   void settle();
@@ -87,8 +91,11 @@ class receiver {
   /// The handler has read so much. All windows share one budget: a session that stops reading finds
   /// its window filled.
   void grow_window(std::uint32_t read_bytes, duration round_trip, instant now) noexcept;
-  /// The window of a SYN, bytes.
-  [[nodiscard]] std::uint32_t capacity() const noexcept { return buffer_.capacity(); }
+  /// returns: whether renew_credit() is due.
+  [[nodiscard]] bool uses_credit(std::uint32_t seen_bytes) noexcept {
+    return credit_.on_read(seen_bytes);
+  }
+  void renew_credit(const receive_credit::path&, instant now) noexcept;
 
   // Acknowledgements.
 
@@ -134,6 +141,7 @@ class receiver {
   const handshake& agreed_;
   receive_buffer buffer_;
   window_growth growth_;
+  receive_credit::share credit_;
   std::uint32_t left_bytes_ = 0;      ///< that the handler has seen, and left until more arrive
   std::uint32_t withheld_bytes_ = 0;  ///< behind those of the running offer
   sequence next_;
@@ -145,6 +153,7 @@ class receiver {
   unsigned quick_acks_;            ///< segments that are still acknowledged without delay
   unsigned duplicates_owed_ = 0;
   std::uint8_t complete_reads_ = 0;  ///< consecutive offers of which the handler left nothing
+  std::uint8_t full_windows_ = 0;    ///< recent renewals at which the window was used up
   bool ack_owed_ = false;
   bool paused_ = false;
   bool offering_ = false;  ///< on_bytes() is running: its bytes must stay

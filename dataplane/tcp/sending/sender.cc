@@ -98,8 +98,8 @@ std::uint32_t sender::sendable() const noexcept {
 /// to. requires: a full segment may leave.
 std::uint32_t sender::sendable_at_once(instant now) const noexcept {
   const std::uint32_t unsent = bytes_between(snd_.nxt, data_end());
-  const std::uint32_t wanted =
-      std::min({unsent, snd_.window_left(), losses_.window_left(), frame::attached_bytes_max});
+  const std::uint32_t wanted = std::min({unsent, snd_.window_left(), losses_.window_left(),
+                                         std::max(env_.out.large_bytes_max, 2 * snd_.mss)});
   const std::uint32_t size =
       output_.reach(output_.begin_position() + bytes_between(snd_.una, snd_.nxt),
                     pacer_.allowed(losses_.pace(), wanted, now), frame::attached_pieces_max);

@@ -65,6 +65,7 @@ class sender {
     return sendable() > 0 || owes_fin() || losses_.owes_tail_probe() ||
            (losses_.has_lost() && next_repair());
   }
+  [[nodiscard]] bool has_lost() const noexcept { return losses_.has_lost(); }
   /// Whether an ACK is to come for something in flight.
   [[nodiscard]] bool awaits_ack() const noexcept {
     return is_open_ ? losses_.has_in_flight() : !owes_syn_;

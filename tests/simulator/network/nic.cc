@@ -95,6 +95,14 @@ std::size_t nic_queue::send(std::span<frame> from) noexcept {
   return count;
 }
 
+std::optional<std::size_t> nic_queue::unsent_bytes() noexcept {
+  if (device_.wire.unreported_packets >= device_.wire.send_ring) return std::nullopt;
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; i + device_.wire.unreported_packets < send_ring_.size(); ++i)
+    bytes += send_ring_[i].second.size() + send_ring_[i].second.attached_bytes();
+  return bytes;
+}
+
 mac_address nic_queue::mac() const noexcept {
   return {{2, 0, 0, 0, 0, device_.number}};
 }

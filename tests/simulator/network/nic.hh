@@ -48,6 +48,7 @@ class nic_queue final : public packet_queue {
 
   [[nodiscard]] std::size_t receive(std::span<frame> into) noexcept override;
   [[nodiscard]] std::size_t send(std::span<frame> from) noexcept override;
+  [[nodiscard]] std::optional<std::size_t> unsent_bytes() noexcept override;
   [[nodiscard]] lazy_frame_pool& frames() noexcept override { return pool_; }
   [[nodiscard]] mac_address mac() const noexcept override;
   [[nodiscard]] const port_capabilities& capabilities() const noexcept override;

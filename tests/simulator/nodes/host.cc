@@ -13,6 +13,10 @@ constexpr duration preemption_max = 100us;
 /// A machine of clients gathers its input and output for this long.
 constexpr duration machine_interval = 5us;
 
+unsigned queues_of(const node_options& options) {
+  return options.queues == 0 ? options.workers : options.queues;
+}
+
 tcp::options tcp_options_of(const host& owner) {
   tcp::options made;
   made.connections_max = owner.options.connections_max;
@@ -20,11 +24,10 @@ tcp::options tcp_options_of(const host& owner) {
   made.time_wait_max = std::min(made.time_wait_max, made.connections_max);
   made.steady_timeouts = 10;
   made.receive_buffer_bytes = owner.options.receive_buffer_bytes;
+  if (owner.is_server && owner.options.limits_rings)
+    made.receive_ring_frames = static_cast<std::uint32_t>(
+        owner.options.wire.receive_ring * queues_of(owner.options) / owner.options.workers);
   return made;
-}
-
-unsigned queues_of(const node_options& options) {
-  return options.queues == 0 ? options.workers : options.queues;
 }
 
 const worker::snapshot& default_snapshot() {
@@ -58,6 +61,7 @@ core::core(timeline& time, host& owner, unsigned number)
                                     .more_addresses = {{address_of(device.number, true), 64}}};
   self.port.emplace(addresses, tcp_options_of(owner), *outermost, self.memory, self.port_timers,
                     self.choices, self.secret, self.tasks);
+  if (owner.is_server && owner.options.limits_rings) self.port->limit.emplace(owner.wire_);
   dialer.emplace(
       self.port->tcp, self.timers, self.choices,
       [&device](const ip_address&) { return address_of(device.number); },
@@ -119,6 +123,7 @@ bool core::iterate(instant now) {
 }
 
 bool core::falls_asleep() {
+  if (self.port->waits_for_wire()) return false;
   if (self.mesh != nullptr) {
     self.mesh->doorbell_of(self.number).going_to_sleep();
     if (self.broker.has_news()) return false;
@@ -130,6 +135,9 @@ bool core::falls_asleep() {
 
 void core::run(instant now) {
   if (is_preempted_) return;
+  const wire_options& wire = host_.device.wire;
+  host_.wire_.speed_mbps =
+      static_cast<std::uint32_t>(wire.bytes_per_second * wire.reported_percent / 12'500'000);
   if (self.mesh != nullptr) self.mesh->doorbell_of(self.number).awake();
   costs_.skip_other_workers();
   const duration work_before = costs_.work();
@@ -151,6 +159,7 @@ void core::run(instant now) {
   }
   const bool is_spinning = host_.is_server && work == duration::zero();
   spin_pause_ = is_spinning ? std::min(2 * spin_pause_ + 100ns, spin_pause_max) : duration::zero();
+  if (self.port->waits_for_wire()) spin_pause_ = std::min(spin_pause_, spin_pause_max / 4);
   if (is_spinning && self.mesh != nullptr) self.mesh->doorbell_of(self.number).going_to_sleep();
   wake_at(end + spin_pause_);
 }

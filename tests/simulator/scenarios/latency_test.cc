@@ -39,10 +39,11 @@ using crowd = std::vector<client*>;
 /// One worker, the probe, and machines for the clients that cause the fault.
 struct fault_run {
   static constexpr std::uint32_t connections = 16 * 1024;
-  /// Their wire is slower than the node's, which therefore does not fill.
+  /// The node has the same wire, so the two machines of the crowd can fill it.
   static constexpr wire_options crowd_wire{.bytes_per_second = 1'250'000'000};
 
-  explicit fault_run(const node_options& server = {.connections_max = connections})
+  explicit fault_run(const node_options& server = {.wire = crowd_wire,
+                                                   .connections_max = connections})
       : sim(1, {server}) {}
 
   /// Opens 50,000 connections a second, each of which sends the text.
@@ -82,7 +83,9 @@ struct fault_run {
 const std::string quiet_connect = "CONNECT {\"verbose\":false}\r\n";
 
 TEST(latency, s08_subscribers_close_their_windows) {
-  fault_run run({.configure = set_short_deadline, .connections_max = fault_run::connections});
+  fault_run run({.configure = set_short_deadline,
+                 .wire = fault_run::crowd_wire,
+                 .connections_max = fault_run::connections});
   const crowd army = run.join(sized(1000, 5000), quiet_connect + "SUB army 1\r\n", false);
   nats_client& publisher = run.sim.connect(0);
   run.sim.script.every(10ms, [&publisher] {
@@ -123,12 +126,9 @@ TEST(latency, s12_one_client_publishes_to_a_million_subjects) {
 }
 
 TEST(latency, s13_one_kilobyte_goes_to_thousands_of_subscribers) {
-  // One worker with TSO can fill even 100 Gbit/s with this.
-  constexpr wire_options wide{
-      .bytes_per_second = 100'000'000'000, .switch_buffer_bytes = 1U << 28U, .receive_ring = 4096};
-  fault_run run({.wire = wide, .connections_max = fault_run::connections});
+  fault_run run;
   std::array<std::size_t, 8> machines{};
-  for (std::size_t& each : machines) each = run.sim.add_machine(wide);
+  for (std::size_t& each : machines) each = run.sim.add_machine();
   const std::size_t messages = sized(100, 200);
   std::size_t missing = 0;
   for (std::size_t i = 0; i < sized(1000, 5000); ++i, run.sim.run(20us), missing += messages) {
@@ -168,6 +168,7 @@ TEST(latency, s25_http_clients_loiter) {
 TEST(latency, s26_clients_want_all_memory) {
   const std::size_t memory = sized(24, 96) << 20U;
   fault_run run({.configure = set_short_deadline,
+                 .wire = fault_run::crowd_wire,
                  .arena_bytes = memory,
                  .connections_max = fault_run::connections});
   for (const auto& [subscribers, bytes] :

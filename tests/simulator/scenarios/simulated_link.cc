@@ -8,11 +8,22 @@
 
 int main(int count, char** words) {
   using namespace wirebird::simulator;
-  std::map<std::string_view, unsigned> given{
-      {"fan_out", 0},     {"pairs", 0},        {"publishers", 8}, {"gigabits", 10},
-      {"workers", 1},     {"queues", 0},       {"quiet", 16},     {"quiet_bytes", 16},
-      {"interval_us", 0}, {"burst_writes", 1}, {"delay_us", 3},   {"warm_up_ms", 30},
-      {"length_ms", 60},  {"limits", 1},       {"reported_percent", 100}, {"completions", 32}};
+  std::map<std::string_view, unsigned> given{{"fan_out", 0},
+                                             {"pairs", 0},
+                                             {"publishers", 8},
+                                             {"gigabits", 10},
+                                             {"workers", 1},
+                                             {"queues", 0},
+                                             {"quiet", 16},
+                                             {"quiet_bytes", 16},
+                                             {"interval_us", 0},
+                                             {"burst_writes", 1},
+                                             {"delay_us", 3},
+                                             {"warm_up_ms", 30},
+                                             {"length_ms", 60},
+                                             {"limits", 1},
+                                             {"reported_percent", 100},
+                                             {"unreported_packets", 32}};
   for (const std::string_view word : std::span(words, static_cast<std::size_t>(count)).subspan(1)) {
     const std::size_t equals = word.find('=');
     const auto found = given.find(word.substr(0, equals));
@@ -35,6 +46,9 @@ int main(int count, char** words) {
                  .publisher_delay = given["delay_us"] * 1us,
                  .warm_up = given["warm_up_ms"] * 1ms,
                  .length = given["length_ms"] * 1ms};
+  load.server.limits_rings = given["limits"] != 0;
+  load.server.wire.reported_percent = given["reported_percent"];
+  load.server.wire.unreported_packets = given["unreported_packets"];
   if (given["fan_out"] != 0) load.kind = link_load::traffic::fan_out;
   if (given["pairs"] != 0) load.kind = link_load::traffic::pairs;
   const link_figures seen = measure(load);

@@ -1,0 +1,66 @@
+#pragma once
+
+#include "dataplane/base/time.hh"
+#include "dataplane/tcp/options.hh"
+
+#include <algorithm>
+#include <cstdint>
+
+namespace wirebird::tcp {
+
+/// What the connections of one worker may have in its receive ring or unread, all together.
+///
+/// Each connection gets a few segments, plus the same part of the credit as it had of the recent
+/// input. Nothing is reserved, so a peer that is idle, paused or gone takes nothing from the
+/// others. A window reopens as its input is read, which makes the scheduler's turns the peers' too.
+class receive_credit {
+ public:
+  /// A window cannot be taken back, and many new connections may begin to send at once.
+  static constexpr std::uint32_t window_min = 8 * 1024;
+
+  /// One connection's part.
+  class share {
+   public:
+    /// The bytes that the peer may send beyond those that the handler has seen.
+    [[nodiscard]] std::uint32_t window() const noexcept { return window_; }
+    /// returns: whether so much was read that renew() is due.
+    [[nodiscard]] bool on_read(std::uint32_t bytes) noexcept {
+      fresh_bytes_ += bytes;
+      return fresh_bytes_ >= window_min / 2;
+    }
+
+   private:
+    friend receive_credit;
+    instant sampled_at_{};
+    std::uint32_t window_ = window_min;
+    std::uint32_t fresh_bytes_ = 0;   ///< since the last renewal
+    std::uint32_t recent_bytes_ = 0;  ///< halved in each epoch
+    std::uint32_t epoch_ = 0;
+    std::uint32_t sample_bytes_ = 0;  ///< since sampled_at_
+    std::uint32_t path_bytes_ = 0;    ///< on their way at the recent rate, and so in no ring
+  };
+  struct path {
+    std::uint32_t mss = 0;
+    duration shortest_round_trip{};
+  };
+
+  /// `ring_frames`: see options::receive_ring_frames.
+  explicit receive_credit(std::uint32_t ring_frames) noexcept;
+
+  /// The window of a SYN.
+  [[nodiscard]] static std::uint32_t first_window(const options& settings) noexcept {
+    const std::uint32_t buffer_bytes = settings.receive_buffer_bytes;
+    return settings.receive_ring_frames == 0 ? buffer_bytes : std::min(buffer_bytes, window_min);
+  }
+  /// Sets the share's window, after the handshake and whenever on_read() asks for it.
+  void renew(share&, const path&, bool has_quiet_clients, instant now) noexcept;
+
+ private:
+  static void measure_path(share&, duration round_trip, instant now) noexcept;
+
+  std::uint32_t bytes_;
+  std::uint32_t recent_bytes_;  ///< of all connections
+  std::uint32_t epoch_ = 0;
+};
+
+}  // namespace wirebird::tcp

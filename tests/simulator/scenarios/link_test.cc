@@ -1,0 +1,80 @@
+// Quiet clients beside a link or a receive ring that others fill. perf/line_rate has longer runs.
+#include "tests/simulator/scenarios/link_load.hh"
+
+#include <gtest/gtest.h>
+
+namespace wirebird::simulator {
+
+namespace {
+
+using enum link_load::traffic;
+
+struct bounds {
+  duration p99;
+  double gigabits;
+};
+
+void expect_within(link_load load, const bounds& wanted) {
+  load.length = 20ms;
+  const link_figures seen = measure(load);
+  EXPECT_LE(seen.p99 / 1us, wanted.p99 / 1us);
+  EXPECT_GE(seen.delivered_gigabits, wanted.gigabits);
+  EXPECT_EQ(seen.ring_drops, 0U);
+}
+
+link_load fan_out_of(const node_options& server) {
+  return {.kind = fan_out, .publishers = 1, .server = server};
+}
+
+TEST(full_link, delays_quiet_clients_without_the_limits) {
+  EXPECT_GT(measure(fan_out_of({.limits_rings = false})).median, 2ms);
+}
+
+TEST(full_link, carries_ticks) {
+  expect_within({}, {200us, 9});
+}
+
+TEST(full_link, is_shared_by_workers_with_and_without_queues) {
+  for (const unsigned queues : {4U, 1U})
+    expect_within(fan_out_of({.workers = 4, .queues = queues}), {200us, 9});
+}
+
+TEST(full_link, is_shared_with_workers_that_have_no_quiet_client) {
+  link_load load = fan_out_of({.workers = 4});
+  load.quiet_clients = 1;
+  load.warm_up = 270ms;  // a login counts as a quiet client for 250 ms
+  expect_within(load, {200us, 9});
+}
+
+TEST(full_link, lets_replies_of_several_segments_overtake) {
+  link_load load = fan_out_of({});
+  load.quiet_bytes = 4000;
+  expect_within(load, {200us, 9});
+}
+
+TEST(full_link, needs_no_completions) {
+  expect_within(fan_out_of({.wire = {.unreported_packets = SIZE_MAX}}), {200us, 9});
+}
+
+TEST(full_link, is_limited_by_completions_if_its_speed_is_wrong_or_unknown) {
+  expect_within(fan_out_of({.wire = {.reported_percent = 200}}), {2ms, 9});
+  expect_within(fan_out_of({.wire = {.reported_percent = 0, .unreported_packets = 0}}), {500us, 9});
+}
+
+TEST(receive_ring, holds_the_windows_of_many_publishers) {
+  expect_within({.publishers = 128, .gigabits = 25}, {150us, 10});
+  expect_within({.publishers = 128, .gigabits = 25, .server = {.workers = 4}}, {200us, 21});
+}
+
+TEST(receive_ring, holds_simultaneous_bursts) {
+  expect_within({.publishers = 32, .gigabits = 100, .interval = 20ms, .burst_writes = 8},
+                {150us, 7});
+}
+
+TEST(receive_ring, does_not_limit_a_distant_publisher) {
+  expect_within({.publishers = 1, .gigabits = 25, .publisher_delay = 500us}, {250us, 10});
+}
+
+}  // namespace
+
+}  // namespace wirebird::simulator

@@ -1,0 +1,82 @@
+#include "tests/tcp/dialogue.hh"
+
+namespace wirebird::tcp {
+namespace {
+
+class shared_windows : public dialogue {
+ protected:
+  static constexpr std::uint32_t ring_frames = 128;
+  static constexpr std::uint32_t segment_bytes = 1000;
+
+  shared_windows() { start({.receive_ring_frames = ring_frames}); }
+
+  void join(std::uint16_t source_port, duration round_trip = {}) {
+    peer_.port = source_port;
+    send({.flags = "S", .mss = segment_bytes, .ws = 7});
+    EXPECT_EQ(said.back().win, receive_credit::window_min);
+    clock_.advance(round_trip);
+    send({.seq = 1, .ack = 1});
+  }
+  /// Sends without regard to the window. returns: the last window, in bytes.
+  std::uint32_t upload(std::uint16_t source_port, std::uint32_t segments) {
+    peer_.port = source_port;
+    for (std::uint32_t& sent = sent_[source_port]; segments > 0; --segments, sent += segment_bytes)
+      send({.seq = 1 + sent, .ack = 1, .text = std::string(segment_bytes, 'x')});
+    acknowledged_ = said.back().ack - 1;
+    return std::exchange(said, {}).back().win.value() << limits::window_shift;
+  }
+
+  std::map<std::uint16_t, std::uint32_t> sent_;
+  std::uint32_t acknowledged_ = 0;
+};
+
+TEST_F(shared_windows, are_divided_among_the_peers_that_send) {
+  join(1);
+  const std::uint32_t alone = upload(1, 1500);
+  EXPECT_GT(alone, 2 * receive_credit::window_min);
+  EXPECT_LT(alone, ring_frames * segment_bytes / 2);
+  join(2);
+  for (int round = 0; round < 80; ++round) {
+    upload(1, 10);
+    upload(2, 10);
+  }
+  EXPECT_NEAR(upload(1, 2), upload(2, 2), 2 * segment_bytes);
+  EXPECT_LT(upload(1, 2), alone * 2 / 3);
+}
+
+TEST_F(shared_windows, lose_nothing_to_peers_that_hold_theirs_and_never_acknowledge) {
+  join(1);
+  const std::uint32_t alone = upload(1, 1500);
+  for (std::uint16_t holder = 2; holder < 22; ++holder) {
+    join(holder);
+    upload(holder, 100);
+    write("unacknowledged");
+  }
+  EXPECT_NEAR(upload(1, 1500), alone, segment_bytes);
+}
+
+TEST_F(shared_windows, lose_nothing_to_a_paused_peer_that_ignores_its_window) {
+  join(1);
+  const std::uint32_t alone = upload(1, 1500);
+  join(2);
+  user.below->pause_reading();
+  EXPECT_EQ(upload(2, 1000), 0U);
+  EXPECT_EQ(acknowledged_, receive_credit::window_min);
+  EXPECT_NEAR(upload(1, 40), alone, segment_bytes);
+}
+
+TEST_F(shared_windows, admit_a_message_that_is_larger_than_the_credit) {
+  join(1);
+  user.takes_at_most = 0;
+  EXPECT_GT(upload(1, 200), 0U);
+  EXPECT_GE(acknowledged_, 199 * segment_bytes);
+}
+
+TEST_F(shared_windows, leave_a_distant_peer_its_whole_buffer) {
+  join(1, 20ms);
+  EXPECT_LE(upload(1, 2), limits::window_unscaled_max);
+  EXPECT_GT(upload(1, 4), options{}.receive_buffer_bytes - 4 * segment_bytes);
+}
+
+}  // namespace
+}  // namespace wirebird::tcp
