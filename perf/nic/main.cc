@@ -27,6 +27,7 @@ constexpr auto arguments = std::to_array<argument>({
     {"pubs", &settings::pubs, 1, 80, "publishers, each with a subject of its own"},
     {"subs", &settings::subs, 1, 10'000, "subscribers, divided among the subjects"},
     {"requests", &settings::requests, 0, 10'000, "requesters instead, with four responders"},
+    {"ticks", &settings::ticks, 0, 1, "mixed traffic to 32 subscribers: an item is a publish"},
     {"idle", &settings::idle, 0, 1, "no traffic: an item is an iteration of one worker"},
     {"count", &settings::count, 1, std::size_t{1} << 40, "items, after half as many to warm up"},
     {"workers", &settings::workers, 1, memory_nic::queues_max, "workers, run in turn"},
@@ -84,6 +85,7 @@ int main(int count, char** words) {
   settings chosen;
   for (const std::string_view word : std::span(words, static_cast<std::size_t>(count)).subspan(1))
     if (!parse(word, chosen)) return fail("unknown name or bad number: " + std::string(word));
+  if (chosen.ticks != 0) chosen.subs = wirebird::load::mixed_traffic::subscribers;
   if (chosen.subs < chosen.pubs) return fail("every publisher needs a subscriber");
   measure(chosen);
 }

@@ -60,6 +60,7 @@ server::server(const settings& chosen, instant start)
   link.address = {listening.address, 24};
   tcp::options tcp;
   tcp.receive_buffer_bytes *= 2;
+  tcp.receive_ring_frames = port_capabilities{}.receive_ring;
   for (std::uint16_t number = 0; number < chosen.workers; ++number) {
     core& one = cores_[number];
     worker::worker& self = one.self.emplace(
@@ -76,6 +77,8 @@ server::server(const settings& chosen, instant start)
       queue = &one.steered.emplace(number, *queue, self.memory, lanes_, mesh_, director_);
     self.port.emplace(link, tcp, self.capture_of.emplace(*queue), self.memory, self.port_timers,
                       self.choices, self.secret, self.tasks);
+    one.wire.speed_mbps = UINT32_MAX;  // the limit does its work, but the link never fills
+    self.port->limit.emplace(one.wire);
     require(self.port->tcp.listen(listening, self.listeners.of(worker::listener_kind::client)),
             "no listener");
   }

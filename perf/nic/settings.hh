@@ -13,6 +13,7 @@ struct settings {
   std::size_t pubs = 1;
   std::size_t subs = 1;
   std::size_t requests = 0;
+  std::size_t ticks = 0;
   std::size_t idle = 0;
   std::size_t count = 200'000;
   std::size_t workers = 1;

@@ -1,6 +1,7 @@
 #include "perf/nic/workload.hh"
 
 #include <algorithm>
+#include <cstring>
 #include <limits>
 #include <vector>
 
@@ -63,11 +64,15 @@ void workload::subscribe() {
     output = "CONNECT {\"verbose\":false,\"pedantic\":false}\r\n";
     if (settings_.requests > 0)
       output += i < senders_ ? "SUB " + inbox_of(i) + " 1\r\n" : "SUB work q 1\r\n";
+    else if (settings_.ticks != 0)
+      output = "CONNECT {\"verbose\":false,\"pedantic\":false,\"headers\":true}\r\n" +
+               (i < senders_ ? "" : ticks_.subscriptions(i - senders_));
     else if (i >= senders_)
       output += "SUB " + subject_of(i) + " 1\r\n";
   }
   while (!std::ranges::all_of(clients_, &client::is_drained)) turn(false);
   for (int i = 0; i < 10; ++i) turn(false);  // the subscriptions reach all workers
+  if (settings_.ticks != 0) return repeat_ticks();
 
   std::vector<std::string> bodies;
   for (std::size_t variant = 0; variant < variants; ++variant) bodies.push_back(body(variant));
@@ -129,6 +134,41 @@ void workload::feed_publishers() {
     clients_[i].allow((slowest[i] + ahead / published_bytes_ + 1) * published_bytes_);
 }
 
+void workload::repeat_ticks() {
+  constexpr std::size_t cycle_ticks = 8192;
+  for (client& each : clients_) each.input.clear();
+  for (std::size_t i = 0; i < senders_; ++i) {
+    std::string cycle;
+    std::array<char, load::mixed_traffic::frame_bytes_max> bytes;
+    for (std::size_t tick = i * cycle_ticks; tick < (i + 1) * cycle_ticks; ++tick)
+      cycle.append(bytes.data(), ticks_.write_publish(bytes.data(), ticks_.describe(tick)));
+    clients_[i].repeat(cycle);
+    clients_[i].allow(std::numeric_limits<std::uint64_t>::max());
+  }
+}
+
+void workload::feed_ticks() {
+  using load::mixed_traffic;
+  for (std::size_t i = 0; i < mixed_traffic::subscribers; ++i) {
+    std::string& input = clients_[senders_ + i].input;
+    std::string_view rest = input;
+    while (rest.size() >= mixed_traffic::frame_bytes_max) {
+      const std::size_t payload_at =
+          rest.find('\n') + 1 + (rest[0] == 'H' ? mixed_traffic::headers.size() : 0);
+      std::uint64_t stamp = 0;
+      std::memcpy(&stamp, &rest[payload_at], sizeof stamp);
+      const mixed_traffic::description tick = ticks_.describe(stamp);
+      require(ticks_.is_delivery_line(rest.data(), tick, i) &&
+                  rest.substr(payload_at + sizeof stamp)
+                      .starts_with({tick.body, tick.payload_bytes - sizeof stamp}),
+              "a wrong tick");
+      rest.remove_prefix(payload_at + tick.payload_bytes + 2);
+      if (ticks_.delivery_to(i) == 1) ++done_;  // every tick has exactly one first delivery
+    }
+    input.erase(0, input.size() - rest.size());
+  }
+}
+
 /// Each requester has one request outstanding; responders echo the payload.
 void workload::feed_requests() {
   const std::string rest = " " + body(0);
@@ -165,6 +205,8 @@ std::uint64_t workload::run(std::uint64_t count, bool is_measured) {
       done_ += settings_.workers;
     else if (settings_.requests > 0)
       feed_requests();
+    else if (settings_.ticks != 0)
+      feed_ticks();
     else
       feed_publishers();
     stalled = done_ == before ? stalled + 1 : 0;

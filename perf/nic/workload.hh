@@ -1,5 +1,6 @@
 #pragma once
 
+#include "perf/load/mixed/traffic.hh"
 #include "perf/nic/client.hh"
 #include "perf/nic/server.hh"
 
@@ -31,11 +32,14 @@ class workload {
   void drain(memory_nic&);
   void feed_publishers();
   void feed_requests();
+  void repeat_ticks();
+  void feed_ticks();
   [[nodiscard]] std::string body(std::size_t variant) const;
 
   const settings& settings_;
   std::size_t senders_;  ///< publishers or requesters; they come first among the clients
   instant now_ = instant{} + std::chrono::hours(1);
+  const load::mixed_traffic ticks_{load::traffic_kind::ticks, "ticks"};
   server server_;
   std::deque<client> clients_;
   std::unordered_map<std::uint16_t, client*> by_port_;
