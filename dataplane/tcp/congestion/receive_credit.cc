@@ -27,7 +27,8 @@ constexpr std::uint32_t unlimited_window = 1U << 30;
 }  // namespace
 
 receive_credit::receive_credit(std::uint32_t ring_frames) noexcept
-    : bytes_(ring_frames * credit_per_frame), recent_bytes_(credits_per_epoch * bytes_) {}
+    : bytes_(ring_frames * credit_per_frame),
+      recent_bytes_(credits_per_epoch * bytes_ / quiet_divisor) {}
 
 void receive_credit::measure_path(share& own, duration round_trip, instant now) noexcept {
   const duration passed = now - own.sampled_at_;
@@ -55,7 +56,7 @@ void receive_credit::renew(share& own, const path& over, bool has_quiet_clients,
   const std::uint64_t credit = has_quiet_clients ? bytes_ / quiet_divisor : bytes_;
   const auto part = static_cast<std::uint32_t>(credit * own.recent_bytes_ / recent_bytes_);
   own.window_ = std::max(window_min, own_segments * over.mss + part + own.path_bytes_);
-  for (; recent_bytes_ >= 2 * credits_per_epoch * bytes_; ++epoch_) recent_bytes_ /= 2;
+  for (; recent_bytes_ >= 2 * credit * credits_per_epoch; ++epoch_) recent_bytes_ /= 2;
 }
 
 }  // namespace wirebird::tcp

@@ -229,6 +229,8 @@ receiver::~receiver() {
 // Behind a backlog, a window that opened with every quantum would make the peer's segments small.
 std::uint32_t receiver::window_step(std::uint32_t mss) const noexcept {
   const std::uint32_t window = std::min(buffer_.capacity(), credit_.window());
+  if (window < buffer_.capacity() && unread_bytes() > left_bytes_)
+    return std::clamp(frame::attached_bytes_max, window / 4, window / 2);
   return has_backlog() ? window / 4 : std::min(window / 2, mss);
 }
 

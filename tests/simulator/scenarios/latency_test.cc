@@ -97,7 +97,7 @@ TEST(latency, s08_subscribers_close_their_windows) {
 }
 
 TEST(latency, s09_logins_drip_or_publish_first) {
-  fault_run run;
+  fault_run run({.connections_max = fault_run::connections});  // the worker is the bottleneck
   const crowd slow = run.join(sized(1500, 10'000), "");
   for (const char each : std::string_view("CONNECT {}\r\nPING\r\n")) {
     run.with_each(slow, [each](client& one) { one.send({&each, 1}); });
@@ -126,7 +126,8 @@ TEST(latency, s12_one_client_publishes_to_a_million_subjects) {
 }
 
 TEST(latency, s13_one_kilobyte_goes_to_thousands_of_subscribers) {
-  fault_run run;
+  // One worker with TSO fills even 100 Gbit/s with this.
+  fault_run run({.connections_max = fault_run::connections});
   std::array<std::size_t, 8> machines{};
   for (std::size_t& each : machines) each = run.sim.add_machine();
   const std::size_t messages = sized(100, 200);
