@@ -210,6 +210,7 @@ struct options : protocol::plane::server_block {
   bool trust_receive_checksums = false;           ///< take TCP's and IP's for good without looking
   bool no_huge = false;                           ///< do without huge pages
   std::uint64_t memory_limit = 0;                 ///< bytes to use; 0: by what is free at the start
+  std::uint64_t prefault = 0;                     ///< bytes of each worker's arena, and of its heap
   std::optional<unsigned> workers;  ///< worker threads; absent: as many as suit the machine
   std::vector<unsigned> cores;      ///< CPUs of the workers, one each; empty: as planned
   bool pin_workers = false;         ///< each has a core of its own; else they run on any

@@ -11,6 +11,7 @@
 #include "control/server/placement/open_files.hh"
 #include "control/server/server_class.hh"
 #include "control/server/topology.hh"
+#include "control/server/workers/prefault.hh"
 #include "dataplane/worker/worker.hh"
 
 #include <string>
@@ -32,6 +33,7 @@ std::string most_privileged_nic(const config::options& options) {
 }  // namespace
 
 int server::run() {
+  if (options_.prefault > 0) prefault::prepare_process();
   const std::string nic = most_privileged_nic(options_);
   if (const std::string why_not = privileges_.prepare(options_.user, nic); !why_not.empty())
     return fail(why_not);
@@ -89,7 +91,7 @@ int server::run() {
   log_access();
   static_cast<void>(auth_service_.judge_by(options_, first.identity));
   tls_service_.open(workers_.all(), first);
-  workers_.start();
+  workers_.start(options_.prefault, budget_.memory);
   if (placed.pinned) workers_.pin(placed.workers);
   accounts_.start();
   announce_readiness();

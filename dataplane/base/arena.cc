@@ -58,6 +58,13 @@ mutable_bytes arena::prefer_front(std::size_t bytes) noexcept {
   return {memory_, front_pages_ * page_bytes};
 }
 
+std::array<byte_view, 2> arena::memory_of_front(std::size_t bytes) const noexcept {
+  const std::size_t pages = std::min(bytes / page_bytes, pages_.size());
+  return {byte_view(memory_, pages * page_bytes),
+          byte_view(reinterpret_cast<const std::uint8_t*>(heads_),
+                    pages * blocks_per_page_max * sizeof(buffer))};
+}
+
 std::uint32_t arena::free_page() noexcept {
   if (free_pages_ != none) return std::exchange(free_pages_, pages_[free_pages_].next);
   if (free_back_pages_ != none)

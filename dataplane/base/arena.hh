@@ -37,6 +37,9 @@ class arena final : public buffer_home {
   /// returns: that range, in whole pages, which a caller may map for DMA.
   [[nodiscard]] mutable_bytes prefer_front(std::size_t bytes) noexcept;
 
+  /// returns: the memory of the first `bytes` of blocks, and that of their descriptors.
+  [[nodiscard]] std::array<byte_view, 2> memory_of_front(std::size_t bytes) const noexcept;
+
   [[nodiscard]] std::size_t limit_bytes() const noexcept { return pages_.size() * page_bytes; }
   /// Bytes of all blocks in use, whole blocks counted.
   [[nodiscard]] std::size_t used_bytes() const noexcept { return used_bytes_; }

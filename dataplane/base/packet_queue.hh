@@ -23,6 +23,13 @@ struct port_capabilities {
   std::uint32_t receive_ring = 1024;  ///< frames of each queue that TCP may count on
 };
 
+/// The state of a receive ring since the previous reading.
+struct ring_reading {
+  /// The most frames that were read before the ring was empty again. Few drivers report a depth.
+  std::uint64_t peak_frames = 0;
+  std::uint64_t dropped_frames = 0;  ///< by any ring of the device; only its first queue has them
+};
+
 /// One worker's queue pair of a port: the only thing a worker knows of a NIC. Implemented over DPDK
 /// by `port`, in memory by the simulator. All calls from the owning worker's thread; none waits.
 class packet_queue {
@@ -53,6 +60,7 @@ class packet_queue {
   /// At most so many frames that have left are still missing in frames(): a card's driver takes
   /// them back when it needs their places.
   [[nodiscard]] virtual std::size_t sent_frames_kept() const noexcept { return 0; }
+  [[nodiscard]] virtual ring_reading read_receive_ring() noexcept { return {}; }
   /// returns: bytes that are certain to wait in the send ring; nothing if the device cannot tell.
   [[nodiscard]] virtual std::optional<std::size_t> unsent_bytes() noexcept { return std::nullopt; }
   /// Any thread: shows what this queue, and those behind it, have counted; always the same counters

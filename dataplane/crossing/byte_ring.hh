@@ -29,6 +29,7 @@ class byte_ring {
 
   /// The longest record: what always fits once everything before has been taken.
   [[nodiscard]] std::size_t record_bytes_max() const noexcept { return capacity_ / 2 - head_bytes; }
+  [[nodiscard]] byte_view memory() const noexcept { return {bytes_, capacity_}; }
 
   // Producer.
   /// requires: 0 < size <= record_bytes_max(). returns: room for a record, or an empty span when

@@ -65,6 +65,7 @@ struct device_facts {
   port_capabilities capabilities;
   offload_limits limits;
   std::size_t sent_frames_kept = 0;  ///< per queue, that the driver may keep until the next ones
+  std::uint64_t receive_ring_frames = 0;  ///< the capacity of each queue's ring; 0 if unknown
   rss_layout rss;
   std::string path;    ///< how packets get here: `AF_XDP, native, copied`
   std::string notice;  ///< what the operator should know although all is well

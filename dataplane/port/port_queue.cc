@@ -64,10 +64,15 @@ std::size_t port_queue::receive(std::span<frame> into) noexcept {
   // Coalescing frees places in the burst, so it reads on while the device has frames.
   for (std::size_t wanted = into.size(); wanted > 0;) {
     const std::size_t got = place_.queue->receive(into.subspan(kept, wanted), counts_);
-    if (got == 0) break;
+    if (got == 0) {
+      backlog_frames_ = 0;
+      break;
+    }
     // A driver may count the buffers of an LRO packet against the burst.
     const bool has_more =
         got == wanted || (device_.limits.lro && into[kept + got - 1].attached_bytes() > 0);
+    peak_backlog_frames_ = std::max(peak_backlog_frames_, backlog_frames_ + got);
+    backlog_frames_ = has_more ? backlog_frames_ + got : 0;
     const std::size_t ours = place_.vlan == 0 ? got : keep_own_vlan(into.subspan(kept, got));
     for (frame& one : into.subspan(kept, ours)) {
       bytes += one.size() + one.attached_bytes();
@@ -90,6 +95,14 @@ std::size_t port_queue::receive(std::span<frame> into) noexcept {
   const std::size_t copies = place_.arp->receive(into.subspan(kept), pool_);
   counts_.received.add(copies);
   return kept + copies;
+}
+
+ring_reading port_queue::read_receive_ring() noexcept {
+  const std::uint64_t drops = lost_.missed.value();
+  std::uint64_t peak = std::exchange(peak_backlog_frames_, 0);
+  // Frames keep arriving while a backlog is read.
+  if (device_.receive_ring_frames != 0) peak = std::min(peak, device_.receive_ring_frames);
+  return {peak, drops - std::exchange(reported_drops_, drops)};
 }
 
 /// Moves the frames of our VLAN to the front, without their tags. returns: how many.

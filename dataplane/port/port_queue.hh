@@ -56,6 +56,7 @@ class port_queue final : public lone_queue {
   [[nodiscard]] std::size_t sent_frames_kept() const noexcept override {
     return device_.sent_frames_kept;
   }
+  [[nodiscard]] ring_reading read_receive_ring() noexcept override;
   void show_counters(counter_visitor& visitor) const override {
     visitor.visit("port", counts_);
     visitor.visit("port", lost_);
@@ -98,6 +99,9 @@ class port_queue final : public lone_queue {
   int guest_ = -1;         ///< of wake_by()
   counters counts_;
   loss_counters lost_;
+  std::uint64_t backlog_frames_ = 0;  ///< read since the receive ring was last empty
+  std::uint64_t peak_backlog_frames_ = 0;
+  std::uint64_t reported_drops_ = 0;
 };
 
 }  // namespace wirebird::port

@@ -12,38 +12,47 @@ namespace wirebird::sockets {
 /// system call. The longer the sockets have been quiet, the less often it asks.
 class poll_pace {
  public:
-  /// The longest interval where sockets may carry messages.
-  static constexpr duration for_messages = std::chrono::microseconds(5);
-  /// The longest interval where they only serve monitoring and wirebird-control.
-  static constexpr duration for_control = std::chrono::milliseconds(1);
+  static constexpr duration interval_max = std::chrono::microseconds(5);
+  /// Sockets are quiet below one event in this time, apart from a burst of events.
+  static constexpr duration event_gap = std::chrono::milliseconds(1);
+  static constexpr int burst_events = 32;
 
-  /// Zero, the default, asks in every iteration unless rings are being polled.
-  void set_interval_max(duration longest) noexcept { interval_max_ = longest; }
-  void expect_messages() noexcept { interval_max_ = std::min(interval_max_, for_messages); }
   /// Any thread: makes the next iteration ask.
   void request_poll() noexcept { is_requested_.store(true, std::memory_order_release); }
-
-  [[nodiscard]] bool is_due(instant now, bool polls_rings) const noexcept {
-    const duration longest = polls_rings ? for_messages : interval_max_;
-    return longest == duration::zero() || is_requested_.load(std::memory_order_relaxed) ||
-           now - polled_at_ >= std::min(longest, (now - active_at_) / quiet_time_divisor);
+  [[nodiscard]] bool is_requested() const noexcept {
+    return is_requested_.load(std::memory_order_relaxed);
   }
+
+  /// For a worker that polls rings.
+  [[nodiscard]] bool is_due(instant now) const noexcept {
+    return is_requested() ||
+           now - polled_at_ >= std::min(interval_max, (now - active_at_) / quiet_time_divisor);
+  }
+  /// For a worker that polls a NIC. `is_watched`: a quiet_watcher waits for the next event.
+  [[nodiscard]] bool is_due_beside_nic(instant now, bool is_watched) const noexcept {
+    return is_requested() || (!is_watched && now - polled_at_ >= interval_max);
+  }
+  [[nodiscard]] bool is_quiet(instant now) const noexcept { return now > busy_until_; }
+
   /// Call it before the system call, so that no request is lost.
   void on_poll(instant now) noexcept {
     polled_at_ = now;
-    if (is_requested_.load(std::memory_order_relaxed))
-      is_requested_.exchange(false, std::memory_order_acquire);
+    if (is_requested()) is_requested_.exchange(false, std::memory_order_acquire);
   }
   /// A socket had an event, or has sent something that may be answered.
-  void on_activity(instant now) noexcept { active_at_ = now; }
+  void on_activity(instant now) noexcept {
+    active_at_ = now;
+    busy_until_ =
+        std::clamp(busy_until_ + event_gap, now - burst_events * event_gap, now + 2 * event_gap);
+  }
 
  private:
   /// An event is delayed by less than 1 % of the quiet time before it.
   static constexpr int quiet_time_divisor = 128;
 
-  duration interval_max_{};
   instant polled_at_{};
   instant active_at_{};
+  instant busy_until_{};
   std::atomic<bool> is_requested_{false};
 };
 

@@ -84,8 +84,9 @@ void transport::dispatch_events(instant now) {
     }
     const bool was_full = poller_.events().size() == events_per_poll;
     poller_.clear();
-    if (!was_full) return;
+    if (!was_full) break;
   }
+  if (watcher_ && host_.pace.is_quiet(now)) watcher_->watch();
 }
 
 void transport::dispatch(const epoll_event& event, instant now) {
@@ -157,7 +158,6 @@ stream::connection* transport::connect(const endpoint& remote, stream::handler& 
   connection* const fresh = place_connection(precedence::first, opened.descriptor, remote);
   if (fresh == nullptr) return nullptr;
   fresh->set_handler(user);
-  host_.pace.expect_messages();
   fresh->await_connected(opened.error);
   ++connections_;
   return fresh;

@@ -8,6 +8,7 @@
 #include "dataplane/sockets/listening/accept_balancer.hh"
 #include "dataplane/sockets/listening/listener.hh"
 #include "dataplane/sockets/poller.hh"
+#include "dataplane/sockets/quiet_watcher.hh"
 #include "dataplane/sockets/transport_state.hh"
 #include "dataplane/stream/connection.hh"
 
@@ -91,6 +92,8 @@ class transport {
   /// Lets clients of a Unix socket listener ask for rings. The budget outlives the transport.
   void offer_rings(ring_budget& memory) noexcept { host_.ring_memory = &memory; }
   [[nodiscard]] poll_pace& pace() noexcept { return host_.pace; }
+  /// For a worker that polls a NIC, before it starts: see quiet_watcher.
+  void start_watcher() { watcher_.emplace(poller_); }
   /// Closes all listeners; connections stay. Not from within a handler's call.
   void stop_listening() noexcept;
   /// Closes the listeners whose connections go to `user`; those that other workers accept for it
@@ -99,8 +102,9 @@ class transport {
 
   /// Wakes the tasks of the sockets and rings that are ready. Never waits.
   void poll(instant now) {
-    if (host_.pace.is_due(now, !host_.rings.empty()) || !poller_.events().empty())
-      dispatch_events(now);
+    const bool is_due = watcher_ ? host_.pace.is_due_beside_nic(now, watcher_->is_watching())
+                                 : host_.rings.empty() || host_.pace.is_due(now);
+    if (is_due || !poller_.events().empty()) dispatch_events(now);
     if (!host_.rings.empty()) host_.rings.poll(now);
   }
   /// For a worker that sleeps on descriptor(). returns: whether it may sleep now.
@@ -155,6 +159,7 @@ class transport {
   options limits_;
   std::vector<shared_listener> shared_;
   poller poller_;
+  std::optional<quiet_watcher> watcher_;
   transport_state host_;
   std::vector<place> places_;
   std::uint32_t first_free_;

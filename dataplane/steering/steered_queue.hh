@@ -54,6 +54,9 @@ class steered_queue final : public packet_queue, public net::frame_steering {
   [[nodiscard]] std::size_t sent_frames_kept() const noexcept override {
     return device_.sent_frames_kept();
   }
+  [[nodiscard]] ring_reading read_receive_ring() noexcept override {
+    return device_.read_receive_ring();
+  }
   void show_counters(counter_visitor& visitor) const override {
     visitor.visit("steering", counts_);
     device_.show_counters(visitor);

@@ -30,6 +30,9 @@ class stack final : public path_error_sink {
   stack(const stack&) = delete;
   stack& operator=(const stack&) = delete;
 
+  /// Holds received bytes that are copied out of their frames.
+  [[nodiscard]] const arena& input_arena() const noexcept { return input_; }
+
   /// Accepts connections to `local`; an unspecified address means every address. returns: false
   /// when there is a listener already.
   [[nodiscard]] bool listen(const endpoint& local, stream::acceptor&);

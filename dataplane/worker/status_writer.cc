@@ -11,6 +11,8 @@
 #include <cstddef>
 #include <string_view>
 
+#include <sys/resource.h>
+
 namespace wirebird::worker {
 
 namespace {
@@ -316,6 +318,13 @@ void status_writer::beat(const worker& self, instant now) noexcept {
         static_cast<std::uint64_t>(self.load.listing().count()));
   store(offsetof(worker_record, listing_ns_max),
         static_cast<std::uint64_t>(self.load.listing_max().count()));
+  if (self.port) {
+    const ring_reading received = self.port->queue.read_receive_ring();
+    const auto recent = rings_.add({received.peak_frames, 0, received.dropped_frames}, now);
+    store(offsetof(worker_record, receive_ring_frames), recent.receive_frames);
+    store(offsetof(worker_record, send_ring_bytes), recent.send_bytes);
+    store(offsetof(worker_record, recent_ring_drops), recent.dropped_frames);
+  }
   store(offsetof(worker_record, heartbeat_ns), static_cast<std::uint64_t>(nanoseconds(now)));
 }
 
@@ -374,9 +383,18 @@ void status_writer::finish(const worker& self, instant now) noexcept {
   store(offsetof(worker_record, arena_limit), self.memory.limit_bytes());
   if (self.port) store(offsetof(worker_record, frames_free), self.port->queue.frames().available());
   store(offsetof(worker_record, subscriptions), self.broker.subscriptions());
+  rusage thread{};
+  getrusage(RUSAGE_THREAD, &thread);
+  store(offsetof(worker_record, page_faults),
+        static_cast<std::uint64_t>(thread.ru_minflt + thread.ru_majflt));
+  store(offsetof(worker_record, preemptions), static_cast<std::uint64_t>(thread.ru_nivcsw));
   done_ = at_work_on_;
   at_work_on_ = 0;
   store(offsetof(worker_record, refresh_done), done_);  // last: it says that the values are new
+}
+
+byte_view status_writer::memory_of_closed_rows() const noexcept {
+  return {share_.closed, share_.closed_count * protocol::plane::row_stride};
 }
 
 void status_writer::on_closed(const broker::session_summary& summary, broker::close_reason reason,

@@ -5,6 +5,7 @@
 #include "dataplane/broker/subjects/subject_table.hh"
 #include "dataplane/broker/summaries.hh"
 #include "dataplane/worker/client_command.hh"
+#include "dataplane/worker/ring_history.hh"
 #include "dataplane/worker/token_writer.hh"
 #include "dataplane/worker/traffic_writer.hh"
 #include "protocol/plane/memory_layout.hh"
@@ -74,6 +75,8 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
   /// One bounded step. returns: whether more rows are left to copy.
   [[nodiscard]] bool step(const worker&, instant now) noexcept;
 
+  [[nodiscard]] byte_view memory_of_closed_rows() const noexcept;
+
   // broker::closed_sink
   void on_closed(const broker::session_summary&, broker::close_reason,
                  instant now) noexcept override;
@@ -106,6 +109,7 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
   void on_subscription(const broker::subscription_summary&) noexcept override;
 
   status_area share_;
+  ring_history rings_;
   std::atomic<std::uint64_t> asked_{0};
   spsc_ring<client_command, 256> commands_;
   std::atomic<std::uint64_t> wanted_{0};  ///< bits of the last request

@@ -42,8 +42,12 @@ worker_thread::~worker_thread() {
   stop();
 }
 
-void worker_thread::start() {
-  thread_ = std::thread([this] { run(); });
+void worker_thread::start(std::function<void()> prepare) {
+  if (self_.port && self_.sockets) self_.sockets->start_watcher();
+  thread_ = std::thread([this, prepare = std::move(prepare)] {
+    if (prepare) prepare();
+    run();
+  });
 }
 
 int worker_thread::pin_to(unsigned cpu) {

@@ -42,7 +42,8 @@ class worker_thread {
   worker_thread(const worker_thread&) = delete;
   worker_thread& operator=(const worker_thread&) = delete;
 
-  void start();
+  /// The thread calls `prepare`, if there is one, before its first iteration.
+  void start(std::function<void()> prepare = {});
   /// Keeps the thread on one CPU. requires: start(). returns: errno; 0 when it is pinned.
   [[nodiscard]] int pin_to(unsigned cpu);
   /// Called by the main thread while the worker runs. returns: false if too many orders wait.

@@ -104,7 +104,12 @@ struct worker_record {
   std::uint64_t retired;            ///< older releases wrote a number of subscriptions here
   std::uint64_t account_rows;       ///< rows of accounts, as of the last refresh that asked
   std::uint64_t leaf_nodes;         ///< leaf connections, as of the last refresh
-  std::uint64_t leaf_subscriptions;  ///< of their peers
+  std::uint64_t leaf_subscriptions;   ///< of their peers
+  std::uint64_t page_faults;          ///< of its thread, as of the last refresh
+  std::uint64_t preemptions;          ///< involuntary context switches, likewise
+  std::uint64_t receive_ring_frames;  ///< the recent peak, as of the heartbeat
+  std::uint64_t send_ring_bytes;      ///< likewise
+  std::uint64_t recent_ring_drops;    ///< of the whole NIC, at the worker of its first queue
 };
 
 /// A list_record is a sequence and then entries one behind the other, each this head, subject,

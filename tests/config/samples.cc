@@ -141,6 +141,7 @@ const std::map<std::string_view, std::string> samples{
     {"dataplane.ip", "\"10.0.0.1/24\""},
     {"dataplane.no_huge", "true"},
     {"dataplane.memory_limit", "1GB"},
+    {"dataplane.prefault", "64MB"},
     {"dataplane.gateway", "10.0.0.2"},
     {"dataplane.virtual_ip", "[10.0.0.9, \"fd00::9\"]"},
     {"dataplane.trust_rx_checksum", "true"},

@@ -64,7 +64,7 @@ class Bench(server.Server):
         cleanup.callback(os.close, self.commands)
         settings = {'PROFILE': profile, 'NETWORK': f'/proc/{os.getpid()}/ns/net',
                     'COMMANDS': folder / 'commands'}
-        script = f'mount --bind {folder}/bus /sys/bus\n'
+        script = f'mount --bind {folder}/bus /sys/bus; ip link set lo up\n'
         nic = 'pci:' + PCI
         if profile == 'netvsc':
             nic = 'vmbus:' + UUID

@@ -150,18 +150,26 @@ TEST(kernel_polling, slows_down_while_sockets_are_quiet) {
   const instant now(std::chrono::hours(1));
   poll_pace pace;
   pace.on_poll(now);
-  EXPECT_TRUE(pace.is_due(now, false)) << "the only transport";
-  EXPECT_FALSE(pace.is_due(now + microseconds(4), true));
-  EXPECT_TRUE(pace.is_due(now + microseconds(5), true));
-  pace.set_interval_max(poll_pace::for_control);
-  EXPECT_FALSE(pace.is_due(now + microseconds(999), false));
-  EXPECT_TRUE(pace.is_due(now + microseconds(1000), false));
+  EXPECT_FALSE(pace.is_due(now + microseconds(4)));
+  EXPECT_TRUE(pace.is_due(now + microseconds(5)));
   pace.request_poll();
-  EXPECT_TRUE(pace.is_due(now, false));
+  EXPECT_TRUE(pace.is_due(now));
   pace.on_poll(now);
-  EXPECT_FALSE(pace.is_due(now + microseconds(1), false));
+  EXPECT_FALSE(pace.is_due(now + microseconds(1)));
   pace.on_activity(now);
-  EXPECT_TRUE(pace.is_due(now + microseconds(1), false));
+  EXPECT_TRUE(pace.is_due(now + microseconds(1)));
+}
+
+TEST(kernel_polling, leaves_sockets_to_the_watcher_unless_events_are_frequent) {
+  instant now(std::chrono::hours(1));
+  poll_pace pace;
+  EXPECT_FALSE(pace.is_due_beside_nic(now, true));
+  EXPECT_TRUE(pace.is_due_beside_nic(now, false));
+  for (int i = 0; i < 1000; ++i) pace.on_activity(now += poll_pace::event_gap * 2);
+  EXPECT_TRUE(pace.is_quiet(now));
+  for (int i = 0; i < 100; ++i) pace.on_activity(now += poll_pace::event_gap / 2);
+  EXPECT_FALSE(pace.is_quiet(now + poll_pace::event_gap));
+  EXPECT_TRUE(pace.is_quiet(now + poll_pace::event_gap * 3));
 }
 
 }  // namespace

@@ -199,6 +199,11 @@ constexpr auto dataplane_rows = rows_for<options>({
          "size; 0: what is free", flag_kind::size),
      "Memory for the whole server, e.g. 1G (default: what the machine has free)",
      with_flag("memory_limit", "size")},
+    {"prefault",
+     read_by<read_number<number_rule{}, std::uint64_t>, &options::prefault>("size",
+                                                                            flag_kind::size),
+     "Populate and lock this much arena and heap for each worker at the start, e.g. 128MB",
+     with_flag("prefault", "size"), omit_default},
     {"workers", custom<read_workers, workers>("number or auto"),
      "Worker threads, each with a core of its own, or auto (default: one for each core but "
      "one, on any core)",

@@ -62,6 +62,13 @@ void add_gauge(metrics_text& out, const snapshot& from, std::string_view name,
     out.add({{"worker", std::to_string(i)}}, value_of(i));
 }
 
+void add_total(metrics_text& out, const snapshot& from, std::string_view name,
+               std::string_view help, std::uint64_t worker_record::*total) {
+  out.begin(name, metric_type::counter, help);
+  for (std::size_t i = 0; i < from.workers.size(); ++i)
+    out.add({{"worker", std::to_string(i)}}, from.workers[i].*total);
+}
+
 void add_drops(metrics_text& out, const snapshot& from) {
   out.begin(
       "drops_total", metric_type::counter,
@@ -106,9 +113,18 @@ void add_workers(metrics_text& out, const snapshot& from) {
             [&](std::size_t i) { return from.workers[i].arena_used; });
   add_gauge(out, from, "arena_limit_bytes", "memory that payloads and output may use",
             [&](std::size_t i) { return from.workers[i].arena_limit; });
-  if (from.server.transport != "kernel")
+  if (from.server.transport != "kernel") {
     add_gauge(out, from, "frames_free", "free frames in the pool",
               [&](std::size_t i) { return from.workers[i].frames_free; });
+    add_gauge(out, from, "receive_ring_frames", "peak backlog of the receive ring in 15 to 30 s",
+              [&](std::size_t i) { return from.workers[i].receive_ring_frames; });
+    add_gauge(out, from, "send_ring_bytes", "estimated peak backlog of the send ring in 15 to 30 s",
+              [&](std::size_t i) { return from.workers[i].send_ring_bytes; });
+  }
+  add_total(out, from, "worker_page_faults_total", "page faults of the worker's thread",
+            &worker_record::page_faults);
+  add_total(out, from, "worker_preemptions_total", "times that another task took the worker's CPU",
+            &worker_record::preemptions);
   add_gauge(out, from, "worker_iteration_max_seconds", "longest iteration since the start",
             [&](std::size_t i) {
               return static_cast<double>(from.workers[i].loop_ns_max) / ns_per_second;

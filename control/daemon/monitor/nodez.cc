@@ -48,6 +48,19 @@ void add_imbalance(json_text& out, const snapshot& from) {
   out.end_object();
 }
 
+/// A NIC counts its drops for all rings together, so this names the fullest ring.
+void add_ring_overflow(json_text& out, const snapshot& from) {
+  std::uint64_t dropped = 0;
+  for (const auto& worker : from.workers) dropped += worker.recent_ring_drops;
+  if (dropped == 0) return;
+  const auto fullest = std::ranges::max_element(
+      from.workers, {}, &protocol::plane::worker_record::receive_ring_frames);
+  out.begin_object("ring_overflow");
+  out.add("worker", fullest - from.workers.begin());
+  out.add("dropped_frames", dropped);
+  out.end_object();
+}
+
 page render_nodez(const snapshot& from) {
   std::uint64_t dropped = 0;
   for (const drop& each : drops)
@@ -74,6 +87,7 @@ page render_nodez(const snapshot& from) {
   add_imbalance(out, from);
   add_discovery(out, from);
   add_stalling_subscribers(out, from);
+  add_ring_overflow(out, from);
   add_engine_state(out, from);
   out.end_object();
   return {.body = std::move(out).take()};

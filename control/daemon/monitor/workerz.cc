@@ -29,7 +29,11 @@ void add_memory(json_text& out, const snapshot& from, std::size_t worker) {
   out.add("used_bytes", record.arena_used);
   out.add("limit_bytes", record.arena_limit);
   out.end_object();
-  if (from.server.transport != "kernel") out.add("frames_free", record.frames_free);
+  out.add("page_faults", record.page_faults);
+  if (from.server.transport == "kernel") return;
+  out.add("frames_free", record.frames_free);
+  out.add("receive_ring_frames", record.receive_ring_frames);
+  out.add("send_ring_bytes", record.send_ring_bytes);
 }
 
 void add_worker(json_text& out, const snapshot& from, std::size_t worker, bool with_buckets) {
@@ -41,6 +45,7 @@ void add_worker(json_text& out, const snapshot& from, std::size_t worker, bool w
           (from.monotonic_now_ns - static_cast<std::int64_t>(record.heartbeat_ns)) / ns_per_ms);
   out.add("busy", worker < from.busy.size() ? from.busy[worker] : 0.0);
   out.add("busy_ns", record.busy_ns);
+  out.add("preemptions", record.preemptions);
   out.add("connections", from.clients(worker));
   out.add("subscriptions", record.subscriptions);
   for (const char* name : {"in_msgs", "out_msgs", "in_bytes", "out_bytes"})

@@ -15,6 +15,13 @@ const subjects_named_max = 3;
 const finding = (tone, ...content) => ({tone, content});
 export const finding_item = ({tone, content}) => h('li', {class: tone}, h('span', {}, content));
 
+function of_rings(node) {
+  const overflow = node.status?.ring_overflow;
+  if (!overflow) return [];
+  return [finding('warn', `The receive ring of worker ${overflow.worker} on `, node_link(node),
+    ` overflows: the NIC has just dropped ${plural(overflow.dropped_frames, 'frame')}.`)];
+}
+
 function of_node(node, tier) {
   const name = () => node_link(node);
   const since = span(tier.now - Date.parse(node.since));
@@ -29,6 +36,7 @@ function of_node(node, tier) {
     ...(is_down(node) ? [] : stalling_subscribers).map(one =>
       finding('warn', client_link({...one, node}), ' on ', name(),
         ` reads slowly and has stalled its publishers for ${span(one.stalled_ms)}.`)),
+    ...(is_down(node) ? [] : of_rings(node)),
     ...warnings.map(text => finding('warn', name(), `: ${text}`)),
     ...discovery.filter(one => one.error).map(one =>
       finding('warn', 'Discovery on ', name(), ` fails: ${one.source}: ${one.error}`)),

@@ -44,7 +44,7 @@ std::string digest_of(const config::options& options) {
   // Reading and printing a large configuration take several times the memory that stays in use.
   if (constexpr std::size_t large_bytes = std::size_t{1} << 20; text.size() > large_bytes) {
     std::string().swap(text);
-    malloc_trim(0);
+    if (options.prefault == 0) malloc_trim(0);
   }
   constexpr std::string_view digits = "0123456789abcdef";
   std::string made = "sha256:";

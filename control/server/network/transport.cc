@@ -180,7 +180,6 @@ int transport::share_listener(worker::listener_kind kind, int descriptor) {
     int own = descriptor;
     if (i > 0) error = duplicate(descriptor, own);
     sockets::transport& kernel = *workers_[i]->sockets;
-    if (precedence == sockets::precedence::first) kernel.pace().expect_messages();
     stream::acceptor& user = workers_[i]->listeners.of(kind);
     if (error == 0) error = kernel.adopt_listener(own, user, precedence);
     if (error == 0 && balancer != nullptr) error = kernel.share(*balancer, i, user, precedence);

@@ -79,7 +79,7 @@ class transport {
   [[nodiscard]] std::string open_ports(const config::options&, const sockets::options&,
                                        std::span<const unsigned> workers_by_nic, dhcp_sessions&);
   [[nodiscard]] std::string add_nic(opening_nic&, std::size_t nic_count);
-  void start_stacks(const opening_nic&, const config::options&, const sockets::options&);
+  void start_stacks(const opening_nic&, const sockets::options&);
   void add_notice(const std::string&);
   [[nodiscard]] std::string open_sockets(sockets::options);
   [[nodiscard]] std::uint8_t dscp_of(worker::listener_kind) const noexcept;

@@ -118,7 +118,7 @@ std::string transport::open_ports(const config::options& options, const sockets:
     all[i].device = std::move((*opened)[i]);
     if (const std::string error = add_nic(all[i], count); !error.empty())
       return about(all[i], error);
-    start_stacks(all[i], options, limits);
+    start_stacks(all[i], limits);
   }
   return "";
 }
@@ -157,8 +157,7 @@ std::string transport::add_nic(opening_nic& opening, std::size_t nic_count) {
 }
 
 /// Gives a TCP/IP stack to each worker of the last group in nics_.
-void transport::start_stacks(const opening_nic& opening, const config::options& options,
-                             const sockets::options& limits) {
+void transport::start_stacks(const opening_nic& opening, const sockets::options& limits) {
   const port_addresses& ours = opening.ours;
   const std::span<worker::worker* const> workers = opening.workers;
   shared_port* const made = nics_.back().port.get();
@@ -190,8 +189,6 @@ void transport::start_stacks(const opening_nic& opening, const config::options& 
       path.link.pass_reassembled_to(*made->views[number]);
     queue.annotate_from(path.tcp);
     queue.wake_by(one.sockets->descriptor());
-    if (!ours.link.is_shared && !options.jetstream.is_on)
-      one.sockets->pace().set_interval_max(sockets::poll_pace::for_control);
   }
   take_from_kernel(nics_.back(), tcp::limits::ephemeral_port_first,
                    tcp::limits::ephemeral_port_first + (tcp::limits::ephemeral_ports - 1));

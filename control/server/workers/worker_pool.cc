@@ -2,12 +2,14 @@
 
 #include "control/server/network/identity.hh"
 #include "control/server/placement/on_node.hh"
+#include "control/server/workers/prefault.hh"
 #include "dataplane/worker/clock.hh"
 #include "dataplane/worker/limits.hh"
 
 #include <algorithm>
 #include <chrono>
 #include <cstring>
+#include <latch>
 
 namespace wirebird::agent {
 
@@ -62,8 +64,28 @@ std::vector<worker::worker*> worker_pool::all() const {
   return all;
 }
 
-void worker_pool::start() {
-  for (const auto& each : workers_) each->thread.start();
+void worker_pool::start(std::size_t prefault_bytes, const memory_budget& budget) {
+  if (prefault_bytes == 0) {
+    for (const auto& each : workers_) each->thread.start();
+    return;
+  }
+  // No other thread can use a worker's free heap, so it has to fit into what the budget leaves
+  // over.
+  constexpr std::size_t heap_divisor = 8;
+  // The threads share these, because the start of a later thread may throw.
+  const auto memory = std::make_shared<prefault>(
+      std::min(prefault_bytes, budget.arena),
+      std::min(prefault_bytes, budget.heap / heap_divisor / workers_.size()));
+  const auto populated = std::make_shared<std::latch>(std::ssize(workers_));
+  for (const auto& each : workers_)
+    each->thread.start([memory, populated, &self = each->self] {
+      memory->populate(self);
+      populated->count_down();
+    });
+  populated->wait();
+  memory->populate_shared();
+  log_.info(memory->summary());
+  if (const std::string warning = memory->warning(); !warning.empty()) log_.warning(warning);
 }
 
 void worker_pool::pin(const std::vector<hardware_thread>& to) {

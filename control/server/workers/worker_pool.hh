@@ -4,6 +4,7 @@
 #include "control/server/log/line_limit.hh"
 #include "control/server/log/log.hh"
 #include "control/server/network/counter_sums.hh"
+#include "control/server/placement/memory_budget.hh"
 #include "control/server/placement/placement.hh"
 #include "control/server/workers/client_ids.hh"
 #include "control/server/workers/event_log.hh"
@@ -32,7 +33,8 @@ class worker_pool {
   /// requires: make().
   [[nodiscard]] std::vector<worker::worker*> all() const;
 
-  void start();
+  /// With `prefault_bytes`, it returns when the memory is populated, within the budget.
+  void start(std::size_t prefault_bytes, const memory_budget&);
   void pin(const std::vector<hardware_thread>& to);
   /// Sends an order to all workers, without waiting.
   void send(const worker::order&);

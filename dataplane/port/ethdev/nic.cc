@@ -322,6 +322,7 @@ int nic::set_up_queues(pools frames) {
                         " and tx_ring=" + std::to_string(send_ring) +
                         ", the nearest sizes that it has");
     facts_.sent_frames_kept = send_ring * members_.size();
+    facts_.receive_ring_frames = receive_ring * members_.size();
   }
   // A longer ring is a reserve for bursts, which larger windows would use up.
   facts_.capabilities.receive_ring =

@@ -37,6 +37,9 @@ class host_queue final : public packet_queue {
   [[nodiscard]] std::size_t sent_frames_kept() const noexcept override {
     return real_.sent_frames_kept();
   }
+  [[nodiscard]] ring_reading read_receive_ring() noexcept override {
+    return real_.read_receive_ring();
+  }
   void show_counters(counter_visitor& visitor) const override { real_.show_counters(visitor); }
 
  private:

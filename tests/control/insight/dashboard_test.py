@@ -175,6 +175,21 @@ def test_every_view_works_at_desktop_and_phone_width():
     assert set(origins) == {f'127.0.0.1:{first.http_port}'}, set(origins)
 
 
+def test_an_overflowing_receive_ring_is_a_finding():
+    """tests/nics/tails_test.py shows that a server reports the overflow in this form."""
+    page = visit(nodes.Node(nodes.BINARY, 'n1', workers=1))
+    page.wait_for_text('#state', '1 node')
+    page.value('''void (window.fetch = (real => async (target, options) => {
+        const response = await real(target, options);
+        if (!response.ok || !String(target).includes('tierz')) return response;
+        const tier = await response.json();
+        for (const {status = {}} of tier.nodes ?? [])
+          status.ring_overflow = {worker: 3, dropped_frames: 7};
+        return Response.json(tier);
+      })(window.fetch))''')
+    page.wait_for_text('#findings', 'The receive ring of worker 3 on n1 overflows', '7 frames')
+
+
 def test_services_and_events_describe_the_clients_of_other_nodes():
     first, second, nats = start_tier(ACCOUNTS)
     login = {'user': 'shop', 'pass': 'shop'}

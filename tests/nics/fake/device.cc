@@ -46,6 +46,8 @@ void obey(device& nic, const std::string& command) {
     nic.raise(RTE_ETH_EVENT_RECOVERY_FAILED);
   } else if (command == "remove") {
     nic.raise(RTE_ETH_EVENT_INTR_RMV);
+  } else if (command == "stall receive" || command == "resume receive") {
+    nic.is_receive_stalled = command == "stall receive";
   } else if (command == "hang") {
     nic.is_hung = true;
   } else if (command.starts_with("warn ")) {

@@ -102,9 +102,10 @@ struct device {
   std::vector<event_callback> callbacks;
 
   std::atomic<bool> has_link{true};
-  std::atomic<bool> is_dead{false};        ///< since a reset
-  std::atomic<bool> is_recovering{false};  ///< the driver must not be asked anything
-  std::atomic<bool> is_hung{false};        ///< it completes no packet, and raises no event
+  std::atomic<bool> is_dead{false};             ///< since a reset
+  std::atomic<bool> is_recovering{false};       ///< the driver must not be asked anything
+  std::atomic<bool> is_hung{false};             ///< it completes no packet, and raises no event
+  std::atomic<bool> is_receive_stalled{false};  ///< frames stay in the receive rings
   std::atomic<int> attached_buffers{0};
   std::atomic<bool> watchdog_fires{false};
   std::atomic<std::uint64_t> missed{0};

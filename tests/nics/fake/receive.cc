@@ -203,6 +203,7 @@ std::uint16_t receive_burst(void* queue, rte_mbuf** packets, std::uint16_t count
   auto& own = *static_cast<receive_queue*>(queue);
   const std::lock_guard held(nic.lock);
   read_wire(nic);
+  if (nic.is_receive_stalled) return 0;
   const int wanted = count - count % nic.is.burst_multiple;
   std::uint16_t taken = 0;
   while (taken < wanted && !own.arrived.empty())
