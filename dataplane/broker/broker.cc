@@ -155,9 +155,7 @@ void broker::apply(const options& rules, const protocol::server_info& identity, 
   if (has_other_accounts) links_.follow_accounts();
   if (has_other_accounts && changed.clients) {
     successors_ = nullptr;
-    // Starting anew at each update would never reach the first sessions.
-    reviews_again_ = to_review_ > 0;
-    if (!reviews_again_) to_review_ = sessions_.size();
+    to_review_ = sessions_.size();
     state_->tasks.wake(reviewing_, stream::work_class::background);
   }
   engine_.on_snapshot(now);
@@ -172,7 +170,6 @@ void broker::apply(const options& rules, const protocol::server_info& identity, 
 
 void broker::review(const auth::user_mapping& successors) noexcept {
   successors_ = &successors;
-  reviews_again_ = false;
   leaves_.review_later(successors);
   if (mqtt_ != nullptr) mqtt_->review(successors);
   to_review_ = sessions_.size();
@@ -186,7 +183,6 @@ bool broker::is_reviewing() const noexcept {
 void broker::review_next(instant now) {
   to_review_ = std::min(to_review_, sessions_.size());  // see places()
   if (to_review_ > 0) sessions_[--to_review_]->review(successors_, now);
-  if (to_review_ == 0 && std::exchange(reviews_again_, false)) to_review_ = sessions_.size();
   if (to_review_ > 0) state_->tasks.wake(reviewing_, stream::work_class::background);
 }
 

@@ -192,8 +192,7 @@ class broker final : public stream::acceptor {
   std::unique_ptr<mqtt_service> mqtt_;  ///< null until the first MQTT client
   std::size_t to_tell_ = 0;             ///< one past the highest place that may lack the last INFO
   const auth::user_mapping* successors_ = nullptr;  ///< null: only accounts are reviewed
-  std::size_t to_review_ = 0;   ///< one past the highest place that was not reviewed yet
-  bool reviews_again_ = false;  ///< an account has changed during the review
+  std::size_t to_review_ = 0;  ///< one past the highest place that was not reviewed yet
   stream::job<broker, &broker::tell_next> telling_{*this};
   stream::job<broker, &broker::review_next> reviewing_{*this};
   std::unique_ptr<queue_handover> handover_;  ///< null until a client is to leave

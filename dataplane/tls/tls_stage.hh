@@ -53,6 +53,10 @@ class tls_stage final : public stream::filter_stage,
   /// None: the stages of a worker share those of their surroundings.
   void show_counters(counter_visitor&) const override {}
 
+  [[nodiscard]] bool is_reviewing() const noexcept {
+    return to_review_ > 0 && connections_.size() > 0;
+  }
+
  private:
   friend class tls_connection;
   struct expected_dial {

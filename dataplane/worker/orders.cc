@@ -13,7 +13,7 @@ void orders::publish(const broker::lame_duck_progress& progress) noexcept {
 }
 
 void orders::obey(worker& self, instant now) {
-  if (reviewing_ && !self.broker.is_reviewing()) {
+  if (reviewing_ && !self.broker.is_reviewing() && !self.tls.is_reviewing()) {
     reviewing_ = false;
     done_.fetch_add(1, std::memory_order_release);
   }
@@ -22,10 +22,8 @@ void orders::obey(worker& self, instant now) {
       self.broker.apply(next.next->rules, next.next->identity, next.tells_clients, now);
       self.tls.use(next.next->tls, next.next->rules.heap_bytes_max);
       self.tls.use(next.next->remote_tls);
-    }
-    if (next.next != nullptr && next.next->successors != nullptr) {
-      self.broker.review(*next.next->successors);
-      reviewing_ = true;
+      if (next.next->successors != nullptr) self.broker.review(*next.next->successors);
+      reviewing_ = self.broker.is_reviewing() || self.tls.is_reviewing();
     }
     if (next.announces && self.port) self.port->link.announce(now);
     if (next.engine_listener >= 0 && self.number == 0) {

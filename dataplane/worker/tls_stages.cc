@@ -2,6 +2,7 @@
 
 #include "dataplane/tls/tls_stage.hh"
 
+#include <algorithm>
 #include <utility>
 
 namespace wirebird::worker {
@@ -22,6 +23,12 @@ std::shared_ptr<const tls::context> tls_stages::of_remote(protocol::link_kind ki
                                                           std::string_view remote) const {
   const auto found = remotes_.find({kind, std::string(remote)});
   return found == remotes_.end() ? nullptr : found->second;
+}
+
+bool tls_stages::is_reviewing() const noexcept {
+  return std::ranges::any_of(stages_, [](const tls::tls_stage* stage) {
+    return stage != nullptr && stage->is_reviewing();
+  });
 }
 
 void tls_stages::on_tls_failure(const endpoint& remote, std::string_view why) noexcept {

@@ -39,6 +39,8 @@ class tls_stages final : private tls::failure_sink {
   void put_in_front(listener_set& listeners, listener_kind);
   void use(const tls_contexts&, std::size_t heap_bytes_max);
   void use(const remote_contexts& contexts) { remotes_ = contexts; }
+  /// Whether some connection has not been checked against the last contexts yet.
+  [[nodiscard]] bool is_reviewing() const noexcept;
   /// returns: the remote's own context; null if it has none.
   [[nodiscard]] std::shared_ptr<const tls::context> of_remote(protocol::link_kind,
                                                               std::string_view remote) const;

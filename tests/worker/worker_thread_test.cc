@@ -1,5 +1,6 @@
 #include "dataplane/worker/worker_thread.hh"
 
+#include "dataplane/accounts/account_table.hh"
 #include "dataplane/worker/clock.hh"
 #include "tests/worker/loopback.hh"
 
@@ -102,6 +103,34 @@ TEST_P(worker_on_loopback, is_kept_on_the_cpu_that_it_is_given) {
   while (!CPU_ISSET(cpu, &allowed)) ++cpu;
   EXPECT_EQ(thread_.pin_to(cpu), 0);
   EXPECT_NE(thread_.pin_to(CPU_SETSIZE), 0);
+}
+
+TEST(worker_orders, changed_accounts_are_confirmed_after_the_review_of_the_clients) {
+  const snapshot first{};
+  snapshot next{};
+  next.rules.account_table = accounts::account_table::of_defaults();
+  counting_ids ids;
+  silent_events events;
+  const auto self =
+      std::make_unique<worker>(worker_options{std::size_t{64} << 20, {1, 2}, 3, read_clock()},
+                               first.rules, first.identity, ids, events);
+  auto& sockets =
+      self->sockets.emplace(sockets::options{}, self->memory, self->timers, self->tasks);
+  const auto iterate_until = [&self](const auto& is_done) {
+    while (!is_done()) static_cast<void>(iterate(*self, read_clock()));
+  };
+  {
+    const client one(sockets.listen({ip_address::from_v4(INADDR_LOOPBACK), 0}, self->broker).port);
+    iterate_until([&] { return self->broker.sessions() == 1; });
+    orders queue;
+    EXPECT_TRUE(queue.give({.next = &next}));
+    queue.obey(*self, read_clock());
+    EXPECT_FALSE(queue.are_done());
+    iterate_until([&] { return !self->broker.is_reviewing(); });
+    queue.obey(*self, read_clock());
+    EXPECT_TRUE(queue.are_done());
+  }
+  iterate_until([&] { return self->broker.sessions() == 0; });
 }
 
 INSTANTIATE_TEST_SUITE_P(idle, worker_on_loopback, ::testing::Bool(),
