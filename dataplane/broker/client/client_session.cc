@@ -157,9 +157,8 @@ void client_session::on_closing(close_reason reason, instant now) {
   stop();
   if (login_ != nullptr) login_->cancel();
   schedule_clean_up();
-  if (state_.peers.alone()) return;
   subscriptions_.remove_some();
-  state_.peers.publish();
+  if (!state_.peers.alone()) state_.peers.publish();
 }
 
 void client_session::on_ended(stream::end_reason reason, instant now) {

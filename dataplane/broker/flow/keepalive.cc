@@ -48,8 +48,9 @@ void keepalive::on_timer(instant now) {
   const bool is_due = is_silent || wants_round_trip || is_always_pinged(owner_.terms().link);
   shared.timers.arm(*this, now + timeouts.ping_interval);
   // While the connection waits, answers to earlier PINGs stay unread.
-  const bool waits =
-      owner_.is_paused_for(pause_reason::subscriber) || owner_.is_paused_for(pause_reason::rate);
+  const bool waits = owner_.is_paused_for(pause_reason::subscriber) ||
+                     owner_.is_paused_for(pause_reason::rate) ||
+                     owner_.is_paused_for(pause_reason::first_list);
   if (waits || !is_due) return;
   if (unanswered_ > 0 && takes_backlog(owner_, now - timeouts.ping_interval)) return;
   if (unanswered_ + 1 > timeouts.ping_max) {

@@ -13,9 +13,6 @@ namespace wirebird::broker {
 
 namespace {
 
-/// A table of this size is listed within milliseconds, for which the peer's input can wait.
-constexpr std::size_t prompt_list_subscriptions_max = 16'384;
-
 template <typename Op>
 void append_operation(std::string& lines, const Op& op) {
   const std::size_t begin = lines.size();
@@ -94,10 +91,8 @@ bool link_session::register_link(const link_role& role) {
   if (is_account_edge(of) && role.account == nullptr) links_.fixed().cover_all();
   links_.announcements().add(*this);
   // The response to an early request would be lost, and a PONG would confirm interest in vain.
-  if (state_.interest.table().size() <= prompt_list_subscriptions_max) {
-    hold(pause_reason::first_list);
-    connection_->pause_reading();
-  }
+  hold(pause_reason::first_list);
+  connection_->pause_reading();
   return true;
 }
 
