@@ -1,8 +1,7 @@
 #include "dataplane/worker/status_writer.hh"
 
-#include "dataplane/base/counter.hh"
-#include "dataplane/base/counter_visitor.hh"
 #include "dataplane/stream/tls_facts.hh"
+#include "dataplane/worker/all_counters.hh"
 #include "dataplane/worker/worker.hh"
 #include "protocol/plane/messages.hh"
 
@@ -19,49 +18,6 @@ namespace {
 
 using protocol::plane::connection_row;
 using protocol::plane::worker_record;
-
-[[nodiscard]] std::uint64_t value_of(const counter& count) noexcept {
-  return count.value();
-}
-[[nodiscard]] std::uint64_t value_of(std::uint64_t count) noexcept {
-  return count;
-}
-
-/// Calls `visit(room, name, value)` for the counters of a queue of any type.
-template <typename Visitor>
-class value_visitor final : public counter_visitor {
- public:
-  explicit value_visitor(Visitor& visit) noexcept : visit_(visit) {}
-  void on_counter(const char* room, const char* name, const counter& count) override {
-    visit_(std::string_view(room), std::string_view(name), count.value());
-  }
-
- private:
-  Visitor& visit_;
-};
-
-/// Calls `visit(room, name, value)` for every counter of the worker, always in the same order.
-template <typename Visitor>
-void for_each_counter(const worker& self, Visitor&& visit) {
-  const auto in_room = [&](std::string_view room) {
-    return [&visit, room](std::string_view name, const auto& count) {
-      visit(room, name, value_of(count));
-    };
-  };
-  self.broker.counts().for_each(in_room("broker"));
-  if (self.port) {
-    self.port->tcp.counts().for_each(in_room("tcp"));
-    self.port->link.counts().for_each(in_room("net"));
-    value_visitor values(visit);
-    self.port->queue.show_counters(values);
-  }
-  if (self.sockets) self.sockets->counts().for_each(in_room("sockets"));
-  if (self.http) self.http->counts().for_each(in_room("relay"));
-  self.tls.counts().for_each(in_room("tls"));
-  value_visitor stages(visit);
-  self.proxies.show_counters(stages);
-  self.listeners.show_counters(stages);
-}
 
 [[nodiscard]] std::int64_t nanoseconds(instant at) noexcept {
   return at.time_since_epoch().count();

@@ -99,7 +99,7 @@ void prefault::populate(const worker::worker& self) {
     for (const byte_view part :
          self.port->tcp.input_arena().memory_of_front(arena_bytes_ / input_arena_divisor))
       make_resident(part, pages::huge);
-  populate_heap();
+  populate_heap(last_blocks_[self.number]);
   populate_stack();
   if (self.status) make_resident(self.status->memory_of_closed_rows(), pages::writable);
   if (self.mesh == nullptr) return;
@@ -113,10 +113,7 @@ void prefault::populate_shared() {
 }
 
 /// glibc returns free memory to the kernel only from the end of a heap, so the last block stays.
-void prefault::populate_heap() {
-  // Unlike `new`, malloc() does not count against the memory budget.
-  using block = std::unique_ptr<void, decltype([](void* memory) { std::free(memory); })>;
-  thread_local block last;
+void prefault::populate_heap(block& last) {
   std::vector<block> blocks((heap_bytes_ + heap_block_bytes - 1) / heap_block_bytes);
   std::size_t left = heap_bytes_;
   for (block& each : blocks) {

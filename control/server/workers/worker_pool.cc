@@ -72,7 +72,7 @@ void worker_pool::start(std::size_t prefault_bytes, const memory_budget& budget)
   // No other thread can use a worker's free heap, so it has to fit into what the budget leaves
   // over.
   constexpr std::size_t heap_divisor = 8;
-  // The threads share these, because the start of a later thread may throw.
+  // Each thread keeps these until it ends.
   const auto memory = std::make_shared<prefault>(
       std::min(prefault_bytes, budget.arena),
       std::min(prefault_bytes, budget.heap / heap_divisor / workers_.size()));
