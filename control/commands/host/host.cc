@@ -27,6 +27,7 @@ struct settings {
   int workers = 0;
   int mtu = 0;
   bool lro = false;
+  bool are_separate = false;
   bool as_json = false;
   bool is_dry_run = false;
   bool is_forced = false;
@@ -39,6 +40,31 @@ void print_line(const std::string& line) {
   std::fflush(stdout);
 }
 
+/// For --separate: each name is a device, and `A+B` is a bond. Appends all members to `nics`.
+std::vector<nic_device> find_separate_devices(const system_files& files,
+                                              const std::vector<std::string>& names,
+                                              std::vector<pci_nic>& nics) {
+  if (names.empty()) throw failure("--separate needs the names of the NICs", exit_usage);
+  std::vector<nic_device> devices;
+  for (const std::string& name : names) {
+    std::vector<std::string> parts(1);
+    for (const char each : name) {
+      if (each == '+')
+        parts.emplace_back();
+      else
+        parts.back() += each;
+    }
+    const std::vector<pci_nic> members = find_nics(files, parts);
+    for (const pci_nic& nic : members) {
+      if (std::ranges::count(nics, nic.address, &pci_nic::address) > 0)
+        throw failure("--separate: " + nic.address + " is named twice", exit_usage);
+      nics.push_back(nic);
+    }
+    devices.push_back(device_of(members));
+  }
+  return devices;
+}
+
 machine read_machine(const system_files& files, const settings& given) {
   const cpu_set cores = parse_cpus(given.cores);
   if (cores.empty() && !given.cores.empty())
@@ -49,9 +75,15 @@ machine read_machine(const system_files& files, const settings& given) {
                       std::to_string(given.workers));
   if (given.mtu != 0 && (given.mtu < 576 || given.mtu > 9216))
     throw wrong_value("--mtu takes a number from 576 to 9216", std::to_string(given.mtu));
-  machine host{files, find_nics(files, given.nics), {}, given.allows_no_iommu, ""};
-  host.cpus = plan_cpus(files, host.nics.empty() ? std::nullopt : host.nics.front().node, cores,
-                        static_cast<unsigned>(given.workers));
+  machine host{files, {}, {}, given.allows_no_iommu, ""};
+  std::vector<nic_device> devices;
+  if (given.are_separate) {
+    devices = find_separate_devices(files, given.nics, host.nics);
+  } else {
+    host.nics = find_nics(files, given.nics);
+    devices.push_back(device_of(host.nics));
+  }
+  host.cpus = plan_cpus(files, std::move(devices), cores, static_cast<unsigned>(given.workers));
   host.is_ambiguous =
       given.nics.empty() && host.nics.size() > 1 && !host.nics.front().is_in_user_space();
   host.mtu = static_cast<std::uint32_t>(given.mtu);
@@ -101,6 +133,7 @@ std::vector<finding> findings_for_af_xdp(const system_files& files, settings giv
   const std::string spec = given.nics.front().substr(af_xdp_prefix.size());
   const std::string name = spec.substr(0, spec.find(','));
   given.nics.clear();
+  given.are_separate = false;
   std::vector<finding> all = check_cpus_and_memory(read_machine(files, given));
   for (finding& one : all) {
     if (one.check == "huge_pages" && spec.find(",zero_copy") == spec.npos)
@@ -268,6 +301,7 @@ int manage_host(const std::vector<std::string>& arguments) {
   line.add("cores", value_of(given.cores, "LIST"), "the server's --cores");
   line.add("mtu", value_of(given.mtu, "BYTES"), "mtu= in the server's --nic; default: up to 9001");
   line.add("lro", given.lro, "the server's --nic has lro");
+  line.add("separate", given.are_separate, "each NIC, or bond A+B, is a --nic of its own");
   line.add("json", given.as_json, "check: print one JSON object per line");
   line.add("dry-run", given.is_dry_run, "setup, undo: only print the changes");
   line.add("force", given.is_forced, "setup, undo: take a NIC that is in use, even by SSH");

@@ -1,12 +1,17 @@
 #include "control/commands/host/inventory.hh"
 
+#include "control/os/cores_by_nic.hh"
+
 #include <algorithm>
 #include <cctype>
 #include <stdexcept>
+#include <utility>
 
 namespace wirebird::commands::host {
 
 namespace {
+
+constexpr std::size_t workers_max = 64;
 
 bool is_nic(const system_files& files, const std::string& address) {
   return files.read(pci_path(address) + "/class").starts_with("0x0200");
@@ -31,9 +36,9 @@ cpu_set threads_of_core(const system_files& files, unsigned cpu) {
   return threads;
 }
 
-/// One thread of each core but the first, those on the NIC's node in front.
+/// One thread of each core but the first. Throws if there are fewer than `count`.
 std::vector<unsigned> worker_candidates(const system_files& files, const cpu_plan& plan,
-                                        unsigned nic_node) {
+                                        unsigned count) {
   std::vector<unsigned> cores;
   const cpu_set& usable = plan.isolated.empty() ? plan.online : plan.isolated;
   cpu_set seen;
@@ -42,8 +47,38 @@ std::vector<unsigned> worker_candidates(const system_files& files, const cpu_pla
     seen.merge(threads_of_core(files, cpu));
   }
   if (plan.isolated.empty() && cores.size() > 1) cores.erase(cores.begin());
-  std::ranges::stable_partition(cores, [&](unsigned cpu) { return plan.node_of(cpu) == nic_node; });
+  if (count > cores.size())
+    throw std::runtime_error("--workers " + std::to_string(count) + ": this machine has " +
+                             std::to_string(cores.size()) + " cores for workers");
   return cores;
+}
+
+cpu_set workers_of_only_device(const cpu_plan& plan, std::vector<unsigned> cores, unsigned count) {
+  const std::optional<unsigned> node = plan.devices.front().node;
+  std::ranges::stable_partition(
+      cores, [&](unsigned cpu) { return plan.node_of(cpu) == node.value_or(0); });
+  const auto is_remote = [&](unsigned cpu) { return node && plan.node_of(cpu) != *node; };
+  if (count == 0 && !is_remote(cores.front())) std::erase_if(cores, is_remote);
+  cores.resize(count != 0 ? count : std::min(cores.size(), workers_max));
+  return {cores.begin(), cores.end()};
+}
+
+void divide_between_devices(cpu_plan& plan, const std::vector<unsigned>& cpus, std::size_t count) {
+  struct located_cpu {
+    unsigned number;
+    unsigned node;
+  };
+  if ((count != 0 ? count : cpus.size()) < plan.devices.size())
+    throw std::runtime_error("--separate: " + std::to_string(plan.devices.size()) +
+                             " devices need at least as many workers, each with its own core");
+  std::vector<located_cpu> cores;
+  cores.reserve(cpus.size());
+  for (const unsigned cpu : cpus) cores.push_back({cpu, plan.node_of(cpu)});
+  std::ranges::stable_sort(cores, {}, &located_cpu::node);
+  const auto taken =
+      cores_by_nic(std::move(cores), plan.devices, count != 0 ? count : workers_max, count != 0);
+  for (std::size_t i = 0; i < taken.size(); ++i)
+    for (const located_cpu& cpu : taken[i]) plan.devices[i].workers.insert(cpu.number);
 }
 
 }  // namespace
@@ -103,15 +138,27 @@ std::vector<pci_nic> find_nics(const system_files& files, const std::vector<std:
   return all;
 }
 
+nic_device device_of(const std::vector<pci_nic>& members) {
+  nic_device device;
+  for (const pci_nic& nic : members) device.members.push_back(nic.address);
+  if (!members.empty()) device.node = members.front().node;
+  return device;
+}
+
+const cpu_set& cpu_plan::workers_of(const pci_nic& nic) const {
+  for (const nic_device& device : devices)
+    if (std::ranges::count(device.members, nic.address) > 0) return device.workers;
+  return workers;
+}
+
 unsigned cpu_plan::node_of(unsigned cpu) const {
   for (const auto& [node, cpus] : nodes)
     if (cpus.contains(cpu)) return node;
   return 0;
 }
 
-cpu_plan plan_cpus(const system_files& files, std::optional<unsigned> nic_node,
-                   const cpu_set& cores, unsigned count) {
-  constexpr std::size_t workers_max = 64;
+cpu_plan plan_cpus(const system_files& files, std::vector<nic_device> devices, const cpu_set& cores,
+                   unsigned count) {
   cpu_plan plan;
   plan.online = parse_cpus(files.read("/sys/devices/system/cpu/online"));
   if (plan.online.empty())
@@ -122,19 +169,19 @@ cpu_plan plan_cpus(const system_files& files, std::optional<unsigned> nic_node,
     plan.nodes[node] =
         parse_cpus(files.read("/sys/devices/system/node/node" + std::to_string(node) + "/cpulist"));
 
-  plan.workers = cores;
+  plan.devices = std::move(devices);
   if (const cpu_set missing = without(cores, plan.online); !missing.empty())
     throw std::runtime_error("--cores: CPU " + list_of(missing) + " is not online");
-  if (cores.empty()) {
-    std::vector<unsigned> candidates = worker_candidates(files, plan, nic_node.value_or(0));
-    if (count > candidates.size())
-      throw std::runtime_error("--workers " + std::to_string(count) + ": this machine has " +
-                               std::to_string(candidates.size()) + " cores for workers");
-    const auto is_remote = [&](unsigned cpu) { return nic_node && plan.node_of(cpu) != *nic_node; };
-    if (count == 0 && !is_remote(candidates.front())) std::erase_if(candidates, is_remote);
-    candidates.resize(count != 0 ? count : std::min(candidates.size(), workers_max));
-    plan.workers.insert(candidates.begin(), candidates.end());
-  }
+  if (plan.devices.size() == 1)
+    plan.devices.front().workers =
+        cores.empty() ? workers_of_only_device(plan, worker_candidates(files, plan, count), count)
+                      : cores;
+  else if (cores.empty())
+    divide_between_devices(plan, worker_candidates(files, plan, count), count);
+  else
+    divide_between_devices(plan, {cores.begin(), cores.end()}, cores.size());
+  for (const nic_device& device : plan.devices)
+    plan.workers.insert(device.workers.begin(), device.workers.end());
   for (const unsigned cpu : plan.workers) plan.worker_cores.merge(threads_of_core(files, cpu));
   return plan;
 }

@@ -33,19 +33,31 @@ struct pci_nic {
 [[nodiscard]] std::vector<pci_nic> find_nics(const system_files&,
                                              const std::vector<std::string>& names);
 
+/// One device of the server's `nic`: a NIC or a bond.
+struct nic_device {
+  std::vector<std::string> members{};  ///< PCI addresses
+  std::optional<unsigned> node{};      ///< of the first member
+  cpu_set workers{};                   ///< set by plan_cpus()
+};
+
+[[nodiscard]] nic_device device_of(const std::vector<pci_nic>& members);
+
 struct cpu_plan {
   cpu_set online;
   cpu_set isolated;
   std::map<unsigned, cpu_set> nodes;  ///< empty if the kernel has no NUMA support
   cpu_set workers;
   cpu_set worker_cores;  ///< the workers' CPUs with their sibling threads
+  std::vector<nic_device> devices;
 
   [[nodiscard]] unsigned node_of(unsigned cpu) const;
+  [[nodiscard]] const cpu_set& workers_of(const pci_nic&) const;
 };
 
 /// The workers get `cores` if that is not empty, else the isolated CPUs, else the cores that the
 /// server would choose; `count` of them if that is not 0. Throws if the machine lacks them.
-[[nodiscard]] cpu_plan plan_cpus(const system_files&, std::optional<unsigned> nic_node,
-                                 const cpu_set& cores, unsigned count);
+/// requires: at least one device, which may have no members.
+[[nodiscard]] cpu_plan plan_cpus(const system_files&, std::vector<nic_device>, const cpu_set& cores,
+                                 unsigned count);
 
 }  // namespace wirebird::commands::host

@@ -8,20 +8,22 @@ namespace wirebird::commands::host {
 
 namespace {
 
-/// The pages of 2 MiB that the server needs on each NUMA node. Several NICs count as a bond.
+/// The pages of 2 MiB that the server needs on each NUMA node.
 std::map<unsigned, std::uint64_t> pages_by_node(const machine& host) {
   namespace budget = port::frame_budget;
   constexpr std::uint32_t aws_mtu = 9001;
   constexpr std::size_t pages_per_worker_min = 32;
   constexpr std::uint64_t pages_of_driver = budget::driver_bytes / budget::huge_page_bytes;
-  const std::size_t devices =
-      host.is_ambiguous ? 1 : std::clamp<std::size_t>(host.nics.size(), 1, 4);
-  const std::uint64_t pages_per_worker =
-      std::max(pages_per_worker_min,
-               budget::worker_pages(host.mtu != 0 ? host.mtu : aws_mtu, devices, host.lro));
   std::map<unsigned, std::uint64_t> pages;
-  for (const unsigned cpu : host.cpus.workers) pages[host.cpus.node_of(cpu)] += pages_per_worker;
-  pages[host.nics.empty() ? 0 : host.nics.front().node.value_or(0)] += pages_of_driver;
+  for (const nic_device& device : host.cpus.devices) {
+    const std::size_t members =
+        host.is_ambiguous ? 1 : std::clamp<std::size_t>(device.members.size(), 1, 4);
+    const std::uint64_t pages_per_worker =
+        std::max(pages_per_worker_min,
+                 budget::worker_pages(host.mtu != 0 ? host.mtu : aws_mtu, members, host.lro));
+    for (const unsigned cpu : device.workers) pages[host.cpus.node_of(cpu)] += pages_per_worker;
+    pages[device.node.value_or(0)] += pages_of_driver;
+  }
   return pages;
 }
 
@@ -154,7 +156,12 @@ finding check_clock(const machine& host) {
 std::string machine::setup_command(const std::string& more) const {
   std::string command = "wirebird host setup" + setup_options + more;
   if (is_ambiguous) return command + " NIC";
-  for (const pci_nic& nic : nics) command.append(" ").append(shell_word(nic.address));
+  const bool are_separate = cpus.devices.size() > 1;
+  if (are_separate) command += " --separate";
+  for (const nic_device& device : cpus.devices)
+    for (const std::string& member : device.members)
+      command.append(are_separate && member != device.members.front() ? "+" : " ")
+          .append(shell_word(member));
   return command;
 }
 

@@ -82,18 +82,18 @@ finding check_numa(const machine& host, const pci_nic& nic) {
                 "  # or the node of its slot"};
   const std::string node = "node " + std::to_string(*nic.node);
   const cpu_set& local = cpus.nodes.at(*nic.node);
-  const cpu_set remote = without(cpus.workers, local);
+  const cpu_set remote = without(cpus.workers_of(nic), local);
   if (remote.empty()) return {"numa", result::pass, "the NIC and the workers are on " + node};
   cpu_set better = without(cpus.workers, remote);
-  if (better.empty() && !local.empty()) better = {*local.rbegin()};
+  if (remote == cpus.workers_of(nic) && !local.empty()) better.insert(*local.rbegin());
   return {"numa", result::warn,
           "the NIC is on " + node + ", but CPUs " + list_of(remote) + " are not",
-          better.empty() ? "lspci -tv  # move the NIC to a slot of a node with CPUs"
-                         : "wirebird --cores " + list_of(better)};
+          local.empty() ? "lspci -tv  # move the NIC to a slot of a node with CPUs"
+                        : "wirebird --cores " + list_of(better)};
 }
 
 finding check_queues(const machine& host, const pci_nic& nic) {
-  const std::size_t workers = host.cpus.workers.size();
+  const std::size_t workers = host.cpus.workers_of(nic).size();
   if (workers == 1) return {"queues", result::pass, "one worker needs only one queue"};
   if (nic.receive_queues == 0)
     return {"queues", result::warn, "unknown without a driver of the kernel; the server logs them",
@@ -101,7 +101,8 @@ finding check_queues(const machine& host, const pci_nic& nic) {
   const std::string detail =
       std::to_string(nic.receive_queues) + " for " + std::to_string(workers) + " workers";
   if (nic.receive_queues >= workers) return {"queues", result::pass, detail};
-  std::string fix = "wirebird --workers " + std::to_string(nic.receive_queues);
+  std::string fix =
+      "wirebird --workers " + std::to_string(nic.receive_queues * host.cpus.devices.size());
   if (!nic.interfaces.empty())
     fix = "ethtool -L " + shell_word(nic.interfaces.front()) + " combined " +
           std::to_string(workers) + "  # or: " + fix;

@@ -1,6 +1,7 @@
 #include "control/server/placement/placement.hh"
 
 #include "control/os/affinity.hh"
+#include "control/os/cores_by_nic.hh"
 #include "dataplane/worker/limits.hh"
 
 #include <algorithm>
@@ -127,32 +128,6 @@ placement as_planned(const machine& all, const placement_request& wanted) {
                        ": not pinned, the scheduler decides");
   for (std::size_t i = 0; i < count; ++i) made.workers.push_back(cores[i % cores.size()]);
   return made;
-}
-
-/// Hands out `count` cores at most. A NIC of an unknown node is near the nodes without a NIC.
-std::vector<machine> cores_by_nic(machine left, const std::vector<nic_location>& nics,
-                                  std::size_t count, bool uses_other_nodes) {
-  std::vector<machine> taken(nics.size());
-  const auto is_near = [&](const nic_location& nic, const hardware_thread& core) {
-    const auto is_there = [&](const nic_location& any) { return any.node == core.node; };
-    return nic.node ? is_there(nic) : std::ranges::none_of(nics, is_there);
-  };
-  const auto fill_up_to = [&](std::size_t most, bool from_any_node) {
-    for (std::size_t size = 0; size < most; ++size)
-      for (std::size_t i = 0; i < nics.size() && count > 0; ++i) {
-        const auto core = std::ranges::find_if(
-            left, [&](const auto& one) { return from_any_node || is_near(nics[i], one); });
-        if (taken[i].size() != size || core == left.end()) continue;
-        taken[i].push_back(*core);
-        left.erase(core);
-        --count;
-      }
-  };
-  fill_up_to(1, false);
-  fill_up_to(1, true);
-  fill_up_to(worker::workers_max, false);
-  if (uses_other_nodes) fill_up_to(worker::workers_max, true);
-  return taken;
 }
 
 /// Gives the next `count` workers to the NIC.

@@ -41,6 +41,30 @@ def test_huge_pages_cover_bonds_lro_and_the_largest_mtu():
         assert '576 to 9216' in host(tree, 'check', '--mtu', '9217', code=2)
 
 
+def test_separate_nics_get_the_workers_and_memory_of_their_nodes():
+    with machine() as tree:
+        def check(*words):
+            return host(tree, 'check', *words, code=1)
+
+        assert 'warn  numa ' in check('eno1', 'ens1')
+        both = check('--separate', 'eno1', 'ens1')
+        assert both.count('pass  numa ') == 2, both
+        for text in ('needs 224 MiB; node 1 has 0 MiB free and needs 288 MiB', '8 for 3 workers',
+                     '8 for 4 workers', 'powersave on CPUs 1-7', 'interrupt CPUs 1-7,9-15'):
+            assert text in both, both
+        bonded = check('--separate', '--workers', '3', 'eno1', 'ens1+ens2')
+        for text in ('needs 160 MiB; node 1 has 0 MiB free and needs 112 MiB', 'on CPUs 1-2,4',
+                     f'setup --workers 3 --separate 0000:01:00.0 {INTEL}+0000:82:00.0'):
+            assert text in bonded, bonded
+        assert 'wirebird --cores 1,15' in check('--separate', '--cores', '1,2', 'eno1', 'ens1')
+        planned = host(tree, 'setup', '--dry-run', '--force', '--separate', 'eno1', 'ens1')
+        assert 'node0/hugepages' in planned and 'node1/hugepages' in planned
+        for words, code, cause in (([], 2, 'needs the names'), (['ens1', INTEL], 2, 'named twice'),
+                                   (['ens1+'], 1, 'not a PCI NIC'),
+                                   (['--cores', '1', 'eno1', 'ens1'], 1, 'as many workers')):
+            assert cause in host(tree, 'setup', '--separate', *words, code=code)
+
+
 def test_check_fails_only_for_what_the_transport_needs():
     with machine() as tree:
         assert 'DPDK needs vfio-pci (matters only for --nic pci:)' in host(tree, 'check')
