@@ -73,7 +73,8 @@ struct rate {
 /// Resolutions without an answer: forged sources of a SYN flood must not become a broadcast storm.
 inline constexpr rate arp_resolutions{500, 1024};
 /// Old neighbours asked to confirm their address: a message to all hosts must not double its
-/// packets, nor overflow the receive ring with the answers.
+/// packets, nor overflow the receive ring with the answers. All answers arrive on one ring, so the
+/// workers of a NIC share this rate.
 inline constexpr rate neighbour_probes{1000, 128};
 /// Echo requests answered: any monitoring, no flood.
 inline constexpr rate icmp_echoes{1000, 200};

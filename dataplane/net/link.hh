@@ -59,6 +59,10 @@ class link final : public datagram_sink {
   void report_path_errors_to(path_error_sink& sink) noexcept { icmp_.report_path_errors_to(sink); }
   /// For the worker that gets the fragments of all. `others` outlives the link.
   void pass_reassembled_to(frame_steering& others) noexcept { steering_ = &others; }
+  /// For a link that is one of `workers` on its NIC.
+  void share_probes_among(std::uint32_t workers) noexcept {
+    out_.table().share_probes_among(workers);
+  }
 
   /// Gives queued frames to the port; what the port does not take stays queued.
   /// returns: whether there is reason to flush again soon: false while the port takes nothing, as

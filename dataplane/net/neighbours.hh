@@ -8,6 +8,7 @@
 #include "dataplane/net/limits.hh"
 #include "dataplane/net/rate_limit.hh"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -74,6 +75,12 @@ class neighbours {
   /// A request to us from an unknown host, which will soon be answered: remembers it, unless that
   /// would drop a waiting packet. requires: update() said false.
   void learn(const ip_address&, const mac_address&, instant now) noexcept;
+
+  /// Limits this table to its share of neighbour_probes. requires: workers > 0.
+  void share_probes_among(std::uint32_t workers) noexcept {
+    probes_ = rate_limit({std::max(neighbour_probes.per_second / workers, 1U),
+                          std::max(neighbour_probes.burst / workers, 1U)});
+  }
 
   /// Entries of all states.
   [[nodiscard]] std::size_t size() const noexcept { return size_; }

@@ -22,6 +22,12 @@ neighbour_use use_of(const header_template& headers) noexcept {
   return headers.is_transient ? neighbour_use::transient : neighbour_use::connection;
 }
 
+/// Forged sources cannot multiply the gateways, so every packet protects its gateway.
+neighbour_use use_of_hop(const ip_address& hop, const datagram& packet,
+                         neighbour_use use) noexcept {
+  return hop == packet.destination ? use : neighbour_use::connection;
+}
+
 /// Writes the IP header of `packet` for a payload of `size` bytes.
 void emit_ip(const datagram& packet, std::uint16_t size, std::uint16_t identification,
              std::uint8_t dscp, ecn_field ecn, ipv4_checksum checksum,
@@ -86,6 +92,7 @@ void transmitter::send(datagram&& given, instant now, std::uint8_t dscp,
     if (!packet.destination.is_v4()) ask_for_router(now);
     return counts_.output_no_route.add();
   }
+  use = use_of_hop(*hop, packet, use);
   prepend_ip(packet, identification_++, dscp);
   if (const mac_address* to = neighbours_.find(*hop, now, use))
     transmit(std::move(packet.payload), *to);
@@ -96,7 +103,8 @@ void transmitter::send(datagram&& given, instant now, std::uint8_t dscp,
 bool transmitter::rebuild(header_template& headers, const datagram& packet, instant now) noexcept {
   const ip_address* const hop = plan_.next_hop(packet.destination, now);
   const mac_address* const to =
-      hop != nullptr ? neighbours_.find(*hop, now, use_of(headers)) : nullptr;
+      hop != nullptr ? neighbours_.find(*hop, now, use_of_hop(*hop, packet, use_of(headers)))
+                     : nullptr;
   if (to == nullptr) return false;
   headers.valid_until = std::min(neighbours_.found_valid_until(), plan_.routes_valid_until(now));
   headers.version = version();

@@ -34,9 +34,12 @@ void connection::send_step(instant now) {
   if (!sending_.owes_syn()) return emit_acks(now);
   const bool answer = state_ == state::syn_received;
   if (!answer && sending_.numbers().nxt != agreed_.iss) agreed_.ecn_withdrawn = true;
-  const segment syn =
+  segment syn =
       write_syn(agreed_, tuple, env_.out, answer, receive_credit::first_window(env_.settings), now);
-  if (!env_.out.send(tuple, syn, now)) return false;
+  // A SYN-ACK may answer a forged source, so only our own SYN protects its neighbour.
+  const bool is_sent =
+      answer ? env_.out.send(tuple, syn, now) : env_.out.send(tuple, cache_, syn, now);
+  if (!is_sent) return false;
   sending_.on_syn_sent(now);
   return true;
 }

@@ -50,6 +50,24 @@ TEST_F(header_templates, give_the_same_ipv4_packets_as_lookups) {
   EXPECT_EQ(load_be16(offloaded.at(0).data() + 24), 0);
 }
 
+TEST_F(header_templates, a_scan_does_not_evict_a_gateway_that_only_handshakes_have_used) {
+  const auto asks_for_us = [&](const std::string& host, const mac_address& mac) {
+    feed(ethernet(broadcast_mac, mac, type_arp, arp(1, mac, host, no_mac, "10.0.0.10")));
+  };
+  for (const bool is_known : {false, true}) {
+    restart({.address = {ip("10.0.0.10"), 8}, .gateway = ip("10.0.0.1")});
+    if (is_known) asks_for_us("10.0.0.1", gateway_mac);
+    header_template once{.is_transient = true};
+    link_->output_with(
+        once, {ip("10.0.0.10"), ip("192.0.2.1"), ip_protocol::tcp, queue_.make(hex("0102"))}, now_);
+    answer("10.0.0.1", gateway_mac);
+    for (std::uint32_t host = 0; host < net::neighbours_max; ++host)
+      asks_for_us(to_string(ip_address::from_v4(0x0a010000U + host)), peer_mac);
+    EXPECT_EQ(counts().neighbours_evicted.value(), 1U);
+    EXPECT_NE(output_to("192.0.2.1").at(0), asks_for("10.0.0.1"));
+  }
+}
+
 TEST_F(header_templates, let_a_quiet_flow_overtake_a_full_port_without_starving_others) {
   introduce("10.0.0.20", peer_mac);
   header_template quiet;

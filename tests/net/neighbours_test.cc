@@ -152,6 +152,17 @@ TEST_F(neighbours_test, old_neighbours_stay_usable_and_are_probed_a_few_at_a_tim
   }
 }
 
+TEST_F(neighbours_test, the_workers_of_a_nic_share_the_burst_and_the_rate_of_probes) {
+  table_.share_probes_among(16);
+  meet(1000, 2000, neighbour_use::connection);
+  advance(neighbour_fresh_for);
+  EXPECT_EQ(found_of(1000, 2000), 2000U);
+  EXPECT_EQ(requested_.size(), 8U);
+  advance(50ms);
+  EXPECT_EQ(found_of(1000, 2000), 2000U);
+  EXPECT_EQ(requested_.size(), 8U + 3U);
+}
+
 // Forged sources make us ask for hosts that do not exist: the table and the queue stay bounded, and
 // neighbours with an address are not pushed out.
 TEST_F(neighbours_test, flood_of_hosts_that_do_not_answer) {

@@ -31,8 +31,13 @@ class dialling : public dialogue, protected stream::dial_user {
   std::vector<std::uint64_t> dialled;
   std::vector<std::pair<std::uint64_t, std::string>> failed;
   bool wants_connections = true;
+  std::vector<bool> were_transient;
 
  private:
+  void output_with(header_template& headers, datagram&& packet, instant now) override {
+    were_transient.push_back(headers.is_transient);
+    datagram_sink::output_with(headers, std::move(packet), now);
+  }
   stream::handler* on_dialled(std::uint64_t number, stream::connection& wire, instant) override {
     dialled.push_back(number);
     open_connection = &wire;
@@ -43,6 +48,13 @@ class dialling : public dialogue, protected stream::dial_user {
     failed.emplace_back(number, reason);
   }
 };
+
+TEST_F(dialling, our_syn_protects_its_neighbour_and_a_syn_ack_does_not) {
+  send_from(1000, {.flags = "S"});
+  prepare();
+  ASSERT_TRUE(dial(1));
+  EXPECT_EQ(were_transient, (std::vector{true, false}));
+}
 
 TEST_F(dialling, an_answered_syn_gives_the_user_a_connection) {
   prepare();
