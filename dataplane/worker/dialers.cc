@@ -4,9 +4,8 @@
 
 namespace wirebird::worker {
 
-bool dialers::uses_port(const ip_address& to, instant now) const noexcept {
-  if (!over_port) return false;
-  const net::address_plan& port = *port_addresses;
+bool dials_over_port(const net::address_plan& port, bool prefers_kernel, const ip_address& to,
+                     instant now) noexcept {
   if (port.find(to) != nullptr || port.is_neighbour(to)) return true;
   const sockets::kernel_route route = sockets::find_kernel_route(to);
   if (route != sockets::kernel_route::through_router) return route == sockets::kernel_route::none;
@@ -18,7 +17,8 @@ bool dialers::uses_port(const ip_address& to, instant now) const noexcept {
 
 bool dialers::dial(std::uint64_t number, const endpoint& to, duration timeout,
                    stream::dial_user& user, instant now) {
-  if (uses_port(to.address, now)) return over_port->dial(number, to, timeout, user, now);
+  if (over_port && dials_over_port(*port_addresses, prefers_kernel, to.address, now))
+    return over_port->dial(number, to, timeout, user, now);
   return over_sockets && over_sockets->dial(number, to, timeout, user, now);
 }
 

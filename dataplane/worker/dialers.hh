@@ -23,9 +23,10 @@ struct dialers final : stream::dialer {
   const net::address_plan* port_addresses = nullptr;  ///< set together with over_port
   /// Routes are accepted on an address of the kernel, so its routers come before the NIC's.
   bool prefers_kernel = false;
-
- private:
-  [[nodiscard]] bool uses_port(const ip_address& to, instant now) const noexcept;
 };
+
+/// Whether a worker whose NIC has these addresses dials `to` over that NIC, not over the kernel.
+[[nodiscard]] bool dials_over_port(const net::address_plan&, bool prefers_kernel,
+                                   const ip_address& to, instant now) noexcept;
 
 }  // namespace wirebird::worker

@@ -129,6 +129,41 @@ def test_a_route_keeps_its_connections_on_one_nic_and_advertises_both():
                      <= set(peer.json_of('/varz').get('connect_urls', [])))
 
 
+def test_a_route_over_kernel_sockets_uses_the_workers_of_both_nics():
+    make_networks()
+    cluster = 'cluster {{ name: c, connections_per_peer: 4, listen: "127.0.0.1:{}", routes: {} }}'
+    for ours, theirs in ((['nats://127.0.0.1:6223'], []), ([], ['nats://127.0.0.1:6222'])):
+        with start(TAPS, '--cores', 'any', workers=4, wait='ready',
+                   config=cluster.format(6222, ours)) as server, \
+                Server(config=cluster.format(6223, theirs), workers=1):
+            expect(sorted(wait_for_connections(server, 4)), [0, 1, 2, 3])
+
+
+def spoke_without_storage(nics, hubs):
+    return start(nics, '--cores', 'any', workers=4, wait='ready', config=f"""
+        accounts {{ A {{}}, B {{}} }}
+        jetstream {{ enabled: false, domain: hub }}
+        leafnodes {{ remotes: [{{ url: "nats://{hubs[0]}:7422", account: A }},
+                               {{ url: "nats://{hubs[1]}:7422", account: B }}] }}""")
+
+
+def test_the_remotes_of_a_spoke_without_storage_share_a_worker():
+    make_networks()
+    hubs = [Server(config=f'leafnodes {{ listen: "{peer}:7422" }}', workers=1) for peer in PEERS]
+    with spoke_without_storage(TAPS, PEERS):
+        sources = {wait_for('the spoke', lambda: hub.json_of('/leafz')['leafs'])[0]['ip']
+                   for hub in hubs}
+        # The worker reaches the other NIC's network through the kernel.
+        expect(len(sources & set(HOSTS)), 1)
+
+
+def test_a_spoke_warns_if_no_worker_reaches_all_of_its_remotes():
+    make_networks()
+    nics = [f'{TAPS[i]},route=10.224.{i}.0/24@{PEERS[i]}' for i in (0, 1)]
+    with spoke_without_storage(nics, ['10.224.0.1', '10.224.1.1']) as server:
+        server.wait_for_line('The NIC of the other leaf remotes has no route to 10.224.')
+
+
 def test_the_second_nic_has_a_lease_and_its_loss_ends_the_server():
     make_networks()
     cleanup.enter_context(dnsmasq())

@@ -155,22 +155,6 @@ void route_registry::obey(const plane::route_texts& order) {
   for (std::size_t i = 0; i < workers_.size(); ++i) give(i, plane::encode(order));
 }
 
-std::size_t route_registry::dialling_worker(const plane::dial_route& order,
-                                            const dial_terms& terms) {
-  const std::size_t turn = terms.worker ? *terms.worker : next_worker_++;
-  std::size_t chosen = turn % workers_.size();
-  if (const auto peer = parse_ip(order.address); peer && nics_.size() > 1) {
-    const auto suitable = workers_that_reach(nics_, *peer, worker::listener_of(order.kind));
-    chosen = suitable[turn % suitable.size()];
-  }
-  if (terms.worker || loads_ == nullptr) return chosen;
-  worker_loads::candidates same_nic{.count = static_cast<unsigned>(workers_.size())};
-  for (const nic_group& nic : nics_)
-    if (nic.first_worker() <= chosen)
-      same_nic = {nic.first_worker(), static_cast<unsigned>(nic.workers.size())};
-  return loads_->choose(static_cast<unsigned>(chosen), same_nic, worker::read_clock());
-}
-
 void route_registry::obey(const plane::dial_route& order) {
   const link_policy* const policy = policies_[index_of(order.kind)];
   if (policy == nullptr) return;
@@ -184,6 +168,7 @@ void route_registry::obey(const plane::dial_route& order) {
   if (!give(worker, command)) return;
   if (order.kind != protocol::link_kind::route) command.clear();
   dials_[order.dial] = {order.configured_route, std::string(order.remote), std::move(command)};
+  if (terms.worker) dials_[order.dial].shared_worker = worker;
 }
 
 void route_registry::obey(const plane::register_route& order) {

@@ -102,6 +102,7 @@ class route_registry {
     std::string remote{};
     std::string command{};
     std::uint64_t data_of = 0;
+    std::optional<std::size_t> shared_worker{};  ///< if dial_terms::worker was set
   };
   struct event_visitor;
 
@@ -110,6 +111,10 @@ class route_registry {
   bool give(std::size_t worker, std::string packet);
   void give_late_orders();
   [[nodiscard]] std::size_t dialling_worker(const protocol::plane::dial_route&, const dial_terms&);
+  /// For links that must share a worker on a server with several NICs. returns: the worker of the
+  /// other outgoing links of this kind, or `nearest` if none of them has a path to the peer.
+  [[nodiscard]] std::size_t shared_worker(protocol::link_kind, const ip_address& peer,
+                                          std::size_t nearest);
   /// To the worker that has the route. returns: as give().
   template <typename Order>
   bool pass_on(const Order&);
@@ -134,6 +139,8 @@ class route_registry {
   void take_verdicts();
 
   // route_registry_data.cc
+  /// Whether the workers of this NIC can carry data connections of the route.
+  [[nodiscard]] bool can_serve(const nic_group&, const link& route) const;
   void plan_data_connections(link& route) const;
   /// returns: null unless the route exists and may have data connections.
   [[nodiscard]] data_connections* plan_of(std::uint64_t route);

@@ -1,11 +1,67 @@
-// The data connections of routes. wirebird-control does not know of them.
+// Spreads links over the workers: chooses the worker that dials, and opens the data connections of
+// routes. wirebird-control knows of neither.
 
 #include "control/server/cluster/route_registry.hh"
+#include "dataplane/worker/clock.hh"
 #include "protocol/route/connect.hh"
 
 #include <algorithm>
 
 namespace wirebird::agent {
+
+std::size_t route_registry::shared_worker(protocol::link_kind kind, const ip_address& peer,
+                                          std::size_t nearest) {
+  std::set<std::size_t> used;
+  for (const auto& [id, one] : routes_)
+    if (one.kind == kind && one.dial != 0) used.insert(one.worker);
+  for (const auto& [number, one] : dials_)
+    if (one.shared_worker) used.insert(*one.shared_worker);
+  if (used.empty() || used.contains(nearest)) return nearest;
+  for (const std::size_t number : used)
+    for (const nic_group& nic : nics_)
+      if (nic.has_worker(number) && nic.can_dial(peer)) return number;
+  const std::string text =
+      "The NIC of the other leaf remotes has no route to " + to_string(peer) +
+      ". Only remotes on the NIC of the system account's remote reach the hub's JetStream API";
+  if (const auto line = failures_.admit(text, worker::read_clock().time_since_epoch()))
+    log_.warning(*line);
+  return nearest;
+}
+
+std::size_t route_registry::dialling_worker(const protocol::plane::dial_route& order,
+                                            const dial_terms& terms) {
+  const std::size_t turn = terms.worker ? *terms.worker : next_worker_++;
+  std::size_t chosen = turn % workers_.size();
+  worker_loads::candidates among{.count = static_cast<unsigned>(workers_.size())};
+  if (const auto peer = parse_ip(order.address); peer && nics_.size() > 1) {
+    const auto uses_kernel = [&](const nic_group& nic) { return nic.dials_over_kernel(*peer); };
+    if (!std::ranges::all_of(nics_, uses_kernel)) {
+      const auto suitable = workers_that_reach(nics_, *peer, worker::listener_of(order.kind));
+      chosen = suitable[turn % suitable.size()];
+      for (const nic_group& nic : nics_)
+        if (nic.has_worker(chosen))
+          among = {nic.first_worker(), static_cast<unsigned>(nic.workers.size())};
+    }
+    if (terms.worker) return shared_worker(order.kind, *peer, chosen);
+  }
+  if (terms.worker || loads_ == nullptr) return chosen;
+  return loads_->choose(static_cast<unsigned>(chosen), among, worker::read_clock());
+}
+
+bool route_registry::can_serve(const nic_group& nic, const link& route) const {
+  if (nic.has_worker(route.worker)) return true;
+  const bool is_accepted = route.dial == 0;
+  if (is_accepted && workers_[route.worker]->listeners.port(worker::listener_kind::route) == 0)
+    return true;
+  // A listener on a NIC also has a kernel socket only if the kernel shares an address.
+  if (is_accepted &&
+      std::ranges::none_of(nics_, [](const auto& any) { return any.link.is_shared; }))
+    return false;
+  const auto peer = parse_ip(route.address);
+  const auto own =
+      std::ranges::find_if(nics_, [&](const auto& any) { return any.has_worker(route.worker); });
+  return peer && own->dials_over_kernel(*peer) && nic.dials_over_kernel(*peer);
+}
 
 void route_registry::plan_data_connections(link& route) const {
   protocol::route_info peer;
@@ -17,7 +73,7 @@ void route_registry::plan_data_connections(link& route) const {
                                  .connections_max = connections_per_route_};
   route.data.emplace(own, peer, std::move(route.dial_command));
   for (const nic_group& nic : nics_)
-    if (std::ranges::count(nic.workers, workers_[route.worker]) == 0)
+    if (!can_serve(nic, route))
       for (const worker::worker* const other : nic.workers) route.data->exclude(other->number);
 }
 

@@ -27,6 +27,15 @@ bool nic_group::shares(const ip_address& address) const noexcept {
   return link.is_shared && (address == ip_address{} || address == link.address.address);
 }
 
+bool nic_group::dials_over_kernel(const ip_address& peer) const {
+  return !worker::dials_over_port(net::address_plan(link), workers.front()->dials.prefers_kernel,
+                                  peer, {});
+}
+
+bool nic_group::can_dial(const ip_address& peer) const {
+  return path_from(net::address_plan(link), peer) != path_to_peer::none || dials_over_kernel(peer);
+}
+
 std::vector<std::size_t> workers_that_reach(std::span<const nic_group> nics, const ip_address& peer,
                                             worker::listener_kind kind) {
   std::vector<std::size_t> numbers;

@@ -25,6 +25,13 @@ struct nic_group {
   [[nodiscard]] bool has(const ip_address&) const;
   /// Whether such a listener also needs a socket, because the kernel shares the address.
   [[nodiscard]] bool shares(const ip_address&) const noexcept;
+  [[nodiscard]] bool has_worker(std::size_t number) const noexcept {
+    return number >= first_worker() && number < first_worker() + workers.size();
+  }
+  /// Whether its workers dial `peer` over kernel sockets.
+  [[nodiscard]] bool dials_over_kernel(const ip_address& peer) const;
+  /// Whether its workers have any path to `peer`.
+  [[nodiscard]] bool can_dial(const ip_address& peer) const;
 };
 
 /// The numbers of the workers that should dial `peer`: those whose NIC is in its network, else has
