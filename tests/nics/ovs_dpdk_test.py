@@ -12,7 +12,8 @@ SETTINGS = (
     'dpdk-init=true', 'per-port-memory=true',
     'dpdk-extra="--no-huge --legacy-mem -m 512 --no-pci --no-shconf --no-telemetry"',
     f'pmd-cpu-mask={1 << max(os.sched_getaffinity(0)):x}',
-    'pmd-maxsleep=500')  # an idle switch leaves its core to other tests
+    # An idle switch leaves its core to other tests. Newer versions read the second key.
+    'pmd-maxsleep=500', 'pmd-sleep-max=500')
 
 
 def test_two_queues_carry_messages_and_connections_survive_a_killed_switch():
