@@ -14,6 +14,9 @@ constexpr unsigned unsettled_fraction = 8;
 /// Each worker has a fixed share of memory. It gets no diverted connection while it has more than
 /// twice as many as the preferred worker, plus this number.
 constexpr std::size_t surplus_connections_max = 64;
+/// Bursts are spread only among workers with fewer connections. With more, connections share RSS
+/// entries, and the frames of a quiet one that was diverted would be copied for good.
+constexpr std::size_t few_connections = 8;
 
 }  // namespace
 
@@ -23,7 +26,8 @@ unsigned worker_loads::entry::load(instant now) const noexcept {
 }
 
 unsigned worker_loads::entry::unsettled(instant now) const noexcept {
-  return now < settled_at.load(unordered) ? diverted.load(unordered) : 0;
+  if (now < settled_at.load(unordered)) return diverted.load(unordered);
+  return now < claimed_until.load(unordered) ? 1 : 0;
 }
 
 void worker_loads::publish(unsigned worker, const report& latest, instant now) noexcept {
@@ -34,11 +38,26 @@ void worker_loads::publish(unsigned worker, const report& latest, instant now) n
   if (latest.has_busy_connections) own.busy_until.store(now + report_lifetime, unordered);
 }
 
+/// Claims the first idle worker, from `preferred` on, that has not just received a connection.
+unsigned worker_loads::claim(unsigned preferred, const candidates& among, instant now) noexcept {
+  if (workers_[preferred].connections.load(unordered) >= few_connections) return preferred;
+  for (unsigned step = 0; step < among.count; ++step) {
+    const unsigned worker = among.first + (preferred - among.first + step) % among.count;
+    entry& other = workers_[worker];
+    if (other.unsettled(now) > 0 || now < other.busy_until.load(unordered) ||
+        other.connections.load(unordered) >= few_connections)
+      continue;
+    other.claimed_until.store(now + settling_time, unordered);
+    return worker;
+  }
+  return preferred;
+}
+
 unsigned worker_loads::choose(unsigned preferred, const candidates& among, instant now) noexcept {
   const entry& avoided = workers_[preferred];
-  if (now >= avoided.busy_until.load(unordered) ||
-      avoided.percent.load(unordered) < among.percent_min)
-    return preferred;
+  if (now >= avoided.busy_until.load(unordered))
+    return among.spreads_bursts ? claim(preferred, among, now) : preferred;
+  if (avoided.percent.load(unordered) < among.percent_min) return preferred;
   const unsigned avoided_load = avoided.load(now);
   const std::size_t connections_max =
       2 * avoided.connections.load(unordered) + surplus_connections_max;
@@ -55,7 +74,8 @@ unsigned worker_loads::choose(unsigned preferred, const candidates& among, insta
   if (best == preferred) return best;
   entry& chosen = workers_[best];
   const unsigned earlier = chosen.unsettled(now);
-  if (earlier == 0) chosen.settled_at.store(now + settling_time, unordered);
+  if (now >= chosen.settled_at.load(unordered))
+    chosen.settled_at.store(now + settling_time, unordered);
   chosen.diverted.store(earlier + 1, unordered);
   return best;
 }

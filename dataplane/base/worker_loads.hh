@@ -31,13 +31,15 @@ class worker_loads {
     unsigned first = 0;
     unsigned count = 0;
     unsigned percent_min = 0;  ///< below this load, a worker keeps its new connections
+    /// Connections that arrive together get different workers, before their traffic is known.
+    bool spreads_bursts = false;
   };
 
   explicit worker_loads(std::size_t workers) : workers_(workers) {}
 
   void publish(unsigned worker, const report&, instant now) noexcept;
   /// returns: `preferred`, unless it has busy connections and another worker has clearly less load.
-  /// The other workers' cache lines are read only if `preferred` has busy connections.
+  /// The other workers' cache lines are read only then, or to spread a burst.
   [[nodiscard]] unsigned choose(unsigned preferred, const candidates&, instant now) noexcept;
 
  private:
@@ -48,10 +50,13 @@ class worker_loads {
     std::atomic<std::size_t> connections{0};
     std::atomic<instant> settled_at{instant::min()};
     std::atomic<unsigned> diverted{0};  ///< connections that it has received until `settled_at`
+    std::atomic<instant> claimed_until{instant::min()};  ///< by a connection of a burst
 
     [[nodiscard]] unsigned load(instant now) const noexcept;
     [[nodiscard]] unsigned unsettled(instant now) const noexcept;
   };
+
+  [[nodiscard]] unsigned claim(unsigned preferred, const candidates&, instant now) noexcept;
 
   std::vector<entry> workers_;
 };

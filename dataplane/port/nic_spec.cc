@@ -98,7 +98,7 @@ std::string unknown_option(std::string_view option, nic_kind kind) {
   if (kind == nic_kind::virtio_user)
     own = "server, queues=N, mac=ADDRESS, rx_ring=N, tx_ring=N, no_lro, vlan=N, ";
   return "unknown option " + std::string(option) + "; there are " + own +
-         "route=NETWORK@GATEWAY, ecn, mtu=N, no_send_limit and no_offloads";
+         "route=NETWORK@GATEWAY, ecn, mtu=N, no_diversion, no_send_limit and no_offloads";
 }
 
 /// `argument`: KEY=VALUE.
@@ -216,6 +216,8 @@ std::string read_option(std::string_view option, nic_spec& into) {
   const std::string_view key = cut(value, '=');
   if (option == "no_offloads") {
     into.offloads = false;
+  } else if (option == "no_diversion") {
+    into.diverts = false;
   } else if (option == "no_send_limit") {
     into.limits_sending = false;
   } else if (option == "ecn") {

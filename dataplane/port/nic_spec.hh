@@ -45,6 +45,7 @@ struct nic_spec {
   std::vector<static_route> routes{};
   bool limits_sending = true;  ///< the send ring holds only what the link needs
   bool ecn = false;            ///< TCP negotiates explicit congestion notification
+  bool diverts = true;         ///< false: the hash alone chooses the worker of a connection
 
   // pci, vmbus, tap
   std::uint16_t vlan = 0;  ///< 1 to 4094: frames have this tag on the wire, and only there; 0: none

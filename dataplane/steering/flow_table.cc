@@ -44,22 +44,29 @@ void flow_table::add_listener(std::uint16_t port, bool avoids_busy_workers) {
   listeners_[port].avoids_busy_workers = avoids_busy_workers;
 }
 
-unsigned flow_table::choose(const direction& way, instant now) noexcept {
-  const auto found = listeners_.find(way.local_port);
-  if (found == listeners_.end()) return way.worker;
-  listener& at = found->second;
-  const worker_loads::candidates& workers = options_.workers;
-  const unsigned preferred = options_.takes_turns
-                                 ? at.turn.fetch_add(1, std::memory_order_relaxed) % workers.count
-                                 : way.worker;
+unsigned flow_table::choose(listener& at, const direction& way, instant now) noexcept {
+  worker_loads::candidates workers = options_.workers;
+  unsigned preferred = options_.takes_turns
+                           ? at.turn.fetch_add(1, std::memory_order_relaxed) % workers.count
+                           : way.worker;
   if (!at.avoids_busy_workers) return preferred;
+  if (options_.votes != nullptr) {
+    // An RSS entry that carries a busy connection will not follow the new one.
+    const std::optional<unsigned> holder = options_.votes->busy_worker_of(way.hash);
+    preferred = holder.value_or(preferred);
+    if (holder) workers.percent_min = copying_percent_min;
+    workers.spreads_bursts = !holder;
+  }
   return loads_.choose(workers.first + preferred, workers, now) - workers.first;
 }
 
 unsigned flow_table::place(const direction& way) noexcept {
-  const instant now = options_.clock();
   const bucket seen = bucket_of(way.hash).load(std::memory_order_acquire);
-  const unsigned chosen = seen.is_unused(now) ? choose(way, now) : unsigned{seen.owner};
+  const auto found = listeners_.find(way.local_port);
+  if (found == listeners_.end()) return seen.owner;
+  const instant now = options_.clock();
+  const unsigned chosen =
+      seen.is_unused(now) ? choose(found->second, way, now) : unsigned{seen.owner};
   const bucket placed = update(way.hash, [&](bucket& one) {
     if (one.is_unused(now)) one.give_to(chosen);
     one.reserve(now + reservation_time);

@@ -3,6 +3,7 @@
 #include "dataplane/base/flow_observer.hh"
 #include "dataplane/base/worker_loads.hh"
 #include "dataplane/steering/flow_director.hh"
+#include "dataplane/steering/rss_votes.hh"
 
 #include <atomic>
 #include <cstdint>
@@ -24,6 +25,8 @@ class flow_table final : public flow_observer {
   /// A bucket keeps its owner for this long after a SYN, which may wait in a lane before TCP has
   /// it.
   static constexpr duration reservation_time = std::chrono::seconds(10);
+  /// The load from which a worker diverts a connection whose frames it must then copy for good.
+  static constexpr unsigned copying_percent_min = 75;
 
   struct options {
     worker_loads::candidates workers;
@@ -31,13 +34,14 @@ class flow_table final : public flow_observer {
     bool takes_turns = false;
     /// Connections from this port on stay on their home worker, so every worker can always dial.
     std::uint16_t dialling_port_first = 0;
-    std::function<instant()> clock;  ///< read only for new connections
+    std::function<instant()> clock;    ///< read only for new connections
+    const rss_votes* votes = nullptr;  ///< set if the RSS table follows the traffic
   };
 
   /// The director and the loads outlive the table.
   flow_table(const flow_director&, worker_loads&, options);
 
-  /// Before the workers start. Connections to a port without a listener go to their home worker.
+  /// Before the workers start. A SYN to a port without a listener changes no bucket.
   void add_listener(std::uint16_t port, bool avoids_busy_workers);
 
   /// requires: way.has_hash. returns: the worker that gets the frame.
@@ -77,7 +81,7 @@ class flow_table final : public flow_observer {
   template <typename Change>
   bucket update(std::uint32_t hash, Change change) noexcept;
   [[nodiscard]] unsigned place(const direction&) noexcept;
-  [[nodiscard]] unsigned choose(const direction&, instant now) noexcept;
+  [[nodiscard]] unsigned choose(listener&, const direction&, instant now) noexcept;
 
   const flow_director& director_;
   worker_loads& loads_;

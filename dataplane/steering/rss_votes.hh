@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -15,7 +16,10 @@ class rss_votes {
  public:
   /// `workers`: the worker of each entry; their number is a power of two.
   rss_votes(std::span<const std::uint16_t> workers, unsigned queues)
-      : queues_(queues), table_(workers.size()), votes_(queues * workers.size()) {
+      : queues_(queues),
+        table_(workers.size()),
+        votes_(queues * workers.size()),
+        results_(workers.size()) {
     for (std::size_t entry = 0; entry < table_.size(); ++entry)
       table_[entry] = queue_of(workers[entry]);
   }
@@ -41,12 +45,22 @@ class rss_votes {
     bool has_changed = false;
     for (std::size_t entry = 0; entry < table_.size(); ++entry) {
       const vote seen = vote_of(table_[entry], entry).load(std::memory_order_relaxed);
-      if (seen.lead < winning_lead || queue_of(seen.worker) == table_[entry]) continue;
-      table_[entry] = queue_of(seen.worker);
-      vote_of(table_[entry], entry).store(seen, std::memory_order_relaxed);
-      has_changed = true;
+      results_[entry].store(seen, std::memory_order_relaxed);
+      if (queue_of(seen.worker) != table_[entry]) {
+        if (seen.lead < winning_lead) continue;
+        table_[entry] = queue_of(seen.worker);
+        has_changed = true;
+      }
+      // The holder of an entry starts again, so its next lead shows whether it still has traffic.
+      vote_of(table_[entry], entry).store({seen.worker, 0}, std::memory_order_relaxed);
     }
     return has_changed;
+  }
+  /// Any thread. returns: the worker that won the entry of this hash at the last update_table().
+  [[nodiscard]] std::optional<unsigned> busy_worker_of(std::uint32_t hash) const noexcept {
+    const vote last = results_[hash & (results_.size() - 1)].load(std::memory_order_relaxed);
+    if (last.lead < winning_lead) return std::nullopt;
+    return last.worker;
   }
   /// Main thread: the queue of each entry.
   [[nodiscard]] std::span<const std::uint16_t> table() const noexcept { return table_; }
@@ -68,7 +82,8 @@ class rss_votes {
 
   unsigned queues_;
   std::vector<std::uint16_t> table_;
-  std::vector<std::atomic<vote>> votes_;  ///< each queue has its own, which its worker writes
+  std::vector<std::atomic<vote>> votes_;    ///< each queue has its own, which its worker writes
+  std::vector<std::atomic<vote>> results_;  ///< of each entry, at the last update_table()
 };
 
 }  // namespace wirebird::steering

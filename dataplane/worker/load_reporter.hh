@@ -13,14 +13,16 @@ namespace wirebird::worker {
 
 /// Publishes a worker's load for the placement of new connections. On the worker's thread.
 ///
-/// Traffic decides whether the worker has busy connections, because an idle worker that is
-/// preempted also seems to have work. Each value is the median of three samples, which ignores a
-/// single burst.
+/// A worker is busy if it has much traffic or stays saturated. A brief load does not count, because
+/// an idle worker that is preempted also seems to have work. Each value is the median of three
+/// samples, which ignores a single burst.
 class load_reporter {
  public:
   static constexpr duration interval = std::chrono::milliseconds(50);
   /// Messages a second, in and out. Each KiB counts as a further message.
   static constexpr std::uint64_t busy_rate = 10'000;
+  static constexpr unsigned saturated_percent = 90;
+  static constexpr unsigned saturated_reports_min = 5;
 
   /// Before the worker starts. Without this call, no report is ever due.
   void report_to(worker_loads& all, unsigned worker) noexcept {
@@ -41,7 +43,9 @@ class load_reporter {
     const auto milliseconds = static_cast<std::uint64_t>(passed / std::chrono::milliseconds(1));
     const std::uint64_t rate = median_with(rates_, traffic * 1000 / milliseconds);
     const auto percent = median_with(percents_, static_cast<std::uint64_t>(work / (passed / 100)));
-    all_->publish(worker_, {rate >= busy_rate, static_cast<unsigned>(percent), connections}, now);
+    saturated_reports_ = percent >= saturated_percent ? saturated_reports_ + 1 : 0;
+    const bool is_busy = rate >= busy_rate || saturated_reports_ >= saturated_reports_min;
+    all_->publish(worker_, {is_busy, static_cast<unsigned>(percent), connections}, now);
   }
 
  private:
@@ -60,6 +64,7 @@ class load_reporter {
   worker_loads* all_ = nullptr;
   unsigned worker_ = 0;
   std::uint64_t traffic_ = 0;
+  std::uint64_t saturated_reports_ = 0;  ///< in a row
   duration worked_{};
   samples rates_{};
   samples percents_{};

@@ -104,11 +104,6 @@ class Bench(server.Server):
         """The sum of the samples whose labels contain `labels`."""
         return sum(server.wait_for(name, lambda: self.samples(name, labels)))
 
-    def misdirected_frames(self):
-        """Frames that reached the wrong worker. A diverted connection explains any number."""
-        steered = self.metric('steering_steered_total')
-        return 0 if self.metric('steering_syns_diverted_total') else steered
-
     def warnings(self):
         """Those about the NIC."""
         return [line for line in self.read_log().splitlines()

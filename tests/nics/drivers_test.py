@@ -83,11 +83,11 @@ def test_ena_without_interrupts_polls_or_is_refused():
 
 def test_a_fixed_key_and_table_are_adopted_if_they_reach_every_worker():
     for queues, spread in ((3, 'by the card'), (2, 'by ourselves')):
-        with running('ena', workers=3, fake={'FIXED_TABLE': queues}) as bench:
+        with running('ena', ',no_diversion', workers=3, fake={'FIXED_TABLE': queues}) as bench:
             assert 'spread ' + spread in bench.log
             deliver(IPV4, [100_000], subscribers=20)
             harness.wait_for('the counters', lambda: bench.metric('port_sent_bytes_total') > 2e6)
-            assert queues == 2 or bench.misdirected_frames() == 0
+            assert queues == 2 or bench.metric('steering_steered_total') == 0
 
 
 def test_netvsc_names_its_vf_or_why_it_has_none():

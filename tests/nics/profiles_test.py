@@ -40,7 +40,7 @@ def is_refused(host):
 def carries_traffic(profile):
     offloads, mtu, hashes_as_we_do = PROFILES[profile]
     options = f',vf={VF}' if profile == 'netvsc' else ''
-    with running(profile, options, workers=3, wire_mtu=mtu) as bench:
+    with running(profile, options + ',no_diversion', workers=3, wire_mtu=mtu) as bench:
         assert f'MTU {mtu}, offloads: {offloads}, ' in bench.log
         for host in (IPV4, IPV6):
             assert is_refused(host), host
@@ -58,8 +58,8 @@ def carries_traffic(profile):
         assert bench.metric('nic_driver_errors_total') == 0
         if hashes_as_we_do:
             assert 'spread by the card' in bench.log
-            # Only ARP, neighbour discovery and diverted connections may change workers.
-            assert bench.misdirected_frames() < 50
+            # Only ARP and neighbour discovery may change workers.
+            assert bench.metric('steering_steered_total') < 50
         unexpected = [line for line in bench.warnings() if ' lost ' not in line
                       and line not in notices]
         assert not unexpected, unexpected

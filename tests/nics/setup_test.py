@@ -200,13 +200,14 @@ def host_answers(bench):
 
 def test_mlx5_leaves_the_host_its_traffic_and_its_mtu():
     for ip in (IPV4, KERNEL_IPV4):
-        with running('mlx5', workers=3, ip=ip, kernel_mtu=4000, wire_mtu=4000) as bench:
+        with running('mlx5', ',no_diversion', workers=3, ip=ip, kernel_mtu=4000,
+                     wire_mtu=4000) as bench:
             assert 'beside eth0, MTU 4000' in bench.log and 'now has an MTU' not in bench.log
             deliver(ip, [200_000], subscribers=6)
             deliver(IPV6, [200_000])
             assert host_answers(bench)
             assert bench.metric('port_received_bytes_total') > 400_000
-            assert bench.misdirected_frames() < 50
+            assert bench.metric('steering_steered_total') < 50
             assert not bench.warnings()
 
 

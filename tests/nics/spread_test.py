@@ -1,12 +1,13 @@
 """New connections avoid a busy worker, on kernel sockets, a TAP device and fake NICs."""
 
 import contextlib
+import socket
 import threading
 
-from tests.harness import Server, expect, free_port, main, retry, wait_for
+from tests.harness import PATIENCE, Server, expect, free_port, main, retry, wait_for
 from tests.harness.client import connect
 from tests.links.route_flow_test import wait_for_connections
-from tests.nics.bench import running
+from tests.nics.bench import IPV4, running
 from tests.nics.several_test import HOSTS, TAPS, make_networks, start
 
 MARKER = 'x' * 50_000
@@ -102,6 +103,21 @@ def test_the_rss_table_follows_a_diverted_connection():
             retry('a diverted connection', diverts, most=100, pause=0.1)
         retry('the new table', frames_arrive_directly, most=30, pause=0.2)
         assert bench.metric('steering_steered_total') > 200
+
+
+def test_a_burst_is_spread_only_where_the_rss_table_may_follow():
+    def diverts(bench):
+        for client in [socket.create_connection((IPV4, 4222), PATIENCE) for _ in range(4)]:
+            client.close()
+        return bench.metric('steering_syns_diverted_total') > 0
+
+    with running('ice', workers=4) as bench:
+        retry('a diverted connection', lambda: diverts(bench), most=50, pause=0.25)
+    for profile, options in (('ice', ',no_diversion'), ('bnxt', ''), ('iavf', '')):
+        with running(profile, options, workers=4) as bench:
+            diverts(bench)
+            wait_for('the counters', lambda: bench.metric('tcp_syns_in_total') >= 4)
+            assert not diverts(bench)
 
 
 if __name__ == '__main__':

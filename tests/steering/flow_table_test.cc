@@ -4,6 +4,7 @@
 #include "tests/steering/frames.hh"
 
 #include <array>
+#include <map>
 #include <set>
 #include <thread>
 
@@ -107,6 +108,64 @@ TEST_F(placing, workers_that_race_for_a_bucket_agree_on_its_owner) {
   receive(0);
   other.join();
   EXPECT_TRUE(seen[0] == seen[1]);
+}
+
+TEST_F(placing, a_syn_to_a_closed_port_reserves_no_bucket) {
+  direction scan = syn(30000);
+  scan.local_port = 23;
+  EXPECT_EQ(table.owner_of(scan), home(30000));
+  EXPECT_TRUE(moves_after(1s));
+}
+
+class placing_with_writable_rss : public placing {
+ protected:
+  placing_with_writable_rss() { flows.add_listener(client_port, true); }
+
+  /// Opens a connection in a new bucket of RSS entry 0, whose home is worker 0.
+  unsigned open() {
+    direction way = syn(1);
+    way.worker = 0;
+    way.hash = 2 * ++opened;
+    return flows.owner_of(way);
+  }
+
+  std::uint32_t opened = 0;
+  rss_votes votes{std::array<std::uint16_t, 2>{0, 1}, count};
+  flow_table flows{director, loads, {{first, count}, false, 61000, [this] { return now; }, &votes}};
+};
+
+TEST_F(placing_with_writable_rss, publishers_that_start_together_use_every_worker) {
+  for (const duration pause : {1ms, 20ms, 60ms}) {
+    now += 1min;
+    std::map<unsigned, instant> started;
+    for (unsigned i = 0; i < count; ++i, now += pause) {
+      for (const auto& [worker, since] : started)
+        if (now - since >= 150ms) saturate(worker);
+      started.emplace(open(), now);
+    }
+    EXPECT_EQ(started.size(), count);
+  }
+}
+
+TEST_F(placing_with_writable_rss, a_crowd_of_quiet_clients_stays_at_home) {
+  unsigned diverted = 0;
+  for (int i = 0; i < 1000; ++i) diverted += open() != 0 ? 1U : 0U;
+  EXPECT_EQ(diverted, count - 1);
+  now += 1s;
+  loads.publish(first, {false, 0, 100}, now);
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(open(), 0U);
+}
+
+TEST_F(placing_with_writable_rss, a_busy_entry_keeps_new_connections_on_its_worker) {
+  for (int i = 0; i < 1000; ++i) votes.count(0, 0, 5);
+  ASSERT_TRUE(votes.update_table());
+  loads.publish(first + 5, {true, 70, 1}, now);
+  EXPECT_EQ(open(), 5U);
+  saturate(5);
+  EXPECT_NE(open(), 5U);
+  now += 1s;
+  EXPECT_FALSE(votes.update_table());
+  EXPECT_EQ(open(), 0U) << "the traffic of the entry has ended";
 }
 
 TEST(rss_votes, an_entry_follows_only_a_worker_with_most_of_its_frames) {

@@ -14,15 +14,17 @@ class two_loads : public ::testing::Test {
   two_loads() { reporter.report_to(loads, 0); }
 
   bool diverts(unsigned percent_min = 0) { return loads.choose(0, {0, 2, percent_min}, now) == 1; }
-  /// Worker 0 works for a whole interval.
-  void carry(std::uint64_t messages) {
+  /// Worker 0 works for this part of an interval.
+  void carry(std::uint64_t messages, int percent = 80) {
+    worked += worker::load_reporter::interval * percent / 100;
     counts.in_msgs.add(messages);
     now += worker::load_reporter::interval;
     ASSERT_TRUE(reporter.is_due(now));
-    reporter.report(counts, now.time_since_epoch(), 1, now);
+    reporter.report(counts, worked, 1, now);
   }
 
   instant now{1h};
+  duration worked{};
   worker_loads loads{2};
   worker::load_reporter reporter;
   broker::counters counts;
@@ -39,6 +41,15 @@ TEST_F(two_loads, only_sustained_traffic_makes_a_worker_busy) {
   EXPECT_FALSE(diverts());
   carry(0);
   EXPECT_FALSE(diverts());
+}
+
+TEST_F(two_loads, lasting_saturation_makes_a_worker_busy_without_messages) {
+  for (const int percent : {0, 100, 100, 100, 0, 0, 95, 95, 95, 95, 95}) {
+    carry(0, percent);
+    EXPECT_FALSE(diverts());
+  }
+  carry(0, 95);
+  EXPECT_TRUE(diverts());
 }
 
 TEST_F(two_loads, a_small_difference_diverts_nothing) {

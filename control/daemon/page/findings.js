@@ -49,7 +49,8 @@ function of_workers(node) {
   const idle = imbalance.idle_workers;
   return [finding('warn', `Worker ${imbalance.saturated_worker} on `, node_link(node),
     ` is saturated while ${plural(idle, 'worker')} ${idle === 1 ? 'is' : 'are'} idle.`,
-    ' A connection stays on one worker: reconnect busy clients, or give them more connections.')];
+    ' A connection stays on one worker: reconnect busy clients, or give them more connections.',
+    ' If the server has several NICs, use the address of a NIC with idle workers.')];
 }
 
 function of_publishers(tier) {

@@ -39,12 +39,14 @@ struct shared_port {
     const bool takes_turns = kind == port::nic_kind::tap || nic->queues() == 1;
     if (follows_nic && nic->rss().is_writable) votes.emplace(nic->rss().table, nic->queues());
     // Otherwise a diverted connection is copied between workers for as long as it lasts.
-    const unsigned percent_min = takes_turns || votes ? 0 : 25;
+    const unsigned percent_min =
+        takes_turns || votes ? 0 : steering::flow_table::copying_percent_min;
     flows.emplace(director, loads,
                   steering::flow_table::options{{frames.first_worker(), workers, percent_min},
                                                 takes_turns,
                                                 tcp::limits::ephemeral_port_first,
-                                                worker::read_clock});
+                                                worker::read_clock,
+                                                votes && !takes_turns ? &*votes : nullptr});
     for (const auto& view : views) view->place_by(*flows, votes ? &*votes : nullptr);
   }
 
@@ -64,8 +66,8 @@ struct shared_port {
   steering::flow_director director;
   bool follows_nic;  ///< the NIC's key and table decide the home worker of a connection
   steering::frame_mesh frames;
-  std::optional<steering::flow_table> flows;
   std::optional<steering::rss_votes> votes;
+  std::optional<steering::flow_table> flows;
   instant rss_write_at = never;
   std::vector<std::unique_ptr<steering::steered_queue>> views;
   net::shared_wire wire{workers};

@@ -144,7 +144,7 @@ std::string transport::add_nic(opening_nic& opening, std::size_t nic_count) {
   const on_node here(workers.front()->node);
   const auto made = std::make_shared<shared_port>(std::move(opening.device), opening.key, ours.all,
                                                   workers, nic_count);
-  if (workers.size() > 1) made->place_by(*loads_, opening.spec.kind);
+  if (workers.size() > 1 && opening.spec.diverts) made->place_by(*loads_, opening.spec.kind);
   nics_.push_back({workers, ours.link, port_news(nic.device_name()), made});
   std::string& path = paths_.emplace_back(nic.device_name() + ": " + nic.path());
   if (workers.size() > 1)
@@ -183,6 +183,7 @@ void transport::start_stacks(const opening_nic& opening, const sockets::options&
     if (opening.spec.limits_sending && queue.capabilities().sends_bursts)
       path.limit.emplace(made->wire);
     path.tcp.dscps().set_dialled(route_dscp_);
+    path.link.share_probes_among(made->workers);
     dial_over_port(one, number, made->director);
     if (made->flows) path.tcp.report_flows_to(*made->flows);
     if (workers.size() > 1 && number == steering::flow_director::reassembler)

@@ -11,9 +11,11 @@ namespace wirebird::port {
 driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
   const std::string_view driver = info.driver_name != nullptr ? info.driver_name : "";
   driver_quirks found;
-  // Other drivers may disturb traffic. For example, hn_rss_reta_update turns RSS off for a moment.
-  found.updates_rss_live = driver == "net_ixgbe" || driver == "net_i40e" || driver == "net_ice" ||
-                           driver == "net_iavf" || driver == "net_bnxt" || driver == "net_ena";
+  // These drivers write only the table, to registers or with one firmware command. In contrast,
+  // hn_rss_reta_update turns RSS off for a moment, bnxt_reta_update_op configures each RSS context
+  // anew, and iavf_configure_rss_lut waits up to 2 s for whichever driver runs the PF.
+  found.updates_rss_live =
+      driver == "net_ixgbe" || driver == "net_i40e" || driver == "net_ice" || driver == "net_ena";
   for (const std::string_view each :
        {"net_e1000_em", "net_ena", "net_gve", "net_netvsc", "net_virtio", "net_vmxnet3"})
     if (driver == each) found.has_nominal_speed = true;
