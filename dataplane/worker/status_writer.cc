@@ -264,7 +264,7 @@ void status_writer::store(std::size_t offset, std::uint64_t value) noexcept {
   protocol::plane::store_word(share_.record + offset, value);
 }
 
-void status_writer::beat(const worker& self, instant now) noexcept {
+void status_writer::beat(worker& self, instant now) noexcept {
   heartbeat_at_ = now;
   store(offsetof(worker_record, busy_ns), static_cast<std::uint64_t>(self.load.busy().count()));
   store(offsetof(worker_record, busy_loops), self.load.loops());
@@ -276,7 +276,8 @@ void status_writer::beat(const worker& self, instant now) noexcept {
         static_cast<std::uint64_t>(self.load.listing_max().count()));
   if (self.port) {
     const ring_reading received = self.port->queue.read_receive_ring();
-    const auto recent = rings_.add({received.peak_frames, 0, received.dropped_frames}, now);
+    const std::uint64_t unsent = self.port->limit ? self.port->limit->take_peak_bytes() : 0;
+    const auto recent = rings_.add({received.peak_frames, unsent, received.dropped_frames}, now);
     store(offsetof(worker_record, receive_ring_frames), recent.receive_frames);
     store(offsetof(worker_record, send_ring_bytes), recent.send_bytes);
     store(offsetof(worker_record, recent_ring_drops), recent.dropped_frames);
@@ -284,7 +285,7 @@ void status_writer::beat(const worker& self, instant now) noexcept {
   store(offsetof(worker_record, heartbeat_ns), static_cast<std::uint64_t>(nanoseconds(now)));
 }
 
-bool status_writer::step(const worker& self, instant now) noexcept {
+bool status_writer::step(worker& self, instant now) noexcept {
   if (now - heartbeat_at_ >= heartbeat_interval) beat(self, now);
   if (at_work_on_ == 0) {
     const std::uint64_t asked = asked_.load(std::memory_order_acquire);
@@ -315,7 +316,7 @@ void status_writer::copy_routes(const worker& self) noexcept {
   store(offsetof(worker_record, route_rows), written);
 }
 
-void status_writer::finish(const worker& self, instant now) noexcept {
+void status_writer::finish(worker& self, instant now) noexcept {
   std::size_t index = 0;
   for_each_counter(self, [&](std::string_view, std::string_view, std::uint64_t value) {
     if (index < share_.counter_count)

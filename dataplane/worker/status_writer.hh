@@ -73,7 +73,7 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
            now - heartbeat_at_ >= heartbeat_interval || traffic.has_work();
   }
   /// One bounded step. returns: whether more rows are left to copy.
-  [[nodiscard]] bool step(const worker&, instant now) noexcept;
+  [[nodiscard]] bool step(worker&, instant now) noexcept;
 
   [[nodiscard]] byte_view memory_of_closed_rows() const noexcept;
 
@@ -98,14 +98,14 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
  private:
   void begin(const worker&, std::uint64_t number) noexcept;
   void store(std::size_t offset, std::uint64_t value) noexcept;
-  void beat(const worker&, instant now) noexcept;
+  void beat(worker&, instant now) noexcept;
   void copy_rows(const worker&) noexcept;
   void copy_leaves(const worker&) noexcept;
   void list_subscriptions(const worker&) noexcept;
   void count_cache(const worker&) noexcept;
   void copy_accounts(const worker&) noexcept;
   void copy_routes(const worker&) noexcept;
-  void finish(const worker&, instant now) noexcept;
+  void finish(worker&, instant now) noexcept;
   void on_subscription(const broker::subscription_summary&) noexcept override;
 
   status_area share_;
