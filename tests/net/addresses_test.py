@@ -61,7 +61,7 @@ class Network:
 class Addressed(server.Server):
     """Two workers behind the device `wire`."""
 
-    def __init__(self, kind, flags, options):
+    def __init__(self, kind, flags, options=''):
         super().__init__(server.WIREBIRD, '--nic', kind + ':wire' + options, '--no-huge',
                          '--cores', 'any', *flags, workers=2, wait=None, listen=False)
 
