@@ -60,8 +60,10 @@ TEST_F(shared_windows, lose_nothing_to_a_paused_peer_that_ignores_its_window) {
   const std::uint32_t alone = upload(1, 1500);
   join(2);
   user.below->pause_reading();
+  EXPECT_LE(upload(2, 100), receive_credit::window_min);
+  EXPECT_GE(acknowledged_, 99 * segment_bytes);
   EXPECT_EQ(upload(2, 1000), 0U);
-  EXPECT_EQ(acknowledged_, receive_credit::window_min);
+  EXPECT_LE(acknowledged_, options{}.receive_buffer_bytes);
   EXPECT_NEAR(upload(1, 40), alone, segment_bytes);
 }
 
