@@ -22,7 +22,10 @@ std::uint32_t send_queue::next_block_bytes(std::uint32_t size) const noexcept {
 }
 
 mutable_bytes send_queue::open_block(std::uint32_t size, std::uint32_t expected) {
-  buffer* block = memory_.take(bytes_ == 0 ? expected : next_block_bytes(expected));
+  // A backlog of shared text earns no large block. Otherwise one copied message would take such a
+  // block for each subscriber of a wide fan-out.
+  const bool follows_copy = !entries_.empty() && entries_.back().owner() == open_.owner();
+  buffer* block = memory_.take(follows_copy ? next_block_bytes(expected) : expected);
   if (block == nullptr) block = memory_.take(size);
   if (block == nullptr) return {};
   open_ = slice(*block, block->bytes, 0);

@@ -259,6 +259,14 @@ TEST(send_queue, repeated_parts_of_one_payload_are_charged_once_and_released) {
   EXPECT_EQ(queue.pinned_bytes(), 0U);
 }
 
+TEST(send_queue, a_copy_behind_shared_text_takes_a_small_block) {
+  arena memory(plenty);
+  send_queue queue(memory);
+  queue.append(payload(memory, std::string(arena::block_bytes_max, 's')));
+  ASSERT_TRUE(queue.append_copy(as_bytes("PING\r\n")));
+  EXPECT_EQ(memory.used_bytes(), arena::block_bytes_max + arena::block_bytes_min);
+}
+
 TEST(send_queue, a_block_is_charged_once_however_lines_and_payloads_interleave) {
   arena memory(plenty);
   send_queue queue(memory);
