@@ -16,6 +16,9 @@ constexpr std::uint32_t credit_per_frame = 1448 / 3;
 constexpr std::uint32_t quiet_divisor = 4;
 /// Enough for the duplicate ACKs that report a loss.
 constexpr std::uint32_t own_segments = 4;
+/// Smaller parts of the whole credit mean so many senders that their own segments fill a third of
+/// the ring. These parts shrink as they do beside a quiet client.
+constexpr std::uint32_t crowded_part_bytes = 6 * 1024;
 /// An epoch ends after this many credits of input. One burst therefore earns only a small window.
 constexpr std::uint32_t credits_per_epoch = 4;
 /// The part of a round trip above this counts twice, so that a window can double as in slow start.
@@ -54,7 +57,8 @@ void receive_credit::renew(share& own, const path& over, bool has_quiet_clients,
   own.recent_bytes_ += fresh;
   recent_bytes_ += fresh;
   const std::uint64_t credit = has_quiet_clients ? bytes_ / quiet_divisor : bytes_;
-  const auto part = static_cast<std::uint32_t>(credit * own.recent_bytes_ / recent_bytes_);
+  auto part = static_cast<std::uint32_t>(credit * own.recent_bytes_ / recent_bytes_);
+  if (!has_quiet_clients && part < crowded_part_bytes) part /= quiet_divisor;
   own.window_ = std::max(window_min, own_segments * over.mss + part + own.path_bytes_);
   for (; recent_bytes_ >= 2 * credit * credits_per_epoch; ++epoch_) recent_bytes_ /= 2;
 }
