@@ -88,7 +88,8 @@ def test_a_replaced_leaf_connection_keeps_the_order_and_changes_no_interest():
 
 def route_with_fenced_messages(server):
     offer = {'connection': 1, 'workers': 2, 'connections_max': 2}
-    route = linked(server, 'route', 'peer', wirebird_flow=offer)
+    route = Connection(server.ports['route']).greeted()
+    route.send(greeting('route', 'peer', wirebird_flow=offer))
     route.lines_after('FLOW SYNC 0\r\n' + route.line('FLOW SYNC').replace('SYNC', 'ACK') + '\r\n')
     wait_for('the confirmation', lambda: server.routes()[0]['wirebird'].get('connections'))
     data = linked(server, 'route', 'peer', {'wirebird_route': server.routes()[0]['rid']},
