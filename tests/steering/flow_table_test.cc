@@ -52,7 +52,8 @@ TEST_F(placing, busy_connections_use_every_worker_beside_many_quiet_ones) {
   }
   std::set<unsigned> busy;
   std::set<unsigned> homes;
-  for (std::uint16_t port = 30000; port < 30000 + 997 * count; port += 997) {
+  for (unsigned i = 0; i < count; ++i) {
+    const auto port = static_cast<std::uint16_t>(30000 + 997 * i);
     now += 1s;
     for (const unsigned worker : busy) saturate(worker);
     const unsigned chosen = table.owner_of(syn(port));

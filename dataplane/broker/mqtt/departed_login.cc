@@ -52,7 +52,7 @@ std::size_t departed_login::bytes() const noexcept {
                     2 * question.said.password.reveal().size() +
                     question.certificate.subject.size();
   for (const std::string& name : question.certificate.alternatives)
-    sum += sizeof(name) + name.size();
+    sum += sizeof(std::string) + name.size();
   // The clients of a configured user share its permissions.
   if (user == nullptr || user->token == nullptr || !user->may) return sum;
   const auth::permissions& may = *user->may;

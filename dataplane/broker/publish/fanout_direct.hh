@@ -14,7 +14,8 @@ namespace wirebird::broker {
 inline std::optional<std::size_t> fanout::append_to_plain(const publication& message,
                                                           const match_result& plan) {
   const auto plain = plan.plain();
-  if ((untimed_ -= std::ssize(plain)) < 0) [[unlikely]]
+  untimed_ -= std::ssize(plain);
+  if (untimed_ < 0) [[unlikely]]
     return 0;
   subscription* const* const end = plain.data() + plain.size();
   subscription* const* const next = with_.output.clients.append(plain.data(), end, message.item);
