@@ -2,6 +2,7 @@
 
 #include "dataplane/auth/authenticator.hh"
 #include "dataplane/auth/callout_subject.hh"
+#include "dataplane/auth/permission.hh"
 
 namespace wirebird::broker {
 
