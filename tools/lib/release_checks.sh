@@ -5,20 +5,25 @@
 fresh_root() {
   local more=()
   [[ $3 == root ]] || more=(--include=sudo)
+  [[ -z $cache ]] || more+=(--include=ccache)
   rm -rf --one-file-system "$2" && mkdir -p "${2%/*}" &&
     tools/lib/debian_root "$1" "$2" "${more[@]}" &&
     git clone --quiet --depth 1 "file://$PWD" "$2/src" || return
   # The root lacks this machine's settings for npm, such as a registry and its certificate.
   npm ci --prefix "$2/src/tests/system/node" --no-audit --no-fund || return
   printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$HOSTNAME" >>"$2/etc/hosts"
+  [[ -z $cache ]] || printf '%s\n' 'cache_dir = /var/cache/ccache' 'umask = 000' 'base_dir = /' \
+    'hash_dir = false' >"$2/etc/ccache.conf"
   [[ $3 == root ]] || tools/lib/in_root "$2" sh -ec "useradd -m $3; chown -R $3: /src
     echo '$3 ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/$3"
 }
 
 # tools/test comes last, because its packages would hide what the other commands fail to install.
-# A root is kept only if a step has failed in it.
+# A root is kept only if a step has failed in it. With --cache, the roots also have ccache, and share
+# that directory as their compiler cache.
 fresh() {
   local name root login parts part network failed_before
+  [[ -z $cache ]] || install -d -m 777 "$cache" || exit 1
   [[ ${#names[@]} -gt 0 ]] || names=({bookworm,trixie}-{root,user} sid-root)
   for name in "${names[@]}"; do
     [[ $name =~ ^[a-z]+-(root|user)$ ]] || usage
@@ -28,7 +33,8 @@ fresh() {
     for part in "${parts[@]}"; do
       network=()
       [[ $part != serve ]] || network=(--offline)
-      count "$name $part" timed "$name $part" tools/lib/in_root "${network[@]}" "$root" \
+      count "$name $part" timed "$name $part" tools/lib/in_root "${network[@]}" \
+        ${cache:+--bind "$cache:/var/cache/ccache"} "$root" \
         runuser --login "$login" --command "/src/tools/lib/fresh $part"
     done
     [[ $failed -gt $failed_before ]] || rm -rf --one-file-system "$root"
