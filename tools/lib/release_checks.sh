@@ -4,7 +4,7 @@
 # fresh_root SUITE ROOT LOGIN: a minimal system with a clone of the last commit in /src.
 fresh_root() {
   local more=()
-  [[ $3 == root ]] || more=(--include=sudo)
+  [[ $3 == root ]] || more=(--include=sudo --include=passwd)
   [[ -z $cache ]] || more+=(--include=ccache)
   rm -rf --one-file-system "$2" && mkdir -p "${2%/*}" &&
     tools/lib/debian_root "$1" "$2" "${more[@]}" &&
