@@ -207,16 +207,6 @@ void broker::tell_next(instant now) {
   if (to_tell_ > 0) state_->tasks.wake(telling_, stream::work_class::background);
 }
 
-queue_handover& broker::handover() {
-  if (handover_ == nullptr) handover_ = std::make_unique<queue_handover>(*state_);
-  return *handover_;
-}
-
-void broker::leave(duration grace, duration length, instant now) {
-  leaving_ =
-      std::make_unique<lame_duck>(*state_, sessions_, links_, handover(), grace, length, now);
-}
-
 lame_duck_progress broker::leave_progress() const noexcept {
   return leaving_ == nullptr ? lame_duck_progress{.is_finished = true} : leaving_->progress();
 }

@@ -1,4 +1,4 @@
-// Gives each host of links its collaborators and the means to make its sessions.
+// Gives the parts of the broker their collaborators, and each host of links a maker of sessions.
 #include "dataplane/broker/broker.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/engine/engine_api.hh"
@@ -19,7 +19,7 @@ namespace {
 
 links make_links(client_state& of, crossing::ending_links* ending) {
   return {{of.memory, of.timers, of.tasks, of.heap, of.by_id, of.tenants, of.interest, of.linked,
-           of.mirror, of.routes, ending, std::make_unique<message_builder>(of)},
+           of.mirror, of.routes, ending, std::make_unique<message_builder>(of.messages)},
           std::make_unique<fixed_interest>(of)};
 }
 
@@ -72,6 +72,23 @@ broker::broker(const options& rules, const protocol::server_info& identity, aren
   state_->on_client_moving = [this](std::uint64_t client, instant now) {
     handover().add_moving_client(client, now);
   };
+}
+
+queue_handover& broker::handover() {
+  client_state& of = *state_;
+  if (handover_ == nullptr)
+    handover_ = std::make_unique<queue_handover>(queue_handover::collaborators{
+        of.timers, of.tasks, of.by_id, of.interest, of.linked, of.routes, of.worker});
+  return *handover_;
+}
+
+void broker::leave(duration grace, duration length, instant now) {
+  client_state& of = *state_;
+  const auto find_client = [&of](std::uint64_t id) { return of.find_client(id); };
+  leaving_ = std::make_unique<lame_duck>(
+      lame_duck::collaborators{of.timers, of.tasks, of.choices, of.counts, of.ids, of.fanouts,
+                               of.peers, of.open, of.input_drains, find_client},
+      sessions_, links_, handover(), grace, length, now);
 }
 
 }  // namespace wirebird::broker

@@ -30,7 +30,7 @@ broker_state::broker_state(const options& rules_, const protocol::server_info& i
       directory(place.interest, place.hash_key, place.self),
       interest(place.others.empty() ? secret_ : place.hash_key, counts),
       linked(interest, place.self),
-      peers(*this, place, directory),
+      peers({memory, counts, by_id, stopped, interest_changes}, rules, place, directory),
       routes(*this, peers, place.routes),
       latency(*this, interest, own, names, choices,
               worker_name(secret_, identity.server_id, place.self)),

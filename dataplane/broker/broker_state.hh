@@ -44,20 +44,25 @@ struct broker_state : flow_state {
   interest_mirror mirror{peers.alone() ? nullptr : &directory, interest, linked, tasks};
   route_table routes;
   subject_mapper mapper{*this, names, choices};
-  batch_output output{*this, linked, peers};
+  batch_output output{
+      {rules, counts, batch, messages, memory_use, heap, eviction, routed, subject_buffer, recent},
+      linked,
+      peers};
   peer_choice choice{peers.self(), routes, linked, output.links, choices};
   fanout fanouts{{tasks, interest, peers, output, choice, choices, counts, messages, memory_use,
                   flushes, marks, recent, is_shut_down}};
   /// The bridge publishes latency reports, and such a report may be a response that it has to take.
   own_messages own{{tasks, counts.import_messages_lost, interest, output, fanouts, bridge,
-                    message_builder(*this)}};
+                    message_builder(messages)}};
   latency_tracker latency;
   account_bridge bridge;
   routed_responses rerouted{*this, interest, fanouts, bridge};
   tracer traces;
-  arrived_messages arrived{
-      {*this, interest, linked, peers, output, choice, fanouts, bridge, traces, choices}};
-  lane_reader arrivals{*this, interest, linked, mirror, routes, peers.table(), tasks, arrived};
+  arrived_messages arrived{{counts, tenants, by_id, messages, is_shut_down, interest, linked, peers,
+                            output, choice, fanouts, bridge, traces, choices}};
+  lane_reader arrivals{
+      peers.table(),
+      {tasks, by_id, flushes, stopped, peers, interest, linked, mirror, routes, arrived}};
   std::size_t leaf_subscriptions = 0;  ///< of the peers of this worker's open leaf connections
 };
 

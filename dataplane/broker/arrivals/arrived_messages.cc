@@ -71,7 +71,7 @@ std::string_view take_text(const char*& at, std::size_t bytes) noexcept {
       break;
   }
   with_.output.end_record();
-  with_.flow.counts.worker_messages_received.add(messages_);
+  with_.counts.worker_messages_received.add(messages_);
   if (head.trace != nullptr) {
     close_outlets();
     with_.traces.settle(now);
@@ -85,7 +85,7 @@ inline void arrived_messages::set_publisher(publication& message, const lane_bat
   origin_ = {head.origin_worker, head.origin, head.tried};
   message.received = head.received;
   publisher_ref& from = message.from;
-  from.account = &with_.flow.tenants[head.account];
+  from.account = &with_.tenants[head.account];
   from.pace_flags = head.pace_flags;
   from.does_not_wait = head.does_not_wait;
   from.is_imported = head.is_imported;
@@ -99,7 +99,7 @@ inline void arrived_messages::set_publisher(publication& message, const lane_bat
   }
   if (head.origin_worker == with_.lanes.self()) {
     // The message was redirected back, and its publisher may have set `echo` to false.
-    from.here = with_.flow.find_publisher(head.origin);
+    from.here = with_.connections.find(head.origin);
   } else {
     from.remote = head.origin;
     from.worker = head.origin_worker;
@@ -107,9 +107,9 @@ inline void arrived_messages::set_publisher(publication& message, const lane_bat
 }
 
 [[gnu::noinline]] bool arrived_messages::copy_pieces(publication& message, const lane_batch& head) {
-  stored_handle copy = with_.flow.messages.take();
-  if (!copy->copy(std::span(head.pieces, head.piece_count), with_.flow.memory)) {
-    with_.flow.counts.worker_messages_no_memory.add();
+  stored_handle copy = with_.messages.take();
+  if (!copy->copy(std::span(head.pieces, head.piece_count), with_.messages.memory())) {
+    with_.counts.worker_messages_no_memory.add();
     return false;
   }
   message.item.body = copy->text() + head.body_offset;
@@ -264,15 +264,14 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
 [[gnu::noinline]] void arrived_messages::on_member_gone(publication& message,
                                                         const destination& chosen,
                                                         std::uint64_t question, instant now) {
-  flow_state& flow = with_.flow;
   const unsigned self = with_.lanes.self();
-  flow.counts.queue_members_vanished.add();
+  with_.counts.queue_members_vanished.add();
   const message_origin origin{origin_.worker, origin_.connection,
                               origin_.tried | std::uint64_t{1} << self};
   // After its shutdown a worker sends no messages: others could not know which one is the last.
   // A message that was passed on to a route has had its last chance, which bounds its way.
   const std::string_view group = chosen.group;
-  const bool gives_up = flow.is_shut_down || chosen.is_passed_on;
+  const bool gives_up = with_.is_shut_down || chosen.is_passed_on;
   if (const auto next = gives_up ? std::nullopt : next_member(message, group, origin.tried)) {
     if (next->worker() == self)
       return links_.own_links.push_back({next->peer, group, next->is_passed_on});
@@ -281,7 +280,7 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
       return;
     }
   }
-  flow.counts.queue_messages_lost.add();
+  with_.counts.queue_messages_lost.add();
   if (question == 0) return;
   const crossing::no_responders report{origin.connection, question, message.item.reply,
                                        message.item.subject};
@@ -324,9 +323,9 @@ std::optional<destination> arrived_messages::next_member(const publication& mess
 void arrived_messages::on_no_responders(const crossing::no_responders& report, instant now) {
   using outcome = pending_requests::outcome;
   const outcome known = with_.lanes.requests().on_no_responders(report.question);
-  if (known == outcome::forgotten) with_.flow.counts.no_responders_skipped.add();
+  if (known == outcome::forgotten) with_.counts.no_responders_skipped.add();
   if (known != outcome::refused) return;
-  publisher* const asker = with_.flow.find_publisher(report.origin);
+  publisher* const asker = with_.connections.find(report.origin);
   if (asker != nullptr && asker->is_open())
     with_.bridge.send_no_responders(*asker, report.subject, report.reply, now);
 }

@@ -17,7 +17,11 @@ namespace wirebird::broker {
 class arrived_messages {
  public:
   struct collaborators {
-    flow_state& flow;
+    counters& counts;
+    local_accounts& tenants;
+    const connection_index& connections;
+    stored_message_pool& messages;
+    const bool& is_shut_down;
     subscriptions& interest;
     const link_interest& linked;
     worker_links& lanes;

@@ -24,12 +24,12 @@ std::size_t further_table_work(byte_view record) noexcept {
 }  // namespace
 
 bool lane_reader::receive_from_all(instant now) {
-  interest_.refresh();
+  with_.interest.refresh();
   if (has_no_records()) return false;
   const crossing::worker_set read = take_turn(now);
   report_congestion(read, now);
   while (!waiting_.empty() && merge_.has_reached(waiting_.front().stamp)) {
-    publisher* const reader = flow_.find_publisher(waiting_.front().connection);
+    publisher* const reader = with_.connections.find(waiting_.front().connection);
     waiting_.pop_front();
     if (reader != nullptr) reader->on_older_delivered(now);
   }
@@ -40,7 +40,7 @@ bool lane_reader::receive_from_all(instant now) {
                                                instant now) {
   reader.set_admitted_bytes(lanes_.all.empty() ? SIZE_MAX : unread_bytes);
   if (lanes_.all.empty()) return true;
-  interest_.refresh();
+  with_.interest.refresh();
   if (has_no_records()) return true;
   // After a turn that has left records, the lanes continue in the next iteration.
   if (merge_.empty()) take_turn(now);
@@ -56,13 +56,13 @@ crossing::worker_set lane_reader::take_turn(instant now) {
   std::size_t taken = 0;
   bool has_outlets = false;
   merge_.start();
-  interest_.refresh();
+  with_.interest.refresh();
   while (!merge_.empty()) {
     worker_link& from = merge_.oldest_lane();
     if (from.is_stalled) break;
     if (taken >= bytes_per_step) {
-      if (std::exchange(has_outlets, false)) messages_.close_outlets();
-      if (!tasks_.has_time()) break;
+      if (std::exchange(has_outlets, false)) with_.messages.close_outlets();
+      if (!with_.tasks.has_time()) break;
       taken = 0;
     }
     byte_view record = merge_.oldest_record();
@@ -73,15 +73,15 @@ crossing::worker_set lane_reader::take_turn(instant now) {
     if (crossing::kind_of(record) == crossing::record_kind::message) [[likely]] {
       if (record[offsetof(lane_batch, is_busy)] == 0) quiet_senders_.add(from.to.worker);
       has_outlets = true;
-      if (!messages_.deliver(from, record, now)) break;  // the record has to be read again
+      if (!with_.messages.deliver(from, record, now)) break;  // the record has to be read again
     } else {
-      if (std::exchange(has_outlets, false)) messages_.close_outlets();
+      if (std::exchange(has_outlets, false)) with_.messages.close_outlets();
       taken += record_cost_bytes * further_table_work(record);
       apply(from, record, now);
     }
     merge_.pop();
   }
-  if (has_outlets) messages_.close_outlets();
+  if (has_outlets) with_.messages.close_outlets();
   lanes_.unacknowledged.add(read);
   return read;
 }
@@ -93,8 +93,8 @@ void lane_reader::report_congestion(crossing::worker_set lanes, instant now) noe
   }
   crossing::worker_set quiet = quiet_senders_;
   quiet.add(earlier_quiet_senders_);
-  if (tasks_.has_quiet_clients()) quiet.add(lanes_.self);
-  const bool is_behind = !merge_.empty() || flow_.flushes.is_behind();
+  if (with_.tasks.has_quiet_clients()) quiet.add(lanes_.self);
+  const bool is_behind = !merge_.empty() || with_.flushes.is_behind();
   for (const unsigned worker : lanes) {
     worker_link& from = lanes_[worker];
     crossing::worker_set delayed = quiet;
@@ -112,20 +112,22 @@ void lane_reader::report_congestion(crossing::worker_set lanes, instant now) noe
   switch (crossing::kind_of(record)) {
     case crossing::record_kind::interest: {
       const crossing::interest change = crossing::read_interest(record);
-      interest_.set_interest(from.to.worker, {change.subject, change.queue, change.members,
-                                              change.filtered, change.route});
+      with_.interest.set_interest(from.to.worker, {change.subject, change.queue, change.members,
+                                                   change.filtered, change.route});
       break;
     }
-    case crossing::record_kind::mirrored: mirror_.apply(crossing::read_mirrored(record)); break;
+    case crossing::record_kind::mirrored:
+      with_.mirror.apply(crossing::read_mirrored(record));
+      break;
     case crossing::record_kind::fence: break;
     case crossing::record_kind::no_responders:
-      messages_.on_no_responders(crossing::read_no_responders(record), now);
+      with_.messages.on_no_responders(crossing::read_no_responders(record), now);
       break;
     case crossing::record_kind::backpressure:
       on_backpressure(crossing::read_backpressure(record), now);
       break;
     case crossing::record_kind::resume:
-      flow_.stopped.on_caught_up(crossing::read_resume(record).subscriber);
+      with_.stopped.on_caught_up(crossing::read_resume(record).subscriber);
       break;
     case crossing::record_kind::pace: on_pace(crossing::read_pace(record), now); break;
     case crossing::record_kind::link_interest:
@@ -137,7 +139,7 @@ void lane_reader::report_congestion(crossing::worker_set lanes, instant now) noe
       break;
     }
     case crossing::record_kind::route_state:
-      routes_.apply(crossing::read_route_state(record));
+      with_.routes.apply(crossing::read_route_state(record));
       break;
     case crossing::record_kind::route_signal:
       route_signals->on_signal(crossing::read_route_signal(record), now);
@@ -148,28 +150,28 @@ void lane_reader::report_congestion(crossing::worker_set lanes, instant now) noe
 }
 
 void lane_reader::on_link_interest(unsigned worker, const crossing::link_interest& change) {
-  linked_.apply({.number = change.peer,
-                 .link = change.link,
-                 .of = static_cast<link_class>(change.of),
-                 .worker = static_cast<std::uint8_t>(worker),
-                 .is_import = change.is_import,
-                 .takes_text = change.takes_text,
-                 .is_shared = change.is_shared,
-                 .rank = change.rank,
-                 .route = change.route,
-                 .origin_name = std::string(change.origin)},
-                {change.subject, change.queue, change.members});
+  with_.linked.apply({.number = change.peer,
+                      .link = change.link,
+                      .of = static_cast<link_class>(change.of),
+                      .worker = static_cast<std::uint8_t>(worker),
+                      .is_import = change.is_import,
+                      .takes_text = change.takes_text,
+                      .is_shared = change.is_shared,
+                      .rank = change.rank,
+                      .route = change.route,
+                      .origin_name = std::string(change.origin)},
+                     {change.subject, change.queue, change.members});
 }
 
 void lane_reader::on_backpressure(const crossing::backpressure& report, instant now) {
   const laggard behind{report.subscriber, report.rate, report.offered,
                        duration(static_cast<duration::rep>(report.nanoseconds)),
                        static_cast<wait_cause>(report.cause)};
-  flow_.elsewhere->stop_publisher({report.publisher, report.at_peer, lanes_.self}, behind, now);
+  with_.publishers.stop_publisher({report.publisher, report.at_peer, lanes_.self}, behind, now);
 }
 
 void lane_reader::on_pace(const crossing::pace& shown, instant now) {
-  flow_.elsewhere->show_pace({shown.publisher, shown.at_peer, lanes_.self}, shown.subscriber,
+  with_.publishers.show_pace({shown.publisher, shown.at_peer, lanes_.self}, shown.subscriber,
                              shown.rate, now);
 }
 

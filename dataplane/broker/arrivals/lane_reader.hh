@@ -36,17 +36,20 @@ class route_signal_listener {
 /// this worker's connections waits for all older records (crossing/README.md). One worker.
 class lane_reader {
  public:
-  lane_reader(flow_state& flow, subscriptions& interest, link_interest& linked,
-              interest_mirror& mirror, route_table& routes, link_table& lanes,
-              stream::scheduler& tasks, arrived_messages& messages) noexcept
-      : flow_(flow),
-        interest_(interest),
-        linked_(linked),
-        mirror_(mirror),
-        routes_(routes),
-        lanes_(lanes),
-        tasks_(tasks),
-        messages_(messages) {}
+  struct collaborators {
+    stream::scheduler& tasks;
+    const connection_index& connections;
+    flush_queue& flushes;
+    waiting_publishers& stopped;
+    remote_publishers& publishers;
+    subscriptions& interest;
+    link_interest& linked;
+    interest_mirror& mirror;
+    route_table& routes;
+    arrived_messages& messages;
+  };
+
+  lane_reader(link_table& lanes, const collaborators& with) noexcept : with_(with), lanes_(lanes) {}
 
   /// Runs before this worker's clients are read. returns: whether there was any record.
   bool receive(instant now) { return !lanes_.all.empty() && receive_from_all(now); }
@@ -87,14 +90,8 @@ class lane_reader {
   void on_backpressure(const crossing::backpressure&, instant now);
   void on_pace(const crossing::pace&, instant now);
 
-  flow_state& flow_;
-  subscriptions& interest_;
-  link_interest& linked_;
-  interest_mirror& mirror_;
-  route_table& routes_;
+  collaborators with_;
   link_table& lanes_;
-  stream::scheduler& tasks_;
-  arrived_messages& messages_;
   /// The lanes with messages of quiet publishers, in this period of policy::active_time and the
   /// last.
   crossing::worker_set quiet_senders_;

@@ -99,7 +99,7 @@ class account_bridge final : public no_responders_sink {
   };
   /// What one step of a passage needs while the following steps run.
   struct level {
-    explicit level(flow_state& shared) noexcept : builder(shared) {}
+    explicit level(flow_state& shared) noexcept : builder(shared.messages) {}
     message_builder builder;
     const service_target* service = nullptr;  ///< null: a response took this step
   };

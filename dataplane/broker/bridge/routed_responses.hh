@@ -12,7 +12,11 @@ class routed_responses {
  public:
   routed_responses(flow_state& flow, subscriptions& interest, fanout& fanouts,
                    account_bridge& bridge) noexcept
-      : flow_(flow), interest_(interest), fanouts_(fanouts), bridge_(bridge), builder_(flow) {}
+      : flow_(flow),
+        interest_(interest),
+        fanouts_(fanouts),
+        bridge_(bridge),
+        builder_(flow.messages) {}
 
   /// If the publisher has got a request whose reply subject lost the prefix (routed_replies), and
   /// the item is its response, reduces the item to its first message and publishes that with the

@@ -41,7 +41,7 @@ std::string describe_traced_message(std::string_view block, std::size_t size) {
 
 tracer::tracer(flow_state& flow, own_messages& own, random& choices,
                const protocol::server_info& identity)
-    : flow_(flow), own_(own), choices_(choices), builder_(flow), identity_(&identity) {}
+    : flow_(flow), own_(own), choices_(choices), builder_(flow.messages), identity_(&identity) {}
 
 tracer::~tracer() {
   for (const auto& each : traces_) static_cast<void>(each->finish());

@@ -210,7 +210,7 @@ void client_session::publish_gathered(stored_handle whole, instant now) {
   next.item = whole->item();
   next.stored = std::move(whole);
   if (state_.rules.trace) trace_payload(*this, next, state_.rules.traced_bytes_max);
-  message_builder builder(state_);
+  message_builder builder(state_.messages);
   // nats-server closes a leaf connection for a message above `max_payload`.
   const bool may_grow = state_.rules.leaf == nullptr || next.item.total_size < limits().max_payload;
   if (next.item.has_headers() && !remove_server_claims(next, builder, may_grow)) {

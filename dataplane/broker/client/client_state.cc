@@ -25,7 +25,7 @@ client_state::client_state(const options& rules_, const protocol::server_info& i
       limits_before_connect(limits_of_strangers(limits)),
       logins(rules, by_id, counts, timers_, tasks_, secret_),
       shadows(interest, peers.charged_copies()),
-      mapped(*this) {}
+      mapped(messages) {}
 
 void client_state::apply(const options& next, const protocol::server_info& next_identity) {
   flow_state::apply(next);

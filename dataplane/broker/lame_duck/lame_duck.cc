@@ -37,9 +37,9 @@ bool has_inbox(client_session& client) {
 
 }  // namespace
 
-lame_duck::lame_duck(client_state& state, const session_list& sessions, links& all_links,
+lame_duck::lame_duck(const collaborators& with, const session_list& sessions, links& all_links,
                      queue_handover& handover, duration grace, duration length, instant now)
-    : state_(state),
+    : with_(with),
       sessions_(sessions),
       links_(all_links),
       handover_(handover),
@@ -51,12 +51,12 @@ lame_duck::lame_duck(client_state& state, const session_list& sessions, links& a
       to_watch_(sessions.size()) {
   handover_.add_server(grace, now);
   list_clients();
-  state_.timers.arm(*this, now);
+  with_.timers.arm(*this, now);
 }
 
 lame_duck_progress lame_duck::progress() const noexcept {
-  return {state_.open, handover_.standby_members(), missing_receipts_,
-          state_.counts.lame_duck_timeouts.value(), stage_ == stage::finished};
+  return {with_.open_clients, handover_.standby_members(), missing_receipts_,
+          with_.counts.lame_duck_timeouts.value(), stage_ == stage::finished};
 }
 
 void lame_duck::list_clients() {
@@ -69,14 +69,14 @@ void lame_duck::list_clients() {
 }
 
 client_session* lame_duck::find(std::uint64_t id) const noexcept {
-  client_session* const found = state_.find_client(id);
+  client_session* const found = with_.find_client(id);
   return found != nullptr && found->is_open() ? found : nullptr;
 }
 
 bool lame_duck::is_passed_on(std::uint64_t& mark) noexcept {
-  if (mark == 0 && state_.fanouts.has_unfinished()) return false;
-  if (state_.peers.alone()) return true;
-  worker_barriers& others = state_.peers.barriers();
+  if (mark == 0 && with_.fanouts.has_unfinished()) return false;
+  if (with_.peers.alone()) return true;
+  worker_barriers& others = with_.peers.barriers();
   if (mark == 0) {
     mark = others.next_change();
     others.request(mark);
@@ -85,31 +85,31 @@ bool lame_duck::is_passed_on(std::uint64_t& mark) noexcept {
 }
 
 void lame_duck::on_timer(instant) {
-  state_.tasks.wake(job_, stream::work_class::background);
+  with_.tasks.wake(job_, stream::work_class::background);
 }
 
 void lame_duck::step(instant now) {
   // A handshake that was under way may have brought another client.
-  if (waiting_.empty() && due_.empty() && state_.open > 0) list_clients();
+  if (waiting_.empty() && due_.empty() && with_.open_clients > 0) list_clients();
   give_turns(now);
   watch_ending_input();
   close_quiet_clients(now);
-  std::atomic<std::size_t>& drained = state_.ids.lame_duck().drained;
+  std::atomic<std::size_t>& drained = with_.ids.lame_duck().drained;
   if (stage_ == stage::clients) {
     const bool waits_for_leaves = now < cutoff_ && handover_.needs_leaf_nodes(now);
-    if (state_.open == 0 &&
+    if (with_.open_clients == 0 &&
         (now >= end_ || (!has_ending_input_ && !waits_for_leaves && is_passed_on(final_mark_)))) {
       stage_ = stage::other_workers;
       ++drained;
     }
-  } else if (stage_ == stage::other_workers && drained >= state_.peers.workers()) {
+  } else if (stage_ == stage::other_workers && drained >= with_.peers.workers()) {
     stage_ = stage::links;
     receipts_requested_at_ = now;
     links_.request_receipts(now);
   } else if (stage_ == stage::links) {
     await_receipts(now);
   }
-  if (stage_ != stage::finished) state_.timers.arm(*this, now + lame_duck_step);
+  if (stage_ != stage::finished) with_.timers.arm(*this, now + lame_duck_step);
 }
 
 void lame_duck::give_turns(instant now) {
@@ -128,7 +128,7 @@ void lame_duck::give_turns(instant now) {
     if (find(id) == nullptr) continue;
     due_.push_front({id, now});
     // The jitter keeps the clients of several workers and servers apart.
-    const auto jitter = state_.choices.below(static_cast<std::uint64_t>(interval_.count()) / 2);
+    const auto jitter = with_.choices.below(static_cast<std::uint64_t>(interval_.count()) / 2);
     next_turn_ += interval_ * 3 / 4 + duration(static_cast<duration::rep>(jitter));
   }
 }
@@ -145,13 +145,13 @@ void lame_duck::watch_ending_input() {
     empty_searches_ = is_ending ? 0 : empty_searches_ + 1;
     to_watch_ = sessions_.size();
   }
-  is_ending = is_ending || state_.input_drains > 0;
+  is_ending = is_ending || with_.input_drains > 0;
   if (is_ending)
     ending_mark_ = 0;
   else if (has_ending_input_)
     is_ending = empty_searches_ < empty_searches_min || !is_passed_on(ending_mark_);
   if (std::exchange(has_ending_input_, is_ending) == is_ending) return;
-  std::atomic<std::size_t>& workers = state_.ids.lame_duck().without_ending_input;
+  std::atomic<std::size_t>& workers = with_.ids.lame_duck().without_ending_input;
   is_ending ? --workers : ++workers;
 }
 
@@ -173,7 +173,7 @@ void lame_duck::close_quiet_clients(instant now) {
 bool lame_duck::try_to_close(client_session& client, instant& since, instant now) {
   if (since == never) return false;
   const bool awaits_input = client.subscribed().size() > 0 && !client.is_peer_gone() &&
-                            state_.ids.lame_duck().without_ending_input < state_.peers.workers();
+                            with_.ids.lame_duck().without_ending_input < with_.peers.workers();
   const bool is_needed =
       awaits_input || handover_.needs_client(client, now) || client.has_peer_ended();
   if (is_needed) since = now;
@@ -187,7 +187,7 @@ bool lame_duck::try_to_close(client_session& client, instant& since, instant now
                                    now - client.waits_since() < wait_max;
     if (now < cutoff_ && (now - since < wait_max || takes_last_output)) return false;
     if (now < end_ && awaits_input && !client.has_unprocessed_input()) return false;
-    state_.counts.lame_duck_timeouts.add();
+    with_.counts.lame_duck_timeouts.add();
   }
   since = never;
   client.close_after_input(close_reason::server_shutdown,
@@ -217,7 +217,7 @@ void lame_duck::await_receipts(instant now) {
   const bool is_in_time = now < receipts_requested_at_ + receipt_wait_max ||
                           links_.missing_receipts(now - receipt_wait_max) > 0;
   if (missing_receipts_ > 0 && is_in_time && now < end_) return;
-  state_.counts.lame_duck_timeouts.add(missing_receipts_);
+  with_.counts.lame_duck_timeouts.add(missing_receipts_);
   stage_ = stage::finished;
 }
 

@@ -1,22 +1,27 @@
 #pragma once
 
+#include "dataplane/base/random.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/broker/counters.hh"
+#include "dataplane/broker/events.hh"
 #include "dataplane/broker/summaries.hh"
 #include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <vector>
 
 namespace wirebird::broker {
 
 class client_session;
+class fanout;
 class links;
 class queue_handover;
-struct client_state;
+class worker_links;
 
 /// Lame duck mode on one worker, in bounded steps in the background.
 ///
@@ -27,9 +32,21 @@ struct client_state;
 class lame_duck final : public timer {
  public:
   using session_list = std::vector<std::unique_ptr<client_session>>;
+  struct collaborators {
+    timer_wheel& timers;
+    stream::scheduler& tasks;
+    random& choices;
+    counters& counts;
+    id_source& ids;
+    const fanout& fanouts;
+    worker_links& peers;
+    const std::size_t& open_clients;
+    const std::size_t& input_drains;
+    std::function<client_session*(std::uint64_t id)> find_client;
+  };
 
   /// All references outlive it. It finishes at most `length` after the grace period.
-  lame_duck(client_state&, const session_list&, links&, queue_handover&, duration grace,
+  lame_duck(const collaborators&, const session_list&, links&, queue_handover&, duration grace,
             duration length, instant now);
 
   [[nodiscard]] lame_duck_progress progress() const noexcept;
@@ -59,7 +76,7 @@ class lame_duck final : public timer {
   [[nodiscard]] bool is_passed_on(std::uint64_t& mark) noexcept;
   void await_receipts(instant now);
 
-  client_state& state_;
+  collaborators with_;
   const session_list& sessions_;
   links& links_;
   queue_handover& handover_;

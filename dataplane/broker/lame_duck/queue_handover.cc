@@ -1,7 +1,7 @@
 #include "dataplane/broker/lame_duck/queue_handover.hh"
 
-#include "dataplane/broker/broker_state.hh"
 #include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/peers/route_table.hh"
 #include "dataplane/broker/subjects/shadow.hh"
 #include "protocol/subject_sets.hh"
 
@@ -55,7 +55,7 @@ std::size_t members_to_keep(const queue_group& group, unsigned worker) noexcept 
 void queue_handover::add_moving_client(std::uint64_t id, instant now) {
   clients_[id].moves_until = now + client_move_time_max;
   ends_at_ = std::max(ends_at_, now + client_move_time_max);
-  if (!is_armed()) state_.timers.arm(*this, now);
+  if (!is_armed()) with_.timers.arm(*this, now);
 }
 
 void queue_handover::add_server(duration grace, instant now) {
@@ -63,7 +63,7 @@ void queue_handover::add_server(duration grace, instant now) {
   is_server_leaving_ = true;
   ends_at_ = never;
   leaves_needed_walk_ = walk_;
-  if (!is_armed()) state_.timers.arm(*this, now);
+  if (!is_armed()) with_.timers.arm(*this, now);
 }
 
 bool queue_handover::needs_client(const subscriber& owner, instant now) const noexcept {
@@ -87,14 +87,14 @@ bool queue_handover::is_serving(std::uint64_t id) const noexcept {
 }
 
 void queue_handover::on_timer(instant) {
-  state_.tasks.wake(job_, stream::work_class::background);
+  with_.tasks.wake(job_, stream::work_class::background);
 }
 
 void queue_handover::step(instant now) {
-  const bool is_at_end = state_.interest.table().visit_some(
+  const bool is_at_end = with_.interest.table().visit_some(
       position_, handover_slots_per_step, [](const subject_entry&) {},
       [&](const queue_group& group) { review(group, now); });
-  if (!is_at_end) return state_.tasks.wake(job_, stream::work_class::background);
+  if (!is_at_end) return with_.tasks.wake(job_, stream::work_class::background);
   ++walk_;
   const auto members = static_cast<duration::rep>(std::exchange(work_, 0));
   standby_members_ = std::exchange(standby_in_walk_, 0);
@@ -104,7 +104,7 @@ void queue_handover::step(instant now) {
     return clients_.clear();
   }
   groups_.swap(unvisited_groups_);
-  state_.timers.arm(*this, now + handover_walk_pause + members * handover_pause_per_member);
+  with_.timers.arm(*this, now + handover_walk_pause + members * handover_pause_per_member);
 }
 
 queue_handover::group_state& queue_handover::state_of(const queue_group& group) {
@@ -123,7 +123,7 @@ queue_handover::client& queue_handover::client_of(const subscriber& owner) {
 
 queue_handover::successor queue_handover::as_successor(const subscription& entry) const noexcept {
   const auto behind = [this](unsigned route, successor kind) {
-    const crossing::route_state& peer = state_.routes.state_of(route);
+    const crossing::route_state& peer = with_.routes.state_of(route);
     return peer.peer == 0 || peer.is_silent || peer.is_lame_duck ? successor::none : kind;
   };
   if (entry.is_standby()) return successor::none;
@@ -139,7 +139,7 @@ queue_handover::successor queue_handover::as_successor(const subscription& entry
 
 queue_handover::successor queue_handover::find_successor(const queue_group& group) {
   const std::string_view pattern = plain_subject(group.subject->text());
-  const match_ref plan = state_.interest.match(pattern, account_of(group.subject->text()));
+  const match_ref plan = with_.interest.match(pattern, account_of(group.subject->text()));
   successor best = successor::none;
   for (const auto entries :
        {plan->group_named(group.text()).cluster(), plan->link_members_named(group.text())})
@@ -179,7 +179,7 @@ void queue_handover::review_clients(const queue_group& group, const group_state&
                                     bool is_shared, instant now) {
   const bool has_successor = known.clients_replaced_at != never;
   std::size_t spare = group.members.size();
-  if (now < known.clients_replaced_at) spare -= members_to_keep(group, state_.worker);
+  if (now < known.clients_replaced_at) spare -= members_to_keep(group, with_.worker);
   members_.assign(group.members.items().begin(), group.members.items().end());
   if (spare < members_.size())
     std::ranges::sort(members_, std::greater(), [](const subscription* one) {
@@ -192,7 +192,7 @@ void queue_handover::review_clients(const queue_group& group, const group_state&
         (spare > 0 && owner.is_leaving) || (has_successor && now < owner.moves_until);
     if (is_standby && !member->is_standby())
       owner.busy_until = std::max(owner.busy_until, now + withdrawal_time);
-    state_.interest.set_standby(*member, is_standby);
+    with_.interest.set_standby(*member, is_standby);
     if (has_successor || is_shared) owner.member_at = now;
     if (is_standby) {
       if (spare > 0) --spare;
@@ -214,8 +214,8 @@ void queue_handover::review_leaves(const queue_group& group, const group_state& 
     leaves_needed_walk_ = walk_;
   for (subscription* const entry : group.remotes.items()) {
     if (!is_leaf_member_here(entry)) continue;
-    state_.linked.set_standby(*entry, is_standby);
-    const publisher* const link = state_.find_publisher(peer_of(*entry).link);
+    with_.linked.set_standby(*entry, is_standby);
+    const publisher* const link = with_.connections.find(peer_of(*entry).link);
     if (!is_standby || link == nullptr) continue;
     const std::uint32_t members = link_interest::members(*entry);
     standby_in_walk_ += members == standby_only ? 1 : members;

@@ -12,7 +12,10 @@
 
 namespace wirebird::broker {
 
-struct broker_state;
+class connection_index;
+class link_interest;
+class route_table;
+class subscriptions;
 
 /// Puts the queue members of leaving clients on standby, so that they can finish their requests,
 /// and makes them active again if their group needs them. One worker. It walks the queue groups
@@ -22,7 +25,17 @@ struct broker_state;
 /// here. In any other group, half of this server's members stay active while the rest leave.
 class queue_handover final : public timer {
  public:
-  explicit queue_handover(broker_state& state) noexcept : state_(state) {}
+  struct collaborators {
+    timer_wheel& timers;
+    stream::scheduler& tasks;
+    const connection_index& connections;
+    subscriptions& interest;
+    link_interest& linked;
+    const route_table& routes;
+    unsigned worker;
+  };
+
+  explicit queue_handover(const collaborators& with) noexcept : with_(with) {}
 
   /// The client has subscribed on another server, and the other servers know that.
   void add_moving_client(std::uint64_t id, instant now);
@@ -78,7 +91,7 @@ class queue_handover final : public timer {
 
   static constexpr std::uint64_t first_walk = 2;
 
-  broker_state& state_;
+  collaborators with_;
   duration grace_{};
   bool is_server_leaving_ = false;
   instant ends_at_{};

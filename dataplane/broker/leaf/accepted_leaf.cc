@@ -248,7 +248,7 @@ void accepted_leaf::publish(publication& message, std::string_view queues, insta
   append_json(requester, {describe(), state_.names, state_.rules.wall_clock_offset});
   std::string headers;
   append_request_headers(headers, block, requester);
-  message_builder builder(state_);
+  message_builder builder(state_.messages);
   message.item.count = 1;
   std::optional<publication> copy = builder.with_headers(message, headers);
   if (!copy) return state_.counts.deliveries_no_memory.add();

@@ -41,7 +41,7 @@ class mqtt_service final : public mqtt_context {
 
   std::map<account_id, mqtt_store> stores_;
   std::shared_ptr<const auth::user_mapping> last_reload_;
-  message_builder builder_{state};
+  message_builder builder_{state.messages};
 };
 
 }  // namespace wirebird::broker

@@ -1,6 +1,5 @@
 #include "dataplane/broker/peers/worker_links.hh"
 
-#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/peers/lane_batch.hh"
 
 #include <algorithm>
@@ -9,12 +8,12 @@
 
 namespace wirebird::broker {
 
-worker_links::worker_links(flow_state& shared, const crossing::peer_workers& place,
-                           shared_interest& interest)
-    : state_(shared),
+worker_links::worker_links(const collaborators& with, const options& rules,
+                           const crossing::peer_workers& place, shared_interest& interest)
+    : with_(with),
       links_(place),
       shared_(interest),
-      charged_copies_(interest_copies::of(shared.rules, workers())),
+      charged_copies_(interest_copies::of(rules, workers())),
       detached_bytes_max_(place.detached_bytes_max) {
   if (alone()) return;
   // A record also fits the ring itself, for when no more records can be detached.
@@ -25,7 +24,7 @@ worker_links::worker_links(flow_state& shared, const crossing::peer_workers& pla
 }
 
 void worker_links::tell_no_responders(unsigned worker, const crossing::no_responders& report) {
-  if (!push(links_[worker], report)) state_.counts.worker_notices_lost.add();
+  if (!push(links_[worker], report)) with_.counts.worker_notices_lost.add();
 }
 
 void worker_links::tell_leaf_joined(std::uint64_t link, std::string_view identity) {
@@ -35,7 +34,7 @@ void worker_links::tell_leaf_joined(std::uint64_t link, std::string_view identit
 mutable_bytes worker_links::add_to_backlog(worker_link& to, std::size_t size) {
   if (to.backlog.empty()) {
     ++backed_up_;
-    state_.counts.worker_queues_full.add();
+    with_.counts.worker_queues_full.add();
   }
   links_.holding.add(to.to.worker);
   to.backlog.push_back(std::string(size, '\0'));
@@ -82,7 +81,7 @@ bool worker_links::open_outlet(unsigned worker, std::size_t bytes, bool is_busy,
   }
   if (begin_outlet(worker, room)) return true;
   barriers_.ask_for_room(to);
-  state_.counts.worker_queues_full.add();
+  with_.counts.worker_queues_full.add();
   return false;
 }
 
@@ -105,7 +104,7 @@ void worker_links::commit_outlet(unsigned worker) noexcept {
   if (!to.is_detaching) to.to.out->shorten(bytes);
   unreleased_bytes_ += bytes;
   commit(to);
-  state_.counts.worker_messages_sent.add(written.messages);
+  with_.counts.worker_messages_sent.add(written.messages);
   written = {};
 }
 
@@ -159,7 +158,7 @@ mutable_bytes worker_links::reserve_detached(worker_link& to, std::size_t size) 
   if (!is_within_limits && !must_pass) return {};
   const mutable_bytes address = lane.reserve(crossing::size_of(crossing::detached{}));
   if (address.empty()) return {};
-  mutable_bytes room = to.detached.add_in_arena(size, state_.memory);
+  mutable_bytes room = to.detached.add_in_arena(size, with_.memory);
   if (room.empty() && must_pass) room = to.detached.add_on_heap(size);
   if (room.empty()) return {};
   crossing::write(address, crossing::detached{room});

@@ -1,9 +1,12 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/counters.hh"
+#include "dataplane/broker/flow/connection_index.hh"
 #include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/flow/other_workers.hh"
 #include "dataplane/broker/flow/wait_rule.hh"
+#include "dataplane/broker/flow/waiting_publishers.hh"
 #include "dataplane/broker/peers/pending_requests.hh"
 #include "dataplane/broker/peers/worker_barriers.hh"
 #include "dataplane/broker/peers/worker_link.hh"
@@ -23,8 +26,6 @@
 
 namespace wirebird::broker {
 
-struct flow_state;
-
 /// This worker's ends of the lanes to all others: it tells them what its clients subscribe to,
 /// and gives out room for records of messages. lane_reader applies what they send.
 ///
@@ -37,7 +38,16 @@ class worker_links final : public interest_listener,
                            public lane_writer,
                            public remote_publishers {
  public:
-  worker_links(flow_state&, const crossing::peer_workers&, shared_interest&);
+  struct collaborators {
+    arena& memory;
+    counters& counts;
+    const connection_index& connections;
+    waiting_publishers& stopped;
+    std::uint64_t& interest_changes;
+  };
+
+  worker_links(const collaborators&, const options&, const crossing::peer_workers&,
+               shared_interest&);
   worker_links(const worker_links&) = delete;
   worker_links& operator=(const worker_links&) = delete;
 
@@ -201,7 +211,7 @@ class worker_links final : public interest_listener,
   }
   [[nodiscard]] bool is_full_for_busy(const worker_link&) const noexcept;
 
-  flow_state& state_;
+  collaborators with_;
   link_table links_;
   worker_barriers barriers_{links_};
   shared_interest& shared_;

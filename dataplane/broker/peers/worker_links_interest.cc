@@ -1,6 +1,5 @@
 // How the interest of this worker reaches the others: through the directory, or through all lanes.
 
-#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/peers/worker_links.hh"
 
 #include <bit>
@@ -23,7 +22,7 @@ void worker_links::replicate(const Record& change, bool adds_interest) {
 }
 
 void worker_links::on_interest(const interest_change& changed) {
-  if (!changed.route) ++state_.interest_changes;
+  if (!changed.route) ++with_.interest_changes;
   if (!changed.queue.empty() || !shared_interest::covers(changed.subject))
     return replicate(crossing::interest{changed.subject, changed.queue, changed.members,
                                         changed.filtered, changed.route},
@@ -36,7 +35,7 @@ void worker_links::on_interest(const interest_change& changed) {
 }
 
 void worker_links::on_link_interest(const link_peer& peer, const interest_change& changed) {
-  if (contains(interest_shown_to(link_class::route), peer.of)) ++state_.interest_changes;
+  if (contains(interest_shown_to(link_class::route), peer.of)) ++with_.interest_changes;
   const crossing::interest_holder holder = holder_of(peer.of, peer.number);
   if (changed.subject.empty()) {
     if (!peer.is_shared) finish_removals(&holder);

@@ -1,6 +1,5 @@
 // Publishers of one worker that wait for subscribers of another.
 
-#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/flow/wait_rule.hh"
 #include "dataplane/broker/peers/worker_links.hh"
@@ -18,8 +17,8 @@ std::uint64_t report_key(const publisher_address& to, wait_cause cause) noexcept
 
 void worker_links::stop_publisher(const publisher_address& to, const laggard& behind, instant now) {
   if (to.worker == self()) {
-    state_.stopped.on_lag(behind.subscriber);
-    if (publisher* const found = state_.find_publisher(to.connection))
+    with_.stopped.on_lag(behind.subscriber);
+    if (publisher* const found = with_.connections.find(to.connection))
       static_cast<void>(found->wait_for(behind, to.at_peer, now));
     return;
   }
@@ -43,7 +42,7 @@ void worker_links::release_publishers(std::uint64_t workers, std::uint64_t subsc
 void worker_links::show_pace(const publisher_address& to, std::uint64_t subscriber,
                              std::uint64_t rate, instant now) {
   if (to.worker == self()) {
-    if (publisher* const found = state_.find_publisher(to.connection))
+    if (publisher* const found = with_.connections.find(to.connection))
       found->on_delivered_to(subscriber, rate, to.at_peer, now);
     return;
   }
@@ -56,7 +55,7 @@ void worker_links::show_pace(const publisher_address& to, std::uint64_t subscrib
 template <typename Record>
 bool worker_links::push_report(worker_link& to, const Record& report) noexcept {
   if (push(to, report)) return true;
-  state_.counts.worker_notices_lost.add();
+  with_.counts.worker_notices_lost.add();
   return false;
 }
 

@@ -16,7 +16,7 @@ bool is_same_publisher(const publisher_ref& one, const publisher_ref& other) noe
 }  // namespace
 
 [[gnu::noinline]] void batch_output::join(const publication& message, bool is_bulk, instant now) {
-  open_batch& batch = flow_.batch;
+  open_batch& batch = batch_;
   instant received = message.received;
   if (is_open_) {
     if (batch.is_bulk == is_bulk && is_same_publisher(batch.from, message.from)) return;
@@ -47,7 +47,7 @@ void subscriber::commit_outlet() {
 }
 
 [[gnu::noinline, gnu::flatten]] void batch_output::end() {
-  open_batch& batch = flow_.batch;
+  open_batch& batch = batch_;
   ++number_;
   is_open_ = false;
   for (subscriber* const each : batch.opened) {

@@ -17,8 +17,13 @@ namespace wirebird::broker {
 /// publishes must call end() before it returns to the event loop or handles another operation.
 class batch_output {
  public:
-  batch_output(flow_state& flow, const link_interest& linked, worker_links& workers) noexcept
-      : clients(flow), links(flow, linked), lanes(flow, workers), flow_(flow), workers_(workers) {}
+  batch_output(const delivery_collaborators& with, const link_interest& linked,
+               worker_links& workers) noexcept
+      : clients(with),
+        links(with, linked),
+        lanes(with.messages, with.counts, workers),
+        batch_(with.batch),
+        workers_(workers) {}
 
   /// Makes the message part of the open batch, or else begins a new one. Deliveries require this.
   void enter(publication& message, instant now) {
@@ -35,8 +40,7 @@ class batch_output {
   /// depend on its publisher. So many thin batches open a subscriber's outlet only once. end() must
   /// still follow.
   void end_record() {
-    const open_batch& batch = flow_.batch;
-    if (batch.has_links || !is_anonymous(batch.from, batch.is_bulk)) return end();
+    if (batch_.has_links || !is_anonymous(batch_.from, batch_.is_bulk)) return end();
     ++number_;
     is_open_ = false;
     workers_.close_outlets();
@@ -55,7 +59,7 @@ class batch_output {
   }
   void join(const publication&, bool is_bulk, instant now);
 
-  flow_state& flow_;
+  open_batch& batch_;
   worker_links& workers_;
   std::uint64_t number_ = 1;
   bool is_open_ = false;

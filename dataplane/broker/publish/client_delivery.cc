@@ -115,9 +115,9 @@ bool client_delivery::deliver_imported(const subscription& shadow, const publica
   const shadow_source source = source_of(shadow);
   publication imported = message.view();
   imported.item.subject =
-      source.rule->to_importer.apply(message.item.subject, flow_.subject_buffer);
+      source.rule->to_importer.apply(message.item.subject, with_.subject_buffer);
   if (!imported.item.subject.empty()) return to_each({&source.original, 1}, imported);
-  flow_.counts.import_messages_lost.add(message.item.count);
+  with_.counts.import_messages_lost.add(message.item.count);
   return false;
 }
 
@@ -130,7 +130,7 @@ bool client_delivery::deliver_traced(subscription& found, publication& traced) {
   if (found.is_shadow) {
     const shadow_source source = source_of(found);
     std::string_view& subject = message.item.subject;
-    subject = source.rule->to_importer.apply(subject, flow_.subject_buffer);
+    subject = source.rule->to_importer.apply(subject, with_.subject_buffer);
     if (message.from.is_imported || subject.empty()) return false;
     trace.add_stream_export(account.name, subject);
     by = source.original;
@@ -162,7 +162,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   if (refuses_echo(target) || !target.is_open()) return false;
   const protocol::batch_item shown = as_shown_to_clients(message);
   if (is_denied(by, shown.subject)) {
-    flow_.counts.deliveries_refused.add(shown.count - first);
+    with_.counts.deliveries_refused.add(shown.count - first);
     return false;
   }
   if (target.terms().is_mqtt) [[unlikely]]
@@ -178,7 +178,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
 [[gnu::noinline, gnu::flatten]] bool client_delivery::deliver_one(
     subscription& by, publication& message, const protocol::batch_item& shown) {
   subscriber& target = *by.owner;
-  const instant now = flow_.batch.now;
+  const instant now = with_.batch.now;
   target.close_outlet();
   const bool is_held = target.has_policy() && target.overflow().must_hold();
   const bool is_written = !is_held && make_room_and_write(by, message, shown);
@@ -187,7 +187,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
     return false;
   }
   ++by.delivered;
-  if (flow_.rules.trace) [[unlikely]] {
+  if (with_.rules.trace) [[unlikely]] {
     const protocol::message_op line = line_for(by, shown);
     std::string text(protocol::size_of(line), ' ');
     protocol::write(text.data(), line);
@@ -195,7 +195,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   }
   permit_reply(target, shown.reply, now);
   if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
-    flow_.routed.remember(target.id(), {reply, protocol::routed_prefix_bytes + shown.reply.size()},
+    with_.routed.remember(target.id(), {reply, protocol::routed_prefix_bytes + shown.reply.size()},
                           now);
   if (is_written)
     writer_.on_written(target, *message.from.account, 1, line_for(by, shown).total_size);
@@ -211,24 +211,24 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
   const bool has_headers = shown.has_headers() && target.terms().headers;
   const std::size_t front = front_bytes(shown, has_headers) + by.sid().size();
   write_front(writer_.new_front(front), shown, has_headers, by.sid());
-  if (!flow_.memory_use.output_is_full() && writer_.write_one(target, message)) return true;
-  const bool has_room = flow_.eviction.make_room(flow_.batch.now);
+  if (!with_.memory_use.output_is_full() && writer_.write_one(target, message)) return true;
+  const bool has_room = with_.eviction.make_room(with_.batch.now);
   if (!target.is_open()) return false;
   // Without room, a message may still fit into the last block of this subscriber, and a subscriber
   // that keeps up needs little.
   const stream::send_queue& out = target.output();
   const std::size_t size = front + (message.is_shared() ? 0 : shown.body_bytes);
   return (has_room || size <= out.open_bytes() ||
-          flow_.memory_use.may_use_spare(out.pinned_bytes() + size)) &&
+          with_.memory_use.may_use_spare(out.pinned_bytes() + size)) &&
          writer_.write_one(target, message);
 }
 
 [[gnu::noinline]] void client_delivery::hold(subscriber& target, publication& message,
                                              const protocol::message_op& line) {
-  const instant now = flow_.batch.now;
+  const instant now = with_.batch.now;
   const std::uint32_t bytes = line.total_size + 2;
   const std::uint32_t skipped = message.item.body_bytes - bytes;
-  if (message.item.is_large() && message.store(flow_.messages))
+  if (message.item.is_large() && message.store(with_.messages))
     target.overflow().hold_message({line, {}, &message.stored, message.stored_offset() + skipped},
                                    now);
   else

@@ -21,7 +21,8 @@ namespace wirebird::broker {
 /// Nearly all deliveries go through an outlet, and only that path is in this file. One worker.
 class client_delivery {
  public:
-  explicit client_delivery(flow_state& flow) noexcept : flow_(flow), writer_(flow) {}
+  explicit client_delivery(const delivery_collaborators& with) noexcept
+      : with_(with), writer_(with) {}
 
   /// returns: whether the subscriber has taken a message. It has not if it is retired or closed, if
   /// it is the publisher with `echo` false, or if it lacks the permission or the memory.
@@ -87,7 +88,7 @@ class client_delivery {
     return item.reply.empty() ? out : protocol::copy_argument(out, item.reply);
   }
   [[nodiscard]] bool refuses_echo(const subscriber& target) const noexcept {
-    return &target == flow_.batch.from.here && !target.terms().echo;
+    return &target == with_.batch.from.here && !target.terms().echo;
   }
 
   [[nodiscard]] bool open(subscriber&, bool has_headers, std::size_t bytes);
@@ -110,9 +111,9 @@ class client_delivery {
   /// Leaves the message to the slow-consumer policy of the subscriber.
   void hold(subscriber&, publication&, const protocol::message_op&);
 
-  flow_state& flow_;
+  delivery_collaborators with_;
   message_writer writer_;
-  mqtt_delivery mqtt_{flow_, writer_};
+  mqtt_delivery mqtt_{with_, writer_};
 };
 
 }  // namespace wirebird::broker

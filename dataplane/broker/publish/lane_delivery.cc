@@ -61,8 +61,8 @@ bool lane_delivery::reserve(const publication& message, const destinations& to) 
 
 [[gnu::noinline]] bool lane_delivery::send(publication& message, destinations& to,
                                            std::uint64_t question) {
-  if (message.item.is_large() && !message.store(flow_.messages)) [[unlikely]] {
-    flow_.counts.worker_messages_no_memory.add();
+  if (message.item.is_large() && !message.store(messages_)) [[unlikely]] {
+    counts_.worker_messages_no_memory.add();
     to.clear();
     return true;
   }

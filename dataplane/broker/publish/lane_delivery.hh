@@ -24,7 +24,8 @@ struct message_origin {
 /// Writes the items of the open batch to the lanes to other workers (peers/lane_batch.hh).
 class lane_delivery {
  public:
-  lane_delivery(flow_state& flow, worker_links& lanes) noexcept : flow_(flow), lanes_(lanes) {}
+  lane_delivery(stored_message_pool& messages, counters& counts, worker_links& lanes) noexcept
+      : messages_(messages), counts_(counts), lanes_(lanes) {}
 
   /// Writes a lane_message. returns: false if the lane is full. requires: suits_outlets().
   [[nodiscard]] bool append(unsigned worker, const publication& message, std::string_view group,
@@ -134,7 +135,8 @@ class lane_delivery {
                     std::size_t bodies_bytes) noexcept;
   [[nodiscard]] message_origin origin_of(const publication&) const noexcept;
 
-  flow_state& flow_;
+  stored_message_pool& messages_;
+  counters& counts_;
   worker_links& lanes_;
 };
 

@@ -43,13 +43,13 @@ bool link_delivery::is_verbatim(const link_output& link,
   return message.suits_outlets() &&
          !(link.replaces_requester && (item.has_headers() || link.api != nullptr)) &&
          (link.statsz == nullptr || !statsz_editor::is_event(item.subject)) &&
-         (link.reply_prefix.empty() || item.reply.empty() || flow_.recent->empty()) &&
+         (link.reply_prefix.empty() || item.reply.empty() || with_.recent->empty()) &&
          origin_on(link, message).empty();
 }
 
 [[gnu::noinline]] bool link_delivery::open(subscriber& link, bool has_headers, std::size_t bytes) {
-  flow_.batch.has_links = true;
-  if (paced_link* const pacing = link.pacing()) pacing->before_messages(flow_.batch.from);
+  with_.batch.has_links = true;
+  if (paced_link* const pacing = link.pacing()) pacing->before_messages(with_.batch.from);
   return writer_.takes_unchecked(link, has_headers, bytes) && link.open_outlet(bytes);
 }
 
@@ -67,13 +67,13 @@ bool link_delivery::is_verbatim(const link_output& link,
                                                              std::string_view queue) {
   std::string_view subject = message.item.subject;
   if (peer.is_import) {
-    subject = peer.rule->to_importer.apply(subject, flow_.subject_buffer);
+    subject = peer.rule->to_importer.apply(subject, with_.subject_buffer);
     // The peer would close the link for a longer line.
     if (subject.size() + protocol::bare_reply(message.item.reply).size() > control_line_bytes_max)
       subject = {};
   }
   // A queue group may have other members, for which the subject is not too long.
-  if (subject.empty() && queue.empty()) flow_.counts.import_messages_lost.add(message.item.count);
+  if (subject.empty() && queue.empty()) with_.counts.import_messages_lost.add(message.item.count);
   if (subject.empty() || peer.output->filter == nullptr) return subject;
   return peer.output->filter->lets_out(subject, queue) ? subject : std::string_view();
 }
@@ -98,14 +98,14 @@ bool link_delivery::is_verbatim(const link_output& link,
 bool link_delivery::write(const target& at, const publication& message) {
   subscriber& link = at.connection;
   const protocol::batch_item& item = message.item;
-  const instant now = flow_.batch.now;
+  const instant now = with_.batch.now;
   link.close_outlet();
   if (link.lags() &&
       link.overflow().drops({at.subject, item.reply, item.count, item.content_bytes()},
                             message.from, now))
     return true;
   if (!make_room(link)) return false;
-  if (paced_link* const pacing = link.pacing()) pacing->before_messages(flow_.batch.from);
+  if (paced_link* const pacing = link.pacing()) pacing->before_messages(with_.batch.from);
   const protocol::route_message_op line = line_for(at, message);
   protocol::write_front(writer_.new_front(protocol::size_of_front(line)), line);
   std::uint32_t done = 0;
@@ -114,11 +114,11 @@ bool link_delivery::write(const target& at, const publication& message) {
   while (done < item.count && writer_.write_one(link, message.only(done))) ++done;
   if (done > 0) {
     if (at.link.takes_bare_replies && protocol::is_routed_reply(item.reply))
-      flow_.routed.remember(link.id(), item.reply, now);
+      with_.routed.remember(link.id(), item.reply, now);
     reply_permits* const permits = item.reply.empty() ? nullptr : link.terms().replies;
     for (std::uint32_t i = 0; permits != nullptr && i < done; ++i)
-      if (!permits->grant(item.reply, now, !flow_.heap.is_full()))
-        flow_.counts.reply_permissions_dropped.add();
+      if (!permits->grant(item.reply, now, !with_.heap.is_full()))
+        with_.counts.reply_permissions_dropped.add();
     writer_.on_written(link, at.account, done, done * item.total_size);
   }
   if (done < item.count) link.on_delivery_failed(now);
@@ -127,8 +127,8 @@ bool link_delivery::write(const target& at, const publication& message) {
 
 bool link_delivery::make_room(subscriber& link) {
   if (!link.is_open()) return false;
-  const instant now = flow_.batch.now;
-  const bool has_room = !flow_.memory_use.output_is_full() || flow_.eviction.make_room(now);
+  const instant now = with_.batch.now;
+  const bool has_room = !with_.memory_use.output_is_full() || with_.eviction.make_room(now);
   if (!has_room) link.on_delivery_failed(now);
   return has_room && link.is_open();
 }
@@ -143,7 +143,7 @@ protocol::route_message_op link_delivery::line_for(const target& at,
   if (protocol::is_routed_reply(line.reply)) {
     if (at.link.takes_bare_replies) line.reply = protocol::bare_reply(line.reply);
   } else if (!line.reply.empty() && !at.link.reply_prefix.empty() &&
-             flow_.recent->covers(at.account.id, line.reply)) {
+             with_.recent->covers(at.account.id, line.reply)) {
     line.reply_prefix = at.link.reply_prefix;
   }
   line.queues = at.queues;

@@ -16,8 +16,8 @@ namespace wirebird::broker {
 /// Writes the items of the open batch to links of this worker, in the spelling of each link.
 class link_delivery {
  public:
-  link_delivery(flow_state& flow, const link_interest& linked) noexcept
-      : flow_(flow), linked_(linked), writer_(flow) {}
+  link_delivery(const delivery_collaborators& with, const link_interest& linked) noexcept
+      : with_(with), linked_(linked), writer_(with) {}
 
   /// Writes each message once for all destinations of one peer. returns: whether the link has taken
   /// a message. It has not if it is closed, or if it lacks the permission or the memory.
@@ -79,7 +79,7 @@ class link_delivery {
   [[nodiscard]] bool write_with_header(const target&, const publication&, std::string_view name,
                                        std::string_view value);
 
-  flow_state& flow_;
+  delivery_collaborators with_;
   const link_interest& linked_;
   message_writer writer_;
   std::string queues_;  ///< for reuse

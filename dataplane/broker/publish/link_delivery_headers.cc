@@ -21,7 +21,7 @@ std::string without_requester(std::string_view block) {
 }  // namespace
 
 bool link_delivery::write_edited_statsz(const target& at, const publication& message) {
-  message_builder builder(flow_);
+  message_builder builder(with_.messages);
   bool is_taken = false;
   for (std::uint32_t i = 0; i < message.item.count; ++i) {
     std::optional<publication> event = message.only(i);
@@ -29,7 +29,7 @@ bool link_delivery::write_edited_statsz(const target& at, const publication& mes
     if (const auto payload = at.link.statsz->edited(payload_of(*event, pieces)))
       event = builder.make(at.subject, *payload);
     if (!event) {
-      flow_.counts.deliveries_no_memory.add();
+      with_.counts.deliveries_no_memory.add();
       continue;
     }
     event->from = message.from;
@@ -46,7 +46,7 @@ bool link_delivery::write_with_requester(const target& at, const publication& me
   std::string pieces;
   const std::string_view block = headers_of(message, pieces);
   if (at.link.api != nullptr &&
-      !at.link.api->on_request(item.subject, item.reply, block, flow_.batch.now))
+      !at.link.api->on_request(item.subject, item.reply, block, with_.batch.now))
     return true;
   if (!reads_headers || !mentions_request_info(block)) return write(at, message);
 
@@ -59,11 +59,11 @@ bool link_delivery::write_with_requester(const target& at, const publication& me
     headers = with_requester_account(block, account);
   else
     headers = at.link.api != nullptr ? at.link.api->shortened(block) : without_requester(block);
-  message_builder builder(flow_);
+  message_builder builder(with_.messages);
   bool is_taken = false;
   for (std::uint32_t i = 0; i < item.count; ++i) {
     const std::optional<publication> copy = builder.with_headers(message.only(i), headers);
-    if (!copy) flow_.counts.deliveries_no_memory.add();
+    if (!copy) with_.counts.deliveries_no_memory.add();
     if (copy && write(at, *copy)) is_taken = true;
   }
   return is_taken;
@@ -72,10 +72,10 @@ bool link_delivery::write_with_requester(const target& at, const publication& me
 bool link_delivery::write_with_header(const target& at, const publication& message,
                                       std::string_view name, std::string_view value) {
   std::string pieces;
-  message_builder builder(flow_);
+  message_builder builder(with_.messages);
   const std::optional<publication> copy = builder.with_headers(
       message, protocol::with_header(headers_of(message, pieces), name, value));
-  if (!copy) at.connection.on_delivery_failed(flow_.batch.now);
+  if (!copy) at.connection.on_delivery_failed(with_.batch.now);
   return copy && write_with_requester(at, *copy);
 }
 
@@ -95,11 +95,11 @@ bool link_delivery::write_traced(const target& at, const publication& message, b
     note("Not delivered because remote does not support message tracing");
     return false;
   }
-  const std::uint64_t dropped_before = flow_.counts.policy_dropped_msgs.value();
+  const std::uint64_t dropped_before = with_.counts.policy_dropped_msgs.value();
   const bool is_taken = write_with_header(at, message, protocol::trace_hop_header, hop);
   if (!is_taken)
     note(egress_closed);
-  else if (flow_.counts.policy_dropped_msgs.value() != dropped_before)
+  else if (with_.counts.policy_dropped_msgs.value() != dropped_before)
     note("Not delivered because fast producer not stalled and consumer is slow");
   else
     note(can_trace ? ""

@@ -1,6 +1,6 @@
 #include "dataplane/broker/publish/message_builder.hh"
 
-#include "dataplane/broker/flow/flow_state.hh"
+#include "dataplane/broker/limits.hh"
 #include "protocol/put_text.hh"
 
 #include <algorithm>
@@ -104,7 +104,7 @@ bool message_builder::begin(publication& made, std::string_view subject, std::st
   const std::size_t body_bytes_max = 2 * size_digits_max + 1 + 2 + total_size + 2;
   if (!set_names(made, subject, reply, item.is_large() ? 0 : body_bytes_max)) return false;
   if (item.is_large()) {
-    made.stored = flow_.messages.take();
+    made.stored = messages_.take();
     made.stored->begin({.subject = subject,
                         .reply = reply,
                         .header_size = item.header_size,
@@ -127,7 +127,7 @@ bool message_builder::append(publication& made, std::string_view content) {
   }
   stored_message& large = *made.stored;
   while (!content.empty()) {
-    if (large.needs_block() && !large.grow(flow_.memory, large.missing())) return false;
+    if (large.needs_block() && !large.grow(messages_.memory(), large.missing())) return false;
     const std::string_view part = content.substr(0, large.room());
     large.append(part);
     content.remove_prefix(part.size());

@@ -21,7 +21,7 @@ namespace wirebird::broker {
 /// if the control line is too long, or if the arena has no room for a large message.
 class message_builder {
  public:
-  explicit message_builder(flow_state& flow) noexcept : flow_(flow) {}
+  explicit message_builder(stored_message_pool& messages) noexcept : messages_(messages) {}
 
   /// The result has all messages of `source`, and refers to their bodies.
   [[nodiscard]] std::optional<publication> rename(const publication& source,
@@ -49,7 +49,7 @@ class message_builder {
   [[nodiscard]] bool append(publication&, std::string_view content);
   void finish(publication&) noexcept;
 
-  flow_state& flow_;
+  stored_message_pool& messages_;
   std::vector<char> text_;
   char* end_ = nullptr;  ///< of the used part of `text_`
 };

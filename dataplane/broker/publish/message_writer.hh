@@ -6,16 +6,31 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 #include <vector>
 
 namespace wirebird::broker {
 
+/// What the deliveries to clients and links use.
+struct delivery_collaborators {
+  const options& rules;
+  counters& counts;
+  open_batch& batch;
+  stored_message_pool& messages;
+  const memory_budget& memory_use;
+  const heap_rules& heap;
+  slow_consumer_eviction& eviction;
+  routed_replies& routed;
+  std::vector<char>& subject_buffer;
+  const std::unique_ptr<recent_interest>& recent;
+};
+
 /// The ways in which messages enter the send queue of a client or a link. The caller spells the
 /// front, which is the text of the operation before the body. One worker.
 class message_writer {
  public:
-  explicit message_writer(flow_state& flow) noexcept : flow_(flow) {}
+  explicit message_writer(const delivery_collaborators& with) noexcept : with_(with) {}
 
   /// Whether the connection can take so many bytes of these messages without a check of each one.
   /// Closes its outlet.
@@ -25,8 +40,8 @@ class message_writer {
     const std::size_t open_bytes = target.output().open_bytes();
     const delivery_terms& terms = target.terms();
     return (terms.headers || !has_headers) && terms.replies == nullptr &&
-           !target.would_lag(bytes) && !flow_.rules.trace &&
-           (bytes < open_bytes || !flow_.memory_use.output_is_full());
+           !target.would_lag(bytes) && !with_.rules.trace &&
+           (bytes < open_bytes || !with_.memory_use.output_is_full());
   }
 
   /// returns: where to write the front that the next two functions use.
@@ -44,8 +59,8 @@ class message_writer {
   /// Counts messages that were not written through the outlet, and applies back-pressure.
   [[gnu::always_inline]] void on_written(subscriber& target, account_state& account,
                                          std::size_t messages, std::size_t bytes) {
-    const open_batch& batch = flow_.batch;
-    count_output(flow_.counts, account, target.terms().link, messages, bytes);
+    const open_batch& batch = with_.batch;
+    count_output(with_.counts, account, target.terms().link, messages, bytes);
     target.on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now);
     if (target.lags()) [[unlikely]]
       throttle(target, messages, bytes);
@@ -58,7 +73,7 @@ class message_writer {
   /// For moves of a fixed width, and for the size of a message that has lost its headers.
   static constexpr std::size_t front_padding = 32;
 
-  flow_state& flow_;
+  delivery_collaborators with_;
   std::vector<char> front_;
   std::size_t front_bytes_ = 0;
 };

@@ -84,7 +84,7 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
   }
   const protocol::batch_item& item = message.item;
   if (packets_.empty()) {
-    flow_.counts.deliveries_refused.add(item.count);
+    with_.counts.deliveries_refused.add(item.count);
     return false;
   }
   subscriber& target = *by.owner;
@@ -92,7 +92,7 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
   if (copy != stored_copy::none && target.terms().account != message.from.account)
     copy = copy_in_importer(*target.terms().account, *message.from.account, subject);
   const auto withholds = [&](stored_copy of) {
-    return target.withhold({by.sid(), subject, packets_, of, published_qos_}, flow_.batch.now);
+    return target.withhold({by.sid(), subject, packets_, of, published_qos_}, with_.batch.now);
   };
   if (copy != stored_copy::none && withholds(copy)) return true;
   if ((by.is_new && withholds(stored_copy::none)) || write_all(target)) {
@@ -132,22 +132,22 @@ inline bool mqtt_delivery::prepare(const publication& message, std::string_view 
 
 [[gnu::noinline]] void mqtt_delivery::encode_for(const subscription& by, const publication& message,
                                                  const protocol::batch_item& shown) {
-  const instant now = flow_.batch.now;
+  const instant now = with_.batch.now;
   is_encoded_ = false;
-  if (!prepare(message, shown.subject)) return flow_.counts.deliveries_refused.add(shown.count);
+  if (!prepare(message, shown.subject)) return with_.counts.deliveries_refused.add(shown.count);
   const bool is_death = mqtt::sparkplug_kind_of(shown.subject) == mqtt::sparkplug_kind::death;
   std::string header_pieces;
   std::string stamped;
   for (std::uint32_t i = 0; i < shown.count; ++i) {
     const publication one = message.only(i);
     std::string_view payload = payload_of(one, pieces_);
-    if (is_death) payload = stamped = with_time_of_death(payload, flow_.rules, now);
+    if (is_death) payload = stamped = with_time_of_death(payload, with_.rules, now);
     by.owner->encode(
         {by.sid(), shown.subject, headers_of(one, header_pieces), payload, shown.reply}, packets_,
         now);
   }
   if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
-    flow_.routed.remember(by.owner->id(),
+    with_.routed.remember(by.owner->id(),
                           {reply, protocol::routed_prefix_bytes + shown.reply.size()}, now);
 }
 
@@ -161,7 +161,7 @@ inline bool mqtt_delivery::prepare(const publication& message, std::string_view 
   if (kind == mqtt::sparkplug_kind::death) {
     for (std::size_t i = 0; i < item.count; ++i) {
       const auto payload =
-          with_time_of_death({first + i * item.stride, size}, flow_.rules, flow_.batch.now);
+          with_time_of_death({first + i * item.stride, size}, with_.rules, with_.batch.now);
       mqtt::append_publish_front(packets_, {}, 0, topic_, payload.size());
       packets_.append(payload);
     }
@@ -197,15 +197,15 @@ bool mqtt_delivery::write_all(subscriber& target) {
 bool mqtt_delivery::deliver_one(subscription& by, const publication& message,
                                 std::string_view packet) {
   subscriber& target = *by.owner;
-  const instant now = flow_.batch.now;
+  const instant now = with_.batch.now;
   const std::uint32_t size = message.item.total_size - message.item.header_size;
   const bool is_behind = target.has_policy() && target.overflow().must_hold();
   const bool has_room =
       !is_behind &&
-      (!flow_.memory_use.output_is_full() || flow_.eviction.make_room(now) ||
-       flow_.memory_use.may_use_spare(target.output().pinned_bytes() + packet.size()));
+      (!with_.memory_use.output_is_full() || with_.eviction.make_room(now) ||
+       with_.memory_use.may_use_spare(target.output().pinned_bytes() + packet.size()));
   if (!target.is_open()) return false;
-  if (flow_.rules.trace) trace_reply(target, packet);
+  if (with_.rules.trace) trace_reply(target, packet);
   if (has_room && target.output().append_copy(as_bytes(packet))) {
     writer_.on_written(target, *message.from.account, 1, size);
   } else if (target.has_policy()) {

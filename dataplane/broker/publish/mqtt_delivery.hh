@@ -14,7 +14,8 @@ namespace wirebird::broker {
 /// subscription, so an item is encoded once, and its subscribers share the bytes. One worker.
 class mqtt_delivery {
  public:
-  mqtt_delivery(flow_state& flow, message_writer& writer) noexcept : flow_(flow), writer_(writer) {}
+  mqtt_delivery(const delivery_collaborators& with, message_writer& writer) noexcept
+      : with_(with), writer_(writer) {}
 
   /// The next delivery may be of another item.
   void forget_item() noexcept { is_encoded_ = false; }
@@ -30,7 +31,7 @@ class mqtt_delivery {
   [[nodiscard]] bool write_all(subscriber&);
   [[nodiscard]] bool deliver_one(subscription&, const publication&, std::string_view packet);
 
-  flow_state& flow_;
+  delivery_collaborators with_;
   message_writer& writer_;
   bool is_encoded_ = false;
   stored_copy copy_ = stored_copy::none;  ///< in the account of the message

@@ -105,6 +105,7 @@ class stored_message_pool {
  public:
   stored_message_pool(arena& memory, const memory_budget& budget) noexcept
       : memory_(memory), budget_(budget) {}
+  [[nodiscard]] arena& memory() const noexcept { return memory_; }
   [[nodiscard]] stored_handle take();
   /// returns: null if the memory for output has no room.
   [[nodiscard]] stored_handle copy_of(std::string_view bodies);
