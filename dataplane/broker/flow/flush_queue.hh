@@ -33,7 +33,7 @@ class flush_queue {
 
   /// The connection has output that must not wait for more.
   void add(subscriber&) noexcept;
-  /// The connection has `bytes` of new messages. `is_busy`: so is their publisher.
+  /// The connection has new messages that add `bytes` to the memory. `is_busy`: their publisher is.
   void add_messages(flush_task& one, std::size_t bytes, bool is_busy, instant now) noexcept {
     if (one.is_queued() || is_busy || !tasks_.is_interactive())
       return gather(one, bytes, is_busy, now);

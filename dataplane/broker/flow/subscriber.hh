@@ -94,8 +94,9 @@ class subscriber : public stream::handler,
   }
   /// Messages were written to output(): `bytes` of headers and payload. `is_bulk`: they may wait
   /// for more before they are flushed. `received`: when their publisher's last byte had arrived.
+  /// `is_shared`: the output only refers to the bytes of another connection.
   void on_delivered(std::size_t messages, std::size_t bytes, bool is_bulk, instant received,
-                    instant now) {
+                    instant now, bool is_shared = false) {
     last_delivery_ = now;
     if (unflushed_messages_ == 0 || received < unflushed_since_) unflushed_since_ = received;
     unflushed_messages_ += static_cast<std::uint32_t>(messages);
@@ -104,7 +105,7 @@ class subscriber : public stream::handler,
     if (is_bulk && terms_.link == link_class::none)
       flow_.flushes.add_wide(*this, now);
     else
-      flow_.flushes.add_messages(*this, bytes, flow_.batch.from.is_busy, now);
+      flow_.flushes.add_messages(*this, is_shared ? 0 : bytes, flow_.batch.from.is_busy, now);
   }
   /// With so many bytes more in output() it lags, and its publishers have to wait.
   [[nodiscard]] bool would_lag(std::size_t more_bytes) const noexcept {

@@ -84,7 +84,7 @@ inline std::uint32_t client_delivery::append_repeats(subscription& by, const pub
     last = &by;
   }
   by.delivered += done;
-  writer_.on_written(*by.owner, *message.from.account, done, done * item.total_size);
+  writer_.on_written(*by.owner, *message.from.account, done, done * item.total_size, last != &by);
   return done;
 }
 

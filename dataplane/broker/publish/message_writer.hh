@@ -58,10 +58,11 @@ class message_writer {
 
   /// Counts messages that were not written through the outlet, and applies back-pressure.
   [[gnu::always_inline]] void on_written(subscriber& target, account_state& account,
-                                         std::size_t messages, std::size_t bytes) {
+                                         std::size_t messages, std::size_t bytes,
+                                         bool is_shared = false) {
     const open_batch& batch = with_.batch;
     count_output(with_.counts, account, target.terms().link, messages, bytes);
-    target.on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now);
+    target.on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now, is_shared);
     if (target.lags()) [[unlikely]]
       throttle(target, messages, bytes);
     target.after_messages(batch);
