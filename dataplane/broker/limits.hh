@@ -89,6 +89,8 @@ inline constexpr std::size_t trace_bytes_max = 32 * 1024;
 inline constexpr duration surplus_wait_max = 3s;
 
 // Output of all clients together (eviction.hh).
+/// The publisher of a wide fan-out waits while this part of the limit waits for the NIC.
+inline constexpr std::size_t nic_backlog_fraction = 8;
 /// Eviction frees up to this part of the limit, so that it does not run for every message.
 inline constexpr std::size_t eviction_fraction = 8;
 /// A client whose output has waited for less than this still reads: a full window takes longer.

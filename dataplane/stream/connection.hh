@@ -126,6 +126,8 @@ class connection {
   virtual void set_user_timeout(std::chrono::seconds) noexcept {}
   /// About how much of output() has been sent and only waits for its acknowledgement.
   [[nodiscard]] virtual std::size_t sent_bytes() const noexcept { return facts().in_flight; }
+  /// Whether output waits for its turn at our own NIC. A kernel socket cannot tell.
+  [[nodiscard]] virtual bool waits_for_nic() const noexcept { return false; }
   /// For monitoring; may cost a system call.
   [[nodiscard]] virtual path_facts facts() const noexcept { return {}; }
 

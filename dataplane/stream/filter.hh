@@ -41,6 +41,7 @@ class filter : public connection, public handler {
     below_->set_user_timeout(longest);
   }
   [[nodiscard]] std::size_t sent_bytes() const noexcept override { return below_->sent_bytes(); }
+  [[nodiscard]] bool waits_for_nic() const noexcept override { return below_->waits_for_nic(); }
   [[nodiscard]] path_facts facts() const noexcept override { return below_->facts(); }
 
   [[nodiscard]] connection& below() noexcept { return *below_; }

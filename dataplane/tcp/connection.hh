@@ -64,6 +64,7 @@ class connection final : public stream::connection,
   [[nodiscard]] endpoint remote() const noexcept override { return tuple.remote; }
   [[nodiscard]] endpoint local() const noexcept override { return tuple.local; }
   void set_user_timeout(std::chrono::seconds longest) noexcept override { user_timeout_ = longest; }
+  [[nodiscard]] bool waits_for_nic() const noexcept override { return send_task_.is_queued(); }
   [[nodiscard]] stream::path_facts facts() const noexcept override { return sending_.facts(); }
 
  private:

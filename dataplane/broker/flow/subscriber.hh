@@ -112,6 +112,10 @@ class subscriber : public stream::handler,
     return output_->size() + more_bytes > marks_->lag;
   }
   [[nodiscard]] bool lags() const noexcept { return is_open() && would_lag(0) && !has_policy(); }
+  /// Whether more than `bytes` of its output wait because our own NIC is busy.
+  [[nodiscard]] bool waits_for_nic(std::size_t bytes) const noexcept {
+    return is_open() && output_->size() > bytes && connection_->waits_for_nic();
+  }
   /// It has a slow-consumer policy other than `disconnect`, so no publisher waits for it.
   [[nodiscard]] bool has_policy() const noexcept { return has_policy_; }
   /// Deliveries consult it only if the subscriber lags or has_policy().

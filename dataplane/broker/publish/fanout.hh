@@ -265,7 +265,7 @@ class fanout final : private stream::task {
   unfinished* last_waiting_ = nullptr;              ///< see holds()
   intrusive_list<unfinished, age_tag> unfinished_;  ///< oldest first
   intrusive_list<unfinished, queue_tag> runnable_;  ///< these wait for time
-  intrusive_list<unfinished, queue_tag> blocked_;   ///< these wait for a lane or for flushes
+  intrusive_list<unfinished, queue_tag> blocked_;   ///< these wait for a lane, flushes or the NIC
   std::vector<std::size_t> named_;                  ///< for reuse
   std::size_t unattended_ = 0;  ///< places of unfinished fan-outs without a waiter
   std::ptrdiff_t untimed_ = stream::policy::untimed_deliveries;  ///< until run() reads the clock

@@ -1,4 +1,4 @@
-// Fan-outs that wait for time, or for room on a lane.
+// Fan-outs that wait for time, for room on a lane, or for the NIC.
 #include "dataplane/broker/publish/fanout.hh"
 #include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/put_text.hh"
@@ -7,6 +7,25 @@
 #include <utility>
 
 namespace wirebird::broker {
+namespace {
+
+/// Whether so much output of a wide fan-out waits for the NIC that its publisher has to wait too.
+/// Thousands of subscribers would fill the memory for output before any one of them lags.
+bool outruns_nic(std::span<subscription* const> targets, const memory_budget& memory) noexcept {
+  constexpr std::size_t samples = 16;
+  const std::size_t bytes_max = memory.shares().output / nic_backlog_fraction;
+  if (memory.output_bytes() <= bytes_max || targets.size() < samples) return false;
+  std::size_t waiting = 0;
+  for (std::size_t i = 0; i < samples; ++i) {
+    const subscription& one = *targets[i * targets.size() / samples];
+    if (!one.retired && !one.owner->has_policy() &&
+        one.owner->waits_for_nic(bytes_max / targets.size()))
+      ++waiting;
+  }
+  return waiting >= samples / 4;
+}
+
+}  // namespace
 
 bool fanout::admits_unattended(const publication& message) noexcept {
   const std::size_t held = message.from.account->unattended_places;
@@ -74,8 +93,9 @@ bool fanout::take_turn(cursor& at, publication& message, destinations& to, insta
       now - message.received < stream::policy::lane_wait_max &&
       !with_.output.lanes.has_room_for_wide(at.plan->workers()))
     return false;
-  if (at.steps <= narrow_steps || at.waits != waiter::connection || !with_.flushes.is_behind())
-    return true;
+  if (at.steps <= narrow_steps || at.waits != waiter::connection) return true;
+  if (outruns_nic(at.plan->plain(), with_.memory_use)) return false;
+  if (!with_.flushes.is_behind()) return true;
   // Sharing a text is far cheaper than sending it, so the publisher waits for the flushes.
   const auto bytes =
       static_cast<duration::rep>(at.steps * message.item.count * message.item.body_bytes);

@@ -125,22 +125,37 @@ TEST(latency, s12_one_client_publishes_to_a_million_subjects) {
   run.healthy.finish();
 }
 
-TEST(latency, s13_one_kilobyte_goes_to_thousands_of_subscribers) {
-  // One worker with TSO fills even 100 Gbit/s with this.
-  fault_run run({.connections_max = fault_run::connections});
+/// Each subscriber has another subscription ID, and therefore its own copy of each message.
+void flood_subscribers(const node_options& server, std::size_t subscribers,
+                       std::size_t publishers) {
+  constexpr std::size_t messages = 200;
+  fault_run run(server);
   std::array<std::size_t, 8> machines{};
   for (std::size_t& each : machines) each = run.sim.add_machine();
-  const std::size_t messages = sized(100, 200);
   std::size_t missing = 0;
-  for (std::size_t i = 0; i < sized(1000, 5000); ++i, run.sim.run(20us), missing += messages) {
+  for (std::size_t i = 0; i < subscribers; ++i, run.sim.run(20us), missing += messages) {
     nats_client& subscriber = run.sim.connect(0, {.machine = machines[i % machines.size()]});
     subscriber.subscribe("wide");
     subscriber.on_message = [&missing](const delivery&) { --missing; };
   }
   run.sim.run(5ms);
-  run.sim.connect(0).flood("wide", 1024, messages);
+  for (std::size_t i = 0; i < publishers; ++i)
+    run.sim.connect(0).flood("wide", 1024, messages / publishers);
   run.sim.run_until([&] { return missing == 0; }, 10s);
   run.healthy.finish();
+}
+
+TEST(latency, s13_one_kilobyte_goes_to_thousands_of_subscribers) {
+  flood_subscribers({.connections_max = fault_run::connections}, sized(1000, 5000), 1);
+}
+
+TEST(latency, s13_offers_a_full_link_more_than_the_memory_holds) {
+  for (const auto& [workers, publishers] : {std::pair{1U, 1UL}, {1U, 4UL}, {2U, 1UL}})
+    flood_subscribers({.workers = workers,
+                       .wire = fault_run::crowd_wire,
+                       .arena_bytes = sized(100, 1024) << 20U,
+                       .connections_max = fault_run::connections},
+                      sized(500, 5000) * workers, publishers);
 }
 
 TEST(latency, s25_http_clients_loiter) {
