@@ -55,11 +55,7 @@ bool group_copies::on_live(mqtt_session& member, const live_packets& live) {
   if (!is_stored && (has_room ? outcomes == unpaired && held_.empty() : outcomes != paired))
     return false;
   for (std::string_view rest = live.bytes; !rest.empty();) {
-    const mqtt::fixed_header header = mqtt::read_fixed_header(rest);
-    const std::string_view packet = rest.substr(0, header.packet_size());
-    rest.remove_prefix(packet.size());
-    const std::string_view payload =
-        mqtt::read_publish(0, packet.substr(header.size), member.client()->version()).payload;
+    const auto [packet, payload] = take_live_packet(rest, member.client()->version());
     const auto receipt = group_receipt::of(group_event::live_dropped, live.subject, payload);
     if (relies_on_consumer || !has_room || balance_of(receipt.content) > 0) {
       if (!is_stored) note_outcome(receipt.topic, paired);

@@ -51,6 +51,13 @@ void live_copies::on_history_lost() noexcept {
   history_complete_at_ = context().now + copy_lag_max;
 }
 
+live_packet take_live_packet(std::string_view& rest, mqtt::version version) noexcept {
+  const mqtt::fixed_header header = mqtt::read_fixed_header(rest);
+  const std::string_view packet = rest.substr(0, header.packet_size());
+  rest.remove_prefix(packet.size());
+  return {packet, mqtt::read_publish(0, packet.substr(header.size), version).payload};
+}
+
 bool live_copies::on_live(const live_packets& live) {
   const instant now = context().now;
   const std::size_t topic = topic_hash(live.sid, live.subject);
@@ -61,11 +68,7 @@ bool live_copies::on_live(const live_packets& live) {
       !relies_on_consumer && known != unstored_.end() && (known->second & live.published_qos) != 0)
     return false;
   for (std::string_view rest = live.bytes; !rest.empty();) {
-    const mqtt::fixed_header header = mqtt::read_fixed_header(rest);
-    const std::string_view packet = rest.substr(0, header.packet_size());
-    rest.remove_prefix(packet.size());
-    const std::string_view payload =
-        mqtt::read_publish(0, packet.substr(header.size), session_.client()->version()).payload;
+    const auto [packet, payload] = take_live_packet(rest, session_.client()->version());
     const std::size_t content = content_hash(topic, live.subject, payload);
     const bool is_paired = stored_ahead(content) > 0;
     if (is_paired && !relies_on_consumer) drop_outdated(topic, held_.end());

@@ -11,6 +11,13 @@ namespace wirebird::broker {
 /// copies, of which `held_bytes` are waiting.
 [[nodiscard]] duration stored_copy_lag(std::size_t held_bytes, const options&) noexcept;
 
+struct live_packet {
+  std::string_view bytes;
+  std::string_view payload;
+};
+/// Removes the first packet from the bytes of live_packets.
+[[nodiscard]] live_packet take_live_packet(std::string_view& rest, mqtt::version) noexcept;
+
 /// A subscription with a consumer usually gets a message with QoS 1 or 2 twice: live from the
 /// fan-out, and stored from JetStream. A forwarded message may lack the stored copy. This pairs the
 /// copies by their content, and sends a live copy with QoS 0 once JetStream has confirmed that the
