@@ -131,7 +131,7 @@ void flood_subscribers(const node_options& server, std::size_t subscribers,
   constexpr std::size_t messages = 200;
   fault_run run(server);
   std::array<std::size_t, 8> machines{};
-  for (std::size_t& each : machines) each = run.sim.add_machine();
+  for (std::size_t& each : machines) each = run.sim.add_machine({}, 2048);
   std::size_t missing = 0;
   for (std::size_t i = 0; i < subscribers; ++i, run.sim.run(20us), missing += messages) {
     nats_client& subscriber = run.sim.connect(0, {.machine = machines[i % machines.size()]});
