@@ -9,6 +9,9 @@
 namespace wirebird::broker {
 namespace {
 
+/// Limits the wait for the NIC by the output that a publisher has added, to 16 MB/s at least.
+constexpr duration nic_pause_per_byte = 64ns;
+
 /// Whether so much output of a wide fan-out waits for the NIC that its publisher has to wait too.
 /// Thousands of subscribers would fill the memory for output before any one of them lags.
 bool outruns_nic(std::span<subscription* const> targets, const memory_budget& memory) noexcept {
@@ -94,12 +97,17 @@ bool fanout::take_turn(cursor& at, publication& message, destinations& to, insta
       !with_.output.lanes.has_room_for_wide(at.plan->workers()))
     return false;
   if (at.steps <= narrow_steps || at.waits != waiter::connection) return true;
-  if (outruns_nic(at.plan->plain(), with_.memory_use)) return false;
-  if (!with_.flushes.is_behind()) return true;
-  // Sharing a text is far cheaper than sending it, so the publisher waits for the flushes.
+  // Writing a message is far cheaper than sending it, so the publisher pauses for what it has
+  // added.
   const auto bytes =
       static_cast<duration::rep>(at.steps * message.item.count * message.item.body_bytes);
-  return now - message.received >= bytes * stream::policy::wide_pause_per_byte;
+  const duration paused = now - message.received;
+  if (with_.flushes.is_behind() && paused < bytes * stream::policy::wide_pause_per_byte)
+    return false;
+  // A link does not wait for the NIC, because it also carries the messages of other publishers.
+  return message.from.link != nullptr ||
+         paused >= std::min(bytes * nic_pause_per_byte, shared_wait_max) ||
+         !outruns_nic(at.plan->plain(), with_.memory_use);
 }
 
 void fanout::unfinished::keep_names(std::size_t own_links, std::size_t elsewhere) {
