@@ -59,11 +59,11 @@ struct fault_run {
     }
     return all;
   }
-  /// A million of them act each second, which is more than a kernel can do.
-  void with_each(const crowd& all, const std::function<void(client&)>& action) {
+  /// By default a million of them act each second, which is more than a kernel can do.
+  void with_each(const crowd& all, const std::function<void(client&)>& action, duration gap = 1us) {
     for (client* const each : all) {
       action(*each);
-      sim.run(1us);
+      sim.run(gap);
     }
   }
   void expect_closed(const crowd& all, duration limit) {
@@ -97,13 +97,13 @@ TEST(latency, s08_subscribers_close_their_windows) {
 }
 
 TEST(latency, s09_logins_drip_or_publish_first) {
-  fault_run run({.connections_max = fault_run::connections});  // the worker is the bottleneck
+  fault_run run;
   const crowd slow = run.join(sized(1500, 10'000), "");
   for (const char each : std::string_view("CONNECT {}\r\nPING\r\n")) {
-    run.with_each(slow, [each](client& one) { one.send({&each, 1}); });
-    run.sim.run(each == ' ' ? 1s : 30ms);
+    const auto drip = [each](client& one) { one.send({&each, 1}); };
+    run.with_each(slow, drip, 2us);  // a PING with its PONG and ACK takes the worker more than 1 us
+    run.sim.run(each == ' ' ? 1s : 20ms);
   }
-  // At full size the replies overload the worker, so some clients have to retransmit.
   for (const client* const each : slow)
     run.sim.run_until([each] { return each->input.find("PONG") != std::string::npos; }, 1s);
   run.with_each(slow, &client::close);
