@@ -131,7 +131,7 @@ void flood_subscribers(const node_options& server, std::size_t subscribers,
   constexpr std::size_t messages = 200;
   fault_run run(server);
   std::array<std::size_t, 8> machines{};
-  for (std::size_t& each : machines) each = run.sim.add_machine({}, 2048);
+  for (std::size_t& each : machines) each = run.sim.add_machine();
   std::size_t missing = 0;
   for (std::size_t i = 0; i < subscribers; ++i, run.sim.run(20us), missing += messages) {
     nats_client& subscriber = run.sim.connect(0, {.machine = machines[i % machines.size()]});
@@ -153,9 +153,9 @@ TEST(latency, s13_offers_a_full_link_more_than_the_memory_holds) {
   for (const auto& [workers, publishers] : {std::pair{1U, 1UL}, {1U, 4UL}, {2U, 1UL}})
     flood_subscribers({.workers = workers,
                        .wire = fault_run::crowd_wire,
-                       .arena_bytes = sized(100, 1024) << 20U,
+                       .arena_bytes = (sized(100, 1024) << 20U) / workers,
                        .connections_max = fault_run::connections},
-                      sized(500, 5000) * workers, publishers);
+                      sized(500, 5000), publishers);
 }
 
 TEST(latency, s25_http_clients_loiter) {
