@@ -1,5 +1,7 @@
 #include "dataplane/steering/toeplitz.hh"
 
+#include <bitset>
+
 namespace wirebird::steering {
 
 namespace {
@@ -19,6 +21,21 @@ toeplitz::toeplitz(const key& secret) noexcept {
     for (std::size_t value = 0; value < 256; ++value)
       for (std::size_t bit = 0; bit < 8; ++bit)
         if ((value >> (7 - bit) & 1) != 0) of_byte_[i][value] ^= window(secret, 8 * i + bit);
+}
+
+bool toeplitz::spreads_ports(const key& secret) noexcept {
+  constexpr std::array<std::size_t, 4> port_offsets{8, 10, 32, 34};  // for IPv4, then for IPv6
+  for (const std::size_t offset : port_offsets) {
+    std::bitset<128> reached(1);
+    // These bits vary among 2,048 adjacent ports, of which Linux connects from the even ones.
+    for (std::size_t bit = 5; bit < 15; ++bit) {
+      const std::size_t change = window(secret, 8 * offset + bit) % reached.size();
+      for (std::size_t entry = 0; entry < reached.size(); ++entry)
+        if (reached[entry]) reached[entry ^ change] = true;
+    }
+    if (!reached.all()) return false;
+  }
+  return true;
 }
 
 }  // namespace wirebird::steering

@@ -18,6 +18,10 @@ class toeplitz {
 
   explicit toeplitz(const key&) noexcept;
 
+  /// Whether either port number alone reaches all 128 entries of the smallest usual RSS table. The
+  /// hash is linear, so some random keys send all connections between two hosts to a few workers.
+  [[nodiscard]] static bool spreads_ports(const key&) noexcept;
+
   /// `input`: source address, destination address, source port, destination port, in network order.
   template <std::size_t Bytes>
   [[nodiscard]] std::uint32_t operator()(

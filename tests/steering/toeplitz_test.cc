@@ -1,10 +1,12 @@
 #include "dataplane/steering/toeplitz.hh"
 
 #include "dataplane/base/bytes.hh"
+#include "dataplane/base/random.hh"
 #include "dataplane/steering/flow_director.hh"
 #include "tests/sim/packets.hh"
 
 #include <algorithm>
+#include <bitset>
 #include <string_view>
 
 #include <gtest/gtest.h>
@@ -64,6 +66,34 @@ TEST(toeplitz_hash, of_a_nic_serves_only_if_its_key_and_table_reach_exactly_our_
   EXPECT_FALSE(serves(published_key(), {0, 1, 0, 1}));
   EXPECT_FALSE(serves(published_key(), {0, 1, 2, 3}));
   EXPECT_FALSE(serves(published_key(), {}));
+}
+
+TEST(toeplitz_hash, accepts_only_keys_with_which_one_peer_reaches_every_worker) {
+  constexpr unsigned workers = 64;
+  random choices(1);
+  unsigned accepted = 0;
+  unsigned weak = 0;
+  for (int round = 0; round < 300; ++round) {
+    toeplitz::key key;
+    for (std::uint8_t& each : key) each = static_cast<std::uint8_t>(choices.below(256));
+    const flow_director director(key, {}, workers);
+    bool reaches_all = true;
+    for (const ip_address& address : {testing::ip("10.0.0.1"), testing::ip("fd00::1")}) {
+      std::bitset<workers> accepting;
+      std::bitset<workers> dialling;
+      for (std::uint16_t port = 61'440; port < 63'488; port += 2) {
+        accepting.set(director.worker_of({address, port}, {address, 6222}));
+        dialling.set(director.worker_of({address, 6222}, {address, port}));
+      }
+      reaches_all = reaches_all && accepting.all() && dialling.all();
+    }
+    if (!reaches_all) ++weak;
+    if (!toeplitz::spreads_ports(key)) continue;
+    ++accepted;
+    EXPECT_TRUE(reaches_all) << "round " << round;
+  }
+  EXPECT_GT(weak, 0U);
+  EXPECT_GT(accepted, 150U);
 }
 
 }  // namespace

@@ -31,10 +31,11 @@ static_assert(worker::frames_per_queue == port::frame_budget::usual_worker_frame
 
 steering::toeplitz::key new_flow_key() {
   steering::toeplitz::key key{};
-  for (std::size_t i = 0; i < key.size(); i += sizeof(siphash_key)) {
-    const siphash_key random = new_secret();
-    std::memcpy(key.data() + i, random.data(), std::min(sizeof random, key.size() - i));
-  }
+  while (!steering::toeplitz::spreads_ports(key))
+    for (std::size_t i = 0; i < key.size(); i += sizeof(siphash_key)) {
+      const siphash_key random = new_secret();
+      std::memcpy(key.data() + i, random.data(), std::min(sizeof random, key.size() - i));
+    }
   return key;
 }
 

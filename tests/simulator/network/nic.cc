@@ -23,13 +23,10 @@ steering::toeplitz::key any_key(random& choices) {
   return made;
 }
 
-/// Like production, it draws keys until every worker has ports to dial from.
 steering::flow_director any_director(random& choices, std::uint8_t host, unsigned workers) {
-  for (;;) {
-    steering::flow_director made(any_key(choices), {address_of(host), address_of(host, true)},
-                                 workers);
-    if (workers == 1 || made.serves(workers, 49152, 1024)) return made;
-  }
+  steering::toeplitz::key key = any_key(choices);
+  while (workers > 1 && !steering::toeplitz::spreads_ports(key)) key = any_key(choices);
+  return {key, {address_of(host), address_of(host, true)}, workers};
 }
 
 }  // namespace
