@@ -100,6 +100,18 @@ def test_timeout_version_cluster_name_and_duplicates():
         older = newer
 
 
+def test_a_second_copy_for_a_queue_group_stays_marked_on_the_next_link():
+    hub = Edge(BINARY, 'hub')
+    sender = leaf_of(hub, name='sender')
+    for number in range(4):  # on any worker
+        member = leaf_of(hub, name=f'member{number}')
+        member.send(f'LS+ x{number} q 1\r\n')
+        sender.line(f'LS+ x{number} q')
+        for groups in ('q', 'q q'):
+            sender.send(f'LMSG x{number} | {groups} 1\r\nx\r\n')
+            expect(member.line('LMSG ').strip(), f'LMSG x{number} | {groups} 1')
+
+
 def test_a_malformed_line_closes_that_link_alone():
     hub = Edge(BINARY, 'hub')
     client, good = Client(hub, 'a'), leaf_of(hub, name='good')

@@ -243,7 +243,8 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
                                                      const destination& chosen,
                                                      std::uint64_t question, instant now) {
   if (chosen.is_link() && with_.output.links.accepts(chosen, message))
-    return links_.own_links.push_back(chosen);
+    return links_.own_links.push_back(
+        {chosen.peer, chosen.group, chosen.is_passed_on || origin_.tried != 0});
   const match_ref plan = with_.interest.match(message.key());
   // Another link may already have a redirected message for its plain subscriptions.
   if (chosen.is_link() && origin_.tried == 0 && !chosen.is_passed_on)
@@ -269,12 +270,11 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
   const message_origin origin{origin_.worker, origin_.connection,
                               origin_.tried | std::uint64_t{1} << self};
   // After its shutdown a worker sends no messages: others could not know which one is the last.
-  // A message that was passed on to a route has had its last chance, which bounds its way.
+  // A redirect to a route was the last chance of a message, which bounds its way.
   const std::string_view group = chosen.group;
-  const bool gives_up = with_.is_shut_down || chosen.is_passed_on;
+  const bool gives_up = with_.is_shut_down || (chosen.is_passed_on && origin_.tried != 0);
   if (const auto next = gives_up ? std::nullopt : next_member(message, group, origin.tried)) {
-    if (next->worker() == self)
-      return links_.own_links.push_back({next->peer, group, next->is_passed_on});
+    if (next->worker() == self) return links_.own_links.push_back({next->peer, group, true});
     if (with_.output.lanes.redirect(message, *next, origin, question)) {
       if (message.from.here != nullptr) message.from.here->note_change(with_.lanes.note_question());
       return;

@@ -16,8 +16,8 @@ namespace wirebird::broker {
 struct destination {
   std::uint64_t peer = 0;    ///< the number of a link_peer of any worker, or clients_of_worker()
   std::string_view group{};  ///< one member of this queue group; empty: all plain subscriptions
-  /// The group has no member left on this server, and the peer's plain subscriptions already have
-  /// the message.
+  /// The member that was chosen first has gone. The peer may have the message already, so this copy
+  /// is not for its plain subscriptions.
   bool is_passed_on = false;
 
   [[nodiscard]] unsigned worker() const noexcept { return worker_of_peer(peer); }

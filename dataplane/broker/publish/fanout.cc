@@ -247,7 +247,11 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
       with_.peers.add(to_, with_.peers.member_in_cluster(message, plan, index));
     at.has_filtered_member = false;
   });
-  return is_for_plain;
+  if (is_for_plain) return true;
+  // The next servers may have got the first copy for another group.
+  for (auto* const list : {&to_.own_links, &to_.elsewhere})
+    for (destination& one : *list) one.is_passed_on = true;
+  return false;
 }
 
 [[gnu::noinline]] bool fanout::send_to_links(cursor& at, publication& message,

@@ -6,6 +6,8 @@
 #include "protocol/route/gateway.hh"
 #include "protocol/route/writer.hh"
 
+#include <algorithm>
+
 namespace wirebird::broker {
 namespace {
 
@@ -56,8 +58,9 @@ bool link_delivery::is_verbatim(const link_output& link,
 /// A server that passes a message on names its group twice (protocol/route/README.md).
 [[gnu::noinline]] std::string_view link_delivery::join_groups(std::span<const destination> list) {
   queues_.clear();
+  const bool is_passed_on = std::ranges::all_of(list, &destination::is_passed_on);
   for (const destination& one : list)
-    for (int times = one.is_passed_on ? 2 : 1; times > 0 && !one.group.empty(); --times)
+    for (int times = is_passed_on ? 2 : 1; times > 0 && !one.group.empty(); --times)
       queues_.append(queues_.empty() ? "" : " ").append(one.group);
   return queues_;
 }
