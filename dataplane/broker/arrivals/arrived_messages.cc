@@ -247,9 +247,9 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
         {chosen.peer, chosen.group, chosen.is_passed_on || origin_.tried != 0});
   const match_ref plan = with_.interest.match(message.key());
   // Another link may already have a redirected message for its plain subscriptions.
-  if (chosen.is_link() && origin_.tried == 0 && !chosen.is_passed_on)
+  if (chosen.is_link() && origin_.tried == 0)
     if (const auto other = with_.peers.member_at_own_link(message, *plan, chosen.group))
-      return links_.own_links.push_back({other->peer, chosen.group});
+      return links_.own_links.push_back({other->peer, chosen.group, chosen.is_passed_on});
   with_.output.enter(message, now);
   const std::size_t index = plan->index_of(chosen.group);
   if (index != plan->groups() &&

@@ -236,8 +236,10 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
   // A group gets the message once, however often the peer names it.
   std::ranges::sort(named_);
   const bool is_for_plain = !is_for_groups_only(*queues);
+  const bool is_from_route =
+      message.from.link != nullptr && message.from.link->of() == link_class::route;
   std::for_each(named_.begin(), std::unique(named_.begin(), named_.end()), [&](std::size_t index) {
-    if (is_for_plain || with_routes || !plan.group(index).clients().all.empty() ||
+    if (is_for_plain || !is_from_route || !plan.group(index).clients().all.empty() ||
         plan.link_members(index).empty())
       return serve(index);
     // A leaf node with plain interest already has the message.

@@ -58,10 +58,12 @@ bool link_delivery::is_verbatim(const link_output& link,
 /// A server that passes a message on names its group twice (protocol/route/README.md).
 [[gnu::noinline]] std::string_view link_delivery::join_groups(std::span<const destination> list) {
   queues_.clear();
-  const bool is_passed_on = std::ranges::all_of(list, &destination::is_passed_on);
+  // A very long name is not repeated, because the peer would close the link for such a line.
+  if (std::ranges::all_of(list, &destination::is_passed_on) &&
+      list.front().group.size() <= control_line_bytes_max / 4)
+    queues_ = list.front().group;
   for (const destination& one : list)
-    for (int times = is_passed_on ? 2 : 1; times > 0 && !one.group.empty(); --times)
-      queues_.append(queues_.empty() ? "" : " ").append(one.group);
+    if (!one.group.empty()) queues_.append(queues_.empty() ? "" : " ").append(one.group);
   return queues_;
 }
 
