@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import resource
 import shutil
 import signal
@@ -50,7 +51,8 @@ def test_ports_file_is_the_same_as_nats_servers():
         found = []
         for binary in (BINARY, oracle):
             names = ports_file_of(binary, *flags)
-            found.append({kind: sorted(url.rsplit(':', 1)[0] for url in urls)
+            # nats-server omits the zone of a link-local address.
+            found.append({kind: sorted(re.sub(r'%[^]]*|:\d+$', '', url) for url in urls)
                           for kind, urls in names.items()})
         assert ('monitoring' in found[0]) == ('-m' in flags), found
         assert found[0] == found[-1], found

@@ -37,7 +37,7 @@ TEST(open_files, more_connections_than_there_may_be_ask_for_no_more_than_a_milli
   rlimit limit{};
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &limit), 0);
   constexpr std::size_t million = 1024 * 1024;
-  make_room_for_open_files(4'000'000'000, limit.rlim_max);
+  make_room_for_open_files(4'000'000'000, raise_limit_of_open_files());
   EXPECT_GE(size_of_table(), std::min<std::size_t>(limit.rlim_max, million));
   EXPECT_LE(size_of_table(), million);
 }
