@@ -19,20 +19,21 @@ fresh_root() {
 }
 
 # tools/test comes last, because its packages would hide what the other commands fail to install.
-# A root is kept only if a step has failed in it. With --cache, the roots also have ccache, and share
-# that directory as their compiler cache.
+# A root is kept only if a step has failed in it. With --cache, the roots also have ccache, and
+# share that directory as their compiler cache.
 fresh() {
   local name root login parts part network failed_before
   [[ -z $cache ]] || install -d -m 777 "$cache" || exit 1
   [[ ${#names[@]} -gt 0 ]] || names=({bookworm,trixie}-{root,user} sid-root)
   for name in "${names[@]}"; do
     [[ $name =~ ^[a-z]+-(root|user)$ ]] || usage
-    root=build/fresh/$name login=${name#*-} parts=(build serve package test) failed_before=$failed
+    root=build/fresh/$name login=${name#*-} failed_before=$failed
+    parts=(build serve package setup test)
     [[ $name != sid-root ]] || parts=(drivers)
     step "$name bootstrap" fresh_root "${name%-*}" "$root" "$login" || exit 1
     for part in "${parts[@]}"; do
       network=()
-      [[ $part != serve ]] || network=(--offline)
+      [[ $part != serve && $part != test ]] || network=(--offline)
       count "$name $part" timed "$name $part" tools/lib/in_root "${network[@]}" \
         ${cache:+--bind "$cache:/var/cache/ccache"} "$root" \
         runuser --login "$login" --command "/src/tools/lib/fresh $part"
