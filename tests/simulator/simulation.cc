@@ -200,12 +200,17 @@ bool simulation::has_all_links() const {
           std::ranges::count(peers, address_of(other->machine().device.number),
                              &endpoint::address) > 0)
         return false;
-    // Only the accepting end of a cut has a unique peer. The counts show an open dialling end.
-    for (const ethernet::cut_end& each : network.cuts)
-      if (each.local.port < each.remote.port &&
-          each.local.address == address_of(one->machine().device.number) &&
-          std::ranges::count(peers, each.remote) > 0)
+    for (const ethernet::cut_end& each : network.cuts) {
+      if (each.local.address != address_of(one->machine().device.number)) continue;
+      const auto is_established = [&each](const core& at) {
+        return at.self.port->tcp.status_of({each.local, each.remote}).is == tcp::state::established;
+      };
+      // Only the accepting end of a cut has a unique peer.
+      if (each.local.port < each.remote.port
+              ? std::ranges::count(peers, each.remote) > 0
+              : std::ranges::any_of(one->machine().cores, is_established))
         return false;
+    }
   }
   return ends == 2 * dialled;
 }
