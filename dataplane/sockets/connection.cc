@@ -195,10 +195,13 @@ void connection::turn_while_open(instant now) {
   const bool stays = !is_peer_gone() || user().on_peer_gone(now);
   if (phase_ != phase::open) return;
   const bool can_read = ready_.is_readable() && may_read();
-  if ((can_read && !list_hook<aside_tag>::is_linked()) || (offer_due_ && !paused_))
-    mark_due();
-  else if (!can_read && !stays)
+  if ((can_read && !list_hook<aside_tag>::is_linked()) || (offer_due_ && !paused_)) {
+    // Busy input keeps its turn, so that several large messages share one send.
+    using enum stream::work_class;
+    shared_.tasks.wake(*this, class_at(now) == input ? input : interactive);
+  } else if (!can_read && !stays) {
     lose(pending_error());
+  }
 }
 
 bool connection::report_end(instant now) {
