@@ -144,6 +144,15 @@ TEST_F(match_caching, a_result_that_is_held_survives_the_change) {
   EXPECT_EQ(interest.retired(), 0U);
 }
 
+// The first turn of a fan-out may evict subscribers that it has yet to visit.
+TEST_F(match_caching, a_fanout_keeps_what_was_retired_before_it_was_deferred) {
+  retire(add("foo"));
+  interest.release_retired(interest.next_walk());
+  EXPECT_EQ(interest.retired(), 1U);
+  interest.release_retired(interest.next_walk());
+  EXPECT_EQ(interest.retired(), 0U) << "a later fan-out cannot list it";
+}
+
 TEST_F(match_caching, random_churn_never_gives_a_wrong_result) {
   constexpr std::uint64_t seed = 4222;
   SCOPED_TRACE("seed " + std::to_string(seed));

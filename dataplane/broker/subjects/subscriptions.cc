@@ -14,6 +14,10 @@ namespace wirebird::broker {
 
 namespace {
 
+/// A running fan-out may retire subscriptions that it has yet to visit, and gets its number only
+/// when it is deferred. So the last fan-out that can list them is unknown until the next release.
+constexpr std::uint64_t unknown_walk = UINT64_MAX;
+
 /// Whether the first token is one of those that only servers may publish to.
 bool may_be_reserved(std::string_view subject) noexcept {
   return subject.starts_with("_GR_.") || subject.starts_with("$GR.") ||
@@ -176,7 +180,7 @@ void subscriptions::take_out(subscription& removed) {
   on_change(*removed.subject);
   table_.remove(removed);
   removed.retired = true;
-  retired_.push_back({&removed, walks_});
+  retired_.push_back({&removed, unknown_walk});
 }
 
 void subscriptions::set_stand_in(std::uint64_t peer, subscription* entry) {
@@ -187,7 +191,7 @@ void subscriptions::set_stand_in(std::uint64_t peer, subscription* entry) {
   // The peer has left the directory, so no cached plan that lists the entry is current.
   subscription* const gone = stand_ins_.extract(peer).mapped();
   gone->retired = true;
-  retired_.push_back({gone, walks_});
+  retired_.push_back({gone, unknown_walk});
 }
 
 subscription* subscriptions::stand_in_for(std::uint64_t peer) const noexcept {
@@ -380,6 +384,9 @@ match_ref subscriptions::match_routed_reply(std::string_view subject, account_id
 }
 
 void subscriptions::release_retired(std::uint64_t oldest) {
+  if (retired_.empty()) return;
+  for (std::size_t i = retired_.size(); i > 0 && retired_[i - 1].walk == unknown_walk; --i)
+    retired_[i - 1].walk = walks_;
   while (!retired_.empty() && retired_.front().walk < oldest) {
     subscription::end(*retired_.front().item);
     retired_.pop_front();
