@@ -198,7 +198,8 @@ void connection::turn_while_open(instant now) {
   if ((can_read && !list_hook<aside_tag>::is_linked()) || (offer_due_ && !paused_)) {
     // Busy input keeps its turn, so that several large messages share one send.
     using enum stream::work_class;
-    shared_.tasks.wake(*this, class_at(now) == input ? input : interactive);
+    const bool keeps_turn = class_at(now) == input && !shared_.tasks.has(interactive);
+    shared_.tasks.wake(*this, keeps_turn ? input : interactive);
   } else if (!can_read && !stays) {
     lose(pending_error());
   }
