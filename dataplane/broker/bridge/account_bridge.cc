@@ -70,7 +70,9 @@ void account_bridge::publish_to(const audience& those, publication& message, mat
   if (targets.has_responses()) static_cast<void>(take_responses(message, way));
   for (const service_target* const service : targets.services())
     static_cast<void>(forward(message, *service, false, way));
-  static_cast<void>(fanouts_.publish(message, targets, those, now));
+  // These deliveries may have ended a queue group, whose name the old plan still points to.
+  const match_ref current = interest_.match(message.key());
+  static_cast<void>(fanouts_.publish(message, *current, those, now));
 }
 
 void account_bridge::import_from_link(const publication& message, const match_result& targets,
