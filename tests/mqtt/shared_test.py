@@ -141,6 +141,19 @@ def test_a_group_gets_the_messages_of_a_service_import():
     expect(member.take().body, 'x')
 
 
+def test_an_import_ends_another_group_of_the_same_message():
+    server = Broker(mqtt=OPTIONS, workers=1, more=accounts(
+        a='imports: [{service: {account: B, subject: t}}], exports: [{service: back}]',
+        b='exports: [{service: t}], imports: [{service: {account: A, subject: back}, to: t}]'))
+    member = server.device(user='a').subscribe('$share/g/t', qos=1)
+    once = server.client('a').subscribe('* ending', 'once')
+    once.send('UNSUB once 1\r\n')
+    once.flush()
+    server.device(user='a').publish('t', 'x', 1)
+    expect(member.take().body, 'x')
+    expect([each.subject for each in once.flush().messages], ['back'])
+
+
 def publish_jobs(*sources):
     for job in JOBS:
         sources[int(job) % len(sources)].publish('t', job, 1 + int(job) // 7 % 2)
