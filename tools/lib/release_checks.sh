@@ -1,20 +1,24 @@
 # shellcheck shell=bash disable=SC2154  # variables are shared with the sourcing script
 # The parts of tools/soak that must pass before a release: fresh and released.
 
-# fresh_root SUITE ROOT LOGIN: a minimal system with a clone of the last commit in /src.
+# Where a fresh system has its clone. ccache makes the paths below the parent directory relative,
+# and those of system headers must stay absolute to match the entries of other clones.
+fresh_clone=/src/wirebird
+
+# fresh_root SUITE ROOT LOGIN: a minimal system with a clone of the last commit.
 fresh_root() {
   local more=()
   [[ $3 == root ]] || more=(--include=sudo --include=passwd)
   [[ -z $cache ]] || more+=(--include=ccache)
   rm -rf --one-file-system "$2" && mkdir -p "${2%/*}" &&
     tools/lib/debian_root "$1" "$2" "${more[@]}" &&
-    git clone --quiet --depth 1 "file://$PWD" "$2/src" || return
+    git clone --quiet --depth 1 "file://$PWD" "$2$fresh_clone" || return
   # The root lacks this machine's settings for npm, such as a registry and its certificate.
-  npm ci --prefix "$2/src/tests/system/node" --no-audit --no-fund || return
+  npm ci --prefix "$2$fresh_clone/tests/system/node" --no-audit --no-fund || return
   printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$HOSTNAME" >>"$2/etc/hosts"
-  [[ -z $cache ]] || printf '%s\n' 'cache_dir = /var/cache/ccache' 'umask = 000' 'base_dir = /' \
-    'hash_dir = false' >"$2/etc/ccache.conf"
-  [[ $3 == root ]] || tools/lib/in_root "$2" sh -ec "useradd -m $3; chown -R $3: /src
+  [[ -z $cache ]] || printf '%s\n' 'cache_dir = /var/cache/ccache' 'umask = 000' \
+    "base_dir = ${fresh_clone%/*}" 'hash_dir = false' >"$2/etc/ccache.conf"
+  [[ $3 == root ]] || tools/lib/in_root "$2" sh -ec "useradd -m $3; chown -R $3: $fresh_clone
     echo '$3 ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/$3"
 }
 
@@ -36,7 +40,7 @@ fresh() {
       [[ $part != serve && $part != test ]] || network=(--offline)
       count "$name $part" timed "$name $part" tools/lib/in_root "${network[@]}" \
         ${cache:+--bind "$cache:/var/cache/ccache"} "$root" \
-        runuser --login "$login" --command "/src/tools/lib/fresh $part"
+        runuser --login "$login" --command "$fresh_clone/tools/lib/fresh $part"
     done
     [[ $failed -gt $failed_before ]] || rm -rf --one-file-system "$root"
   done
