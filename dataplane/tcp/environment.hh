@@ -45,7 +45,7 @@ struct environment {
   std::uint16_t background_port = 0;                ///< see stack::serve_in_background()
   slice_queue offered{};  ///< the part of a backlog that its handler is reading
   duration uncharged{};   ///< of this iteration's sends; a lone message must not read the clock
-  receive_credit credit{settings.receive_ring_frames};
+  receive_credit credit{settings};
 
   /// Wakes the first sender that waits for room. Its step wakes the next one.
   void wake_blocked() noexcept {

@@ -13,6 +13,8 @@ struct options {
   std::uint32_t receive_buffer_bytes = 256 * 1024;
   /// The frames of the NIC's receive ring, which all windows share; 0: windows are independent.
   std::uint32_t receive_ring_frames = 0;
+  /// A thread of another program fills that ring, as with memif and virtio-user.
+  bool has_software_peer = false;
 
   duration rto_initial = std::chrono::seconds(1);  ///< RFC 6298 2.1
   duration rto_min = std::chrono::milliseconds(200);

@@ -80,5 +80,31 @@ TEST_F(shared_windows, leave_a_distant_peer_its_whole_buffer) {
   EXPECT_GT(upload(1, 4), options{}.receive_buffer_bytes - 4 * segment_bytes);
 }
 
+constexpr std::uint32_t usual_ring_frames = 1024;
+constexpr std::uint32_t usual_mss = 1448;
+
+/// returns: the sum of all windows after the senders have sent equally for a while.
+std::uint32_t all_windows(std::size_t senders, bool has_software_peer, bool has_quiet_clients) {
+  receive_credit credit(
+      {.receive_ring_frames = usual_ring_frames, .has_software_peer = has_software_peer});
+  std::vector<receive_credit::share> shares(senders);
+  for (int round = 0; round < 2000; ++round)
+    for (receive_credit::share& each : shares)
+      if (each.on_read(8192)) credit.renew(each, {.mss = usual_mss}, has_quiet_clients, {});
+  std::uint32_t sum = 0;
+  for (const receive_credit::share& each : shares) sum += each.window();
+  return sum;
+}
+
+TEST(software_peer, gets_larger_windows_only_without_quiet_clients) {
+  EXPECT_GT(all_windows(8, true, false), all_windows(8, false, false) * 7 / 4);
+  EXPECT_EQ(all_windows(8, true, true), all_windows(8, false, true));
+}
+
+TEST(software_peer, cannot_overflow_the_ring_with_its_windows) {
+  for (std::size_t senders = 1; senders <= 150; ++senders)
+    EXPECT_LT(all_windows(senders, true, false), usual_ring_frames * usual_mss) << senders;
+}
+
 }  // namespace
 }  // namespace wirebird::tcp

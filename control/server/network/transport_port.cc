@@ -170,6 +170,8 @@ void transport::start_stacks(const opening_nic& opening, const sockets::options&
   // Workers without a queue receive through the rings of the others.
   settings.receive_ring_frames = std::max(
       1U, made->nic->queue(0).capabilities().receive_ring * made->nic->queues() / made->workers);
+  settings.has_software_peer =
+      opening.spec.kind == port::nic_kind::virtio_user || opening.spec.kind == port::nic_kind::vdev;
   // A frame for a TAP device takes about 10 us, because the worker runs the kernel's stack for it.
   if (opening.spec.kind == port::nic_kind::tap) settings.send_cost = std::chrono::microseconds(10);
   // More than max_connections, so that clients cannot use up the connections for monitoring.

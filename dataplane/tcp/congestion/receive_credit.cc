@@ -14,6 +14,9 @@ using namespace std::chrono_literals;
 constexpr std::uint32_t credit_per_frame = 1448 / 3;
 /// A quiet client waits behind the whole credit, so only a part is used while one is active.
 constexpr std::uint32_t quiet_divisor = 4;
+/// A thread that polls for window updates sees them late, which the shortest round trip does not
+/// show. With the usual credit, that thread and the worker would take turns waiting for each other.
+constexpr std::uint32_t software_peer_factor = 2;
 /// Enough for the duplicate ACKs that report a loss.
 constexpr std::uint32_t own_segments = 4;
 /// Smaller parts of the whole credit mean so many senders that their own segments fill a third of
@@ -29,8 +32,9 @@ constexpr std::uint32_t unlimited_window = 1U << 30;
 
 }  // namespace
 
-receive_credit::receive_credit(std::uint32_t ring_frames) noexcept
-    : bytes_(ring_frames * credit_per_frame),
+receive_credit::receive_credit(const options& settings) noexcept
+    : bytes_(settings.receive_ring_frames * credit_per_frame),
+      bulk_factor_(settings.has_software_peer ? software_peer_factor : 1),
       recent_bytes_(credits_per_epoch * bytes_ / quiet_divisor) {}
 
 void receive_credit::measure_path(share& own, duration round_trip, instant now) noexcept {
@@ -59,7 +63,9 @@ void receive_credit::renew(share& own, const path& over, bool has_quiet_clients,
   const std::uint64_t credit = has_quiet_clients ? bytes_ / quiet_divisor : bytes_;
   auto part = static_cast<std::uint32_t>(credit * own.recent_bytes_ / recent_bytes_);
   if (!has_quiet_clients && part < crowded_part_bytes) part /= quiet_divisor;
-  own.window_ = std::max(window_min, own_segments * over.mss + part + own.path_bytes_);
+  const std::uint32_t in_ring =
+      std::max(own_segments * over.mss + part, has_quiet_clients ? 0 : part * bulk_factor_);
+  own.window_ = std::max(window_min, in_ring + own.path_bytes_);
   for (; recent_bytes_ >= 2 * credit * credits_per_epoch; ++epoch_) recent_bytes_ /= 2;
 }
 

@@ -44,8 +44,7 @@ class receive_credit {
     duration shortest_round_trip{};
   };
 
-  /// `ring_frames`: see options::receive_ring_frames.
-  explicit receive_credit(std::uint32_t ring_frames) noexcept;
+  explicit receive_credit(const options&) noexcept;
 
   /// The window of a SYN.
   [[nodiscard]] static std::uint32_t first_window(const options& settings) noexcept {
@@ -59,6 +58,7 @@ class receive_credit {
   static void measure_path(share&, duration round_trip, instant now) noexcept;
 
   std::uint32_t bytes_;
+  std::uint32_t bulk_factor_;   ///< multiplies the parts while no quiet client is active
   std::uint32_t recent_bytes_;  ///< of all connections
   std::uint32_t epoch_ = 0;
 };
