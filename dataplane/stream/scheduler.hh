@@ -14,6 +14,8 @@
 /// An iteration polls the lanes and transports, which wake tasks. Lanes and interactive tasks run
 /// first, for a long slice at most. The deadline then moves once: it is one slice away, or as far
 /// as that first part took. Until then, the class that has used the least time runs its tasks.
+/// Interactive tasks also run between these turns, unless the first part has left some over: the
+/// other classes keep half of the time on a worker that its quiet clients saturate.
 /// One step runs even after the deadline, so every class progresses on a slow or preempted worker.
 /// Each task defines the size of its step, unless several tasks share a size below.
 ///
@@ -158,9 +160,12 @@ class scheduler {
   }
   /// Runs tasks until the deadline. Before each turn of a class, `send` passes on finished output.
   void run(const auto& send) {
-    for (run_interactive(); may_have_turns_ && has_turn(); run_interactive()) {
+    run_interactive();
+    const bool is_overloaded = has(work_class::interactive);
+    while (may_have_turns_ && has_turn()) {
       send();
       take_turn();
+      if (!is_overloaded) run_interactive();
     }
   }
   /// Whether a task waits, so that the worker must not sleep.
@@ -222,6 +227,8 @@ class scheduler {
  private:
   friend class input_meter;
   static constexpr std::size_t classes = static_cast<std::size_t>(work_class::background) + 1;
+  /// The classes from this one on take turns.
+  static constexpr std::size_t first_sliced = static_cast<std::size_t>(work_class::interactive) + 1;
 
   static constexpr std::size_t index_of(work_class of) noexcept {
     return static_cast<std::size_t>(of);

@@ -80,6 +80,22 @@ TEST_F(scheduling, classes_share_time_and_not_steps) {
   EXPECT_NEAR(urgent.steps, policy::urgent_shares * costly.steps, 80);
 }
 
+TEST_F(scheduling, an_overload_of_quiet_clients_leaves_a_backlog_half_of_the_time) {
+  struct brief_task final : task {
+    explicit brief_task(sim::work_clock& of) : clock(of) {}
+    void step(instant) override { clock.spend(2us); }
+    sim::work_clock& clock;
+  } brief(tasks.clock);
+  const endless_task quiet(tasks, work_class::interactive, 5us);
+  const endless_task backlog(tasks, work_class::flush, 5us);
+  for (int i = 0; i < 200; ++i) {
+    tasks.wake(brief, work_class::input);
+    iterate(1);
+  }
+  EXPECT_GT(backlog.steps, quiet.steps * 3 / 4);
+  EXPECT_GE(quiet.steps, backlog.steps);
+}
+
 TEST_F(scheduling, neither_an_idle_time_nor_a_preemption_shifts_the_shares_for_long) {
   endless_task first(tasks, work_class::input, 100ms);
   iterate(100);
