@@ -29,7 +29,7 @@ void pin_to(const char* cpu) {
 double median_round_trip(std::atomic<turn>& next) {
   using clock = std::chrono::steady_clock;
   constexpr int batch_size = 100;
-  const auto end = clock::now() + std::chrono::milliseconds(300);
+  const auto end = clock::now() + std::chrono::milliseconds(20);
   std::vector<double> batches;
   do {
     const auto start = clock::now();

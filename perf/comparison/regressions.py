@@ -3,12 +3,9 @@
 import dataclasses
 import statistics
 from collections.abc import Iterator
-from typing import Any
 
-from comparison import workloads
-
-Report = dict[str, Any]
-Results = dict[tuple[str, str, workloads.Workload], list[Report]]
+from comparison import placement
+from comparison.placement import Report, Results
 
 # Two rounds say too little about the spread.
 ROUNDS_MIN = 3
@@ -49,7 +46,11 @@ class Figure:
 
 
 def values_of(reports: list[Report], key: str) -> list[float]:
-    return [report[key] for report in reports if key in report and not report['faults']]
+    return [report[key] for report in reports if key in report]
+
+
+def without_faults(reports: list[Report]) -> list[Report]:
+    return [report for report in reports if not report['faults']]
 
 
 def figures(results: Results) -> Iterator[Figure]:
@@ -57,9 +58,12 @@ def figures(results: Results) -> Iterator[Figure]:
         if not server.startswith('before'):
             continue
         ours = server.replace('before', 'wirebird', 1)
+        before, after = placement.comparable(
+            without_faults(earlier), without_faults(results.get((path, ours, workload), [])),
+            ROUNDS_MIN)
         for key in workload.keys:
-            yield Figure(f'{workload.name}; {ours}; {path}', key, values_of(earlier, key),
-                         values_of(results.get((path, ours, workload), []), key))
+            yield Figure(f'{workload.name}; {ours}; {path}', key, values_of(before, key),
+                         values_of(after, key))
 
 
 def has_passed(results: Results) -> bool:

@@ -2,12 +2,18 @@
 
 import unittest
 
-from comparison import regressions, workloads
+from comparison import placement, regressions, workloads
+
+
+def report(key, run):
+    """`run` is a figure, or a figure and the round trips between the cores around its run."""
+    figure, *round_trips = run if isinstance(run, tuple) else (run,)
+    return {key: figure, placement.KEY: round_trips, 'faults': []}
 
 
 def passes(key, before, after):
     workload = workloads.Workload('row', (), (key,))
-    results = {('TAP', f'{name}, own stack', workload): [{key: each, 'faults': []} for each in runs]
+    results = {('TAP', f'{name}, own stack', workload): [report(key, each) for each in runs]
                for name, runs in (('before', before), ('wirebird', after)) if runs}
     assert list(regressions.table(results))
     return regressions.has_passed(results)
@@ -26,6 +32,13 @@ class RegressionsTest(unittest.TestCase):
         self.assertTrue(passes('latency_p50_us', [100] * 3, [101] * 3))
         self.assertTrue(passes('server_cpu_percent', [0] * 3, [0.5] * 3))
         self.assertTrue(passes('delivered_per_second', [100], [90]))
+
+    def test_only_runs_with_the_same_placement_of_the_cores_are_compared(self):
+        near, far, moved = (0.07, 0.08), (0.45, 0.47), (0.07, 0.45)
+        before = [(100, *near)] * 3 + [(50, *far), (70, *moved)]
+        self.assertFalse(passes('delivered_per_second', before, [(80, *near)] * 3 + [(40, *far)]))
+        self.assertTrue(passes('delivered_per_second', before, [(100, *near)] * 3))
+        self.assertTrue(passes('delivered_per_second', before, [(50, *far)] * 3))
 
     def test_a_build_that_did_not_run_fails(self):
         self.assertFalse(passes('latency_p50_us', [1] * 3, []))

@@ -1,0 +1,51 @@
+"""The round trip of a cache line between the server's core and the generator's.
+
+A hypervisor moves virtual CPUs during a comparison. If two of them stop sharing a cache, this time
+grows severalfold, and the cost of a message can double.
+"""
+
+import pathlib
+import statistics
+import subprocess
+from typing import Any
+
+from comparison import servers, workloads
+
+Report = dict[str, Any]
+Results = dict[tuple[str, str, workloads.Workload], list[Report]]
+
+KEY = 'core_round_trips_us'  # of a report: the times before and after its run
+SIMILAR_RATIO_MAX = 2
+
+
+def measure(build: pathlib.Path) -> list[float]:
+    """Returns one time, or none if the program is missing or fails."""
+    command = [str(build / 'perf/core_round_trip'), str(servers.SERVER_CPU),
+               str(servers.GENERATOR_CPU)]
+    try:
+        return [float(subprocess.check_output(command))]
+    except (OSError, subprocess.CalledProcessError):
+        return []
+
+
+def describe(results: Results) -> str:
+    times = [time for reports in results.values() for report in reports
+             for time in report.get(KEY, [])]
+    if not times:
+        return 'unknown, because perf/core_round_trip has not run'
+    return f'{statistics.median(times):.2f} µs ({min(times):.2f} to {max(times):.2f})'
+
+
+def runs_at(reports: list[Report], shortest: float) -> list[Report]:
+    """Returns the runs that began and ended with a time from `shortest` to twice that."""
+    return [report for report in reports if report.get(KEY)
+            and all(shortest <= time <= SIMILAR_RATIO_MAX * shortest for time in report[KEY])]
+
+
+def comparable(before: list[Report], after: list[Report],
+               runs_min: int) -> tuple[list[Report], list[Report]]:
+    """Returns the most runs of both builds with a similar time, or all if those are too few."""
+    times = sorted(time for report in before + after for time in report.get(KEY, []))
+    choices = [(runs_at(before, time), runs_at(after, time)) for time in times]
+    return max((pair for pair in choices if min(map(len, pair)) >= runs_min),
+               key=lambda pair: sum(map(len, pair)), default=(before, after))
