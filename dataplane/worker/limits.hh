@@ -15,9 +15,9 @@ inline constexpr std::size_t arena_bytes = std::size_t{16} * 64 * 1024 * 1024;
 inline constexpr std::size_t frames_per_queue = 8 * 1024;
 
 /// Frames taken from a port in one iteration: the ACKs for everything that one iteration may send,
-/// or the text of a burst of full segments.
+/// or the text of four bursts of full segments.
 inline constexpr std::size_t receive_frames_max = 512;
-inline constexpr std::size_t receive_bytes_max = std::size_t{48} * 1024;
+inline constexpr std::size_t receive_bytes_max = std::size_t{192} * 1024;
 /// Large segments may bring a whole window at once. From so many bytes on, their ACKs leave ahead
 /// of the output, so that the publisher refills its window meanwhile. Below, ACKs ride on the
 /// output.

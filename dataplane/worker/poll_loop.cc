@@ -19,9 +19,8 @@ constexpr std::size_t burst_slack = 8;
 /// returns: their bytes.
 std::size_t receive(port_path& port, stream::scheduler& tasks, instant now) {
   // The receive ring is a FIFO. For a quiet client to overtake a backlog, the backlog has to move
-  // on to its connections, where their windows limit it.
-  const bool overtakes = tasks.has_quiet_clients() && !port.tcp.has_much_input();
-  const std::size_t bytes_max = overtakes ? 4 * receive_bytes_max : receive_bytes_max;
+  // on to its connections, where their windows limit it. Long reads also coalesce more segments.
+  const std::size_t bytes_max = receive_bytes_max / (port.tcp.has_much_input() ? 4 : 1);
   std::size_t frames = 0;
   std::size_t bytes = 0;
   const counter& sent = port.tcp.counts().segments_out;
