@@ -43,8 +43,9 @@ void scheduler::take_turn() {
   if (!std::exchange(is_sliced_, true)) {
     const duration interactive = began - (deadline_ - policy::long_slice);
     const bool carries_messages = next < index_of(work_class::transition);
-    deadline_ =
-        began + (carries_messages ? std::clamp(interactive, slice(), policy::long_slice) : slice());
+    const duration share =
+        carries_messages ? std::clamp(interactive, slice(), policy::long_slice) : slice();
+    deadline_ = began + std::min(share, 3 * policy::long_slice - interactive);
   }
   if (next == index_of(work_class::input) && lane_time_ > duration::zero())
     deadline_ = std::min(deadline_, began + slice() - lane_time_);

@@ -13,9 +13,9 @@
 ///
 /// An iteration polls the lanes and transports, which wake tasks. Lanes and interactive tasks run
 /// first, for a long slice at most. The deadline then moves once: it is one slice away, or as far
-/// as that first part took. Until then, the class that has used the least time runs its tasks.
-/// Interactive tasks also run between these turns, unless the first part has left some over: the
-/// other classes keep half of the time on a worker that its quiet clients saturate.
+/// as that first part took, but within three long slices of its start. Until then, the class that
+/// has used the least time runs its tasks. New interactive tasks run between these turns, unless
+/// the first part has left some over, so the other classes keep half of a saturated worker.
 /// One step runs even after the deadline, so every class progresses on a slow or preempted worker.
 /// Each task defines the size of its step, unless several tasks share a size below.
 ///

@@ -63,6 +63,19 @@ TEST_F(scheduling, all_classes_share_one_deadline) {
   for (const endless_task& each : all) EXPECT_GT(each.steps, 500);
 }
 
+TEST_F(scheduling, a_long_interactive_step_shortens_the_rest_of_its_iteration) {
+  struct long_task final : task {
+    explicit long_task(sim::scheduler& in) : tasks(in) {}
+    void step(instant) override {
+      while (tasks.has_time()) tasks.clock.spend(650us);
+    }
+    sim::scheduler& tasks;
+  } wide_fanout(tasks);
+  const endless_task busy(tasks, work_class::input, 10us);
+  tasks.wake(wide_fanout);
+  EXPECT_EQ(iterate(1), 3 * policy::long_slice);
+}
+
 TEST_F(scheduling, every_class_progresses_when_each_deadline_has_passed) {
   tasks.clock = sim::work_clock(10ms);
   fill_every_class(0us);
