@@ -22,17 +22,22 @@ void scheduler::continue_interactive(instant entered) {
     if (queue.empty()) return;
     if (++steps % policy::untimed_steps == 0) read_clock();
   }
+  // The rest competes with the other classes. `entered` may be a reading of an earlier iteration.
+  duration& used = used_[index_of(work_class::interactive)];
+  const duration time = time_ - std::max(entered, deadline_ - policy::long_slice);
+  used = std::min(used + time, 2 * policy::long_slice);
+  may_have_turns_ = true;
 }
 
 bool scheduler::has_turn() noexcept {
-  may_have_turns_ = !std::all_of(queues_.begin() + first_sliced, queues_.end(),
-                                 [](const task_list& each) { return each.empty(); });
+  may_have_turns_ =
+      !std::ranges::all_of(queues_, [](const task_list& each) { return each.empty(); });
   return may_have_turns_ && (!is_sliced_ || time_ < deadline_);
 }
 
 void scheduler::take_turn() {
   std::size_t next = classes;
-  for (std::size_t i = first_sliced; i < classes; ++i)
+  for (std::size_t i = 0; i < classes; ++i)
     if (!queues_[i].empty() && (next == classes || used_[i] < used_[next])) next = i;
   if (next == classes) return;
   // A class saves up no time while it is idle.

@@ -14,8 +14,8 @@
 /// An iteration polls the lanes and transports, which wake tasks. Lanes and interactive tasks run
 /// first, for a long slice at most. The deadline then moves once: it is one slice away, or as far
 /// as that first part took, but within three long slices of its start. Until then, the class that
-/// has used the least time runs its tasks. New interactive tasks run between these turns, unless
-/// the first part has left some over, so the other classes keep half of a saturated worker.
+/// has used the least time runs its tasks. New interactive tasks run between these turns. If the
+/// first part has left some over, they compete as a class that has already used its time there.
 /// One step runs even after the deadline, so every class progresses on a slow or preempted worker.
 /// Each task defines the size of its step, unless several tasks share a size below.
 ///
@@ -227,8 +227,6 @@ class scheduler {
  private:
   friend class input_meter;
   static constexpr std::size_t classes = static_cast<std::size_t>(work_class::background) + 1;
-  /// The classes from this one on take turns.
-  static constexpr std::size_t first_sliced = static_cast<std::size_t>(work_class::interactive) + 1;
 
   static constexpr std::size_t index_of(work_class of) noexcept {
     return static_cast<std::size_t>(of);

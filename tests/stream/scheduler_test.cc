@@ -109,6 +109,17 @@ TEST_F(scheduling, an_overload_of_quiet_clients_leaves_a_backlog_half_of_the_tim
   EXPECT_GE(quiet.steps, backlog.steps);
 }
 
+TEST_F(scheduling, quiet_clients_take_turns_when_the_lanes_use_up_the_first_part) {
+  const endless_task quiet(tasks, work_class::interactive, 1us);
+  const endless_task busy(tasks, work_class::input, 1us);
+  for (int i = 0; i < 200; ++i) {
+    tasks.begin(now);
+    while (tasks.has_time()) tasks.clock.spend(10us);
+    tasks.run([] {});
+  }
+  EXPECT_NEAR(quiet.steps, busy.steps, busy.steps / 10.0);
+}
+
 TEST_F(scheduling, neither_an_idle_time_nor_a_preemption_shifts_the_shares_for_long) {
   endless_task first(tasks, work_class::input, 100ms);
   iterate(100);
