@@ -214,9 +214,13 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
                                                     std::optional<std::string_view> queues) {
   const match_result& plan = *at.plan;
   const bool with_routes = contains(message.receivers(), link_class::route);
+  const auto pass_on = [&](std::size_t index) {
+    if (!with_.peers.add(to_, with_.peers.member_in_cluster(message, plan, index)))
+      with_.counts.queue_messages_lost.add();
+  };
   const auto serve = [&](std::size_t index) {
     if (!serve_group(at, message, to_, index, with_routes) && !with_routes && queues)
-      with_.peers.add(to_, with_.peers.member_in_cluster(message, plan, index));
+      pass_on(index);
     at.has_filtered_member = false;  // a link waits for no other worker
   };
   if (!queues) {
@@ -246,7 +250,7 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
     if (!with_.peers.add(to_, with_.peers.member_at_link(message, plan.link_members(index),
                                                          UINT64_MAX, &plan)) &&
         !serve_last_resort(at, message, to_, index, false))
-      with_.peers.add(to_, with_.peers.member_in_cluster(message, plan, index));
+      pass_on(index);
     at.has_filtered_member = false;
   });
   if (is_for_plain) return true;
