@@ -212,7 +212,7 @@ inline const char* arrived_messages::take_link_text(publication& message, const 
   bool has_plain = head.is_for_plain;
   for (std::uint32_t i = 0; i < head.destinations; ++i) {
     const auto next = take_structure<lane_destination>(at);
-    const destination one{next.peer, take_text(at, next.group_bytes), next.is_passed_on};
+    const destination one{next.peer, take_text(at, next.group_bytes), next.passes};
     has_plain = has_plain || one.group.empty();
     if (is_whole && one.group.empty())
       links_.own_links.push_back(one);
@@ -244,12 +244,12 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
                                                      std::uint64_t question, instant now) {
   if (chosen.is_link() && with_.output.links.accepts(chosen, message))
     return links_.own_links.push_back(
-        {chosen.peer, chosen.group, chosen.is_passed_on || origin_.tried != 0});
+        {chosen.peer, chosen.group, std::max<std::uint8_t>(chosen.passes, origin_.tried != 0)});
   const match_ref plan = with_.interest.match(message.key());
   // Another link may already have a redirected message for its plain subscriptions.
   if (chosen.is_link() && origin_.tried == 0)
     if (const auto other = with_.peers.member_at_own_link(message, *plan, chosen.group))
-      return links_.own_links.push_back({other->peer, chosen.group, chosen.is_passed_on});
+      return links_.own_links.push_back({other->peer, chosen.group, chosen.passes});
   with_.output.enter(message, now);
   const std::size_t index = plan->index_of(chosen.group);
   if (index != plan->groups() &&
@@ -271,10 +271,12 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
                               origin_.tried | std::uint64_t{1} << self};
   // After its shutdown a worker sends no messages: others could not know which one is the last.
   // A redirect to a route was the last chance of a message, which bounds its way.
-  const std::string_view group = chosen.group;
-  const bool gives_up = with_.is_shut_down || (chosen.is_passed_on && origin_.tried != 0);
-  if (const auto next = gives_up ? std::nullopt : next_member(message, group, origin.tried)) {
-    if (next->worker() == self) return links_.own_links.push_back({next->peer, group, true});
+  const bool gives_up =
+      with_.is_shut_down || (chosen.is_link() && chosen.passes > 0 && origin_.tried != 0);
+  if (const auto next = gives_up ? std::nullopt : next_member(message, chosen, origin.tried)) {
+    if (next->worker() == self)
+      return links_.own_links.push_back(
+          {next->peer, chosen.group, std::max<std::uint8_t>(next->passes, 1)});
     if (with_.output.lanes.redirect(message, *next, origin, question)) {
       if (message.from.here != nullptr) message.from.here->note_change(with_.lanes.note_question());
       return;
@@ -291,8 +293,9 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
 }
 
 std::optional<destination> arrived_messages::next_member(const publication& message,
-                                                         std::string_view group,
+                                                         const destination& chosen,
                                                          std::uint64_t tried) {
+  const std::string_view group = chosen.group;
   const match_ref plan = with_.interest.match(message.key());
   const group_members members = plan->group_named(group);
   const std::size_t index = plan->index_of(group);
@@ -312,10 +315,14 @@ std::optional<destination> arrived_messages::next_member(const publication& mess
     if (at_worker == nullptr && (is_from_hub || members.cluster().empty()))
       if (const auto at_link = at_link_of(self)) return at_link;
     // The publisher's worker decides: only it can tell when all workers have answered.
-    return destination{clients_of_worker(origin_.worker), group};
+    return destination{clients_of_worker(origin_.worker), group, chosen.passes};
   }
-  if (at_worker != nullptr) return with_.peers.member_at(*at_worker);
-  if (const auto in_cluster = with_.peers.member_in_cluster(message, *plan, index))
+  if (at_worker != nullptr) {
+    std::optional<destination> member = with_.peers.member_at(*at_worker);
+    if (member) member->passes = chosen.passes;
+    return member;
+  }
+  if (const auto in_cluster = with_.peers.member_in_cluster(message, *plan, index, chosen.passes))
     return in_cluster;
   return at_link_of(~tried | self);
 }

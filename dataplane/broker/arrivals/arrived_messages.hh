@@ -61,7 +61,8 @@ class arrived_messages {
   void serve_group(publication&, const destination&, std::uint64_t question, instant now);
   /// Tries the other members one after another; then reports to the publisher.
   void on_member_gone(publication&, const destination& chosen, std::uint64_t question, instant now);
-  [[nodiscard]] std::optional<destination> next_member(const publication&, std::string_view group,
+  [[nodiscard]] std::optional<destination> next_member(const publication&,
+                                                       const destination& chosen,
                                                        std::uint64_t tried);
 
   collaborators with_;

@@ -86,7 +86,7 @@ struct lane_item {
 struct [[gnu::packed]] lane_destination {
   std::uint64_t peer;
   std::uint32_t group_bytes;
-  bool is_passed_on;
+  std::uint8_t passes;
 };
 
 }  // namespace wirebird::broker

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/options.hh"
 #include "dataplane/broker/subjects/link_peer.hh"
 
 #include <algorithm>
@@ -16,13 +17,21 @@ namespace wirebird::broker {
 struct destination {
   std::uint64_t peer = 0;    ///< the number of a link_peer of any worker, or clients_of_worker()
   std::string_view group{};  ///< one member of this queue group; empty: all plain subscriptions
-  /// The member that was chosen first has gone. The peer may have the message already, so this copy
-  /// is not for its plain subscriptions.
-  bool is_passed_on = false;
+  /// How often a server has passed the message on, because its member had gone or refused it. The
+  /// peer may then have the message already, so this copy is not for its plain subscriptions.
+  std::uint8_t passes = 0;
 
   [[nodiscard]] unsigned worker() const noexcept { return worker_of_peer(peer); }
   [[nodiscard]] bool is_link() const noexcept { return peer != clients_of_worker(worker()); }
 };
+
+/// returns: the highest `passes` for a group. The line repeats the name for each pass, and a peer
+/// would close the link for too long a line.
+[[nodiscard]] inline std::uint8_t passes_max_of(std::string_view group) noexcept {
+  constexpr std::size_t passes_max = 15;
+  return static_cast<std::uint8_t>(
+      std::min(passes_max, control_line_bytes_max / 4 / (group.size() + 1)));
+}
 
 /// Where one message has yet to go. The lists keep their memory for the next message.
 struct destinations {

@@ -27,9 +27,11 @@ std::size_t count_reporters(const destinations& to) noexcept {
 
 }  // namespace
 
-[[gnu::noinline]] bool is_for_groups_only(std::string_view queues) noexcept {
+[[gnu::noinline]] std::uint8_t passes_in(std::string_view queues) noexcept {
   const std::string_view first = protocol::take_argument(queues);
-  return !first.empty() && protocol::take_argument(queues) == first;
+  std::uint8_t passes = 0;
+  while (!first.empty() && passes < UINT8_MAX && protocol::take_argument(queues) == first) ++passes;
+  return passes;
 }
 
 fanout::~fanout() {
@@ -214,8 +216,9 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
                                                     std::optional<std::string_view> queues) {
   const match_result& plan = *at.plan;
   const bool with_routes = contains(message.receivers(), link_class::route);
+  std::uint8_t passes = 0;
   const auto pass_on = [&](std::size_t index) {
-    if (!with_.peers.add(to_, with_.peers.member_in_cluster(message, plan, index)))
+    if (!with_.peers.add(to_, with_.peers.member_in_cluster(message, plan, index, passes)))
       with_.counts.queue_messages_lost.add();
   };
   const auto serve = [&](std::size_t index) {
@@ -239,7 +242,8 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
       named_.push_back(index);
   // A group gets the message once, however often the peer names it.
   std::ranges::sort(named_);
-  const bool is_for_plain = !is_for_groups_only(*queues);
+  passes = passes_in(*queues);
+  const bool is_for_plain = passes == 0;
   const bool is_from_route =
       message.from.link != nullptr && message.from.link->of() == link_class::route;
   std::for_each(named_.begin(), std::unique(named_.begin(), named_.end()), [&](std::size_t index) {
@@ -256,7 +260,7 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
   if (is_for_plain) return true;
   // The next servers may have got the first copy for another group.
   for (auto* const list : {&to_.own_links, &to_.elsewhere})
-    for (destination& one : *list) one.is_passed_on = true;
+    for (destination& one : *list) one.passes = std::max(one.passes, passes);
   return false;
 }
 

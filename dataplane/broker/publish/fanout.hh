@@ -40,8 +40,12 @@ struct audience {
   waiter waits = waiter::connection;
 };
 
-/// A server that passes a message on names its group twice (protocol/route/README.md).
-[[nodiscard]] bool is_for_groups_only(std::string_view queues) noexcept;
+/// returns: destination::passes, which is how often a line repeats the name of its first group
+/// (protocol/route/README.md).
+[[nodiscard]] std::uint8_t passes_in(std::string_view queues) noexcept;
+[[nodiscard]] inline bool is_for_groups_only(std::string_view queues) noexcept {
+  return passes_in(queues) > 0;
+}
 
 /// Answers a request of this worker's clients that no subscriber has taken.
 class no_responders_sink {

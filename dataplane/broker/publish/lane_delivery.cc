@@ -216,7 +216,7 @@ void lane_delivery::write(lane_outlet& out, const publication& message, const as
   at = protocol::copy_short(at, item.body, bodies_bytes);
   for (const destination& one : to.list) {
     const auto group_bytes = static_cast<std::uint32_t>(one.group.size());
-    at = protocol::put(put_structure(at, lane_destination{one.peer, group_bytes, one.is_passed_on}),
+    at = protocol::put(put_structure(at, lane_destination{one.peer, group_bytes, one.passes}),
                        one.group);
   }
   out.at = at;

@@ -27,7 +27,7 @@ std::string_view origin_on(const link_output& link, const publication& message) 
   const link_output& link = *peer->output;
   if (!peer->is_import && is_verbatim(link, message) &&
       (link.filter == nullptr || link.filter->lets_out(message.item.subject, first.group))) {
-    const bool is_single = of_one_peer.size() == 1 && !first.is_passed_on;
+    const bool is_single = of_one_peer.size() == 1 && first.passes == 0;
     const link_text text{message.item, link.names_account ? message.from.account->name : "",
                          is_single ? first.group : join_groups(of_one_peer)};
     if (char* const room = take(first.peer, text.bytes(), message.item.has_headers(),
@@ -55,13 +55,13 @@ bool link_delivery::is_verbatim(const link_output& link,
   return writer_.takes_unchecked(link, has_headers, bytes) && link.open_outlet(bytes);
 }
 
-/// A server that passes a message on names its group twice (protocol/route/README.md).
+/// A server that passes a message on repeats the name of its group (protocol/route/README.md).
 [[gnu::noinline]] std::string_view link_delivery::join_groups(std::span<const destination> list) {
   queues_.clear();
-  // A very long name is not repeated, because the peer would close the link for such a line.
-  if (std::ranges::all_of(list, &destination::is_passed_on) &&
-      list.front().group.size() <= control_line_bytes_max / 4)
-    queues_ = list.front().group;
+  const std::string_view first = list.front().group;
+  const std::uint8_t passes = std::ranges::min(list, {}, &destination::passes).passes;
+  for (unsigned left = passes == 0 ? 0 : std::min(passes, passes_max_of(first)); left > 0; --left)
+    queues_.append(queues_.empty() ? "" : " ").append(first);
   for (const destination& one : list)
     if (!one.group.empty()) queues_.append(queues_.empty() ? "" : " ").append(one.group);
   return queues_;

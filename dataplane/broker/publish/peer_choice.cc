@@ -18,6 +18,22 @@ std::uint64_t distance_of(const subscription& member, const route_table& routes)
   return routes.is_silent(peer.route) ? farthest : 1;
 }
 
+bool is_routed(const subscription* one) noexcept {
+  if (one->kind != subscriber_kind::link) return one->kind == subscriber_kind::route;
+  return !one->retired && peer_of(*one).of == link_class::routed_leaf;
+}
+
+/// Whether this server announces the group to its routes, so that they choose it again.
+bool has_own_members(const match_result& plan, std::size_t group_index) noexcept {
+  const auto is_own = [](const subscription* one) {
+    if (one->kind != subscriber_kind::link) return !is_routed(one);
+    return !one->retired && contains(receivers_of(link_class::route), peer_of(*one).of);
+  };
+  return !plan.group(group_index).clients().all.empty() ||
+         std::ranges::any_of(plan.link_members(group_index), is_own) ||
+         std::ranges::any_of(plan.standby(group_index), is_own);
+}
+
 }  // namespace
 
 [[gnu::noinline]] void peer_choice::add_servers(destinations& to, const publication& message,
@@ -91,20 +107,8 @@ std::optional<destination> peer_choice::spare_in_cluster(const publication& mess
                                                          const match_result& plan,
                                                          std::size_t group_index,
                                                          const Predicate& may_use) {
-  const auto is_routed = [](const subscription* one) {
-    if (one->kind != subscriber_kind::link) return one->kind == subscriber_kind::route;
-    return !one->retired && peer_of(*one).of == link_class::routed_leaf;
-  };
-  const auto is_own = [&](const subscription* one) {
-    if (one->kind != subscriber_kind::link) return !is_routed(one);
-    return !one->retired && contains(receivers_of(link_class::route), peer_of(*one).of);
-  };
   const auto at_links = plan.link_members(group_index);
   const auto standby = plan.standby(group_index);
-  // Servers whose own members refuse the message would pass it back and forth.
-  if (!plan.group(group_index).clients().all.empty() || std::ranges::any_of(at_links, is_own) ||
-      std::ranges::any_of(standby, is_own))
-    return std::nullopt;
   std::optional<destination> chosen;
   const auto choose = [&](const subscription& one) {
     if (one.retired || !is_routed(&one)) return false;
@@ -112,15 +116,32 @@ std::optional<destination> peer_choice::spare_in_cluster(const publication& mess
     const link_source* const source = message.from.link;
     if (is_leaf && source != nullptr && source->origin == peer_of(one).origin) return false;
     const unsigned route = is_leaf ? peer_of(one).route : one.number;
-    if (may_use(route)) chosen = destination{routes_.peer_of(route), one.group->text(), true};
+    if (may_use(route)) chosen = destination{routes_.peer_of(route), one.group->text()};
     return chosen.has_value();
   };
   if (!serve_any(at_links, choices_, choose)) serve_any(standby, choices_, choose);
   return chosen;
 }
 
+std::optional<std::uint64_t> peer_choice::way_back(const publication& message) const noexcept {
+  const publisher_ref& from = message.from;
+  if (from.link == nullptr || from.link->of() != link_class::route || from.here == nullptr ||
+      !from.here->terms().echo)
+    return std::nullopt;
+  for (unsigned route = 0; route < routes_max; ++route) {
+    const std::uint64_t peer = routes_.peer_of(route);
+    if (peer == 0 || worker_of_peer(peer) != worker_ || linked_.find(peer)->link != from.here->id())
+      continue;
+    const crossing::route_state& state = routes_.state_of(route);
+    if (state.has_flow && !state.is_lame_duck && !state.is_leaving && !routes_.is_silent(route))
+      return peer;
+  }
+  return std::nullopt;
+}
+
 [[gnu::noinline]] std::optional<destination> peer_choice::member_in_cluster(
-    const publication& message, const match_result& plan, std::size_t group_index) {
+    const publication& message, const match_result& plan, std::size_t group_index,
+    std::uint8_t passes) {
   const publisher_ref& from = message.from;
   if (group_index == plan.groups() || (from.link != nullptr && from.link->of() == link_class::hub))
     return std::nullopt;
@@ -138,8 +159,19 @@ std::optional<destination> peer_choice::spare_in_cluster(const publication& mess
       group.cluster(), choices_,
       [&](const subscription& one) { return !routes_.is_silent(one.number) && is_candidate(one); });
   if (chosen == nullptr) chosen = choose_weighted(group.cluster(), choices_, is_candidate);
-  if (chosen == nullptr) return spare_in_cluster(message, plan, group_index, may_use);
-  return destination{routes_.peer_of(chosen->number), chosen->group->text(), true};
+  // Servers whose own members refuse the message would pass it back and forth.
+  const bool refuses = has_own_members(plan, group_index);
+  std::optional<destination> next;
+  if (chosen != nullptr)
+    next = destination{routes_.peer_of(chosen->number), chosen->group->text()};
+  else if (!refuses)
+    next = spare_in_cluster(message, plan, group_index, may_use);
+  if (!next || (refuses && passes >= passes_max_of(next->group))) return std::nullopt;
+  // A third server may not know the inbox yet. The sender's route to it carries the SUB first.
+  if (passes == 0 && !refuses && !message.item.reply.empty() && passes_max_of(next->group) > 0)
+    next->peer = way_back(message).value_or(next->peer);
+  next->passes = passes == UINT8_MAX ? passes : static_cast<std::uint8_t>(passes + 1);
+  return next;
 }
 
 }  // namespace wirebird::broker

@@ -103,9 +103,11 @@ class peer_choice {
                                                               std::string_view group);
   /// Chooses a route after no member was left on this server. Peers with plain subscriptions are
   /// left out unless they speak FLOW, because others would deliver the message to those again.
+  /// `passes`: those of the message so far.
   [[nodiscard]] std::optional<destination> member_in_cluster(const publication&,
                                                              const match_result&,
-                                                             std::size_t group_index);
+                                                             std::size_t group_index,
+                                                             std::uint8_t passes);
 
  private:
   static constexpr std::size_t link_names_bytes_max = 16 * 1024;
@@ -123,6 +125,8 @@ class peer_choice {
   [[nodiscard]] std::optional<destination> spare_in_cluster(const publication&, const match_result&,
                                                             std::size_t group_index,
                                                             const Predicate& may_use);
+  /// returns: the link_peer of the route that brought the message, if a request may return to it.
+  [[nodiscard]] std::optional<std::uint64_t> way_back(const publication&) const noexcept;
   void add_servers(destinations&, const publication&, const match_result&) const;
 
   unsigned worker_;

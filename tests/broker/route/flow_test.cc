@@ -69,6 +69,17 @@ TEST_F(flow_route, a_peer_without_the_offer_gets_a_plain_route) {
   EXPECT_EQ(plain.ask("FLOW GO 1\r\n"), "-ERR 'Unknown Protocol Operation'\r\n");
 }
 
+// The sender's own route to the member carries the SUB of the inbox first.
+TEST_F(flow_route, a_request_without_a_member_here_returns_to_its_sender_once) {
+  client third = join();
+  third.send("RS+ $G a q 1\r\n");
+  EXPECT_NE(peer.ask("RMSG $G a + back q 0\r\n\r\n").find("RMSG $G a + back q q 0\r\n"),
+            std::string::npos);
+  EXPECT_EQ(third.take(), "");
+  peer.send("RMSG $G a + back q q q 0\r\n\r\nRMSG $G a | q 0\r\n\r\n");
+  EXPECT_EQ(third.take(), "RMSG $G a + back q q q q 0\r\n\r\nRMSG $G a | q q 0\r\n\r\n");
+}
+
 TEST_F(flow_route, a_publisher_waits_until_go) {
   peer.send("FLOW WAIT " + publish_once() + " 9 1 1 2000000000\r\nFLOW GO 8\r\n");
   EXPECT_TRUE(writer.on_wire().paused);

@@ -1,4 +1,5 @@
 // Single situations between the nodes of a cluster.
+#include "dataplane/auth/rules.hh"
 #include "dataplane/broker/options.hh"
 #include "dataplane/broker/route/route_events.hh"
 #include "tests/simulator/simulation.hh"
@@ -98,6 +99,28 @@ TEST(two_nodes, open_their_data_connections_after_a_time_of_refusals) {
   ASSERT_FALSE(sim.has_all_data_connections());
   sim[0].refuse_routes(false);
   sim.run_until([&] { return sim.has_all_data_connections(); });
+}
+
+TEST(refusing_members, pass_a_message_on_a_limited_number_of_times) {
+  const auto deny = [](auth::user& one) { one.may.emplace().subscribe.deny = {{"a.x", ""}}; };
+  for (const unsigned workers : {1U, 3U}) {
+    simulation sim(1, {{.workers = workers}, {.workers = workers}, {.workers = workers}},
+                   {.names = {"A"}, .users = {{"denied", "A", deny}}});
+    for (unsigned i = 0; i < 2 * workers; ++i)
+      sim.connect(i % 2, {.user = "denied", .worker = i / 2}).subscribe("a.*", "q");
+    nats_client& publisher = sim.connect(0);
+    sim.settle();
+    publisher.publish("a.x");
+    sim.run(100ms);
+    ASSERT_LE(sim.count("route_in_msgs"), 16U);
+    EXPECT_EQ(sim.count("queue_messages_lost"), 1U);
+
+    nats_client& permitted = sim.connect(2);
+    permitted.subscribe("a.*", "q");
+    sim.settle();
+    for (int i = 0; i < 20; ++i, sim.run(10ms)) publisher.publish("a.x");
+    EXPECT_EQ(permitted.received, 20U);
+  }
 }
 
 TEST(every_link, carries_requests_across_a_reload_and_a_planned_stop) {
