@@ -80,6 +80,14 @@ TEST_F(flow_route, a_request_without_a_member_here_returns_to_its_sender_once) {
   EXPECT_EQ(third.take(), "RMSG $G a + back q q q q 0\r\n\r\nRMSG $G a | q q 0\r\n\r\n");
 }
 
+TEST_F(flow_route, a_queue_message_that_no_server_can_get_is_counted) {
+  client third = join();
+  third.send("RS+ $G a q 1\r\nRS+ $G a\r\n");  // a second copy would reach its plain subscription
+  peer.send("RMSG $G a | q 0\r\n\r\n");
+  EXPECT_EQ(third.take(), "");
+  EXPECT_EQ(around.counts().queue_messages_lost.value(), 1U);
+}
+
 TEST_F(flow_route, a_publisher_waits_until_go) {
   peer.send("FLOW WAIT " + publish_once() + " 9 1 1 2000000000\r\nFLOW GO 8\r\n");
   EXPECT_TRUE(writer.on_wire().paused);

@@ -189,10 +189,8 @@ TEST_F(route, passed_on_message_returns_only_to_peers_that_take_it) {
   control.peer.takes_back_messages = false;
   client other = join();
   one.send("RS- $G a q\r\n");
-  EXPECT_EQ(around.counts().queue_messages_lost.value(), 0U);
   other.send("RS+ $G a q 1\r\nRMSG $G a | q 1\r\nx\r\n");
   EXPECT_EQ(other.take(), "");
-  EXPECT_EQ(around.counts().queue_messages_lost.value(), 1U);
 }
 
 TEST_F(route, interest_of_a_peer_prevents_the_503) {
