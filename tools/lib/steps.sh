@@ -4,9 +4,10 @@
 
 jobs=${WIREBIRD_JOBS:-$(nproc)}
 
-# One object for all build directories that compile a file in the same way, in every clone.
+# One object for all build directories that compile a file in the same way, in every clone and in
+# every locale.
 CCACHE_BASEDIR=$(dirname "$PWD")
-export CCACHE_BASEDIR CCACHE_NOHASHDIR=1
+export CCACHE_BASEDIR CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=locale
 # ccache would take a blank in the path for the end of the command.
 [[ $PWD == *' '* ]] || export CCACHE_PREFIX=$PWD/tools/lib/precompile
 
