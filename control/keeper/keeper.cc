@@ -12,6 +12,7 @@
 #include "control/keeper/spare_keeper.hh"
 #include "control/keeper/store_access.hh"
 #include "control/keeper/store_format.hh"
+#include "control/keeper/stream_directories.hh"
 #include "control/os/affinity.hh"
 #include "control/os/restart_backoff.hh"
 #include "dataplane/worker/clock.hh"
@@ -54,6 +55,7 @@ struct running_engine {
   engine_watchdog watchdog{send_report};
   activity_meter meter;
   engine_updater updater;
+  std::optional<stream_directories> directories;  ///< once it is ready
   std::string id;
   std::uint16_t client_port = 0;
   bool is_ready = false;
@@ -166,6 +168,8 @@ class keeper {
 
   /// The start itself checks the first configuration.
   void configure(engine_setup next) {
+    if (engine_ && engine_->directories) engine_->directories->create(next);
+    send_report(keeper_report::prepared, std::to_string(next.serial));
     if (!setup_) start_at_ = worker::read_clock();
     if (setup_ && setup_->body != next.body)
       if (const result<> checked = check_configuration(program_, next.body); !checked)
@@ -295,6 +299,8 @@ class keeper {
         return;
       case ready:
         has_started_ = engine.is_ready = true;
+        engine.directories.emplace(store_path(arguments_.store_dir), arguments_.is_clustered)
+            .create(*setup_);
         disk_.record(program_.version);
         look_at_disk(engine, worker::read_clock());
         engine.updater.on_ready(engine.client_port, engine.id);

@@ -29,11 +29,14 @@ enum class keeper_command : char {
 enum class keeper_report : char {
   version = 'V',  ///< the store is locked and the program fits it: `VERSION PATH`
   failure = 'F',  ///< why there will be no engine; the keeper ends
-  stored = 'O',   ///< comes before `version`, for each account that has a directory in the store
+  stored = 'O',   ///< comes before `version`, for each account that has data in the store
   /// The engine has recovered its streams: `ID UNLIMITED`. The last is 1 if
   /// new links will take messages of any size.
   started = 'S',
   ended = 'X',
+  /// The engine may now fetch the tokens of the setup with this serial number: see
+  /// stream_directories.hh.
+  prepared = 'A',
   linking = 'N',      ///< the engine has been told to open so many links in all
   refused = 'U',      ///< comes before `applied`, for each account whose token does not fit
   applied = 'L',      ///< the engine has the setup with this serial number

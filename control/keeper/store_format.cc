@@ -168,7 +168,13 @@ std::optional<engine_version> recorded_release(const path& store) {
 
 std::vector<std::string> stored_accounts(const path& store) {
   std::vector<std::string> names;
-  for (const path& each : entries_of(store)) names.push_back(each.filename());
+  for (const path& each : entries_of(store)) {
+    // The engine removes the unused directories of stream_directories.hh only when it starts.
+    const path streams = each / "streams";
+    std::error_code error;
+    if (entries_of(each) != std::vector{streams} || !std::filesystem::is_empty(streams, error))
+      names.push_back(each.filename());
+  }
   return names;
 }
 

@@ -28,7 +28,7 @@ void record_release(const std::filesystem::path& store, const config::engine_ver
 [[nodiscard]] std::optional<config::engine_version> recorded_release(
     const std::filesystem::path& store);
 
-/// returns: the names of the accounts that have a directory in the store.
+/// returns: the names of the accounts that have data in the store.
 [[nodiscard]] std::vector<std::string> stored_accounts(const std::filesystem::path& store);
 
 }  // namespace wirebird::agent

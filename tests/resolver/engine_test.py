@@ -20,11 +20,11 @@ class Site:
     """What a server keeps from one start to the next. `ports`: those of all routes."""
 
     def __init__(self, op, preload=(), url=None, ports=(), index=0):
-        self.directory, self.node = folder(), None
+        self.directory, self.store, self.node = folder(), folder(), None
         resolver = f'URL({url})' if url else f'{{type: full, dir: "{self.directory}"}}'
         self.trust = op.configuration(resolver, None if url else preload)
         self.own = (f'server_name: n{index}\n'
-                    f'jetstream {{store_dir: "{folder()}", max_file_store: 100MB}}\n')
+                    f'jetstream {{store_dir: "{self.store}", max_file_store: 100MB}}\n')
         if ports:
             routes = ', '.join(f'"nats://127.0.0.1:{each}"' for each in ports)
             self.own += (f'cluster {{name: C, listen: "127.0.0.1:{ports[index]}"\n'
@@ -37,6 +37,14 @@ class Site:
         self.node = Server(binary, config=(trust or self.trust) + self.own + engine, workers=2,
                            wait='monitoring')
         return self.node
+
+    def streams_directory(self, account):
+        return self.store / 'jetstream' / account.public / 'streams'
+
+    def protect_first_streams(self, *accounts):
+        """For a running nats-server: see control/keeper/stream_directories.hh."""
+        for each in accounts:
+            self.streams_directory(each).mkdir(parents=True, exist_ok=True)
 
     def replica(self):
         accounts = self.node.json_of('/jsz?streams=1').get('account_details', [])
@@ -118,6 +126,27 @@ def test_a_url_resolver_serves_the_first_call_and_the_recovery():
         wait_for('the message', lambda: site.node.get('/jsz').json.get('messages') == 1, 60)
 
 
+def test_the_first_stream_of_an_account_keeps_its_files():
+    """The request and the assignment both make an engine load the account. Without the directory,
+    the first of them removes what the second has created."""
+    with Operator() as op:
+        unused, *accounts = (op.account(limits=storage(1)) for _ in range(21))
+        tokens = AccountServer(op, unused, *accounts)
+        first, _ = sites = cluster_of(op, 2, url=tokens.url)
+        for each in sites:
+            each.start()
+        for account in accounts:
+            insist(account.log_in_soon(first.node), 'STREAM.CREATE.S', name='S', num_replicas=2)
+        for each in sites:
+            wait_for('the files of all streams', lambda site=each: all(
+                (site.streams_directory(one) / 'S/meta.inf').exists() for one in accounts))
+
+        call(unused.log_in_soon(first.node), 'INFO')
+        assert first.streams_directory(unused).is_dir()
+        first.start().wait_for_line('The storage engine is ready')
+        assert not first.streams_directory(unused).exists()
+
+
 def test_replicas_recover_with_a_url_resolver_even_if_it_answers_late():
     with Operator() as op:
         account = op.account(limits=storage(1))
@@ -145,6 +174,7 @@ def test_a_stock_neighbour_shares_the_owners_traffic_and_gets_no_copy():
         ours, stock = cluster_of(op, 2, preload=[account])
         ours.start()
         stock.start(newest())
+        stock.protect_first_streams(account)
         admin = op.administrator(stock.node, 2)
         spy = op.system.log_in(stock.node).subscribe('$SYS.REQ.>')
         client = account.log_in(ours.node)

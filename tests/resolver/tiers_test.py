@@ -29,7 +29,9 @@ def start_before_tiers(site, op, *accounts):
     trust = op.configuration('MEMORY', accounts)
     for each in () if C6165BE else accounts:
         trust = trust.replace(each.token, each.flat_token)
-    return site.start(C6165BE or newest(), trust)
+    node = site.start(C6165BE or newest(), trust)
+    site.protect_first_streams(*accounts)
+    return node
 
 
 def add_consumer(client, stream, name, **config):

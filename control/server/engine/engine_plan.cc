@@ -153,6 +153,7 @@ void engine_plan::update_copy(const std::string& key, const jetstream_claims& cl
   copied = {claims, opening, extra, copied.had_extra_tiers || extra.present != 0};
   const std::uint64_t serial = setup_.serial + 1;
   const jetstream_claims applied = with_extra_tiers(claims, extra, place);
+  if (account.tiers.empty() && !applied.tiers.empty()) tokens_.hold(key, serial);
   account = {{}, operator_->copy_of(key, applied, serial), extra};
   for (const auto& [name, tier] : applied.tiers)
     account.tiers[name] = {tier.memory_storage, tier.disk_storage, tier.streams, tier.consumers};

@@ -34,7 +34,7 @@ class engine_plan {
   config::engine_terms terms;
   std::string server_id;
   jetstream_accounts token_accounts;
-  std::set<std::string> stored_accounts;   ///< keys that have a directory in the store
+  std::set<std::string> stored_accounts;   ///< keys that have data in the store
   std::set<std::string> cut_off_accounts;  ///< the result of remote_outages::update()
 
  private:

@@ -11,7 +11,7 @@ namespace wirebird::agent {
 
 struct account_placement {
   bool is_clustered = false;
-  bool is_stored = false;        ///< the account has a directory in this server's store
+  bool is_stored = false;        ///< the account has data in this server's store
   bool had_extra_tiers = false;  ///< since Wirebird has started
 };
 

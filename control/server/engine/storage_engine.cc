@@ -212,6 +212,12 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     case keeper_report::reply:
       if (text.starts_with(static_cast<char>(query_id_))) reply_ = text.substr(1);
       break;
+    case keeper_report::prepared: {
+      std::uint64_t serial = 0;
+      std::istringstream(text) >> serial;
+      plan_.tokens().release(serial);
+      break;
+    }
     case keeper_report::tiers: plan_.on_tiers(text); break;
     case keeper_report::linking:
     case keeper_report::refused:

@@ -26,6 +26,9 @@ constexpr std::size_t token_request_bytes_max = 2048;
 constexpr std::size_t awaited_tokens_max = 4096;
 constexpr duration token_exchange_time_max = std::chrono::seconds(5);
 constexpr duration token_wait_max = std::chrono::milliseconds(1500);
+/// If the engine gets a token twice at once, the second request continues with an account that has
+/// no JetStream yet, and fails. Further requests therefore wait this long after the first.
+constexpr duration account_load_time = std::chrono::milliseconds(100);
 constexpr duration token_accept_pause = std::chrono::milliseconds(5);
 
 std::string token_response(const char* status, const std::string& body = {}) {
@@ -83,13 +86,27 @@ void token_server::load_with(loader load) {
 
 void token_server::add(const std::string& key, std::string token) {
   const std::lock_guard guard(mutex_);
-  if (awaited_.erase(key) > 0 && loop_) loop_->wake();
-  if (std::string& known = tokens_[key]; !token.empty()) known = std::move(token);
+  if (!held_.contains(key) && awaited_.erase(key) > 0 && loop_) loop_->wake();
+  if (std::string& known = tokens_[key].token; !token.empty()) known = std::move(token);
 }
 
 void token_server::expect(const std::string& key) {
   const std::lock_guard guard(mutex_);
   if (!tokens_.contains(key) && awaited_.try_emplace(key).second && load_) load_(key);
+}
+
+void token_server::hold(const std::string& key, std::uint64_t serial) {
+  const std::lock_guard guard(mutex_);
+  held_[key] = serial;
+}
+
+void token_server::release(std::uint64_t serial) {
+  const std::lock_guard guard(mutex_);
+  std::erase_if(held_, [this, serial](const auto& held) {
+    if (held.second > serial) return false;
+    if (awaited_.erase(held.first) > 0 && loop_) loop_->wake();
+    return true;
+  });
 }
 
 void token_server::accept() {
@@ -133,16 +150,30 @@ std::optional<std::string> token_server::response_to(const std::string& path) {
   if (key.empty()) return token_response("200 OK");  // the engine's check at its start
   if (!auth::read_nkey(auth::key_role::account, key)) return token_response(not_found);
   const std::lock_guard guard(mutex_);
-  if (const auto found = tokens_.find(key); found != tokens_.end())
-    return token_response("200 OK", found->second.empty() ? plain_(key) : found->second);
-  if (!awaited_.contains(key)) {
-    if (awaited_.size() >= awaited_tokens_max) awaited_.erase(awaited_.begin());
-    awaited_.emplace(key, event_loop::now() + token_wait_max);
-    if (load_) load_(key);
+  const auto found = tokens_.find(key);
+  const bool is_known = found != tokens_.end();
+  if (!is_known || held_.contains(key)) {
+    if (!awaited_.contains(key)) {
+      if (awaited_.size() >= awaited_tokens_max) awaited_.erase(awaited_.begin());
+      awaited_.emplace(key, event_loop::now() + token_wait_max);
+      if (load_ && !is_known) load_(key);
+    }
+    if (const instant deadline = awaited_[key]; event_loop::now() < deadline) {
+      loop_->wake_at(deadline);
+      return std::nullopt;
+    }
   }
-  if (event_loop::now() >= awaited_[key]) return token_response(not_found);
-  loop_->wake_at(awaited_[key]);
-  return std::nullopt;
+  if (!is_known) return token_response(not_found);
+  auto& [token, loading_until] = found->second;
+  if (token.empty()) return token_response("200 OK", plain_(key));
+  if (event_loop::now() < loading_until) {
+    loop_->wake_at(loading_until);
+    return std::nullopt;
+  }
+  // Requests that have waited must not delay each other.
+  if (event_loop::now() >= loading_until + token_wait_max)
+    loading_until = event_loop::now() + account_load_time;
+  return token_response("200 OK", token);
 }
 
 }  // namespace wirebird::agent

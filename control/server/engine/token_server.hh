@@ -4,6 +4,7 @@
 #include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/result.hh"
 
+#include <cstdint>
 #include <functional>
 #include <list>
 #include <map>
@@ -32,9 +33,16 @@ class token_server {
   void add(const std::string& key, std::string token = {});
   /// Has the account loaded if it is unknown, but lets no request wait for that.
   void expect(const std::string& key);
+  /// Requests for this account wait until release() has reached `serial`, but only for a moment.
+  void hold(const std::string& key, std::uint64_t serial);
+  void release(std::uint64_t serial);
 
  private:
   struct exchange;
+  struct known_account {
+    std::string token;        ///< empty for the plain one
+    instant loading_until{};  ///< the engine is probably still applying the token that it fetched
+  };
 
   void accept();
   /// returns: whether the exchange goes on.
@@ -51,8 +59,9 @@ class token_server {
 
   std::mutex mutex_;  ///< guards the members below
   loader load_;
-  std::map<std::string, std::string> tokens_;
+  std::map<std::string, known_account> tokens_;
   std::map<std::string, instant> awaited_;  ///< requests for these accounts wait until then
+  std::map<std::string, std::uint64_t> held_;
 };
 
 }  // namespace wirebird::agent
