@@ -20,7 +20,7 @@ endforeach
 test('only_good_in_release',
   find_program(get_option('buildtype') == 'release' ? 'true' : 'false'))
 '''
-SCHEDULE = '''peer oracle
+SCHEDULE = '''peer long oracle
 everywhere test sanitised release
 only_good_in_release sanitised release
 * test
@@ -62,7 +62,8 @@ class ScriptsTest(unittest.TestCase):
 
     def test_row_that_matches_no_test_fails(self):
         code, lines = run_script('tools/test', 'renamed test\n' + SCHEDULE)
-        self.assertEqual((code, lines[-1]), (1, '0 passed, 1 failed'), lines)
+        self.assertEqual(code, 1, lines)
+        self.assertIn('FAILED  step test build', lines)
         self.assertIn('schedule.txt: renamed matches no test of build/test', lines)
 
     def test_ci_goes_on_after_failures_and_has_one_sum(self):
@@ -71,8 +72,8 @@ class ScriptsTest(unittest.TestCase):
                          ['FAILED  step download peers', 'FAILED  step clang-tidy',
                           'FAILED  step fuzz build',
                           'FAILED  sanitised: small / only_good_in_release (fail)'], lines)
-        # The stages test, oracle, release and sanitised, then tsan and no-dpdk.
-        passed = 3 + 1 + 2 + 1 + 4 + 2
+        # The stages test, long, oracle, release and sanitised, then tsan and no-dpdk.
+        passed = 3 + 1 + 1 + 2 + 1 + 4 + 2
         self.assertEqual([line for line in lines if re.match(r'\d+ passed', line)], lines[-1:])
         self.assertEqual((code, lines[-1]), (1, f'{passed} passed, 4 failed'))
 
