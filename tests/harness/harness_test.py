@@ -1,7 +1,10 @@
 """The client and the server class of the harness, with both kinds of server."""
 
+import subprocess
+import sys
+
 from tests.harness import (WIREBIRD, Client, Connection, Server, certificates, cluster, expect,
-                           main, minting, newest, on_both, settle)
+                           free_port, main, minting, newest, on_both, settle)
 
 
 @on_both
@@ -44,6 +47,13 @@ def test_tokens_that_differ_only_in_their_time_have_different_ids():
     operator, account = minting.Key('O'), minting.Key('A')
     tokens = [minting.account(account, operator, top={'iat': time}) for time in range(1, 6)]
     expect(len({minting.decode(each)['jti'] for each in tokens}), len(tokens))
+
+
+def test_parallel_programs_get_different_ports():
+    own = {free_port() for _ in range(2000)}
+    script = 'from tests.harness import free_port; print(*(free_port() for _ in range(2000)))'
+    other = set(map(int, subprocess.check_output([sys.executable, '-c', script]).split()))
+    expect((len(own), len(other), own & other), (2000, 2000, set()))
 
 
 if __name__ == '__main__':

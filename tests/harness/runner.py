@@ -11,12 +11,12 @@ import subprocess
 import sys
 import tempfile
 import textwrap
+import threading
 import traceback
 
 cleanup = contextlib.ExitStack()  # unwound after each test
 atexit.register(cleanup.close)
 started = []  # the servers of the running test
-given_ports = set()
 
 
 class Skipped(Exception):
@@ -42,13 +42,30 @@ def enter_own_network():
         os.execvp('unshare', ['unshare', '-n', sys.executable, *sys.orig_argv[1:]])
 
 
+def reserved_ports():
+    """Yields ports below those that kernels give to clients, from blocks that no other test uses.
+
+    Without privileges, parallel tests share one network. A program owns a block while it holds the
+    block's abstract socket. tests/support/transport.cc uses the same names."""
+    with contextlib.ExitStack() as held:
+        for first in random.sample(range(15000, 32000, 100), 170):
+            lock = held.enter_context(socket.socket(socket.AF_UNIX))
+            try:
+                lock.bind(f'\0wirebird-test-ports-{first}')
+            except OSError:
+                continue
+            yield from range(first, first + 100)
+
+
+unused_ports = reserved_ports()
+port_lock = threading.Lock()
+
+
 def free_port():
-    """One that this program was not given before, below those that kernels give to clients."""
+    """One that no running test was given before, and on which nothing listens."""
     while True:
-        port = random.randrange(15000, 32000)
-        if port in given_ports:
-            continue
-        given_ports.add(port)
+        with port_lock:
+            port = next(unused_ports)
         with socket.socket() as probe:
             try:
                 probe.bind(('127.0.0.1', port))

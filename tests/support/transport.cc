@@ -5,12 +5,12 @@
 #include "tests/support/scratch_folder.hh"
 
 #include <cerrno>
+#include <cstddef>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
 #include <iostream>
 #include <random>
-#include <set>
 #include <stdexcept>
 
 #include <arpa/inet.h>
@@ -22,6 +22,7 @@
 #include <sched.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 namespace wirebird::support {
@@ -186,6 +187,27 @@ struct virtual_switch {
   process running{{variable("WIREBIRD_VHOST_SWITCH"), path, switch_tap_name}};
 };
 
+constexpr int ports_in_block = 100;
+
+/// returns: the first of some ports below those that kernels give to clients. Without privileges,
+/// parallel tests share one network, so a program holds an abstract socket for each of its blocks
+/// until it ends. tests/harness/runner.py uses the same names.
+int reserve_port_block() {
+  std::random_device dice;
+  std::uniform_int_distribution<int> blocks(15000 / ports_in_block, 31999 / ports_in_block);
+  const int lock = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  for (int i = 0; i < 1000; ++i) {
+    const int first = blocks(dice) * ports_in_block;
+    const std::string name = "wirebird-test-ports-" + std::to_string(first);
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    name.copy(&address.sun_path[1], name.size());
+    const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name.size());
+    if (::bind(lock, reinterpret_cast<sockaddr*>(&address), size) == 0) return first;
+  }
+  throw std::runtime_error("other tests have reserved all ports");
+}
+
 }  // namespace
 
 const emulated_card* card_of(transport where) {
@@ -239,14 +261,11 @@ std::optional<std::string> why_not(transport where) {
   return why_no_nat.empty() ? std::nullopt : std::optional(why_no_nat);
 }
 
-// Below those that kernels give to clients: without a network of its own a program shares it with
-// others.
 std::uint16_t free_port() {
-  static std::set<std::uint16_t> given;
-  std::random_device dice;
-  std::uniform_int_distribution<int> ports(15000, 31999);
+  static int next = 0;
   for (int i = 0; i < 1000; ++i) {
-    const auto port = static_cast<std::uint16_t>(ports(dice));
+    if (next % ports_in_block == 0) next = reserve_port_block();
+    const auto port = static_cast<std::uint16_t>(next++);
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_port = htons(port);
@@ -254,7 +273,7 @@ std::uint16_t free_port() {
     const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const bool is_free = ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
     ::close(fd);
-    if (is_free && given.insert(port).second) return port;
+    if (is_free) return port;
   }
   throw std::runtime_error("no free port on the loopback");
 }

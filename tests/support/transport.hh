@@ -53,7 +53,7 @@ void enter_own_network();
 /// Why the tests cannot run on `where`, if they cannot.
 [[nodiscard]] std::optional<std::string> why_not(transport where);
 
-/// A free TCP port of the loopback that this program was not given before. On the
+/// A free TCP port of the loopback that no running test was given before. On the
 /// main thread. throws: std::runtime_error.
 [[nodiscard]] std::uint16_t free_port();
 
