@@ -141,8 +141,9 @@ def test_the_first_stream_of_an_account_keeps_its_files():
             wait_for('the files of all streams', lambda site=each: all(
                 (site.streams_directory(one) / 'S/meta.inf').exists() for one in accounts))
 
-        call(unused.log_in_soon(first.node), 'INFO')
-        assert first.streams_directory(unused).is_dir()
+        unused.log_in_soon(first.node)
+        wait_for('the directory of an unused account', first.streams_directory(unused).is_dir)
+        del tokens.tokens[unused.public]  # or a peer could make the server load the account again
         first.start().wait_for_line('The storage engine is ready')
         assert not first.streams_directory(unused).exists()
 
