@@ -73,7 +73,10 @@ TEST_P(gossip, client_that_has_not_pinged_learns_the_urls_after_its_first_pong) 
   raw_client late(server().host(), server().port(), support::pings::shown);
   route_peer peer = join({.in_info = urls("\"10.1.1.1:4222\"")});
   EXPECT_EQ(late.connect(R"({"verbose":false,"protocol":1})"), "PONG\r\n");
-  EXPECT_THAT(late.read_through("\r\n"), HasSubstr("10.1.1.1:4222"));
+  // If the server has not applied the peer's INFO yet, the URL follows in a second INFO.
+  std::string infos = late.read_through("\r\n");
+  if (infos.find("10.1.1.1:4222") == std::string::npos) infos += late.read_through("\r\n");
+  EXPECT_THAT(infos, HasSubstr("10.1.1.1:4222"));
 }
 
 TEST_P(gossip, urls_of_a_lame_duck_are_withdrawn) {
