@@ -11,7 +11,7 @@ import time
 from tests import harness as server
 from tests.auth import token_lab
 from tests.auth.token_lab import IS_OURS, REFUSED, Node, Service, Trust
-from tests.harness import expect, minting as m
+from tests.harness import expect, minting as m, mqtt
 from tests.tls import lab
 
 AUTH_SUBJECT = '$SYS.REQ.USER.AUTH'
@@ -325,6 +325,25 @@ def test_only_restrictions_of_an_issued_token_are_enforced():
             node.has_refused(client, reason)
         expect(limited.may_publish('x'), ['x'])  # a reload asks the service nothing
         assert not node.reload(node.text.replace('auth_users: [auth]', 'auth_users: [app]'))
+
+
+def test_only_a_user_token_in_an_mqtt_password_is_passed_on_as_a_token():
+    port, web_port, signer = server.free_port(), server.free_port(), m.Key('A')
+    token = m.user(m.Key('U'), signer)
+    forged = token.rpartition('.')[0] + '.' + m.user(m.Key('U'), signer).rpartition('.')[2]
+    with serving(more=f'mqtt {{listen: "127.0.0.1:{port}"}}\n'
+                 f'cluster {{name: c, listen: "127.0.0.1:{server.free_port()}"}}\n'
+                 f'websocket {{listen: "127.0.0.1:{web_port}", no_tls: true}}') as (node, service):
+        for kind, at in (mqtt.Device, port), (mqtt.WebDevice, web_port):
+            for password in token, 'secret', forged, m.account(signer, m.Key('O')):
+                (device := kind(node, at)).send(mqtt.connect_packet('', 'device', password))
+                options = service.take()['connect_opts']
+                expect((options['pass'], options.get('jwt')),
+                       (password, token if password == token else None))
+                service.send(service.response(error='no'))
+                expect(device.connack(), mqtt.NOT_AUTHORIZED)
+        node.connect(wait=False, user='x', **{'pass': token})
+        assert 'jwt' not in service.take()['connect_opts']
 
 
 def test_only_a_reload_that_requires_a_proxy_closes_direct_clients():

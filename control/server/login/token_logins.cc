@@ -74,7 +74,12 @@ void token_logins::begin(const job_pointer& next) {
   if (const auto why = next->by->proxy_refusal(asked, asked.proxy != nullptr))
     return refuse(*next, std::string(*why));
   if (!rules.by_tokens && rules.callout) {
-    asked.said.jwt = {};  // as in nats-server, a service gets only a token that was verified
+    // As in nats-server, a service gets no token from CONNECT outside operator mode, but it gets
+    // the password of an MQTT client if that is a correctly signed user token.
+    const bool is_token =
+        auth::is_mqtt(asked.kind) && jwt::decode_user(asked.said.password.reveal());
+    asked.said.jwt = {};
+    if (is_token) asked.said.jwt = asked.said.password;
     if (const auth::user* const guest = next->by->guest_for(asked)) {
       (guest->key ? asked.said.nkey : asked.said.user) = guest->name;
       asked.said.password = guest->password;
