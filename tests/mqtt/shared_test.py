@@ -274,5 +274,31 @@ def test_a_wildcard_subscription_announces_no_consumer():
     expect((service.take().body, other.flush().messages), ('stored', []))
 
 
+def test_no_ending_acknowledges_a_job_for_a_member():
+    sites = Sites()
+    source = sites.hub.device()
+    staying = sites.hub.device().subscribe('$share/g/t', qos=1)
+    for ending, clean in ('stop', True), ('stop', False), ('close', True), ('takeover', False):
+        edge = sites.edge()
+        leaving = edge.device('d', clean=clean).subscribe('$share/g/t', qos=1)
+        leaving.acknowledges = False
+        settle([edge.client()], [sites.hub.client()])
+        # The consumer prefers the member on its own server, so that one leaves for a while.
+        staying.unsubscribe('$share/g/t')
+        publish_jobs(source)
+        expect_each_job_once([leaving])
+        staying.subscribe('$share/g/t', qos=1)
+        if ending == 'close':
+            leaving.close()
+        if ending == 'takeover':
+            edge.device('d')
+        if ending == 'stop':
+            edge.stop()
+        finish_jobs([staying], sites.hub.client())
+        leaving.close()
+        if ending != 'stop':
+            edge.stop()
+
+
 if __name__ == '__main__':
     main(globals())

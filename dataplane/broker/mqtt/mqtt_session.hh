@@ -103,7 +103,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   }
   /// After a change of the client's permissions.
   void review_groups();
-  /// Leaves the shared subscriptions if this is a clean session.
+  /// Stops the deliveries of shared subscriptions, and leaves them if this is a clean session.
   void leave_clean_groups(const continuation& done);
   /// The permissions of the client deny this message of a group's consumer.
   void decline_shared(const std::string& sid, const internal_message&);

@@ -111,6 +111,8 @@ void mqtt_session::when_groups_left(const continuation& next) {
 }
 
 void mqtt_session::leave_clean_groups(const continuation& done) {
+  for (const auto& [sid, each] : memberships_) stop_listening(sid);
+  deliveries.return_shared();
   if (record_.is_clean && sequence_ != 0)
     for (const auto& [sid, is_joined] : std::exchange(groups_, {})) leave_group(sid);
   review_groups();
@@ -123,9 +125,11 @@ void mqtt_session::listen_to_group(const std::string& sid) {
   const shared_group group = group_of(sid);
   const auto on_message = [this, sid,
                            consumer = group.consumer()](const internal_message& message) {
-    const std::uint8_t qos = has_joined_group(sid) ? 1 : 0;
+    // Only a subscription that was granted QoS 0 may be served without acknowledgements.
+    const auto granted = record_.filters.find(filter_of(sid));
+    const std::uint8_t qos = granted != record_.filters.end() && granted->second == 0 ? 0 : 1;
     if (client_->takes_messages() && client_->is_subscribed(sid) &&
-        (qos == 0 || client_->may_use_consumers()))
+        (qos == 0 || (has_joined_group(sid) && client_->may_use_consumers())))
       return deliveries.on_shared_message(sid, consumer, qos, message);
     stop_listening(sid);
     update_announcement(sid);
