@@ -32,6 +32,7 @@ endforeach
 simulator_dep = declare_dependency(link_with: simulator_libs,
   dependencies: [simulator_deps, gtest_dep])
 
+simulator_suites = ['unit', 'simulator']
 # Each scenarios/NAME_test.cc is the program NAME_test and the test simulated_NAME.
 foreach name : [
   'latency',
@@ -43,8 +44,14 @@ foreach name : [
   'planned_stop',
   'pressure',
 ]
-  test('simulated_' + name, executable(name + '_test', 'scenarios' / name + '_test.cc',
-    cpp_args: test_args, dependencies: simulator_dep), suite: 'unit', timeout: 300)
+  program = executable(name + '_test', 'scenarios' / name + '_test.cc', cpp_args: test_args,
+    dependencies: simulator_dep)
+  test('simulated_' + name, program, suite: simulator_suites, timeout: 300)
+  # Seed 18 draws costs of up to three times the fitted ones. tools/soak tries other costs.
+  if name == 'latency'
+    test('simulated_latency_on_a_slow_cpu', program, env: {'WIREBIRD_COSTS': '18'},
+      suite: simulator_suites, timeout: 300)
+  endif
 endforeach
 
 if cpp.has_header('valgrind/callgrind.h')
@@ -57,4 +64,4 @@ link_load_lib = static_library('simulator_link_load', 'scenarios/link_load.cc',
 executable('simulated_link', 'scenarios/simulated_link.cc', cpp_args: simulator_args,
   link_with: [link_load_lib, simulator_libs], dependencies: simulator_deps)
 test('simulated_full_link', executable('link_test', 'scenarios/link_test.cc', cpp_args: test_args,
-  link_with: link_load_lib, dependencies: simulator_dep), suite: 'unit', timeout: 300)
+  link_with: link_load_lib, dependencies: simulator_dep), suite: simulator_suites, timeout: 300)

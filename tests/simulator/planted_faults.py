@@ -25,6 +25,8 @@ ARRIVALS = 'broker/arrivals/arrived_messages.cc'
 FAULTS = {
     'discarded_input': ('broker/flow/input_drain.cc', 'publisher::on_peer_gone', 'return false;',
                         'no loss|queue groups'),
+    'early_pong': ('broker/flow/barrier.cc', 'barrier::passes',
+                   'if (wanted == barrier_wait::pong) return true;', 'no responders'),
     'lost_record': (ARRIVALS, 'arrived_messages::deliver',
                     'static int calls; if (++calls % 300 == 0) return true;',
                     'no loss|queue groups'),

@@ -35,6 +35,7 @@ struct message {
   moment sent{};
   moment confirmed{};  ///< by a PONG
   moment first_delivered{};
+  moment refused{};                            ///< by a 503
   std::vector<const subscription*> members{};  ///< the queue members that have received it
   unsigned responses = 0;                      ///< that have reached the requester
   unsigned no_responders = 0;                  ///< 503 replies

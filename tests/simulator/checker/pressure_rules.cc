@@ -13,10 +13,10 @@ duration unexplained_wait(const simulation& world, instant since) {
   if (world.network.last_drop >= world.record.period_start.time) return {};
   duration allowed = 10 * world.network.longest_delay();
   for (const auto& each : world.nodes) {
-    since = std::max(since, each->frozen_until());
+    since = std::max(since, each->recovered_at());
     const std::int64_t queued_bytes = 4'000'000;
     allowed +=
-        each->options.login_delay + each->options.slowdown * 1ms +
+        each->options.login_delay + each->options.slowdown * world.time.costs.bound(1ms) +
         duration(1s) * queued_bytes / static_cast<std::int64_t>(each->wire().bytes_per_second);
   }
   return world.now() - since - allowed;

@@ -182,7 +182,12 @@ class no_responders_rule final : public counted_loss_rule {
                       losses& lost) const override {
     if (sent.inbox == nullptr) return "";
     if (sent.no_responders > 1) return "got more than one 503";
-    if (sent.no_responders == 1) return sent.first_delivered ? "was delivered and got a 503" : "";
+    if (sent.no_responders == 1) {
+      // Guarantee 4: a PONG confirms the request, so no worker can still be working on it.
+      if (world.nodes.size() == 1 && sent.confirmed < sent.refused)
+        return "got its 503 after the PONG";
+      return sent.first_delivered ? "was delivered and got a 503" : "";
+    }
     if (!sent.first_delivered && !sent.inbox->ended &&
         std::ranges::none_of(audiences.of(sent), [&](const subscription* each) {
           return may_have_taken(world.record, sent, *each);
@@ -196,7 +201,7 @@ class no_responders_rule final : public counted_loss_rule {
 class iteration_rule final : public rule {
   std::string at_rest(const simulation& world) const override {
     for (const auto& each : world.nodes)
-      if (each->longest_iteration() > 1ms)
+      if (each->longest_iteration() > world.time.costs.bound(1ms))
         return "an iteration of " + each->name + " took " +
                std::to_string(each->longest_iteration() / 1us) + " us";
     return "";

@@ -169,6 +169,7 @@ std::size_t nats_client::parse_message(std::string_view line, std::string_view b
   const bool is_valid = to != nullptr && to->owner == this && behind.substr(total, 2) == "\r\n";
   if (is_valid && to->request != nullptr && headers.starts_with("NATS/1.0 503")) {
     ++to->request->no_responders;
+    to->request->refused = record.stamp();
     return length;
   }
   message* const what = record.find_message(payload);

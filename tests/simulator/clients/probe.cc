@@ -48,8 +48,9 @@ void probe::finish() {
             << deliveries_.back() / 1us << ", login p99 " << login / 1us << ", longest iteration "
             << sim_[0].longest_iteration() / 1us << "; " << sim_.count("nic.ring_drops")
             << " ring drops\n";
-  sim_.expect(p999 <= delivery_p999_max && login <= login_p99_max, "latency",
-              "a healthy client waits too long");
+  const cost_factors& costs = sim_.time.costs;
+  sim_.expect(p999 <= costs.bound(delivery_p999_max) && login <= costs.bound(login_p99_max),
+              "latency", "a healthy client waits too long");
 }
 
 }  // namespace wirebird::simulator

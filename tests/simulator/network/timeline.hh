@@ -2,6 +2,7 @@
 
 #include "dataplane/base/random.hh"
 #include "dataplane/base/time.hh"
+#include "tests/simulator/network/cost_factors.hh"
 
 #include <functional>
 #include <map>
@@ -37,12 +38,12 @@ class actor {
   std::size_t heap_index_ = 0;
 };
 
-/// Virtual time, which jumps from one actor's run to the next, and the seed's random sequence.
+/// Virtual time, which jumps from one actor's run to the next, and what the seed decides.
 class timeline {
  public:
   static constexpr instant start{std::chrono::hours(1)};
 
-  explicit timeline(std::uint64_t seed) : choices(seed) {}
+  explicit timeline(std::uint64_t seed) : choices(seed), costs(seed) {}
 
   [[nodiscard]] instant now() const { return now_; }
   /// An actor may call this too, to let the others run in the middle of its own run.
@@ -52,6 +53,7 @@ class timeline {
   }
 
   random choices;
+  const cost_factors costs;
 
  private:
   friend actor;

@@ -5,12 +5,15 @@
 
 namespace wirebird::simulator {
 
-namespace {
+cost_model::cost_model(const cost_factors& factors)
+    : factors_(factors),
+      iteration_(scaled("iteration", 300, iterations)),
+      clock_reading_(scaled("clock_reading", 30, clock_readings)) {}
 
-constexpr std::uint64_t iteration_ns = 300;
-constexpr std::uint64_t clock_reading_ns = 30;
-
-}  // namespace
+cost_model::term cost_model::scaled(const char* name, double fitted_ns,
+                                    const counter& count) const {
+  return {name, static_cast<std::uint64_t>(fitted_ns * factors_.of(name) * 1000), &count};
+}
 
 void cost_model::charge_for(const worker::worker& self, const nic_queue& queue,
                             const accounts::account_table& accounts) {
@@ -18,7 +21,7 @@ void cost_model::charge_for(const worker::worker& self, const nic_queue& queue,
   for (accounts::account_id id = 0; id < accounts.size(); ++id)
     account_memory_.push_back(&accounts.record(id).heap_bytes);
   const auto charge = [this](const char* name, double ns, const auto&... counts) {
-    (terms_.push_back({name, static_cast<std::uint64_t>(ns * 1000), &counts}), ...);
+    (terms_.push_back(scaled(name, ns, counts)), ...);
   };
   const tcp::counters& tcp = self.port->tcp.counts();
   const broker::counters& of = self.broker.counts();
@@ -59,13 +62,15 @@ duration cost_model::work() {
 }
 
 duration cost_model::overhead() const {
-  return duration(iterations.value() * iteration_ns + clock_readings.value() * clock_reading_ns);
+  return duration((iterations.value() * iteration_.picoseconds +
+                   clock_readings.value() * clock_reading_.picoseconds) /
+                  1000);
 }
 
 std::vector<cost_model::term> cost_model::terms() const {
   std::vector<term> all = terms_;
-  all.push_back({"iteration", iteration_ns * 1000, &iterations});
-  all.push_back({"clock_reading", clock_reading_ns * 1000, &clock_readings});
+  all.push_back(iteration_);
+  all.push_back(clock_reading_);
   return all;
 }
 

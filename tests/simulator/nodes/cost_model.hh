@@ -15,6 +15,7 @@ struct worker;
 
 namespace wirebird::simulator {
 
+class cost_factors;
 class nic_queue;
 
 /// Converts the counters of one worker into the time that its work has taken.
@@ -25,6 +26,8 @@ class cost_model {
     std::uint64_t picoseconds;
     const counter* count;
   };
+
+  explicit cost_model(const cost_factors&);
 
   /// Without this call, only iterations and readings of the clock take time.
   void charge_for(const worker::worker&, const nic_queue&, const accounts::account_table&);
@@ -42,6 +45,11 @@ class cost_model {
   counter system_call_ns;
 
  private:
+  [[nodiscard]] term scaled(const char* name, double fitted_ns, const counter&) const;
+
+  const cost_factors& factors_;
+  term iteration_;
+  term clock_reading_;
   std::vector<term> terms_;
   std::vector<const std::atomic<std::size_t>*> account_memory_;
   std::size_t seen_memory_ = 0;

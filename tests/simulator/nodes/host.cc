@@ -48,7 +48,8 @@ core::core(timeline& time, host& owner, unsigned number)
             .clock = this},
            owner.first_snapshot_.rules, owner.first_snapshot_.identity, owner, owner),
       queue(owner.device, *this, self.memory),
-      host_(owner) {
+      host_(owner),
+      costs_(time.costs) {
   const nic& device = owner.device;
   packet_queue* outermost = &queue;
   if (self.mesh != nullptr) {

@@ -194,6 +194,7 @@ void node::freeze(duration length) {
 void node::freeze_worker(unsigned worker, duration length) {
   machine().cores.at(worker).block_until(world_.now() + length);
   frozen_until_ = std::max(frozen_until_, world_.now() + length);
+  recovered_at_ = std::max(recovered_at_, world_.now() + 2 * length);
 }
 
 void node::freeze_control(duration length) {

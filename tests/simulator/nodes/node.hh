@@ -59,6 +59,8 @@ class node {
   [[nodiscard]] bool has_stopped() const { return phase_ == phase::stopped; }
   [[nodiscard]] bool has_crashed() const { return has_crashed_; }
   [[nodiscard]] instant frozen_until() const { return frozen_until_; }
+  /// A round trip that spans a freeze seems long, so TCP paces its output for up to as long again.
+  [[nodiscard]] instant recovered_at() const { return recovered_at_; }
 
   [[nodiscard]] const broker::options& rules() const;
   [[nodiscard]] worker::worker& worker_at(unsigned number) const;
@@ -83,6 +85,7 @@ class node {
   phase phase_ = phase::serving;
   instant phase_began_{};
   instant frozen_until_{};
+  instant recovered_at_{};
   bool has_crashed_ = false;
   bool has_drained_ = false;  ///< lame duck mode has finished
 };

@@ -59,11 +59,11 @@ struct fault_run {
     }
     return all;
   }
-  /// By default a million of them act each second, which is more than a kernel can do.
+  /// At the fitted costs, a million of them act each second, which is more than a kernel can do.
   void with_each(const crowd& all, const std::function<void(client&)>& action, duration gap = 1us) {
     for (client* const each : all) {
       action(*each);
-      sim.run(gap);
+      sim.run(sim.time.costs.bound(gap));
     }
   }
   void expect_closed(const crowd& all, duration limit) {

@@ -1,4 +1,5 @@
 // Quiet clients beside a link or a receive ring that others fill. perf/line_rate has longer runs.
+#include "tests/simulator/network/cost_factors.hh"
 #include "tests/simulator/scenarios/link_load.hh"
 
 #include <gtest/gtest.h>
@@ -12,13 +13,17 @@ using enum link_load::traffic;
 struct bounds {
   duration p99;
   double gigabits;
+  /// If the workers are faster than the wire, their whole receive credit waits in the switch.
+  duration p99_of_faster_workers{};
 };
 
 void expect_within(link_load load, const bounds& wanted) {
   load.length = 20ms;
   const link_figures seen = measure(load);
-  EXPECT_LE(seen.p99 / 1us, wanted.p99 / 1us);
-  EXPECT_GE(seen.delivered_gigabits, wanted.gigabits);
+  const cost_factors costs(1);
+  const duration floor = costs.are_fitted() ? duration{} : wanted.p99_of_faster_workers;
+  EXPECT_LE(seen.p99 / 1us, std::max(costs.bound(wanted.p99), floor) / 1us);
+  EXPECT_GE(seen.delivered_gigabits, wanted.gigabits / costs.slowdown());
   EXPECT_EQ(seen.ring_drops, 0U);
 }
 
@@ -63,7 +68,7 @@ TEST(full_link, is_limited_by_completions_if_its_speed_is_wrong_or_unknown) {
 
 TEST(receive_ring, holds_the_windows_of_many_publishers) {
   expect_within({.publishers = 128, .gigabits = 25}, {150us, 10});
-  expect_within({.publishers = 128, .gigabits = 25, .server = {.workers = 4}}, {200us, 21});
+  expect_within({.publishers = 128, .gigabits = 25, .server = {.workers = 4}}, {200us, 21, 500us});
 }
 
 TEST(receive_ring, holds_simultaneous_bursts) {

@@ -96,6 +96,7 @@ void random_run::send_something() {
     from.ping();
   } else if (kind == 1) {
     from.request("maybe");
+    if (one_in(2)) from.ping();
   } else if (kind == 2) {
     const std::string name = one_in(3) ? "shared" : std::to_string(below(clients_.size()));
     from.request((from.account == "B" && one_in(2) ? "remote.service." : "service.") + name);
