@@ -10,7 +10,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COPIED = ('.ci/run', 'tools/test', 'tools/summary', 'tools/lib/steps.sh', 'tools/lib/schedule',
-          'tools/lib/test_programs', 'meson_options.txt')
+          'tools/lib/test_programs', 'tools/lib/measure', 'tools/lib/timings', 'meson_options.txt')
 PROJECT = '''project('small')
 made = custom_target('made', output: 'made',
   command: get_option('fuzzers') ? ['false'] : ['touch', '@OUTPUT@'])
@@ -20,10 +20,10 @@ endforeach
 test('only_good_in_release',
   find_program(get_option('buildtype') == 'release' ? 'true' : 'false'))
 '''
-SCHEDULE = '''peer long oracle
+SCHEDULE = '''peer sanitised
 everywhere test sanitised release
 only_good_in_release sanitised release
-* test
+* test release
 '''
 
 
@@ -54,6 +54,7 @@ class ScriptsTest(unittest.TestCase):
     def test_tools_test_runs_its_stage(self):
         code, lines = run_script('tools/test', SCHEDULE)
         self.assertEqual((code, lines[-1]), (0, '3 passed, 0 failed'), lines)
+        self.assertRegex(lines[-2], r'\d+ s \(CPU: +\d+ s\)  test-scripts: \w+')
 
     def test_failed_download_is_named_but_fails_only_in_ci(self):
         code, lines = run_script('tools/test', SCHEDULE, failing=('peers',))
@@ -61,19 +62,24 @@ class ScriptsTest(unittest.TestCase):
         self.assertIn('skipped step download peers', lines[-2])
 
     def test_row_that_matches_no_test_fails(self):
-        code, lines = run_script('tools/test', 'renamed test\n' + SCHEDULE)
+        code, lines = run_script('tools/test', 'renamed test release\n' + SCHEDULE)
         self.assertEqual(code, 1, lines)
-        self.assertIn('FAILED  step test build', lines)
+        self.assertIn('FAILED  step test server build', lines)
         self.assertIn('schedule.txt: renamed matches no test of build/test', lines)
+
+    def test_row_that_ci_would_not_run_fails(self):
+        code, lines = run_script('tools/test', 'server test\n' + SCHEDULE)
+        self.assertEqual(code, 1, lines)
+        self.assertIn('schedule.txt: server needs a stage that CI runs', lines)
 
     def test_ci_goes_on_after_failures_and_has_one_sum(self):
         code, lines = run_script('.ci/run', SCHEDULE, failing=('peers', 'lint'))
         self.assertEqual([line for line in lines if line.startswith('FAILED  ')],
                          ['FAILED  step download peers', 'FAILED  step clang-tidy',
                           'FAILED  step fuzz build',
-                          'FAILED  sanitised: small / only_good_in_release (fail)'], lines)
-        # The stages test, long, oracle, release and sanitised, then tsan and no-dpdk.
-        passed = 3 + 1 + 1 + 2 + 1 + 4 + 2
+                          'FAILED  sanitised-scripts: small / only_good_in_release (fail)'], lines)
+        # The stages sanitised and release, then tsan and no-dpdk.
+        passed = 2 + 4 + 4 + 2
         self.assertEqual([line for line in lines if re.match(r'\d+ passed', line)], lines[-1:])
         self.assertEqual((code, lines[-1]), (1, f'{passed} passed, 4 failed'))
 

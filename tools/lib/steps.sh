@@ -10,6 +10,7 @@ CCACHE_BASEDIR=$(dirname "$PWD")
 export CCACHE_BASEDIR CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=locale
 # ccache would take a blank in the path for the end of the command.
 [[ $PWD == *' '* ]] || export CCACHE_PREFIX=$PWD/tools/lib/precompile
+printf -v measure %q "$(realpath "$(dirname "${BASH_SOURCE[0]}")")/measure"
 
 # The compiler and the options of all builds but the release build.
 # Warnings are errors with the compilers of Debian 12, which CI uses. Other versions warn of other
@@ -57,8 +58,8 @@ timed() {
   local ended=0 result=ok -
   set -o pipefail
   shift
-  { time "$@" 2>&1 | tee "$log" | show_progress "$name"; } 2>"$log.time" || ended=$? result=FAILED
-  printf '== %s: %s, %s\n' "$name" "$result" "$(<"$log.time")"
+  (time "$@" 2>&1 | tee "$log" | show_progress "$name") 2>"$log.time" || ended=$? result=FAILED
+  printf '== %s: %s, %s\n' "$name" "$result" "$(<"$log.time")" | tee -a "$results/times"
   rm "$log.time"
   if [[ $ended -ne 0 ]]; then
     grep -avE '^\[[0-9]+/[0-9]+\] | OK +[0-9.]+s|^\[ +(RUN|OK) +\]' "$log" | tail -n 200
@@ -92,6 +93,10 @@ configure() {
     return 0
   fi
   rm -rf "$dir"
+  # With ccache, CCACHE_PREFIX adds the precompiled headers.
+  if [[ -z ${CXX-} && -n ${CCACHE_PREFIX-} ]] && ! command -v ccache >/dev/null; then
+    local -x CXX="$CCACHE_PREFIX c++"
+  fi
   meson setup "$dir" . -Dwerror=$werror "$@" && printf '%s\n' "$wanted" >"$dir/.options"
 }
 
@@ -112,9 +117,10 @@ build_suite() {
   configure "$1" "${@:3}" && build_listed "$1" tools/lib/test_programs "$1" "$2"
 }
 
-# build_stage DIR STAGE OPTION...: the same for a stage of tools/lib/schedule.txt.
+# build_stage DIR STAGE [PART]: builds what a stage of tools/lib/schedule.txt, or one part of the
+# stage, needs.
 build_stage() {
-  configure "$1" "${@:3}" && build_listed "$1" tools/lib/schedule "$1" "$2" --targets
+  build_listed "$1" tools/lib/schedule "$@" --targets
 }
 
 # build_listed DIR COMMAND...: builds the targets that the command prints.
@@ -122,39 +128,70 @@ build_listed() {
   local listed targets
   ninja -C "$1" build.ninja && listed=$("${@:2}") || return
   mapfile -t targets <<<"$listed"
-  ninja -C "$1" -j "$jobs" -k 0 "${targets[@]}"
+  [[ -z $listed ]] || nice -n "${niceness:-0}" ninja -C "$1" -j "$jobs" -k 0 "${targets[@]}"
 }
 
 # run_tests NAME DIR ARGUMENT...: runs `meson test` and keeps its reports in $results/NAME.
 run_tests() {
   local name=$1 dir=$2 ended=0
   shift 2
-  local out
+  local out log=$dir/meson-logs/$name-measure.json
   out=$(mkdir -p "$results/$name" && cd "$results/$name" && pwd)
-  rm -f "$dir"/*.xml "$dir/meson-logs/testlog.json"
+  # Tests that are declared as `protocol: 'gtest'` leave their reports in the build directory.
+  # Scripts run beside such tests, and must leave those reports alone.
+  [[ $name == *-scripts ]] || rm -f "$dir"/*.xml
+  rm -f "$log"
   # Time limits are for a test that hangs: a busy machine must not reach them.
   GTEST_OUTPUT="xml:$out/" timed "$name" meson test -C "$dir" --no-rebuild --print-errorlogs \
-    --timeout-multiplier 4 "$@" || ended=$?
-  # Tests that are declared as `protocol: 'gtest'` leave their reports in the build directory.
-  find "$dir" -maxdepth 1 -name '*.xml' -exec mv {} "$out/" \;
+    --timeout-multiplier 4 --logbase "$name" --wrapper "$measure" "$@" || ended=$?
+  [[ $name == *-scripts ]] || find "$dir" -maxdepth 1 -name '*.xml' -exec mv {} "$out/" \;
   # Without this file, as after a selection that matches no test, tools/summary counts a failure.
-  if cp "$dir/meson-logs/testlog.json" "$out/" 2>/dev/null && [[ $ended -ne 0 ]] &&
+  if cp "$log" "$out/testlog.json" 2>/dev/null && [[ $ended -ne 0 ]] &&
     ! grep -qE '"result": "(FAIL|TIMEOUT|ERROR)"' "$out/testlog.json"; then
     record "$name" failed # Meson itself has failed
   fi
   return $ended
 }
 
-# run_stage STAGE DIR: runs the tests that tools/lib/schedule.txt gives to this stage. Much of their
-# time system tests wait, each in a network of its own: one more runs than there are cores.
-run_stage() {
+# run_part DIR STAGE PART COUNT: runs one part of a stage, with COUNT tests at a time.
+run_part() {
   local listed tests
-  if ! listed=$(tools/lib/schedule "$2" "$1"); then
-    record "$1 schedule" failed
+  if ! listed=$(tools/lib/schedule "${@:1:3}"); then
+    record "$2 schedule" failed
     return 1
   fi
   mapfile -t tests <<<"$listed"
-  run_tests "$1" "$2" --num-processes $((jobs + 1)) "${tests[@]}"
+  [[ -z $listed ]] || run_tests "$2-$3" "$1" --num-processes "$4" "${tests[@]}"
+}
+
+# run_stage STAGE DIR OPTION...: builds and runs the tests that tools/lib/schedule.txt gives to the
+# stage. Scripts wait for most of their time, each in a network of its own, so several of them run
+# while the test programs are compiled and run. They start after the jobs in `downloads`.
+run_stage() {
+  local stage=$1 dir=$2 scripts
+  step "$stage setup" configure "${@:2}" || return
+  if ! step "$stage server build" build_stage "$dir" "$stage" scripts; then
+    run_tests lint "$dir" --suite lint
+    return 1
+  fi
+  [[ -z ${downloads-} ]] || wait "${downloads[@]}"
+  # Without job control, a background job would pass an ignored SIGINT on to its tests.
+  set -m
+  run_part "$dir" "$stage" scripts $((2 * jobs + 1)) </dev/null &
+  scripts=$!
+  set +m
+  if niceness=15 step "$stage test build" build_stage "$dir" "$stage"; then
+    run_part "$dir" "$stage" programs "$jobs"
+    wait "$scripts"
+    run_part "$dir" "$stage" alone 1
+  fi
+  wait "$scripts"
+}
+
+# Ends the process groups of this shell's background jobs, for a trap on EXIT.
+stop_jobs() {
+  local job
+  for job in $(jobs -pr); do kill -- "-$job" 2>/dev/null || true; done
 }
 
 # run_changed_tests NAME DIR [--all] SUITE...: runs the tests outside of these suites, but for those
