@@ -65,6 +65,19 @@ result<account_status> check_account(const engine_access& engine, const std::str
   });
 }
 
+bool has_loaded_account(const engine_access& engine, const std::string& account) {
+  protocol::json_object_writer options;
+  options.add("account", account);
+  const auto reply =
+      request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER." + engine.id + ".ACCOUNTZ",
+                          std::move(options).finish());
+  // ACCOUNTZ also shows the empty account that a subscription on the route has caused.
+  const auto is_enabled = read_reply(reply, "account", [](json_ref document) -> result<bool> {
+    return {document.at("data").at("account_detail").at("jetstream_enabled").as_bool()};
+  });
+  return is_enabled && *is_enabled;
+}
+
 result<tier_usage> read_tier_usage(const engine_access& engine, const std::string& account) {
   const auto reply = request_account_info(engine, account);
   return read_reply(reply, "result", [&](json_ref info) -> result<tier_usage> {

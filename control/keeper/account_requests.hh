@@ -45,7 +45,10 @@ result<> push_token(const engine_access&, const std::string& account, const std:
 /// Calls `$JS.API.INFO` in the name of the account, which also makes the engine load it.
 result<account_status> check_account(const engine_access&, const std::string& account,
                                      const account_setup& expected);
-/// Also calls `$JS.API.INFO`, which the leader of the cluster answers.
+/// returns: whether the engine says that it has loaded the account and enabled JetStream for it.
+/// The request does not make it load the account.
+[[nodiscard]] bool has_loaded_account(const engine_access&, const std::string& account);
+/// Calls `$JS.API.INFO`, which the leader of the cluster answers.
 result<tier_usage> read_tier_usage(const engine_access&, const std::string& account);
 result<engine_capacity> read_capacity(const engine_access&);
 

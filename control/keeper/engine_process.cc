@@ -2,6 +2,7 @@
 
 #include "control/keeper/keeper_messages.hh"
 #include "control/keeper/process_activity.hh"
+#include "control/os/child_process.hh"
 
 #include <array>
 #include <cerrno>
@@ -94,8 +95,7 @@ std::string engine_process::finish() {
   signal(SIGKILL);  // a process that is exiting keeps its status
   int status = 0;
   waitpid(std::exchange(pid_, -1), &status, 0);
-  if (WIFSIGNALED(status)) return strsignal(WTERMSIG(status));
-  return WEXITSTATUS(status) == 0 ? "" : "exit code " + std::to_string(WEXITSTATUS(status));
+  return exit_cause(status);
 }
 
 program_result run_briefly(const std::string& program, std::vector<std::string> arguments,

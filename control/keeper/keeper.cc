@@ -305,7 +305,8 @@ class keeper {
         look_at_disk(engine, worker::read_clock());
         engine.updater.on_ready(engine.client_port, engine.id);
         return send_report(keeper_report::started,
-                           engine.id + (engine.updater.has_unlimited_links() ? " 1" : " 0"));
+                           engine.id + (engine.updater.has_unlimited_links() ? " 1 " : " 0 ") +
+                               std::to_string(engine.client_port));
       case reloaded: return engine.updater.on_reloaded(true);
       case reload_failed:
         engine.updater.on_reloaded(false);

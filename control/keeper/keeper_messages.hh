@@ -30,8 +30,8 @@ enum class keeper_report : char {
   version = 'V',  ///< the store is locked and the program fits it: `VERSION PATH`
   failure = 'F',  ///< why there will be no engine; the keeper ends
   stored = 'O',   ///< comes before `version`, for each account that has data in the store
-  /// The engine has recovered its streams: `ID UNLIMITED`. The last is 1 if
-  /// new links will take messages of any size.
+  /// The engine has recovered its streams: `ID UNLIMITED CLIENT_PORT`. UNLIMITED is 1 if new links
+  /// will take messages of any size.
   started = 'S',
   ended = 'X',
   /// The engine may now fetch the tokens of the setup with this serial number: see

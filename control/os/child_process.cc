@@ -4,9 +4,14 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstring>
 
 #include <spawn.h>
+#include <sys/wait.h>
 #include <unistd.h>
+
+// Null unless the program is linked with LeakSanitizer.
+extern "C" [[gnu::weak]] void __lsan_do_leak_check();
 
 namespace wirebird::agent {
 
@@ -64,6 +69,16 @@ pid_t spawn_child(const std::string& program, std::vector<std::string> arguments
   posix_spawn_file_actions_destroy(&files);
   errno = error;
   return error == 0 ? child : -1;
+}
+
+std::string exit_cause(int status) {
+  if (WIFSIGNALED(status)) return strsignal(WTERMSIG(status));
+  return WEXITSTATUS(status) == 0 ? "" : "exit code " + std::to_string(WEXITSTATUS(status));
+}
+
+void exit_without_cleanup(int exit_code) {
+  if (__lsan_do_leak_check != nullptr) __lsan_do_leak_check();
+  _exit(exit_code);
 }
 
 }  // namespace wirebird::agent

@@ -17,4 +17,11 @@ inline constexpr int link_descriptor_in_child = 3;
 [[nodiscard]] pid_t spawn_child(const std::string& program, std::vector<std::string> arguments,
                                 int link, std::initializer_list<std::string_view> variables = {});
 
+/// returns: the signal or exit code in a status of waitpid(), or an empty string for exit code 0.
+[[nodiscard]] std::string exit_cause(int status);
+
+/// Ends this process without running destructors or exit handlers. LeakSanitizer normally runs in
+/// such a handler, so a sanitized build checks for leaks here.
+[[noreturn]] void exit_without_cleanup(int exit_code);
+
 }  // namespace wirebird::agent

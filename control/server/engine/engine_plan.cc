@@ -174,6 +174,7 @@ void engine_plan::on_tiers(const std::string& report) {
 }
 
 void engine_plan::on_engine_gone() {
+  tokens_.loads().on_engine_gone();
   for (auto& [key, copied] : copied_) {
     const extra_tiers next = reopening_tiers(copied.opening, copied.extra);
     if (std::exchange(copied.extra, next) != next) needs_update_ = true;

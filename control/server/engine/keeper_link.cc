@@ -35,6 +35,12 @@ keeper_link::~keeper_link() {
   if (pid_ > 0) waitpid(pid_, nullptr, has_ended() ? 0 : WNOHANG);
 }
 
+std::string keeper_link::fatal_signal() {
+  int status = 0;
+  if (pid_ > 0) waitpid(std::exchange(pid_, -1), &status, 0);
+  return WIFSIGNALED(status) ? exit_cause(status) : "";
+}
+
 std::optional<keeper_link::packet> keeper_link::receive() {
   if (!start_error_.empty()) return packet{keeper_report::failure, std::exchange(start_error_, {})};
   if (!socket_) return std::nullopt;

@@ -32,6 +32,8 @@ class keeper_link {
   [[nodiscard]] std::optional<packet> receive();
   /// The keeper has ended, and receive() has returned all its reports.
   [[nodiscard]] bool has_ended() const noexcept { return !socket_ && start_error_.empty(); }
+  /// returns: the signal that has ended the keeper, or an empty string. requires: has_ended().
+  [[nodiscard]] std::string fatal_signal();
   /// returns: false if it could not be sent. `id`: only for a query.
   [[nodiscard]] bool send_file(keeper_command, std::string_view content,
                                const std::string& id = {});

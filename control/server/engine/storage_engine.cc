@@ -1,12 +1,14 @@
 #include "control/server/engine/storage_engine.hh"
 
 #include "control/config/version.hh"
+#include "control/keeper/account_requests.hh"
 #include "control/keeper/keeper.hh"
 #include "control/server/process/files.hh"
 #include "protocol/statsz_role.hh"
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <sstream>
 
 namespace wirebird::agent {
@@ -118,6 +120,9 @@ bool storage_engine::finish_stop() {
   if (stop_by_ == never) return true;
   loop_.wake_at(stop_by_);
   if (keeper_ && !keeper_->has_ended() && event_loop::now() < stop_by_) return false;
+  if (keeper_ && keeper_->has_ended())
+    if (const std::string signal = keeper_->fatal_signal(); !signal.empty())
+      log_.error(std::string(keeper_name) + " has ended (" + signal + ")");
   keeper_.reset();
   stop_by_ = never;
   if (is_on()) return true;  // the server ends
@@ -198,12 +203,7 @@ void storage_engine::on_report(const keeper_link::packet& report) {
       break;
     case keeper_report::api_level: std::istringstream(text) >> api_level_; break;
     case keeper_report::failure: failure_ = text; break;
-    case keeper_report::started: {
-      bool has_unlimited_links = false;
-      std::istringstream(text) >> started_id_ >> has_unlimited_links;
-      gate_.has_unlimited_links = has_unlimited_links;
-      break;
-    }
+    case keeper_report::started: on_engine_started(text); break;
     case keeper_report::ended: on_engine_gone(); break;
     case keeper_report::stored:
       if (text != options_.system_account) gate_.has_stored_streams = true;
@@ -239,6 +239,15 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     case keeper_report::warning: log_.relay("engine", log_level::warning, text); break;
     case keeper_report::error: log_.relay("engine", log_level::error, text); break;
   }
+}
+
+void storage_engine::on_engine_started(const std::string& report) {
+  bool has_unlimited_links = false;
+  std::uint16_t client_port = 0;
+  std::istringstream(report) >> started_id_ >> has_unlimited_links >> client_port;
+  gate_.has_unlimited_links = has_unlimited_links;
+  const engine_access access{client_port, started_id_, plan_.setup().secret};
+  plan_.tokens().loads().on_engine_ready(std::bind_front(has_loaded_account, access));
 }
 
 void storage_engine::on_keeper_replaced() {

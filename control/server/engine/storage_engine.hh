@@ -96,6 +96,7 @@ class storage_engine {
   void reload();
   void take_reports();
   void on_report(const keeper_link::packet&);
+  void on_engine_started(const std::string& report);
   void on_keeper_replaced();
   void on_engine_gone();
   void configure();

@@ -26,15 +26,21 @@ constexpr std::size_t token_request_bytes_max = 2048;
 constexpr std::size_t awaited_tokens_max = 4096;
 constexpr duration token_exchange_time_max = std::chrono::seconds(5);
 constexpr duration token_wait_max = std::chrono::milliseconds(1500);
-/// If the engine gets a token twice at once, the second request continues with an account that has
-/// no JetStream yet, and fails. Further requests therefore wait this long after the first.
-constexpr duration account_load_time = std::chrono::milliseconds(100);
+/// The engine would drop its request after 1.9 s, so a wait for another request ends before that.
+constexpr duration account_load_wait_max = std::chrono::milliseconds(1700);
 constexpr duration token_accept_pause = std::chrono::milliseconds(5);
 
 std::string token_response(const char* status, const std::string& body = {}) {
   return std::string("HTTP/1.1 ") + status +
          "\r\nConnection: close\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" +
          body;
+}
+
+/// The engine has ended, or no longer waits for the response.
+bool is_abandoned(int socket) {
+  char byte = 0;
+  const ssize_t size = recv(socket, &byte, 1, MSG_PEEK);
+  return size == 0 || (size < 0 && errno == ECONNRESET);
 }
 
 }  // namespace
@@ -46,7 +52,7 @@ struct token_server::exchange {
 
   owned_descriptor socket;
   descriptor_watch watch;
-  instant deadline = event_loop::now() + token_exchange_time_max;
+  instant accepted_at = event_loop::now();
   std::string input;
   boost::beast::http::request_parser<boost::beast::http::empty_body> request;
   std::string response;  ///< what is left to send
@@ -56,6 +62,7 @@ token_server::token_server() = default;
 
 token_server::~token_server() {
   if (loop_) loop_->stop_thread();
+  loads_.stop();
 }
 
 result<std::string> token_server::open(const std::string& secret, minter plain) {
@@ -70,6 +77,7 @@ result<std::string> token_server::open(const std::string& secret, minter plain) 
   plain_ = std::move(plain);
   try {
     listener_watch_.emplace(loop_.emplace(), listener_.get(), [this] { accept(); });
+    loads_.start();
     loop_->start_thread("token server", [this] {
       std::erase_if(exchanges_, [this](exchange& each) { return !serve(each); });
     });
@@ -87,7 +95,7 @@ void token_server::load_with(loader load) {
 void token_server::add(const std::string& key, std::string token) {
   const std::lock_guard guard(mutex_);
   if (!held_.contains(key) && awaited_.erase(key) > 0 && loop_) loop_->wake();
-  if (std::string& known = tokens_[key].token; !token.empty()) known = std::move(token);
+  if (std::string& known = tokens_[key]; !token.empty()) known = std::move(token);
 }
 
 void token_server::expect(const std::string& key) {
@@ -118,8 +126,9 @@ void token_server::accept() {
 
 bool token_server::serve(exchange& one) {
   namespace http = boost::beast::http;
-  if (event_loop::now() >= one.deadline) return false;
-  loop_->wake_at(one.deadline);
+  const instant deadline = one.accepted_at + token_exchange_time_max;
+  if (event_loop::now() >= deadline) return false;
+  loop_->wake_at(deadline);
   if (!one.request.is_header_done()) {
     std::array<char, token_request_bytes_max> bytes{};
     const ssize_t size = recv(one.socket.get(), bytes.data(), bytes.size(), 0);
@@ -132,7 +141,8 @@ bool token_server::serve(exchange& one) {
     if (one.request.get().method() != http::verb::get) return false;
     one.watch.set(-1);
   }
-  if (one.response.empty()) one.response = response_to(one.request.get().target()).value_or("");
+  if (is_abandoned(one.socket.get())) return false;
+  if (one.response.empty()) one.response = response_to(one).value_or("");
   if (one.response.empty()) return true;
   one.watch.set(one.socket.get(), descriptor_watch::writable);
   const ssize_t sent =
@@ -141,7 +151,8 @@ bool token_server::serve(exchange& one) {
   return !one.response.erase(0, static_cast<std::size_t>(sent)).empty();
 }
 
-std::optional<std::string> token_server::response_to(const std::string& path) {
+std::optional<std::string> token_server::response_to(const exchange& one) {
+  const std::string path = one.request.get().target();
   constexpr const char* not_found = "404 Not Found";
   const std::size_t begin = path_prefix_.size();
   if (!auth::is_clear_password(path_prefix_, path.substr(0, begin)))
@@ -164,15 +175,13 @@ std::optional<std::string> token_server::response_to(const std::string& path) {
     }
   }
   if (!is_known) return token_response(not_found);
-  auto& [token, loading_until] = found->second;
+  const std::string& token = found->second;
   if (token.empty()) return token_response("200 OK", plain_(key));
-  if (event_loop::now() < loading_until) {
-    loop_->wake_at(loading_until);
+  const instant wait_until = one.accepted_at + account_load_wait_max;
+  if (!loads_.admit(key) && event_loop::now() < wait_until) {
+    loop_->wake_at(wait_until);
     return std::nullopt;
   }
-  // Requests that have waited must not delay each other.
-  if (event_loop::now() >= loading_until + token_wait_max)
-    loading_until = event_loop::now() + account_load_time;
   return token_response("200 OK", token);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/os/event_loop.hh"
+#include "control/server/engine/account_loads.hh"
 #include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/base/result.hh"
 
@@ -36,19 +37,16 @@ class token_server {
   /// Requests for this account wait until release() has reached `serial`, but only for a moment.
   void hold(const std::string& key, std::uint64_t serial);
   void release(std::uint64_t serial);
+  [[nodiscard]] account_loads& loads() noexcept { return loads_; }
 
  private:
   struct exchange;
-  struct known_account {
-    std::string token;        ///< empty for the plain one
-    instant loading_until{};  ///< the engine is probably still applying the token that it fetched
-  };
 
   void accept();
   /// returns: whether the exchange goes on.
   [[nodiscard]] bool serve(exchange&);
   /// returns: nothing while the request has to wait.
-  [[nodiscard]] std::optional<std::string> response_to(const std::string& path);
+  [[nodiscard]] std::optional<std::string> response_to(const exchange&);
 
   std::string path_prefix_;
   minter plain_;
@@ -56,11 +54,14 @@ class token_server {
   std::optional<event_loop> loop_;  ///< from open() on
   std::optional<descriptor_watch> listener_watch_;
   std::list<exchange> exchanges_;
+  account_loads loads_{[this] {
+    if (loop_) loop_->wake();
+  }};
 
   std::mutex mutex_;  ///< guards the members below
   loader load_;
-  std::map<std::string, known_account> tokens_;
-  std::map<std::string, instant> awaited_;  ///< requests for these accounts wait until then
+  std::map<std::string, std::string> tokens_;  ///< empty for the plain one
+  std::map<std::string, instant> awaited_;     ///< requests for these accounts wait until then
   std::map<std::string, std::uint64_t> held_;
 };
 
