@@ -1,4 +1,5 @@
 #include "control/daemon/service.hh"
+#include "control/os/child_process.hh"
 #include "control/process/own_log.hh"
 #include "control/process/sandbox.hh"
 #include "control/process/shortage.hh"
@@ -90,9 +91,10 @@ int main(int argc, char** argv) {
   if (!is_external) prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != *parent) return 0;
   std::signal(SIGPIPE, SIG_IGN);
-  auto* const all = new wirebird::control::service(*link);
+  // Static, so that the leak check finds it.
+  static auto* volatile const all = new wirebird::control::service(*link);
   const int exit_code = all->run();
   // The arena may still render pages, so no destructor runs.
   std::fflush(stderr);
-  _exit(exit_code);
+  wirebird::agent::exit_without_cleanup(exit_code);
 }

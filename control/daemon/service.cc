@@ -29,7 +29,7 @@ constexpr int page_threads = 2;
 
 service::service(int link_descriptor)
     : threads_(tbb::global_control::max_allowed_parallelism, page_threads + 1),
-      arena_(page_threads, 0),
+      arena_(page_threads),
       link_(
           loop_, link_descriptor,
           {.on_hello = [this](const link::greeting& from) { on_hello(from); },

@@ -14,6 +14,7 @@
 #include "control/daemon/services_process/services_link.hh"
 #include "control/daemon/system/stream_watch.hh"
 #include "control/daemon/system/system_service.hh"
+#include "control/daemon/task_pool.hh"
 #include "control/daemon/tier/observer.hh"
 #include "control/process/own_log.hh"
 
@@ -27,7 +28,6 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <tbb/global_control.h>
-#include <tbb/task_arena.h>
 
 namespace wirebird::control {
 
@@ -69,7 +69,7 @@ class service {
 
   boost::asio::io_context loop_{1};
   tbb::global_control threads_;  ///< oneTBB would allow fewer on a small machine
-  tbb::task_arena arena_;
+  task_pool arena_;
   link link_;
   order_sender orders_;
   boost::asio::steady_timer heartbeat_;

@@ -157,6 +157,9 @@ std::string restrict_system_calls(sandbox_kind kind) {
   }
   if (is_sanitized) {
     rules.allow(system_calls::sanitizers);
+    // A report tries to start the symbolizer, and then shows addresses instead of names.
+    rules.deny(SCMP_SYS(dup3), EPERM);
+    rules.deny(SCMP_SYS(execve), EPERM);
   } else {
     // No memory may become executable.
     rules.allow(SCMP_SYS(mmap), has_bits(2, PROT_EXEC, 0));

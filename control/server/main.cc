@@ -1,6 +1,7 @@
 #include "control/config/command_line.hh"
 #include "control/keeper/keeper.hh"
 #include "control/keeper/keeper_messages.hh"
+#include "control/os/child_process.hh"
 #include "control/server/check_options.hh"
 #include "control/server/commit.hh"
 #include "control/server/process/inherited_state.hh"
@@ -27,8 +28,9 @@ int main(int argc, char** argv) {
   wirebird::tls::count_library_memory();
   wirebird::agent::settle_inherited_state();
   wirebird::agent::hold_standard_files();
+  // The keeper gives up privileges that exit handlers may need.
   if (argc > 0 && std::string_view(argv[0]) == wirebird::agent::keeper_name)
-    std::_Exit(wirebird::agent::run_keeper(argc, argv));  // exit handlers may need privileges
+    wirebird::agent::exit_without_cleanup(wirebird::agent::run_keeper(argc, argv));
   if (std::getenv(wirebird::agent::engine_variable) != nullptr) {
     std::fputs("this is Wirebird, which cannot be its own storage engine\n", stderr);
     return 1;

@@ -46,20 +46,24 @@ control_supervisor::~control_supervisor() {
   settings_.address->up.store(false, std::memory_order_release);
   watch_.set(-1);
   link_.reset();
-  if (child_ > 0 && !ends_by_itself() && kill(child_, SIGKILL) == 0) waitpid(child_, nullptr, 0);
+  if (child_ > 0) await_exit();
   for (const int each : {settings_.address->handover, taken_from_})
     if (each >= 0) close(each);
 }
 
-/// Whether control exits by itself, as it does after its link has ended and the operator's last
-/// order is answered. A busy machine delays that, so this waits as long as for a silent control.
-bool control_supervisor::ends_by_itself() const {
+/// Control exits by itself after its link has ended and the operator's last command is answered. A
+/// busy machine delays that, so this waits as long as for a silent control before it kills it.
+void control_supervisor::await_exit() {
   const instant deadline = worker::read_clock() + silence_max;
-  while (worker::read_clock() < deadline) {
-    if (waitpid(child_, nullptr, WNOHANG) == child_) return true;
+  int status = 0;
+  while (waitpid(child_, &status, WNOHANG) == 0) {
+    if (worker::read_clock() >= deadline) {
+      if (kill(child_, SIGKILL) == 0) waitpid(child_, nullptr, 0);
+      return log_.warning("wirebird-control does not exit, and is killed");
+    }
     poll(nullptr, 0, 1);
   }
-  return false;
+  if (status != 0) log_.warning("wirebird-control has ended (" + exit_cause(status) + ")");
 }
 
 std::string control_supervisor::open() {
@@ -204,10 +208,8 @@ void control_supervisor::end(instant now, const char* why) {
   std::string cause;
   if (is_left)
     cause = " and may not be killed";
-  else if (WIFSIGNALED(status))
-    cause = std::string(" (") + strsignal(WTERMSIG(status)) + ")";
-  else if (WEXITSTATUS(status) != 0)
-    cause = " (exit code " + std::to_string(WEXITSTATUS(status)) + ")";
+  else if (status != 0)
+    cause = " (" + exit_cause(status) + ")";
   // A working control that was killed from outside gives no reason to expect that the next fails.
   if (was_working && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL) backoff_.reset();
   start_due_ = backoff_.on_failure(now);

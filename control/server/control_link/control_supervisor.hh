@@ -66,7 +66,7 @@ class control_supervisor {
  private:
   [[nodiscard]] bool is_ours() const noexcept { return settings_.external_link.empty(); }
   [[nodiscard]] bool spawn(int link);
-  [[nodiscard]] bool ends_by_itself() const;
+  void await_exit();
   void receive(instant now);
   void greet(int link, instant now);
   void start(instant now);

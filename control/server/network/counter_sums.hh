@@ -20,6 +20,9 @@ class counter_sums {
     else
       sums_.emplace_back(name, value);
   }
+  [[nodiscard]] bool is_zero() const {
+    return std::ranges::all_of(sums_, [](const auto& entry) { return entry.second == 0; });
+  }
   /// `title: name=sum name=sum ...`
   [[nodiscard]] std::string text(std::string title, bool with_zeros) const {
     title += ':';

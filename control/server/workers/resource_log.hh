@@ -30,7 +30,12 @@ class resource_log {
   void on_end(const transport& connections) {
     log_.debug(workers_.counters().text("Counters", false));
     if (const std::string losses = connections.losses(); !losses.empty()) log_.debug(losses);
-    log_.debug(workers_.leftovers().text("Leftovers", true));
+    // A resource that is still in use has leaked, which is a bug.
+    const counter_sums leftovers = workers_.leftovers();
+    if (leftovers.is_zero())
+      log_.debug(leftovers.text("Leftovers", true));
+    else
+      log_.warning(leftovers.text("Leftovers", true));
   }
 
  private:
