@@ -45,8 +45,7 @@ def wait_until_full(node):
 
 
 def kill_control(node):
-    control, = node.children()
-    os.kill(control, signal.SIGKILL)
+    control = node.kill_child('wirebird-control')
     server.wait_for('the end of control', lambda: control not in node.children())
 
 

@@ -382,7 +382,8 @@ def test_only_logins_that_need_a_slow_resolver_wait_for_it():
         threading.Thread(target=web.serve_forever, daemon=True).start()
         with trust.serving(resolver=f'URL(http://127.0.0.1:{web.server_port}/a/)') as node:
             token, slow_token = (m.user(user, each, bearer_token=True) for each in (known, slow))
-            server.retry('a login', lambda: node.connect(jwt=token).outcome == 'PONG', 300, 0.1)
+            # On a machine that pauses, the fetch may time out.
+            server.retry_login(lambda: node.connect(jwt=token), 'Authorization Violation', most=3)
             waiting = [node.connect(wait=False, jwt=slow_token) for _ in range(20)]
             assert asked.wait(server.PATIENCE)
             node.accepts(jwt=token)

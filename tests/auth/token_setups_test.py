@@ -3,7 +3,7 @@
 import json
 
 from tests.harness import (WIREBIRD, Client, Connection, Server, cluster, expect, folder, free_port,
-                           main, minting, on_both, retry)
+                           main, minting, on_both, retry_login)
 from tests.harness.minting import Key
 
 REFUSED = 'Authorization Violation'
@@ -60,7 +60,7 @@ def test_a_cluster_of_empty_resolvers_takes_its_first_token():
     operator, system, account = Key('O'), Key('A'), Key('A')
     first, second = cluster([WIREBIRD] * 2, lambda _: operator_config(operator, system))
     push(log_in(first, system), minting.account(account, operator))
-    retry('a login', lambda: log_in(second, account).outcome == 'PONG', 300, 0.1)
+    retry_login(lambda: log_in(second, account), 'Authorization Violation')  # until it has spread
 
 
 @on_both

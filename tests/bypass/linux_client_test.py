@@ -41,8 +41,7 @@ class Program:
         self.output = stack.enter_context(tempfile.NamedTemporaryFile())
         self.child = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=self.output,
                                       stderr=subprocess.STDOUT)
-        stack.callback(self.child.wait)
-        stack.callback(self.child.kill)
+        stack.callback(self.child.close)
 
     def log(self):
         return pathlib.Path(self.output.name).read_text(encoding='utf-8', errors='replace')

@@ -29,7 +29,8 @@ class Library:
         self.child = cleanup.enter_context(subprocess.Popen(
             [*prefix, os.environ['WIREBIRD_DRIVER']], stdin=subprocess.PIPE,
             stdout=subprocess.PIPE))
-        cleanup.callback(self.child.kill)
+        self.is_in_call = False
+        cleanup.callback(self.end)
         # A periodic PING would hide a lost wake-up.
         for name, value in ({'ping_ms': -1} | options).items():
             self('set', name.replace('_', '-'), value)
@@ -38,6 +39,7 @@ class Library:
 
     def start(self, *words):
         line = ''.join(urllib.parse.quote(str(word)) + ' ' for word in words)
+        self.is_in_call = True
         self.child.stdin.write(line.encode() + b'\n')
         self.child.stdin.flush()
 
@@ -46,6 +48,7 @@ class Library:
         assert select.select([self.child.stdout], [], [], 2 * PATIENCE)[0], 'the call hangs'
         line = self.child.stdout.readline()
         assert line, f'the driver has ended with {self.child.wait()}'
+        self.is_in_call = False
         status, *results = map(urllib.parse.unquote, line.split(b' ')[:-1])
         self.status = STATUSES[int(status)]
         assert self.status in gives.split(), (self.status, results)
@@ -77,6 +80,13 @@ class Library:
         return self
 
     def close(self):
-        """A sanitizer reports leaks by the exit code."""
         self.child.stdin.close()
         assert self.child.wait(PATIENCE) == 0
+
+    def end(self):
+        """Only a driver that exits by itself checks for leaks. A call may never return."""
+        try:
+            if not self.is_in_call and self.child.returncode is None:
+                self.close()
+        finally:
+            self.child.kill()

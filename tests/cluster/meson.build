@@ -8,7 +8,7 @@ if nats_dep.found() and (system_binary or system_oracle.found())
     'random_interest.cc', 'replacement_test.cc', 'route_peer.cc', 'route_test.cc', 'swarm_test.cc',
     'system_account_test.cc',
     broker_support, client_support,
-    dependencies: [dependency('gtest', main: false), gmock_dep, nats_dep, threads_dep],
+    dependencies: [process_faults_dep, gmock_dep, nats_dep, threads_dep],
     include_directories: root_include,
     cpp_args: test_args,
     override_options: ['b_sanitize=none'] + in_test_groups)

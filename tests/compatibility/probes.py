@@ -38,7 +38,7 @@ def is_valid(binary, config):
     path = folder() / 'server.conf'
     path.write_text(config + '\n')
     done = subprocess.run([binary, '-t', '-c', path], capture_output=True, timeout=PATIENCE)
-    assert done.returncode in (0, 1) and b'Sanitizer' not in done.stderr, done
+    assert done.returncode in (0, 1), done
     return done.returncode == 0
 
 

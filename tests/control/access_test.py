@@ -47,7 +47,7 @@ def test_only_the_control_socket_has_an_address():
             found = unix_addresses([under_test.child.pid, *under_test.children()])
             assert set(found) == {path}, found
         finally:
-            under_test.kill()
+            under_test.close()
 
 
 def configured(folder, text, *more):
@@ -89,7 +89,7 @@ def test_reload_applies_monitor_allow_to_the_next_request():
                        'Reloaded server configuration')
                 assert statuses() == [expected] * 3, (networks, statuses())
         finally:
-            under_test.kill()
+            under_test.close()
 
 
 def test_reload_names_options_that_it_cannot_change():
@@ -103,7 +103,7 @@ def test_reload_names_options_that_it_cannot_change():
                 assert f'config reload not supported for {name}: old=' in log, log
             assert under_test.get('/varz').json['max_payload'] != 7, 'all or nothing'
         finally:
-            under_test.kill()
+            under_test.close()
 
 
 if __name__ == '__main__':

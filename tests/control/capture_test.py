@@ -62,8 +62,7 @@ def main():
             print(pathlib.Path(folder, 'log').read_text(encoding='utf-8'))
             raise
         finally:
-            broker.kill()
-            broker.wait()
+            broker.close()
     print('ok     a capture')
     return 0
 

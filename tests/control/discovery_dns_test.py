@@ -11,7 +11,7 @@ import tempfile
 import threading
 
 from tests import harness as server
-from tests.control.discovery_test import (BINARY, ROUTE_PORT, Names, kill, options_file, peers_of,
+from tests.control.discovery_test import (BINARY, ROUTE_PORT, Names, options_file, peers_of,
                                           start, wait_for_mesh)
 from tests.harness.certificates import CERTIFICATES
 from tests.tls import lab
@@ -74,7 +74,7 @@ def scene():
         try:
             yield pathlib.Path(folder)
         finally:
-            kill(server.started)
+            server.close_all(server.started)
 
 
 def wrapper(folder, command):

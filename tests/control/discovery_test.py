@@ -163,13 +163,8 @@ def lose_everything(one):
         helpers = children.read().split()
     for each in [*map(int, helpers), control]:
         with contextlib.suppress(ProcessLookupError):  # the end of one process may end the others
-            os.kill(each, signal.SIGKILL)
+            one.kill_child(each)
     one.kill()
-
-
-def kill(servers):
-    for each in servers:
-        each.kill()
 
 
 def test_servers_find_each_other_by_dns_names():
@@ -191,7 +186,7 @@ def test_servers_find_each_other_by_dns_names():
             servers.pop(1).kill()
             wait_for_mesh(*servers)
         finally:
-            kill(servers)
+            server.close_all(servers)
 
 
 def test_srv_record_without_an_address_hides_no_other():
@@ -200,7 +195,7 @@ def test_srv_record_without_an_address_hides_no_other():
         try:
             wait_for_mesh(start(2), start(3, '-c', file))
         finally:
-            kill(server.started)
+            server.close_all(server.started)
 
 
 def test_aaaa_records_count():
@@ -211,7 +206,7 @@ def test_aaaa_records_count():
             wait_for_mesh(start(3, '-c', file), server.Server(
                 BINARY, '--cluster', f'nats://[::1]:{ROUTE_PORT}', '--cluster_name', 'c'))
         finally:
-            kill(server.started)
+            server.close_all(server.started)
 
 
 def test_only_healthy_servers_stay_in_a_registry():
@@ -229,7 +224,7 @@ def test_only_healthy_servers_stay_in_a_registry():
                 print(f'        {sent.name}: {time.monotonic() - begin:.1f} s')
             client.command('')
         finally:
-            one.kill()
+            one.close()
 
 
 def test_servers_find_each_other_in_etcd():
@@ -251,12 +246,12 @@ def test_servers_find_each_other_in_etcd():
             assert servers.pop().stop() == 0
             server.wait_for('etcd to forget it', lambda: etcd.servers() == 1)
             # Another control goes on with the announcement.
-            os.kill(servers[0].children()[0], signal.SIGKILL)
+            servers[0].kill_child('wirebird-control')
             servers.append(start(6, *flags))
             wait_for_mesh(*servers)
             server.wait_for('both in etcd', lambda: etcd.servers() == 2)
         finally:
-            kill(servers)
+            server.close_all(servers)
 
 
 def test_etcd_with_a_password_may_fail_and_come_back():
@@ -276,7 +271,7 @@ def test_etcd_with_a_password_may_fail_and_come_back():
                 servers = [start(number, '-c', file) for number in (2, 3)]
                 wait_for_mesh(*servers)
             except BaseException:
-                kill(servers)
+                server.close_all(servers)
                 raise
         try:
             server.wait_for('a line on the loss', lambda: 'discovery: etcd: ' in
@@ -287,7 +282,7 @@ def test_etcd_with_a_password_may_fail_and_come_back():
                 wait_for_mesh(*servers)
             assert not any('secret' in each.read_log() for each in servers)
         finally:
-            kill(servers)
+            server.close_all(servers)
 
 
 def test_servers_find_each_other_in_consul():
@@ -309,7 +304,7 @@ def test_servers_find_each_other_in_consul():
             lose_everything(servers.pop())
             server.wait_for('Consul to forget it', lambda: len(consul.servers()) == 1)
         finally:
-            kill(servers)
+            server.close_all(servers)
 
 
 def test_reload_changes_discovery():
@@ -322,7 +317,7 @@ def test_reload_changes_discovery():
             servers[0].child.send_signal(signal.SIGHUP)
             wait_for_mesh(*servers)
         finally:
-            kill(servers)
+            server.close_all(servers)
 
 
 def test_answer_that_ends_within_its_last_chunk_is_only_a_failure():

@@ -22,12 +22,9 @@ def start(*more):
 def with_server(test):
     def run():
         under_test = start()
-        try:
-            test(under_test)
-            code = under_test.stop()
-            assert code == 0, f'exit code {code}\n{under_test.log}'
-        finally:
-            under_test.kill()
+        test(under_test)
+        code = under_test.stop()
+        assert code == 0, f'exit code {code}\n{under_test.log}'
     return run
 
 
@@ -69,7 +66,7 @@ def test_clients_and_counts_survive_killed_control(under_test):
     received_before, requests_before, slowest = 0, 0, 0
     for _ in range(KILLS):
         children = server.wait_for('control', under_test.children)
-        os.kill(children[0], signal.SIGKILL)
+        under_test.kill_child(children[0])
         began = time.monotonic()
 
         def page():
@@ -103,7 +100,7 @@ def test_closed_connections_outlive_control(under_test):
         return answer.status == 200 and answer.json['connections']
 
     before = server.wait_for('the closed one', closed)
-    os.kill(under_test.children()[0], signal.SIGKILL)
+    under_test.kill_child('wirebird-control')
     after = server.wait_for('it again', closed)
     for key in ('cid', 'name', 'reason', 'ip', 'port', 'in_msgs'):
         assert before[0][key] == after[0][key], key
@@ -113,7 +110,7 @@ def test_closed_connections_outlive_control(under_test):
 def test_request_without_control_gets_503(under_test):
     """Stopped at once after each start, control never gets to serve anything for a while."""
     first = under_test.children()[0]
-    os.kill(first, signal.SIGKILL)
+    under_test.kill_child(first)
     answers = set()
 
     def recovered():
@@ -128,7 +125,7 @@ def test_request_without_control_gets_503(under_test):
 @with_server
 def test_stopped_control_is_replaced(under_test):
     first = under_test.children()[0]
-    os.kill(first, signal.SIGSTOP)
+    under_test.kill_child(first, signal.SIGSTOP)
     began = time.monotonic()
     server.wait_for('another control', lambda: under_test.children() not in ([], [first]),
                     PAGES_BACK_S)
@@ -138,18 +135,15 @@ def test_stopped_control_is_replaced(under_test):
 
 @with_server
 def test_server_ends_in_time_while_control_hangs(under_test):
-    os.kill(under_test.children()[0], signal.SIGSTOP)
+    under_test.kill_child('wirebird-control', signal.SIGSTOP)
     # The rest is with_server's: wirebird ends in time, and with exit code 0.
 
 
 def test_control_ends_with_wirebird():
     under_test = start()
-    try:
-        control = under_test.children()[0]
-        under_test.kill()
-        server.wait_for('control to end', lambda: has_ended(control), 10)
-    finally:
-        under_test.kill()
+    control = under_test.children()[0]
+    under_test.kill()
+    server.wait_for('control to end', lambda: has_ended(control), 10)
 
 
 def has_ended(pid):

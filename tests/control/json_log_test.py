@@ -4,7 +4,6 @@
 import datetime
 import json
 import os
-import re
 import socket
 import subprocess
 import sys
@@ -16,8 +15,7 @@ BINARY = os.environ['WIREBIRD_BINARY']
 
 
 def entries_in(text):
-    # LeakSanitizer writes notes of its own, which begin with ==PID==.
-    entries = [json.loads(line) for line in text.split('\n')[:-1] if not re.match(r'==\d+==', line)]
+    entries = [json.loads(line) for line in text.split('\n')[:-1]]
     for entry in entries:
         assert {'time', 'level', 'pid', 'source', 'msg'} <= set(entry), entry
         age = datetime.datetime.now(datetime.UTC) - datetime.datetime.fromisoformat(entry['time'])

@@ -18,17 +18,14 @@ def with_load(test):
     """A server with two workers through which MESSAGES were delivered, each to two clients."""
     def run():
         under_test = server.Server(os.environ['WIREBIRD_BINARY'], '--workers', '2')
-        try:
-            clients = [under_test.client(name='reader <b>1'), under_test.client(name='reader 2')]
-            for each in clients:
-                each.command('SUB flow.* 1\r\n')
-            publisher = under_test.client(name='writer')
-            publisher.command('PUB flow.a 2\r\nhi\r\n' * MESSAGES)
-            server.wait_for('what was published', lambda: sum(
-                one['out_msgs'] for one in workers(under_test)) == 2 * MESSAGES)
-            test(under_test)
-        finally:
-            under_test.kill()
+        clients = [under_test.client(name='reader <b>1'), under_test.client(name='reader 2')]
+        for each in clients:
+            each.command('SUB flow.* 1\r\n')
+        publisher = under_test.client(name='writer')
+        publisher.command('PUB flow.a 2\r\nhi\r\n' * MESSAGES)
+        server.wait_for('what was published', lambda: sum(
+            one['out_msgs'] for one in workers(under_test)) == 2 * MESSAGES)
+        test(under_test)
     return run
 
 
@@ -102,31 +99,28 @@ def test_each_of_1500_connections_is_on_one_page():
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     under_test = server.Server(os.environ['WIREBIRD_BINARY'])
-    try:
-        clients = [under_test.client() for _ in range(CROWD)]
-        for i, one in enumerate(clients):
-            one.command(f'SUB held.{i % 7} 1\r\nSUB other.{i} 2\r\n')
-        clients[0].command(''.join(f'PUB held.{i} 2\r\nhi\r\n' * i for i in range(7)))
-        all_ids = server.wait_for('all rows', lambda: ids(under_test, CROWD))
-        for options in ('', '&sort=msgs_to', '&sort=pending', '&sort=idle', '&subs=1'):
-            rows = []
-            for offset in range(0, CROWD, 400):
-                page = under_test.get(f'/connz?limit=400&offset={offset}{options}').json
-                assert page['total'] == CROWD, page['total']
-                rows += page['connections']
-            assert sorted(row['cid'] for row in rows) == all_ids, options
-            if options == '&sort=msgs_to':
-                sent = [row['out_msgs'] for row in rows]
-                assert sent == sorted(sent, reverse=True) and sent[0] == 6, sent[:10]
-            if options == '&subs=1':
-                assert {len(row['subscriptions_list']) for row in rows} == {2}
-        for one in clients[CROWD // 2:]:
-            one.close()
-        server.wait_for('the end of half of them', lambda: ids(under_test, CROWD - CROWD // 2))
-        rows = under_test.get(f'/connz?state=all&limit={CROWD}').json['connections']
-        assert sorted(row['cid'] for row in rows) == all_ids, len(rows)
-    finally:
-        under_test.kill()
+    clients = [under_test.client() for _ in range(CROWD)]
+    for i, one in enumerate(clients):
+        one.command(f'SUB held.{i % 7} 1\r\nSUB other.{i} 2\r\n')
+    clients[0].command(''.join(f'PUB held.{i} 2\r\nhi\r\n' * i for i in range(7)))
+    all_ids = server.wait_for('all rows', lambda: ids(under_test, CROWD))
+    for options in ('', '&sort=msgs_to', '&sort=pending', '&sort=idle', '&subs=1'):
+        rows = []
+        for offset in range(0, CROWD, 400):
+            page = under_test.get(f'/connz?limit=400&offset={offset}{options}').json
+            assert page['total'] == CROWD, page['total']
+            rows += page['connections']
+        assert sorted(row['cid'] for row in rows) == all_ids, options
+        if options == '&sort=msgs_to':
+            sent = [row['out_msgs'] for row in rows]
+            assert sent == sorted(sent, reverse=True) and sent[0] == 6, sent[:10]
+        if options == '&subs=1':
+            assert {len(row['subscriptions_list']) for row in rows} == {2}
+    for one in clients[CROWD // 2:]:
+        one.close()
+    server.wait_for('the end of half of them', lambda: ids(under_test, CROWD - CROWD // 2))
+    rows = under_test.get(f'/connz?state=all&limit={CROWD}').json['connections']
+    assert sorted(row['cid'] for row in rows) == all_ids, len(rows)
 
 
 def ids(under_test, wanted):

@@ -23,10 +23,7 @@ def metrics_of(under_test):
 def with_server(test):
     def run():
         under_test = server.Server(os.environ['WIREBIRD_BINARY'], '--workers', '2')
-        try:
-            test(under_test)
-        finally:
-            under_test.kill()
+        test(under_test)
     return run
 
 

@@ -49,7 +49,7 @@ def managed(configuration='', **variables):
         try:
             yield manager
         finally:
-            manager.server.kill()
+            manager.server.close()
 
 
 @contextlib.contextmanager

@@ -34,7 +34,7 @@ def with_operators(test):
                 assert under_test.stop() == 0, under_test.log
                 assert not os.path.exists(path), 'left behind'
             finally:
-                under_test.kill()
+                under_test.close()
     return run
 
 
@@ -79,8 +79,7 @@ def test_eventz_shows_connections_and_restarts_of_control(under_test, path):
         ('connection_closed', cid, 'Kicked')], seen
     assert [len(under_test.get(f'/eventz?limit={limit}').json['events']) for limit in (1, 2)] == [
         1, 2]
-    control = under_test.children()[0]
-    os.kill(control, signal.SIGKILL)
+    under_test.kill_child('wirebird-control')
 
     def after():
         answer = under_test.get('/eventz')
@@ -118,7 +117,7 @@ def test_reload_order_answers_with_the_result():
             assert status == 409 and body.count('nonsense') == 90, (status, body[:200], len(body))
             assert under_test.get('/varz').json['max_payload'] == 2000
         finally:
-            under_test.kill()
+            under_test.close()
 
 
 @with_operators
@@ -148,7 +147,7 @@ def test_lame_duck_order_is_answered_without_clients():
             log = under_test.read_log()
             assert 'Leftovers: frames=0 chunks=0 timers=0 sessions=0' in log, log
         finally:
-            under_test.kill()
+            under_test.close()
 
 
 @with_operators
@@ -168,7 +167,7 @@ def test_orders_need_the_control_socket_and_post(under_test, path):
 
 @with_operators
 def test_control_socket_works_after_a_restart_of_control(under_test, path):
-    os.kill(under_test.children()[0], signal.SIGKILL)
+    under_test.kill_child('wirebird-control')
 
     def answers():
         try:
@@ -193,7 +192,7 @@ def test_addresses_outside_monitor_allow_get_403():
         assert server.ask(at(port), 'GET', '/healthz')[0] == 200
         assert server.ask(at(port), 'POST', '/connz/close?cid=5')[0] == 403
     finally:
-        under_test.kill()
+        under_test.close()
     with tempfile.TemporaryDirectory() as folder:
         path = folder + '/operators'
         own_port = server.free_port()
@@ -207,7 +206,7 @@ def test_addresses_outside_monitor_allow_get_403():
             seen = server.ask(server.UnixConnection(path), 'GET', '/varz')
             assert seen[0] == 200, 'operators always may'
         finally:
-            under_test.kill()
+            under_test.close()
 
 
 def test_service_manager_can_start_control():
@@ -242,8 +241,7 @@ def test_service_manager_can_start_control():
             assert not os.path.exists(link), 'left behind'
         finally:
             for each in [broker, *controls]:
-                each.kill()
-                each.wait()
+                each.close()
 
 
 def test_contradictory_options_are_refused():
@@ -314,9 +312,6 @@ backend nodes
         finally:
             balancer.kill()
             balancer.wait()
-            for each in nodes:
-                os.kill(each.child.pid, signal.SIGCONT)
-                each.kill()
 
 
 if __name__ == '__main__':

@@ -309,7 +309,7 @@ def test_sublist_stats_are_the_same():
             # nats-server's clients have caches of their own, so there it is 0.
             assert each == 'WIREBIRD_ORACLE' or 0.3 < total['cache_hit_rate'] < 1, total
         finally:
-            target.kill()
+            target.close()
     same('sublist_stats', *seen)
 
 

@@ -234,7 +234,7 @@ def test_watch_follows_both_prefixes():
                     # Without an event the next view would come after 20 s.
                     server.wait_for(prefix, lambda: 'new_' + kind in output.read_text(), 15)
             finally:
-                watcher.kill()
+                watcher.close()
 
 
 @contextlib.contextmanager

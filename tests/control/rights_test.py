@@ -48,24 +48,18 @@ def check_control(under_test, user):
 
 def test_control_serves_all_pages_without_rights():
     under_test = server.Server(BINARY)
-    try:
-        check_control(under_test, NOBODY)
-        assert under_test.get('/varz').json['mem'] > 0
-        for target in ('/', '/connz?subs=1', '/subsz?subs=1', '/accountz', '/metrics', '/workerz'):
-            assert under_test.get(target).status == 200, target
-        assert under_test.stop() == 0
-        assert 'system call' not in under_test.log, under_test.log
-    finally:
-        under_test.kill()
+    check_control(under_test, NOBODY)
+    assert under_test.get('/varz').json['mem'] > 0
+    for target in ('/', '/connz?subs=1', '/subsz?subs=1', '/accountz', '/metrics', '/workerz'):
+        assert under_test.get(target).status == 200, target
+    assert under_test.stop() == 0
+    assert 'system call' not in under_test.log, under_test.log
 
 
 def test_root_keeps_only_needed_capabilities():
     under_test = server.Server(BINARY, '--workers', '2', '--user', 'a', '--pass', 'b')
-    try:
-        seen = rights_of(under_test.child.pid)
-        assert seen[3:] == expected(0, DAC_OVERRIDE, KILL, SETGID, SETUID)[3:], seen
-    finally:
-        under_test.kill()
+    seen = rights_of(under_test.child.pid)
+    assert seen[3:] == expected(0, DAC_OVERRIDE, KILL, SETGID, SETUID)[3:], seen
 
 
 def test_a_server_becomes_another_user():
@@ -110,13 +104,13 @@ def test_a_server_becomes_another_user():
             with open(f'/proc/{child.pid}/task/{child.pid}/children', encoding='ascii') as children:
                 control = int(children.read())
             assert rights_of(control)[0] == expected(user.pw_uid)[0]
-            os.kill(control, signal.SIGKILL)
+            server.kill_on_purpose(control)
             server.wait_for('the next control', lambda: get(80)[0] == 200)
             child.send_signal(signal.SIGINT)
             assert child.wait(server.PATIENCE) == 0
             assert sorted(each.name for each in own.iterdir()) == ['conf', 'log', 'log.1']
         finally:
-            child.kill()
+            child.close()
             child.communicate()
 
 
@@ -153,8 +147,7 @@ def test_run_as_keeps_the_device():
             assert 'rights0' not in pathlib.Path('/proc/net/dev').read_text(encoding='ascii')
             assert '[ERR]' not in log.read_text(encoding='utf-8')
         finally:
-            child.kill()
-            child.wait()
+            child.close()
 
 
 def test_a_start_without_rights_works():
@@ -167,7 +160,7 @@ def test_a_start_without_rights_works():
             assert 'only root can become nobody' in under_test.log, under_test.log
             assert under_test.stop() == 0
         finally:
-            under_test.kill()
+            under_test.close()
 
 
 def test_an_unknown_user_is_refused():

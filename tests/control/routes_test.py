@@ -5,7 +5,6 @@ and routes that outlive control."""
 import json
 import os
 import re
-import signal
 import sys
 
 from tests import harness as server
@@ -48,14 +47,10 @@ def with_nodes(*plan):
     def decorate(test):
         def run():
             nodes = []
-            try:
-                for binary, name in plan:
-                    nodes.append(Node(binary, name, nodes[0] if nodes else None))
-                server.wait_for('a full mesh', lambda: meshed(*nodes))
-                test(*nodes)
-            finally:
-                for node in nodes:
-                    node.kill()
+            for binary, name in plan:
+                nodes.append(Node(binary, name, nodes[0] if nodes else None))
+            server.wait_for('a full mesh', lambda: meshed(*nodes))
+            test(*nodes)
         return run
     return decorate
 
@@ -77,8 +72,8 @@ def test_routez_and_varz_have_the_same_shape():
                           one['did_solicit'], one['is_configured'], one['ip'],
                           varz['routes'], varz['remotes'], len(varz['connect_urls'])))
         finally:
-            seed.kill()
-            node.kill()
+            seed.close()
+            node.close()
     for theirs, ours in zip(*pages):
         same('a server with one route', theirs, ours)
 
@@ -106,8 +101,8 @@ def test_routez_lists_what_the_peer_wants():
             assert [each.pop('cid') for each in own] == [rid, rid], own
             pages.append((own, len(listed('1')), len(listed('detail')), len(listed('0'))))
         finally:
-            node.kill()
-            peer.kill()
+            node.close()
+            peer.close()
     for theirs, ours in zip(*pages):
         same('the interest of a peer', theirs, ours)
 
@@ -133,7 +128,7 @@ def test_routes_outlive_control(one, two):
     reader.command('SUB flow 1\r\n')
     before = one.routes()[0]['rid']
     for i in range(3):
-        os.kill(server.wait_for('control', one.children)[0], signal.SIGKILL)
+        one.kill_child('wirebird-control')
         writer.command(f'PUB flow 1\r\n{i}\r\n')
         reader.read_through(f'MSG flow 1 1\r\n{i}\r\n'.encode())
         server.wait_for('pages with the route', lambda: [each['rid'] for each in one.routes()])

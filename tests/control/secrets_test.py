@@ -101,14 +101,11 @@ def with_folder(test):
 
 def play(folder, secrets, good, *more):
     under_test = server.Server(BINARY, '--ports_file_dir', folder, *more)
-    try:
-        stays, said = say_everything(under_test, good)
-        seen = seen_at(under_test, folder)
-        stays.close()
-        assert '[CONNECT {' in seen['log'] and '[REDACTED]' in seen['log'], seen['log']
-        judge(seen, secrets + said)
-    finally:
-        under_test.kill()
+    stays, said = say_everything(under_test, good)
+    seen = seen_at(under_test, folder)
+    stays.close()
+    assert '[CONNECT {' in seen['log'] and '[REDACTED]' in seen['log'], seen['log']
+    judge(seen, secrets + said)
 
 
 @with_folder

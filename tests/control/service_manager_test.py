@@ -76,7 +76,7 @@ def test_pid_1_reaps_the_children_of_control():
         _, process = start_as_pid_1(folder, etcd)
         control, *helpers = family(process)[1:]
         assert helpers
-        os.kill(control, signal.SIGKILL)
+        server.kill_on_purpose(control)
         server.wait_for('no zombie', lambda: not any(
             os.path.exists(f'/proc/{each}') for each in helpers))
 

@@ -84,7 +84,7 @@ def test_varz_shows_the_configuration():
             same('/varz', shape(theirs), shape(ours, {'wirebird'}))
         finally:
             for each in pair:
-                each.kill()
+                each.close()
 
 
 def test_connz_filters_find_the_same_connections():
@@ -111,7 +111,7 @@ def test_connz_filters_find_the_same_connections():
                 same(asked, theirs, ours)
         finally:
             for each in pair:
-                each.kill()
+                each.close()
 
 
 def moment(text):
@@ -138,7 +138,7 @@ def test_reload_changes_load_time_and_not_start():
                     same('tags', ['d'], after['tags'])
         finally:
             for each in pair:
-                each.kill()
+                each.close()
 
 
 def test_refused_reload_keeps_the_load_time():
@@ -157,7 +157,7 @@ def test_refused_reload_keeps_the_load_time():
             client.read_through(b'"ldm":true')
             same('config_load_time', before, node.get('/varz').json['config_load_time'])
         finally:
-            node.kill()
+            node.close()
 
 
 if __name__ == '__main__':

@@ -34,8 +34,7 @@ def real_control(memory, **greeting):
             yield wirebird, child
         finally:
             wirebird.end()
-            child.kill()
-            child.wait()
+            child.close()
             child.stderr.close()
 
 
@@ -64,8 +63,7 @@ def real_wirebird(greeting):
         finally:
             if control:
                 control.end()
-            child.kill()
-            child.wait()
+            child.close()
 
 
 def page_through_relay(control, http_port):

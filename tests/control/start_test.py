@@ -161,7 +161,7 @@ def test_server_works_with_any_inherited_state():
             except (server.Failure, AssertionError, OSError) as wrong:
                 raise server.Failure(f'with {name}: {wrong}') from wrong
             finally:
-                under_test.kill()
+                under_test.close()
 
 
 def test_failure_to_start_a_thread_is_logged():
@@ -194,7 +194,7 @@ def test_configuration_too_large_for_the_memory_is_refused():
             server.wait_for('the refusal', lambda: wrong in under_test.read_log())
             assert not under_test.get('/varz').json.get('tags')
         finally:
-            under_test.kill()
+            under_test.close()
 
 
 def check(under_test, folder, file, log):
@@ -211,7 +211,7 @@ def check(under_test, folder, file, log):
         mode = written.stat().st_mode
         assert mode & 0o600 == 0o600 and not mode & 0o002, (written, oct(mode))
     before = under_test.children()
-    os.kill(before[0], signal.SIGKILL)
+    under_test.kill_child(before[0])
     server.wait_for('another control', lambda: set(under_test.children()) - set(before))
     server.wait_for('pages', lambda: under_test.get('/healthz').status == 200)
     assert 'Killed' in log.read_text(encoding='utf-8'), 'it knows how the first one ended'

@@ -41,7 +41,7 @@ def started(capabilities, is_shared=False):
         try:
             yield one
         finally:
-            one.kill()
+            one.close()
             # The kernel removes a namespace's devices some time after its last process has ended.
             subprocess.run(['ip', 'link', 'delete', 'far'], capture_output=True, check=False)
 

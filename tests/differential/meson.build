@@ -12,7 +12,7 @@ if system_oracle.found() and system_binary
     differential_judges,
     'broker_pair.cc', 'differential_test.cc', 'judge.cc', 'main.cc', 'player.cc',
     broker_support,
-    dependencies: [dependency('gtest', main: false), threads_dep],
+    dependencies: [process_faults_dep, threads_dep],
     include_directories: root_include,
     cpp_args: test_args,
     override_options: ['b_sanitize=none'] + in_test_groups)

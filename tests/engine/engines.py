@@ -13,6 +13,8 @@ from tests.harness.processes import arguments_of, children_of
 
 OLDEST = nodes.OLDEST
 NEWEST = nodes.NEWER[-1] if nodes.NEWER else ''
+NO_PEERS = 10005  # the leader of a new cluster has not heard from enough servers yet
+STILL_STORING = 10158  # the answer to a repeated publish while the first one is being replicated
 
 
 def script(text):
@@ -108,9 +110,10 @@ def call(session, subject, **how):
     return answer
 
 
-def insist(session, subject, **body):
+def insist(session, subject, despite=(), **body):
+    """For a cluster that is still forming. `despite`: the codes of further transient errors."""
     repeat(session, '$JS.API.' + subject, lambda each: each.body and '"error"' not in each.body,
-           json.dumps(body) if body else '')
+           json.dumps(body) if body else '', despite=(NO_PEERS, *despite))
 
 
 def add_stream(session, name, **config):
@@ -127,7 +130,7 @@ def store_message(session, subject, body='x'):
 def store_when_heard(session, subject, body='x'):
     """For a stream on another server, whose interest or leader may be missing for a moment."""
     answer = repeat(session, subject, lambda each: each.body and '"error"' not in each.body, body,
-                    f'Nats-Msg-Id: {uuid.uuid4()}\r\n')
+                    f'Nats-Msg-Id: {uuid.uuid4()}\r\n', despite=[STILL_STORING])
     return json.loads(answer.body)['seq']
 
 

@@ -8,7 +8,7 @@ import signal
 
 from tests.engine import engines
 from tests.engine.engines import NEWEST, OLDEST, add_stream, api, call, pretending, store_message
-from tests.harness import (WIREBIRD, Client, Server, expect, folder, free_port, on_both, retry,
+from tests.harness import (WIREBIRD, Client, Server, expect, folder, free_port, on_both,
                            wait_for)
 from tests.harness.nodes import SYSTEM
 
@@ -269,7 +269,7 @@ def test_the_first_client_finds_jetstream():
 
     for _ in range(3):
         site = Site(wait=None)
-        expect(call(retry('a connection', connect, 30_000, 0.001), 'INFO')['streams'], 0)
+        expect(call(wait_for('a connection', connect, pause=0.001), 'INFO')['streams'], 0)
 
 
 def test_a_leaf_node_without_jetstream_uses_that_of_its_hub():

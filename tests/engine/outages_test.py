@@ -1,14 +1,13 @@
 #!/usr/bin/env python3
 """Pulls, leaders, mirrors and sources when a server stops or returns."""
 
-import contextlib
 import json
+import os
 import signal
 
 from tests.engine import engines
 from tests.engine.engines import Node, add_stream, insist, store_message, store_when_heard
-from tests.harness import (Connection, Failure, cluster, expect, folder, free_port, repeat, retry,
-                           wait_for)
+from tests.harness import Connection, cluster, expect, folder, free_port, repeat, wait_for
 from tests.harness.programs import WIREBIRD
 
 EXTERNAL = {'name': 'ORIGIN', 'external': {'api': '$JS.edge.API'}}
@@ -34,18 +33,11 @@ def expect_shutdown_status(pulls):
 
 
 def test_a_stopping_node_answers_waiting_pulls():
-    """The engine allows its last messages only 50 ms, which a busy machine can exceed."""
-    def attempt():
-        with contextlib.suppress(Failure, TimeoutError):
-            stop_nodes_with_waiting_pulls()
-            return True
-        return False
-    retry('status 409 for all waiting pulls', attempt)
-
-
-def stop_nodes_with_waiting_pulls():
+    """A stopping nats-server gives the goroutine that sends these answers 50 ms. With one thread,
+    a busy machine cannot pause that goroutine while the rest of the shutdown continues."""
     nodes = cluster([WIREBIRD] * 3, lambda index: (
-        engines.settings(folder()) + f'server_tags: [t{index}]'), workers=2)
+        engines.settings(folder()) + f'server_tags: [t{index}]'), workers=2,
+        env=os.environ | {'GOMAXPROCS': '1'})
     far = nodes[2].client()
     for index in range(2):
         insist(far, f'STREAM.CREATE.S{index}', name=f'S{index}', placement={'tags': [f't{index}']})

@@ -124,7 +124,7 @@ def test_a_keeper_that_ends_during_the_field_check_does_not_refuse_the_reload():
     begin_reload(site, site.file.read_text().replace('# field', 'meta_compact: 10') +
                  'max_payload: 2000')
     wait_for('the check of the field', waiting.exists)
-    os.kill(keeper, signal.SIGKILL)
+    site.kill_child(keeper)
     site.wait_for_line('server configuration')
     expect(site.client('a').info['max_payload'], 2000)
 

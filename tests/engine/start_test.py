@@ -195,7 +195,7 @@ def test_it_runs_as_the_stores_owner_without_privileges_and_off_the_workers_cpu(
     cpus = sorted(os.sched_getaffinity(0))
     node = Node(f'user: nobody\ndataplane {{ cores: "{cpus[-1]}" }}', OLDEST, store, workers=1)
     of_root = Node('', OLDEST)
-    os.kill(node.engine(), 9)
+    node.kill_child(node.engine())
     node.wait_for_restart()
     for pid, uid in (node.engine(), owner.pw_uid), (node.keeper(), owner.pw_uid), \
             (of_root.engine(), 0):

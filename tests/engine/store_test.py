@@ -2,6 +2,7 @@
 """Nothing that was acknowledged is lost, whoever opens the store and whatever is killed."""
 
 import contextlib
+import math
 import os
 import pathlib
 import pwd
@@ -91,10 +92,8 @@ def test_an_idle_nats_server_keeps_its_store():
     for name, flags in (('flag', ['-js', '-sd', str(store / 'flag')]),
                         ('file', ['-c', 'main.conf']), ('nats', ['-js'])):
         idle = server.Server(NEWEST, *flags, cwd=store, env={'PLACE': 'file', 'TMPDIR': store})
-        nodes.cleanup.callback(idle.kill)
         assert f'nats-server, process {idle.child.pid}' in refusal(settings(store / name))
-    unused = server.Server(NEWEST, '-sd', str(store / 'other'))
-    nodes.cleanup.callback(unused.kill)
+    server.Server(NEWEST, '-sd', str(store / 'other'))
     assert Node(store=store / 'other').state()['ready']
 
 
@@ -133,10 +132,10 @@ def test_killed_keepers_regain_a_store_that_the_servers_user_cannot_open():
             (found := node.child_named('wirebird-spare', pid)) != other_than and found))
     keeper = node.keeper()
     first = spare_of(keeper)
-    os.kill(first, signal.SIGKILL)
+    node.kill_child(first)
     for count in 1, 2:
         spare = spare_of(keeper, first)
-        os.kill(keeper, signal.SIGKILL)
+        node.kill_child(keeper)
         node.wait_for_restart(count)
         assert store_message(session, 'S') == count
         keeper = spare
@@ -152,7 +151,7 @@ def publish_while_killing(session, pid, first):
     for number in range(first, first + 2000):
         session.publish('S', str(number), f'acks.{number}')
     session.wait(lambda: len(session.messages) >= 200)
-    os.kill(pid, signal.SIGKILL)
+    server.kill_on_purpose(pid)
     for number in range(first + 2000, first + 2200):
         session.publish('S', str(number), f'acks.{number}')
     session.flush()
@@ -244,7 +243,8 @@ def test_while_the_engine_is_down_core_traffic_flows_and_calls_fail_at_once():
     session = Client(node)
     add_stream(session, 'S')
     flag.touch()
-    os.kill(node.engine(), signal.SIGKILL)
+    server.expect_end('wirebird-engine', math.inf)  # each start fails now
+    node.kill_child(node.engine())
     node.wait_for_line('has ended (exit code 3)')
     assert_core_traffic_flows(session)
     # The worker that had the link may notice its end later than the log does.

@@ -53,7 +53,8 @@ def only_the_hung_engine_is_restarted():
     store_message(client, 'S')
     wait_for('the stream', lambda: hung.json_of('/streamz')['streams'])
     silent, = children_of(busy.engine())
-    freeze(hung.engine(), silent)
+    hung.kill_child(hung.engine(), signal.SIGSTOP)
+    freeze(silent)
     yield
     wait_for('the verdicts', lambda: hung.has_logged('The storage engine hangs, and is killed')
              and busy.has_logged('is not restarted yet'), 3 * PATIENCE)

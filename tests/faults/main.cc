@@ -10,6 +10,7 @@
 #include <random>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace wirebird::faults {
@@ -86,16 +87,25 @@ command read_command(int count, char** arguments) {
   return result;
 }
 
-bool play(const scenario& which, setting how) {
-  if (which.on_veth) how.where = support::transport::af_xdp;
-  std::cout << which.name << "  " << which.title << "  [seed " << how.seed << "]" << std::endl;
+bool play_on_stage(const scenario& which, const setting& how) {
   stage one(which, how);
   try {
     one.play();
   } catch (const std::exception& failure) {
     one.judge().expect(false, failure.what());
   }
-  const bool good = one.judge().failed() == 0;
+  return one.judge().failed() == 0;
+}
+
+bool play(const scenario& which, setting how) {
+  if (which.on_veth) how.where = support::transport::af_xdp;
+  std::cout << which.name << "  " << which.title << "  [seed " << how.seed << "]" << std::endl;
+  verdict processes;  // the last processes are checked when the stage is destroyed
+  auto usual = std::exchange(support::on_process_fault, [&processes](const std::string& fault) {
+    processes.expect(false, fault);
+  });
+  const bool good = play_on_stage(which, how) && processes.failed() == 0;
+  support::on_process_fault = std::move(usual);
   std::cout << which.name << (good ? "  passed" : "  FAILED") << std::endl;
   return good;
 }

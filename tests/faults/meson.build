@@ -25,7 +25,7 @@ if system_binary
     # As sources, because their libraries may be sanitised.
     '../sim/transit.cc', '../../dataplane/base/address.cc',
     '../../dataplane/tcp/segments/segment.cc',
-    dependencies: [dependency('gtest', main: false), threads_dep],
+    dependencies: [process_faults_dep, threads_dep],
     include_directories: root_include,
     cpp_args: test_args,
     override_options: ['b_sanitize=none'] + in_test_groups)

@@ -200,10 +200,6 @@ void stage::judge_end() {
   verdict_.expect(status && *status == support::exit_status{.code = 0, .signal = 0},
                   "the broker ends with exit code 0");
   const std::string text = log();
-  const bool clean = text.find("ERROR: AddressSanitizer") == std::string::npos &&
-                     text.find("runtime error:") == std::string::npos &&
-                     text.find("ERROR: LeakSanitizer") == std::string::npos;
-  verdict_.expect(clean, "no line of a sanitizer");
   const figures left = as_map(support::figures_of(text, "Leftovers:"));
   const bool none =
       !left.empty() && std::ranges::all_of(left, [](const auto& each) { return each.second == 0; });

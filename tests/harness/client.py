@@ -3,11 +3,14 @@
 import collections
 import itertools
 import json
+import re
 import select
 import time
 
 from .connection import Connection, as_bytes, as_text
 from .waits import Failure, retry, wait_for
+
+UNAVAILABLE = 10008  # JetStream has no leader at the moment, and clients retry
 
 marks = itertools.count()
 
@@ -29,6 +32,12 @@ class Message(collections.namedtuple('Message', 'subject sid reply headers body'
         """The headers by name."""
         pairs = (line.partition(':') for line in self.headers.split('\r\n')[1:-2])
         return {name: value.removeprefix(' ') for name, _, value in pairs}
+
+    @property
+    def error_code(self):
+        """The `err_code` of a JetStream error, or None."""
+        found = re.search(r'"error": ?{[^}]*"err_code": ?(\d+)', self.body)
+        return int(found[1]) if found else None
 
     @property
     def is_no_responders(self):
@@ -183,25 +192,47 @@ def connect(to, login=None, /, **options):
     return made
 
 
-def repeat(client, subject, is_wanted, body='', headers='', most=240):
+def repeat(client, subject, is_wanted, body='', headers='', most=240, despite=()):
     """Sends a request four times a second until an answer is wanted, and returns that answer.
 
-    This is for servers that are known to drop requests, such as a cluster without a leader."""
-    inbox = client.new_inbox()
+    This is for servers that are known to drop requests, such as a cluster without a leader. A
+    JetStream error fails the test, unless its code is UNAVAILABLE or is named in `despite`."""
+    inbox, answers, sent = client.new_inbox(), [], 0
     client.subscribe(inbox, inbox)
 
-    def attempt():
-        client.publish(subject, body, inbox, headers)
-        end = time.monotonic() + 0.25
+    def wanted_within(seconds):
+        end = time.monotonic() + seconds
         while (left := end - time.monotonic()) > 0:
             take_arrived([client], left)
             if client.is_closed:
                 raise Failure(f'closed while waiting for an answer to {subject}: {client.errors}')
-            for each in client.messages:
-                if each.sid == inbox and is_wanted(each):
-                    return each
+            answers[:] = [each for each in client.messages if each.sid == inbox]
+            if found := next(filter(is_wanted, answers), None):
+                return found
         return None
+
+    def attempt():
+        nonlocal sent
+        sent += 1
+        client.publish(subject, body, inbox, headers)
+        if found := wanted_within(0.25):
+            return found
+        refusals = [one for one in answers if one.error_code not in (None, UNAVAILABLE, *despite)]
+        # A slow request can succeed after the server has refused a repetition of it.
+        if refusals and not (found := len(answers) < sent and wanted_within(client.patience)):
+            raise Failure(f'{subject} has failed: {refusals[0].body}')
+        return found
     return retry('a request to ' + subject, attempt, most)
+
+
+def retry_login(log_in, *errors, most=300):
+    """Calls log_in() until it returns an admitted Client. Any refusal but `errors` fails."""
+    def attempt():
+        client = log_in()
+        if client.outcome not in ('PONG', *errors):
+            raise Failure(f'the login failed: {client.outcome}')
+        return client.outcome == 'PONG' and client
+    return retry('a login', attempt, most, 0.1)
 
 
 def take_arrived(clients, seconds=0.02):

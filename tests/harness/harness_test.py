@@ -1,10 +1,13 @@
 """The client and the server class of the harness, with both kinds of server."""
 
+import concurrent.futures
+import json
 import subprocess
 import sys
+import unittest
 
-from tests.harness import (WIREBIRD, Client, Connection, Server, certificates, cluster, expect,
-                           free_port, main, minting, newest, on_both, settle)
+from tests.harness import (WIREBIRD, Client, Connection, Failure, Server, certificates, cluster,
+                           expect, free_port, main, minting, newest, on_both, repeat, settle)
 
 
 @on_both
@@ -41,6 +44,27 @@ def test_a_token_logs_in_over_tls(binary):
         client = server.client(key=user, jwt=minting.user(user, account),
                                tls=certificates.context())
         expect(client.errors_of('SUB a..b 1\r\n'), ['Invalid Subject'])
+
+
+def test_a_request_is_repeated_only_for_named_errors():
+    server = Server(workers=1)
+    client, service = server.client(), server.client().subscribe('api')
+
+    def serve(*codes):
+        for code in codes:
+            error = {'error': {'code': 503, 'err_code': code}} if code else {}
+            service.publish(service.take().reply, json.dumps(error))
+
+    def call(*codes, despite=()):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(serve, *codes)
+            return repeat(client, 'api', lambda each: each.body == '{}', despite=despite)
+
+    assert call(10008, 10005, 0, despite=[10005])
+    service.flush().messages.clear()
+    client.patience = 5  # after a pause of the machine, it waits for the answer to a repetition
+    with unittest.TestCase().assertRaisesRegex(Failure, 'api has failed.*10039'):
+        call(10039)
 
 
 def test_tokens_that_differ_only_in_their_time_have_different_ids():

@@ -1,5 +1,7 @@
 """What /proc says about a process, which may end at any time."""
 
+import contextlib
+import os
 import pathlib
 
 
@@ -26,3 +28,40 @@ def arguments_of(pid):
         return pathlib.Path(f'/proc/{pid}/cmdline').read_text().split('\0')
     except OSError:
         return []
+
+
+def name_of(pid):
+    """The kernel cuts the name to 15 characters. It still has the name of a zombie."""
+    try:
+        return pathlib.Path(f'/proc/{pid}/comm').read_text(errors='replace').rstrip('\n')
+    except OSError:
+        return ''
+
+
+def program_of(pid):
+    """The file name of the executable, also if the process was started through a link."""
+    try:
+        return os.path.basename(os.readlink(f'/proc/{pid}/exe')).removesuffix(' (deleted)')
+    except OSError:
+        return ''
+
+
+def descendants_of(pid):
+    """Parents come before their children."""
+    found = children_of(pid)
+    for each in found:
+        found.extend(children_of(each))
+    return found
+
+
+def files_appended_by(pid):
+    """The paths in /proc of the descriptors that the process has opened for appending."""
+    found = []
+    with contextlib.suppress(OSError):
+        for entry in list(os.scandir(f'/proc/{pid}/fd')):
+            with contextlib.suppress(OSError):
+                if os.readlink(entry.path).startswith('/'):
+                    info = pathlib.Path(f'/proc/{pid}/fdinfo/{entry.name}').read_text()
+                    if int(info.split('flags:')[1].split()[0], 8) & os.O_APPEND:
+                        found.append(entry.path)
+    return found

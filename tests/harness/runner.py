@@ -14,9 +14,25 @@ import textwrap
 import threading
 import traceback
 
+from . import faults
+
 cleanup = contextlib.ExitStack()  # unwound after each test
-atexit.register(cleanup.close)
 started = []  # the servers of the running test
+
+
+@atexit.register
+def check_at_exit():
+    """For programs that do not use run(). An exit handler has no other way to set the exit code."""
+    try:
+        with contextlib.ExitStack() as last:
+            last.callback(faults.remove_reports)
+            with faults.checked():
+                cleanup.close()
+    except Exception:
+        traceback.print_exc()
+        sys.stdout.flush()
+        sys.stderr.flush()
+        os._exit(1)
 
 
 class Skipped(Exception):
@@ -85,7 +101,7 @@ def run_one(name, test):
     Returns False if it failed."""
     started.clear()
     try:
-        with cleanup:
+        with faults.checked(), cleanup:
             test()
     except Skipped as reason:
         print(f'skip   {name}: {reason}', flush=True)
@@ -111,7 +127,8 @@ def run(tests, arguments):
               sep='\n    ', file=sys.stderr)
         return 2
     enter_own_network()
-    with cleanup.pop_all():  # what the script has started so far serves all of its tests
+    # What the script has started so far serves all of its tests.
+    with faults.checked(), cleanup.pop_all(), faults.beyond_tests():
         passed = [run_one(name, tests[name]) for name in known if name in (arguments or known)]
     return 0 if all(passed) else 1
 

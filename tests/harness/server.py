@@ -2,22 +2,27 @@
 
 import contextlib
 import http.client
+import os
 import pathlib
 import re
 import signal
 import subprocess
+from signal import SIGKILL
 
 from .client import connect
-from .processes import children_of, status_of
+from .faults import Process, kill_on_purpose, watch_log
+from .processes import arguments_of, children_of, descendants_of, name_of, program_of, status_of
 from .programs import OLDEST, WIREBIRD, oldest
 from .runner import cleanup, folder, free_port, started
 from .waits import PATIENCE, Failure, wait_for
 from .web import Answer
 
+LOST_DEVICE = 69  # an exit code that the clean-up causes if it removes a network device first
+
 
 class Server:
-    """A server process, by default on free ports of the loopback. It is killed at the end of the
-    test; as a context manager it is stopped and must exit cleanly.
+    """A server process, by default on free ports of the loopback. At the end of the test or of a
+    `with` block it is stopped, and must exit cleanly.
 
     `config` is the text of its configuration file. `workers` is ignored for nats-server. `wait` is
     'healthy' (/healthz), 'monitoring' (/varz), 'ready' (the log line) or None. With listen=False
@@ -42,9 +47,12 @@ class Server:
         if workers and self.is_ours:
             command += ['--workers', str(workers)]
         with self.log_file.open('ab') as log:
-            self.child = subprocess.Popen([*command, *flags], **{'stderr': log} | how)
+            self.child = Process([*command, *flags], **{'stderr': log} | how)
+        if self.is_ours:  # also behind a wrapper
+            self.child.is_ours = True
+            watch_log(self.log_file)
         started.append(self)
-        cleanup.callback(self.kill)
+        cleanup.callback(lambda: close_all([self, *started]))
         if wait:
             wait_for('the server to be ready', self.is_ready)
         if wait not in (None, 'ready'):
@@ -54,12 +62,10 @@ class Server:
         return self
 
     def __exit__(self, failure, *_):
-        try:
-            if failure is None:
-                assert self.stop() == 0, self.log
-                assert not re.search(r'Leftovers:.*=[1-9]|runtime error', self.log), self.log
-        finally:
-            self.kill()
+        if failure is None:
+            assert self.stop() == 0, self.log
+        else:
+            self.close()
 
     def client(self, login=None, /, **options):
         """Returns a Client that the server has admitted."""
@@ -152,13 +158,67 @@ class Server:
         self.signal(signal.SIGINT)
         return self.wait_for_end()
 
+    def close(self):
+        """Ends the server as the end of its test does, for example to reuse its ports."""
+        close_all([self])
+
     def kill(self):
-        """Returns when its storage engine, if it has one, no longer writes to the store."""
+        """Declares and sends SIGKILL. Returns when its storage engine, if it has one, no longer
+        writes to the store."""
         keeper = self.child.poll() is None and self.child_named('wirebird-keeper')
         others = [keeper, *children_of(keeper)] if keeper else []
         self.child.kill()
         self.wait_for_end()
         wait_for('the end of the engine', lambda: not any(map(status_of, others)))
+
+    def kill_child(self, name, number=SIGKILL):
+        """Signals a descendant on purpose, and declares that it may end. Returns its process id.
+
+        `name` is a process id, 'wirebird-control', 'wirebird-srv', 'wirebird-keeper',
+        'wirebird-engine' or the file name of the engine."""
+        def find():
+            return next((pid for pid in descendants_of(self.child.pid) if status_of(pid) and
+                         (name_of(pid).startswith(name[:15]) or arguments_of(pid)[:1] == [name]) and
+                         not {'-t', '-v', '--version'} & set(arguments_of(pid))), None)
+
+        pid = name if isinstance(name, int) else wait_for('the process ' + name, find)
+        kill_on_purpose(pid, number)
+        return pid
+
+    def begin_close(self):
+        """Sends SIGINT to Wirebird, which may be paused or run below a wrapper. Nothing is checked
+        at the end of any other program, so that is killed. Returns whether it was Wirebird."""
+        self.child.watch_own_logs()
+        family = [self.child.pid, *descendants_of(self.child.pid)]
+        pid = next((each for each in family if program_of(each) == 'wirebird'), None)
+        if pid is None and (self.child.poll() is not None or program_of(self.child.pid) == ''):
+            return self.is_ours  # it has ended by itself, or is doing so
+        if pid is None:
+            self.child.kill()
+            return False
+        for each, number in *((each, signal.SIGCONT) for each in family), (pid, signal.SIGINT):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(each, number)
+        return True
+
+
+def close_all(servers):
+    """Stops the servers side by side. The test itself judges those whose end it has seen."""
+    running = [each for each in dict.fromkeys(servers) if each.child.returncode is None]
+    errors = []
+    for server, is_wirebird in [(each, each.begin_close()) for each in running]:
+        try:
+            code = server.wait_for_end()
+        except subprocess.TimeoutExpired:
+            server.kill()
+            errors.append(f'process {server.child.pid} does not stop')
+            continue
+        # SIGTERM gives exit code 1, as does a failed start. faults.py finds fatal signals.
+        if (is_wirebird and 0 < code != LOST_DEVICE and 'Server is ready' in server.log and
+                signal.SIGTERM not in server.child.signals):
+            errors.append(f'process {server.child.pid} has ended with exit code {code}')
+    if errors:
+        raise Failure('\n'.join(errors))
 
 
 def cluster(binaries, config='', name='c', **how):

@@ -14,7 +14,7 @@ def expect(found, wanted):
     assert found == wanted, f'{found!r} is not {wanted!r}'
 
 
-def wait_for(what, condition, patience=PATIENCE):
+def wait_for(what, condition, patience=PATIENCE, pause=0.01):
     """Polls until condition() returns something true, and returns that."""
     end = time.monotonic() + patience
     while True:
@@ -23,7 +23,13 @@ def wait_for(what, condition, patience=PATIENCE):
             return found
         if time.monotonic() > end:
             raise Failure('waited in vain for ' + what)
-        select.select([], [], [], 0.01)
+        select.select([], [], [], pause)
+
+
+def print_retries(what, attempts, most):
+    """tools/summary counts these lines."""
+    if attempts > 1:
+        print(f'retry  {what}: {attempts} attempts of at most {most}', flush=True)
 
 
 def retry(what, attempt, most=3, pause=0):
@@ -32,8 +38,7 @@ def retry(what, attempt, most=3, pause=0):
     A retry can hide a fault, so the number of attempts is bounded and printed."""
     for number in range(1, most + 1):
         if found := attempt():
-            if number > 1:
-                print(f'retry  {what}: {number} attempts of at most {most}', flush=True)
+            print_retries(what, number, most)
             return found
         select.select([], [], [], pause)
     raise Failure(f'{what}: all {most} attempts failed')

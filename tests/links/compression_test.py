@@ -57,9 +57,7 @@ class Link:
 
     def __exit__(self, *failure):
         for each in self.ends:
-            if each.is_ours:
-                each.__exit__(*failure)
-            each.kill()
+            each.close()
 
     def rows(self, server):
         return server.routes() if self.kind == 'route' else server.json_of('/leafz')['leafs']

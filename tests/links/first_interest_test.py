@@ -1,7 +1,5 @@
 """A link forms although its first list of interest is far larger than `max_pending`."""
 
-import os
-import signal
 
 from tests.harness import Server, main, newest, settle, wait_for
 from tests.harness.processes import children_of
@@ -36,7 +34,7 @@ def test_a_restarted_engine_learns_all_interest():
     server, client = with_interest(jetstream())
     keeper = server.child_named('wirebird-keeper')
     engine, = children_of(keeper)
-    os.kill(engine, signal.SIGKILL)
+    server.kill_child(engine)
     wait_for('the next engine', lambda: set(children_of(keeper)) - {engine})
 
     def has_answered():

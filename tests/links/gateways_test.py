@@ -2,7 +2,6 @@
 """Superclusters of Wirebird, nats-server 2.9.10 and the newest nats-server."""
 
 import json
-import os
 import signal
 
 from tests import harness as server
@@ -207,7 +206,7 @@ def test_killing_control_loses_nothing():
             [each['connection']['cid'] for each in shown['inbound_gateways'].get('west', [])])
 
     before = links()
-    os.kill(ours.children()[0], signal.SIGKILL)
+    ours.kill_child('wirebird-control')
     for i in range(100):
         for number, each in enumerate(sessions):
             each.publish(f'to.{1 - number}', str(i))

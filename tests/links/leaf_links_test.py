@@ -3,7 +3,6 @@
 
 import json
 import os
-import signal
 import socket
 import tempfile
 
@@ -201,7 +200,7 @@ def test_killing_control_loses_nothing():
     hub, spoke, sessions = joined(BINARY, BINARY)
     before = [each.leaves()[0]['id'] for each in (hub, spoke)]
     for each in (hub, spoke):
-        os.kill(each.children()[0], signal.SIGKILL)
+        each.kill_child('wirebird-control')
     check_messages(*sessions)
     check_messages(*sessions[::-1])
 

@@ -51,6 +51,14 @@ class SummaryTest(unittest.TestCase):
                                      {'t.xml': CASES.format(extra='')})[:2],
                          ('2 passed, 0 failed', 0))
 
+    def test_retries_are_counted(self):
+        stdout = ('retry  a login: 3 attempts of at most 9\nok     test_a\n'
+                  'retry  a fetch: 2 attempts of at most 9\n'
+                  'retry  a login: 5 attempts of at most 9\nok     test_b\n')
+        self.assertEqual(self.sum_up([('t', 'OK')], stdout=stdout)[2].splitlines(), [
+            'retried run: t: a login: 6 times', 'retried run: t: a fetch: 1 times',
+            '7 retries of 3 calls', '2 passed, 0 failed'])
+
     def test_a_correction_excuses_only_its_own_case(self):
         last, code, output = self.sum_up([('t', 'FAIL')], corrections='t: test_a  # was wrong',
                                          stdout='FAILED test_a\nFAILED test_ab\nok     test_c\n')

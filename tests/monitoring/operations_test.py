@@ -2,15 +2,15 @@
 """What an operator sees of a failing control process, and in the output of the commands."""
 
 import json
+import math
 import os
 import re
 import shutil
-import signal
 import subprocess
 import tarfile
 
-from tests.harness import (PATIENCE, WIREBIRD, Server, cleanup, cluster, expect, folder, free_port,
-                           main, retry, wait_for)
+from tests.harness import (PATIENCE, WIREBIRD, Server, cleanup, cluster, expect, expect_end,
+                           folder, free_port, main, retry, wait_for)
 
 
 def output_of(*words):
@@ -22,6 +22,7 @@ def test_a_control_that_keeps_failing_is_started_less_often_and_recovers():
     programs = folder()
     control = programs / 'wirebird-control'
     control.symlink_to(shutil.which('false'))
+    expect_end('wirebird-control', math.inf)
     server = Server(shutil.copy(WIREBIRD, programs), config='debug: false', workers=1, wait=None)
     wait_for('a long pause', lambda: re.search(r'started again in ([2-9]|10) s', server.read_log()))
     assert server.log.count('started again') <= 8, server.log
@@ -37,7 +38,7 @@ def test_a_control_that_keeps_failing_is_started_less_often_and_recovers():
 def test_a_working_control_that_is_killed_is_replaced_without_a_pause():
     server = Server(workers=1)
     for kills in range(1, 7):
-        os.kill(server.child_named('wirebird-control'), signal.SIGKILL)
+        server.kill_child('wirebird-control')
         server.wait_for_line('started again', kills)
         server.wait_for_status('/healthz')
     assert 'started again in' not in server.read_log(), server.log

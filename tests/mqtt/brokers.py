@@ -8,7 +8,7 @@ import signal
 import string
 
 from tests.engine import engines
-from tests.harness import (WIREBIRD, Server, certificates, cleanup, expect, folder, free_port,
+from tests.harness import (WIREBIRD, Server, certificates, expect, folder, free_port,
                            newest, retry, wait_for)
 from tests.harness.mqtt import Device, WebDevice
 from tests.harness.mqtt5 import Device5
@@ -22,6 +22,7 @@ accounts {
   SYS { users: [{user: sys, password: sys}] }
 }
 '''
+SERVER_UNAVAILABLE = 3  # in CONNACK
 
 
 def accounts(user='', a='', b=''):
@@ -31,7 +32,7 @@ def accounts(user='', a='', b=''):
 
 class Broker(Server):
     """`more` is top-level text. `mqtt`, `jetstream` and `websocket` go into those blocks, and
-    jetstream=None omits that one. Unless it is killed, Wirebird must end without leftovers."""
+    jetstream=None omits that one."""
 
     keeper, engine = engines.Node.keeper, engines.Node.engine
     state, wait_for_restart = engines.Node.state, engines.Node.wait_for_restart
@@ -39,7 +40,6 @@ class Broker(Server):
     def __init__(self, binary=WIREBIRD, more='', mqtt='', jetstream='', websocket='no_tls: true', *,
                  name='n1', store=None, engine=None, flags=(), **how):
         self.store, self.mqtt_port, self.web_port = store or folder(), free_port(), free_port()
-        self.is_ended_by_test = False
         host = how.get('host', '127.0.0.1')
         text = f'server_name: {name}\n' if name else ''
         if 'authorization' not in more:
@@ -53,15 +53,6 @@ class Broker(Server):
         self.tls = {is_web: certificates.context() if 'tls {' in block else None
                     for is_web, block in ((False, mqtt), (True, websocket))}
         super().__init__(binary, *flags, config=text, **{'workers': 2} | how)
-        cleanup.push(self.check_the_end)
-
-    def check_the_end(self, failure, *_):
-        if self.is_ours and not self.is_ended_by_test:
-            self.__exit__(failure)
-
-    def kill(self):
-        self.is_ended_by_test = True
-        super().kill()
 
     def dial(self, web=False, **how):
         """Returns a Device that has sent no packet."""
@@ -83,7 +74,9 @@ class Broker(Server):
         """For a server whose JetStream may not be reachable yet."""
         def attempt():
             made = self.dial()
-            return made if made.login(*fields, **login) == 0 else made.close()
+            code = made.login(*fields, **login)
+            assert code in (0, SERVER_UNAVAILABLE, None), code  # nats-server may just close
+            return made if code == 0 else made.close()
         return retry('an MQTT login', attempt, 100, 0.2)
 
     def connections(self, query=''):

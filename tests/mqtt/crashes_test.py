@@ -3,9 +3,7 @@ while it cannot be stored. nats-server does not keep these promises, so it is no
 
 import collections
 import contextlib
-import os
 import select
-import signal
 
 from tests.engine import engines
 from tests.harness import Failure, expect, main, mqtt, wait_for
@@ -78,7 +76,7 @@ class Traffic:
 
 def restarted(server, *others):
     for pid in others:
-        os.kill(pid, signal.SIGKILL)
+        server.kill_child(pid)
     server.kill()
     return Broker(mqtt=OPTIONS, store=server.store)
 
@@ -97,7 +95,7 @@ def test_sigkill_of_each_other_process_under_traffic():
     traffic = Traffic(server)
     for find in server.engine, server.keeper, lambda: server.child_named('wirebird-control'):
         traffic.run(60)
-        os.kill(pid := find(), signal.SIGKILL)
+        pid = server.kill_child(find())
         wait_for('its successor', lambda: find() not in (None, pid))
         server.wait_for_status('/healthz')
     traffic.run(60)
@@ -176,7 +174,7 @@ def test_what_a_full_stream_refuses_is_not_acknowledged():
 def test_consumers_in_memory_return_after_a_restart_of_the_engine():
     server = Broker(mqtt=OPTIONS + ', consumer_memory_storage: true')
     device, client = server.device().subscribe('t', qos=1), server.client()
-    os.kill(server.engine(), signal.SIGKILL)
+    server.kill_child(server.engine())
     server.wait_for_restart()
     publisher = server.device_soon()
     wait_for('the consumer', lambda: consumers(client))
@@ -188,7 +186,7 @@ def test_retained_messages_are_followed_after_a_restart_of_the_engine():
     server = Broker(mqtt=OPTIONS)
     server.device().publish('r/before', 'x', 1, True).disconnect()
     subscriber = server.device().subscribe('live')
-    os.kill(server.engine(), signal.SIGKILL)
+    server.kill_child(server.engine())
     server.wait_for_restart()
     server.device_soon().publish('r/after', 'x', 1, True).publish('live', 'x')
     expect(subscriber.take().topic, 'live')

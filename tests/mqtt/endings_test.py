@@ -139,7 +139,6 @@ def test_a_shutdown_stores_the_last_packets_and_the_will():
     with server.engine_stopped():
         leave(device, burst('t', 400, 1))
         server.signal(signal.SIGTERM)
-    server.is_ended_by_test = True
     server.wait_for_end()
     expect(bodies_before('will', Broker(store=server.store).device('reader', clean=False)),
            numbers(400))

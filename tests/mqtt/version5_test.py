@@ -50,14 +50,13 @@ def test_reason_codes():
     expect(server.device5(device.announced['assigned'], 'u', keep_alive=1).reason(), 0x8d)
     expect(device.reason(), 0x8e)
     device = server.device5(login='a')
-    server.is_ended_by_test = True
     server.signal(signal.SIGTERM)
     expect(device.reason(), 0x8b)
 
 
 def test_lame_duck_mode_sends_disconnect():
     server = Broker(more='lame_duck_grace_period: "100ms", lame_duck_duration: "30s"', mqtt=OPTIONS)
-    device, server.is_ended_by_test = server.device5(), True
+    device = server.device5()
     server.signal(signal.SIGUSR2)
     expect(device.reason(), 0x8b)
 
@@ -157,7 +156,6 @@ def test_sessions_messages_and_wills_expire():
 def test_a_session_expires_after_a_restart():
     before = Broker(mqtt=OPTIONS)
     kept = before.device5('d', session=1).subscribe('t', qos=1)
-    before.is_ended_by_test = True
     before.stop()
     kept.close()
     after = Broker(mqtt=OPTIONS, store=before.store)
@@ -176,7 +174,6 @@ def test_a_server_without_version_5_opens_the_store(binary=None):
     source.publish('t', 'x', 1, True, user=UNSAFE, expiry=3600, response='r')
     source.send(publish_packet('open', 'y', 2, number=9, user=UNSAFE, correlation=b'c'))
     source.reply(mqtt.PUBREC)
-    before.is_ended_by_test = True
     before.stop()
     other = Broker(binary or newest(), mqtt=OPTIONS, store=before.store)
     for name in 'old', 'new':
@@ -187,7 +184,6 @@ def test_a_server_without_version_5_opens_the_store(binary=None):
     other.device('source', clean=False).answer(mqtt.PUBREL, 9).reply(mqtt.PUBCOMP)
     expect(watcher.take().body, 'y')
     other.wait_for_retained('t', {'t': 'x'})
-    other.is_ended_by_test = True
     other.stop()
     after = Broker(WIREBIRD, mqtt=OPTIONS, store=before.store)
     expect(after.device('old', clean=False).take()[:3], ('t', 'x', 1))

@@ -95,7 +95,7 @@ def site(kind, flags=ALL, options=''):
             yield one, far
             assert one.stop() == 0, one.log
         finally:
-            one.kill()
+            one.close()
 
 
 def echo(address):

@@ -32,7 +32,7 @@ def waiting_server(*flags):
         try:
             yield one
         finally:
-            one.kill()
+            one.close()
 
 
 @contextlib.contextmanager
@@ -49,7 +49,7 @@ def dnsmasq(*options):
         try:
             yield child
         finally:
-            child.kill()
+            child.close()
 
 
 def page(path):
@@ -90,7 +90,7 @@ def test_gateway_and_mtu_of_the_lease_are_used_and_its_address_is_advertised():
                 server.wait_for('the advertised address', lambda: f'{LEASED}:4222'
                                 in peer.get('/varz').json.get('connect_urls', []))
             finally:
-                peer.kill()
+                peer.close()
             assert one.stop() == 0, one.log
 
 

@@ -86,7 +86,7 @@ class Bench(server.Server):
             '--idle', 'adaptive', '-m', '8222', *more])
         super().__init__('unshare', '-mn', 'sh', '-ec', script, wait=None, listen=False, host=ip,
                          port=4222, http_port=8222)
-        cleanup.callback(self.kill)
+        cleanup.callback(self.close)
 
     def send(self, line):
         os.write(self.commands, line.encode() + b'\n')

@@ -97,7 +97,6 @@ class Node(server.Server):
         super().__init__(server.WIREBIRD, '-p', str(port), '-m', str(http_port), *flags,
                          config=configuration, workers=2, wait='ready', listen=False, host=host,
                          port=port, http_port=http_port)
-        cleanup.callback(self.kill)
 
     def is_healthy(self):
         assert self.child.poll() is None, 'the server has exited'
@@ -167,8 +166,7 @@ def start_nodes(cleanup):
     service = subprocess.Popen([os.environ['WIREBIRD_BINARY'], 'reply', '-s',
                                 f'127.0.0.1:{first.port}', '$SRV.>', json.dumps(stats)],
                                stdout=subprocess.DEVNULL)
-    cleanup.callback(service.wait)
-    cleanup.callback(service.kill)
+    cleanup.callback(service.close)
     for name in ('route_in_msgs_total', 'service_instances', 'http_gateway_connections',
                  'gateway_up', 'leafnodes'):
         server.wait_for(name, lambda name=name: '# TYPE wirebird_' + name in first.metrics())

@@ -3,13 +3,20 @@
 
 import os
 
-from tests.engine.engines import add_stream, api, call, insist, store_message, store_when_heard
+from tests.engine import engines
+from tests.engine.engines import add_stream, api, call, store_message, store_when_heard
 from tests.harness import (WIREBIRD, Server, expect, folder, free_port, main, minting, newest,
                            wait_for)
 from tests.resolver.operators import UPDATE, Operator
 from tests.resolver.url_test import AccountServer
 
 NOT_ENABLED = 10039
+
+
+def insist(client, subject, **body):
+    """A clustered nats-server can answer with NOT_ENABLED while it applies the first token of an
+    account; see control/server/engine/account_loads.hh."""
+    engines.insist(client, subject, despite=[NOT_ENABLED], **body)
 
 
 def storage(megabytes):
@@ -115,15 +122,33 @@ def test_a_url_resolver_serves_the_first_call_and_the_recovery():
         accounts = [op.account(limits=storage(1)) for _ in range(5)]
         site = Site(op, url=AccountServer(op, *accounts).url)
         site.start()
-
-        def is_served_at_once(account):
+        for account in accounts:
             client = account.log_in_soon(site.node)
-            created = api(client, 'STREAM.CREATE.S', name='S', subjects=['$KV.S.>'])
-            return 'error' not in created and '"seq":1' in client.request('$KV.S.key').body
-        # A call can fail if it arrives just while a request of the keeper loads the account.
-        assert any(map(is_served_at_once, accounts))
+            add_stream(client, 'S', subjects=['$KV.S.>'])
+            expect(store_message(client, '$KV.S.key'), 1)
         site.start()
-        wait_for('the message', lambda: site.node.get('/jsz').json.get('messages') == 1, 60)
+        wait_for('the messages', lambda: site.node.get('/jsz').json.get('messages') == 5, 60)
+
+
+def test_concurrent_first_calls_of_an_account_succeed():
+    """Each call makes the engine fetch the token: see control/server/engine/account_loads.hh."""
+    with Operator() as op:
+        accounts = [op.account(limits=storage(1)) for _ in range(10)]
+        site = Site(op, url=AccountServer(op, *accounts).url)
+        admin = op.system.log_in_soon(site.start(newest()))
+        request = f'SERVER.{admin.info["server_id"]}.ACCOUNTZ'
+        for _ in range(2):
+            assert 'error' in admin.ask(request, account=accounts[0].public)
+        accounts[0].log_in_soon(site.node)
+        detail = admin.ask(request, account=accounts[0].public)['data']['account_detail']
+        assert detail['jetstream_enabled']
+
+        site.start()
+        for account in accounts:
+            client = account.log_in_soon(site.node)
+            calls = [client.send_request(f'$JS.API.STREAM.CREATE.{name}', f'{{"name": "{name}"}}')
+                     for name in 'ABC']
+            expect([client.take(each).json.get('error') for each in calls], [None] * 3)
 
 
 def test_the_first_stream_of_an_account_keeps_its_files():

@@ -4,12 +4,14 @@
 import json
 
 from tests import harness as server
+from tests.engine.engines import NO_PEERS, store_when_heard
+from tests.harness.client import UNAVAILABLE
 from tests.resolver import operators
+from tests.resolver.engine_test import insist
 from tests.resolver.operators import Operator
 from tests.tls import lab
 
 STORAGE = {'mem_storage': 0, 'disk_storage': 1 << 20, 'streams': 1, 'consumer': -1}
-NO_PEERS = 10005
 
 
 def start(op, binary, store, directory, domain='', more='', preload=()):
@@ -19,22 +21,12 @@ def start(op, binary, store, directory, domain='', more='', preload=()):
     return op.start_with(binary, 'full', preload=preload, more=more, directory=directory)
 
 
-def call(client, subject, prefix='$JS.API.', headers='', **body):
+def call(client, subject, prefix='$JS.API.', **body):
     """Repeats the request until it has a responder that is ready: one may be lost while the engine
     restarts, and a cluster first needs its leader and all its peers."""
-    def is_final(answer):
-        error = answer.json.get('error', {}) if answer.body else {'code': 503}
-        return error.get('code') != 503 and error.get('err_code') != NO_PEERS
-    return server.repeat(client, prefix + subject, is_final, json.dumps(body) if body else '',
-                         headers).json
-
-
-def succeed(client, subject, *more, **body):
-    """In a cluster, a repetition fails while the first request is still being replicated."""
-    def attempt():
-        answer = call(client, subject, *more, **body)
-        return 'error' not in answer and answer
-    return server.retry(subject, attempt, 300, 0.1)
+    return server.repeat(client, prefix + subject, lambda answer: (
+        answer.body and answer.error_code not in (UNAVAILABLE, NO_PEERS)),
+        json.dumps(body) if body else '', despite=[NO_PEERS]).json
 
 
 def wait_for_limit(client, name, value):
@@ -90,8 +82,8 @@ def check_a_pushed_account(op, nodes):
     late = op.account(limits=STORAGE)
     op.administrator(nodes[0]).push(late.token)
     client = late.log_in(nodes[0])
-    succeed(client, 'STREAM.CREATE.LATE', name='LATE', subjects=['late'], num_replicas=2)
-    lab.expect(succeed(client, 'late', '', 'Nats-Msg-Id: 1\r\n')['seq'], 1)
+    insist(client, 'STREAM.CREATE.LATE', name='LATE', subjects=['late'], num_replicas=2)
+    lab.expect(store_when_heard(client, 'late'), 1)
 
 
 def test_mixed_cluster_replicates_streams_within_the_limits_of_tokens():
@@ -109,11 +101,10 @@ def test_mixed_cluster_replicates_streams_within_the_limits_of_tokens():
         for account in flat, tiered:
             clients = [account.log_in(each) for each in nodes]
             for client in clients:
-                call(client, 'INFO')
-            succeed(clients[0], 'STREAM.CREATE.S', name='S', subjects=['s'], num_replicas=2)
+                insist(client, 'INFO')
+            insist(clients[0], 'STREAM.CREATE.S', name='S', subjects=['s'], num_replicas=2)
             for number, client in enumerate(clients, 1):
-                stored = succeed(client, 's', '', f'Nats-Msg-Id: {number}\r\n')
-                lab.expect(stored['seq'], number)
+                lab.expect(store_when_heard(client, 's'), number)
                 assert 'maximum number of streams' in str(
                     call(client, 'STREAM.CREATE.T', name='T', num_replicas=2))
 

@@ -97,8 +97,7 @@ class Account:
 
     def log_in_soon(self, node):
         """For an account that the server may not have yet."""
-        return server.retry('a login', lambda: (client := self.attempt(node)).outcome == 'PONG'
-                            and client, 300, 0.1)
+        return server.retry_login(lambda: self.attempt(node), 'Authorization Violation')
 
 
 class Operator(contextlib.ExitStack):

@@ -297,7 +297,7 @@ def test_resolver_works_while_control_is_stopped():
         admin.push(account.revoke())
         lab.expect(client.ending(), REVOKED)
         with contextlib.suppress(ProcessLookupError):  # the server replaces a silent control
-            os.kill(control, signal.SIGKILL)
+            node.kill_child(control)
         server.wait_for('the new control', lambda: account.public in node.text_of('/accountz'))
 
 

@@ -6,12 +6,11 @@ import concurrent.futures
 import contextlib
 import http.server
 import json
-import os
 import threading
 import time
 
 from tests.harness import (
-    Client, Connection, Server, cleanup, expect, folder, free_port, main, retry)
+    Client, Connection, Server, cleanup, expect, folder, free_port, main, retry_login)
 from tests.harness import minting as m
 
 ROUNDS = 6
@@ -56,8 +55,7 @@ class Deployment:
             leafnodes {{ listen: "127.0.0.1:{self.leaf_port}", authorization {{ timeout: 30 }} }}
             resolver: {resolver}
             '''
-        self.server = Server(config=self.config, workers=3, wait=None,
-                             env=os.environ | {'TSAN_OPTIONS': 'halt_on_error=1'})
+        self.server = Server(config=self.config, workers=3, wait=None)
         self.server.wait_for_line('not ready until control connects')
         return self.server
 
@@ -67,10 +65,7 @@ class Deployment:
 
     def admitted(self, account, key=None):
         """A pause of the machine may outlast a lookup, whose time is fixed for a URL resolver."""
-        def attempt():
-            client = self.login(account, key)
-            return client.outcome == 'PONG' and client
-        return retry('a login', attempt)
+        return retry_login(lambda: self.login(account, key), 'Authorization Violation', most=3)
 
 
 def log_in_and_import(site):

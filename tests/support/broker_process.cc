@@ -11,9 +11,7 @@
 namespace wirebird::support {
 
 std::vector<std::string> sanitizer_environment() {
-  return {"ASAN_OPTIONS=halt_on_error=1:abort_on_error=1:quarantine_size_mb=1",
-          "TSAN_OPTIONS=halt_on_error=1:abort_on_error=1",
-          "UBSAN_OPTIONS=halt_on_error=1:abort_on_error=1:print_stacktrace=1"};
+  return {"ASAN_OPTIONS=quarantine_size_mb=1"};
 }
 
 bool is_sanitised() {

@@ -12,7 +12,7 @@
 
 namespace wirebird::support {
 
-/// A running broker: started and waited for by the constructor, killed by the destructor.
+/// A running broker: started and waited for by the constructor, stopped by the destructor.
 class broker_process {
  public:
   /// On `port`, or where there is room if it is 0, with `more_arguments` behind ours.
@@ -36,8 +36,8 @@ class broker_process {
   std::unique_ptr<process> child_;
 };
 
-/// Environment of a broker that may have been built with sanitizers: every finding kills it, and
-/// freed memory is not kept so long that it looks like a leak.
+/// Environment of a broker that may have been built with sanitizers: freed memory is not kept so
+/// long that it looks like a leak.
 [[nodiscard]] std::vector<std::string> sanitizer_environment();
 
 /// Whether the broker under test has been built with sanitizers, which makes it slow and large.

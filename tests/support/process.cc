@@ -6,6 +6,7 @@
 #include <fstream>
 #include <ostream>
 #include <stdexcept>
+#include <utility>
 
 #include <fcntl.h>
 #include <poll.h>
@@ -62,9 +63,14 @@ void PrintTo(const exit_status& status, std::ostream* out) {
 
 process::process(const std::vector<std::string>& command,
                  const std::vector<std::string>& extra_environment, const process_limits& limits)
-    : output_fd_(::memfd_create("output", MFD_CLOEXEC)) {
+    : program_(command.front()), output_fd_(::memfd_create("output", MFD_CLOEXEC)) {
   std::vector<std::string> words = command;
   std::vector<std::string> environment = environment_with(extra_environment);
+  for (std::string& options : faults_.sanitizer_options(environment)) {
+    const std::string name = options.substr(0, options.find('=') + 1);
+    std::erase_if(environment, [&name](const std::string& each) { return each.starts_with(name); });
+    environment.push_back(std::move(options));
+  }
   const std::vector<char*> word_pointers = pointers_to(words);
   const std::vector<char*> environment_pointers = pointers_to(environment);
   const std::string group = limits.cgroup + "/cgroup.procs";
@@ -76,15 +82,53 @@ process::process(const std::vector<std::string>& command,
 }
 
 process::~process() {
-  if (is_running()) {
-    signal(SIGKILL);
-    static_cast<void>(wait());
-  }
+  finish();
   ::close(output_fd_);
 }
 
-void process::signal(int number) const {
-  if (!ended_) ::kill(pid_, number);
+void process::signal(int number) {
+  if (ended_) return;
+  faults_.observe(pid_);
+  is_killed_ = is_killed_ || number == SIGKILL;
+  is_terminated_ = is_terminated_ || number == SIGTERM;
+  ::kill(pid_, number);
+}
+
+void process::kill_child(pid_t descendant, int number) {
+  faults_.observe(pid_);
+  faults_.expect_end_of(descendant);
+  ::kill(descendant, number);
+}
+
+void process::finish(milliseconds limit) {
+  if (std::exchange(is_finished_, true)) return;
+  const std::string name = program_ + " (process " + std::to_string(pid_) + ")";
+  if (const std::string fault = stop(limit); !fault.empty()) on_process_fault(name + " " + fault);
+  const std::string prefix = name + ": ";
+  for (const std::string& fault : faults_.collect(output(), static_cast<int>(limit.count())))
+    on_process_fault(prefix + fault);
+}
+
+std::string process::stop(milliseconds limit) {
+  const bool has_test_seen_end = ended_.has_value();
+  if (is_running()) {
+    signal(program_of(pid_) == "wirebird" ? SIGINT : SIGKILL);
+    signal(SIGCONT);
+  }
+  const std::optional<exit_status> status = wait(limit);
+  if (!status) {
+    signal(SIGKILL);
+    static_cast<void>(wait());
+    return "does not stop";
+  }
+  if (is_crash_signal(status->signal))
+    return std::string("has crashed: ") + ::strsignal(status->signal);
+  if (status->signal == SIGKILL && !is_killed_)
+    return "was killed, which the test has not declared";
+  if (status->code > 0 && !has_test_seen_end && !is_terminated_ &&
+      output().find("Server is ready") != std::string::npos)
+    return "has ended with exit code " + std::to_string(status->code);
+  return "";
 }
 
 std::optional<exit_status> process::wait(milliseconds limit) {

@@ -1,7 +1,9 @@
 #pragma once
 
 #include "tests/support/deadline.hh"
+#include "tests/support/process_faults.hh"
 
+#include <csignal>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,8 +28,8 @@ struct process_limits {
   std::string cgroup{};        ///< folder of the one that it runs in; empty: ours
 };
 
-/// A child process. Its output goes into memory and can be read at any time. It is killed when
-/// this object goes, and when the test program dies. Only for the main thread.
+/// A child process. Its output goes into memory and can be read at any time. The destructor calls
+/// finish(). The child is killed when the test program dies. Only for the main thread.
 class process {
  public:
   /// Starts `command[0]` with `extra_environment` ("NAME=value") on top of ours.
@@ -39,7 +41,16 @@ class process {
   process& operator=(const process&) = delete;
 
   [[nodiscard]] pid_t pid() const { return pid_; }
-  void signal(int number) const;
+  /// SIGKILL counts as intended, but a signal such as SIGSEGV is a crash.
+  void signal(int number);
+  /// Declares a SIGKILL that another program sends.
+  void expect_kill() { is_killed_ = true; }
+  /// Signals a descendant on purpose, and declares that it may end.
+  void kill_child(pid_t descendant, int number = SIGKILL);
+
+  /// Stops Wirebird cleanly and kills any other program. Then passes each crash, sanitizer report
+  /// and leftover of the process and its descendants to on_process_fault. Later calls do nothing.
+  void finish(milliseconds limit = patience);
 
   /// returns: how it ended, or nothing if it still runs after `limit`.
   [[nodiscard]] std::optional<exit_status> wait(milliseconds limit = patience);
@@ -53,6 +64,14 @@ class process {
   [[nodiscard]] std::size_t open_descriptors() const;
 
  private:
+  /// returns: the fault in how it has ended, or an empty string.
+  [[nodiscard]] std::string stop(milliseconds limit);
+
+  std::string program_;
+  process_faults faults_;
+  bool is_killed_ = false;
+  bool is_terminated_ = false;  ///< by SIGTERM, upon which the server's exit code is 1
+  bool is_finished_ = false;
   int output_fd_;
   pid_t pid_ = -1;
   std::optional<exit_status> ended_;

@@ -116,6 +116,7 @@ class card : public with_device {
            " >driver_override; echo $card >driver/unbind; echo $card >/sys/bus/pci/drivers_probe");
   }
   void kill_broker() {
+    broker_->child().expect_kill();
     inside("killall -9 wirebird");
     EXPECT_EQ(broker_->child().wait(5 * patience), (exit_status{.code = -1, .signal = SIGKILL}));
   }

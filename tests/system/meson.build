@@ -22,7 +22,7 @@ if nats_dep.found() and (system_binary or system_oracle.found())
     'slow_consumer_test.cc', 'start_test.cc', 'system_test.cc',
     broker_support, client_support, dialect_table,
     '../sim/numbered_messages.cc',
-    dependencies: [dependency('gtest', main: false), gmock_dep, nats_dep, threads_dep],
+    dependencies: [process_faults_dep, gmock_dep, nats_dep, threads_dep],
     include_directories: root_include,
     cpp_args: test_args,
     override_options: ['b_sanitize=none'] + in_test_groups)

@@ -40,20 +40,13 @@ bool has_no_clients(broker_process& broker) {
   return times("Client connection created") == times("Client connection closed");
 }
 
-// At a clean end a broker built by us reports what its pools still miss: it must be nothing.
-// The line reads `Leftovers: name=number name=number ...`.
-void expect_no_leftovers(broker_process& ended) {
-  for (const auto& [name, number] : figures_of(ended.child().output(), "Leftovers:"))
-    EXPECT_EQ(number, 0U) << "left over at the end: " << name;
-}
-
 }  // namespace
 
 void expect_clean_end(broker_process& broker) {
   EXPECT_TRUE(broker.child().is_running()) << "the broker died during the test";
   broker.child().signal(SIGINT);
   EXPECT_EQ(broker.child().wait(5 * patience), (exit_status{.code = 0, .signal = 0}));
-  expect_no_leftovers(broker);
+  broker.child().finish();
 }
 
 void system_test::end_kept_broker() {
@@ -98,7 +91,7 @@ void system_test::TearDown() {
     return;
   }
   if (stopped_)
-    expect_no_leftovers(*broker_);
+    broker_->child().finish();
   else
     expect_clean_end(*broker_);
   const std::string log = broker_->child().output();

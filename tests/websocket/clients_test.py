@@ -87,11 +87,8 @@ def test_live_page_publishes_and_subscribes_with_the_permissions_of_its_user():
 
 def test_live_page_has_no_client_without_the_listener():
     one = server.Server(peer.WIREBIRD)
-    try:
-        page = one.get('/')
-        assert 'console' not in page.body and 'ws:' not in page.headers['content-security-policy']
-    finally:
-        one.kill()
+    page = one.get('/')
+    assert 'console' not in page.body and 'ws:' not in page.headers['content-security-policy']
 
 
 if __name__ == '__main__':

@@ -36,7 +36,7 @@ def serving(block='', rest='', binary=WIREBIRD, tap=False, port=None):
         yield one
         assert binary != WIREBIRD or one.stop() == 0, one.log
     finally:
-        one.kill()
+        one.close()
 
 
 def masked(first, payload=b''):

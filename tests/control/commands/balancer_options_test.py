@@ -87,7 +87,7 @@ def test_watch_keeps_the_file_while_too_few_servers_are_listed():
                 child = watchers.enter_context(subprocess.Popen(
                     [BINARY, 'lb', 'render', 'nginx', '--etcd', etcd.url, '--watch', '-o', file,
                      *options], stderr=errors))
-            watchers.callback(child.kill)
+            watchers.callback(child.close)
             return file, log
 
         def wait_for_text(file, text, count=1):

@@ -14,7 +14,7 @@ import tempfile
 import time
 
 from tests import harness as server
-from tests.control.discovery_test import ROUTE_PORT, Etcd, Tool, kill, start, wait_for_mesh
+from tests.control.discovery_test import ROUTE_PORT, Etcd, Tool, start, wait_for_mesh
 
 BINARY = os.environ['WIREBIRD_BINARY']
 
@@ -79,11 +79,8 @@ def test_instances_cannot_write_configuration():
 
 def test_monitoring_pages_name_the_servers():
     one = start(2)
-    try:
-        text = render('haproxy', '--server', f'127.0.0.1:{one.http_port}')
-        assert f' 127.0.0.1:{one.port} check port {one.http_port}\n' in text, text
-    finally:
-        one.kill()
+    text = render('haproxy', '--server', f'127.0.0.1:{one.http_port}')
+    assert f' 127.0.0.1:{one.port} check port {one.http_port}\n' in text, text
 
 
 def test_server_in_lame_duck_mode_is_left_out():
@@ -102,7 +99,7 @@ def test_server_in_lame_duck_mode_is_left_out():
                 server.wait_for('one server', lambda: names() == ['stays'])
             client.command('')
         finally:
-            kill(server.started)
+            server.close_all(server.started)
 
 
 def test_haproxy_follows_the_servers_without_losing_a_connection():
@@ -156,9 +153,9 @@ def follow_servers(program, arguments_for, reload_signal):
                         server.wait_for('its removal', lambda: 'for 2 servers' in file.read_text())
                         server.wait_for('the other two', lambda: names() == {'n3', 'n4'})
                     finally:
-                        watcher.kill()
+                        watcher.close()
         finally:
-            kill(servers)
+            server.close_all(servers)
 
 
 if __name__ == '__main__':

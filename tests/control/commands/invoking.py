@@ -11,14 +11,14 @@ DONE, FAILED, USAGE, NO_RESPONDERS, TIMEOUT = range(5)
 
 
 def start(*words, env=None, **how):
-    """The command is killed at the end of the test."""
+    """The command is stopped at the end of the test."""
     clean = {name: value for name, value in os.environ.items()
              if not name.startswith(('NATS_', 'XDG_'))} | {'HOME': str(lab.path_of('empty'))}
     pipes = {'stdin': subprocess.DEVNULL, 'stdout': subprocess.PIPE, 'stderr': subprocess.PIPE}
     child = nodes.cleanup.enter_context(subprocess.Popen(
         [os.path.abspath(nodes.BINARY), *map(str, words)], text=True, env=clean | (env or {}),
         **pipes | how))
-    nodes.cleanup.callback(child.kill)
+    nodes.cleanup.callback(child.close)
     return child
 
 

@@ -37,10 +37,7 @@ def subscriptions(one):
 def with_server(test):
     def play():
         one = server.Server(BINARY)
-        try:
-            test(one)
-        finally:
-            one.kill()
+        test(one)
     return play
 
 
@@ -115,12 +112,9 @@ def test_top_shows_each_server(one):
 
 def test_a_login_comes_from_the_url():
     one = server.Server(BINARY, '--user', 'a b', '--pass', 'c@d')
-    try:
-        url = f'127.0.0.1:{one.port}'
-        assert run('pub', 'x', 'y', '-s', 'nats://a%20b:c%40d@' + url)[0] == DONE
-        assert run('pub', 'x', 'y', '-s', url)[0] == FAILED
-    finally:
-        one.kill()
+    url = f'127.0.0.1:{one.port}'
+    assert run('pub', 'x', 'y', '-s', 'nats://a%20b:c%40d@' + url)[0] == DONE
+    assert run('pub', 'x', 'y', '-s', url)[0] == FAILED
 
 
 def test_a_server_that_requires_tls_gets_no_password_in_clear():

@@ -15,7 +15,7 @@ import tempfile
 from tests import harness as server
 from tests.control.commands.balancer_test import render
 from tests.control.commands.messages_test import BINARY, DONE, FAILED, NO_RESPONDERS, USAGE, run
-from tests.control.discovery_test import ROUTE_PORT, Consul, Etcd, kill, start, wait_for_mesh
+from tests.control.discovery_test import ROUTE_PORT, Consul, Etcd, start, wait_for_mesh
 
 TEMPLATE = ('{{count}};{{#services}} {{name}}={{count}}{{/services}};'
             '{{#service.web}} {{address}} {{version}}{{#tags}} {{tag}}{{/tags}}{{/service.web}}'
@@ -56,7 +56,7 @@ def one_server(*flags):
     try:
         yield one, ('--server', f'127.0.0.1:{one.port}')
     finally:
-        one.kill()
+        one.close()
 
 
 def answer_to(subject, one):
@@ -83,7 +83,7 @@ def watching(*source):
             try:
                 yield lambda text: server.wait_for(text, lambda: file.read_text() == text)
             finally:
-                watcher.kill()
+                watcher.close()
 
 
 def test_instance_is_announced_while_it_is_healthy():
@@ -154,10 +154,11 @@ def test_instance_moves_to_servers_that_it_has_learnt():
                 second = server.wait_for('a move from the lame duck', hosts)[0]
                 answer_to('$SRV.PING', second)
                 servers.remove(second)
-                kill([leaving, second])
+                leaving.kill()
+                second.kill()
                 answer_to('$SRV.PING', servers[0])
         finally:
-            kill(server.started)
+            server.close_all(server.started)
 
 
 def test_gateway_and_templates_follow_the_catalogue():

@@ -219,8 +219,7 @@ def test_a_single_server_below_a_base_path_shows_announced_services():
         [nodes.BINARY, 'reply', '-s', f'127.0.0.1:{node.port}', '$SRV.>', json.dumps({
             'name': 'orders', 'id': 'A', 'version': MARKUP,
             'endpoints': [{'name': 'get', 'subject': 'orders.get'}]})], stdout=subprocess.DEVNULL)
-    nodes.cleanup.callback(service.wait)
-    nodes.cleanup.callback(service.kill)
+    nodes.cleanup.callback(service.close)
     page = the_browser()
     page.visit(f'http://127.0.0.1:{node.http_port}/mon#/services')
     page.wait_for_rows('Services', lambda rows: rows and rows[0][:4] == [

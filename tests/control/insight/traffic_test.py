@@ -1,9 +1,7 @@
 #!/usr/bin/env python3
 """The traffic insight of one server: /trafficz, /historyz, their requests and their metrics."""
 
-import os
 import re
-import signal
 
 from tests import harness as server
 from tests.control.insight.stage import Steady, by, wait_for_page
@@ -134,7 +132,7 @@ def test_the_history_needs_no_reader_and_survives_the_control_process():
     before = wait_for_page(node, '/historyz', lambda page: any(page['out_msgs'][:-1]))
     assert before['times'] == sorted(set(before['times'])) and before['connections'][-1] == 1
     control, = node.children()
-    os.kill(control, signal.SIGKILL)
+    node.kill_child(control)
     server.wait_for('another control', lambda: node.children() not in ([], [control]))
     after = wait_for_page(node, '/historyz', lambda page: page['times'][-1] > before['times'][-1])
     for column in 'times', 'in_msgs', 'out_bytes':

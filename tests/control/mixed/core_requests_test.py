@@ -147,8 +147,7 @@ def test_user_info_shows_the_login_of_the_client_that_asks():
 
 def test_user_info_needs_a_system_account_but_no_control():
     node = nodes.Node(nodes.BINARY, 'n1', cluster=None)
-    control, = node.children()
-    os.kill(control, signal.SIGKILL)
+    node.kill_child('wirebird-control')
     assert Client(node).ask('USER.INFO')['data']['account'] == '$G'
     for node in both('no_system_account: true'):
         assert Client(node).ask('USER.INFO') is None

@@ -2,6 +2,7 @@
 """A server that does not join its cluster, or loses messages in it, says so or tries again."""
 
 import json
+import math
 import os
 import pathlib
 import re
@@ -177,6 +178,7 @@ def test_first_dial_waits_for_no_other_event():
     control = folder / 'wirebird-control'
     control.write_text(SILENT_CONTROL.format(python=sys.executable), encoding='utf-8')
     control.chmod(0o755)
+    server.expect_end('wirebird-control', math.inf)  # this one exits after one more message
     node = Starting(shutil.copy(BINARY, folder))
     server.wait_for('the state', lambda: 'control may dial' in node.read_log())
     # Without the answer, wirebird would sleep until it replaces the control that has been ready.

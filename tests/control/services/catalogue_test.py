@@ -3,7 +3,6 @@
 
 import json
 import os
-import signal
 import subprocess
 
 from tests import harness as server
@@ -15,7 +14,6 @@ BINARY = os.environ['WIREBIRD_BINARY']
 
 def test_without_the_option_it_lists_queue_groups_and_is_no_client():
     one = server.Server(BINARY)
-    stage.cleanup.callback(one.kill)
     for _ in range(2):
         Responder(one, {'work q': None, 'news': None})
     page = one.get('/servicez').json
@@ -101,7 +99,7 @@ def test_a_report_of_many_packets_arrives_whole():
 def test_it_comes_back_after_its_process_was_killed():
     node = Node()
     announce(node, 'orders', 'A', endpoints={'get': 'somewhere'})
-    os.kill(node.services_pid(), signal.SIGKILL)
+    node.kill_child(node.services_pid())
     server.wait_for('its end', lambda: 'services process has ended' in node.read_log())
     node.await_status('/orders/get', 200)
 

@@ -148,7 +148,7 @@ def test_discovery_subjects_may_have_another_prefix():
                 check=False).stdout)
             assert refusal(node.call('/acme/srv/STATS')) == (404, 'bad_path')
         finally:
-            registered.kill()
+            registered.close()
 
 
 def test_wrong_values_of_options_are_named():

@@ -3,7 +3,6 @@
 
 import http.client
 import json
-import os
 import re
 import signal
 import threading
@@ -197,8 +196,7 @@ def test_a_restart_of_control_does_not_count_as_a_reload():
         node = Node(f'user: gate, password_file: "{secret}"',
                     'authorization { timeout: 30, user: gate, password: right }', is_healthy=False)
         node.await_status('/_health', health)
-        control, = node.children()
-        os.kill(control, signal.SIGKILL)
+        node.kill_child('wirebird-control')
         server.wait_for('its end', lambda: 'it is started again' in node.read_log())
         node.await_status('/_health', health)
         assert 'the services process has ended' not in node.read_log()

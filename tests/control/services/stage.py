@@ -32,7 +32,6 @@ class Node(server.Server):
         self.file = folder() / 'conf'
         self.write(services, more)
         super().__init__(os.environ['WIREBIRD_BINARY'], '-c', str(self.file), **how)
-        cleanup.callback(self.end)
         if is_healthy:
             self.await_status('/_health', 200)
 
@@ -43,10 +42,6 @@ class Node(server.Server):
     def reload(self, services='', more=''):
         self.write(services, more)
         self.child.send_signal(signal.SIGHUP)
-
-    def end(self):
-        self.kill()
-        assert not re.search('Sanitizer|runtime error|Assertion|is not allowed', self.log)
 
     def connection(self):
         made = http.client.HTTPConnection('127.0.0.1', self.gateway, timeout=server.PATIENCE)

@@ -39,7 +39,7 @@ void run_s01(stage& on) {
   double slowest = 0;
   for (int i = 0; i < kills; ++i) {
     const pid_t control = child_of(on.broker().child().pid());
-    ::kill(control, SIGKILL);
+    on.broker().child().kill_child(control);
     slowest = std::max(slowest, until_pages_are_back(on, in_msgs));
     const milliseconds pause(dice() % 200);
     static_cast<void>(support::eventually([] { return false; }, pause));

@@ -25,7 +25,7 @@ void run_s02(stage& on) {
   const pid_t broker = on.broker().child().pid();
   const pid_t stopped = child_of(broker);
   const load::nanoseconds began = load::now_ns();
-  ::kill(stopped, SIGSTOP);
+  on.broker().child().kill_child(stopped, SIGSTOP);
   const std::size_t floods = on.is_full() ? 60 : 12;  // more events than /eventz keeps
   for (std::size_t i = 0; i < floods && child_of(broker) == stopped; ++i) come_and_go(on);
   const bool replaced = support::eventually([&] { return child_of(broker) != stopped; });

@@ -81,7 +81,7 @@ void open_late(stage& on) {
 // Control is another program: it takes sockets, and descriptors for its start.
 void replace_control(stage& on) {
   const pid_t control = child_of(on.broker().child().pid());
-  ::kill(control, SIGKILL);
+  on.broker().child().kill_child(control);
   const bool back = support::eventually(
       [&] { return is_gone(control) && http_get(on, "/healthz").status == 200; });
   on.judge().expect(back, "a control that ended is replaced");

@@ -76,7 +76,7 @@ void run_s28(stage& on) {
   fail_logins(on, setting.port, crowds, well);
   well.judge(on, "logins fail in crowds");
   const pid_t control = child_of(victim.pid());
-  ::kill(control, SIGKILL);
+  victim.kill_child(control);
   on.judge().expect(support::eventually([&] { return is_gone(control) && is_well(); }) &&
                         child_of(victim.pid()) != control,
                     "a control that was killed is replaced");
