@@ -111,8 +111,10 @@ void mqtt_session::when_groups_left(const continuation& next) {
 }
 
 void mqtt_session::leave_clean_groups(const continuation& done) {
+  // A shutdown calls this twice, and another member would get a returned message twice.
+  const std::size_t listeners_before = listeners_.size();
   for (const auto& [sid, each] : memberships_) stop_listening(sid);
-  deliveries.return_shared();
+  if (listeners_.size() < listeners_before) deliveries.return_shared();
   if (record_.is_clean && sequence_ != 0)
     for (const auto& [sid, is_joined] : std::exchange(groups_, {})) leave_group(sid);
   review_groups();
