@@ -166,7 +166,7 @@ constexpr auto leaf_rows = rows_for<options, &options::leaf>({
     {"advertise leafnode_advertise", as_text<&leaf_options::advertise>,
      "host[:port] that leaf nodes dial"},
     {"no_advertise", as_boolean<&leaf_options::no_advertise>,
-     "Do not tell leaf nodes of the other servers of the cluster"},
+     "Do not tell leaf nodes the addresses of this server and its cluster"},
     {"authorization authentication",
      custom<read_leaf_login, &leaf_login_fields, &options::leaf>("block"),
      "Users of leaf nodes (default: those of clients)", judged_by(judge_leaf_login, "changes")},

@@ -68,6 +68,7 @@ std::shared_ptr<const broker::leaf_rules> leaf_rules_of(const config::options& o
   made->tls_required = from.tls.has_value();
   made->tls_verify = from.tls && from.tls->rules.verifies_clients;
   static_cast<void>(use_advertised(from.advertise, made->advertised_host, made->advertised_port));
+  made->no_advertise = from.no_advertise;
   made->cluster = options.cluster.name;
   for (const config::remote_hub& each : from.remotes)
     if (!each.is_disabled) made->remotes.emplace(each.key, leaf_remote_of(each, from.dial_timeout));

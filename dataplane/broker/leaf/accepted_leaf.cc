@@ -14,7 +14,10 @@ namespace wirebird::broker {
 namespace {
 
 std::string line_of(const protocol::leaf_info& info) {
-  return "INFO " + protocol::to_json(info) + " \r\n";
+  std::string json = protocol::to_json(info);
+  // Without this member, older releases of nats-server assume that they have dialled a wrong port.
+  if (info.leafnode_urls.empty()) json.insert(json.rfind('}'), R"(,"leafnode_urls":[])");
+  return "INFO " + json + " \r\n";
 }
 
 }  // namespace
@@ -57,8 +60,9 @@ protocol::leaf_info accepted_leaf::own_info() const {
   info.domain = own.domain;
   info.compression = compression_.offer();
   info.info_on_connect = true;
+  if (own.no_advertise) return info;
   info.leafnode_urls = leaves_.urls();
-  // A leaf node takes an INFO without any for the wrong port.
+  // The list is empty until wirebird-control has sent it.
   if (info.leafnode_urls.empty())
     info.leafnode_urls = {
         (info.host.find(':') == std::string::npos ? info.host : "[" + info.host + "]") + ":" +

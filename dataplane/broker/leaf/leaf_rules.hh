@@ -34,6 +34,7 @@ struct leaf_rules : protocol::broker_leaf_options {
   bool tls_verify = false;
   std::string advertised_host;  ///< empty: the address that the peer has dialled, as for the next
   std::uint16_t advertised_port = 0;
+  bool no_advertise = false;  ///< leaf nodes learn no address that they could dial
 
   std::string cluster;  ///< the configured name; empty: none, or one that was drawn
   std::map<std::string, leaf_remote, std::less<>> remotes;  ///< by plane::dial_route::remote
