@@ -121,6 +121,7 @@ void gateways::on_info(std::uint64_t id, std::string_view json, instant now) {
   if (one.is_closing) return;
   if (!protocol::read_info(json, info))
     return refuse(id, one, "malformed INFO", "Protocol Violation", now);
+  info.gateway_urls = with_sender_address(std::move(info.gateway_urls), one.address.host);
   if (one.peer_id.empty()) return on_first_info(id, one, info, now);
   if (info.gateway_cmd == protocol::gateway_info::gossip) {
     learn(info.gateway, info.gateway_urls, now);
@@ -164,7 +165,7 @@ void gateways::on_first_info(std::uint64_t id, connection& one, const protocol::
   }
   dialer_.on_established(id);
   if (!one.urls.empty()) dialer_.set_learnt_urls(one.cluster, one.urls, now);
-  for (const std::uint64_t route : routes_) gossip(route, one);
+  for (const auto& [route, address] : routes_) gossip(route, one);
   for (const auto& [other, to] : connections_)
     if (to.is_up() && !to.is_outbound && to.cluster != one.cluster) gossip(other, one);
 }
@@ -193,21 +194,24 @@ void gateways::on_state_end(instant) {
 }
 
 void gateways::on_routes(const cluster_view& cluster, instant) {
-  const std::set<std::uint64_t> known = std::exchange(routes_, {});
+  const auto known = std::exchange(routes_, {});
   neighbour_urls_.clear();
   for (const cluster_view::route& each : cluster.routes) {
     if (each.gateway_url.empty()) continue;
-    routes_.insert(each.id);
+    routes_[each.id] = each.ip;
     if (!each.is_leaving) neighbour_urls_.insert(each.gateway_url);
     if (!known.contains(each.id)) gossip_all(each.id, "");
   }
   announce_self();
 }
 
-void gateways::on_route_info(std::string_view json, instant now) {
+void gateways::on_route_info(std::uint64_t route, std::string_view json, instant now) {
   protocol::gateway_info info;
-  if (protocol::read_info(json, info) && info.gateway_cmd == protocol::gateway_info::gossip)
-    learn(info.gateway, info.gateway_urls, now);
+  if (!protocol::read_info(json, info) || info.gateway_cmd != protocol::gateway_info::gossip)
+    return;
+  if (const auto sender = routes_.find(route); sender != routes_.end())
+    info.gateway_urls = with_sender_address(std::move(info.gateway_urls), sender->second);
+  learn(info.gateway, info.gateway_urls, now);
 }
 
 void gateways::announce_self() {

@@ -42,7 +42,7 @@ class gateways final : public link_decider {
   void on_state_end(instant now) override;
   void on_leaving() override { is_leaving_ = true; }
   void on_routes(const cluster_view&, instant now) override;
-  void on_route_info(std::string_view json, instant now) override;
+  void on_route_info(std::uint64_t route, std::string_view json, instant now) override;
   void on_time(instant now) override;
   [[nodiscard]] instant next_time() const override;
   void show(cluster_view&) const override;
@@ -86,7 +86,8 @@ class gateways final : public link_decider {
   cluster_settings server_;
   gateway_settings settings_;
   std::map<std::uint64_t, connection> connections_;
-  std::set<std::uint64_t> routes_;        ///< ids of those whose peers have gateways
+  /// The address of the peer, by the id of each route whose peer has gateways.
+  std::map<std::uint64_t, std::string> routes_;
   std::set<std::string> neighbour_urls_;  ///< the gateway listeners of these peers
   std::string info_;                      ///< JSON, as announced last
   protocol::plane::repeat_limit warnings_;

@@ -31,24 +31,28 @@ void leaf_nodes::configure(const std::string& settings, instant now) {
 void leaf_nodes::on_opened(const opened_link& opened, instant /*now*/) {
   if (!dialer_.on_opened(opened))
     return actions_.close_link(opened.id, "", "Duplicate Remote LeafNode Connection");
-  remote_of_[opened.id] = opened.remote;
+  links_[opened.id] = opened;
 }
 
 void leaf_nodes::on_info(std::uint64_t link, std::string_view json, instant now) {
-  const auto key = remote_of_.find(link);
+  const auto found = links_.find(link);
   protocol::leaf_info info;
-  if (key == remote_of_.end() || !protocol::read_info(json, info)) return;
+  if (found == links_.end() || !protocol::read_info(json, info)) return;
   const auto remote =
-      std::ranges::find(settings_.remotes, key->second, &leaf_settings::remote::key);
-  if (remote != settings_.remotes.end() &&
-      std::ranges::count(remote->flags, "ignore_discovered_servers") == 0)
-    dialer_.set_learnt_urls(remote->key, info.leafnode_urls, now);
+      std::ranges::find(settings_.remotes, found->second.remote, &leaf_settings::remote::key);
+  if (remote == settings_.remotes.end() ||
+      std::ranges::count(remote->flags, "ignore_discovered_servers") != 0)
+    return;
+  if (remote->proxies.empty())  // otherwise the link's address is that of the proxy
+    info.leafnode_urls =
+        with_sender_address(std::move(info.leafnode_urls), found->second.address.host);
+  dialer_.set_learnt_urls(remote->key, info.leafnode_urls, now);
 }
 
 void leaf_nodes::on_closed(std::uint64_t link, std::string_view reason, instant now) {
   const bool would_repeat = reason.find("Loop detected") != std::string_view::npos ||
                             reason.find("Permissions Violation") != std::string_view::npos;
-  remote_of_.erase(link);
+  links_.erase(link);
   dialer_.on_closed(link, reason, now, would_repeat ? pause_after_fault : duration::zero());
 }
 

@@ -50,10 +50,10 @@ class leaf_nodes final : public link_decider {
   link_actions& actions_;
   remote_dialer dialer_;
   leaf_settings settings_;
-  std::map<std::uint64_t, std::string> remote_of_;  ///< keys, by link
-  std::set<std::string> neighbour_urls_;            ///< the leaf listeners of the routes' peers
-  std::string info_;                                ///< JSON, as announced last
-  bool is_following_ = false;                       ///< wirebird has repeated its state
+  std::map<std::uint64_t, opened_link> links_;
+  std::set<std::string> neighbour_urls_;  ///< the leaf listeners of the routes' peers
+  std::string info_;                      ///< JSON, as announced last
+  bool is_following_ = false;             ///< wirebird has repeated its state
   bool is_leaving_ = false;
 };
 

@@ -71,7 +71,7 @@ class link_decider {
   /// The routes, what their peers advertise or the cluster's name may have changed.
   virtual void on_routes(const cluster_view&, instant /*now*/) {}
   /// The peer of a registered route has sent an INFO, which may be about this kind of links.
-  virtual void on_route_info(std::string_view /*json*/, instant /*now*/) {}
+  virtual void on_route_info(std::uint64_t /*route*/, std::string_view /*json*/, instant /*now*/) {}
   /// Does what is due. Called at next_time() or later, and after every event.
   virtual void on_time(instant now) = 0;
   [[nodiscard]] virtual instant next_time() const = 0;

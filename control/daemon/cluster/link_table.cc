@@ -81,7 +81,8 @@ void link_table::on_info(const plane::route_info& event) {
   if (one.decider != of_routes()) return;
   have_routes_changed_ = true;
   if (one.is_registered && !one.is_closing)
-    for_each_decider([&](link_decider& each) { each.on_route_info(event.info, now_); });
+    for_each_decider(
+        [&](link_decider& each) { each.on_route_info(event.route, event.info, now_); });
 }
 
 void link_table::on_closed(std::uint64_t id, std::string_view reason) {

@@ -140,4 +140,12 @@ instant remote_dialer::next_time() const {
   return next;
 }
 
+std::vector<std::string> with_sender_address(std::vector<std::string> urls,
+                                             const std::string& sender) {
+  for (std::string& each : urls)
+    if (const host_port where = host_port::parse(each); where.port != 0 && where.is_unspecified())
+      each = join_host_port(sender, where.port);
+  return urls;
+}
+
 }  // namespace wirebird::control

@@ -89,4 +89,9 @@ class remote_dialer {
   peers remotes_;
 };
 
+/// A server on a machine without a global address announces its listener as 0.0.0.0 or ::, which
+/// cannot be dialled. returns: the URLs, with the address of their sender in place of such a host.
+[[nodiscard]] std::vector<std::string> with_sender_address(std::vector<std::string> urls,
+                                                           const std::string& sender);
+
 }  // namespace wirebird::control
