@@ -53,6 +53,10 @@ class route_channel final : public broker::route_sink {
   /// More events wait in the worker, which has to be woken after take_events().
   [[nodiscard]] bool has_backlog() const noexcept { return backlog_bytes_ > 0; }
 
+  /// Until then, routes that peers open get INFO only after their login; see
+  /// broker::route_session. It takes effect before the commands that are given afterwards.
+  void withhold_greetings(instant until) noexcept { withholds_until_ = until; }
+
   /// Dials leaf connections over WebSocket; outlives this object. At start.
   void upgrade_by(websocket::dial_stage& stage) noexcept { upgrades_ = &stage; }
   /// The same for leaf connections through an HTTP proxy.
@@ -70,6 +74,9 @@ class route_channel final : public broker::route_sink {
   void on_route_confirmed(const broker::route_identity&) noexcept override;
   void on_route_closed(const broker::route_identity&, std::string_view reason) noexcept override;
   void on_dial_failed(std::uint64_t dial, std::string_view reason) noexcept override;
+  [[nodiscard]] bool withholds_greetings(instant now) const noexcept override {
+    return now < withholds_until_.load();
+  }
 
  private:
   void silence_bell() noexcept;
@@ -82,6 +89,7 @@ class route_channel final : public broker::route_sink {
   crossing::byte_ring events_;
   std::deque<std::string> backlog_;  ///< events without room in the ring, in order
   std::atomic<std::size_t> backlog_bytes_{0};
+  std::atomic<instant> withholds_until_{instant::min()};
   websocket::dial_stage* upgrades_ = nullptr;
   proxy::tunnel_stage* tunnels_ = nullptr;
   owned_descriptor bell_;

@@ -196,6 +196,7 @@ void cluster::on_leaving() {
 
 void cluster::on_time(instant now) {
   settle_duplicates(now);
+  close_namesakes(now);
   end_trials(now);
   if (!is_following_ || is_leaving_) return;
   remind(now);
@@ -215,6 +216,7 @@ instant cluster::next_time() const {
   if (is_following_ && !is_leaving_) next = std::min(plan_.next_time(), next_reminder_);
   for (const auto& [id, one] : routes_) {
     if (one.now == route::state::spare) next = std::min(next, one.since + duplicate_wait);
+    if (one.now == route::state::namesake) next = std::min(next, one.since + namesake_wait);
     if (one.is_on_trial) next = std::min(next, one.since + trial);
   }
   return next;

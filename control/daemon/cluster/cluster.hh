@@ -30,6 +30,7 @@ class cluster {
     enum class state {
       waiting,     ///< for the peer's INFO
       spare,       ///< a second connection to a connected peer, see duplicates.hh
+      namesake,    ///< the peer has this server's name, and is closed after namesake_wait
       registered,  ///< it carries messages
       closing
     };
@@ -50,6 +51,10 @@ class cluster {
   static constexpr duration reminder_round = std::chrono::seconds(60);
   /// A peer that refuses our login says so within this time, but after its INFO.
   static constexpr duration trial = dial_plan::pause_min;
+
+  /// When a nats-server with a pool of routes is refused after our INFO, it redials at once, and
+  /// again after a second. It gives up the second attempt if the first is still open.
+  static constexpr duration namesake_wait = std::chrono::seconds(2);
 
   /// `first_dial`: greater than any number that an earlier control has used. `orders` outlives
   /// this.
@@ -119,6 +124,7 @@ class cluster {
   void end_trials(instant now);
   /// Spare connections that the peer has not closed in time replace the registered ones.
   void settle_duplicates(instant now);
+  void close_namesakes(instant now);
   void register_peer(std::uint64_t id, route&, instant now);
   /// The peer counts as connected...
   void welcome(const route&);

@@ -199,7 +199,9 @@ void cluster::on_first_info(std::uint64_t id, route& one, instant now) {
     close(id, one, "", "Duplicate Route");
   } else if (one.dial == 0 && peer.server_name == settings_.server_name) {
     warn(one, "is refused: another server has our name: " + quoted_name(peer.server_name), now);
-    close(id, one, "", "Duplicate Server Name");
+    one.now = route::state::namesake;
+    one.since = now;
+    if (peer.route_pool_size <= 0) close(id, one, "", "Duplicate Server Name");
   } else if (const auto old = find_registered(peer.server_id); old != routes_.end()) {
     on_duplicate(id, one, old, now);
   } else {
@@ -230,6 +232,12 @@ void cluster::settle_duplicates(instant now) {
     else
       replace(find_registered(one.peer->server_id), id, one, now);
   }
+}
+
+void cluster::close_namesakes(instant now) {
+  for (auto& [id, one] : routes_)
+    if (one.now == route::state::namesake && now >= one.since + namesake_wait)
+      close(id, one, "", "Duplicate Server Name");
 }
 
 void cluster::replace(routes_map::iterator old, std::uint64_t id, route& one, instant now) {

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <utility>
 #include <variant>
 
@@ -19,6 +20,9 @@ namespace plane = protocol::plane;
 using worker_event = std::variant<plane::malformed, plane::unknown, plane::route_opened,
                                   plane::route_connect, plane::route_info, plane::route_confirmed,
                                   plane::route_closed, plane::dial_failed>;
+
+/// After the last failed login of a route. nats-server repeats such a login every second.
+constexpr duration greeting_withholding_time = std::chrono::seconds(30);
 
 /// What the log calls the links of one kind, in the words of nats-server.
 struct link_words {
@@ -144,6 +148,13 @@ void route_registry::refuse(std::uint64_t id, std::string_view error, std::strin
   if (const auto found = routes_.find(id); found != routes_.end() && !found->second.is_registered)
     explain(found->second, reason);
   pass_on(plane::close_route{.route = id, .error = error, .reason = reason});
+}
+
+void route_registry::refuse_login(std::uint64_t id, const link& refused) {
+  if (refused.kind == protocol::link_kind::route)
+    for (worker::worker* const each : workers_)
+      each->routes->withhold_greetings(worker::read_clock() + greeting_withholding_time);
+  refuse(id, "Authorization Violation", "Authentication Failure");
 }
 
 void route_registry::obey(const plane::follow_routes& order) {
@@ -339,7 +350,7 @@ void route_registry::judge(std::uint64_t id, link& from, std::string_view json) 
   const std::array<protocol::json_member, 2> wanted{{{"user", &user}, {"pass", &password}}};
   const std::optional<link_login> login = policy_of(from).login();
   if (!login || !protocol::read_json_object(json, wanted) || user != login->user)
-    return refuse(id, "Authorization Violation", "Authentication Failure");
+    return refuse_login(id, from);
   auth::secret said(password);
   const bool is_hashed = auth::is_bcrypt(login->password);
   if (is_hashed ? logins_.is_proven(login->password, said)
@@ -348,11 +359,13 @@ void route_registry::judge(std::uint64_t id, link& from, std::string_view json) 
   else if (is_hashed)
     logins_.ask(id, from.address, login->password, std::move(said));
   else
-    refuse(id, "Authorization Violation", "Authentication Failure");
+    refuse_login(id, from);
 }
 
 void route_registry::admit(std::uint64_t id, link& judged) {
   judged.is_authorized = true;
+  // The worker sends the greeting, if it has withheld it.
+  if (judged.kind == protocol::link_kind::route) pass_on(plane::send_to_route{.route = id});
   tell(judged, plane::encode(plane::route_connect{id, judged.connect}));
   if (!judged.info.empty()) tell(judged, plane::encode(plane::route_info{id, judged.info}));
   admit_data_connection(id, judged);
@@ -365,7 +378,7 @@ void route_registry::take_verdicts() {
     if (verdict->second)
       admit(verdict->first, found->second);
     else
-      refuse(verdict->first, "Authorization Violation", "Authentication Failure");
+      refuse_login(verdict->first, found->second);
   }
 }
 

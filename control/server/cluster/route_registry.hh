@@ -119,6 +119,7 @@ class route_registry {
   template <typename Order>
   bool pass_on(const Order&);
   void refuse(std::uint64_t id, std::string_view error, std::string_view reason);
+  void refuse_login(std::uint64_t id, const link&);
   void judge(std::uint64_t id, link&, std::string_view connect);
   void admit(std::uint64_t id, link&);
   void tell(std::string packet);

@@ -40,6 +40,8 @@ class route_sink {
   /// Once for each route that was opened. `reason`: as monitoring pages say it.
   virtual void on_route_closed(const route_identity&, std::string_view reason) noexcept = 0;
   virtual void on_dial_failed(std::uint64_t dial, std::string_view reason) noexcept = 0;
+  /// Whether a route that is accepted now gets INFO only after its login. See route_session.
+  [[nodiscard]] virtual bool withholds_greetings(instant /*now*/) const noexcept { return false; }
 
  protected:
   ~route_sink() = default;

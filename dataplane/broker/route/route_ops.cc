@@ -68,6 +68,7 @@ void route_session::on_connect(std::string_view json, instant now) {
 void route_session::on_info(std::string_view json, instant now) {
   last_input_ = now;
   implied_info_ = {};
+  send_withheld_greeting(now);
   if (!expected_server_.empty() && !greet_expected_server(json, now)) return;
   if (is_data_) return;
   if (const std::optional<unsigned> number = route_number())

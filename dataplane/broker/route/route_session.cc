@@ -10,6 +10,14 @@
 
 namespace wirebird::broker {
 
+namespace {
+
+/// A data connection waits for INFO before it sends CONNECT. nats-server sends CONNECT at once, and
+/// this time leaves room for one retransmission.
+constexpr duration withheld_greeting_time_max = std::chrono::milliseconds(500);
+
+}  // namespace
+
 route_session::route_session(routes& all, broker_state& shared, links& all_links,
                              stream::connection& connection, std::uint64_t id, std::uint64_t dial,
                              instant now, link_class of)
@@ -49,6 +57,11 @@ bool route_session::greet(std::string_view lines, instant now) {
   // A peer expects compression right behind the INFO that agrees on it. So the dialling end sends
   // its INFO second, and neither end sends a PING until then.
   is_greeting_delayed_ = compression_.is_undecided();
+  is_greeting_withheld_ = expects_connect() && routes_.withholds_greetings(now);
+  if (is_greeting_withheld_) {
+    state_.timers.arm(greeting_timer_, now + withheld_greeting_time_max);
+    return true;
+  }
   std::string text(lines.substr(0, lines.size() - routes_.info_line().size()));
   if (dial_ == 0 || !is_greeting_delayed_) text += own_info_line();
   if (!expected_server_.empty())
@@ -61,6 +74,15 @@ bool route_session::greet(std::string_view lines, instant now) {
                                                               : route_greeting_time_max));
   on_output(now);
   return true;
+}
+
+void route_session::send_withheld_greeting(instant now) {
+  if (!std::exchange(is_greeting_withheld_, false)) return;
+  if (!has_sent_connect_)
+    state_.timers.arm(greeting_timer_, now + state_.rules.route.login_timeout);
+  if (!is_greeting_delayed_)
+    keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
+  write(own_info_line());
 }
 
 client_identity route_session::identity() const noexcept {
@@ -141,7 +163,9 @@ void route_session::on_ended(stream::end_reason reason, instant now) {
 }
 
 void route_session::on_greeting_timeout(instant now) {
-  if (expects_connect()) {
+  if (is_greeting_withheld_ && !has_sent_connect_) {
+    send_withheld_greeting(now);
+  } else if (expects_connect()) {
     close_for("Authentication Timeout", "Authentication Timeout", now);
   } else if (!has_sent_info_) {
     if (now < start_ + route_greeting_time_max)

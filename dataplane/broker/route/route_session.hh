@@ -28,6 +28,10 @@ inline constexpr duration route_greeting_time_max = std::chrono::seconds(10);
 ///
 /// Before it is registered, a peer can only send CONNECT, INFO and PING. If it dialled and goes on
 /// to interest or messages without an INFO, its CONNECT stands for that INFO.
+///
+/// From 2.10 on, nats-server regards a route as established when it has read INFO, and redials
+/// without a pause when such a route ends. So after a failed login, the greeting of further routes
+/// is withheld until the peer has logged in, has sent its own INFO, or has been silent for a while.
 class route_session : public link_session {
  public:
   route_session(routes&, broker_state&, links&, stream::connection&, std::uint64_t id,
@@ -42,6 +46,7 @@ class route_session : public link_session {
   [[nodiscard]] route_summary summary() const noexcept;
   /// `lines` end with routes::info_line(). returns: false when there is no memory for them.
   [[nodiscard]] virtual bool greet(std::string_view lines, instant now);
+  void send_withheld_greeting(instant now);
   virtual void register_peer(const route_peer&, instant now);
   /// It was dialled as a data connection, and greets only this server. Before greet().
   void expect_server(std::string_view server_id) { expected_server_ = server_id; }
@@ -118,6 +123,7 @@ class route_session : public link_session {
   bool has_sent_connect_ = false;
   bool has_sent_info_ = false;
   bool is_greeting_delayed_ = false;
+  bool is_greeting_withheld_ = false;
 };
 
 }  // namespace wirebird::broker

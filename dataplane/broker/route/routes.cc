@@ -86,8 +86,11 @@ void routes::register_route(std::uint64_t route, const route_peer& peer, instant
   if (found != nullptr && !found->is_registered()) found->register_peer(peer, now);
 }
 
-void routes::send(std::uint64_t route, std::string_view lines, instant) {
-  if (route_session* const found = find(route)) found->write(lines);
+void routes::send(std::uint64_t route, std::string_view lines, instant now) {
+  route_session* const found = find(route);
+  if (found == nullptr) return;
+  found->send_withheld_greeting(now);
+  if (!lines.empty()) found->write(lines);
 }
 
 void routes::close(std::uint64_t route, std::string_view error_text, std::string_view reason,

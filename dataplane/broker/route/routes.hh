@@ -65,7 +65,7 @@ class routes final : public link_host, private route_signal_listener {
   // Orders about one route. Without effect when this worker has no open route with that id.
   /// The peer belongs to the cluster: it gets this server's interest, and messages from now on.
   void register_route(std::uint64_t route, const route_peer&, instant now) override;
-  /// Whole lines of the route protocol (gossip).
+  /// Whole lines of the route protocol (gossip), or none. A withheld greeting precedes them.
   void send(std::uint64_t route, std::string_view lines, instant now) override;
   /// Sends `-ERR 'error_text'` unless that is empty, then closes. `reason`: for on_route_closed().
   void close(std::uint64_t route, std::string_view error_text, std::string_view reason,
@@ -98,6 +98,9 @@ class routes final : public link_host, private route_signal_listener {
   /// Passes a signal to a connection of any worker, behind all records for that worker.
   void send_signal(unsigned worker, const crossing::route_signal&, instant now);
   void on_ended() noexcept { --connected_; }
+  [[nodiscard]] bool withholds_greetings(instant now) const noexcept {
+    return sink_->withholds_greetings(now);
+  }
   [[nodiscard]] const std::string& info_line() const noexcept { return info_line_; }
   /// Something that is no server has sent bytes to the route port. returns: whether the log may say
   /// so: balancers that probe the port every second would fill it.
