@@ -350,15 +350,10 @@ void status_writer::finish(worker& self, instant now) noexcept {
   store(offsetof(worker_record, refresh_done), done_);  // last: it says that the values are new
 }
 
-byte_view status_writer::memory_of_closed_rows() const noexcept {
-  return {share_.closed, share_.closed_count * protocol::plane::row_stride};
-}
-
 void status_writer::on_closed(const broker::session_summary& summary, broker::close_reason reason,
                               instant now) noexcept {
-  share_.tokens.add_closed(summary, share_.closed_count);
-  write_row(share_.closed, closed_total_ % share_.closed_count, row_of(summary, &reason, now));
-  store(offsetof(worker_record, closed_total), ++closed_total_);
+  const std::uint64_t number = share_.closed->add(row_of(summary, &reason, now));
+  share_.tokens.add_closed(summary, number, share_.closed->capacity());
 }
 
 std::string counter_names(const worker& self) {

@@ -5,6 +5,7 @@
 #include "dataplane/broker/subjects/subject_table.hh"
 #include "dataplane/broker/summaries.hh"
 #include "dataplane/worker/client_command.hh"
+#include "dataplane/worker/closed_ring.hh"
 #include "dataplane/worker/ring_history.hh"
 #include "dataplane/worker/token_writer.hh"
 #include "dataplane/worker/traffic_writer.hh"
@@ -26,8 +27,8 @@ struct status_area {
   std::size_t counter_count = 0;
   std::uint8_t* rows = nullptr;  ///< its first row of connections
   std::size_t row_count = 0;
-  std::uint8_t* closed = nullptr;  ///< its first row of closed connections
-  std::size_t closed_count = 0;    ///< at least 1
+  closed_ring* closed = nullptr;   ///< the same for all workers
+  byte_view closed_rows;           ///< the part of that ring which this worker prefaults
   std::uint8_t* list = nullptr;    ///< its list_record of subscriptions
   std::size_t list_bytes = 0;      ///< bytes after the record's sequence
   std::uint8_t* routes = nullptr;  ///< its first row of routes
@@ -75,7 +76,7 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
   /// One bounded step. returns: whether more rows are left to copy.
   [[nodiscard]] bool step(worker&, instant now) noexcept;
 
-  [[nodiscard]] byte_view memory_of_closed_rows() const noexcept;
+  [[nodiscard]] byte_view memory_of_closed_rows() const noexcept { return share_.closed_rows; }
 
   // broker::closed_sink
   void on_closed(const broker::session_summary&, broker::close_reason,
@@ -134,7 +135,6 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
   broker::cache_walk cache_walk_;
   std::size_t list_written_ = 0;  ///< bytes
   std::uint64_t list_missing_ = 0;
-  std::uint64_t closed_total_ = 0;
   instant heartbeat_at_{};
 };
 

@@ -41,10 +41,14 @@ void token_writer::add_open(const broker::session_summary& client) noexcept {
   if (client.token != nullptr) open_.append(token_line_of(client));
 }
 
-void token_writer::add_closed(const broker::session_summary& client, std::size_t kept) noexcept {
+void token_writer::add_closed(const broker::session_summary& client, std::uint64_t row,
+                              std::size_t kept) noexcept {
   if (client.token == nullptr) return;
   const std::string line = token_line_of(client);
-  if (closed_[turn_].lines() < kept && closed_[turn_].append(line)) return;
+  if (closed_[turn_].lines() == 0) first_row_ = row;
+  if (row - first_row_ < kept && closed_[turn_].append(line)) return;
+  // Unless this record is full, the rows of all lines in the other one have been replaced by now.
+  first_row_ = row;
   turn_ = (turn_ + 1) % closed_.size();
   closed_[turn_].clear();
   closed_[turn_].append(line);

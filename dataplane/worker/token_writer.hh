@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 namespace wirebird::worker {
@@ -25,13 +26,14 @@ class token_writer {
 
   void clear_open() noexcept { open_.clear(); }
   void add_open(const broker::session_summary&) noexcept;
-  /// `kept`: the number of closed connections that have a row.
-  void add_closed(const broker::session_summary&, std::size_t kept) noexcept;
+  /// `row`: the number of the connection's row in the closed_ring, which holds `kept` rows.
+  void add_closed(const broker::session_summary&, std::uint64_t row, std::size_t kept) noexcept;
 
  private:
   record open_;
   closed_records closed_;
-  std::size_t turn_ = 0;  ///< the record of `closed_` that is being filled
+  std::size_t turn_ = 0;         ///< the record of `closed_` that is being filled
+  std::uint64_t first_row_ = 0;  ///< of the first line in that record
 };
 
 }  // namespace wirebird::worker

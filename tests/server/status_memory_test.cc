@@ -32,7 +32,8 @@ TEST(status_memory, shares_of_workers_do_not_overlap) {
   EXPECT_GE(second.record - first.record, std::ptrdiff_t{sizeof(plane::worker_record)});
   EXPECT_GE(second.counters - first.counters, 16);
   EXPECT_EQ(second.rows - first.rows, std::ptrdiff_t{4 * plane::row_stride});
-  EXPECT_EQ(second.closed - first.closed, std::ptrdiff_t{2 * plane::row_stride});
+  EXPECT_EQ(second.closed_rows.data(), first.closed_rows.data() + first.closed_rows.size());
+  EXPECT_EQ(second.closed, first.closed);
 }
 
 }  // namespace

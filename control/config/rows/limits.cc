@@ -22,7 +22,7 @@ void read_max_connections(reading& to, const entry& one, std::uint32_t& field,
             " here, whereas nats-server 2.15 admits no client with it");
 }
 
-/// Each worker keeps so many rows of about 1 KiB.
+/// The server keeps so many rows of about 1 KiB.
 void read_max_closed(reading& to, const entry& one, std::uint32_t& field, std::uint32_t usual) {
   constexpr std::uint32_t most = 100'000;
   const std::size_t first_error = to.errors.size();

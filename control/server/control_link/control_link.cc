@@ -121,8 +121,9 @@ result<> control_link::make_memory(std::size_t list_bytes, std::size_t closed_ro
   const std::string names = worker::counter_names(*workers_.front());
   status_memory::shape wanted{
       .workers = workers_.size(), .counter_names = names, .list_bytes = list_bytes};
-  // Never fewer, because readers also learn from these rows which open connections have ended.
-  wanted.closed = std::max(wanted.closed, closed_rows);
+  // Readers also learn from these rows which connections have ended while they listed open ones.
+  constexpr std::size_t spare_closed_rows = 256;
+  wanted.closed = closed_rows + spare_closed_rows;
   memory_.emplace(wanted);
   if (memory_->error() != 0)
     return error_result(std::string("cannot make the memory for wirebird-control: ") +

@@ -47,7 +47,9 @@ status_memory::status_memory(const shape& wanted)
   workers_ = reserve(end, aligned(sizeof(plane::worker_record)), wanted.workers);
   counters_ = reserve(end, aligned(8 * counter_count_), wanted.workers);
   connections_ = reserve(end, plane::row_stride, wanted.workers * wanted.connections);
-  closed_ = reserve(end, plane::row_stride, wanted.workers * wanted.closed);
+  // The additional row of each share replaces one that a paused worker still holds.
+  const std::size_t closed_per_share = (wanted.closed + wanted.workers - 1) / wanted.workers + 1;
+  closed_ = reserve(end, plane::row_stride, wanted.workers * closed_per_share);
   lists_ = reserve(end, aligned(plane::sequence_bytes + wanted.list_bytes), wanted.workers);
   constexpr std::size_t histogram_bytes = aligned(8 * plane::histogram_buckets);
   latency_ = reserve(end, histogram_bytes, wanted.workers);
@@ -82,6 +84,12 @@ status_memory::status_memory(const shape& wanted)
     return;
   }
   memory_ = static_cast<std::uint8_t*>(mapped);
+  closed_ring_ = std::make_unique<worker::closed_ring>(
+      worker::closed_ring::memory{.rows = memory_ + closed_.offset,
+                                  .rows_per_share = closed_per_share,
+                                  .worker_records = memory_ + workers_.offset,
+                                  .worker_record_stride = workers_.stride,
+                                  .workers = wanted.workers});
   // After this, only this mapping can write.
   fcntl(descriptor_.get(), F_ADD_SEALS,
         F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_FUTURE_WRITE | F_SEAL_SEAL);
@@ -157,8 +165,6 @@ worker::status_area status_memory::share(std::size_t worker) const noexcept {
   made.counter_count = counter_count_;
   made.rows = memory_ + connections_.offset + worker * shape_.connections * plane::row_stride;
   made.row_count = shape_.connections;
-  made.closed = memory_ + closed_.offset + worker * shape_.closed * plane::row_stride;
-  made.closed_count = shape_.closed;
   made.list = memory_ + lists_.offset + worker * lists_.stride;
   made.list_bytes = shape_.list_bytes;
   made.latency = memory_ + latency_.offset + worker * latency_.stride;
@@ -171,6 +177,8 @@ worker::status_area status_memory::share(std::size_t worker) const noexcept {
   const auto first_row = [&](const region& of) {
     return memory_ + of.offset + worker * (of.count / shape_.workers) * of.stride;
   };
+  made.closed = closed_ring_.get();
+  made.closed_rows = {first_row(closed_), closed_.count / shape_.workers * closed_.stride};
   made.traffic = {first_row(subjects_), first_row(busy_clients_), first_row(history_)};
   const auto lines = [&](const region& of, std::size_t index) {
     return plane::line_record(first_row(of) + index * of.stride, of.stride);

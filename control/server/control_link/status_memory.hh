@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 
 namespace wirebird::agent {
@@ -19,7 +20,7 @@ class status_memory {
     std::size_t workers;
     std::string_view counter_names;    ///< as worker::counter_names says
     std::size_t connections = 65'536;  ///< rows of each worker
-    std::size_t closed = 10'000;       ///< rows of each worker's ring
+    std::size_t closed = 10'000;       ///< rows of all workers together
     std::size_t routes = 512;          ///< rows of each worker, for routes and gateways
     std::size_t accounts = 65'536;     ///< rows of each worker
     /// Bytes of each worker's list of subscriptions: about 1.5 million entries. The kernel provides
@@ -72,6 +73,7 @@ class status_memory {
   owned_descriptor descriptor_;
   int error_ = 0;
   std::uint8_t* memory_ = nullptr;
+  std::unique_ptr<worker::closed_ring> closed_ring_;
 };
 
 }  // namespace wirebird::agent
