@@ -143,7 +143,8 @@ bool collect_inspection(pid_t child, inspector& one, foreign_engines& found) {
 
 foreign_engines find_foreign_engines(const std::filesystem::path& store, uid_t owner) {
   std::error_code gone;
-  const std::filesystem::path resolved = std::filesystem::canonical(store, gone);
+  std::filesystem::path resolved = std::filesystem::canonical(store, gone);
+  if (gone) resolved = store;
   foreign_engines found;
   std::map<pid_t, inspector> inspectors;
   for (std::filesystem::directory_iterator each("/proc", gone), end; each != end;

@@ -1,21 +1,24 @@
 #include "control/keeper/store_access.hh"
 
+#include "control/keeper/engine_identity.hh"
 #include "control/keeper/foreign_engine.hh"
 #include "control/keeper/keeper.hh"
 #include "control/keeper/store_directory.hh"
+#include "control/keeper/store_trial.hh"
+#include "dataplane/base/result.hh"
 
+#include <array>
 #include <cerrno>
 #include <charconv>
 #include <cstring>
 #include <system_error>
+#include <utility>
 
-#include <cap-ng.h>
 #include <fcntl.h>
-#include <grp.h>
+#include <linux/capability.h>
 #include <poll.h>
 #include <pwd.h>
 #include <sys/file.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
 namespace wirebird::agent {
@@ -38,20 +41,58 @@ store_owner user_named(const std::string& user) {
   return {uid, known != nullptr ? known->pw_gid : uid};
 }
 
-bool give_up_privileges(const store_owner& owner) {
-  capng_get_caps_process();
-  const bool may_set_bounds = capng_have_capability(CAPNG_EFFECTIVE, CAP_SETPCAP) != 0;
-  capng_clear(CAPNG_SELECT_ALL);
-  if (may_set_bounds) capng_apply(CAPNG_SELECT_BOUNDS);
-  if (geteuid() == 0) {
-    const passwd* const known = getpwuid(owner.uid);
-    const int grouped =
-        known != nullptr ? initgroups(known->pw_name, owner.gid) : setgroups(0, nullptr);
-    if (owner.uid != 0 && (grouped != 0 || setgid(owner.gid) != 0 || setuid(owner.uid) != 0))
-      return false;
+/// The identities for an engine that stays root, from the weakest on.
+std::array<engine_identity, 4> identities_of_root(const store_owner& of_store) {
+  const store_owner root{0, of_store.uid == 0 ? of_store.gid : getegid()};
+  return {{{.user = root},
+           {.user = root, .keeps_groups = true},
+           {.user = root, .keeps_groups = true, .capability = CAP_DAC_READ_SEARCH},
+           {.user = root, .keeps_groups = true, .capability = CAP_DAC_OVERRIDE}}};
+}
+
+std::string refusal_of(const store_trial& failed, uid_t user) {
+  return "user " + name_of_user(user) + " cannot use " + failed.denied_path +
+         ". To repair that, run as root: `" + failed.repair + "`";
+}
+
+/// Chooses the weakest identity that can use the whole store. A store of another user is never
+/// opened as root if the engine can become that user.
+result<engine_identity> choose_identity(const fs::path& store, const store_owner& owner,
+                                        std::vector<std::string>& warnings) {
+  const bool is_root = geteuid() == 0;
+  if (!is_root || owner.uid != 0) {
+    const store_trial trial = try_store(store, {.user = owner});
+    if (trial.has_passed()) return {engine_identity{.user = owner}};
+    if (!is_root && owner.uid != geteuid())
+      return error_result(refusal_of(trial, geteuid()) + ", or run Wirebird as that owner");
+    if (!is_root || trial.has_identity) return error_result(refusal_of(trial, owner.uid));
+    warnings.push_back("the storage engine runs as root, because it cannot become " +
+                       name_of_user(owner.uid) +
+                       ", who owns the store: that needs CAP_SETUID and CAP_SETGID");
   }
-  // Without new privileges, not even user 0 regains a capability when it runs the engine.
-  return capng_apply(CAPNG_SELECT_CAPS) == 0 && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
+  store_trial failed;
+  for (const engine_identity& each : identities_of_root(owner)) {
+    store_trial trial = try_store(store, each);
+    if (!trial.has_identity) continue;
+    if (trial.has_passed()) {
+      if (each.capability)
+        warnings.push_back(
+            std::string("the storage engine keeps ") +
+            (*each.capability == CAP_DAC_OVERRIDE ? "CAP_DAC_OVERRIDE" : "CAP_DAC_READ_SEARCH") +
+            ", because root cannot use " + failed.denied_path + " without it");
+      return {each};
+    }
+    failed = std::move(trial);
+  }
+  return error_result(refusal_of(failed, 0));
+}
+
+owned_descriptor open_for_lock(const store_directory& store) {
+  constexpr int flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC;
+  if (const int opened = openat(store.place.get(), ".", flags); opened >= 0)
+    return owned_descriptor(opened);
+  const file_access_as owner(store.owner);
+  return owned_descriptor(openat(store.place.get(), ".", flags));
 }
 
 void lock_store(const fs::path& store, uid_t owner, store_access& result) {
@@ -88,24 +129,28 @@ store_access take_store(const std::string& store_dir, const std::string& user) {
   std::error_code ignored;
   const fs::path store = fs::absolute(store_path(store_dir), ignored);
   const store_owner usual = user_named(geteuid() == 0 ? user : "");
-  const store_directory found = reach_store(store, usual);
+  const bool is_default = store_dir == default_store_dir();
+  const store_directory found = reach_store(store, usual, is_default);
   if (!found.error.empty()) {
     result.error = "cannot open the store " + store.string() + ": " + found.error;
     return result;
   }
   const uid_t owner = found.owner.uid;
-  result.lock =
-      owned_descriptor(openat(found.place.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!found.warning.empty()) result.warnings.push_back(found.warning);
+  result.lock = open_for_lock(found);
   const std::string owned = "the store " + store.string() + " belongs to " + name_of_user(owner);
   // Any user can create the default directory, and the engine gets the secret of its links.
-  if (store_dir == default_store_dir() && owner != usual.uid && owner != 0) {
+  if (is_default && owner != usual.uid && owner != 0) {
     result.error = owned + ", who may not be trusted: name it in store_dir to use it";
     return result;
   }
   if (result.lock) lock_store(store, owner, result);
   if (!result.error.empty()) return result;
-  if (!give_up_privileges(found.owner))
-    result.error = owned + ", and the engine cannot become that user: " + std::strerror(errno);
+  const auto identity = choose_identity(store, found.owner, result.warnings);
+  if (!identity)
+    result.error = owned + ", and " + identity.error;
+  else if (!assume_identity(*identity))
+    result.error = owned + ", and the engine cannot give up its rights: " + std::strerror(errno);
   else if (!result.lock || access(store.c_str(), R_OK | W_OK | X_OK) != 0)
     result.error = owned + ", and user " + name_of_user(geteuid()) +
                    " cannot write to it: run Wirebird as its owner or as root, or check the "

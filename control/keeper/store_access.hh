@@ -21,9 +21,9 @@ struct store_access {
   std::string error;  ///< not empty: the store must not be opened
 };
 
-/// Creates the store if it is missing, turns this process into the store's owner without any
-/// privileges, and locks the store. `user`: the owner of a new store if root creates it; may be
-/// empty.
+/// Creates the store if it is missing, locks it, and turns this process into the store's owner
+/// without privileges. A process that stays root keeps one capability if the store needs that.
+/// `user`: the owner of a new store if root creates it; may be empty.
 [[nodiscard]] store_access take_store(const std::string& store_dir, const std::string& user);
 
 }  // namespace wirebird::agent

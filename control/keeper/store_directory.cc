@@ -1,5 +1,7 @@
 #include "control/keeper/store_directory.hh"
 
+#include "control/keeper/engine_identity.hh"
+
 #include <array>
 #include <cerrno>
 #include <climits>
@@ -19,12 +21,13 @@ namespace {
 /// its check and its use. Each step returns why it failed, or an empty text.
 class store_walk {
  public:
-  explicit store_walk(store_owner usual) noexcept : usual_(usual) {}
+  store_walk(store_owner usual, bool is_default) noexcept
+      : usual_(usual), is_default_(is_default) {}
 
   store_directory reach(const std::filesystem::path& store) {
     std::string error = follow(store, true);
     if (error.empty()) error = check_links();
-    return {std::move(here_), owner_, std::move(error)};
+    return {std::move(here_), owner_, std::move(error), std::move(warning_)};
   }
 
  private:
@@ -39,15 +42,15 @@ class store_walk {
   }
 
   std::string enter(const std::filesystem::path& name, bool may_create) {
-    const auto open_name = [&] {
-      return owned_descriptor(openat(here_.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
-    };
-    owned_descriptor next = open_name();
+    owned_descriptor next = open_entry(name);
     bool is_new = false;
     if (!next && errno == ENOENT && may_create) {
       if (std::string error = check_links(); !error.empty()) return error;
-      is_new = mkdirat(here_.get(), name.c_str(), S_IRWXU | S_IRGRP | S_IXGRP) == 0;
-      if (is_new || errno == EEXIST) next = open_name();
+      if (is_default_ && geteuid() == 0 && owner_.uid != 0 && owner_.uid != usual_.uid)
+        return "its directory belongs to " + name_of_user(owner_.uid) +
+               ", who may not be trusted: name it in store_dir to use it";
+      is_new = create_directory(name);
+      if (is_new || errno == EEXIST) next = open_entry(name);
     }
     struct stat found {};
     if (!next || fstat(next.get(), &found) != 0) return std::strerror(errno);
@@ -55,13 +58,37 @@ class store_walk {
     if (!S_ISDIR(found.st_mode)) return std::strerror(ENOTDIR);
     const store_owner heir = owner_.uid != 0 ? owner_ : usual_;
     owner_ = {found.st_uid, found.st_gid};
-    if (is_new && geteuid() == 0 && heir.uid != 0) {
-      if (fchownat(next.get(), "", heir.uid, heir.gid, AT_EMPTY_PATH) != 0)
-        return std::strerror(errno);
-      owner_ = heir;
-    }
     here_ = std::move(next);
+    if (is_new && geteuid() == 0 && heir.uid != 0 && owner_.uid != heir.uid) give_to(heir);
     return "";
+  }
+
+  [[nodiscard]] owned_descriptor open_entry(const std::filesystem::path& name) const {
+    constexpr int flags = O_PATH | O_NOFOLLOW | O_CLOEXEC;
+    const int opened = openat(here_.get(), name.c_str(), flags);
+    if (opened >= 0 || errno != EACCES) return owned_descriptor(opened);
+    const file_access_as owner(owner_);
+    return owned_descriptor(openat(here_.get(), name.c_str(), flags));
+  }
+
+  /// The owner of the parent tries first, which needs neither CAP_CHOWN nor CAP_DAC_OVERRIDE.
+  [[nodiscard]] bool create_directory(const std::filesystem::path& name) const {
+    const auto create = [&] {
+      return mkdirat(here_.get(), name.c_str(), S_IRWXU | S_IRGRP | S_IXGRP) == 0;
+    };
+    if (owner_.uid != 0)
+      if (const file_access_as owner(owner_); create()) return true;
+    return create();
+  }
+
+  /// Changes the owner of the new directory `here_`, if the engine can then run as that user.
+  void give_to(store_owner heir) {
+    if (may_change_user() && fchownat(here_.get(), "", heir.uid, heir.gid, AT_EMPTY_PATH) == 0)
+      owner_ = heir;
+    else
+      warning_ = "the new store belongs to " + name_of_user(owner_.uid) +
+                 ", because Wirebird lacks the capabilities to give it to " +
+                 name_of_user(heir.uid);
   }
 
   /// A missing target is not created: it may be a volume that is not mounted.
@@ -84,6 +111,8 @@ class store_walk {
   }
 
   store_owner usual_;
+  bool is_default_;
+  std::string warning_;
   owned_descriptor here_;
   store_owner owner_;  ///< of `here_`
   int links_ = 0;
@@ -92,8 +121,9 @@ class store_walk {
 
 }  // namespace
 
-store_directory reach_store(const std::filesystem::path& store, store_owner usual) {
-  return store_walk(usual).reach(store);
+store_directory reach_store(const std::filesystem::path& store, store_owner usual,
+                            bool is_default) {
+  return store_walk(usual, is_default).reach(store);
 }
 
 std::string name_of_user(uid_t uid) {
