@@ -9,5 +9,7 @@ endif
 
 test('run_script', find_program('python3'), suite: 'lint',
   args: files('run_test.py'), env: python_path)
+run_script_environment = pages_environment
+run_script_environment.set('WIREBIRD_HAVE_PORT', have_port ? 'yes' : 'no')
 test('run_script_server', find_program('python3'), args: files('run_server_test.py'),
-  env: pages_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 120)
+  env: run_script_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 120)

@@ -5,8 +5,9 @@ import re
 import shutil
 import subprocess
 
-from tests.harness import (OLDEST, WIREBIRD, Server, Skipped, folder, free_port, is_privileged,
-                           main, newest)
+from tests.engine.engines import add_stream, call, store_message
+from tests.harness import (OLDEST, WIREBIRD, Server, Skipped, connect, expect, folder, free_port,
+                           is_privileged, main, minting, newest, wait_for)
 from tests.packaging.shipped import ROOT
 
 # Hides each installed engine, and takes away the right to create a TAP device.
@@ -28,7 +29,7 @@ def clone():
         (root / path).parent.mkdir(parents=True, exist_ok=True)
         (root / path).write_text(f'#!/bin/sh\n{body}\n')
         (root / path).chmod(0o755)
-    for path in 'tools/run', 'tools/setup':
+    for path in 'tools/run', 'tools/setup', 'tools/lib/run_settings.sh':
         shutil.copy(ROOT / path, root / path)
     return root
 
@@ -77,6 +78,73 @@ def test_an_existing_store_gets_no_engine_unasked():
     run = start(root, '-js', '-sd', 'my "store"')
     assert run.wait_for_end() == 1 and 'tools/setup engine' in run.read_log()
     assert not (root / 'downloads').exists()
+
+
+def launch(root, directory, *flags, has_tap=False):
+    """Starts tools/run in that directory. Returns it, with the address that it has announced."""
+    limit = [] if has_tap else ['--bounding-set=-net_admin']
+    with (output := folder() / 'output').open('w') as file:
+        run = Server('setpriv', *limit, root / 'tools/run', '--workers', '1', '--jetstream_engine',
+                     OLDEST, *flags, listen=False, wait=None, cwd=directory, stdout=file,
+                     env=os.environ | {'PATH': f'{root}/bin:{os.environ["PATH"]}'})
+    wait_for('the URL', lambda: '\n' in output.read_text() or run.child.poll() is not None)
+    if found := re.match(r'nats://(.*):(\d+)\n', output.read_text()):
+        run.host, run.port = found[1], int(found[2])
+    return run
+
+
+def test_relative_paths_belong_to_the_callers_directory():
+    root, project = clone(), folder() / 'my "project"'
+    project.mkdir()
+    (root / 'nats.conf').write_text('server_name: of_clone')
+    (project / 'nats.conf').write_text('include "part.conf"\njetstream { store_dir: data }')
+    (project / 'part.conf').write_text('server_name: of_project, log_file: log')
+    with launch(root, project, '-c', 'nats.conf', '-p', str(free_port())) as run:
+        expect(connect(run).info['server_name'], 'of_project')
+    assert (project / 'data/jetstream').exists() and not (root / 'data').exists()
+    assert 'Server is ready' in (project / 'log').read_text()
+    with launch(root, folder(), '-c', 'nats.conf', '-p', '-1') as run:
+        expect(connect(run).info['server_name'], 'of_clone')
+    assert 'so the broker runs there' in run.log
+
+
+def test_the_listener_of_the_file_counts_unless_a_flag_replaces_it():
+    root, project, port = clone(), folder() / 'my "project"', free_port()
+    project.mkdir()
+    cases = [(f'port: {port}', [], False, '127.0.0.1'),
+             (f'listen: "0.0.0.0:{port}"', [], False, '0.0.0.0'),
+             (f'listen: "127.0.0.2:{port}"', [], True, '127.0.0.2'),
+             ('listen: "0.0.0.0:1"', ['-a', '127.0.0.3', '-p', str(port)], True, '127.0.0.3')]
+    if os.environ.get('WIREBIRD_HAVE_PORT') == 'yes':
+        cases.append((f'listen: {port}, dataplane {{ no_huge: true }}', [], True, '10.222.0.2'))
+    for text, flags, has_tap, host in cases:
+        (project / 'nats.conf').write_text(text)
+        with launch(root, project, '-c', 'nats.conf', *flags, has_tap=has_tap) as run:
+            expect((run.host, run.port), (host.replace('0.0.0.0', '127.0.0.1'), port))
+            connect(run).close()
+        assert f'client connections on {host}:{port}' in run.log, run.log
+
+
+def test_a_store_in_the_clone_is_not_replaced_by_an_empty_one():
+    root, project = clone(), folder()
+    flags = '-js', '-sd', 'store', '-p', '-1'
+    with launch(root, root, *flags) as run:
+        add_stream(client := connect(run), 'S')
+        store_message(client, 'S')
+    (project / 'store/jetstream').mkdir(parents=True)
+    with launch(root, project, *flags) as run:
+        expect(call(connect(run), 'STREAM.INFO.S')['state']['messages'], 1)
+    assert f'has left data in {root}/store/jetstream' in run.log
+
+    operator, system = minting.Key('O'), minting.Key('A')
+    (root / 'tokens').mkdir()
+    (root / f'tokens/{system.public}.jwt').write_text(minting.account(system, operator))
+    for text, path in ('jetstream { store_dir: store }', 'store/jetstream'), (
+            f'operator: "{minting.operator(operator)}", system_account: {system.public}\n'
+            'resolver { type: full, dir: tokens }', 'tokens'):
+        (project / 'nats.conf').write_text(text)
+        run = launch(root, project, '-c', 'nats.conf', '-p', '-1')
+        assert run.wait_for_end() == 1 and f'Move it to {project}/{path}' in run.log, run.log
 
 
 if __name__ == '__main__':

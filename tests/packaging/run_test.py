@@ -36,7 +36,8 @@ def small_project():
     scripts = {f'bin/{name}': f'#!/bin/sh\n{body}\n' for name, body in STAND_INS.items()}
     builds = {f'{folder}/meson.build': STEP.format(names) for folder, names in OUTPUTS.items()}
     copies = {path: (ROOT / path).read_text()
-              for path in ('tools/run', 'tools/setup', 'tools/lib/steps.sh', 'meson_options.txt')}
+              for path in ('tools/run', 'tools/setup', 'tools/lib/steps.sh', 'meson_options.txt',
+                           'tools/lib/run_settings.sh')}
     for path, text in {'meson.build': PROJECT, **scripts, **builds, **copies}.items():
         (root / path).parent.mkdir(parents=True, exist_ok=True)
         (root / path).write_text(text)
