@@ -8,6 +8,7 @@ from tests.engine import engines
 from tests.harness import WIREBIRD, expect, folder, main, newest, on_both
 from tests.harness.programs import ROOT
 from tests.mqtt.brokers import Broker, hash_of, stored
+from tests.released import mqtt5_stores
 from tests.released.mqtt_stores import SETUPS, check, fill
 
 
@@ -20,6 +21,18 @@ def test_the_stores_of_releases():
                 archive.extractall(root := folder())
             how, *login = SETUPS[name]
             check(Broker(store=root / name, **how | change), *login)
+
+
+def test_the_mqtt_5_stores_of_releases():
+    paths = sorted(ROOT.glob('tests/released/*-mqtt5.tar.xz'))
+    assert paths
+    for path in paths:
+        with tarfile.open(path) as archive:
+            archive.extractall(root := folder())
+        for name, (how, user) in mqtt5_stores.SETUPS.items():
+            server = Broker(store=root / name, **how)
+            mqtt5_stores.check_sessions(server, user)
+            mqtt5_stores.check_groups(server, user)
 
 
 def layout_of(client):
