@@ -36,7 +36,9 @@ class Tool:
         return self
 
     def __exit__(self, *_):
-        if self.child.returncode is None:
+        if self.child.is_ours:
+            self.child.close()
+        elif self.child.returncode is None:
             os.killpg(self.child.pid, signal.SIGKILL)  # with its workers
         self.child.wait()
 

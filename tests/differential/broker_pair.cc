@@ -38,6 +38,8 @@ std::string end_of(broker_process& broker) {
   const auto status = broker.child().wait();
   if (!status) return "it did not end on SIGINT";
   if (*status != support::exit_status{.code = 0, .signal = 0}) return "its exit code is not 0";
+  for (const auto& [name, number] : support::figures_of(broker.child().output(), "Leftovers:"))
+    if (number != 0) return "left over: " + name;
   return "";
 }
 

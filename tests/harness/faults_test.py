@@ -144,7 +144,7 @@ def test_lines_of_a_log():
     program.symlink_to('/bin/sh')
     for line in ('==1==ERROR: AddressSanitizer: SEGV', 'a.cc:1:2: runtime error: overflow',
                  'WARNING: ThreadSanitizer: data race', 'wirebird: a.cc:7: void f(): check failed',
-                 '[1] [WRN] Leftovers: frames=0 chunks=2', 'system call 0041 is not allowed'):
+                 '[1] [WRN] Leftovers: chunks=2 sessions=0', 'system call 0041 is not allowed'):
         subprocess.run([program, '-c', 'echo "$0" >&2', line], capture_output=True, check=True)
         expect(faults.take_faults(), ['the log has: ' + line])
 

@@ -64,6 +64,7 @@ class Server:
     def __exit__(self, failure, *_):
         if failure is None:
             assert self.stop() == 0, self.log
+            assert not re.search(r'\[DBG\] Leftovers:.*=[1-9]', self.log), self.log
         else:
             self.close()
 

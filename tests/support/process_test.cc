@@ -123,7 +123,7 @@ TEST_F(process_test, lines_of_the_log_are_faults) {
   for (const std::string line :
        {"==1==ERROR: AddressSanitizer: SEGV", "a.cc:1:2: runtime error: overflow",
         "WARNING: ThreadSanitizer: data race", "wirebird: a.cc:7: void f(): check failed",
-        "[1] [WRN] Leftovers: frames=0 chunks=2", "system call 0041 is not allowed",
+        "[1] [WRN] Leftovers: chunks=2 timers=0 sessions=0", "system call 0041 is not allowed",
         "wirebird-keeper has ended (Aborted)", "The storage engine has ended (exit code 2)"}) {
     finish_shell("echo '" + line + "'");
     expect_fault(line);

@@ -40,13 +40,20 @@ bool has_no_clients(broker_process& broker) {
   return times("Client connection created") == times("Client connection closed");
 }
 
+// The clients of these tests take their last bytes, so not even a session may remain.
+void expect_no_leftovers(broker_process& ended) {
+  for (const auto& [name, number] : figures_of(ended.child().output(), "Leftovers:"))
+    EXPECT_EQ(number, 0U) << "left over at the end: " << name;
+  ended.child().finish();
+}
+
 }  // namespace
 
 void expect_clean_end(broker_process& broker) {
   EXPECT_TRUE(broker.child().is_running()) << "the broker died during the test";
   broker.child().signal(SIGINT);
   EXPECT_EQ(broker.child().wait(5 * patience), (exit_status{.code = 0, .signal = 0}));
-  broker.child().finish();
+  expect_no_leftovers(broker);
 }
 
 void system_test::end_kept_broker() {
@@ -91,7 +98,7 @@ void system_test::TearDown() {
     return;
   }
   if (stopped_)
-    broker_->child().finish();
+    expect_no_leftovers(*broker_);
   else
     expect_clean_end(*broker_);
   const std::string log = broker_->child().output();

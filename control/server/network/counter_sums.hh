@@ -20,8 +20,10 @@ class counter_sums {
     else
       sums_.emplace_back(name, value);
   }
-  [[nodiscard]] bool is_zero() const {
-    return std::ranges::all_of(sums_, [](const auto& entry) { return entry.second == 0; });
+  [[nodiscard]] std::uint64_t sum_of(std::string_view name) const {
+    for (const auto& [known, sum] : sums_)
+      if (known == name) return sum;
+    return 0;
   }
   /// `title: name=sum name=sum ...`
   [[nodiscard]] std::string text(std::string title, bool with_zeros) const {

@@ -30,12 +30,14 @@ class resource_log {
   void on_end(const transport& connections) {
     log_.debug(workers_.counters().text("Counters", false));
     if (const std::string losses = connections.losses(); !losses.empty()) log_.debug(losses);
-    // A resource that is still in use has leaked, which is a bug.
-    const counter_sums leftovers = workers_.leftovers();
-    if (leftovers.is_zero())
-      log_.debug(leftovers.text("Leftovers", true));
+    // A session remains if its peer takes no last bytes, and the device may then still hold its
+    // output. Any other resource that is still in use has leaked, which is a bug.
+    const counter_sums left = workers_.leftovers();
+    const bool has_buffers = left.sum_of("frames") + left.sum_of("chunks") > 0;
+    if (left.sum_of("timers") > 0 || (has_buffers && left.sum_of("sessions") == 0))
+      log_.warning(left.text("Leftovers", true));
     else
-      log_.warning(leftovers.text("Leftovers", true));
+      log_.debug(left.text("Leftovers", true));
   }
 
  private:

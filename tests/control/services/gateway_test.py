@@ -3,6 +3,7 @@
 
 import http.client
 import json
+import math
 import re
 import signal
 import threading
@@ -162,6 +163,8 @@ def test_it_connects_to_allowed_addresses_only():
 
 
 def test_it_has_the_permissions_of_its_user():
+
+    server.expect_end('wirebird-control', math.inf)  # its successor reads the secret again
     def users(password, denied):
         return ('authorization { timeout: 30, users: [{user: app, password: app}, {user: gate, '
                 f'password: {password}, permissions: {{publish: {{deny: {denied}}}}}}}] }}')
@@ -203,6 +206,7 @@ def test_a_restart_of_control_does_not_count_as_a_reload():
 
 
 def test_a_corrected_secret_is_read_without_a_reload():
+    server.expect_end('wirebird-control', math.inf)  # its successor reads the secret again
     secret = stage.folder() / 'password'
     secret.write_text('outdated')
     node = Node(f'user: gate, password_file: "{secret}"',
