@@ -55,17 +55,29 @@ std::string refusal_of(const store_trial& failed, uid_t user) {
          ". To repair that, run as root: `" + failed.repair + "`";
 }
 
+/// Without root there is no identity to choose. As in nats-server, a stream that the user cannot
+/// use does not stop the start.
+result<engine_identity> own_identity(const fs::path& store, const store_owner& owner,
+                                     std::vector<std::string>& warnings) {
+  const engine_identity own{.user = owner};
+  const store_trial trial = try_store(store, own);
+  if (trial.denied_path.empty()) return {own};
+  std::string problem = refusal_of(trial, geteuid());
+  if (owner.uid != geteuid()) problem += ", or run Wirebird as " + name_of_user(owner.uid);
+  if (access(store.c_str(), R_OK | W_OK | X_OK) != 0) return error_result(problem);
+  warnings.push_back("streams or consumers may be missing, because " + problem);
+  return {own};
+}
+
 /// Chooses the weakest identity that can use the whole store. A store of another user is never
 /// opened as root if the engine can become that user.
 result<engine_identity> choose_identity(const fs::path& store, const store_owner& owner,
                                         std::vector<std::string>& warnings) {
-  const bool is_root = geteuid() == 0;
-  if (!is_root || owner.uid != 0) {
+  if (geteuid() != 0) return own_identity(store, owner, warnings);
+  if (owner.uid != 0) {
     const store_trial trial = try_store(store, {.user = owner});
     if (trial.has_passed()) return {engine_identity{.user = owner}};
-    if (!is_root && owner.uid != geteuid())
-      return error_result(refusal_of(trial, geteuid()) + ", or run Wirebird as that owner");
-    if (!is_root || trial.has_identity) return error_result(refusal_of(trial, owner.uid));
+    if (trial.has_identity) return error_result(refusal_of(trial, owner.uid));
     warnings.push_back("the storage engine runs as root, because it cannot become " +
                        name_of_user(owner.uid) +
                        ", who owns the store: that needs CAP_SETUID and CAP_SETGID");

@@ -4,6 +4,7 @@ keeps a capability only if it needs one."""
 import os
 import pwd
 import re
+import shutil
 import subprocess
 
 from tests.engine import engines
@@ -112,6 +113,20 @@ def test_one_repair_removes_all_obstacles():
     (store / STREAM / 'meta.inf').chmod(0)
     repair(store)
     expect_whole(store, (USER.pw_uid, 0))
+
+
+def test_without_root_a_stream_of_another_user_causes_only_a_warning():
+    give_away(store := filled(home(0o755)))
+    os.chown(store / STREAM, 0, 0)
+    programs = home(0o755)
+    for suffix in '', '-control':
+        shutil.copy(f'{WIREBIRD}{suffix}', programs)
+    (file := programs / 'server.conf').write_text(settings(store, OLDEST))
+    give_away(programs)
+    with Server(str(programs / 'wirebird'), '-c', str(file), workers=1, cwd=programs,
+                user=USER.pw_uid, group=USER.pw_gid, extra_groups=[]) as node:
+        add_stream(node.client(), 'OTHER')
+    assert f'run as root: `chown -R {USER.pw_uid} ' in node.log, node.log
 
 
 def test_files_that_the_engine_does_not_use_stop_no_start():
