@@ -30,4 +30,11 @@ static_assert(frame_headroom_bytes + frame_data_bytes == RTE_MBUF_DEFAULT_BUF_SI
   return *static_cast<rte_mbuf*>(at);
 }
 
+/// The mbuf of a frame that stays the caller's.
+[[nodiscard]] inline rte_mbuf& mbuf_behind(frame& one) noexcept {
+  frame_buffer& head = *one.release();
+  one = frame(head);
+  return mbuf_of(head);
+}
+
 }  // namespace wirebird::port

@@ -8,9 +8,28 @@
 namespace wirebird::port {
 
 // The names in the comments are functions and constants below drivers/net/ in DPDK.
+
+namespace {
+
+/// The prefixes include the drivers of virtual functions, which share the code of the rings.
+send_cleanup send_cleanup_of(std::string_view driver) noexcept {
+  // ixgbe_tx_done_cleanup_full and its copies. Their tx_descriptor_status is no alternative: it
+  // expects reports at multiples of tx_rs_thresh, and packets of several descriptors shift them.
+  for (const std::string_view each : {"net_ixgbe", "net_i40e", "net_ice", "net_iavf"})
+    if (driver.starts_with(each)) return send_cleanup::needs_report_of_each_packet;
+  // txgbe_tx_done_cleanup_full and its copy have no test for outstanding descriptors.
+  if (driver.starts_with("net_txgbe") || driver.starts_with("net_ngbe"))
+    return send_cleanup::faulty;
+  // mlx5_tx_descriptor_status
+  return driver.starts_with("mlx5") ? send_cleanup::by_descriptor_status : send_cleanup::usual;
+}
+
+}  // namespace
+
 driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
   const std::string_view driver = info.driver_name != nullptr ? info.driver_name : "";
   driver_quirks found;
+  found.cleanup = send_cleanup_of(driver);
   // These drivers write only the table, to registers or with one firmware command. In contrast,
   // hn_rss_reta_update turns RSS off for a moment, bnxt_reta_update_op configures each RSS context
   // anew, and iavf_configure_rss_lut waits up to 2 s for whichever driver runs the PF.
@@ -22,6 +41,9 @@ driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
   if (driver == "net_iavf") {
     // It reports 256, and iavf_dev_configure fails above 16 unless the PF grants large VFs.
     found.queues_max = 16;
+    found.cleanup_needs_used_ring = true;  // iavf_tx_done_cleanup_full
+  } else if (driver == "net_ice") {
+    found.ignores_speed = RTE_VERSION < RTE_VERSION_NUM(23, 7, 0, 0);  // ice_apply_link_speed
   } else if (driver == "net_ena") {
     found.chain_limit_is_exclusive = true;  // eth_ena_prep_pkts
     found.needs_mtu_call = true;            // ena_mtu_set
@@ -44,7 +66,7 @@ driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
     }
   } else if (driver.starts_with("mlx5")) {
     found.reserves_descriptors_for_lro = true;  // mlx5_rxq_new
-    found.frees_on_status = true;               // mlx5_tx_descriptor_status
+    found.ignores_speed = true;                 // the kernel's driver owns the link
   } else if (driver == "net_memif") {
     found.unmaps_rings_during_bursts = true;  // memif_disconnect
   } else if (driver == "net_netvsc") {
@@ -53,6 +75,8 @@ driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
   } else if (driver == "net_vmxnet3") {
     // QEMU's device discards packets with such buffers, and VMware's is untested.
     found.sends_external_buffers = false;
+    // vmxnet3_dev_configure, before version 6 of the device. That version raised the MTU.
+    found.needs_power_of_two_queues = info.max_mtu <= 9000;
   }
   return found;
 }

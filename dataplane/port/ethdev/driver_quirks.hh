@@ -6,10 +6,25 @@ struct rte_eth_dev_info;
 
 namespace wirebird::port {
 
+/// How a driver frees the mbufs that the NIC has sent, before it reuses their descriptors.
+enum class send_cleanup : std::uint8_t {
+  usual,                 ///< in rte_eth_tx_done_cleanup(), if it has that function
+  by_descriptor_status,  ///< in rte_eth_tx_descriptor_status()
+  /// In rte_eth_tx_done_cleanup(), which is safe only with a tx_rs_thresh of 1. When exactly
+  /// tx_rs_thresh - 1 descriptors are outstanding, that function examines the next, unwritten one.
+  /// A stale "done" mark there frees buffers that the NIC has yet to read, and the driver then
+  /// waits for ever for reports that it has not requested. With a threshold of 1 that case is an
+  /// empty ring, which the function recognises first.
+  needs_report_of_each_packet,
+  faulty,  ///< rte_eth_tx_done_cleanup() examines unwritten descriptors whatever the settings
+};
+
 /// What a DPDK driver requires but does not report in rte_eth_dev_info.
 struct driver_quirks {
   /// Queue pairs that it is certain to grant.
   std::uint16_t queues_max = 0xffff;
+  /// It refuses a number of receive queues that is not a power of two.
+  bool needs_power_of_two_queues = false;
   /// Its tx_prepare refuses a chain as long as the limit that it reports.
   bool chain_limit_is_exclusive = false;
   /// The device learns the MTU only from rte_eth_dev_set_mtu().
@@ -33,8 +48,12 @@ struct driver_quirks {
   bool updates_rss_live = false;
   /// The device is usually emulated, and can be faster than the speed that it reports.
   bool has_nominal_speed = false;
-  /// It frees sent mbufs in rte_eth_tx_descriptor_status(), and has no rte_eth_tx_done_cleanup().
-  bool frees_on_status = false;
+  /// It offers a choice of link speeds, and does not apply the choice.
+  bool ignores_speed = false;
+  send_cleanup cleanup = send_cleanup::usual;
+  /// Its clean-up does not recognise an empty ring, and examines the next descriptor. That is safe
+  /// only after every descriptor has been used, because a new ring has "done" marks throughout.
+  bool cleanup_needs_used_ring = false;
   /// See memif_queue.hh.
   bool unmaps_rings_during_bursts = false;
 };

@@ -25,7 +25,7 @@ namespace {
 constexpr std::uint32_t polls_per_empty_burst = 64;
 /// Lent blocks are reclaimed after so many bytes, while they are still in the cache.
 constexpr std::uint32_t reclaim_bytes = 128 * 1024;
-/// Intel and mlx5 NICs report completions only after so many descriptors.
+/// mlx5 reports completions only after so many descriptors, and other NICs gather their reports.
 constexpr std::size_t unreported_buffers = 32;
 /// A burst ends when it has so many mbufs, so that the NIC can start.
 constexpr std::size_t burst_buffers_max = 128;
@@ -70,13 +70,6 @@ void copy_from_chain(const rte_mbuf& first, std::uint32_t skipped, mutable_bytes
     into = into.subspan(count);
     skipped = 0;
   }
-}
-
-/// The mbuf of a frame that stays the caller's.
-rte_mbuf& mbuf_behind(frame& one) noexcept {
-  frame_buffer& head = *one.release();
-  one = frame(head);
-  return mbuf_of(head);
 }
 
 }  // namespace
@@ -282,6 +275,7 @@ driver_queue::send_result ethdev_queue::send(std::span<leaving_packet> packets,
     if (!packets[i].data) continue;
     counts.sent_zero_copy_bytes.add(lent_bytes[i]);
     lent_since_reclaim_ += lent_bytes[i];
+    if (buffers_before_cleanup_ > 0) count_towards_cleanup(lengths[i]);
     if (lengths[i] > accepted_buffers_) {
       accepted_buffers_ = lengths[i];
       suspects_ = 0;
@@ -352,6 +346,12 @@ std::optional<std::size_t> ethdev_queue::unsent_bytes() noexcept {
   if (has_cleanup_ && loans_->bytes_beyond(unreported_buffers) > 0) clean_up();
   if (!has_cleanup_) return std::nullopt;
   return loans_->bytes_beyond(unreported_buffers);
+}
+
+/// Only large segments count, which keeps the path of other packets short.
+void ethdev_queue::count_towards_cleanup(std::uint16_t buffers) noexcept {
+  buffers_before_cleanup_ -= std::min(buffers, buffers_before_cleanup_);
+  has_cleanup_ = buffers_before_cleanup_ == 0;
 }
 
 void ethdev_queue::clean_up() noexcept {

@@ -31,9 +31,10 @@ class ethdev_queue final : public driver_queue {
     bool verifies_checksums = false;  ///< else its flags about them mean nothing
     bool fills_ip_checksum = false;   ///< virtual cards fill in TCP's only
     offload_limits limits{};
-    cleanup_function cleanup = nullptr;  ///< null: DPDK's
-    bool is_read_by_core = false;        ///< a switch on another core plays the NIC
-    bool copies_large_segments = false;  ///< the driver does, when it receives them
+    cleanup_function cleanup = nullptr;        ///< null: DPDK's
+    std::uint16_t buffers_before_cleanup = 0;  ///< must have been sent before it is called
+    bool is_read_by_core = false;              ///< a switch on another core plays the NIC
+    bool copies_large_segments = false;        ///< the driver does, when it receives them
   };
   explicit ethdev_queue(const place& at) noexcept : place_(at) {}
 
@@ -66,6 +67,7 @@ class ethdev_queue final : public driver_queue {
   [[nodiscard]] bool gives_up_on(std::uint16_t buffers, counters&) noexcept;
   void lower_limit(std::uint16_t refused_buffers) noexcept;
   void reclaim() noexcept;
+  void count_towards_cleanup(std::uint16_t buffers) noexcept;
   void clean_up() noexcept;
 
   place place_;
@@ -75,7 +77,8 @@ class ethdev_queue final : public driver_queue {
   std::shared_ptr<lent_blocks> loans_;  ///< null: all payload is copied
   std::uint32_t polls_since_send_ = 0;
   std::uint32_t lent_since_reclaim_ = 0;  ///< bytes
-  bool has_cleanup_ = true;
+  std::uint16_t buffers_before_cleanup_ = place_.buffers_before_cleanup;
+  bool has_cleanup_ = buffers_before_cleanup_ == 0;
   std::uint16_t receive_limit_ = burst_frames;
 
   // A driver may end a burst at a packet that it will never accept, as if its ring were full.

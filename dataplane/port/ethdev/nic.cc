@@ -3,10 +3,12 @@
 #include "dataplane/port/device/local_mac.hh"
 #include "dataplane/port/ethdev/bond.hh"
 #include "dataplane/port/ethdev/nic_offloads.hh"
+#include "dataplane/port/ethdev/ring_settings.hh"
 #include "dataplane/port/frame_budget.hh"
 #include "dataplane/port/offload/headers.hh"
 
 #include <algorithm>
+#include <bit>
 #include <cerrno>
 #include <cstring>
 #include <set>
@@ -37,10 +39,6 @@ std::string failure(const nic_spec& spec, const std::string& what, int error, ea
   if (cause.empty()) cause = rte_strerror(error < 0 ? -error : error);
   if (spec.kind == nic_kind::af_xdp) cause += xdp_device::mtu_remedy(spec);
   return shown(spec) + " " + what + ": " + cause;
-}
-
-int free_by_status(std::uint16_t device, std::uint16_t queue, std::uint32_t /*count*/) {
-  return rte_eth_tx_descriptor_status(device, queue, 0);
 }
 
 std::string too_few_interrupts(std::size_t queues) {
@@ -142,6 +140,8 @@ unsigned nic::queues_max() const noexcept {
   for (const ethdev& each : members_)
     most =
         std::min({most, each.info.max_rx_queues, each.info.max_tx_queues, each.quirks.queues_max});
+  if (std::ranges::any_of(members_, &driver_quirks::needs_power_of_two_queues, &ethdev::quirks))
+    return std::bit_floor(std::clamp<unsigned>(most, 1, workers_));
   return std::max<unsigned>(1, most);
 }
 
@@ -176,6 +176,7 @@ std::string nic::start(pools frames, const rss_key& key, eal_log& log) {
   if (!fault.empty()) return fault;
   if (const result<> set = apply_link_options(queues, log); !set) return set.error;
   if (xdp_ == nullptr) wait_for_link();
+  check_speed();
   return make_queues(queues, log).error;
 }
 
@@ -199,8 +200,8 @@ int nic::start_device(pools frames, eal_log& log) {
 
 result<> nic::make_queues(std::uint16_t count, eal_log& log) {
   const bool fills_ip_checksum = (granted_.txmode.offloads & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) != 0;
-  const bool frees_on_status =
-      spec_.bond == bond_mode::none && members_.front().quirks.frees_on_status;
+  const auto buffers_before_cleanup = static_cast<std::uint16_t>(
+      quirks_of(info_).cleanup_needs_used_ring ? facts_.sent_frames_kept : 0);
   for (std::uint16_t index = 0; index < count; ++index)
     queues_.emplace_back(
         ethdev_queue::place{.device = device_,
@@ -209,7 +210,8 @@ result<> nic::make_queues(std::uint16_t count, eal_log& log) {
                             .verifies_checksums = facts_.capabilities.verifies_checksums,
                             .fills_ip_checksum = fills_ip_checksum,
                             .limits = facts_.limits,
-                            .cleanup = frees_on_status ? free_by_status : nullptr,
+                            .cleanup = cleanup_of(info_),
+                            .buffers_before_cleanup = buffers_before_cleanup,
                             .is_read_by_core = relay_ != nullptr,
                             .copies_large_segments = spec_.peer_offloads});
   for (std::uint16_t index = 0; relay_ != nullptr && index < count; ++index)
@@ -275,16 +277,17 @@ std::string nic::configure(std::uint16_t queues, const rss_key& key, eal_log& lo
                         isolated.error + "; the option exclusive confirms that");
     isolation_ = std::move(isolated.value);
   }
-  rte_eth_dev_info info{};
-  int error = rte_eth_dev_info_get(device_, &info);
+  int error = rte_eth_dev_info_get(device_, &info_);
   if (error == 0) {
     granted_.rxmode.mtu = facts_.capabilities.mtu;
-    choose_offloads(granted_, info, members_, spec_);
-    granted_.intr_conf.rmv = (*info.dev_flags & RTE_ETH_DEV_INTR_RMV) != 0 ? 1 : 0;
+    choose_offloads(granted_, info_, members_, spec_);
+    granted_.intr_conf.rmv = (*info_.dev_flags & RTE_ETH_DEV_INTR_RMV) != 0 ? 1 : 0;
     granted_.intr_conf.rxq = spec_.interrupts ? 1 : 0;
-    if (queues > 1) ask_for_rss(granted_, info, key);
+    if (queues > 1) ask_for_rss(granted_, info_, key);
     error = rte_eth_dev_configure(device_, queues, queues, &granted_);
   }
+  // The defaults of the rings may depend on the configuration.
+  if (error == 0) error = rte_eth_dev_info_get(device_, &info_);
   if (error != 0) return failure(spec_, "could not be configured", error, log);
   port_capabilities& can = facts_.capabilities;
   can.verifies_checksums = (granted_.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_CKSUM) != 0;
@@ -327,18 +330,19 @@ int nic::set_up_queues(pools frames) {
   // A longer ring is a reserve for bursts, which larger windows would use up.
   facts_.capabilities.receive_ring =
       std::min({receive_ring, ring_frames(spec_, spec_.receive_ring), frame_budget::ring_entries});
+  const rte_eth_rxconf receiving = receive_ring_settings(info_, spec_, frames.size());
+  rte_eth_txconf sending = send_ring_settings(info_, granted_);
   // virtio frees sent buffers once all but this many entries are done. By default that is so late
   // that lent blocks have left the cache.
-  rte_eth_txconf early_free = members_.front().info.default_txconf;
-  early_free.tx_free_thresh = static_cast<std::uint16_t>(virtio_ring_entries(spec_) - 4);
+  if (relay_ != nullptr)
+    sending.tx_free_thresh = static_cast<std::uint16_t>(virtio_ring_entries(spec_) - 4);
   const auto node = static_cast<unsigned>(memory_node());
   for (std::size_t index = 0; index < frames.size(); ++index) {
     const auto queue = static_cast<std::uint16_t>(index);
-    int error = rte_eth_rx_queue_setup(device_, queue, receive_ring, node, nullptr,
+    int error = rte_eth_rx_queue_setup(device_, queue, receive_ring, node, &receiving,
                                        &frames[index]->mempool());
     if (error != 0) return error;
-    error = rte_eth_tx_queue_setup(device_, queue, send_ring, node,
-                                   relay_ != nullptr ? &early_free : nullptr);
+    error = rte_eth_tx_queue_setup(device_, queue, send_ring, node, &sending);
     if (error != 0) return error;
     frames[index]->flush_cache();
   }

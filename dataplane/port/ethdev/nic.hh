@@ -75,12 +75,13 @@ class nic final : public driver {
   result<> check_free_frames(pools) const;
   result<> add_virtio_user(eal_log&);
   result<> choose_speed();
-  result<> apply_link_options(std::uint16_t queues, eal_log&) const;
+  result<> apply_link_options(std::uint16_t queues, eal_log&);
   result<> make_queues(std::uint16_t count, eal_log&);
   result<> open_interrupts(eal_log&);
   void fall_back_to_polling(const std::string& reason);
   void describe_vf();
   void wait_for_link();
+  void check_speed();
 
   static constexpr std::uint16_t no_device = 0xffff;
 
@@ -89,6 +90,7 @@ class nic final : public driver {
   unsigned workers_;
   std::vector<ethdev> members_;       ///< the one device, or those of a bond
   std::uint16_t device_ = no_device;  ///< the port that we use: the member's, or the bond's
+  rte_eth_dev_info info_{};           ///< of that port, once it is configured
   rte_eth_conf granted_{};
   device_facts facts_;
   std::mutex interrupt_mask_;

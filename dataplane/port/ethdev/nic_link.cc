@@ -32,6 +32,14 @@ std::string offered_speeds(const ethdev& device) {
   return list.empty() ? "no choice of speed" : list + " Mbit/s";
 }
 
+/// `error`: a negative errno of ethdev::set_fec().
+std::string fec_remedy(fec_mode mode, int error) {
+  if (error == -ENOTSUP) return "; its driver cannot set FEC in this version of DPDK";
+  // ice_fec_set and i40e_fec_set accept only the other three modes.
+  if (error != -EINVAL || mode != fec_mode::off) return {};
+  return "; its driver cannot turn FEC off: use fec=auto, and turn FEC off at the switch";
+}
+
 }  // namespace
 
 /// A bond passes the speed on to its members.
@@ -46,18 +54,26 @@ result<> nic::choose_speed() {
   return {};
 }
 
-result<> nic::apply_link_options(std::uint16_t queues, eal_log& log) const {
-  const auto refusal = [&](const char* option, int error) {
+result<> nic::apply_link_options(std::uint16_t queues, eal_log& log) {
+  const auto refusal = [&](const char* option, int error, const std::string& remedy = {}) {
     const std::string logged = log.take_errors_as_text();
     return error_result(shown(spec_) + " refuses the option " + option + ": " +
-                        (logged.empty() ? rte_strerror(-error) : logged));
+                        (logged.empty() ? rte_strerror(-error) : logged) + remedy);
   };
   log.clear();
   for (const ethdev& each : members_) {
     if (spec_.fec != fec_mode::unchanged)
-      if (const int error = each.set_fec(spec_.fec); error != 0) return refusal("fec", error);
-    if (spec_.pause != pause_mode::unchanged)
-      if (const int error = each.set_pause(spec_.pause); error != 0) return refusal("pause", error);
+      if (const int error = each.set_fec(spec_.fec); error != 0)
+        return refusal("fec", error, fec_remedy(spec_.fec, error));
+    const int error = spec_.pause == pause_mode::unchanged ? 0 : each.set_pause(spec_.pause);
+    if (error == 0) continue;
+    if (error != -ENOTSUP) return refusal("pause", error);
+    // ice, virtual functions and the NICs of clouds. Nothing depends on the absence of pauses.
+    if (spec_.pause != pause_mode::off)
+      return refusal("pause", error, "; its driver cannot set pause frames");
+    facts_.add_notice(each.name +
+                      " ignores pause=off, because its driver cannot set pause frames: turn them "
+                      "off at the switch");
   }
   if (spec_.fast_lacp.value_or(false) && !use_fast_lacp(device_, members_, queues))
     return refusal("lacp_rate", -ENOTSUP);
@@ -71,13 +87,22 @@ void nic::wait_for_link() {
       return facts_.add_notice(shown(spec_) + " has no link after five seconds; going on without");
     std::this_thread::sleep_for(link_poll);
   }
+}
+
+void nic::check_speed() {
   if (spec_.speed_mbps == 0) return;
-  // mlx5 and the drivers of VFs accept a speed and ignore it.
-  for (const ethdev& each : members_)
-    if (const std::uint32_t mbps = each.link().speed_mbps; mbps != 0 && mbps != spec_.speed_mbps)
-      facts_.add_notice(
-          each.name + " runs at " + std::to_string(mbps) +
-          " Mbit/s: its driver has not applied speed=" + std::to_string(spec_.speed_mbps));
+  const std::string unapplied =
+      ": its driver has not applied speed=" + std::to_string(spec_.speed_mbps);
+  for (const ethdev& each : members_) {
+    const link_state link = each.link();
+    if (link.speed_mbps != 0 && link.speed_mbps != spec_.speed_mbps)
+      facts_.add_notice(each.name + " runs at " + std::to_string(link.speed_mbps) + " Mbit/s" +
+                        unapplied);
+    else if (!link.is_up && each.quirks.ignores_speed)
+      facts_.add_notice(each.name + " is down" + unapplied +
+                        (spec_.autonegotiates ? "" : " and no_autoneg") +
+                        ", so the switch must accept the NIC's own settings");
+  }
 }
 
 }  // namespace wirebird::port
