@@ -1,6 +1,8 @@
 #include "dataplane/port/rss.hh"
 
 #include "dataplane/base/result.hh"
+#include "dataplane/port/mbuf_layout.hh"
+#include "dataplane/port/offload/headers.hh"
 
 #include <algorithm>
 #include <array>
@@ -126,6 +128,13 @@ rss_layout layout_of_flow_rules(std::uint16_t device, unsigned queues, const rss
   rte_eth_dev_info info{};
   if (rte_eth_dev_info_get(device, &info) != 0 || !std::has_single_bit(info.reta_size)) return {};
   return {key, even_table(std::min(info.reta_size, table_entries_max), queues)};
+}
+
+std::optional<std::uint32_t> device_hash_of(frame& received) noexcept {
+  const rte_mbuf& packet = mbuf_behind(received);
+  if ((packet.ol_flags & RTE_MBUF_F_RX_RSS_HASH) == 0 || plain_tcp_at(received.bytes()) == 0)
+    return std::nullopt;
+  return packet.hash.rss;
 }
 
 }  // namespace wirebird::port

@@ -1,7 +1,10 @@
 #pragma once
 
+#include "dataplane/base/frame.hh"
+
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -47,5 +50,9 @@ struct spread {
 /// The table that mlx5 makes for a flow rule, by repeating the rule's queues.
 [[nodiscard]] rss_layout layout_of_flow_rules(std::uint16_t device, unsigned queues,
                                               const rss_key& key);
+
+/// The hash that the device has computed for a received frame; on the worker's thread.
+/// returns: nothing if the driver reports none, or if a device may not have found the TCP header.
+[[nodiscard]] std::optional<std::uint32_t> device_hash_of(frame& received) noexcept;
 
 }  // namespace wirebird::port

@@ -13,6 +13,7 @@ struct counters {
   counter received_dropped;  ///< frames from other workers dropped: no free frame
   counter sent_for_others;   ///< frames sent for workers without a port queue
   counter syns_diverted;     ///< SYNs given to another worker than the RSS hash selects
+  counter hash_mismatches;   ///< SYNs passed on for which the NIC computed an unexpected RSS hash
 
   template <typename Visitor>
   void for_each(Visitor&& visit) const {
@@ -23,6 +24,7 @@ struct counters {
     visit("received_dropped", received_dropped);
     visit("sent_for_others", sent_for_others);
     visit("syns_diverted", syns_diverted);
+    visit("hash_mismatches", hash_mismatches);
   }
 };
 

@@ -98,6 +98,8 @@ std::size_t steered_queue::poll_device(std::span<frame> into) noexcept {
   for (frame& one : std::span(burst).first(received)) {
     const direction way = direction_of(one);
     if (way.to == direction::kind::worker && way.worker != self_) {
+      if (way.is_syn) [[unlikely]]
+        compare_hash(one, way.hash);
       hand_over(std::move(one), way.worker);
       continue;
     }
@@ -105,6 +107,13 @@ std::size_t steered_queue::poll_device(std::span<frame> into) noexcept {
     into[count++] = std::move(one);
   }
   return count;
+}
+
+/// Only the bits that select a worker count, because some NICs report no others.
+void steered_queue::compare_hash(frame& syn, std::uint32_t ours) noexcept {
+  const auto theirs = nic_hash_of_ != nullptr ? nic_hash_of_(syn) : std::nullopt;
+  if (theirs && director_.worker_of(*theirs) != director_.worker_of(ours))
+    counts_.hash_mismatches.add();
 }
 
 bool steered_queue::pass_on(frame& whole) noexcept {

@@ -14,6 +14,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 namespace wirebird::steering {
 
@@ -33,6 +34,11 @@ class steered_queue final : public packet_queue, public net::frame_steering {
     flows_ = &flows;
     votes_ = votes;
   }
+
+  /// returns: the hash that the NIC has computed for a frame, if that is known.
+  using hash_reader = std::optional<std::uint32_t> (*)(frame&) noexcept;
+  /// Before the worker starts, if the director is meant to hash as the NIC does.
+  void compare_hashes_with(hash_reader nic) noexcept { nic_hash_of_ = nic; }
 
   [[nodiscard]] std::size_t receive(std::span<frame> into) noexcept override;
   [[nodiscard]] std::size_t send(std::span<frame> from) noexcept override;
@@ -74,6 +80,7 @@ class steered_queue final : public packet_queue, public net::frame_steering {
   [[nodiscard]] std::size_t take_in(std::span<frame> into) noexcept;
   [[nodiscard]] std::size_t take_from(unsigned giver, std::span<frame> into) noexcept;
   [[nodiscard]] std::size_t poll_device(std::span<frame> into) noexcept;
+  void compare_hash(frame& syn, std::uint32_t ours) noexcept;
   void hand_over(frame&& received, unsigned worker) noexcept;
   void tell_everyone(const frame& received) noexcept;
   void send_for_others() noexcept;
@@ -88,6 +95,7 @@ class steered_queue final : public packet_queue, public net::frame_steering {
   const flow_director& director_;
   flow_table* flows_ = nullptr;
   rss_votes* votes_ = nullptr;
+  hash_reader nic_hash_of_ = nullptr;
   std::array<frame, burst_frames> to_send_;  ///< of others, copied, that the device has not taken
   std::size_t waiting_ = 0;                  ///< how many
   crossing::worker_set touched_;             ///< were given something and are not woken yet

@@ -8,6 +8,7 @@
 namespace wirebird::agent {
 
 void port_reading::on_counter(const char*, const char* name, const counter& count) {
+  if (std::string_view(name) == "hash_mismatches") hash_mismatches += count.value();
   const auto found = std::ranges::find(losses, std::string_view(name));
   if (found != losses.end())
     lost[static_cast<std::size_t>(found - losses.begin())] += count.value();
@@ -35,6 +36,10 @@ std::vector<std::string> port_news::tell(const port_reading& seen, instant now) 
                     ": a peer on this machine leaves TCP checksums to its network card and has "
                     "none, so its segments are dropped: ethtool -K PEER tx off on its interface, "
                     "or --trust-rx-checksum here");
+  if (seen.hash_mismatches > 0 && !std::exchange(hashes_reported_, true))
+    lines.push_back(device_ +
+                    " computes other RSS hashes than its driver reports, so most frames are copied "
+                    "between workers");
   return lines;
 }
 

@@ -28,6 +28,7 @@ class port_reading final : public counter_visitor {
   mac_address claimant;                 ///< that claimed it last
   ip_address claimed;                   ///< which one
   std::uint64_t partial_checksums = 0;  ///< segments of a peer that does not compute TCP's checksum
+  std::uint64_t hash_mismatches = 0;    ///< SYNs that the NIC hashed differently than we do
 };
 
 /// Decides which changes of a port's counters the operator should see: a new fault at once, a
@@ -57,6 +58,7 @@ class port_news {
   topic losses_;
   topic conflicts_;
   bool checksums_told_ = false;
+  bool hashes_reported_ = false;
   std::array<std::uint64_t, port_reading::losses.size()> lost_before_{};
 };
 

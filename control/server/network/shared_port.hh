@@ -31,6 +31,8 @@ struct shared_port {
     for (unsigned index = 0; index < workers && all[index]->mesh != nullptr; ++index)
       views.push_back(std::make_unique<steering::steered_queue>(
           index, nic->queue(index), all[index]->memory, frames, *all[index]->mesh, director));
+    if (follows_nic)
+      for (const auto& view : views) view->compare_hashes_with(port::device_hash_of);
   }
 
   /// Lets new connections avoid busy workers. requires: several workers.
