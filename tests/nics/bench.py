@@ -53,10 +53,12 @@ def add_device(bus, name, driver, iommu='', vendor='0x8086'):
 
 class Bench(server.Server):
     """Starts the server. `pci`: arguments of add_device(); `fake`: FAKE_NIC_* without the prefix.
-    `kernel_mtu`: the kernel has an interface eth0 on the NIC, with this MTU and KERNEL_IPV4."""
+    `kernel_mtu`: the kernel has an interface eth0 on the NIC, with this MTU and KERNEL_IPV4.
+    `library`: another build of the fake."""
 
     def __init__(self, cleanup, profile, options='', *, workers=1, ip=IPV4, more=(), pci=None,
-                 fake=None, wire_mtu=1500, kernel_mtu=None, vmbus_driver='uio_hv_generic'):
+                 fake=None, wire_mtu=1500, kernel_mtu=None, vmbus_driver='uio_hv_generic',
+                 idle='adaptive', library=None):
         prepare_wire(wire_mtu)
         folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
         os.mkfifo(folder / 'commands')
@@ -79,11 +81,11 @@ class Bench(server.Server):
             script += (f'ip tuntap add eth0 mode tap; ip address add {KERNEL_IPV4}/24 dev eth0\n'
                        f'ip link set eth0 address {MAC} mtu {kernel_mtu} up\n')
         script += 'exec ' + shlex.join([
-            'env', 'LD_PRELOAD=' + os.path.abspath(os.environ['WIREBIRD_FAKE_NIC']),
+            'env', 'LD_PRELOAD=' + os.path.abspath(library or os.environ['WIREBIRD_FAKE_NIC']),
             *(f'FAKE_NIC_{key}={value}' for key, value in (settings | (fake or {})).items()),
             os.environ['WIREBIRD_BINARY'], '--nic', nic + options, '--ip', f'{ip}/24,{IPV6}/64',
             '--workers', str(workers), '--cores', 'any',
-            '--idle', 'adaptive', '-m', '8222', *more])
+            '--idle', idle, '-m', '8222', *more])
         super().__init__('unshare', '-mn', 'sh', '-ec', script, wait=None, listen=False, host=ip,
                          port=4222, http_port=8222)
         cleanup.callback(self.close)

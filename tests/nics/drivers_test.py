@@ -2,10 +2,12 @@
 """What drivers do with buffers, addresses, hashes and threads. Needs root."""
 
 import pathlib
+import select
+import socket
 import subprocess
 
 from tests import harness
-from tests.nics.bench import IPV4, IPV6, PCI, VF, deliver, refusal, running
+from tests.nics.bench import IPV4, IPV6, MAC, PCI, VF, deliver, refusal, running
 
 
 def test_gve_sends_the_right_bytes_of_a_payload_that_fits_one_buffer():
@@ -79,6 +81,30 @@ def test_ena_without_interrupts_polls_or_is_refused():
         return
     with running('ena', **machine) as bench:
         assert f'--allow={PCI},control_path_poll_interval=1000 ' in bench.log
+
+
+def test_a_full_receive_ring_of_ixgbe_does_not_block_the_other_queues():
+    with running('ixgbe', ',rx_ring=512,no_diversion', workers=2) as bench, \
+            socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as wire:
+        clients = [harness.connect((IPV4, 4222)) for _ in range(32)]
+        bench.command('stall queue 0')
+        wire.bind(('wire', 0))
+        # Frames without a hash go to queue 0. Their type is the one for local experiments.
+        for _ in range(600):
+            wire.send(bytes.fromhex(MAC.replace(':', '') + '020000000009' + '88b5') + bytes(46))
+        for each in clients:
+            each.socket.sendall(b'PING\r\n')
+        assert select.select([each.socket for each in clients], [], [], harness.PATIENCE)[0]
+        bench.command('resume queue 0')
+        harness.wait_for('the drops', lambda: bench.metric('port_missed_total') > 0)
+
+
+def test_a_nic_that_hashes_differently_is_reported_once():
+    with running('bnxt', workers=3, fake={'OTHER_HASH': 'yes'}) as bench:
+        deliver(IPV4, [10, 100_000], subscribers=30)
+        bench.wait_for_line(f'{PCI} computes other RSS hashes than its driver reports')
+        harness.wait_for('the count', lambda: bench.metric('steering_hash_mismatches_total') > 0)
+    assert bench.log.count('other RSS hashes') == 1
 
 
 def test_a_fixed_key_and_table_are_adopted_if_they_reach_every_worker():

@@ -27,11 +27,11 @@ def test_a_link_that_returns_is_logged_counted_and_announced():
         wire.bind(('wire', 0x0806))
         bench.command('link up')
         wait_for_announcement(wire)
-        bench.wait_for_line(f'[INF] {PCI}: link is up at 25000 Mbit/s')
+        bench.wait_for_line(f'[INF] {PCI}: link is up at 10000 Mbit/s')
         client.command('')
         assert bench.metric('nic_link_changes_total', f'device="{PCI}"') == 2
         assert bench.metric('nic_link_up') == 1
-        assert bench.metric('nic_link_speed_bytes') == 25e9 / 8
+        assert bench.metric('nic_link_speed_bytes') == 10e9 / 8
 
 
 def test_a_device_that_stops_working_ends_the_server_with_69():

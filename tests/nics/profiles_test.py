@@ -56,6 +56,7 @@ def carries_traffic(profile):
         assert bench.metric('port_send_refused_total') == 0
         assert bench.metric('port_send_invalid_length_total') == 0
         assert bench.metric('nic_driver_errors_total') == 0
+        assert bench.metric('steering_hash_mismatches_total') == 0
         if hashes_as_we_do:
             assert 'spread by the card' in bench.log
             # Only ARP and neighbour discovery may change workers.

@@ -38,7 +38,7 @@ def test_ena_gets_its_arguments_and_the_mtu_of_aws():
 
 
 def test_ring_sizes_and_pause_frames_reach_the_driver():
-    with running('ice', ',rx_ring=4096,tx_ring=256,pause=rx') as bench:
+    with running('i40e', ',rx_ring=4096,tx_ring=256,pause=rx') as bench:
         assert 'rings of 4096 and 256' in bench.log and 'pause mode 1' in bench.log
         deliver(IPV4, [1_000_000])
     with running('ice', ',rx_ring=8192') as bench:
@@ -46,17 +46,25 @@ def test_ring_sizes_and_pause_frames_reach_the_driver():
         assert 'pause mode' not in bench.log and 'link speeds' not in bench.log
     with running('mlx5', ',lro,rx_ring=2048,pause=off') as bench:
         assert 'rings of 2048 and 1024' in bench.log and 'pause mode 0' in bench.log
-    assert 'refuses the option pause' in refusal('ena', ',pause=on')
     assert 'has no receive interrupts' in refusal('gve', ',interrupts')
+
+
+def test_a_driver_without_pause_settings_starts_only_with_pause_off():
+    for profile in 'ice', 'iavf', 'ena':
+        with running(profile, ',pause=off') as bench:
+            [warning] = bench.warnings()
+            assert 'ignores pause=off, because its driver cannot set pause frames' in warning
+        log = refusal(profile, ',pause=on')
+        assert 'refuses the option pause' in log and 'its driver cannot set pause frames' in log
 
 
 def test_speed_and_fec_reach_the_driver():
     fixed, speed_10g, speed_25g = 1, 1 << 8, 1 << 10
-    for options, speeds, fec in (('speed=10000,fec=off', speed_10g, 1),
+    for options, speeds, fec in (('speed=10000,fec=baser', speed_10g, 4),
                                  ('speed=25000,fec=auto', speed_25g, 2),
                                  ('speed=10000,no_autoneg,fec=baser', speed_10g | fixed, 4),
                                  ('speed=25000,no_autoneg,fec=rs', speed_25g | fixed, 8)):
-        with running('ice', ',' + options, fake={'FEC': 'yes'}) as bench:
+        with running('i40e', ',' + options, fake={'FEC': 'yes'}) as bench:
             assert f'link speeds {speeds}\n' in bench.log and f'FEC modes {fec}\n' in bench.log
             assert not bench.warnings()
 
@@ -64,9 +72,19 @@ def test_speed_and_fec_reach_the_driver():
 def test_a_speed_or_fec_mode_that_the_driver_lacks_is_reported():
     for speed in 25, 100_000:
         assert 'offers 10000, 25000 Mbit/s' in refusal('ice', f',speed={speed}')
-    assert 'refuses the option fec: Operation not supported' in refusal('ice', ',fec=rs')
+    assert 'offers no choice of speed' in refusal('iavf', ',speed=10000')
+    assert 'refuses the option fec: Operation not supported' in refusal('ixgbe', ',fec=rs')
+    for profile in 'ice', 'i40e':
+        assert 'cannot turn FEC off: use fec=auto' in refusal(profile, ',fec=off', fake={'FEC': 1})
     with running('mlx5', ',speed=10000') as bench:
         assert 'runs at 25000 Mbit/s: its driver has not applied speed=10000' in bench.warnings()[0]
+
+
+def test_a_link_that_stays_down_names_the_speed_that_its_driver_ignores():
+    is_ignored = subprocess.call(['pkg-config', '--atleast-version=23.07', 'libdpdk']) != 0
+    with running('ice', ',speed=10000,no_autoneg', fake={'NO_LINK': 'yes'}) as bench:
+        assert 'has no link after five seconds' in bench.log
+        assert ('has not applied speed=10000 and no_autoneg' in bench.log) == is_ignored
 
 
 def test_more_queues_than_interrupts_fall_back_to_polling():

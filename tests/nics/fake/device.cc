@@ -1,5 +1,6 @@
 #include "tests/nics/fake/device.hh"
 
+#include <cerrno>
 #include <cstdlib>
 #include <fstream>
 #include <thread>
@@ -48,6 +49,8 @@ void obey(device& nic, const std::string& command) {
     nic.raise(RTE_ETH_EVENT_INTR_RMV);
   } else if (command == "stall receive" || command == "resume receive") {
     nic.is_receive_stalled = command == "stall receive";
+  } else if (command == "stall queue 0" || command == "resume queue 0") {
+    nic.is_first_queue_stalled = command == "stall queue 0";
   } else if (command == "hang") {
     nic.is_hung = true;
   } else if (command.starts_with("warn ")) {
@@ -73,6 +76,10 @@ int number_in(const char* variable, int otherwise) {
   return text.empty() ? otherwise : std::stoi(text);
 }
 
+std::uint16_t interrupt_vectors() {
+  return static_cast<std::uint16_t>(number_in("FAKE_NIC_VECTORS", 0));
+}
+
 void say(const std::string& line) {
   const std::string text = "fake NIC: " + line + "\n";
   static_cast<void>(!write(STDERR_FILENO, text.data(), text.size()));
@@ -88,8 +95,40 @@ device& device::one() {
   return *only;
 }
 
+device& nic() {
+  device& one = device::one();
+  if (one.is_recovering) violation("a call to the driver while it recovers from a reset");
+  return one;
+}
+
+int refuse(const char* why) {
+  rte_log(RTE_LOG_ERR, RTE_LOGTYPE_EAL, "%s\n", why);
+  return -EINVAL;
+}
+
+void publish_burst_functions(eth_rx_burst_t receive, eth_tx_prep_t prepare, eth_tx_burst_t send) {
+  static std::array<void*, RTE_MAX_QUEUES_PER_PORT> receiving;
+  static std::array<void*, RTE_MAX_QUEUES_PER_PORT> sending;
+  static std::array<void*, RTE_MAX_QUEUES_PER_PORT> no_callbacks;
+  for (std::size_t i = 0; i < nic().receive_queues.size(); ++i) {
+    receiving[i] = &nic().receive_queues[i];
+    sending[i] = &nic().send_queues[i];
+  }
+  auto& table = rte_eth_fp_ops[port_id];
+  table.rx_pkt_burst = receive;
+  table.tx_pkt_burst = send;
+  // DPDK 25.11 calls the function without a test for null.
+  const eth_tx_prep_t accept_all = [](void*, rte_mbuf**, std::uint16_t count) { return count; };
+  table.tx_pkt_prepare = prepare != nullptr ? prepare : accept_all;
+  table.rxq.data = receiving.data();
+  table.txq.data = sending.data();
+  table.rxq.clbk = reinterpret_cast<decltype(table.rxq.clbk)>(no_callbacks.data());
+  table.txq.clbk = table.rxq.clbk;
+}
+
 void device::plug_in() {
   is = profile_named(setting("FAKE_NIC_PROFILE"));
+  has_link = setting("FAKE_NIC_NO_LINK").empty();
   if (const std::string vlan = setting("FAKE_NIC_VLAN"); !vlan.empty())
     wire_vlan = static_cast<std::uint16_t>(std::stoi(vlan));
   if (const std::string name = setting("FAKE_NIC_KERNEL"); !name.empty()) {

@@ -36,6 +36,7 @@ struct receive_queue {
   rte_mempool* pool = nullptr;
   std::size_t buffers_held = 0;
   std::size_t packets_max = 0;
+  bool drops = true;                  ///< when it is full; else it blocks all queues
   std::deque<rte_mbuf*> ring;         ///< empty buffers, as a driver holds them
   std::deque<arrived_frame> arrived;  ///< under device::lock
 };
@@ -47,7 +48,9 @@ struct sent_packet {
 
 struct send_queue {
   std::uint16_t ring_size = 0;
+  std::uint16_t report_threshold = 0;  ///< tx_rs_thresh
   std::size_t descriptors_used = 0;
+  std::size_t descriptors_written = 0;  ///< since the start
   std::deque<sent_packet> sent;
   bytes fifo;  ///< with profile::copies_to_fifo
   unsigned bursts = 0;
@@ -102,10 +105,11 @@ struct device {
   std::vector<event_callback> callbacks;
 
   std::atomic<bool> has_link{true};
-  std::atomic<bool> is_dead{false};             ///< since a reset
-  std::atomic<bool> is_recovering{false};       ///< the driver must not be asked anything
-  std::atomic<bool> is_hung{false};             ///< it completes no packet, and raises no event
-  std::atomic<bool> is_receive_stalled{false};  ///< frames stay in the receive rings
+  std::atomic<bool> is_dead{false};                 ///< since a reset
+  std::atomic<bool> is_recovering{false};           ///< the driver must not be asked anything
+  std::atomic<bool> is_hung{false};                 ///< it completes no packet, and raises no event
+  std::atomic<bool> is_receive_stalled{false};      ///< frames stay in the receive rings
+  std::atomic<bool> is_first_queue_stalled{false};  ///< likewise, in one ring
   std::atomic<int> attached_buffers{0};
   std::atomic<bool> watchdog_fires{false};
   std::atomic<std::uint64_t> missed{0};
@@ -123,6 +127,21 @@ struct device {
   void raise(rte_eth_event_type);
 };
 
+/// The device, for a call to its driver.
+[[nodiscard]] device& nic();
+/// Logs the reason as a driver does. returns: -EINVAL.
+int refuse(const char* why);
+
+/// Fills DPDK's table for a port that starts. `prepare` may be null.
+void publish_burst_functions(eth_rx_burst_t receive, eth_tx_prep_t prepare, eth_tx_burst_t send);
+
+/// Moves frames from the wire to receive_queue::arrived. requires: device::lock.
+void read_wire(device&);
+/// returns: the mbuf's flags for the checksums of a received frame.
+[[nodiscard]] std::uint64_t checksum_flags(const device&, view frame);
+/// Checks the buffers and offloads of a packet, and puts its segments on the wire.
+void transmit(device&, const rte_mbuf& packet);
+
 // The burst functions; `queue` is a receive_queue or a send_queue.
 std::uint16_t receive_burst(void* queue, rte_mbuf** packets, std::uint16_t count);
 std::uint16_t prepare_burst(void* queue, rte_mbuf** packets, std::uint16_t count);
@@ -133,5 +152,6 @@ int free_sent(send_queue&, std::size_t descriptors_kept);
 /// An environment variable; empty if it is not set.
 [[nodiscard]] std::string setting(const char* name);
 [[nodiscard]] int number_in(const char* variable, int otherwise);
+[[nodiscard]] std::uint16_t interrupt_vectors();
 
 }  // namespace wirebird::fake

@@ -7,28 +7,13 @@
 #include <cerrno>
 #include <cstring>
 #include <random>
-#include <utility>
-
-#include <rte_log.h>
 
 namespace fake = wirebird::fake;
+using fake::interrupt_vectors;
+using fake::nic;
+using fake::refuse;
 
 namespace {
-
-fake::device& nic() {
-  fake::device& one = fake::device::one();
-  if (one.is_recovering) fake::violation("a call to the driver while it recovers from a reset");
-  return one;
-}
-
-int refuse(const char* why) {
-  rte_log(RTE_LOG_ERR, RTE_LOGTYPE_EAL, "%s\n", why);
-  return -EINVAL;
-}
-
-std::uint16_t interrupt_vectors() {
-  return static_cast<std::uint16_t>(fake::number_in("FAKE_NIC_VECTORS", 0));
-}
 
 int take_key(const rte_eth_rss_conf& hash) {
   if (hash.rss_key == nullptr) return 0;
@@ -42,32 +27,18 @@ bool has_rss_calls() {
   return nic().is.has_rss && !nic().is_isolated;
 }
 
-void publish_burst_functions() {
-  static std::array<void*, RTE_MAX_QUEUES_PER_PORT> receiving;
-  static std::array<void*, RTE_MAX_QUEUES_PER_PORT> sending;
-  static std::array<void*, RTE_MAX_QUEUES_PER_PORT> no_callbacks;
-  for (std::size_t i = 0; i < nic().receive_queues.size(); ++i) {
-    receiving[i] = &nic().receive_queues[i];
-    sending[i] = &nic().send_queues[i];
-  }
-  auto& table = rte_eth_fp_ops[fake::port_id];
-  table.rx_pkt_burst = fake::receive_burst;
-  table.tx_pkt_burst = fake::send_burst;
-  table.tx_pkt_prepare =
-      nic().is.prepare == fake::preparation::none ? nullptr : fake::prepare_burst;
-  table.rxq.data = receiving.data();
-  table.txq.data = sending.data();
-  table.rxq.clbk = reinterpret_cast<decltype(table.rxq.clbk)>(no_callbacks.data());
-  table.txq.clbk = table.rxq.clbk;
+bool has_hash_calls() {
+  return has_rss_calls() && nic().is.has_hash_calls;
 }
 
-void give_physical_address(rte_mempool*, void*, void* object, unsigned) {
-  rte_mempool_get_header(object)->iova += nic().io_offset;
-  static_cast<rte_mbuf*>(object)->buf_iova += nic().io_offset;
+/// lib/ethdev changes neither the key nor the table of a port that is configured without RSS.
+bool uses_rss() {
+  return nic().conf.rxmode.mq_mode == RTE_ETH_MQ_RX_RSS;
 }
 
-/// A worker sends so much at once that this many ACKs may arrive before it polls again.
-constexpr std::size_t acks_per_iteration = 512;
+bool is_selected(const rte_eth_rss_reta_entry64* groups, std::size_t entry) {
+  return (groups[entry / RTE_ETH_RETA_GROUP_SIZE].mask >> entry % RTE_ETH_RETA_GROUP_SIZE & 1) != 0;
+}
 
 constexpr std::array statistic_names{"rx_missed_errors", "tx_tso_packets", "rx_lro_packets",
                                      "pps_allowance_exceeded", "rx_missed_errors"};
@@ -97,10 +68,12 @@ int rte_eth_dev_info_get(uint16_t port, rte_eth_dev_info* info) {
   info->device = reinterpret_cast<rte_device*>(&nic());
   info->driver_name = port == fake::vf_port_id ? "mlx5_pci" : is.driver;
   info->dev_flags = &flags;
-  info->speed_capa = RTE_ETH_LINK_SPEED_10G | RTE_ETH_LINK_SPEED_25G;
+  info->speed_capa = is.speeds;
   info->min_mtu = RTE_ETHER_MIN_MTU;
   info->max_mtu = is.mtu_max;
   info->max_rx_queues = info->max_tx_queues = is.queues_reported;
+  info->default_rxconf.rx_free_thresh = is.threshold;
+  info->default_txconf.tx_rs_thresh = info->default_txconf.tx_free_thresh = is.threshold;
   info->rx_offload_capa = is.receive_offloads;
   info->tx_offload_capa = is.send_offloads;
   info->max_lro_pkt_size = is.lro_bytes_reported;
@@ -134,6 +107,10 @@ int rte_eth_dev_configure(uint16_t, uint16_t receive_queues, uint16_t send_queue
   const bool hashes = conf->rxmode.mq_mode == RTE_ETH_MQ_RX_RSS;
   if (nic().is_started) return -EBUSY;
   if (std::max(receive_queues, send_queues) > is.queues_granted) return refuse("too many queues");
+  if (is.needs_power_of_two_queues && !std::has_single_bit(receive_queues))
+    return refuse("the number of receive queues is not a power of two");
+  if ((conf->link_speeds & ~RTE_ETH_LINK_SPEED_FIXED & ~is.speeds) != 0)
+    return refuse("invalid link speeds");
   if (conf->rxmode.mtu > is.mtu_max) return refuse("the MTU is above the device's maximum");
   if ((conf->rxmode.offloads & ~is.receive_offloads) != 0 ||
       (conf->txmode.offloads & ~is.send_offloads) != 0 || (hashes && !is.has_rss))
@@ -145,7 +122,8 @@ int rte_eth_dev_configure(uint16_t, uint16_t receive_queues, uint16_t send_queue
   });
   if (const int error = take_key(conf->rx_adv_conf.rss_conf); error != 0) return error;
   nic().conf = *conf;
-  if (conf->link_speeds != 0) fake::say("link speeds " + std::to_string(conf->link_speeds));
+  if (conf->link_speeds != 0 && is.applies_speed)
+    fake::say("link speeds " + std::to_string(conf->link_speeds));
   nic().mtu = static_cast<std::uint16_t>(conf->rxmode.mtu);
   if (nic().kernel >= 0 && nic().mtu != nic().hardware_mtu)
     fake::say("the kernel's interface now has an MTU of " + std::to_string(nic().mtu));
@@ -181,81 +159,17 @@ int rte_eth_dev_adjust_nb_rx_tx_desc(uint16_t, uint16_t* receive_ring, uint16_t*
   return 0;
 }
 
-int rte_eth_rx_queue_setup(uint16_t, uint16_t index, uint16_t ring, unsigned, const rte_eth_rxconf*,
-                           rte_mempool* pool) {
-  if (ring < nic().is.ring_min || ring > nic().is.ring_max) return refuse("invalid ring size");
-  const unsigned frame = nic().mtu + RTE_ETHER_HDR_LEN + 2 * RTE_VLAN_HLEN + RTE_ETHER_CRC_LEN;
-  if ((nic().conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_SCATTER) == 0 &&
-      RTE_PKTMBUF_HEADROOM + frame > rte_pktmbuf_data_room_size(pool))
-    return refuse("the buffers are too small for the MTU");
-  fake::receive_queue& queue = nic().receive_queues.at(index);
-  queue.pool = pool;
-  queue.buffers_held = std::size_t{ring} * (nic().has_lro() ? nic().is.lro_rings : 1U) +
-                       static_cast<std::size_t>(fake::number_in("FAKE_NIC_EXTRA_BUFFERS", 0));
-  queue.packets_max = ring;
-  if (nic().has_lro() && nic().is.reserves_lro_descriptors) {
-    const std::size_t room = rte_pktmbuf_data_room_size(pool);
-    queue.packets_max /= std::bit_ceil(
-        (nic().conf.rxmode.max_lro_pkt_size + RTE_PKTMBUF_HEADROOM + room - 1) / room);
-  }
-  if (queue.packets_max < acks_per_iteration)
-    fake::violation("a receive ring of " + std::to_string(queue.packets_max) + " packets");
-  if (nic().io_offset != 0) rte_mempool_obj_iter(pool, give_physical_address, nullptr);
-  return 0;
-}
-
-int rte_eth_tx_queue_setup(uint16_t, uint16_t index, uint16_t ring, unsigned,
-                           const rte_eth_txconf*) {
-  if (ring < nic().is.ring_min || ring > nic().is.ring_max) return refuse("invalid ring size");
-  nic().send_queues.at(index).ring_size = ring;
-  return 0;
-}
-
-int rte_eth_dev_start(uint16_t) {
-  if (nic().conf.intr_conf.rxq != 0 && fake::setting("FAKE_NIC_FURTHER_VECTORS") == "start" &&
-      nic().receive_queues.size() > interrupt_vectors())
-    return refuse("too many queues with interrupts");  // ixgbe_dev_start
-  for (fake::receive_queue& queue : nic().receive_queues)
-    while (queue.ring.size() < queue.buffers_held) {
-      rte_mbuf* const buffer = rte_pktmbuf_alloc(queue.pool);
-      if (buffer == nullptr) return -ENOMEM;
-      queue.ring.push_back(buffer);
-    }
-  publish_burst_functions();
-  nic().is_started = true;
-  fake::say("rings of " + std::to_string(nic().receive_queues.at(0).packets_max) + " and " +
-            std::to_string(nic().send_queues.at(0).ring_size));
-  return 0;
-}
-
-int rte_eth_dev_stop(uint16_t) {
-  fake::device& one = fake::device::one();
-  one.is_started = false;
-  if (one.attached_buffers != 0) fake::violation("buffers of the driver were never detached");
-  if (!fake::setting("FAKE_NIC_LOSES_BUFFERS").empty()) one.receive_queues.at(0).ring.clear();
-  for (fake::send_queue& queue : one.send_queues) fake::free_sent(queue, 0);
-  for (fake::receive_queue& queue : one.receive_queues)
-    for (rte_mbuf* const buffer : std::exchange(queue.ring, {})) rte_pktmbuf_free(buffer);
-  return 0;
-}
-
 int rte_eth_dev_close(uint16_t) {
   if (fake::device::one().is_started) fake::violation("a started port was closed");
   return 0;
 }
 
-int rte_eth_tx_done_cleanup(uint16_t, uint16_t index, uint32_t) {
-  fake::device& one = fake::device::one();
-  if (one.is_hung) return 0;
-  return one.is.has_done_cleanup ? fake::free_sent(one.send_queues.at(index), 0) : -ENOTSUP;
-}
-
 int rte_eth_dev_rss_hash_update(uint16_t, rte_eth_rss_conf* hash) {
-  return !has_rss_calls() || nic().is.has_fixed_key ? -ENOTSUP : take_key(*hash);
+  return !has_hash_calls() || !uses_rss() || nic().is.has_fixed_key ? -ENOTSUP : take_key(*hash);
 }
 
 int rte_eth_dev_rss_hash_conf_get(uint16_t, rte_eth_rss_conf* hash) {
-  if (!has_rss_calls()) return -ENOTSUP;
+  if (!has_hash_calls()) return -ENOTSUP;
   if (hash->rss_key_len < nic().key.size())
     return refuse("the buffer for the RSS key is too short");
   std::ranges::copy(nic().key, hash->rss_key);
@@ -264,9 +178,12 @@ int rte_eth_dev_rss_hash_conf_get(uint16_t, rte_eth_rss_conf* hash) {
 }
 
 int rte_eth_dev_rss_reta_update(uint16_t, rte_eth_rss_reta_entry64* groups, uint16_t entries) {
-  if (!has_rss_calls() || !fake::setting("FAKE_NIC_FIXED_TABLE").empty()) return -ENOTSUP;
+  if (!has_rss_calls() || !uses_rss() || !fake::setting("FAKE_NIC_FIXED_TABLE").empty())
+    return -ENOTSUP;
+  if (!nic().is_started) return -EIO;  // ixgbe_dev_rss_reta_update
   if (entries != nic().is.table_entries) return refuse("invalid size of the RSS table");
   for (std::size_t i = 0; i < entries; ++i) {
+    if (!is_selected(groups, i)) continue;
     nic().table[i] = groups[i / RTE_ETH_RETA_GROUP_SIZE].reta[i % RTE_ETH_RETA_GROUP_SIZE];
     if (nic().table[i] >= nic().receive_queues.size()) return refuse("no such queue");
   }
@@ -275,32 +192,16 @@ int rte_eth_dev_rss_reta_update(uint16_t, rte_eth_rss_reta_entry64* groups, uint
 
 int rte_eth_dev_rss_reta_query(uint16_t, rte_eth_rss_reta_entry64* groups, uint16_t entries) {
   if (!has_rss_calls()) return -ENOTSUP;
+  if (entries != nic().is.table_entries) return refuse("invalid size of the RSS table");
   for (std::size_t i = 0; i < entries; ++i)
-    groups[i / RTE_ETH_RETA_GROUP_SIZE].reta[i % RTE_ETH_RETA_GROUP_SIZE] = nic().table.at(i);
+    if (is_selected(groups, i))
+      groups[i / RTE_ETH_RETA_GROUP_SIZE].reta[i % RTE_ETH_RETA_GROUP_SIZE] = nic().table.at(i);
   return 0;
 }
 
 int rte_eth_dev_vlan_filter(uint16_t, uint16_t vlan, int) {
   if ((nic().conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_VLAN_FILTER) == 0) return -ENOSYS;
   nic().vlans.push_back(vlan);
-  return 0;
-}
-
-// The NICs of clouds have no pause frames.
-int rte_eth_dev_flow_ctrl_get(uint16_t, rte_eth_fc_conf* settings) {
-  settings->high_water = 1;
-  return std::strcmp(nic().is.driver, "net_ena") == 0 ? -ENOTSUP : 0;
-}
-
-int rte_eth_dev_flow_ctrl_set(uint16_t, rte_eth_fc_conf* settings) {
-  if (settings->high_water != 1) fake::violation("the thresholds of pause frames were lost");
-  fake::say("pause mode " + std::to_string(settings->mode));
-  return 0;
-}
-
-int rte_eth_fec_set(uint16_t, uint32_t modes) {
-  if (fake::setting("FAKE_NIC_FEC").empty()) return -ENOTSUP;
-  fake::say("FEC modes " + std::to_string(modes));
   return 0;
 }
 
@@ -314,11 +215,11 @@ int rte_eth_dev_rx_intr_ctl_q_get_fd(uint16_t, uint16_t queue) {
 }
 
 int rte_eth_dev_rx_intr_enable(uint16_t, uint16_t) {
-  return 0;
+  return nic().is.has_interrupts ? 0 : -ENOTSUP;
 }
 
 int rte_eth_dev_rx_intr_disable(uint16_t, uint16_t) {
-  return 0;
+  return nic().is.has_interrupts ? 0 : -ENOTSUP;
 }
 
 int rte_eth_allmulticast_enable(uint16_t) {
@@ -329,16 +230,6 @@ int rte_eth_allmulticast_enable(uint16_t) {
 int rte_eth_dev_set_mc_addr_list(uint16_t, rte_ether_addr* groups, uint32_t count) {
   if (nic().is.multicast_list == fake::call::unsupported) return -ENOTSUP;
   nic().groups.assign(groups, groups + count);
-  return 0;
-}
-
-int rte_eth_link_get_nowait(uint16_t, rte_eth_link* link) {
-  *link = {};
-  // mlx5 leaves the speed to the kernel's driver.
-  const bool is_slow = (nic().conf.link_speeds & RTE_ETH_LINK_SPEED_10G) != 0 &&
-                       std::strcmp(nic().is.driver, "mlx5_pci") != 0;
-  link->link_speed = is_slow ? RTE_ETH_SPEED_NUM_10G : RTE_ETH_SPEED_NUM_25G;
-  link->link_status = nic().has_link ? RTE_ETH_LINK_UP : RTE_ETH_LINK_DOWN;
   return 0;
 }
 

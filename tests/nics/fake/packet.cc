@@ -1,12 +1,19 @@
 #include "tests/nics/fake/packet.hh"
 
+#include <cstring>
+
 #include <netinet/in.h>
 
 namespace wirebird::fake {
 
 std::uint16_t sum_of(view data, std::uint64_t start) {
   std::uint64_t sum = start;
-  for (std::size_t at = 0; at + 1 < data.size(); at += 2) sum += get16(data, at);
+  std::size_t at = 0;
+  for (std::uint32_t word = 0; at + sizeof word <= data.size(); at += sizeof word) {
+    std::memcpy(&word, &data[at], sizeof word);
+    sum += ntohl(word);
+  }
+  if (at + 1 < data.size()) sum += get16(data, at);
   if (data.size() % 2 != 0) sum += std::uint64_t{data.back()} << 8;
   while (sum > 0xffff) sum = (sum & 0xffff) + (sum >> 16);
   return static_cast<std::uint16_t>(sum);

@@ -20,6 +20,11 @@ constexpr std::uint64_t tx_tcp =
     RTE_ETH_TX_OFFLOAD_TCP_CKSUM | RTE_ETH_TX_OFFLOAD_TCP_TSO | RTE_ETH_TX_OFFLOAD_MULTI_SEGS;
 constexpr std::uint64_t tx_usual = tx_tcp | RTE_ETH_TX_OFFLOAD_IPV4_CKSUM;
 
+constexpr std::uint32_t usual_speeds = RTE_ETH_LINK_SPEED_10G | RTE_ETH_LINK_SPEED_25G;
+
+/// ice_fec_set and i40e_fec_set came with DPDK 24.07.
+constexpr bool intel_sets_fec = RTE_VERSION >= RTE_VERSION_NUM(24, 7, 0, 0);
+
 profile usual(const char* driver) {
   profile p;
   p.driver = driver;
@@ -32,7 +37,8 @@ profile intel(const char* driver) {
   profile p = usual(driver);
   p.prepare = preparation::intel;  // DRIVER_prep_pkts calls rte_net_intel_cksum_prepare
   p.tcp_seed = seed::without_length;
-  p.has_done_cleanup = true;   // DRIVER_tx_done_cleanup
+  p.frees = cleanup::intel;    // DRIVER_tx_done_cleanup_full
+  p.threshold = 32;            // DRIVER_dev_info_get
   p.burst_multiple = 8;        // RTE_I40E_DESCS_PER_LOOP_AVX and its like; 4 without AVX
   p.unchecked_is_good = true;  // i40e_rxd_error_to_pkt_flags, ixgbe's rx_desc_error_to_pkt_flags
   return p;
@@ -43,6 +49,9 @@ profile ixgbe() {
   p.receive_offloads |= RTE_ETH_RX_OFFLOAD_TCP_LRO;                // ixgbe_get_rx_port_offloads
   p.mtu_max = 15872 - 18;                                          // ixgbe_dev_info_get
   p.chain_max = p.chain_reported = p.segment_chain_reported = 40;  // IXGBE_TX_MAX_SEG
+  p.speeds = RTE_ETH_LINK_SPEED_1G | RTE_ETH_LINK_SPEED_10G;       // ixgbe_dev_info_get
+  p.sets_pause = true;                                             // ixgbe_flow_ctrl_set
+  p.full_ring_blocks = true;                                       // ixgbe_dev_rx_init
   return p;
 }
 
@@ -56,6 +65,10 @@ profile i40e() {
   p.mss_min = 256;                                     // I40E_MIN_TSO_MSS
   p.mss_max = 9674;                                    // I40E_MAX_TSO_MSS
   p.buffer_bytes_max = 16383;                          // I40E_MAX_DATA_PER_TXD
+  p.speeds = usual_speeds;                             // i40e_dev_info_get, from the device
+  p.sets_pause = true;                                 // i40e_flow_ctrl_set
+  p.sets_fec = intel_sets_fec;
+  p.multicast_list = call::unsupported;  // i40e_eth_dev_ops
   return p;
 }
 
@@ -70,6 +83,10 @@ profile ice() {
   p.mss_min = 64;                                      // ICE_MIN_TSO_MSS
   p.mss_max = 9728;                                    // ICE_MAX_TSO_MSS
   p.buffer_bytes_max = 16383;                          // ICE_MAX_DATA_PER_TXD
+  p.speeds = usual_speeds;                             // ice_dev_info_get, from the device
+  p.applies_speed = RTE_VERSION >= RTE_VERSION_NUM(23, 7, 0, 0);  // ice_apply_link_speed
+  p.sets_fec = intel_sets_fec;
+  p.multicast_list = call::unsupported;  // ice_eth_dev_ops
   return p;
 }
 
@@ -86,6 +103,7 @@ profile iavf() {
   p.mss_min = 256;                                     // IAVF_MIN_TSO_MSS
   p.mss_max = 9668;                                    // IAVF_MAX_TSO_MSS
   p.buffer_bytes_max = 16383;                          // IAVF_MAX_DATA_PER_TXD
+  p.cleans_only_used_ring = true;                      // iavf_tx_done_cleanup_full
   // iavf_config_promisc asks the PF, which grants it to trusted VFs: doc/guides/nics/intel_vf.rst.
   p.all_multicast = call::reports_success_only;
   p.strips_vlan = true;  // the same guide: stripping depends on the PF's driver
@@ -105,6 +123,11 @@ profile mlx5() {
   p.ring_max = 32768;                                              // from the device
   p.reserves_lro_descriptors = true;                               // mlx5_rxq_new
   p.external_buffers_argument = "mprq_en=1";                       // mprq_buf_to_pkt
+  p.frees = cleanup::on_status;                                    // mlx5_tx_descriptor_status
+  p.unreported_descriptors = 31;                                   // MLX5_TX_COMP_THRESH
+  p.speeds = usual_speeds;                                         // mlx5_link_update_unlocked_gs
+  p.applies_speed = false;  // it is left to the kernel's driver
+  p.sets_pause = true;      // mlx5_dev_set_flow_ctrl
   return p;
 }
 
@@ -115,8 +138,10 @@ profile bnxt() {
   p.table_entries = 512;                             // BNXT_RSS_TBL_SIZE_P5
   p.chain_max = 31;  // bnxt_start_xmit: BNXT_MAX_TSO_SEGS, one of them for the offloads
   p.long_chain_ends_burst = true;
-  p.burst_multiple = 8;  // BNXT_RX_DESCS_PER_LOOP_VEC256
-  p.lro_rings = 6;       // bnxt_init_one_rx_ring: AGG_RING_SIZE_FACTOR, and 1,024 flows on BCM575xx
+  p.speeds = usual_speeds;  // bnxt_get_speed_capabilities
+  p.sets_pause = true;      // bnxt_flow_ctrl_set_op
+  p.burst_multiple = 8;     // BNXT_RX_DESCS_PER_LOOP_VEC256
+  p.lro_rings = 6;  // bnxt_init_one_rx_ring: AGG_RING_SIZE_FACTOR, and 1,024 flows on BCM575xx
   return p;
 }
 
@@ -135,7 +160,8 @@ profile ena_with_tso() {
   p.filters_multicast = false;
   p.all_multicast = p.multicast_list = call::unsupported;  // ena_dev_ops
   p.reports_reset_by_timer = true;                         // ena_timer_wd_callback
-  p.has_done_cleanup = true;                               // ena_tx_cleanup
+  p.ring_min = 128;                                        // ENA_MIN_RING_DESC
+  p.frees = cleanup::on_request;                           // ena_tx_cleanup
   return p;
 }
 
@@ -158,7 +184,7 @@ profile gve() {
   p.configures_mtu = false;  // gve_dev_mtu_set
   p.filters_multicast = false;
   p.all_multicast = p.multicast_list = call::unsupported;  // gve_eth_dev_ops
-  p.has_statistics = false;                                // likewise
+  p.has_statistics = p.has_interrupts = false;             // likewise
   // gve_tx_fill_pkt_desc passes the field on. Linux does so with its own sum, which has the length.
   p.tcp_seed = seed::with_length;
   p.copies_to_fifo = true;  // gve_tx_burst_qpl
@@ -209,7 +235,8 @@ profile netvsc() {
   p.configures_mtu = p.has_set_mtu = false;  // eth_hn_dev_init attaches with RTE_ETHER_MTU
   p.tcp_seed = seed::without_length;         // hn_encap passes the field on; no tx_prepare
   p.buffers_may_cross_pages = false;         // hn_xmit_sg names one page for each buffer
-  p.has_done_cleanup = true;                 // hn_dev_tx_done_cleanup
+  p.has_interrupts = false;                  // hn_eth_dev_ops
+  p.frees = cleanup::on_request;             // hn_dev_tx_done_cleanup
   p.external_buffers_argument = "rx_extmbuf_enable=1";  // hn_rxpkt
   return p;
 }
@@ -223,7 +250,13 @@ profile vmxnet3() {
   p.chain_max = p.chain_reported = 255;                 // VMXNET3_TX_MAX_SEG
   p.segment_chain_max = p.segment_chain_reported = 16;  // VMXNET3_MAX_TXD_PER_PKT
   p.burst_multiple = 1;
-  p.unchecked_is_good = p.has_done_cleanup = false;
+  p.unchecked_is_good = false;
+  p.frees = cleanup::none;  // vmxnet3_eth_dev_ops, as the next two
+  p.has_hash_calls = false;
+  p.multicast_list = call::unsupported;
+  p.threshold = 0;
+  p.needs_power_of_two_queues = true;  // vmxnet3_dev_configure, before version 6 of the device
+  p.ring_min = 512;                    // VMXNET3_DEF_TX_RING_SIZE
   return p;
 }
 

@@ -20,6 +20,14 @@ enum class seed : std::uint8_t {
 
 enum class call : std::uint8_t { works, unsupported, reports_success_only };
 
+/// How a driver frees sent buffers on request.
+enum class cleanup : std::uint8_t {
+  none,
+  on_request,  ///< in tx_done_cleanup
+  intel,       ///< likewise, but it is safe only if the device reports each packet
+  on_status,   ///< in tx_descriptor_status
+};
+
 /// How one of DPDK's drivers and its hardware behave. The defaults are the most permissive.
 struct profile {
   const char* driver = "";
@@ -38,9 +46,13 @@ struct profile {
   std::uint16_t ring_max = 4096;
   std::uint16_t chain_reported = 0xffff;
   std::uint16_t segment_chain_reported = 0xffff;
+  std::uint32_t speeds = 0;
+  std::uint16_t threshold = 0;  ///< the default of the rings' thresholds; 0: it ignores them
 
   // Configuration.
   std::uint16_t queues_granted = 64;
+  bool needs_power_of_two_queues = false;
+  bool has_hash_calls = true;
   bool has_fixed_key = false;
   bool configures_mtu = true;  ///< else the device learns it from rte_eth_dev_set_mtu() alone
   bool has_set_mtu = true;
@@ -50,6 +62,12 @@ struct profile {
   bool has_flow_isolation = false;
   bool has_statistics = true;
   bool reports_reset_by_timer = false;
+  bool has_interrupts = true;
+
+  // The link.
+  bool applies_speed = true;
+  bool sets_pause = false;
+  bool sets_fec = false;  ///< any mode but "off"
 
   // Sending.
   preparation prepare = preparation::none;
@@ -63,8 +81,10 @@ struct profile {
   bool ipv6_checksums = true;
   bool ipv6_tso = true;
   bool buffers_may_cross_pages = true;
-  bool has_done_cleanup = false;
-  bool copies_to_fifo = false;  ///< the device reads a FIFO that the driver fills
+  cleanup frees = cleanup::none;
+  bool cleans_only_used_ring = false;        ///< its clean-up trusts the marks of a new ring
+  std::uint16_t unreported_descriptors = 0;  ///< the newest ones, which no clean-up frees
+  bool copies_to_fifo = false;               ///< the device reads a FIFO that the driver fills
 
   // Receiving.
   std::uint16_t burst_multiple = 1;  ///< a vector driver rounds the size of a burst down
@@ -74,6 +94,7 @@ struct profile {
   bool reserves_lro_descriptors = false;  ///< with LRO, each packet occupies those of the longest
   std::uint16_t whole_packet_bytes_max = 0xffff;  ///< it does not join the buffers of a longer one
   bool joins_lro_buffers = true;
+  bool full_ring_blocks = false;  ///< without rx_drop_en, a full ring blocks all queues
   const char* external_buffers_argument = nullptr;  ///< makes it attach buffers of its own
 };
 

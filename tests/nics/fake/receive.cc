@@ -35,6 +35,8 @@ std::uint32_t hash_of(view frame, const std::optional<layout>& at, view key) {
   const view addresses = at->addresses(frame);
   bytes input(addresses.begin(), addresses.end());
   for (const std::uint8_t byte : frame.subspan(at->ip_end, 4)) input.push_back(byte);
+  static const bool has_other_hash = !setting("FAKE_NIC_OTHER_HASH").empty();
+  if (has_other_hash) std::ranges::reverse(input);
   return toeplitz(key, input);
 }
 
@@ -76,25 +78,6 @@ void arrive(device& nic, bytes frame) {
     queue.arrived.push_back({std::move(frame), hash});
   else
     ++nic.missed;
-}
-
-/// requires: device::lock.
-void read_wire(device& nic) {
-  bytes frame;
-  for (int i = 0; i < 128 && read_frame(nic.wire, frame); ++i)
-    if (nic.passes_traffic()) arrive(nic, std::move(frame));
-  while (read_frame(nic.kernel, frame))
-    static_cast<void>(!write(nic.wire, frame.data(), frame.size()));
-}
-
-std::uint64_t checksum_flags(const device& nic, view frame) {
-  const auto at = layout::of(frame);
-  if (!at || (nic.conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_CKSUM) == 0) return 0;
-  const std::uint64_t ip =
-      at->has_good_ip_checksum(frame) ? RTE_MBUF_F_RX_IP_CKSUM_GOOD : RTE_MBUF_F_RX_IP_CKSUM_BAD;
-  if (!at->is_tcp()) return ip | (nic.is.unchecked_is_good ? RTE_MBUF_F_RX_L4_CKSUM_GOOD : 0);
-  return ip | (at->has_good_tcp_checksum(frame) ? RTE_MBUF_F_RX_L4_CKSUM_GOOD
-                                                : RTE_MBUF_F_RX_L4_CKSUM_BAD);
 }
 
 /// LRO: appends `next` if it continues `frame`. The TCP checksum of the result means nothing.
@@ -196,14 +179,39 @@ rte_mbuf* take_packet(device& nic, receive_queue& queue) {
   return packet;
 }
 
+bool is_blocked(const device& nic) {
+  return std::ranges::any_of(nic.receive_queues, [](const receive_queue& queue) {
+    return !queue.drops && queue.arrived.size() == queue.packets_max;
+  });
+}
+
 }  // namespace
+
+void read_wire(device& nic) {
+  bytes frame;
+  for (int i = 0; i < 128 && !is_blocked(nic) && read_frame(nic.wire, frame); ++i)
+    if (nic.passes_traffic()) arrive(nic, std::move(frame));
+  while (read_frame(nic.kernel, frame))
+    static_cast<void>(!write(nic.wire, frame.data(), frame.size()));
+}
+
+std::uint64_t checksum_flags(const device& nic, view frame) {
+  const auto at = layout::of(frame);
+  if (!at || (nic.conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_CKSUM) == 0) return 0;
+  const std::uint64_t ip =
+      at->has_good_ip_checksum(frame) ? RTE_MBUF_F_RX_IP_CKSUM_GOOD : RTE_MBUF_F_RX_IP_CKSUM_BAD;
+  if (!at->is_tcp()) return ip | (nic.is.unchecked_is_good ? RTE_MBUF_F_RX_L4_CKSUM_GOOD : 0);
+  return ip | (at->has_good_tcp_checksum(frame) ? RTE_MBUF_F_RX_L4_CKSUM_GOOD
+                                                : RTE_MBUF_F_RX_L4_CKSUM_BAD);
+}
 
 std::uint16_t receive_burst(void* queue, rte_mbuf** packets, std::uint16_t count) {
   device& nic = device::one();
   auto& own = *static_cast<receive_queue*>(queue);
   const std::lock_guard held(nic.lock);
   read_wire(nic);
-  if (nic.is_receive_stalled) return 0;
+  if (nic.is_receive_stalled || (nic.is_first_queue_stalled && &own == nic.receive_queues.data()))
+    return 0;
   const int wanted = count - count % nic.is.burst_multiple;
   std::uint16_t taken = 0;
   while (taken < wanted && !own.arrived.empty())

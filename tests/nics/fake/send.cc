@@ -35,6 +35,8 @@ const char* fault_of_limits(const profile& is, const rte_mbuf& packet) {
   const bool is_tso = asks_for(packet, RTE_MBUF_F_TX_TCP_SEG);
   if (packet.nb_segs > (is_tso ? is.chain_max : std::min(is.chain_max, is.segment_chain_max)))
     return "too many buffers";
+  if (is.prepare == preparation::intel && packet.pkt_len < 17)  // ICE_TX_MIN_PKT_LEN
+    return "a frame that is too short";
   if (is_tso && (packet.tso_segsz < is.mss_min || packet.tso_segsz > is.mss_max))
     return "an MSS that TSO does not support";
   if (asks_for(packet, RTE_MBUF_F_TX_IPV6) &&
@@ -151,7 +153,7 @@ void segment(const device& nic, view packet, const layout& at, std::size_t mss) 
   }
 }
 
-void transmit(device& nic, const rte_mbuf& packet, bytes frame) {
+void transmit_as(device& nic, const rte_mbuf& packet, bytes frame) {
   if (const char* const fault = fault_of_descriptors(nic, packet, frame)) return violation(fault);
   if (const auto at = layout::of(frame)) {
     if (asks_for(packet, RTE_MBUF_F_TX_TCP_SEG)) {
@@ -224,6 +226,10 @@ void report_longest_chain(const rte_mbuf& packet) {
 
 }  // namespace
 
+void transmit(device& nic, const rte_mbuf& packet) {
+  transmit_as(nic, packet, gather(packet));
+}
+
 std::uint16_t prepare_burst(void* /*queue*/, rte_mbuf** packets, std::uint16_t count) {
   const profile& is = device::one().is;
   for (std::uint16_t i = 0; i < count; ++i) {
@@ -269,8 +275,9 @@ std::uint16_t send_burst(void* queue, rte_mbuf** packets, std::uint16_t count) {
     bytes frame = gather(packet);
     own.sent.push_back({&packet, sum_of(frame)});
     own.descriptors_used += packet.nb_segs;
+    own.descriptors_written += packet.nb_segs;
     if (nic.is.copies_to_fifo) pass_through_fifo(own, packet, frame);
-    transmit(nic, packet, std::move(frame));
+    transmit_as(nic, packet, std::move(frame));
   }
   return count;
 }
