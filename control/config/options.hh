@@ -79,7 +79,7 @@ struct control_plane {
   std::vector<monitor_login> logins;  ///< empty: monitoring needs no login
 };
 
-/// Routes to other servers; nats-server's defaults. Without `port` there is no cluster.
+/// Routes to other servers; nats-server's defaults. Without `port` only the name counts.
 struct cluster_options : listener_options, protocol::plane::cluster_block {
   std::vector<route_url> routes;  ///< explicit routes
   std::string user;               ///< that a route needs in CONNECT; empty: none
@@ -219,9 +219,9 @@ struct options : protocol::plane::server_block {
   std::uint8_t client_dscp = 0;                  ///< of packets to NATS, WebSocket and MQTT clients
   std::uint8_t route_dscp = 0;  ///< of packets on routes, leaf connections and gateways
 
-  [[nodiscard]] bool has_links() const noexcept {
-    return cluster.port || gateways.is_on() || leaf.is_on();
-  }
+  /// Whether the server has neither routes nor gateways. It may still have a cluster name.
+  [[nodiscard]] bool is_standalone() const noexcept { return !cluster.port && !gateways.is_on(); }
+  [[nodiscard]] bool has_links() const noexcept { return !is_standalone() || leaf.is_on(); }
 };
 
 }  // namespace wirebird::config

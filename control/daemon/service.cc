@@ -78,6 +78,7 @@ void service::on_hello(const link::greeting& from) {
   }
   const settings server = settings::parse(memory_->settings());
   load_ns_ = server.load_ns;
+  configured_cluster_ = cluster_settings::parse(memory_->settings()).name;
   refresher_.emplace(loop_, link_, *memory_);
   operators_.emplace(orders_, *refresher_, *memory_);
   usage_.emplace(loop_, server.pid, *memory_);
@@ -145,6 +146,7 @@ void service::on_event(plane_event event) {
 }
 
 void service::on_reload() {
+  configured_cluster_ = cluster_settings::parse(memory_->settings()).name;
   // The sandbox allows no other child, so the next control starts it.
   const services_settings wanted = services_settings::parse(memory_->settings());
   if (services_ ? wanted != services_->settings() : wanted.is_on)
@@ -334,6 +336,7 @@ std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted
   made->events_total = events_.total();
   made->events_lost = events_.lost();
   if (cluster_) made->cluster = cluster_->view();
+  if (made->cluster.name.empty()) made->cluster.name = configured_cluster_;
   if (finder_) made->discovery = finder_->sources();
   if (services_) made->services = services_->report();
   if (streams_) made->stored = streams_->latest();

@@ -89,7 +89,8 @@ class service {
   event_list events_;
   own_log log_;
   guess_limit::clock::time_point next_login_warning_{};
-  std::uint64_t load_ns_ = 0;  ///< the load time of the last configuration that was seen
+  std::string configured_cluster_;  ///< the name that a server without routes and gateways shows
+  std::uint64_t load_ns_ = 0;       ///< the load time of the last configuration that was seen
   int exit_code_ = 0;
 };
 

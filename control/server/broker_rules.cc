@@ -116,6 +116,7 @@ broker::options rules_of(const config::options& options, const broker::options* 
         previous == nullptr ? nullptr : previous->account_table.get());
   rules.wall_clock_offset = std::chrono::system_clock::now().time_since_epoch() -
                             std::chrono::steady_clock::now().time_since_epoch();
+  rules.is_standalone = options.is_standalone();
   rules.route.login_required = !options.cluster.user.empty();
   rules.route.login_timeout = options.cluster.auth_timeout;
   rules.route.imports = options.cluster.imports;

@@ -25,6 +25,7 @@ namespace wirebird::agent {
 [[nodiscard]] inline bool says_else(const worker::snapshot& was, const worker::snapshot& is) {
   return was.identity.host != is.identity.host || was.identity.port != is.identity.port ||
          was.identity.jetstream != is.identity.jetstream ||
+         was.identity.cluster != is.identity.cluster ||
          was.rules.limits.max_payload != is.rules.limits.max_payload;
 }
 

@@ -26,7 +26,7 @@ broker_state::broker_state(const options& rules_, const protocol::server_info& i
       choices(choices_),
       secret(secret_),
       ids(ids_),
-      names{identity.server_name, identity.cluster},
+      names{identity.server_name, identity.cluster, rules_.is_standalone},
       directory(place.interest, place.hash_key, place.self),
       interest(place.others.empty() ? secret_ : place.hash_key, counts),
       linked(interest, place.self),

@@ -95,6 +95,8 @@ struct options : protocol::broker_client_options {
   bool is_deadline_strict = false;    ///< as in peer_timeouts, like the next two
   bool is_gateway_deadline_strict = false;
   bool is_leaf_deadline_strict = false;
+  /// The server has neither routes nor gateways, so the name of its cluster is only a label.
+  bool is_standalone = false;
 };
 
 /// A control line and a sid from another one fill one arena block at most when they meet in a

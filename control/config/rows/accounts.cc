@@ -150,7 +150,7 @@ result<> check_system_account(const reading& read) {
 }
 
 result<> check_account_name(const options& run) {
-  if (!run.cluster.port && !run.gateways.is_on()) return {};
+  if (run.is_standalone()) return {};
   for (const auto& one : run.accounts)
     if (one->name.find_first_of(" \t\n\f\r") != std::string::npos)
       return error_result("account " + quoted(one->name) +

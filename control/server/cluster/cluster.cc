@@ -107,7 +107,8 @@ void cluster::set_client_urls(const protocol::plane::client_urls& urls) {
 
 bool cluster::describe(protocol::server_info& info) const {
   auto told = std::tie(info.cluster, info.connect_urls, info.websocket.connect_urls);
-  const std::tuple current(name_, urls_.to_tell(info.ldm), websocket_urls_.to_tell(info.ldm));
+  const std::tuple current(name_.empty() ? info.cluster : name_, urls_.to_tell(info.ldm),
+                           websocket_urls_.to_tell(info.ldm));
   if (told == current) return false;
   told = current;
   return true;

@@ -169,6 +169,7 @@ void add_links(protocol::json_text& text, const config::options& options,
     cluster.connect_reports = options.cluster.connect_reports;
     cluster.reconnect_reports = options.cluster.reconnect_reports;
   }
+  if (options.is_standalone()) cluster.name = options.cluster.name;
   write_settings(text, cluster);
   if (cluster.port != 0 && options.discovery.is_on()) {
     plane::write_settings<plane::discovery_block>(text, options.discovery);

@@ -15,13 +15,12 @@ protocol::server_info new_identity(const config::options& options, const jwt::se
   protocol::server_info identity;
   identity.server_id = keys.signing.public_text();
   identity.server_name = options.server_name.empty() ? identity.server_id : options.server_name;
-  if (options.cluster.port) identity.cluster = options.cluster.name;
+  identity.cluster = options.cluster.name;
   identity.domain = options.jetstream.domain;
   identity.version =
       options.reported_version.empty() ? config::nats_version : options.reported_version;
   identity.go = "none";  // clients do not use it, but expect the key
   update_identity(options, identity);
-  if (options.gateways.is_on()) identity.cluster = options.gateways.name;
   if (options.authorization.by_tokens || options.authorization.callout)
     identity.xkey = keys.curve.public_text();
   identity.wirebird_version = config::wirebird_version;
@@ -30,6 +29,8 @@ protocol::server_info new_identity(const config::options& options, const jwt::se
 
 void update_identity(const config::options& options, protocol::server_info& identity) {
   identity.auth_required = options.authorization.required();
+  // With routes, wirebird-control decides on the name.
+  if (options.is_standalone()) identity.cluster = options.cluster.name;
   identity.tags = options.server_tags;
   identity.metadata = options.server_metadata;
 }

@@ -181,7 +181,7 @@ const link_source* account_bridge::source_in(account_id exporter, const passage&
   // The leaf node has not seen it in the exporter's account, so it may go there.
   if (way.link->of() == link_class::leaf) return nullptr;
   // The hub sends it to every server of this cluster, and each one applies the import.
-  if (!names_.cluster.empty()) return way.link;
+  if (names_.is_clustered()) return way.link;
   // A server without a cluster has the only copy, and may pass it to another hub.
   lone_source_ = *way.link;
   lone_source_.text.front() = static_cast<char>(link_class::leaf);

@@ -29,7 +29,7 @@ std::string account_bridge::headers_for_exporter(const publication& message, std
   replies_.renew(*mapping, way.now);
   std::string subject;
   replies_.append_subject(subject, *mapping);
-  const bool is_alone = names_.cluster.empty() && linked_.empty();
+  const bool is_alone = !names_.is_clustered() && linked_.empty();
   if (is_alone) replies_.close(*mapping);  // no other server can answer
   return protocol::with_header(block, protocol::trace_destination_header, subject);
 }

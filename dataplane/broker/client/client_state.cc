@@ -32,6 +32,7 @@ void client_state::apply(const options& next, const protocol::server_info& next_
   identity = &next_identity;
   traces.set_identity(next_identity);
   names.server = next_identity.server_name;
+  if (names.is_standalone) names.cluster = next_identity.cluster;  // otherwise routes set it
   limits_before_connect = limits_of_strangers(limits);
 }
 

@@ -86,7 +86,7 @@ std::string group_directory::announcement_subject(std::string_view subject) {
     const client_state& state = store_.context().state;
     std::string storage = "domain " + store_.domain();
     if (store_.domain().empty())
-      storage = state.names.cluster.empty() ? state.identity->server_id : state.names.cluster;
+      storage = state.names.is_clustered() ? state.names.cluster : state.identity->server_id;
     announcement_prefix_ = "$MQTT.share." + store_.context().short_hash(storage) + ".";
   }
   return std::string(announcement_prefix_).append(subject);

@@ -56,7 +56,7 @@ bool mqtt_store::is_from_this_server(const mqtt::session_record& record) const n
   const auto is_unnamed = [](std::string_view origin, std::string_view owner) {
     return !owner.empty() && origin.starts_with(owner.substr(0, process_tag_size));
   };
-  const bool is_alone = is_local() && context().state.names.cluster.empty();
+  const bool is_alone = is_local() && !context().state.names.is_clustered();
   return record.origin == origin_ ||
          (is_alone && is_unnamed(origin_, id_) && is_unnamed(record.origin, record.owner));
 }

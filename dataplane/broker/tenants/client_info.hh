@@ -14,7 +14,11 @@ namespace wirebird::broker {
 /// What such descriptions say about this server.
 struct server_names {
   std::string server;
-  std::string cluster;  ///< empty: none
+  std::string cluster;         ///< empty: none
+  bool is_standalone = false;  ///< see options::is_standalone
+
+  /// Whether other servers can share this one's cluster.
+  [[nodiscard]] bool is_clustered() const noexcept { return !cluster.empty() && !is_standalone; }
 };
 
 /// returns: the time in UTC as RFC 3339 has it, with as many decimals as it needs.
